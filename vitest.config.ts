@@ -67,7 +67,7 @@ const SLOWEST = [
   'test/harness/backup/snapshot.long.test.ts',
   'test/harness/capacity/{follow-advice,published,routes}.long.test.ts',
   'test/harness/cli/{completion,killed}.test.ts',
-  'test/harness/cluster/stand-in.long.test.ts',
+  'test/harness/cluster/non-members.long.test.ts',
   'test/harness/cli/{machines,own-process,unused-options,your-cluster}.long.test.ts',
   'test/harness/distributions/commands.long.test.ts',
   'test/harness/fleet/ssh.test.ts',

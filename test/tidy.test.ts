@@ -34,7 +34,7 @@ describe('tidy', () => {
   it('deletes files in only one module of the harness', () => {
     const deleting = /\b(rm|unlink)(Sync)?\(|\brm -/;
     const found = sources.filter((file) => file.startsWith('src/harness/') && deleting.test(textOf(file)));
-    expect(found).toEqual(['src/harness/host/own-folder.ts']);
+    expect(found).toEqual(['src/harness/host/temp-directory.ts']);
   });
 
   it('has no leftovers', () => {

@@ -15,9 +15,9 @@ import {
   planSettingsText,
 } from './report/index.ts';
 import type { Probe, Run } from './results/run/index.ts';
-import { combined } from './store/bundles.ts';
+import { combineResults } from './store/bundles.ts';
 import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
-import { upgraded } from './store/upgrade.ts';
+import { upgradeResult } from './store/upgrade.ts';
 import type {
   AssessOptions,
   ClusterOptions,
@@ -32,7 +32,7 @@ import { callTask } from './tasks/call.ts';
 import { clusterTask, LOCAL_CLUSTER_OPTIONS, type LocalCluster } from './tasks/cluster.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask } from './tasks/diagnose.ts';
 import { GATE_OPTIONS, gateTask } from './tasks/gate.ts';
-import { assertSpaceLasted } from './tasks/load-options.ts';
+import { assertVolumeNotFull } from './tasks/load-options.ts';
 import { PLAN_OPTIONS } from './tasks/plan-options.ts';
 import { planTask } from './tasks/plan.ts';
 import { PROBE_OPTIONS, probeTask } from './tasks/probe.ts';
@@ -66,7 +66,7 @@ export function run(options: RunOptions | Omit<RunOptions, 'profile'>): Promise<
     const { output } = options;
     const result = await runTask({ ...args, output }, context);
     if (output !== undefined) await writeRunDirectory(result, { root: output });
-    assertSpaceLasted([result]);
+    assertVolumeNotFull([result]);
     return answered(result);
   });
 }
@@ -77,7 +77,7 @@ export function assess(options: AssessOptions = {}): Promise<AssessResult> {
     const { output } = options;
     const result = await assessTask({ ...args, output }, context);
     if (output !== undefined) await writeAssessmentDirectory(result, output);
-    assertSpaceLasted(result.runs);
+    assertVolumeNotFull(result.runs);
     return answered(result);
   });
 }
@@ -105,7 +105,7 @@ export async function render(
   format: Format | SettingFormat | 'junit',
   options?: RenderOptions,
 ): Promise<string> {
-  const one = Array.isArray(result) ? combined(result.map(upgraded)) : upgraded(result as Result);
+  const one = Array.isArray(result) ? combineResults(result.map(upgradeResult)) : upgradeResult(result as Result);
   if (format === 'junit') return renderJUnit(one);
   const settings = SETTING_FORMATS.find((name) => name === format);
   if (settings === undefined) return renderOne(one, format as Format, options);

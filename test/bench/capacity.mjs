@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import process from 'node:process';
 import { seededRandom } from '../../dist/common/base/random.js';
 import { measured } from '../../dist/harness/capacity/estimate.js';
-import { needsOf } from '../../dist/harness/capacity/needs.js';
+import { estimateUsage } from '../../dist/harness/capacity/needs.js';
 import { measureScenario } from './support/capacity-run.mjs';
 
 /** Loads of one draw. Their numbers of objects are spread from the fewest to the most. */
@@ -53,7 +53,7 @@ for (let load = 1; load <= LOADS; load++) {
     { ...scenario, durationS, flags: FLAGS },
     { binary, dataRoot: process.env.DATA_ROOT ?? tmpdir() },
   );
-  const needs = needsOf({
+  const needs = estimateUsage({
     nodes: 1,
     pods: 1,
     members: 1,

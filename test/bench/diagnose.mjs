@@ -25,7 +25,7 @@ import { hostTree } from '../../dist/harness/host/tree.js';
 import { findCause } from '../../dist/harness/assemble/diagnosis.js';
 import { watchCluster } from '../../dist/harness/diagnose/watch.js';
 import { diagnose } from '../../dist/harness/index.js';
-import { familyCounters } from '../../dist/harness/host/processes.js';
+import { processTreeCounters } from '../../dist/harness/host/processes.js';
 import { ETCDCTL, MEMORY, startCluster, stopCluster, undo } from './support/planted-cluster.mjs';
 
 const clock = realClock();
@@ -171,7 +171,7 @@ async function measureCost(pairs, seconds) {
   const cluster = await loadedCluster([], false);
   const control = connectControl({ endpoints: cluster.endpoints });
   const found = { without: { cpuMs: 0, slices: [] }, with: { cpuMs: 0, slices: [] } };
-  const cpuMs = () => cluster.members.reduce((sum, { pid }) => sum + familyCounters(hostTree(), pid).cpuMs, 0);
+  const cpuMs = () => cluster.members.reduce((sum, { pid }) => sum + processTreeCounters(hostTree(), pid).cpuMs, 0);
   try {
     for (let i = 0; i < 2 * pairs; i++) {
       // The order changes, so that a trend of the machine does not favour one side.

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { changeBetween } from '../../dist/harness/cluster/metrics/readings.js';
-import { latencyOfBuckets } from '../../dist/harness/results/run/buckets.js';
+import { latencyFromBuckets } from '../../dist/harness/results/run/buckets.js';
 import { formatBytes } from '../../dist/harness/results/run/index.js';
 import { etcdmark } from './support/etcdmark.mjs';
 import { fillCluster, limitsOf, withPlane } from './support/real-cluster.mjs';
@@ -22,7 +22,7 @@ async function measure(cluster) {
   await Promise.all([compaction, cluster.churn(3, { rollouts: 10, jobs: 10 })]);
   const last = await cluster.read();
   const { walFsync, backendCommit, seconds } = changeBetween(first, last);
-  const [walMs, commitMs] = [walFsync, backendCommit].map((buckets) => latencyOfBuckets(buckets).p99);
+  const [walMs, commitMs] = [walFsync, backendCommit].map((buckets) => latencyFromBuckets(buckets).p99);
   const writesPerS = ((await cluster.revision()) - from) / seconds;
   return { walMs, commitMs, writesPerS, fileBytes: last.values.dbSizeBytes };
 }

@@ -15,8 +15,8 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { changeBetween } from '../../dist/harness/cluster/metrics/readings.js';
-import { batchPages, commitPages, compactionOf } from '../../dist/harness/judge/disk/writes.js';
-import { latencyOfBuckets } from '../../dist/harness/results/run/buckets.js';
+import { batchPages, commitPages, estimateCompaction } from '../../dist/harness/judge/disk/writes.js';
+import { latencyFromBuckets } from '../../dist/harness/results/run/buckets.js';
 import { commitsInTrace, STRACE } from './support/commits-in-trace.mjs';
 import { etcdmark, scratch } from './support/etcdmark.mjs';
 import { ageCluster, PRIORITY, watchCluster } from './support/real-cluster.mjs';
@@ -74,7 +74,7 @@ const TRIALS = {
   async etcd(path) {
     const { first, last, writes } = await watch(path);
     const { walFsync, backendCommit, seconds, values } = changeBetween(first, last);
-    const [walFsyncMs, backendCommitMs] = [walFsync, backendCommit].map(latencyOfBuckets);
+    const [walFsyncMs, backendCommitMs] = [walFsync, backendCommit].map(latencyFromBuckets);
     return { walFsyncMs, backendCommitMs, writesPerS: writes / seconds, ...values };
   },
   probe: (path) => etcdmark('probe', path, '--nodes', args.nodes, '--pods', args.pods),
@@ -122,7 +122,7 @@ if (args.trace) {
     return commitsInTrace(file, await watch(scratch, [...STRACE, file]));
   });
   const { databaseBytes, compaction, compacting, usual } = traced;
-  const size = compactionOf(databaseBytes, compaction.revisions / INTERVAL_S);
+  const size = estimateCompaction(databaseBytes, compaction.revisions / INTERVAL_S);
   const ours = Array.from(
     { length: size.batches + size.rewrites },
     (_, i) => commitPages(0).length + batchPages(size, i).length,

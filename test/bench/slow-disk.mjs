@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { environmentOf } from '../../dist/harness/host/environment.js';
+import { collectEnvironment } from '../../dist/harness/host/environment.js';
 import { loadProfile } from '../../dist/harness/runner/index.js';
 import { measureRun } from '../../dist/harness/tasks/measure-run.js';
 import { startTarget } from '../../dist/harness/cluster/index.js';
@@ -37,7 +37,7 @@ for (const diskModel of MODELS) {
       client: 'lean',
       clock,
       command: `slow-disk ${target.diskModel}`,
-      environment: environmentOf('bench'),
+      environment: collectEnvironment('bench'),
       facts: {},
       leaveKeys: true,
       ...(seconds === undefined ? {} : { durationS: seconds }),

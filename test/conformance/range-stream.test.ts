@@ -18,7 +18,7 @@ import { codecs } from '../../src/common/wire/messages/index.ts';
 import { connectControl, type ControlClient } from '../../src/harness/cluster/control/index.ts';
 import { httpGet, type Target } from '../../src/harness/cluster/index.ts';
 import { connectLoadClient } from '../../src/harness/runner/client/index.ts';
-import { addressOf } from '../../src/harness/runner/client/lean.ts';
+import { parseAddress } from '../../src/harness/runner/client/lean.ts';
 import { from, versionOfBinary } from '../support/peer-version.ts';
 import { startServers, type ServerPair } from './servers.ts';
 
@@ -58,7 +58,7 @@ async function fill(target: Target): Promise<Side> {
     const perTxn = Math.min(100, Math.floor(1e6 / valueBytes));
     while (puts.length > 0) await control.txn({ success: puts.splice(0, perTxn) });
   }
-  const endpoints = target.endpoints.map(addressOf);
+  const endpoints = target.endpoints.map(parseAddress);
   // A small window stops the server soon after the client pauses.
   const limits = { streamWindowBytes: 65_535 };
   const pool = new ClientPool({ endpoints, connections: 1, clock: realClock(), network: tcpNetwork(), limits });

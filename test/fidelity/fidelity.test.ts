@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadProfile, profileNames } from '../../src/harness/runner/index.ts';
-import { keyspaceOf, modelOf, newLedger } from '../../src/harness/workload/index.ts';
+import { buildKeyspace, startModel, newLedger } from '../../src/harness/workload/index.ts';
 import type { Source } from '../../src/harness/workload/index.ts';
 import { PODS, constant, profileOf } from '../harness/workload/profiles.ts';
 import { Store } from '../harness/workload/store.ts';
@@ -63,8 +63,8 @@ describe('the profiles compared with a real kube-apiserver', () => {
     const source = { model: 'pod', object: 'pod', ownerObject: 'job', statusWrites: 2, events: 0 };
     const times = { bindAfter: '1s', statusEvery: '1s', runFor: '1s' };
     const profile = profileOf({ objects: { pod: PODS, job }, sources: [{ name: 's', arrivals, ...source, ...times }] });
-    const context = { keyspace: keyspaceOf(profile, '/registry', 1), ledger: newLedger(), mayCompact: true };
-    const script = modelOf(profile.sources[0]!, context)({ atMs: 0, source: 0, sequence: 0, object: 0, chance: 0 });
+    const context = { keyspace: buildKeyspace(profile, '/registry', 1), ledger: newLedger(), mayCompact: true };
+    const script = startModel(profile.sources[0]!, context)({ atMs: 0, source: 0, sequence: 0, object: 0, chance: 0 });
     const { calls } = walk(script, new Store(), context.ledger);
     const deeds = (resource: string): string[] =>
       calls.flatMap((call) => (call.class.endsWith(` ${resource}`) ? [call.class.split(' ')[0]!] : []));

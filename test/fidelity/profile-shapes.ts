@@ -1,5 +1,5 @@
 /** Finds the shapes of all requests of a profile, by running its models with a store in memory. */
-import { keyspaceOf, modelOf, newLedger, watchRequest } from '../../src/harness/workload/index.ts';
+import { buildKeyspace, startModel, newLedger, watchRequest } from '../../src/harness/workload/index.ts';
 import type { Call, Keyspace, Operation, Profile, Source } from '../../src/harness/workload/index.ts';
 import { METHODS } from '../../src/common/api/index.ts';
 import type { MessageInput, MessageName } from '../../src/common/api/index.ts';
@@ -19,7 +19,7 @@ const WATCH_METADATA = new Map([['hasleader', 'true']]);
 
 /** Maps each shape to the sources and watches that send it. */
 export function shapesOfProfile(profile: Profile, leaveOut: ReadonlySet<Source['model']>): Map<string, string[]> {
-  const keyspace = keyspaceOf(profile, PREFIX, 1);
+  const keyspace = buildKeyspace(profile, PREFIX, 1);
   const names: KeyNames = { prefixes: new Set(keyspace.objects.map(({ resourcePrefix }) => resourcePrefix)) };
   const shapes = new Map<string, string[]>();
   const add = (who: string, shape: string): void => {
@@ -59,7 +59,7 @@ function callsOf(profile: Profile, source: Source, number: number, keyspace: Key
       ledger.acknowledged({ kind: 'create', space: space.number, object }, store.revision);
     }
   }
-  const model = modelOf(source, { keyspace, ledger, mayCompact: true });
+  const model = startModel(source, { keyspace, ledger, mayCompact: true });
   return Array.from({ length: OPERATIONS }, (_, n): Operation => {
     // Two operations per object: one before it exists and one after.
     const object = (n >> 1) % Math.max(1, countOf(profile, source));

@@ -9,7 +9,7 @@ import { runResult } from '../../src/harness/assemble/run.ts';
 import { answered } from '../../src/harness/report/index.ts';
 import type { MeasuredRun, Run } from '../../src/harness/results/run/index.ts';
 import { readResult } from '../../src/harness/store/read-result.ts';
-import { upgraded } from '../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../src/harness/store/upgrade.ts';
 import { ServerProcess } from '../server/e2e/clusters/support/server-process.ts';
 import { runCli } from '../support/cli.ts';
 import { freePort } from '../support/real-etcd.ts';
@@ -62,7 +62,7 @@ describe.each(withStoredResults)('release %s', (release) => {
     'needs only one upgrade of %s',
     async (name) => {
       const read = await readResult(at(name));
-      expect(upgraded(read)).toEqual(read);
+      expect(upgradeResult(read)).toEqual(read);
     },
   );
 

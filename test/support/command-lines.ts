@@ -1,5 +1,5 @@
 /** Reads printed command lines as a shell and etcdmark would. */
-import { typedTexts, valuesOf } from '../../src/harness/cli/command-line.ts';
+import { parseRawValues, parseValues } from '../../src/harness/cli/command-line.ts';
 import { GLOBAL_OPTIONS } from '../../src/harness/cli/global-options.ts';
 import { existingDirectory, type OptionTable, type Values } from '../../src/harness/tasks/options.ts';
 import { COMMANDS } from './commands.ts';
@@ -16,7 +16,7 @@ export function parseOptions<Table extends OptionTable>(
   argv: readonly string[],
   command: string,
 ): Values<Table> {
-  return valuesOf(table, typedTexts(table, argv, command));
+  return parseValues(table, parseRawValues(table, argv, command));
 }
 
 export function optionsOf(name: string): OptionTable {

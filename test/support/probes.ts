@@ -1,9 +1,9 @@
 /** A synthetic Probe for each recipe. */
 import type { Probe } from '../../src/harness/results/run/index.ts';
-import { latencyOf } from '../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../src/harness/results/histogram.ts';
 import { buildProbe } from './run-builder.ts';
 
-const spread = (ms: number) => latencyOf(Array.from({ length: 1000 }, (_, i) => ms * (1 + (i % 50) / 50)));
+const spread = (ms: number) => latencyFromDurations(Array.from({ length: 1000 }, (_, i) => ms * (1 + (i % 50) / 50)));
 export const second = (t: number, ms: number, count = 100) => ({ t, count, p50: ms, p99: 2 * ms, max: 3 * ms });
 
 export const wal = buildProbe({

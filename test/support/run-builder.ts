@@ -12,7 +12,7 @@ import type {
   RunEvent,
   SeriesPoint,
 } from '../../src/harness/results/run/index.ts';
-import { combineLatencies, latencyOf } from '../../src/harness/results/histogram.ts';
+import { combineLatencies, latencyFromDurations } from '../../src/harness/results/histogram.ts';
 
 export interface RunShape {
   readonly seed?: number;
@@ -184,7 +184,7 @@ export function buildProbe(shape: ProbeShape = {}): Probe {
 
 /** `count` samples of a lognormal distribution. */
 function drawLatency(random: Random, count: number, medianMs: number, sigma: number): Latency {
-  return latencyOf(Array.from({ length: count }, () => medianMs * Math.exp(sigma * normal(random))));
+  return latencyFromDurations(Array.from({ length: count }, () => medianMs * Math.exp(sigma * normal(random))));
 }
 
 function buildLoad(

@@ -12,7 +12,7 @@ export interface Dimension {
 }
 
 /** Builds a factor lookup. Each key lists the spellings of one unit, separated by spaces. */
-function units(factors: Readonly<Record<string, number>>): Dimension['factorOf'] {
+function unitTable(factors: Readonly<Record<string, number>>): Dimension['factorOf'] {
   const bySpelling = new Map(
     Object.entries(factors).flatMap(([spellings, factor]) => spellings.split(' ').map((one) => [one, factor] as const)),
   );
@@ -20,7 +20,7 @@ function units(factors: Readonly<Record<string, number>>): Dimension['factorOf']
 }
 
 export const DURATION_MS: Dimension = {
-  factorOf: units({
+  factorOf: unitTable({
     ns: 1e-6,
     'us μs usec microsecond microseconds': 1e-3,
     'ms msec msecs millisecond milliseconds': 1,
@@ -35,7 +35,7 @@ export const DURATION_MS: Dimension = {
 
 /** As in Kubernetes, `G` is a power of 1000 and `Gi` one of 1024. */
 export const SIZE_BYTES: Dimension = {
-  factorOf: units({
+  factorOf: unitTable({
     'b byte bytes': 1,
     'k kb': 1e3,
     'm mb': 1e6,
@@ -51,12 +51,12 @@ export const SIZE_BYTES: Dimension = {
 };
 
 export const NUMBER: Dimension = {
-  factorOf: units({ '': 1, k: 1e3, m: 1e6 }),
+  factorOf: unitTable({ '': 1, k: 1e3, m: 1e6 }),
   ambiguous: { unit: 'm', readings: (amount) => `${amount * 1e6} or, as in Kubernetes, ${amount / 1e3}` },
 };
 export const COUNT: Dimension = { ...NUMBER, isWhole: true };
 /** `5%` is 0.05. */
-export const SHARE: Dimension = { factorOf: units({ '% percent': 0.01 }) };
+export const SHARE: Dimension = { factorOf: unitTable({ '% percent': 0.01 }) };
 export const RATE_PER_S = perSecond(NUMBER);
 export const BYTES_PER_S = perSecond(SIZE_BYTES);
 
@@ -89,12 +89,12 @@ export function parseQuantity(text: string, dimension: Dimension, where?: string
   for (const [, digits = '', exponent = '', rest = ''] of parts) {
     const unit = rest.trim();
     const factor = dimension.factorOf(unit.toLowerCase());
-    const readings = readingsOf(digits, dimension.isWhole === true && factor === 1 && exponent === '');
+    const readings = listInterpretations(digits, dimension.isWhole === true && factor === 1 && exponent === '');
     if (factor === undefined || readings.length === 0) return undefined;
     if (readings.length > 1) throw ambiguity(readings.map((one) => `${Number(one)}${exponent}${unit}`).join(' or '));
     const amount = Number(`${readings[0]}${exponent}`);
     if (unit === dimension.ambiguous?.unit) throw ambiguity(dimension.ambiguous.readings(amount));
-    sum += withoutNoise(amount * factor);
+    sum += stripFloatNoise(amount * factor);
   }
   return Number.isFinite(sum) ? sum : undefined;
 }
@@ -103,7 +103,7 @@ export function parseQuantity(text: string, dimension: Dimension, where?: string
 export function parseInUnit(text: string, dimension: Dimension, unit: string, where?: string): number | undefined {
   const factor = dimension.factorOf(unit.toLowerCase()) ?? 1;
   const value = parseQuantity(text, dimension, where);
-  if (value !== undefined) return withoutNoise(value / factor);
+  if (value !== undefined) return stripFloatNoise(value / factor);
   // For a value in MiB, `20M` does not mean 20 million MiB.
   if (factor !== 1 && /[km]\s*$/i.test(text)) return undefined;
   return parseQuantity(text, dimension.isWhole === true && factor === 1 ? COUNT : NUMBER, where);
@@ -115,7 +115,7 @@ export function mayBeThousands(digits: string): boolean {
 }
 
 /** Every possible interpretation of the digits, in JavaScript notation. */
-function readingsOf(digits: string, isWhole: boolean): string[] {
+function listInterpretations(digits: string, isWhole: boolean): string[] {
   const decimal = digits.replace(',', '.');
   if (mayBeThousands(digits)) {
     const thousands = digits.replace(/\D/, '');
@@ -129,7 +129,7 @@ function readingsOf(digits: string, isWhole: boolean): string[] {
 }
 
 /** Removes floating-point noise, as in 1.1 × 1000 = 1100.0000000000002. A value that really has many digits is unchanged. */
-function withoutNoise(value: number): number {
+function stripFloatNoise(value: number): number {
   const short = Number(value.toPrecision(12));
   return Math.abs(short - value) <= value * 2 * Number.EPSILON ? short : value;
 }

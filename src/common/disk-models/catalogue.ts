@@ -2,35 +2,35 @@
 import { definedOf } from '../base/defined.ts';
 import { UsageError } from '../base/errors.ts';
 import { flatLimit, lognormal, type DiskModel, type LimitModel } from './model.ts';
-import { assertCreatable, productOf, volumeName } from './volume-names.ts';
+import { assertCreatable, parseVolumeName, volumeName } from './volume-names.ts';
 import { sizedVolume, VOLUME_TYPES, type Speed, type Volume, type VolumeType } from './volume-types.ts';
 
 // Amazon EBS and instance stores
 
 const EC2_GUIDE = VOLUME_TYPES.gp3.source;
-const GP_MEASURED =
+const GP_BENCHMARK_SOURCE =
   'fio on gp2 and gp3, undated: https://www.besthub.dev/articles/why-upgrading-ebs-volumes-boosted-etcd-write-performance-and-what-still-limits-it-5d6d8d0fac94';
-const OCP_MEASURED =
+const OPENSHIFT_BENCHMARK_SOURCE =
   'etcd-perf on EBS and on an instance store, undated: https://github.com/mtulio/mtulio.labs/blob/fab50d1e98e8/docs/playbooks/openshift/ocp-aws-disk-ephemeral.md';
-const SAVED_MEASURED =
+const BURST_BENCHMARK_SOURCE =
   'fio on gp3 and io2, showing a one-second burst allowance, 2020: https://github.com/miztiik/ebs-gp3-perf/tree/586f626d7330/fio_results';
-/** Every run in `SAVED_MEASURED` exceeded its limit by 0.99 s of I/O, as did a 3,000 IOPS gp3 in bitofsky/aws-ebs-benchmark (2021). */
-const EBS_SAVED_S = 1;
+/** Every run in `BURST_BENCHMARK_SOURCE` exceeded its limit by 0.99 s of I/O, as did a 3,000 IOPS gp3 in bitofsky/aws-ebs-benchmark (2021). */
+const EBS_BURST_ALLOWANCE_S = 1;
 /** The access date of undated sources. */
-const READ = '2026-12';
+const SOURCES_ACCESSED = '2026-12';
 const MIB = 1 << 20;
-const GP2_MOST_GIB = 16_384;
+const GP2_MAX_GIB = 16_384;
 const GP2_CREDITS = 5_400_000;
 const GP2_WRITE_BYTES = 256 * 1024;
 /** The note for models whose latencies are only claimed by the provider. */
-const PROMISE = 'Latencies are based on the provider’s claims. Probe the volume to verify them.';
+const PROVIDER_CLAIM_NOTE = 'Latencies are based on the provider’s claims. Probe the volume to verify them.';
 
 /** Marks a model that covers a whole product class, and so cannot give a verdict on one product. */
-function ofClass(spread = 'performance varies by product'): Pick<DiskModel, 'objection'> {
+function productClassCaveat(spread = 'performance varies by product'): Pick<DiskModel, 'objection'> {
   return { objection: { verdict: 'inconclusive', text: `${spread}, so probe the actual drive` } };
 }
 
-/** Device writes per fdatasync of a growing file, counted on gp2 (GP_MEASURED). */
+/** Device writes per fdatasync of a growing file, counted on gp2 (GP_BENCHMARK_SOURCE). */
 const WRITES_PER_SYNC = 2.13;
 
 /**
@@ -56,8 +56,8 @@ function gp2(sizeGiB: number): DiskModel {
   return {
     name: `gp2:${sizeGiB}GiB`,
     title: `EBS gp2, ${sizeGiB} GiB, starting with full burst credits`,
-    asOf: READ,
-    sources: [EC2_GUIDE, GP_MEASURED],
+    asOf: SOURCES_ACCESSED,
+    sources: [EC2_GUIDE, GP_BENCHMARK_SOURCE],
     confidence: 'medium',
     writesPerSync: WRITES_PER_SYNC,
     bytesPerS: throughput * MIB,
@@ -67,26 +67,26 @@ function gp2(sizeGiB: number): DiskModel {
 }
 
 /** Applies the defaults for what a name omits: 3,000 IOPS, or 100 GiB if performance depends on size. */
-function namedVolume(type: VolumeType, given: Partial<Volume> = {}): Volume {
+function volumeWithDefaults(type: VolumeType, given: Partial<Volume> = {}): Volume {
   return sizedVolume(type, { sizeGiB: 100, iops: 3000, mibPerS: 0 }, given);
 }
 
-function limitsOf({ iops, mibPerS }: Speed): Pick<DiskModel, 'bytesPerS' | 'limits'> {
+function buildSpeedLimits({ iops, mibPerS }: Speed): Pick<DiskModel, 'bytesPerS' | 'limits'> {
   return { bytesPerS: mibPerS * MIB, limits: [flatLimit('writes', iops), flatLimit('bytes', mibPerS * MIB)] };
 }
 
-function gp3(speed: Speed = namedVolume(VOLUME_TYPES.gp3)): DiskModel {
+function gp3(speed: Speed = volumeWithDefaults(VOLUME_TYPES.gp3)): DiskModel {
   return {
     name: 'gp3',
     title: `EBS gp3, ${speed.iops.toLocaleString('en')} IOPS`,
-    asOf: READ,
-    sources: [EC2_GUIDE, GP_MEASURED, SAVED_MEASURED],
+    asOf: SOURCES_ACCESSED,
+    sources: [EC2_GUIDE, GP_BENCHMARK_SOURCE, BURST_BENCHMARK_SOURCE],
     confidence: 'medium',
     note: 'Assumes a dedicated volume.',
     writesPerSync: WRITES_PER_SYNC,
     latency: lognormal(660, 0.33, 0.001, 3, 6),
-    ...limitsOf(speed),
-    savedS: EBS_SAVED_S,
+    ...buildSpeedLimits(speed),
+    savedS: EBS_BURST_ALLOWANCE_S,
   };
 }
 
@@ -98,33 +98,33 @@ const GP3_BUSY: DiskModel = {
   },
   name: 'gp3-busy',
   title: 'EBS gp3, root volume shared with other processes',
-  sources: [EC2_GUIDE, OCP_MEASURED, SAVED_MEASURED],
+  sources: [EC2_GUIDE, OPENSHIFT_BENCHMARK_SOURCE, BURST_BENCHMARK_SOURCE],
   note: 'Assumes light competing I/O. To simulate heavy I/O, use run --neighbour image-pull.',
   latency: lognormal(800, 0.7, 0.001, 5, 20),
 };
 
-function provisioned(kind: 'io1' | 'io2', speed: Speed = namedVolume(VOLUME_TYPES[kind])): DiskModel {
+function provisionedIopsModel(kind: 'io1' | 'io2', speed: Speed = volumeWithDefaults(VOLUME_TYPES[kind])): DiskModel {
   const blockExpress = kind === 'io2';
   return {
     name: kind,
     title: `EBS ${kind}${blockExpress ? ' Block Express' : ''}, ${speed.iops.toLocaleString('en')} IOPS`,
-    asOf: READ,
-    sources: [VOLUME_TYPES[kind].source, ...(blockExpress ? [SAVED_MEASURED] : [])],
+    asOf: SOURCES_ACCESSED,
+    sources: [VOLUME_TYPES[kind].source, ...(blockExpress ? [BURST_BENCHMARK_SOURCE] : [])],
     confidence: 'low',
-    note: PROMISE,
+    note: PROVIDER_CLAIM_NOTE,
     writesPerSync: WRITES_PER_SYNC,
     latency: blockExpress ? lognormal(600, 0.25, 0.0001, 2, 5) : lognormal(800, 0.7, 0.001, 5, 20),
-    ...limitsOf(speed),
-    ...(blockExpress && { savedS: EBS_SAVED_S }),
+    ...buildSpeedLimits(speed),
+    ...(blockExpress && { savedS: EBS_BURST_ALLOWANCE_S }),
   };
 }
 
 const INSTANCE_STORE: DiskModel = {
-  ...ofClass(),
+  ...productClassCaveat(),
   name: 'instance-nvme',
   title: 'Instance store or Local SSD (NVMe)',
-  asOf: READ,
-  sources: [OCP_MEASURED],
+  asOf: SOURCES_ACCESSED,
+  sources: [OPENSHIFT_BENCHMARK_SOURCE],
   confidence: 'medium',
   note: 'Data is lost when the instance stops. Use only if members are replaced rather than restarted.',
   writesPerSync: WRITES_PER_SYNC,
@@ -137,8 +137,8 @@ const AWS_MODELS: readonly DiskModel[] = [
   gp2(100),
   gp3(),
   GP3_BUSY,
-  provisioned('io1'),
-  provisioned('io2'),
+  provisionedIopsModel('io1'),
+  provisionedIopsModel('io2'),
   INSTANCE_STORE,
 ];
 
@@ -150,14 +150,14 @@ const AZURE_DOCS = 'https://github.com/MicrosoftDocs/azure-docs/blob';
 const AZURE_PREMIUM = `Microsoft, 2019-10: ${AZURE_DOCS}/0782c5b39bdb/includes/disk-storage-premium-ssd-sizes.md`;
 const AZURE_STANDARD = `Microsoft, 2019-03: ${AZURE_DOCS}/132b418f5627/includes/disk-storage-standard-ssd-sizes.md`;
 
-const cloud = { confidence: 'low', note: PROMISE, writesPerSync: WRITES_PER_SYNC } as const;
+const cloud = { confidence: 'low', note: PROVIDER_CLAIM_NOTE, writesPerSync: WRITES_PER_SYNC } as const;
 
 function persistentDisk(name: string, title: string, writesPerS: number, bytesPerS: number): DiskModel {
   return {
     ...cloud,
     name,
     title,
-    asOf: READ,
+    asOf: SOURCES_ACCESSED,
     sources: [GOOGLE],
     bytesPerS,
     latency: lognormal(1200, 0.4, 0.001, 5, 20),
@@ -196,13 +196,13 @@ function azurePremium({ name, baseline, megabytesPerS }: PremiumSize): DiskModel
   };
 }
 
-function googleSsd(name: 'pd-ssd' | 'pd-balanced', volume: Volume = namedVolume(VOLUME_TYPES[name])): DiskModel {
+function googleSsd(name: 'pd-ssd' | 'pd-balanced', volume: Volume = volumeWithDefaults(VOLUME_TYPES[name])): DiskModel {
   const title = `Persistent Disk ${name === 'pd-ssd' ? 'SSD' : 'balanced'}, ${volume.sizeGiB} GiB`;
-  const note = `${PROMISE} All disks of this type on an instance share the same limits.`;
+  const note = `${PROVIDER_CLAIM_NOTE} All disks of this type on an instance share the same limits.`;
   return { ...persistentDisk(name, title, volume.iops, volume.mibPerS * MIB), note };
 }
 
-function azurePremiumV2({ iops, mibPerS }: Speed = namedVolume(VOLUME_TYPES['azure-premium-v2'])): DiskModel {
+function azurePremiumV2({ iops, mibPerS }: Speed = volumeWithDefaults(VOLUME_TYPES['azure-premium-v2'])): DiskModel {
   const title = `Azure Premium SSD v2, ${iops.toLocaleString('en')} IOPS`;
   return {
     ...persistentDisk('azure-premium-v2', title, iops, mibPerS * MIB),
@@ -251,7 +251,7 @@ const local = { asOf: '2026-01', writesPerSync: WRITES_PER_SYNC, limits: [] } as
 const LOCAL_MODELS: readonly DiskModel[] = [
   {
     ...local,
-    ...ofClass(),
+    ...productClassCaveat(),
     name: 'nvme-plp',
     title: 'Enterprise NVMe with power-loss protection',
     sources: ['Small Datum, 2026-01: http://smalldatum.blogspot.com/2026/01/ssds-power-loss-protection-and-fsync.html'],
@@ -261,7 +261,9 @@ const LOCAL_MODELS: readonly DiskModel[] = [
   },
   {
     ...local,
-    ...ofClass('these drives lack power-loss protection and their published fsync p99 ranges from 0.24 to 11.7 ms'),
+    ...productClassCaveat(
+      'these drives lack power-loss protection and their published fsync p99 ranges from 0.24 to 11.7 ms',
+    ),
     name: 'nvme-consumer',
     title: 'Consumer NVMe without power-loss protection',
     asOf: '2025-05',
@@ -345,14 +347,14 @@ const UNLISTED: readonly DiskModel[] = [
 ];
 
 export function isUnlisted(name: string): boolean {
-  return UNLISTED.some((model) => model.name === productOf(name).product);
+  return UNLISTED.some((model) => model.name === parseVolumeName(name).product);
 }
 
 export const DISK_MODELS: readonly DiskModel[] = [...AWS_MODELS, ...GOOGLE_MODELS, ...AZURE_MODELS, ...LOCAL_MODELS];
 
 /** Finds a model by its name, for example `gp3`, `gp2:334GiB` or `gp3:6000iops:250MiB/s`. Throws UsageError. */
 export function findDiskModel(text: string): DiskModel {
-  const found = namedModel(text.trim().toLowerCase()) ?? orderedModel(text);
+  const found = namedModel(text.trim().toLowerCase()) ?? parseVolumeModel(text);
   if (found !== undefined) return found;
   const names = DISK_MODELS.map((model) => model.name).join(', ');
   throw new UsageError(
@@ -364,26 +366,29 @@ function namedModel(name: string): DiskModel | undefined {
   return [...DISK_MODELS, ...UNLISTED].find((model) => model.name === name);
 }
 
-const MODEL_OF_VOLUME = new Map(
+const MODEL_BUILDERS = new Map(
   Object.entries({
     gp3,
-    io1: (volume) => provisioned('io1', volume),
-    io2: (volume) => provisioned('io2', volume),
+    io1: (volume) => provisionedIopsModel('io1', volume),
+    io2: (volume) => provisionedIopsModel('io2', volume),
     'pd-ssd': (volume) => googleSsd('pd-ssd', volume),
     'pd-balanced': (volume) => googleSsd('pd-balanced', volume),
     'azure-premium-v2': azurePremiumV2,
   } satisfies Record<keyof typeof VOLUME_TYPES, (volume: Volume) => DiskModel>),
 );
 
-function orderedModel(text: string): DiskModel | undefined {
+function parseVolumeModel(text: string): DiskModel | undefined {
   const [kind = '', ...details] = text.split(':').map((part) => part.trim().toLowerCase());
-  const { type, given } = productOf(text);
+  const { type, given } = parseVolumeName(text);
   if (Object.keys(given).length < details.length) return undefined;
   if (kind === 'gp2') return gp2(gp2SizeGiB(given, text));
-  const modelOf = MODEL_OF_VOLUME.get(kind);
-  if (type === undefined || modelOf === undefined) return withStatedLimits(kind, details);
+  const buildModel = MODEL_BUILDERS.get(kind);
+  if (type === undefined || buildModel === undefined) return withStatedLimits(kind, details);
   assertCreatable(kind, type, given, text);
-  return { ...modelOf(namedVolume(type, given)), name: volumeName(kind, type, telling(type, given)) };
+  return {
+    ...buildModel(volumeWithDefaults(type, given)),
+    name: volumeName(kind, type, nonDefaultValues(type, given)),
+  };
 }
 
 /**
@@ -392,11 +397,11 @@ function orderedModel(text: string): DiskModel | undefined {
  */
 function withStatedLimits(kind: string, details: readonly string[]): DiskModel | undefined {
   const model = namedModel(kind);
-  const { given } = productOf(['', ...details].join(':'));
+  const { given } = parseVolumeName(['', ...details].join(':'));
   if (model === undefined || Object.keys(given).length < details.length) return undefined;
   const { iops, mibPerS } = given;
   if (iops === undefined && mibPerS === undefined) return model;
-  const { type, given: tier } = productOf(kind);
+  const { type, given: tier } = parseVolumeName(kind);
   if (tier.sizeGiB !== undefined || iops === 0 || mibPerS === 0) return undefined;
   if (type !== undefined) assertCreatable(kind, type, given, [kind, ...details].join(':'));
   const stated = [iops && flatLimit('writes', iops), mibPerS && flatLimit('bytes', mibPerS * MIB)].flatMap(
@@ -411,8 +416,8 @@ function withStatedLimits(kind: string, details: readonly string[]): DiskModel |
 }
 
 /** Keeps only the values that make performance differ from the default, so that `gp3:100GiB:3000iops` is named `gp3`. */
-function telling(type: VolumeType, given: Partial<Volume>): Partial<Volume> {
-  const [usual, volume] = [namedVolume(type), namedVolume(type, given)];
+function nonDefaultValues(type: VolumeType, given: Partial<Volume>): Partial<Volume> {
+  const [usual, volume] = [volumeWithDefaults(type), volumeWithDefaults(type, given)];
   if (type.perGiB !== undefined) return volume.sizeGiB === usual.sizeGiB ? {} : { sizeGiB: volume.sizeGiB };
   return definedOf({
     sizeGiB: given.iops === undefined && volume.iops < usual.iops ? volume.sizeGiB : undefined,
@@ -422,8 +427,8 @@ function telling(type: VolumeType, given: Partial<Volume>): Partial<Volume> {
 }
 
 function gp2SizeGiB({ sizeGiB = 100, iops, mibPerS }: Partial<Volume>, text: string): number {
-  if (sizeGiB <= GP2_MOST_GIB && iops === undefined && mibPerS === undefined) return sizeGiB;
+  if (sizeGiB <= GP2_MAX_GIB && iops === undefined && mibPerS === undefined) return sizeGiB;
   throw new UsageError(
-    `the volume '${text}' cannot be created, because gp2 performance depends only on its size (up to 16,384 GiB): use gp2:${Math.min(sizeGiB, GP2_MOST_GIB)}GiB`,
+    `the volume '${text}' cannot be created, because gp2 performance depends only on its size (up to 16,384 GiB): use gp2:${Math.min(sizeGiB, GP2_MAX_GIB)}GiB`,
   );
 }

@@ -8,15 +8,15 @@
  */
 export { flatLimit, type DiskModel, type LatencyModel, type LimitModel, type QuantilePoint } from './model.ts';
 export { DISK_MODELS, findDiskModel, isUnlisted } from './catalogue.ts';
-export { productOf, volumeName } from './volume-names.ts';
+export { parseVolumeName, volumeName } from './volume-names.ts';
 export {
   instancePricePerMonth,
-  machinesFor,
+  findInstanceTypes,
   PROVIDER_NAMES,
-  providerOf,
+  findProvider,
   PROVIDERS,
   throughputText,
-  type Machine,
+  type InstanceResources,
   type ProviderName,
 } from './providers.ts';
 export { pricePerMonth, sizedVolume, smallestVolume, type PriceList, type Speed, type Volume } from './volume-types.ts';

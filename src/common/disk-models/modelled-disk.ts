@@ -70,7 +70,7 @@ const SPIN_MS = 0.015;
  * The sleeper learns the oversleep that 30% of its waits stay below. A higher share would include waits of a preempted thread,
  * which say nothing about the timer, and the thread would then wake too early and spin on a busy machine.
  */
-const SHARE_BELOW = 0.3;
+const OVERSLEEP_QUANTILE = 0.3;
 /** The adjustment to the oversleep estimate after each sleep. */
 const STEP_MS = 0.002;
 
@@ -84,7 +84,7 @@ function sleeper(nowMs: () => number): Sleeper {
         const startMs = nowMs();
         Atomics.wait(word, 0, 0, askMs);
         const isOver = nowMs() - startMs - askMs > oversleepMs;
-        oversleepMs += STEP_MS * (isOver ? SHARE_BELOW : SHARE_BELOW - 1);
+        oversleepMs += STEP_MS * (isOver ? OVERSLEEP_QUANTILE : OVERSLEEP_QUANTILE - 1);
       }
       while (nowMs() < untilMs);
     },

@@ -23,7 +23,7 @@ export function modelledVolume(model: DiskModel): ModelledVolume {
   const episodes = episodeFactor(model);
   const admit: Admit = (nowMs, cost) =>
     limits.reduce((atMs, { limit, bucket }) => bucket.admit(atMs, cost[limit.unit]), nowMs);
-  const [afterStall, afterNeighbour] = [stallEnd(model), neighbourEnd(model, admit)];
+  const [afterStall, afterNeighbour] = [createStallDelay(model), createNeighbourDelay(model, admit)];
 
   const ratePerS = (nowMs: number): number => {
     if (lastMs !== undefined) {
@@ -51,10 +51,10 @@ export function modelledVolume(model: DiskModel): ModelledVolume {
 /** Charges every limit, and returns when all have admitted the request. */
 type Admit = (nowMs: number, cost: Readonly<Record<LimitModel['unit'], number>>) => number;
 /** Returns the earliest start time of an fsync that is due at `nowMs`. */
-type Obstacle = (nowMs: number, random: Random) => number;
+type StartDelay = (nowMs: number, random: Random) => number;
 
 /** Each volume has a random phase, so that the members of a cluster do not stall at the same time. */
-function stallEnd({ stalls }: DiskModel): Obstacle {
+function createStallDelay({ stalls }: DiskModel): StartDelay {
   if (stalls === undefined) return (nowMs) => nowMs;
   const periodMs = stalls.everyS * 1000;
   let originMs: number | undefined;
@@ -74,7 +74,7 @@ const NEIGHBOUR_AFTER_MS = 3000;
  * Competing writes reach the volume in one batch when they are synced, and the volume serves requests in arrival order. A writer that
  * falls behind continues as fast as the limits allow.
  */
-function neighbourEnd({ neighbour, bytesPerS }: DiskModel, admit: Admit): Obstacle {
+function createNeighbourDelay({ neighbour, bytesPerS }: DiskModel, admit: Admit): StartDelay {
   if (neighbour === undefined) return (nowMs) => nowMs;
   const steps = Math.max(1, neighbour.syncEvery);
   const [bytes, periodMs] = [steps * neighbour.stepBytes, (1000 * steps) / neighbour.stepsPerS];

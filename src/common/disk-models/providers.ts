@@ -1,17 +1,17 @@
 /** Each provider's disks, list prices and instance types, with the disk performance that the instances sustain without burst credits. */
 import type { PriceList, Volume } from './volume-types.ts';
-import { productOf } from './volume-names.ts';
+import { parseVolumeName } from './volume-names.ts';
 import { AWS_PRICES, MIB_PER_MB, MIB_PER_UNIT, roundedUp } from './volume-types.ts';
 
 export const PROVIDER_NAMES = ['aws', 'gcp', 'azure', 'metal'] as const;
 export type ProviderName = (typeof PROVIDER_NAMES)[number];
 
-export interface Machine extends Omit<Volume, 'sizeGiB'> {
+export interface InstanceResources extends Omit<Volume, 'sizeGiB'> {
   readonly cpus: number;
   readonly memoryBytes: number;
 }
 
-interface Instance extends Machine {
+interface Instance extends InstanceResources {
   readonly name: string;
   readonly family: string;
 }
@@ -112,22 +112,22 @@ export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
 };
 
 /** Returns the provider that offers all of these disks, if there is one. */
-export function providerOf(diskNames: readonly string[]): ProviderName | undefined {
+export function findProvider(diskNames: readonly string[]): ProviderName | undefined {
   if (diskNames.length === 0) return undefined;
   return PROVIDER_NAMES.find((provider) => diskNames.every((name) => PROVIDERS[provider].pattern.test(name)));
 }
 
 /** Formats a throughput in the unit that the provider sells, rounded up so that an order is never too small. */
 export function throughputText(diskName: string, mibPerS: number): string {
-  const unit = providerOf([productOf(diskName).product]) === 'azure' ? 'MB/s' : 'MiB/s';
+  const unit = findProvider([parseVolumeName(diskName).product]) === 'azure' ? 'MB/s' : 'MiB/s';
   return `${roundedUp(mibPerS / MIB_PER_UNIT[unit]).toLocaleString('en')} ${unit}`;
 }
 
 /** Returns the smallest sufficient instance type of each family, sorted by size. Without a disk name, the lower limits apply. */
-export function machinesFor(provider: ProviderName, need: Machine, diskName = ''): Instance[] {
+export function findInstanceTypes(provider: ProviderName, need: InstanceResources, diskName = ''): Instance[] {
   const keys = ['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const;
   const { families, familiesWith } = PROVIDERS[provider];
-  return (familiesWith?.get(productOf(diskName).product) ?? families)
+  return (familiesWith?.get(parseVolumeName(diskName).product) ?? families)
     .flatMap((types) => types.find((type) => keys.every((key) => type[key] >= need[key])) ?? [])
     .sort((a, b) => a.cpus - b.cpus);
 }

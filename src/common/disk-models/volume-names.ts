@@ -32,7 +32,11 @@ const SIZES_GIB = new Map(
 );
 
 /** Parses a volume name into its product and the values that it specifies. */
-export function productOf(text: string): { product: string; type: VolumeType | undefined; given: Partial<Volume> } {
+export function parseVolumeName(text: string): {
+  product: string;
+  type: VolumeType | undefined;
+  given: Partial<Volume>;
+} {
   const [name = '', ...details] = text.split(':');
   const product = name.trim().toLowerCase().replace('gp3-busy', 'gp3');
   const [bytes = 0, iops, bytesPerS] = [SIZE_BYTES, IOPS, BYTES_PER_S].map(
@@ -41,11 +45,11 @@ export function productOf(text: string): { product: string; type: VolumeType | u
   // No volume is smaller than 1 GiB, so `io2:5k` is not a size. Volumes have whole GiB.
   const sizeGiB = bytes < 1e9 ? SIZES_GIB.get(product) : Math.ceil(bytes / 2 ** 30);
   const type = new Map<string, VolumeType>(Object.entries(VOLUME_TYPES)).get(product);
-  const mibPerS = bytesPerS === undefined ? undefined : soldMiBPerS(bytesPerS / 2 ** 20, type);
+  const mibPerS = bytesPerS === undefined ? undefined : roundToProvisionedMiBPerS(bytesPerS / 2 ** 20, type);
   return { product, type, given: definedOf({ sizeGiB, iops, mibPerS }) };
 }
 
-function soldMiBPerS(mibPerS: number, type: VolumeType | undefined): number {
+function roundToProvisionedMiBPerS(mibPerS: number, type: VolumeType | undefined): number {
   if (type === undefined) return mibPerS;
   const { base, unit } = type;
   // AWS itself calls the 125 MiB/s of a default gp3 "125 MB/s".
@@ -61,7 +65,7 @@ export function volumeName(product: string, { unit }: VolumeType, { sizeGiB, iop
 
 /** Throws UsageError if the provider would reject the volume. The message suggests the closest valid name. */
 export function assertCreatable(product: string, type: VolumeType, given: Partial<Volume>, text: string): void {
-  const rule = brokenRule(type, given);
+  const rule = findViolatedRule(type, given);
   if (rule === undefined) return;
   // Treat the values as minimums, so that each can be raised to fit the others.
   const { sizeGiB, iops, mibPerS } = sizedVolume(type, { sizeGiB: 0, iops: 0, mibPerS: 0, ...given });
@@ -78,7 +82,7 @@ export function assertCreatable(product: string, type: VolumeType, given: Partia
 }
 
 /** Describes the provider's rule that `given` violates, as a predicate whose subject is the product. */
-function brokenRule(type: VolumeType, given: Partial<Volume>): string | undefined {
+function findViolatedRule(type: VolumeType, given: Partial<Volume>): string | undefined {
   const { base, least, most, ratios, unit } = type;
   const { sizeGiB, iops, mibPerS } = given;
   const count = (value: number): string => value.toLocaleString('en');

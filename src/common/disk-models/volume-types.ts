@@ -137,10 +137,10 @@ export const AWS_PRICES: PriceList = {
 };
 
 /** Tolerance for floating-point error in products such as 0.28 × 25. */
-const NOISE = 1e-9;
-export const roundedUp = (value: number): number => Math.ceil(value - NOISE);
-const roundedDown = (value: number): number => Math.floor(value + NOISE);
-const within = (value: number, least: number, most: number): number => Math.max(least, Math.min(most, value));
+const EPSILON = 1e-9;
+export const roundedUp = (value: number): number => Math.ceil(value - EPSILON);
+const roundedDown = (value: number): number => Math.floor(value + EPSILON);
+const clamp = (value: number, least: number, most: number): number => Math.max(least, Math.min(most, value));
 
 /** Returns the IOPS needed for a throughput, on a type whose performance is provisioned separately from size. */
 function iopsForThroughput({ ratios, slowerAbove }: VolumeType, mibPerS: number): number {
@@ -148,7 +148,7 @@ function iopsForThroughput({ ratios, slowerAbove }: VolumeType, mibPerS: number)
   return roundedUp(mibPerS / mibPerSPerIops);
 }
 
-function throughputOfIops({ ratios, slowerAbove }: VolumeType, iops: number): number {
+function throughputForIops({ ratios, slowerAbove }: VolumeType, iops: number): number {
   const mibPerS = iops * ratios!.mibPerSPerIops;
   return Math.min(mibPerS, slowerAbove ? Math.max(slowerAbove.mibPerS, iops * slowerAbove.mibPerSPerIops) : Infinity);
 }
@@ -161,10 +161,10 @@ export function sizedVolume(type: VolumeType, need: Volume, given: Partial<Volum
   const { base, least, most, perGiB, ratios } = type;
   const unitMiB = MIB_PER_UNIT[type.unit];
   const wanted = { ...need, ...given };
-  const wantedIops = within(roundedUp(wanted.iops), least.iops, most.iops);
-  const wantedMiBPerS = within(roundedUp(wanted.mibPerS / unitMiB) * unitMiB, base.mibPerS, most.mibPerS);
+  const wantedIops = clamp(roundedUp(wanted.iops), least.iops, most.iops);
+  const wantedMiBPerS = clamp(roundedUp(wanted.mibPerS / unitMiB) * unitMiB, base.mibPerS, most.mibPerS);
   const sizeFrom = (forSpeedGiB: number): number =>
-    within(roundedUp(given.sizeGiB ?? Math.max(need.sizeGiB, forSpeedGiB)), least.sizeGiB, most.sizeGiB);
+    clamp(roundedUp(given.sizeGiB ?? Math.max(need.sizeGiB, forSpeedGiB)), least.sizeGiB, most.sizeGiB);
   const throughputFrom = (mibPerS: number): number => Math.min(most.mibPerS, roundedDown(mibPerS / unitMiB) * unitMiB);
   if (perGiB !== undefined) {
     const sizeGiB = sizeFrom(
@@ -180,8 +180,8 @@ export function sizedVolume(type: VolumeType, need: Volume, given: Partial<Volum
   const forThroughput = given.iops === undefined ? iopsForThroughput(type, wantedMiBPerS) : 0;
   const orderedIops = Math.max(wantedIops, forThroughput);
   const sizeGiB = sizeFrom(orderedIops > base.iops ? orderedIops / iopsPerGiB : 0);
-  const iops = within(orderedIops, least.iops, sizeGiB * iopsPerGiB);
-  const possibleMiBPerS = throughputFrom(throughputOfIops(type, iops));
+  const iops = clamp(orderedIops, least.iops, sizeGiB * iopsPerGiB);
+  const possibleMiBPerS = throughputFrom(throughputForIops(type, iops));
   return { sizeGiB, iops, mibPerS: base.mibPerS === 0 ? possibleMiBPerS : Math.min(wantedMiBPerS, possibleMiBPerS) };
 }
 
@@ -196,7 +196,7 @@ export function pricePerMonth(price: Price, { sizeGiB, iops, mibPerS }: Volume, 
   const bands = [{ aboveIops: free.iops, perIops }, ...tiers];
   const forIops = bands
     .map(
-      (band, i) => band.perIops * within(iops - band.aboveIops, 0, (bands[i + 1]?.aboveIops ?? iops) - band.aboveIops),
+      (band, i) => band.perIops * clamp(iops - band.aboveIops, 0, (bands[i + 1]?.aboveIops ?? iops) - band.aboveIops),
     )
     .reduce((sum, part) => sum + part);
   return perVolume + perGiB * sizeGiB + forIops + perMiBPerS * (mibPerS - free.mibPerS);

@@ -1,12 +1,12 @@
 /** Builds the etcd setting recommendations that are stored in results. */
-import { capacity } from '../judge/capacity.ts';
-import type { Case } from '../judge/evidence.ts';
+import { adviseCapacity } from '../judge/capacity.ts';
+import type { AdviceInput } from '../judge/evidence.ts';
 import { timeouts, timeoutsForPeers, type ProbedPeer } from '../judge/timeouts.ts';
 import type { Probe, Recommendation } from '../results/run/index.ts';
 import { recommendation } from '../wording/settings.ts';
 
-export function runRecommendations(context: Case): Recommendation[] {
-  return [...timeouts(context), ...capacity(context)].map(recommendation);
+export function runRecommendations(context: AdviceInput): Recommendation[] {
+  return [...timeouts(context), ...adviseCapacity(context)].map(recommendation);
 }
 
 export function peerTimeouts(probes: readonly Probe[], peers: readonly ProbedPeer[]): Recommendation[] {

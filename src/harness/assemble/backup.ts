@@ -2,13 +2,16 @@
 import { type BackupEvidence, judgeBackup } from '../judge/index.ts';
 import type { BackupDocument } from '../results/documents.ts';
 import { worstVerdict } from '../results/run/index.ts';
-import { wordedBackup } from '../wording/backup.ts';
+import { describeBackupRuling } from '../wording/backup.ts';
 
 /** A backup fails if its key count is below `minShare` of the largest other backup's. */
-export function backupResult(all: Record<'previous' | 'beside', BackupEvidence[]>, minShare: number): BackupDocument {
+export function buildBackupResult(
+  all: Record<'previous' | 'beside', BackupEvidence[]>,
+  minShare: number,
+): BackupDocument {
   const files = all.beside.map((one) => ({
     file: one.file,
-    ...wordedBackup(judgeBackup(one, all, minShare)),
+    ...describeBackupRuling(judgeBackup(one, all, minShare)),
     ...one.figures,
     ...(one.restored && { restoreS: one.restored.restoreS }),
   }));

@@ -4,11 +4,11 @@ import type { NightNote, NightReason } from '../judge/gate/newest.ts';
 import { comparedFigures } from '../judge/gate/run-figures.ts';
 import type { Comparison, Reason } from '../results/gate.ts';
 import { combineLatencies } from '../results/histogram.ts';
-import { countOf } from '../results/run/figures.ts';
+import { pluralize } from '../results/run/figures.ts';
 import { formatInstant, type Latency, type Run } from '../results/run/index.ts';
 import { median } from '../results/stats/index.ts';
-import { type AnyReason, type AnyNote, runText, WORDS } from '../wording/comparison.ts';
-import { worded } from '../wording/wording.ts';
+import { type AnyReason, type AnyNote, runText, COMPARISON_MESSAGES } from '../wording/comparison.ts';
+import { lookUpWording } from '../wording/wording.ts';
 
 export function pairComparison(compared: ComparedRuns<PairReason, PairNote>): Comparison {
   const { notes, ...document } = comparison(compared, runText(compared.baselines[0]!));
@@ -20,7 +20,7 @@ export function pairComparison(compared: ComparedRuns<PairReason, PairNote>): Co
 export function historyComparison(compared: ComparedRuns<NightReason, NightNote>): Comparison {
   const { baselines } = compared;
   const since = baselines[0] === undefined ? '' : ` since ${formatInstant(baselines[0].startedAt)}`;
-  return comparison(compared, `${countOf(baselines.length, 'earlier run')}${since}`);
+  return comparison(compared, `${pluralize(baselines.length, 'earlier run')}${since}`);
 }
 
 function comparison(compared: ComparedRuns<AnyReason, AnyNote>, baseline: string): Comparison {
@@ -32,21 +32,21 @@ function comparison(compared: ComparedRuns<AnyReason, AnyNote>, baseline: string
     baseline,
     candidate: runText(candidates[0]!),
     figures: comparedFigures(baselines, candidates),
-    responseMs: { baseline: responseOf(baselines), candidate: responseOf(candidates) },
+    responseMs: { baseline: combinedLatency(baselines), candidate: combinedLatency(candidates) },
     reasons: reasons.map((one) => ({
       verdict: one.verdict,
-      text: worded(WORDS, one, undefined),
-      ...judgedChange(one),
+      text: lookUpWording(COMPARISON_MESSAGES, one, undefined),
+      ...testedChange(one),
     })),
-    notes: notes.map((note) => worded(WORDS, note, undefined)),
+    notes: notes.map((note) => lookUpWording(COMPARISON_MESSAGES, note, undefined)),
   };
 }
 
-function responseOf(runs: readonly Run[]): Latency {
+function combinedLatency(runs: readonly Run[]): Latency {
   return combineLatencies(runs.map(({ total }) => total.responseMs).filter(({ hdr }) => hdr !== null));
 }
 
-function judgedChange(reason: AnyReason): Pick<Reason, 'change'> {
+function testedChange(reason: AnyReason): Pick<Reason, 'change'> {
   if (reason.id !== 'ratio' && reason.id !== 'spread') return {};
   const name = reason.metric.jsonName ?? reason.metric.name;
   if (reason.id === 'ratio') return { change: { name, ratio: reason.ratio } };

@@ -1,49 +1,68 @@
 /** Builds a diagnosis from the timelines of all sources. */
 import { definedOf } from '../../common/base/defined.ts';
 import { instantMs } from '../../common/base/instant.ts';
-import { caseOf, isWatched, type Case } from '../judge/diagnosis/case.ts';
-import { findCauses, verdictOf, type Explanation, wasItTheDisk } from '../judge/diagnosis/cause.ts';
-import { withUnloggedLists } from '../judge/diagnosis/causes/clients.ts';
+import { buildDiagnosisContext, isWatched, type DiagnosisContext } from '../judge/diagnosis/context.ts';
+import { findCauses, causeVerdict, type Explanation, isDiskTheCause } from '../judge/diagnosis/cause.ts';
+import { membersWithUnloggedLists } from '../judge/diagnosis/causes/clients.ts';
 import { slowTails } from '../judge/diagnosis/causes/network.ts';
 import { checkCluster } from '../judge/diagnosis/checks.ts';
-import { incidentOf } from '../judge/diagnosis/incident.ts';
+import { buildIncident } from '../judge/diagnosis/incident.ts';
 import { mergeTimelines } from '../judge/diagnosis/merge.ts';
 import { summarizeLogs, summarizeMember, summarizeSeries } from '../judge/diagnosis/summary.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../judge/thresholds.ts';
-import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from '../results/diagnosis/events.ts';
+import {
+  longestEvent,
+  filterByKind,
+  countOccurrences,
+  PROBLEM_LABELS,
+  type ProblemKind,
+} from '../results/diagnosis/events.ts';
 import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Answer, Diagnosis } from '../results/diagnosis/schema.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
-import { countOf, formatMs } from '../results/run/index.ts';
+import { pluralize, formatMs } from '../results/run/index.ts';
 import { explain } from '../wording/diagnosis/answer.ts';
 import { wordCheck } from '../wording/diagnosis/checks.ts';
 import { cacheChecksText, slowTailText, unloggedListsText } from '../wording/diagnosis/notes.ts';
-import { atText, dayAndTime, present } from '../wording/diagnosis/phrases.ts';
+import { atText, dayAndTime, nonEmptyTexts } from '../wording/diagnosis/phrases.ts';
 
-type About = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
+type DiagnosisMetadata = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
 
 /** `parts` has one timeline per source. */
-export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about: About, limits: Thresholds): Diagnosis {
+export function diagnose(
+  parts: readonly Timeline[],
+  facts: ClusterFacts,
+  about: DiagnosisMetadata,
+  limits: Thresholds,
+): Diagnosis {
   const timeline = mergeTimelines(parts);
-  const context = caseOf(timeline, limits);
+  const context = buildDiagnosisContext(timeline, limits);
   const { startedAt, durationS } = parts.find(({ members }) => members.some(isWatched)) ?? timeline;
   const logs = parts.find(({ logLines }) => logLines !== undefined);
   const found = findCauses(context);
   const answer = wordAnswer(found, context);
-  const told = found[0].id === 'gap' ? found[0].gap.text : undefined;
-  const unseen = (timeline.gaps ?? []).flatMap(({ text }) => (text === told ? [] : `Incomplete data: ${text}`));
+  const reportedGap = found[0].id === 'gap' ? found[0].gap.text : undefined;
+  const gapNotes = (timeline.gaps ?? []).flatMap(({ text }) =>
+    text === reportedGap ? [] : `Incomplete data: ${text}`,
+  );
   return {
     schemaVersion: 1,
     kind: 'diagnosis',
-    verdict: verdictOf(answer.cause),
+    verdict: causeVerdict(answer.cause),
     ...answer,
-    evidence: [...answer.evidence, ...changeTimes(context), ...troublesByMember(context), ...notes(context), ...unseen],
+    evidence: [
+      ...answer.evidence,
+      ...describeLeaderChangeTimes(context),
+      ...summarizeEventsByMember(context),
+      ...collectNotes(context),
+      ...gapNotes,
+    ],
     checks: checkCluster(context, facts).map((check) => wordCheck(check, context)),
     members: timeline.members,
     memberFigures: context.members.map((member) => summarizeMember(member, timeline)),
     series: summarizeSeries(context, (instantMs(startedAt) - instantMs(timeline.startedAt)) / 1_000),
     ...definedOf({
-      incident: incidentOf(context),
+      incident: buildIncident(context),
       sources: timeline.sources,
       log: logs && summarizeLogs(logs, context),
     }),
@@ -55,45 +74,45 @@ export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about:
 
 /** Returns only the cause and its text, for `--watch`. */
 export function findCause(timeline: Timeline, limits: Thresholds = DEFAULT_THRESHOLDS): Answer {
-  const context = caseOf(timeline, limits);
+  const context = buildDiagnosisContext(timeline, limits);
   return wordAnswer(findCauses(context), context);
 }
 
-function notes(context: Case): string[] {
+function collectNotes(context: DiagnosisContext): string[] {
   const [tail] = slowTails(context);
-  return present([
+  return nonEmptyTexts([
     tail && slowTailText(tail),
     cacheChecksText(context.events),
-    unloggedListsText(withUnloggedLists(context)),
+    unloggedListsText(membersWithUnloggedLists(context)),
   ]);
 }
 
-const SHOWN_CHANGES = 6;
+const MAX_SHOWN_CHANGES = 6;
 
-function changeTimes({ changes, timeline }: Case): string[] {
+function describeLeaderChangeTimes({ changes, timeline }: DiagnosisContext): string[] {
   if (changes.length === 0 || timeline.isUndated === true) return [];
-  const shown = changes.slice(0, SHOWN_CHANGES).map((t) => dayAndTime(timeline.startedAt, t));
+  const shown = changes.slice(0, MAX_SHOWN_CHANGES).map((t) => dayAndTime(timeline.startedAt, t));
   const times = shown.map(([day, time], i) => (shown[i - 1]?.[0] === day ? time : `${day} ${time}`));
   const first = `The leader changed at ${times.join(', ')} UTC.`;
   return [changes.length > shown.length ? `${first} The last change was${atText(timeline, changes.at(-1))}.` : first];
 }
 
-function troublesByMember({ members, timeline }: Case): string[] {
+function summarizeEventsByMember({ members, timeline }: DiagnosisContext): string[] {
   return members.flatMap(({ info, events }) => {
-    const counts = (Object.keys(TROUBLES) as TroubleKind[]).flatMap((kind) => {
-      const found = ofKind(events, kind);
-      const ms = longestOf(found)?.ms;
+    const counts = (Object.keys(PROBLEM_LABELS) as ProblemKind[]).flatMap((kind) => {
+      const found = filterByKind(events, kind);
+      const ms = longestEvent(found)?.ms;
       return found.length === 0
         ? []
-        : `${countOf(totalOf(found), TROUBLES[kind])}${ms ? ` (max ${formatMs(ms)})` : ''}`;
+        : `${pluralize(countOccurrences(found), PROBLEM_LABELS[kind])}${ms ? ` (max ${formatMs(ms)})` : ''}`;
     });
-    const first = events.find(({ kind }) => kind in TROUBLES);
+    const first = events.find(({ kind }) => kind in PROBLEM_LABELS);
     return first === undefined ? [] : `${info.name}${atText(timeline, first.t, 'from')}: ${counts.join(', ')}.`;
   });
 }
 
-export function wordAnswer(found: readonly [Explanation, ...Explanation[]], context: Case): Answer {
-  const first = explain(found[0], context, wasItTheDisk(found, context) === false);
+export function wordAnswer(found: readonly [Explanation, ...Explanation[]], context: DiagnosisContext): Answer {
+  const first = explain(found[0], context, isDiskTheCause(found, context) === false);
   const others = found.slice(1).map((one) => explain(one, context));
   const named = [first, ...others].filter(({ cause }) => cause !== 'none' && cause !== 'unknown');
   return {

@@ -9,14 +9,14 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
-import { objection } from '../judge/disk/stored.ts';
-import { leastSpeed, MOST_SAVED_S } from '../judge/plan/index.ts';
+import { findBlockingCheck } from '../judge/disk/stored.ts';
+import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/index.ts';
 import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
 import { INSTANT_BYTES_PER_S } from '../../common/disk-models/model.ts';
-import { wordedCheck } from '../wording/disk-checks.ts';
+import { toStoredCheck } from '../wording/disk-checks.ts';
 
-const LEVELS = [
+const QUANTILE_LEVELS = [
   0.001, 0.01, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.75, 0.8, 0.85, 0.9, 0.925, 0.95, 0.96, 0.97, 0.98, 0.985,
   0.99, 0.9925, 0.995, 0.9975, 0.999, 0.9995, 0.9999,
 ];
@@ -29,15 +29,15 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     );
   }
   const byRate = (probe.ladder ?? []).flatMap(({ withinBudget, ratePerS, serviceMs }) =>
-    withinBudget && isMeasured(serviceMs) ? [{ ratePerS, quantiles: quantilesOf(serviceMs) }] : [],
+    withinBudget && isMeasured(serviceMs) ? [{ ratePerS, quantiles: extractQuantiles(serviceMs) }] : [],
   );
   const whole = probe.sustained?.burst?.walFsyncMs ?? probe.walFsyncMs;
-  const { stalls, share } = stallsOf(probe, probe.durationS);
+  const { stalls, share } = modelStalls(probe, probe.durationS);
   const beside = probe.method?.judgedBeside === undefined ? '' : ` with ${probe.method.judgedBeside}`;
   const tables =
     byRate.length > 0
       ? byRate
-      : [{ ratePerS: probe.walFsyncMs.count / probe.durationS, quantiles: quantilesOf(whole, 1 - share) }];
+      : [{ ratePerS: probe.walFsyncMs.count / probe.durationS, quantiles: extractQuantiles(whole, 1 - share) }];
   const writesPerSync = Math.max(1, probe.deviceUse?.writesPerSync ?? 1);
   const objection = modelObjection(probe);
   return {
@@ -52,7 +52,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     latency: { kind: 'measured', tables },
     limits: [
       ...burstLimit(probe, writesPerSync),
-      ...saturation(probe, writesPerSync),
+      ...saturationLimit(probe, writesPerSync),
       ...(probe.traits?.bytesPerS ? [flatLimit('bytes', probe.traits.bytesPerS)] : []),
     ],
     ...(stalls && { stalls }),
@@ -61,26 +61,26 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
       iops: probe.traits?.iops,
       // A probe without `traits` was interrupted, or was rate-limited to protect a running etcd.
-      probedFor: probe.traits && probe.plan && leastSpeed(probe.plan, { savedS: MOST_SAVED_S }),
+      probedFor: probe.traits && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
   };
 }
 
 /** Stalls that are more frequent than this affect the p99, so they must stay in the latency table. */
-const MOST_STALL_SHARE = 0.01;
+const MAX_STALL_SHARE = 0.01;
 
 /**
  * Models the stalls that last at least half as long as the longest, and returns their share of all fsyncs. A single stall is assumed to
  * recur once per probe duration.
  */
-function stallsOf({ stalls, walFsyncMs }: Probe, durationS: number): Pick<DiskModel, 'stalls'> & { share: number } {
+function modelStalls({ stalls, walFsyncMs }: Probe, durationS: number): Pick<DiskModel, 'stalls'> & { share: number } {
   const { longest = [], count = 0 } = stalls ?? {};
   const lengthMs = Math.max(...longest.map(({ durationMs }) => durationMs));
   const major = longest.filter(({ durationMs }) => durationMs >= lengthMs / 2);
   // The list of the longest stalls may be truncated.
   const seen = major.length === longest.length ? count : major.length;
   const share = seen / walFsyncMs.count;
-  if (seen === 0 || share > MOST_STALL_SHARE) return { share: 0 };
+  if (seen === 0 || share > MAX_STALL_SHARE) return { share: 0 };
   const gapS = seen === 1 ? durationS : (major.at(-1)!.atS - major[0]!.atS) / (seen - 1);
   // Clustered stalls have short gaps, which must not be mistaken for a short period.
   return { stalls: { everyS: Math.max(gapS, durationS / (seen + 1)), lengthMs }, share };
@@ -101,31 +101,33 @@ function burstLimit({ sustained }: Probe, writesPerSync: number): LimitModel[] {
 }
 
 /** A volume that achieves less than this share of the target rate is saturated. */
-const FULL_SHARE = 0.95;
+const SATURATED_BELOW_SHARE = 0.95;
 
-function saturation({ ladder = [] }: Probe, writesPerSync: number): LimitModel[] {
-  const full = ladder.filter(({ achievedPerS, ratePerS }) => achievedPerS > 0 && achievedPerS < FULL_SHARE * ratePerS);
+function saturationLimit({ ladder = [] }: Probe, writesPerSync: number): LimitModel[] {
+  const full = ladder.filter(
+    ({ achievedPerS, ratePerS }) => achievedPerS > 0 && achievedPerS < SATURATED_BELOW_SHARE * ratePerS,
+  );
   if (full.length === 0) return [];
   return [flatLimit('writes', Math.max(...full.map(({ achievedPerS }) => achievedPerS)) * writesPerSync)];
 }
 
 /** Returns the quantiles of the fastest `share` of the samples. */
-function quantilesOf(latency: Latency, share = 1): QuantilePoint[] {
+function extractQuantiles(latency: Latency, share = 1): QuantilePoint[] {
   const histogram = histogramFrom(latency);
   // Subtract half a sample so that rounding does not select the next one.
   const top = share === 1 ? 1 : share - 0.5 / latency.count;
   const at = (q: number): number => Math.max(1, histogram.getValueAtPercentile(q * top * 100));
   return [
     { q: 0, us: Math.max(1, (latency.min ?? 0) * 1000) },
-    ...LEVELS.map((q) => ({ q, us: at(q) })),
+    ...QUANTILE_LEVELS.map((q) => ({ q, us: at(q) })),
     { q: 1, us: share < 1 ? at(1) : Math.max(1, (latency.max ?? 0) * 1000) },
   ];
 }
 
 function modelObjection(probe: Probe): DiskModel['objection'] {
-  const check = objection(probe);
+  const check = findBlockingCheck(probe);
   if (check === undefined) return undefined;
-  const { verdict, because, text } = 'text' in check ? check : wordedCheck(check);
+  const { verdict, because, text } = 'text' in check ? check : toStoredCheck(check);
   if (verdict === 'inconclusive') return { verdict, text: `inconclusive when probed, because ${because}` };
   const profile = probe.load?.name;
   return { verdict: 'fail', profile, text: profile === undefined ? text : `${text} with the ${profile} workload` };

@@ -1,12 +1,12 @@
 /** Converts fio results into probe documents, one per evaluated job. */
 import { definedOf } from '../../common/base/defined.ts';
-import { latencyOfTimes, percentileMs } from '../judge/disk/fio-times.ts';
+import { fioTimesToLatency, percentileMs } from '../judge/disk/fio-times.ts';
 import { type FioJob, judgeFioJob, p99Of, type JudgedFio, selectFioJobs } from '../judge/disk/fio.ts';
 import { findWalDifference } from '../judge/disk/fio-workload.ts';
-import { bandOf, USUAL_CONFIDENCE } from '../judge/disk/percentile.ts';
+import { classifyBand, DEFAULT_CONFIDENCE } from '../judge/disk/percentile.ts';
 import { isStall, stallLimitMs } from '../judge/disk/stalls.ts';
 import { type Probe, PROBE_SCHEMA_VERSION, formatMs, type Warning } from '../results/run/index.ts';
-import { wordedCheck } from '../wording/disk-checks.ts';
+import { toStoredCheck } from '../wording/disk-checks.ts';
 import { MAX_NAMED_JOBS, obstacleText, originText, walDifferenceText } from '../wording/fio.ts';
 import { untestedText } from '../wording/probe.ts';
 
@@ -16,7 +16,7 @@ export function fioResults(
   all: readonly FioJob[],
   file: string,
   budget: Budget,
-  confidence = USUAL_CONFIDENCE,
+  confidence = DEFAULT_CONFIDENCE,
 ): Probe[] {
   return all.flatMap((job): Probe[] => {
     const { syncs, version, heading = file } = job;
@@ -26,7 +26,7 @@ export function fioResults(
     const judged = judgeFioJob(job, jobs, budget, confidence);
     const { obstacle, shown, samples, p99IntervalMs } = judged;
     const checks = judged.checks.map((check) => ({
-      ...wordedCheck(check),
+      ...toStoredCheck(check),
       ...(obstacle && check.doubt === obstacle.id && { next: obstacleText(obstacle) }),
     }));
     const { id, verdict, next } = checks[0]!;
@@ -43,8 +43,8 @@ export function fioResults(
         decidedBy: verdict === 'pass' ? undefined : id,
         next: verdict === 'pass' ? untestedText('/var/lib/etcd') : next,
       }),
-      band: bandOf(p99Of(shown)),
-      walFsyncMs: latencyOfTimes(shown, job.samples),
+      band: classifyBand(p99Of(shown)),
+      walFsyncMs: fioTimesToLatency(shown, job.samples),
       p99IntervalMs,
       confidence,
       budgetMs: budget.p99Ms,

@@ -4,7 +4,7 @@ import { judgedLatency } from '../judge/disk/stored.ts';
 import { hostVerdict, judgeFleet } from '../judge/index.ts';
 import type { MemberRtt, FleetHost, Fleet, RoundTrip, FleetMeasurement, MeasuredHost } from '../results/fleet.ts';
 import { formatMs, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
-import { writeWaits } from '../judge/fleet-write-wait.ts';
+import { writeWaits } from '../judge/fleet-write-latency.ts';
 import { sum } from '../results/stats/index.ts';
 import { peerTimeouts } from './advice.ts';
 
@@ -14,11 +14,11 @@ export interface FleetLimits {
   readonly accepted: boolean;
 }
 
-export function fleetDocument(measurement: FleetMeasurement, limits: FleetLimits): Fleet {
+export function buildFleetResult(measurement: FleetMeasurement, limits: FleetLimits): Fleet {
   const { hosts, roundTrips, failedLinks = [], sharedStorage } = measurement;
   const rttMs = roundTrips.flatMap(memberRtt);
   return {
-    ...ranking(hosts, limits),
+    ...rankHosts(hosts, limits),
     sharedStorage: sharedStorage ?? [],
     sharedStorageChecked: sharedStorage !== undefined,
     rttMs,
@@ -36,8 +36,12 @@ export function fleetDocument(measurement: FleetMeasurement, limits: FleetLimits
 }
 
 /** StorageClasses are alternatives, not members of one cluster, so the cluster-wide fields stay empty. */
-export function classesDocument(classes: readonly MeasuredHost[], requestedBytes: number, limits: FleetLimits): Fleet {
-  const ranked = ranking(classes, limits);
+export function buildStorageClassResult(
+  classes: readonly MeasuredHost[],
+  requestedBytes: number,
+  limits: FleetLimits,
+): Fleet {
+  const ranked = rankHosts(classes, limits);
   const recommended = ranked.hosts.find(({ verdict }) => verdict === 'pass')?.host;
   return {
     ...ranked,
@@ -50,21 +54,21 @@ export function classesDocument(classes: readonly MeasuredHost[], requestedBytes
   };
 }
 
-function ranking(
+function rankHosts(
   hosts: readonly MeasuredHost[],
   { warnAboveMs, accepted }: FleetLimits,
 ): Pick<Fleet, 'schemaVersion' | 'kind' | 'verdict' | 'accepted' | 'hosts'> {
-  const judged = hosts.map((host): FleetHost => ({
+  const judgedHosts = hosts.map((host): FleetHost => ({
     ...host,
     verdict: hostVerdict(host),
-    ...definedOf({ warning: host.probe && warningOf(host.probe, warnAboveMs) }),
+    ...definedOf({ warning: host.probe && latencyWarning(host.probe, warnAboveMs) }),
   }));
   // An interrupted probe may have missed a worse failure than the one that the user accepts.
   const mayAccept = accepted && !hosts.some(({ probe }) => probe?.partial);
-  return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, mayAccept), hosts: judged.sort(bestFirst) };
+  return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, mayAccept), hosts: judgedHosts.sort(compareHosts) };
 }
 
-function warningOf(probe: Probe, warnAboveMs: number): string | undefined {
+function latencyWarning(probe: Probe, warnAboveMs: number): string | undefined {
   const latency = judgedLatency(probe);
   if (probe.verdict !== 'pass' || !isMeasured(latency)) return undefined;
   return latency.p99 > warnAboveMs
@@ -72,7 +76,7 @@ function warningOf(probe: Probe, warnAboveMs: number): string | undefined {
     : undefined;
 }
 
-function bestFirst(a: FleetHost, b: FleetHost): number {
+function compareHosts(a: FleetHost, b: FleetHost): number {
   const missing = Number(a.probe === undefined) - Number(b.probe === undefined);
   const p99 = ({ probe }: FleetHost): number => (probe && judgedLatency(probe).p99) ?? Infinity;
   return (

@@ -2,13 +2,13 @@
 import type { Decision } from '../judge/gate/decide.ts';
 import { metricOf } from '../judge/gate/metrics.ts';
 import type { GateDocument, MetricResult } from '../results/gate.ts';
-import { diskText, metricText, wordedFault } from '../wording/gate.ts';
+import { diskText, metricText, describeFault } from '../wording/gate.ts';
 
-type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
+type DescribedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
 
 /** Faults that count against the candidate become results. Other faults become notes. */
-export function wordedDecision({ verdict, results, faults, disk }: Decision, pairs: number): WordedDecision {
-  const texts = faults.map(wordedFault);
+export function describeDecision({ verdict, results, faults, disk }: Decision, pairs: number): DescribedDecision {
+  const texts = faults.map(describeFault);
   const notes = texts.filter((one) => one.verdict === 'pass').map(({ text }) => text);
   const problems = texts
     .filter((one) => one.verdict !== 'pass')

@@ -1,6 +1,6 @@
 /** Builds the stored plan by adding messages to the computed rulings and remedies. */
-import type { ComputedPlan, JudgedOffer } from '../judge/plan/computed.ts';
-import type { Offer, Plan } from '../results/plan.ts';
+import type { ComputedPlan, JudgedDiskOption } from '../judge/plan/computed.ts';
+import type { DiskOption, Plan } from '../results/plan.ts';
 import { fitText } from '../wording/disk-models.ts';
 import { remedyText } from '../wording/remedies.ts';
 
@@ -9,17 +9,17 @@ export function planResult({ target, ...plan }: ComputedPlan): Plan {
   const because = carries.limit === 'disk' && { because: [fitText((target ?? plan).disks[0]!.ruling)] };
   return {
     ...plan,
-    disks: plan.disks.map(wordedOffer),
+    disks: plan.disks.map(addDiskMessages),
     carries: { ...carries, nodes: { ...carries.nodes, ...because }, pods: { ...carries.pods, ...because } },
     remedies: plan.remedies.map((one) => ({
       id: one.id,
       text: remedyText(one, undefined),
       savesBytes: one.savesBytes,
     })),
-    ...(target && { target: { ...target, disks: target.disks.map(wordedOffer) } }),
+    ...(target && { target: { ...target, disks: target.disks.map(addDiskMessages) } }),
   };
 }
 
-function wordedOffer({ ruling, ...offer }: JudgedOffer): Offer {
+function addDiskMessages({ ruling, ...offer }: JudgedDiskOption): DiskOption {
   return { ...offer, reason: ruling.id, text: fitText(ruling) };
 }

@@ -2,21 +2,21 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { judgeDisk } from '../judge/disk/checks.ts';
 import { judgeProbe, type MeasuredProbe, volumeFigures } from '../judge/disk/probe.ts';
-import { knownUnsafe } from '../judge/disk/warnings.ts';
+import { findDurabilityProblem } from '../judge/disk/warnings.ts';
 import { type Check, checksOf, type Probe, type Sizing, worstFirst } from '../results/run/index.ts';
-import { checkText, doubtText, remedyText, wordedCheck } from '../wording/disk-checks.ts';
-import { nextAfterPass, causeText, notMeasuredText, wordedWarnings } from '../wording/probe.ts';
+import { checkText, doubtText, remedyText, toStoredCheck } from '../wording/disk-checks.ts';
+import { nextAfterPass, causeText, notMeasuredText, toStoredWarnings } from '../wording/probe.ts';
 
 export function probeResult(measured: MeasuredProbe): Probe {
   const { document, observations, duration } = measured;
   const judged = judgeProbe(measured);
   const { band, cause, secondsToDecide, uncounted } = judged;
-  const checks = judged.checks.map((check) => wordedCheck(check, { durationFlag: duration.flag }));
+  const checks = judged.checks.map((check) => toStoredCheck(check, { durationFlag: duration.flag }));
   const { id, verdict, doubt, next } = checks[0]!;
-  const unsafe = knownUnsafe(observations);
+  const unsafe = findDurabilityProblem(observations);
   const warnings = [
     ...document.warnings,
-    ...judged.warnings.flatMap((warning) => wordedWarnings(warning, observations, unsafe)),
+    ...judged.warnings.flatMap((warning) => toStoredWarnings(warning, observations, unsafe)),
     ...(uncounted
       ? [{ code: 'stall', text: `${checkText(uncounted)}. The fio recipes report stalls but do not fail on them.` }]
       : []),
@@ -69,7 +69,7 @@ export function withSizing(probe: Probe, sizing: Sizing | undefined): Probe {
   if (sizing === undefined || probe.sizing === undefined || database === undefined || before === undefined)
     return probe;
   const sized = { ...probe, sizing, database: { ...database, advisedQuotaBytes: sizing.quotaBytes } };
-  const after = wordedCheck(judgeDisk([volumeFigures(sized)]).find(({ id }) => id === 'size')!);
+  const after = toStoredCheck(judgeDisk([volumeFigures(sized)]).find(({ id }) => id === 'size')!);
   const all = checks.map((check) => (check === before ? after : check));
   const steps = probe.verdict === 'pass' ? all.flatMap(({ next }) => next ?? []) : [all[0]!.next];
   return { ...sized, checks: all, ...(after.next !== before.next && { next: steps.join(' ') || undefined }) };

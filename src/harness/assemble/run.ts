@@ -1,13 +1,13 @@
 /** Builds the stored run result from the measurements and the judge's rulings. */
 import { definedOf } from '../../common/base/defined.ts';
 import { decidingReason } from '../judge/assessment.ts';
-import { quotaForLoad } from '../judge/capacity.ts';
+import { quotaForRetry } from '../judge/capacity.ts';
 import { unsafeVolume } from '../judge/disk/volume.ts';
-import { diskFigure } from '../judge/evidence.ts';
+import { diskLatency } from '../judge/evidence.ts';
 import { BOTTLENECKS, judgeFindings } from '../judge/findings.ts';
 import { explainMiss } from '../judge/run/cause.ts';
-import { byThresholds, isMiss, judgeRun } from '../judge/run/reasons.ts';
-import { RAISED_ONLY } from '../judge/settings.ts';
+import { judgeByThresholds, isMiss, judgeRun } from '../judge/run/reasons.ts';
+import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
 import {
   formatMs,
   fullVolumeText,
@@ -21,44 +21,47 @@ import {
   type Run,
   type RunCause,
 } from '../results/run/index.ts';
-import { wordedEvidence } from '../wording/settings.ts';
-import { wordedCause } from '../wording/run/cause.ts';
-import { wordedFinding } from '../wording/run/findings.ts';
-import { NOTHING_MEASURED, wordedReason } from '../wording/run/reasons.ts';
+import { describeEvidence } from '../wording/settings.ts';
+import { describeCause } from '../wording/run/cause.ts';
+import { describeFinding } from '../wording/run/findings.ts';
+import { NOTHING_MEASURED, describeReason } from '../wording/run/reasons.ts';
 import { runRecommendations } from './advice.ts';
 
 export function runResult(measured: MeasuredRun): Run {
   const { deciding, notes } = measured.facts?.onlyThresholds
-    ? byThresholds(measured)
+    ? judgeByThresholds(measured)
     : { deciding: judgeRun(measured), notes: [] };
-  const reasons = deciding.map((ruling) => wordedReason(ruling, measured));
-  const remarks = notes.map((ruling) => ({
+  const reasons = deciding.map((ruling) => describeReason(ruling, measured));
+  const ignoredWarnings = notes.map((ruling) => ({
     code: 'not-judged',
-    text: `Ignored (--only-thresholds): ${wordedReason(ruling, measured).text}`,
+    text: `Ignored (--only-thresholds): ${describeReason(ruling, measured).text}`,
   }));
-  const noted = remarks.length === 0 ? measured : { ...measured, warnings: [...(measured.warnings ?? []), ...remarks] };
-  const run = advised({ ...noted, verdict: reasons[0]!.verdict, reasons, findings: [], recommendations: [] });
+  const withNotes =
+    ignoredWarnings.length === 0
+      ? measured
+      : { ...measured, warnings: [...(measured.warnings ?? []), ...ignoredWarnings] };
+  const run = withAdvice({ ...withNotes, verdict: reasons[0]!.verdict, reasons, findings: [], recommendations: [] });
   return { ...run, ...definedOf({ phases: run.phases?.map((phase) => withBottleneck(phase, run)) }) };
 }
 
 /** Recomputes a run's cause, findings and recommendations, optionally with new `facts`. The verdict and reasons do not change. */
-export function advised({ cause: _stored, ...stored }: Run, facts?: Facts): Run {
+export function withAdvice({ cause: _stored, ...stored }: Run, facts?: Facts): Run {
   const run = facts === undefined ? stored : { ...stored, facts: { ...stored.facts, ...facts } };
   const context = { run, facts: run.facts ?? {} };
   const explained = explainMiss(run, run.reasons ?? []);
-  const cause = explained && wordedCause(explained, quotaForLoad(context));
-  const syncs = diskFigure(context)?.evidence;
+  const cause = explained && describeCause(explained, quotaForRetry(context));
+  const syncs = diskLatency(context)?.evidence;
   const about = {
     run,
     cause,
     unsafe: unsafeVolume(run),
-    because: grounds(run.total, cause),
-    syncs: syncs && wordedEvidence(syncs),
+    because: bottleneckEvidence(run.total, cause),
+    syncs: syncs && describeEvidence(syncs),
   };
   return {
     ...run,
     ...definedOf({ cause }),
-    findings: judgeFindings(run, explained).map((found) => wordedFinding(found, about)),
+    findings: judgeFindings(run, explained).map((found) => describeFinding(found, about)),
     // A run that filled its volume is no basis for recommendations.
     recommendations: fullVolumeText(run) === undefined ? runRecommendations(context) : [],
   };
@@ -71,10 +74,10 @@ function withBottleneck(phase: Phase, run: Run): Phase {
   const cause = judgeRun({ ...run, total, operations }).some(isMiss) ? run.cause : undefined;
   const known: Readonly<Record<string, Pick<Bottleneck, 'answer'>>> = BOTTLENECKS;
   const answer = cause ? (known[cause.cause]?.answer ?? 'server queue') : 'none';
-  return { ...phase, bottleneck: { answer, because: grounds(total, cause) } };
+  return { ...phase, bottleneck: { answer, because: bottleneckEvidence(total, cause) } };
 }
 
-function grounds({ responseMs: { p99: value } }: Run['total'], cause: RunCause | undefined): Evidence[] {
+function bottleneckEvidence({ responseMs: { p99: value } }: Run['total'], cause: RunCause | undefined): Evidence[] {
   const texts = cause?.evidence ?? ['No limit was exceeded'];
   const p99 =
     value === null
@@ -84,12 +87,12 @@ function grounds({ responseMs: { p99: value } }: Run['total'], cause: RunCause |
 }
 
 /** Returns the stored recommendations, or recomputes them if an earlier release stored a harmful value. */
-export function harmlessAdvice(run: Run): Recommendation[] {
+export function safeRecommendations(run: Run): Recommendation[] {
   const isHarmful = run.recommendations.some(({ setting, unit, current, recommended }) => {
-    const least = Math.max(Number(current), unit === 'bytes' ? (run.server.dbSizeBytes ?? 0) : 0);
-    return setting in RAISED_ONLY && recommended !== null && Number(recommended) < least;
+    const minValue = Math.max(Number(current), unit === 'bytes' ? (run.server.dbSizeBytes ?? 0) : 0);
+    return setting in NEVER_LOWERED_DEFAULTS && recommended !== null && Number(recommended) < minValue;
   });
-  return isHarmful ? advised(run).recommendations : run.recommendations;
+  return isHarmful ? withAdvice(run).recommendations : run.recommendations;
 }
 
 export function assessmentDecision(runs: readonly Run[]): Decision {

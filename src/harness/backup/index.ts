@@ -5,9 +5,9 @@ import { nodeDisk } from '../../common/platform/node-disk.ts';
 import type { BackupEvidence } from '../judge/index.ts';
 import type { ProgressReporter, Step } from '../results/progress.ts';
 import { inspectBackup } from './inspect.ts';
-import { filePassS } from './pace.ts';
+import { estimateFilePassS } from './time-estimate.ts';
 import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';
-import { NotUnpacked, withUnpacked } from './unpack.ts';
+import { UnpackError, withUnpacked } from './unpack.ts';
 
 export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
   readonly progress: ProgressReporter;
@@ -17,21 +17,21 @@ export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
   readonly previous: readonly string[];
 }
 
-export async function tryBackups(
+export async function checkBackups(
   files: readonly string[],
   options: CheckOptions,
 ): Promise<Record<'previous' | 'beside', BackupEvidence[]>> {
   // Fail early on a bad path, before spending minutes on the other files.
   for (const path of [...files, ...options.previous]) nodeDisk().open(path, 'read').close();
-  const [ofPrevious, ofFiles] = [options.previous.map(stepsOf), files.map(stepsOf)];
+  const [previousSteps, fileSteps] = [options.previous.map(planFileSteps), files.map(planFileSteps)];
   options.progress.plan([
-    ...ofPrevious.map(({ reading }) => reading),
-    ...ofFiles.flatMap(({ reading, restoring, comparing }) => [reading, restoring, comparing]),
+    ...previousSteps.map(({ reading }) => reading),
+    ...fileSteps.flatMap(({ reading, restoring, comparing }) => [reading, restoring, comparing]),
   ]);
   const previous: BackupEvidence[] = [];
-  for (const steps of ofPrevious) previous.push(await checkFile(steps, false, options));
+  for (const steps of previousSteps) previous.push(await checkFile(steps, false, options));
   const beside: BackupEvidence[] = [];
-  for (const steps of ofFiles) beside.push(await checkFile(steps, true, options));
+  for (const steps of fileSteps) beside.push(await checkFile(steps, true, options));
   return { previous, beside };
 }
 
@@ -39,13 +39,13 @@ interface FileSteps extends Readonly<Record<'reading' | RestorePhase, Step>> {
   readonly file: string;
 }
 
-function stepsOf(file: string): FileSteps {
-  const stepOf = (doing: string): Step => ({ phase: `${doing} ${basename(file)}`, aboutS: filePassS(file) });
+function planFileSteps(file: string): FileSteps {
+  const makeStep = (verb: string): Step => ({ phase: `${verb} ${basename(file)}`, aboutS: estimateFilePassS(file) });
   return {
     file,
-    reading: stepOf('reading'),
-    restoring: stepOf('restoring'),
-    comparing: stepOf('comparing the keys of'),
+    reading: makeStep('reading'),
+    restoring: makeStep('restoring'),
+    comparing: makeStep('comparing the keys of'),
   };
 }
 
@@ -64,7 +64,7 @@ async function checkFile(steps: FileSteps, restores: boolean, given: CheckOption
   try {
     return await withUnpacked(file, check, options);
   } catch (error) {
-    if (!(error instanceof BoltDamage || error instanceof NotUnpacked)) throw error;
+    if (!(error instanceof BoltDamage || error instanceof UnpackError)) throw error;
     return { file, unread: { why: error.message, isDamaged: error instanceof BoltDamage } };
   }
 }

@@ -7,9 +7,9 @@ import type { DiskFile } from '../../common/base/disk.ts';
 import { checksumMatches } from '../../common/platform/snapshot-checksum.ts';
 import { BoltDamage, readBolt } from '../../common/bolt/reader.ts';
 import { REVISION_BUCKET, storedRevision } from '../../common/bolt/revisions.ts';
-import { kubernetesPrefixOf, objectRoots } from '../cluster/key-prefix.ts';
-import { areOfKubernetes, textOfKey } from '../cluster/resources.ts';
-import { kindPrefix } from '../cluster/kinds.ts';
+import { inferKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
+import { areKubernetesPaths, decodeKey } from '../cluster/resources.ts';
+import { resourceTypePrefix } from '../cluster/resource-counts.ts';
 
 export interface Scan {
   /** The file size without its checksum. */
@@ -33,7 +33,7 @@ export interface Inspection extends Scan {
 type File = Pick<DiskFile, 'read' | 'sizeBytes'>;
 
 /** Entries to read before yielding to the event loop. */
-const ENTRIES_PER_TURN = 20_000;
+const ENTRIES_PER_YIELD = 20_000;
 
 /**
  * Rejects with BoltDamage if the file is corrupt. With `needsChecksum`, also rejects a database copied from a data
@@ -43,13 +43,15 @@ export async function inspectBackup(file: File, needsChecksum: boolean, signal: 
   const keys = new Map<ByteString, number>();
   const scan = await scanBackup(file, {
     signal,
-    withoutChecksum: needsChecksum ? `${SAVE_IT}, or pass --skip-hash-check to check a copied database` : undefined,
+    withoutChecksum: needsChecksum
+      ? `${SNAPSHOT_SAVE_HINT}, or pass --skip-hash-check to check a copied database`
+      : undefined,
     onWrite: (key, encoded) => void (encoded === undefined ? keys.delete(key) : keys.set(key, crc32c(encoded))),
   });
-  return { ...scan, keys, kinds: kindsOf([...keys.keys()]) };
+  return { ...scan, keys, kinds: countResourceTypes([...keys.keys()]) };
 }
 
-export const SAVE_IT = 'create the backup with etcdctl snapshot save';
+export const SNAPSHOT_SAVE_HINT = 'create the backup with etcdctl snapshot save';
 
 interface ScanOptions {
   readonly signal: AbortSignal;
@@ -61,14 +63,14 @@ interface ScanOptions {
 
 /** Verifies a backup without collecting its keys, so memory use stays low for any file size. */
 export async function scanBackup(file: File, { signal, withoutChecksum, onWrite }: ScanOptions): Promise<Scan> {
-  const turn = async (): Promise<void> => {
+  const yieldToEventLoop = async (): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
     signal.throwIfAborted();
   };
   const bolt = readBolt(file);
-  const isWhole = await checksumMatches(file, turn);
-  if (isWhole === false) throw new BoltDamage('the checksum does not match, so the file is corrupt');
-  if (isWhole === undefined && withoutChecksum !== undefined) {
+  const isChecksumValid = await checksumMatches(file, yieldToEventLoop);
+  if (isChecksumValid === false) throw new BoltDamage('the checksum does not match, so the file is corrupt');
+  if (isChecksumValid === undefined && withoutChecksum !== undefined) {
     throw new BoltDamage(
       `the file has no checksum, so it is truncated or was copied from a data directory; ${withoutChecksum}`,
     );
@@ -96,7 +98,7 @@ export async function scanBackup(file: File, { signal, withoutChecksum, onWrite 
       } else if (name === 'auth') {
         hasAuth ||= byteStringFrom(key) === 'authEnabled' && value[0] === 1;
       }
-      if (++entriesRead % ENTRIES_PER_TURN === 0) await turn();
+      if (++entriesRead % ENTRIES_PER_YIELD === 0) await yieldToEventLoop();
     }
   }
   return { bytes: bolt.sizeBytes, hash, revision, compactedRevision, hasAuth };
@@ -110,17 +112,17 @@ function storedKey(encoded: Uint8Array, revision: number): ByteString {
   }
 }
 
-function kindsOf(keys: readonly ByteString[]): Inspection['kinds'] {
-  const telling = keys.find((key) => kubernetesPrefixOf(key) !== undefined);
-  if (telling === undefined) return [];
-  const roots = objectRoots(kubernetesPrefixOf(telling)!);
+function countResourceTypes(keys: readonly ByteString[]): Inspection['kinds'] {
+  const kubernetesKey = keys.find((key) => inferKubernetesPrefix(key) !== undefined);
+  if (kubernetesKey === undefined) return [];
+  const roots = objectRoots(inferKubernetesPrefix(kubernetesKey)!);
   const counts = new Map<string, number>();
   for (const key of keys) {
     const root = roots.find((one) => key.startsWith(one));
-    const name = root && kindPrefix(key, root)?.slice(root.length, -1);
+    const name = root && resourceTypePrefix(key, root)?.slice(root.length, -1);
     if (name === undefined) continue;
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
-  if (!areOfKubernetes([...counts.keys()])) return [];
-  return [...counts].map(([name, count]) => ({ name: textOfKey(name), count })).sort((a, b) => b.count - a.count);
+  if (!areKubernetesPaths([...counts.keys()])) return [];
+  return [...counts].map(([name, count]) => ({ name: decodeKey(name), count })).sort((a, b) => b.count - a.count);
 }

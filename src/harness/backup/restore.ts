@@ -21,13 +21,13 @@ export interface RestoreOptions {
 }
 
 /** etcd's default quota. */
-const LEAST_QUOTA_BYTES = 2 * 1024 ** 3;
+const MIN_QUOTA_BYTES = 2 * 1024 ** 3;
 
 export async function restoreBackup(path: string, backup: Inspection, options: RestoreOptions): Promise<Restored> {
   const { etcd, dataRoot, clock, signal, onPhase } = options;
   const startedMs = clock.nowMs();
   // The quota must fit the restored database, or the member rejects writes.
-  const flags = [`--quota-backend-bytes=${Math.max(LEAST_QUOTA_BYTES, 2 * backup.bytes)}`];
+  const flags = [`--quota-backend-bytes=${Math.max(MIN_QUOTA_BYTES, 2 * backup.bytes)}`];
   const shared = { members: 1, flags, ...(dataRoot === undefined ? {} : { dataRoot }) };
   onPhase('restoring');
   const target = await startFromBackup(

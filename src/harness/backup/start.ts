@@ -10,7 +10,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { startTarget, type StartedSpec, type Target } from '../cluster/index.ts';
 import { RESTORE_TOOLS } from '../cluster/release.ts';
-import { withoutData } from '../cluster/safe-log.ts';
+import { redactLogLine } from '../cluster/safe-log.ts';
 import type { PrepareMember } from '../cluster/spawned.ts';
 
 interface StartOptions {
@@ -27,7 +27,7 @@ interface StartOptions {
 }
 
 /** Scales the startup timeout beyond 30 s for slow disks. Source: assumed; network disks write at least this fast. */
-const SLOWEST_BYTES_PER_S = 5_000_000;
+const MIN_DISK_BYTES_PER_S = 5_000_000;
 
 /** `path` must be an uncompressed, validated database. The file is not modified. */
 export async function startFromBackup(
@@ -35,10 +35,10 @@ export async function startFromBackup(
   { path, bytes }: { readonly path: string; readonly bytes: number },
   { clock, signal, isOnlyReader = false, allowsNoSpace = false, onRestored }: StartOptions,
 ): Promise<Target> {
-  const tool = spec.kind === 'etcd' ? restoreTool(spec.binary) : undefined;
+  const tool = spec.kind === 'etcd' ? findRestoreTool(spec.binary) : undefined;
   const copies: FileHandle[] = [];
   // The bundled server imports a snapshot at etcd's database path as the contents of a new cluster.
-  const place = async (folder: string): Promise<void> => {
+  const placeSnapshot = async (folder: string): Promise<void> => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (isOnlyReader) return symlinkSync(resolve(path), join(folder, 'db'));
     const copy = await open(join(folder, 'db'), 'wx', 0o600);
@@ -49,11 +49,11 @@ export async function startFromBackup(
     });
   };
   const prepare: PrepareMember = async (member) => {
-    if (tool === undefined) await place(join(member.dataDir, 'member/snap'));
+    if (tool === undefined) await placeSnapshot(join(member.dataDir, 'member/snap'));
     else await runRestore(tool, resolve(path), member, signal);
     onRestored?.();
   };
-  const readyTimeoutMs = 30_000 + Math.ceil((1000 * bytes) / SLOWEST_BYTES_PER_S);
+  const readyTimeoutMs = 30_000 + Math.ceil((1000 * bytes) / MIN_DISK_BYTES_PER_S);
   try {
     return await startTarget(spec, { clock, signal, readyTimeoutMs, prepare, holdsSecrets: true, allowsNoSpace });
   } finally {
@@ -64,11 +64,11 @@ export async function startFromBackup(
 }
 
 /** Finds etcdutl or etcdctl next to the etcd binary or in PATH. Throws OperationError if there is neither. */
-export function restoreTool(etcd: string): string {
+export function findRestoreTool(etcd: string): string {
   const inPath = (process.env['PATH'] ?? '').split(delimiter);
   const binary = (etcd.includes('/') ? [etcd] : inPath.map((folder) => join(folder, etcd))).find(existsSync);
-  const beside = binary === undefined ? [] : [dirname(binary), dirname(realpathSync(binary))];
-  for (const folder of [...beside, ...inPath]) {
+  const binaryDirectories = binary === undefined ? [] : [dirname(binary), dirname(realpathSync(binary))];
+  for (const folder of [...binaryDirectories, ...inPath]) {
     const found = RESTORE_TOOLS.map((name) => resolve(folder, name)).find((file) => existsSync(file));
     if (found !== undefined) return found;
   }
@@ -103,9 +103,9 @@ async function runRestore(
   watch(undefined);
   signal.throwIfAborted();
   if (!failed) return;
-  const said = stderr.split('\n').map(withoutData).findLast(Boolean);
-  const how = endedBy ?? code ?? `exit code ${exitCode}`;
-  const reason = said === undefined ? how : `${how}, ${said}`;
+  const lastLogLine = stderr.split('\n').map(redactLogLine).findLast(Boolean);
+  const exitStatus = endedBy ?? code ?? `exit code ${exitCode}`;
+  const reason = lastLogLine === undefined ? exitStatus : `${exitStatus}, ${lastLogLine}`;
   throw new OperationError(
     `${tool} failed to restore the backup (${reason}): run its snapshot restore command manually for details`,
   );

@@ -9,13 +9,13 @@ import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS, limitText, type InputLimit } from '../../common/base/input-limits.ts';
 import { BoltDamage } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
-import { freeBytesOf } from '../cluster/index.ts';
+import { readFreeBytes } from '../cluster/index.ts';
 import { startWatchdog, type Watchdog } from '../cluster/watchdog.ts';
-import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
+import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
 import { openZip, ZIP_START, type ZippedFile } from '../host/zip.ts';
 
 /** The file could not be decompressed, but may be a valid backup. The message omits the file name. */
-export class NotUnpacked extends OperationError {}
+export class UnpackError extends OperationError {}
 
 interface UnpackOptions {
   readonly signal: AbortSignal;
@@ -25,7 +25,7 @@ interface UnpackOptions {
 }
 
 /** Magic bytes. Source: each format's specification. */
-const WRAPPINGS: readonly (readonly [name: string, start: string, at?: number])[] = [
+const FILE_SIGNATURES: readonly (readonly [name: string, start: string, at?: number])[] = [
   ['gzip', '\x1f\x8b'],
   ['zip', ZIP_START],
   ['zstd', '\x28\xb5\x2f\xfd'],
@@ -44,40 +44,40 @@ const WRAPPINGS: readonly (readonly [name: string, start: string, at?: number])[
 ];
 
 /** Source: assumed; leaves room for other processes, such as an etcd on the same disk. */
-const MOST_OF_FREE_SPACE = 0.8;
+const MAX_FREE_SPACE_FRACTION = 0.8;
 
 /**
  * Calls `use` with the path to the uncompressed database, then removes any copy. Rejects with BoltDamage or
- * NotUnpacked.
+ * UnpackError.
  */
 export async function withUnpacked<T>(
   file: string,
   use: (path: string) => T | Promise<T>,
   options: UnpackOptions,
 ): Promise<T> {
-  const wrapping = wrappingOf(file);
-  if (wrapping === undefined) return use(file);
-  if (wrapping !== 'gzip' && wrapping !== 'zip') throw wrappedIn(wrapping);
-  let folder: OwnFolder | undefined;
+  const format = detectFormat(file);
+  if (format === undefined) return use(file);
+  if (format !== 'gzip' && format !== 'zip') throw unsupportedFormatError(format);
+  let folder: TempDirectory | undefined;
   let watchdog: Watchdog | undefined;
   try {
     try {
       // Backups contain secrets, so only the owner can read this directory.
-      folder = makeOwnFolder(options.dataRoot ?? tmpdir());
+      folder = makeTempDirectory(options.dataRoot ?? tmpdir());
       watchdog = startWatchdog(folder.directory);
-      const chunks = limited(wrapping === 'zip' ? unzipped(file) : gunzipped(file), folder.directory, options.limit);
+      const chunks = limitSize(format === 'zip' ? unzipped(file) : gunzipped(file), folder.directory, options.limit);
       // Flush now, so that the kernel does not write the file back during a measurement.
       const copy = createWriteStream(join(folder.directory, 'db'), { mode: 0o600, flush: true });
       await pipeline(chunks, copy, { signal: options.signal });
     } catch (error) {
       options.signal.throwIfAborted();
-      if (error instanceof NotUnpacked) throw error;
-      if (error instanceof Error && 'syscall' in error) throw new NotUnpacked(`decompression failed: ${error.message}`);
-      throw new BoltDamage(`the ${wrapping} file is truncated or corrupt (${errorMessage(error)})`);
+      if (error instanceof UnpackError) throw error;
+      if (error instanceof Error && 'syscall' in error) throw new UnpackError(`decompression failed: ${error.message}`);
+      throw new BoltDamage(`the ${format} file is truncated or corrupt (${errorMessage(error)})`);
     }
     const path = join(folder.directory, 'db');
-    const inner = wrappingOf(path);
-    if (inner !== undefined) throw wrappedIn(`${inner} and ${wrapping}`);
+    const inner = detectFormat(path);
+    if (inner !== undefined) throw unsupportedFormatError(`${inner} and ${format}`);
     return await use(path);
   } finally {
     folder?.remove();
@@ -85,11 +85,11 @@ export async function withUnpacked<T>(
   }
 }
 
-function wrappedIn(tool: string): NotUnpacked {
-  return new NotUnpacked(`the file was created with ${tool}; extract or decrypt it first`);
+function unsupportedFormatError(tool: string): UnpackError {
+  return new UnpackError(`the file was created with ${tool}; extract or decrypt it first`);
 }
 
-function wrappingOf(path: string): string | undefined {
+function detectFormat(path: string): string | undefined {
   const head = Buffer.alloc(512);
   const file = nodeDisk().open(path, 'read');
   try {
@@ -97,24 +97,24 @@ function wrappingOf(path: string): string | undefined {
   } finally {
     file.close();
   }
-  return WRAPPINGS.find(([, start, at]) => head.toString('latin1').startsWith(start, at))?.[0];
+  return FILE_SIGNATURES.find(([, start, at]) => head.toString('latin1').startsWith(start, at))?.[0];
 }
 
-async function* limited(
+async function* limitSize(
   chunks: AsyncIterable<Buffer>,
   folder: string,
   limit: InputLimit = INPUT_LIMITS.backup,
 ): AsyncGenerator<Buffer> {
-  const freeBytes = freeBytesOf(folder);
+  const freeBytes = readFreeBytes(folder);
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
     if (bytes > limit.most)
-      throw new NotUnpacked(
+      throw new UnpackError(
         `the uncompressed size exceeds the limit of ${limitText(limit)}; decompress the file first`,
       );
-    if (bytes > MOST_OF_FREE_SPACE * freeBytes) {
-      throw new NotUnpacked(
+    if (bytes > MAX_FREE_SPACE_FRACTION * freeBytes) {
+      throw new UnpackError(
         `not enough free space in ${join(folder, '..')}; decompress the file on another disk first`,
       );
     }
@@ -132,12 +132,12 @@ async function* unzipped(file: string): AsyncGenerator<Buffer> {
   try {
     const files: ZippedFile[] = [];
     for await (const one of zip.files()) files.push(one);
-    const [backup, other] = files.length === 1 ? files : files.filter(hasSizeOfDatabase);
+    const [backup, other] = files.length === 1 ? files : files.filter(hasDatabaseSize);
     if (backup === undefined || other !== undefined) {
-      throw new NotUnpacked(`the archive contains ${files.length} files; unzip it and pass the backup file`);
+      throw new UnpackError(`the archive contains ${files.length} files; unzip it and pass the backup file`);
     }
     if (!backup.isReadable)
-      throw new NotUnpacked('the archive is encrypted or uses an unsupported compression method; unzip it first');
+      throw new UnpackError('the archive is encrypted or uses an unsupported compression method; unzip it first');
     yield* backup.chunks();
   } finally {
     zip.close();
@@ -145,6 +145,6 @@ async function* unzipped(file: string): AsyncGenerator<Buffer> {
 }
 
 /** A database has at least four whole pages, optionally followed by a checksum. */
-function hasSizeOfDatabase({ sizeBytes: bytes }: ZippedFile): boolean {
+function hasDatabaseSize({ sizeBytes: bytes }: ZippedFile): boolean {
   return bytes >= 4 * 4096 && [0, 32].includes(bytes % 4096);
 }

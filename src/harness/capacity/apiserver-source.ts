@@ -5,13 +5,13 @@ import type { IncomingMessage } from 'node:http';
 import { errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { encodingOf } from '../../common/platform/user-file.ts';
 import { getRequest } from '../cluster/http.ts';
-import { cutText, StrictReader, type UsedSeries } from '../cluster/metrics/strict-reader.ts';
-import { type Metrics, metricsOf, type NamedSample } from '../cluster/metrics/text.ts';
-import { type Apiserver, metricsByKubectl, serverIn } from './kubeconfig.ts';
+import { truncatedText, StrictReader, type UsedSeries } from '../cluster/metrics/strict-reader.ts';
+import { type Metrics, groupSamples, type NamedSample } from '../cluster/metrics/text.ts';
+import { type Apiserver, metricsByKubectl, readServerConfig } from './kubeconfig.ts';
 
 const TIMEOUT_MS = 120_000;
 /** Longer than any line of metrics. */
-const MOST_LINE_CHARACTERS = 1 << 20;
+const MAX_LINE_CHARACTERS = 1 << 20;
 
 export interface ApiserverAccess {
   /** The kubeconfig context. */
@@ -19,7 +19,7 @@ export interface ApiserverAccess {
   readonly signal?: AbortSignal | undefined;
 }
 
-interface Scraped {
+interface ScrapeResult {
   readonly metrics: Metrics;
   readonly warnings: readonly string[];
   readonly isKubeconfig: boolean;
@@ -32,18 +32,18 @@ export async function scrapeApiserver(
   target: string,
   used: UsedSeries,
   { context, signal }: ApiserverAccess,
-): Promise<Scraped> {
+): Promise<ScrapeResult> {
   const read = async (
     bytes: AsyncIterable<Uint8Array>,
     from: string,
-    Fault: typeof UsageError | typeof OperationError,
+    ErrorType: typeof UsageError | typeof OperationError,
     deadline?: AbortSignal,
-  ): Promise<Scraped> => {
-    const reader = new StrictReader(used, (why) => new Fault(`--apiserver: ${from} ${why}`));
+  ): Promise<ScrapeResult> => {
+    const reader = new StrictReader(used, (why) => new ErrorType(`--apiserver: ${from} ${why}`));
     const samples: NamedSample[] = [];
     let isKubeconfig = false;
     try {
-      for await (const lines of linesIn(bytes)) {
+      for await (const lines of splitLines(bytes)) {
         signal?.throwIfAborted();
         for (const line of lines) {
           isKubeconfig ||= /(^|")contexts"?\s*:/.test(line);
@@ -53,23 +53,26 @@ export async function scrapeApiserver(
       }
     } catch (error) {
       signal?.throwIfAborted();
-      if (error instanceof Fault) throw error;
+      if (error instanceof ErrorType) throw error;
       const why = deadline?.aborted ? `no complete response within ${TIMEOUT_MS / 1_000} s` : errorMessage(error);
-      throw new Fault(`--apiserver: cannot read ${from}: ${why}`);
+      throw new ErrorType(`--apiserver: cannot read ${from}: ${why}`);
     }
-    const warnings = reader.openLine === undefined ? [] : [cutText(from, reader.openLine)];
-    return { metrics: metricsOf(samples), warnings, isKubeconfig };
+    const warnings = reader.openLine === undefined ? [] : [truncatedText(from, reader.openLine)];
+    return { metrics: groupSamples(samples), warnings, isKubeconfig };
   };
-  const get = (server: Apiserver): Promise<Scraped> => {
+  const get = (server: Apiserver): Promise<ScrapeResult> => {
     const url = server.url.replace(/\/*(\/metrics\/?)?$/, '/metrics');
     const deadline = AbortSignal.timeout(TIMEOUT_MS);
-    const bytes = bodyOf({ ...server, url }, AbortSignal.any(signal === undefined ? [deadline] : [deadline, signal]));
+    const bytes = streamBody(
+      { ...server, url },
+      AbortSignal.any(signal === undefined ? [deadline] : [deadline, signal]),
+    );
     return read(bytes, url.replace(/\/\/[^/]*@/, '//'), OperationError, deadline);
   };
   const saved = /^https?:\/\//.test(target) ? undefined : await read(createReadStream(target), target, UsageError);
   if (saved?.isKubeconfig === true) {
     const access =
-      (await metricsByKubectl(target, context, { signal, timeoutMs: TIMEOUT_MS })) ?? serverIn(target, context);
+      (await metricsByKubectl(target, context, { signal, timeoutMs: TIMEOUT_MS })) ?? readServerConfig(target, context);
     const scraped = await ('bytes' in access
       ? read(access.bytes, `the response from ${access.context}`, OperationError, AbortSignal.timeout(TIMEOUT_MS))
       : get(access));
@@ -84,7 +87,7 @@ export async function scrapeApiserver(
   return saved === undefined ? get({ url: target }) : { ...saved, isSaved: true };
 }
 
-async function* bodyOf({ url, tls, headers }: Apiserver, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+async function* streamBody({ url, tls, headers }: Apiserver, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const request = getRequest(url, TIMEOUT_MS, tls, { headers, signal }).end();
   // A later error also ends the response, which reports it.
   request.on('error', () => undefined);
@@ -102,13 +105,13 @@ async function* bodyOf({ url, tls, headers }: Apiserver, signal: AbortSignal): A
 }
 
 /** Yields batches of lines. The final line is the text after the last line break. */
-async function* linesIn(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<string[]> {
+async function* splitLines(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<string[]> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';
   for await (const part of bytes) {
     decoder ??= new TextDecoder(encodingOf(part));
     const lines = decoder.decode(part, { stream: true }).split(/[\r\n]/);
-    lines[0] = rest.length > MOST_LINE_CHARACTERS ? rest : rest + lines[0]!;
+    lines[0] = rest.length > MAX_LINE_CHARACTERS ? rest : rest + lines[0]!;
     rest = lines.pop()!;
     yield lines;
   }

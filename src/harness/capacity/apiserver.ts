@@ -1,12 +1,12 @@
 /** Reads object counts, sizes and write rates from kube-apiserver metrics, without reading any objects. */
 import { OperationError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
-import { type Metrics, sumOf } from '../cluster/metrics/text.ts';
-import { formatSeconds, formatShare } from '../results/run/index.ts';
+import { type Metrics, sumMetric } from '../cluster/metrics/text.ts';
+import { formatSeconds, formatPercent } from '../results/run/index.ts';
 import { largest, sum } from '../results/stats/index.ts';
 import { type ApiserverAccess, scrapeApiserver } from './apiserver-source.ts';
 import { RENEW_LEASE_S } from './cluster.ts';
-import { type Observed, type ObservedKind, withSmallKindsAddedUp } from './observed.ts';
+import { type Observed, type ObservedKind, mergeSmallKinds } from './observed.ts';
 import { resourceName } from '../cluster/resources.ts';
 
 /** Metric names, from the newest Kubernetes version to the oldest. */
@@ -29,13 +29,13 @@ const STARTED = 'process_start_time_seconds';
 /** Go collects garbage at least every two minutes, so this metric dates a saved file. */
 const LAST_GC = 'go_memstats_last_gc_time_seconds';
 /** Assumed: one of two apiservers handles about half of the writes. */
-const LEAST_SEEN_SHARE = 0.7;
+const MIN_SEEN_SHARE = 0.7;
 /** Assumed: a shorter uptime mostly reflects startup or a single rollout. */
-const LEAST_UP_S = 3600;
+const MIN_UPTIME_S = 3600;
 /** The maximum number of resource types that a warning lists. */
-const MOST_NAMED_KINDS = 20;
+const MAX_NAMED_KINDS = 20;
 
-function samplesOf(metrics: Metrics, what: keyof typeof NAMES): NonNullable<ReturnType<Metrics['get']>> {
+function findSamples(metrics: Metrics, what: keyof typeof NAMES): NonNullable<ReturnType<Metrics['get']>> {
   return NAMES[what].map((name) => metrics.get(name)).find((samples) => samples !== undefined) ?? [];
 }
 
@@ -47,12 +47,12 @@ export async function observeApiserver(target: string, nowMs: number, access: Ap
     { names, neededLabels: NEEDED_LABELS },
     access,
   );
-  const savedS = sumOf(metrics, LAST_GC);
-  const observed = observedInMetrics(metrics, isSaved ? savedS && 1000 * savedS : nowMs);
+  const savedS = sumMetric(metrics, LAST_GC);
+  const observed = observeMetrics(metrics, isSaved ? savedS && 1000 * savedS : nowMs);
   assertWithin(INPUT_LIMITS.kinds, observed.kinds.length, '--apiserver');
   return {
     ...observed,
-    kinds: withSmallKindsAddedUp(observed.kinds),
+    kinds: mergeSmallKinds(observed.kinds),
     source: context === undefined ? observed.source : `${observed.source} (context ${context})`,
     warnings: [...warnings, ...(observed.warnings ?? [])],
   };
@@ -69,7 +69,7 @@ export async function apiserverRequests(target: string): Promise<Requests> {
     throw new OperationError(
       '--apiserver: saved metrics cannot show the current read rates: use a URL or a kubeconfig',
     );
-  return requestsIn(metrics, byKind(metrics, 'objects'));
+  return countRequests(metrics, byKind(metrics, 'objects'));
 }
 
 /** The operations that plans and profiles use. */
@@ -87,16 +87,17 @@ const OPERATIONS = [
 
 type Requests = ReadonlyMap<string, ReadonlyMap<string, number>>;
 
-function requestsIn(metrics: Metrics, counts: ReadonlyMap<string, number>): Requests {
+function countRequests(metrics: Metrics, counts: ReadonlyMap<string, number>): Requests {
   const kinds = new Map<string, Map<string, number>>();
   const add = (name: string, operation: string, value: number): void => {
     const known = kinds.get(name) ?? new Map<string, number>();
     kinds.set(name, known.set(operation, (known.get(operation) ?? 0) + value));
   };
-  for (const { labels, value } of samplesOf(metrics, 'requests')) add(kindIn(labels), labels['operation'] ?? '', value);
-  for (const { labels, value } of samplesOf(metrics, 'fetched')) {
+  for (const { labels, value } of findSamples(metrics, 'requests'))
+    add(resourceFromLabels(labels), labels['operation'] ?? '', value);
+  for (const { labels, value } of findSamples(metrics, 'fetched')) {
     // Since 1.37, this also counts the lists that the watch cache serves.
-    if ((labels['storage'] ?? 'etcd') === 'etcd') add(kindIn(labels), LISTED_OBJECTS, value);
+    if ((labels['storage'] ?? 'etcd') === 'etcd') add(resourceFromLabels(labels), LISTED_OBJECTS, value);
   }
   // Up to 1.25, all custom resources share one type label. Their requests are split in proportion to their object counts.
   const shared = kinds.get('unstructureds');
@@ -113,31 +114,31 @@ function requestsIn(metrics: Metrics, counts: ReadonlyMap<string, number>): Requ
 /** Two API groups can serve the same objects, such as events. A negative value means that the count failed. */
 function byKind(metrics: Metrics, what: 'objects' | 'objectBytes'): Map<string, number> {
   const kinds = new Map<string, number>();
-  for (const { labels, value } of samplesOf(metrics, what)) {
-    kinds.set(kindIn(labels), Math.max(value, kinds.get(kindIn(labels)) ?? -1));
+  for (const { labels, value } of findSamples(metrics, what)) {
+    kinds.set(resourceFromLabels(labels), Math.max(value, kinds.get(resourceFromLabels(labels)) ?? -1));
   }
   return kinds;
 }
 
 /** Normalizes the resource label: `leases` plus a group, `leases.coordination.k8s.io` before 1.34, or `*coordination.Lease` before 1.26. */
-function kindIn(labels: Readonly<Record<string, string>>): string {
+function resourceFromLabels(labels: Readonly<Record<string, string>>): string {
   const label = labels['resource'] ?? labels['type'] ?? '';
   const [, goType] = /^\*.*\.(\w+?)(List)?$/.exec(label) ?? [];
-  if (goType !== undefined) return pluralOf(goType.toLowerCase());
+  if (goType !== undefined) return pluralize(goType.toLowerCase());
   const [resource = '', ...group] = label.split('.');
   return resource === 'apiServerIPInfo' ? 'masterleases' : resourceName(resource, labels['group'] ?? group.join('.'));
 }
 
-function pluralOf(kind: string): string {
+function pluralize(kind: string): string {
   if (kind === 'endpoints') return kind;
   return kind.endsWith('s') ? `${kind}es` : `${kind.replace(/y$/, 'ie')}s`;
 }
 
 /** Rates are averages since this kube-apiserver started. If the scrape time is unknown, node Lease renewals serve as a clock. */
-export function observedInMetrics(metrics: Metrics, atMs: number | undefined): Observed {
+export function observeMetrics(metrics: Metrics, atMs: number | undefined): Observed {
   const counts = byKind(metrics, 'objects');
   const bytes = byKind(metrics, 'objectBytes');
-  const requests = requestsIn(metrics, counts);
+  const requests = countRequests(metrics, counts);
   const [started, another] = metrics.get(STARTED) ?? [];
   const hasOnlyCounts = requests.size === 0 && counts.size > 0;
   if (!hasOnlyCounts && (started === undefined || counts.size === 0 || requests.size === 0)) {
@@ -156,14 +157,14 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
   if (hasOnlyCounts && !counts.has('leases')) counts.set('leases', Math.max(1, counts.get('nodes') ?? 0));
   const sinceS = hasOnlyCounts || atMs === undefined ? 0 : atMs / 1000 - started!.value;
   const knownS = sinceS > 0 ? sinceS : undefined;
-  const upS = knownS ?? renewedS;
-  const isShort = upS > 0 && upS < LEAST_UP_S;
+  const uptimeS = knownS ?? renewedS;
+  const isShort = uptimeS > 0 && uptimeS < MIN_UPTIME_S;
   const uncounted = [...counts].filter(([, count]) => count < 0).map(([name]) => name);
   const missing = hasOnlyCounts ? ['nodes', 'pods'].filter((name) => !counts.has(name)) : [];
   const kinds = [...new Set([...counts.keys(), ...requests.keys()])].map((name): ObservedKind => {
     const [count, total] = [Math.max(0, counts.get(name) ?? 0), bytes.get(name) ?? 0];
     const perS = (operation: string): number | undefined =>
-      upS > 0 ? (requests.get(name)?.get(operation) ?? 0) / upS : undefined;
+      uptimeS > 0 ? (requests.get(name)?.get(operation) ?? 0) / uptimeS : undefined;
     return {
       name,
       count,
@@ -177,7 +178,7 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
   return {
     present: {
       fileBytes: largest(
-        samplesOf(metrics, 'fileBytes').map(({ value }) => value),
+        findSamples(metrics, 'fileBytes').map(({ value }) => value),
         0,
       ),
     },
@@ -186,13 +187,13 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
     rateSpread: knownS === undefined || isShort ? 2 : 1.35,
     kinds: kinds.filter(({ count, updatesPerS = 0, createsPerS = 0 }) => count + updatesPerS + createsPerS > 0),
     rateWarnings: [
-      upS === 0 && 'The metrics contain no write rates, so typical rates are assumed.',
-      upS > 0 && knownS === undefined && 'The metrics have no timestamp, so the write rates are estimated.',
+      uptimeS === 0 && 'The metrics contain no write rates, so typical rates are assumed.',
+      uptimeS > 0 && knownS === undefined && 'The metrics have no timestamp, so the write rates are estimated.',
       isShort &&
-        `The metrics cover only ${formatSeconds(upS)} of writes, which is too short for reliable write rates and scaling limits. Plan again after an hour of kube-apiserver uptime, or add --prometheus.`,
+        `The metrics cover only ${formatSeconds(uptimeS)} of writes, which is too short for reliable write rates and scaling limits. Plan again after an hour of kube-apiserver uptime, or add --prometheus.`,
       renewalsPerS > 0 &&
-        renewedS < LEAST_SEEN_SHARE * upS &&
-        `This kube-apiserver handled only ${formatShare(renewedS / upS)} of the node heartbeats. If there are several replicas, the write rates are underestimated: add --prometheus, or use --endpoints.`,
+        renewedS < MIN_SEEN_SHARE * uptimeS &&
+        `This kube-apiserver handled only ${formatPercent(renewedS / uptimeS)} of the node heartbeats. If there are several replicas, the write rates are underestimated: add --prometheus, or use --endpoints.`,
     ].filter((text) => text !== false),
     warnings: [
       hasOnlyCounts &&
@@ -200,7 +201,7 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
       missing.length > 0 &&
         `The metrics have no count of ${missing.join(' or ')}, so the plan omits their objects and writes.`,
       uncounted.length > 0 &&
-        `kube-apiserver could not count ${uncounted.slice(0, MOST_NAMED_KINDS).join(', ')}${uncounted.length > MOST_NAMED_KINDS ? ' and more' : ''}.`,
+        `kube-apiserver could not count ${uncounted.slice(0, MAX_NAMED_KINDS).join(', ')}${uncounted.length > MAX_NAMED_KINDS ? ' and more' : ''}.`,
     ].filter((text) => text !== false),
   };
 }

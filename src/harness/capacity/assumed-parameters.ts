@@ -23,12 +23,12 @@ const JOB_DURATION: Pick<Parameter, 'name' | 'scales'> = {
 };
 
 /** The factors are relative to the defaults in profiles/ci-200-jobs.yaml. */
-const OF_PLAIN_JOBS: Readonly<Record<string, Parameter>> = {
+const PLAIN_JOB_PARAMETERS: Readonly<Record<string, Parameter>> = {
   // Assumed: 15 min to 20 s.
   'job-duration': { ...JOB_DURATION, low: 1 / 45, high: 1 },
 };
 
-const OF_PIPELINES: Readonly<Record<string, Parameter>> = {
+const PIPELINE_PARAMETERS: Readonly<Record<string, Parameter>> = {
   // Assumed: 1 h to 5 min.
   'job-duration': { ...JOB_DURATION, low: 1 / 4, high: 3 },
   // Assumed: 3 to 30 tasks.
@@ -53,12 +53,12 @@ const OF_PIPELINES: Readonly<Record<string, Parameter>> = {
 export function assumedParameters({ parameters = {}, set, pipelines }: Profile): [string, Parameter][] {
   // Without any --set, the profile's sources do not use its parameters.
   if (set === undefined && pipelines === undefined) return [];
-  return Object.entries(pipelines ? OF_PIPELINES : OF_PLAIN_JOBS).filter(
+  return Object.entries(pipelines ? PIPELINE_PARAMETERS : PLAIN_JOB_PARAMETERS).filter(
     ([name]) => name in parameters && set?.[name] === undefined && (name !== 'steps' || pipelines?.system === 'tekton'),
   );
 }
 
-export function assumedInputsOf(profile: Profile, role: JobRole): AssumedInput[] {
+export function listAssumedInputs(profile: Profile, role: JobRole): AssumedInput[] {
   return assumedParameters(profile).flatMap(([, { scales: scalesOf, ...range }]) => {
     const scales = (['count', 'rates'] as const).filter((figure) => scalesOf(role)[figure]);
     return scales.length > 0 ? { ...range, scales } : [];

@@ -1,6 +1,6 @@
 /** The cluster model of a plan: its objects, their write rates, and its etcd configuration. */
 import { assumed, type Figure, type Input, measured, type Read } from './estimate.ts';
-import type { PresentDatabase } from '../judge/index.ts';
+import type { CurrentDatabase } from '../judge/index.ts';
 import { defaultSnapshotCount, isBefore36 } from '../judge/wal.ts';
 import type { LoadObjects, Settings } from '../results/run/index.ts';
 import type { Contents, Plan } from '../results/plan.ts';
@@ -40,7 +40,7 @@ export interface ObjectKind {
 
 export interface Cluster {
   /** Undefined for a cluster that does not exist yet. */
-  readonly present?: PresentDatabase | undefined;
+  readonly present?: CurrentDatabase | undefined;
   readonly nodes: number;
   readonly pods: number;
   readonly kinds: readonly ObjectKind[];
@@ -112,11 +112,11 @@ export function meanHistoryS(compactEveryS: number): number {
 }
 
 /** The entries of the Raft log that a member keeps in memory. An unknown version counts as 3.6. */
-export function logEntriesOf({ version = '3.6', settings, catchUpEntries = LOG_ENTRIES }: Cluster): number {
+export function logEntriesInMemory({ version = '3.6', settings, catchUpEntries = LOG_ENTRIES }: Cluster): number {
   return catchUpEntries + (isBefore36(version) ? (settings?.snapshotCount ?? defaultSnapshotCount(version)) : 0);
 }
 
-export function isLoad({ growsWith }: ObjectKind): boolean {
+export function isWorkloadKind({ growsWith }: ObjectKind): boolean {
   return growsWith === 'jobs' || growsWith === 'load';
 }
 
@@ -124,7 +124,7 @@ export function isLoad({ growsWith }: ObjectKind): boolean {
 export type Size = Readonly<Partial<Record<'nodes' | 'pods' | 'jobs', number | undefined>>>;
 
 /** Resizes a cluster. `restFactor` scales everything without a count of its own: other workloads, and unaccounted space in a measured file. */
-export function resized(cluster: Cluster, size: Size, restFactor = 1): Cluster {
+export function resizeCluster(cluster: Cluster, size: Size, restFactor = 1): Cluster {
   const { nodes = cluster.nodes, pods = cluster.pods, jobs: atOnce = cluster.jobs?.atOnce ?? 0 } = size;
   const ratio = (to: number, from = 0): number => (from === 0 ? restFactor : to / from);
   const factors = {
@@ -174,21 +174,25 @@ export function resized(cluster: Cluster, size: Size, restFactor = 1): Cluster {
 }
 
 /** Scales nodes, pods, jobs and other workloads alike, as growth over time does. */
-export function grown(cluster: Cluster, factor: number): Cluster {
+export function scaleAll(cluster: Cluster, factor: number): Cluster {
   const { nodes, pods, jobs } = cluster;
-  return resized(cluster, { nodes: factor * nodes, pods: factor * pods, jobs: jobs && factor * jobs.atOnce }, factor);
+  return resizeCluster(
+    cluster,
+    { nodes: factor * nodes, pods: factor * pods, jobs: jobs && factor * jobs.atOnce },
+    factor,
+  );
 }
 
 /** Scales nodes and pods, but not the workloads. A workload without a cluster, or an etcd without nodes, is scaled as a whole. */
-export function scaled(cluster: Cluster, factor: number): Cluster {
+export function scaleNodes(cluster: Cluster, factor: number): Cluster {
   const { nodes, pods } = cluster;
-  return nodes === 0 || isOnlyLoad(cluster)
-    ? grown(cluster, factor)
-    : resized(cluster, { nodes: factor * nodes, pods: factor * pods }, pods === 0 ? factor : 1);
+  return nodes === 0 || isWorkloadOnly(cluster)
+    ? scaleAll(cluster, factor)
+    : resizeCluster(cluster, { nodes: factor * nodes, pods: factor * pods }, pods === 0 ? factor : 1);
 }
 
-export function isOnlyLoad({ kinds }: Cluster): boolean {
-  return kinds.every((kind) => isLoad(kind) || kind.name === NODE_LEASES);
+export function isWorkloadOnly({ kinds }: Cluster): boolean {
+  return kinds.every((kind) => isWorkloadKind(kind) || kind.name === NODE_LEASES);
 }
 
 export interface ClusterSizes {
@@ -205,37 +209,37 @@ const UNPUBLISHED = 'no published figure';
 const DAY_S = 86_400;
 
 const podLifeS = assumed('pod lifetime', [DAY_S / 4, DAY_S, 4 * DAY_S], `one day; ${UNPUBLISHED}`);
-const statusOfPods = assumed(
+const podStatusRate = assumed(
   'pod status update rate',
   [0.5 / 3600, 1 / 3600, 3 / 3600],
   `one per hour; ${UNPUBLISHED}`,
 );
-const eventsOfPods = assumed('events per new pod', [4, 5, 8], 'over 60,000 events for 15,000 pods');
-const eventsOfNodes = assumed('event rate per node', [1 / 3600, 3.5 / 3600, 10 / 3600], NVSENTINEL);
-const writesOfPods = measured('writes per pod lifecycle', 7, RECORDED);
-const lease = assumed('Lease size', [500, 700, 870], `${RECORDED}, and ${NVSENTINEL}`);
-const node = assumed('Node object size', [8_000, 17_000, 55_000], `15 to 20 KB; 54 KB with GPUs (${NVSENTINEL})`);
-const statusOfNodes = assumed('node status update rate', [1 / 300, 1 / 230, 1 / 100], `every 230 s (${NVSENTINEL})`);
-const pod = assumed('pod size', [5_000, 9_600, 20_000], `9.6 KB (${NVSENTINEL}); many have 10 to 20 KB`);
-const event = assumed('event size', [500, 700, 1_500], RECORDED);
+const eventsPerPod = assumed('events per new pod', [4, 5, 8], 'over 60,000 events for 15,000 pods');
+const nodeEventRate = assumed('event rate per node', [1 / 3600, 3.5 / 3600, 10 / 3600], NVSENTINEL);
+const writesPerPod = measured('writes per pod lifecycle', 7, RECORDED);
+const leaseSize = assumed('Lease size', [500, 700, 870], `${RECORDED}, and ${NVSENTINEL}`);
+const nodeSize = assumed('Node object size', [8_000, 17_000, 55_000], `15 to 20 KB; 54 KB with GPUs (${NVSENTINEL})`);
+const nodeStatusRate = assumed('node status update rate', [1 / 300, 1 / 230, 1 / 100], `every 230 s (${NVSENTINEL})`);
+const podSize = assumed('pod size', [5_000, 9_600, 20_000], `9.6 KB (${NVSENTINEL}); many have 10 to 20 KB`);
+const eventSize = assumed('event size', [500, 700, 1_500], RECORDED);
 const leaders = assumed(
   'number of leader election Leases',
   [5, 8, 16],
   `controller manager, scheduler and operators; ${UNPUBLISHED}`,
 );
-const secrets = assumed('Secrets and ConfigMaps per pod', [0.2, 0.7, 2], UNPUBLISHED);
-const secret = assumed(
+const secretsPerPod = assumed('Secrets and ConfigMaps per pod', [0.2, 0.7, 2], UNPUBLISHED);
+const secretSize = assumed(
   'Secret and ConfigMap size',
   [1_500, 2_900, 8_000],
   '2.9 KB, the mean of 2,592 Secrets (gardener/etcd-backup-restore#597)',
 );
-const others = assumed(
+const othersPerPod = assumed(
   'other objects per pod',
   [0.5, 1.5, 4],
   `ReplicaSets, endpoints, custom resources; ${UNPUBLISHED}`,
 );
-const other = assumed('size of other objects', [800, 1_800, 4_000], `1 KB to 3 KB (${NVSENTINEL})`);
-const writesOfOthers = assumed(
+const otherSize = assumed('size of other objects', [800, 1_800, 4_000], `1 KB to 3 KB (${NVSENTINEL})`);
+const otherWritesPerPod = assumed(
   'writes to other objects per new pod',
   [2, 4, 10],
   `status updates of pod owners; ${UNPUBLISHED}`,
@@ -245,30 +249,30 @@ const writesOfOthers = assumed(
 const SPARSE_PAGES_BYTES = 1.4e6;
 
 const MIX_SIZE = { nodes: 100, pods: 100 * PODS_PER_NODE };
-export const USUAL_MIX = usualObjects({ ...MIX_SIZE, eventTtlS: EVENT_TTL_S });
+export const TYPICAL_MIX = typicalObjects({ ...MIX_SIZE, eventTtlS: EVENT_TTL_S });
 
 /** Models a typical cluster from its node and pod counts alone. */
-export function usualCluster(sizes: ClusterSizes): Omit<Cluster, 'members' | 'compactEveryS'> {
+export function typicalCluster(sizes: ClusterSizes): Omit<Cluster, 'members' | 'compactEveryS'> {
   // All sizes use the same mix. Otherwise, simulation noise could make a larger cluster need less space.
-  const isUsual = sizes.podsPerS === undefined && sizes.eventTtlS === EVENT_TTL_S;
-  const mix = isUsual ? USUAL_MIX : usualObjects({ ...sizes, ...MIX_SIZE });
-  const kinds = usualObjects(sizes).map((kind, i): ObjectKind => ({
+  const isTypical = sizes.podsPerS === undefined && sizes.eventTtlS === EVENT_TTL_S;
+  const mix = isTypical ? TYPICAL_MIX : typicalObjects({ ...sizes, ...MIX_SIZE });
+  const kinds = typicalObjects(sizes).map((kind, i): ObjectKind => ({
     ...kind,
     at: (nodes, pods) =>
-      usualObjects({ ...sizes, nodes, pods, podsPerS: sizes.podsPerS && (sizes.podsPerS * pods) / sizes.pods })[i]!,
+      typicalObjects({ ...sizes, nodes, pods, podsPerS: sizes.podsPerS && (sizes.podsPerS * pods) / sizes.pods })[i]!,
   }));
   const { nodes, pods, eventTtlS } = sizes;
   return { nodes, pods, eventTtlS, kinds, mix, sparseBytes: SPARSE_PAGES_BYTES };
 }
 
-export function usualObjects({ nodes, pods, podsPerS, eventTtlS }: ClusterSizes): ObjectKind[] {
+export function typicalObjects({ nodes, pods, podsPerS, eventTtlS }: ClusterSizes): ObjectKind[] {
   const createdPods: Quantity = (read) => podsPerS ?? pods / read(podLifeS);
-  const eventsPerS: Quantity = (read) => read(eventsOfPods) * createdPods(read) + read(eventsOfNodes) * nodes;
+  const eventsPerS: Quantity = (read) => read(eventsPerPod) * createdPods(read) + read(nodeEventRate) * nodes;
   return [
     {
       name: 'leases',
       count: (read) => nodes + read(leaders),
-      valueBytes: (read) => read(lease),
+      valueBytes: (read) => read(leaseSize),
       // kubelets renew every 10 s, and leaders every 2 s.
       updatesPerS: (read) => nodes / RENEW_LEASE_S + read(leaders) / 2,
       createsPerS: none,
@@ -277,40 +281,40 @@ export function usualObjects({ nodes, pods, podsPerS, eventTtlS }: ClusterSizes)
     {
       name: 'nodes',
       count: () => nodes,
-      valueBytes: (read) => read(node),
-      updatesPerS: (read) => nodes * read(statusOfNodes),
+      valueBytes: (read) => read(nodeSize),
+      updatesPerS: (read) => nodes * read(nodeStatusRate),
       createsPerS: none,
       growsWith: 'nodes',
     },
     {
       name: 'pods',
       count: () => pods,
-      valueBytes: (read) => read(pod),
-      updatesPerS: (read) => pods * read(statusOfPods) + (read(writesOfPods) - 2) * createdPods(read),
+      valueBytes: (read) => read(podSize),
+      updatesPerS: (read) => pods * read(podStatusRate) + (read(writesPerPod) - 2) * createdPods(read),
       createsPerS: createdPods,
       growsWith: 'pods',
     },
     {
       name: 'events',
       count: (read) => eventsPerS(read) * eventTtlS,
-      valueBytes: (read) => read(event),
+      valueBytes: (read) => read(eventSize),
       updatesPerS: none,
       createsPerS: eventsPerS,
       growsWith: 'pods',
     },
     {
       name: 'secrets and configmaps',
-      count: (read) => pods * read(secrets),
-      valueBytes: (read) => read(secret),
+      count: (read) => pods * read(secretsPerPod),
+      valueBytes: (read) => read(secretSize),
       updatesPerS: none,
       createsPerS: none,
       growsWith: 'pods',
     },
     {
       name: 'other objects',
-      count: (read) => pods * read(others),
-      valueBytes: (read) => read(other),
-      updatesPerS: (read) => read(writesOfOthers) * createdPods(read),
+      count: (read) => pods * read(othersPerPod),
+      valueBytes: (read) => read(otherSize),
+      updatesPerS: (read) => read(otherWritesPerPod) * createdPods(read),
       createsPerS: none,
       growsWith: 'pods',
     },

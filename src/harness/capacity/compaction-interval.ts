@@ -6,7 +6,7 @@ import { ApiError, type KeyValue } from '../../common/api/index.ts';
 import { byteStringFrom } from '../../common/base/bytes.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import { largest } from '../results/stats/index.ts';
-import { rangeBelow } from './store.ts';
+import { prefixRange } from './store.ts';
 
 export const MASTERLEASES = 'masterleases';
 /** Source: recorded from kube-apiserver 1.34.4. */
@@ -27,9 +27,9 @@ export function compactionTarget(value: Uint8Array): number {
 }
 
 /** Converts the write counts of the masterleases into the elapsed time. Undefined if there are too few writes. */
-export function timeOfRenewalsS(renewals: readonly number[]): number | undefined {
-  const most = largest(renewals, 0);
-  return most >= MIN_RENEWALS ? most * MASTERLEASE_PERIOD_S : undefined;
+export function elapsedFromRenewalsS(renewals: readonly number[]): number | undefined {
+  const maxRenewals = largest(renewals, 0);
+  return maxRenewals >= MIN_RENEWALS ? maxRenewals * MASTERLEASE_PERIOD_S : undefined;
 }
 
 /** The time between the last two compactions. Undefined if there were none, or if their revisions cannot be read. */
@@ -38,7 +38,7 @@ export async function measureCompactionS(
   root: string,
 ): Promise<number | undefined> {
   const leasesAt = async (revision: number): Promise<readonly KeyValue[]> =>
-    (await control.range({ ...rangeBelow(`${root}${MASTERLEASES}/`), revision, serializable: true })).kvs;
+    (await control.range({ ...prefixRange(`${root}${MASTERLEASES}/`), revision, serializable: true })).kvs;
   try {
     const [mark] = (await control.range({ key: COMPACTION_KEY, serializable: true })).kvs;
     const previousRevision = mark === undefined ? 0 : compactionTarget(mark.value);
@@ -48,7 +48,7 @@ export async function measureCompactionS(
       const same = before.find((one) => one.key === key && one.createRevision === createRevision);
       return same === undefined ? [] : version - same.version;
     });
-    return timeOfRenewalsS(renewals);
+    return elapsedFromRenewalsS(renewals);
   } catch (error) {
     // etcd's own auto-compaction has removed the revision, or this user may read only the keys below the root.
     if (error instanceof ApiError) return undefined;

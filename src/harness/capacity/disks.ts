@@ -4,7 +4,7 @@ import {
   flatLimit,
   modelQuantileMs,
   pricePerMonth,
-  productOf,
+  parseVolumeName,
   sizedVolume,
   volumeName,
   type DiskModel,
@@ -13,15 +13,15 @@ import {
   type Volume,
 } from '../../common/disk-models/index.ts';
 import { judgeModel, longestModelledMs } from '../judge/index.ts';
-import type { JudgedOffer } from '../judge/plan/computed.ts';
+import type { JudgedDiskOption } from '../judge/plan/computed.ts';
 import {
   diskNeed,
   type DiskLoad,
   growthFactor,
   judgeFit,
   shortfalls,
-  speedOf,
-  speedUnder,
+  diskSpeed,
+  speedUnderLoad,
 } from '../judge/plan/index.ts';
 import type { WriteLoad } from '../judge/plan/load.ts';
 import { firstTrue } from '../results/stats/index.ts';
@@ -30,7 +30,7 @@ import { firstTrue } from '../results/stats/index.ts';
 export type Candidate = DiskModel & { readonly given?: Partial<Volume> };
 
 /** A candidate disk with a concrete size and limits. */
-export type Sized = Candidate & { readonly sized: Volume };
+export type SizedDisk = Candidate & { readonly sized: Volume };
 
 const GIB = 2 ** 30;
 
@@ -44,15 +44,15 @@ export interface Demand {
 }
 
 /** A probed disk keeps its own limits, even if it is named after a product. */
-function productOfDisk({ name, confidence }: DiskModel): ReturnType<typeof productOf> {
-  return productOf(confidence === 'measured' ? '' : name);
+function productOfDisk({ name, confidence }: DiskModel): ReturnType<typeof parseVolumeName> {
+  return parseVolumeName(confidence === 'measured' ? '' : name);
 }
 
 /**
  * Whether a single --disk describes an existing volume, rather than a drive class or a product without default performance. A disk that is
  * too slow does not count, because no upgrade would help.
  */
-export function isVolume(disk: Candidate): boolean {
+export function describesExistingVolume(disk: Candidate): boolean {
   if (judgeModel(disk).verdict === 'fail') return false;
   if (disk.confidence === 'measured') return true;
   const { type } = productOfDisk(disk);
@@ -61,38 +61,38 @@ export function isVolume(disk: Candidate): boolean {
 }
 
 /** Sizes a disk. An existing volume has the values in its name, or else the defaults. A product gets the recommended values. */
-export function sizedFor(disk: Candidate, load: DiskLoad, isPresent: boolean): Sized {
+export function sizeDisk(disk: Candidate, load: DiskLoad, isCurrentVolume: boolean): SizedDisk {
   const need = diskNeed(load, disk.savedS);
   const sizeGiB = (disk.volume?.sizeBytes ?? need.sizeBytes) / GIB;
   const { type, given } = productOfDisk(disk);
-  if (type === undefined) return { ...disk, sized: { sizeGiB, ...given, ...disk.given, ...speedOf(disk) } };
+  if (type === undefined) return { ...disk, sized: { sizeGiB, ...given, ...disk.given, ...diskSpeed(disk) } };
   const namesSpeed = (disk.given?.iops ?? disk.given?.mibPerS) !== undefined;
-  const isDefault = (isPresent || namesSpeed) && type.base.iops > 0;
+  const isDefault = (isCurrentVolume || namesSpeed) && type.base.iops > 0;
   const wanted = { sizeGiB, ...(isDefault ? { iops: 0, mibPerS: 0 } : { iops: need.iops, mibPerS: need.mibPerS }) };
   return withVolume(disk, sizedVolume(type, wanted, { ...given, ...disk.given }));
 }
 
-function withVolume(disk: Candidate, sized: Volume): Sized {
+function withVolume(disk: Candidate, sized: Volume): SizedDisk {
   return { ...disk, sized, limits: [flatLimit('writes', sized.iops), flatLimit('bytes', sized.mibPerS * 2 ** 20)] };
 }
 
 /** The smallest volume of this type that provides `wanted`. Undefined if the disk's limits cannot be provisioned. */
-export function orderable(disk: Sized, wanted: Volume): Sized | undefined {
+export function provisionVolume(disk: SizedDisk, wanted: Volume): SizedDisk | undefined {
   const { product, type } = productOfDisk(disk);
   if (type === undefined) return undefined;
   const { sizeGiB, iops, mibPerS } = sizedVolume(type, wanted);
-  const told = type.perGiB
+  const namedValues = type.perGiB
     ? { sizeGiB }
     : { sizeGiB, iops, ...(mibPerS > type.base.mibPerS && type.base.mibPerS > 0 && { mibPerS }) };
-  return { ...withVolume(disk, { sizeGiB, iops, mibPerS }), name: volumeName(product, type, told) };
+  return { ...withVolume(disk, { sizeGiB, iops, mibPerS }), name: volumeName(product, type, namedValues) };
 }
 
 /** Upgrades a volume to the recommendation, without lowering any of its values. */
-export function raised(disk: Sized, load: DiskLoad): Sized | undefined {
+export function upgradeVolume(disk: SizedDisk, load: DiskLoad): SizedDisk | undefined {
   const { sizeBytes, iops, mibPerS } = diskNeed(load, disk.savedS);
   const { sized } = disk;
   if (productOfDisk(disk).product === 'gp2') return enlargedGp2(sized.sizeGiB, load);
-  return orderable(disk, {
+  return provisionVolume(disk, {
     sizeGiB: Math.max(sized.sizeGiB, sizeBytes / GIB),
     iops: Math.max(sized.iops, iops),
     mibPerS: Math.max(sized.mibPerS, mibPerS),
@@ -103,30 +103,34 @@ export function raised(disk: Sized, load: DiskLoad): Sized | undefined {
 const FASTEST_GP2_GIB = 5_334;
 
 /** The smallest sufficient gp2 volume, if any. Its size determines both its performance and whether its burst credits last. */
-function enlargedGp2(fromGiB: number, load: DiskLoad): Sized | undefined {
-  const volumeOf = (tens: number): Sized => sizedFor(findDiskModel(`gp2:${10 * tens}GiB`), load, true);
-  const isEnough = (tens: number): boolean => shortfalls(volumeOf(tens), load, 10 * tens * GIB).length === 0;
+function enlargedGp2(fromGiB: number, load: DiskLoad): SizedDisk | undefined {
+  const gp2Volume = (tens: number): SizedDisk => sizeDisk(findDiskModel(`gp2:${10 * tens}GiB`), load, true);
+  const isEnough = (tens: number): boolean => shortfalls(gp2Volume(tens), load, 10 * tens * GIB).length === 0;
   const tens = firstTrue(Math.ceil(fromGiB / 10), Math.ceil(FASTEST_GP2_GIB / 10), isEnough);
-  return fromGiB < FASTEST_GP2_GIB && isEnough(tens) ? volumeOf(tens) : undefined;
+  return fromGiB < FASTEST_GP2_GIB && isEnough(tens) ? gp2Volume(tens) : undefined;
 }
 
-/** The monthly price for all members. A disk without known limits is priced at the performance in `instead`. */
-export function priceOf(disk: Sized, instead: Speed, { members, prices }: Demand): number | null {
+/** The monthly price for all members. A disk without known limits is priced at the performance in `fallbackSpeed`. */
+export function monthlyPrice(disk: SizedDisk, fallbackSpeed: Speed, { members, prices }: Demand): number | null {
   const { product, type } = productOfDisk(disk);
   const price = prices.disks[disk.name] ?? prices.disks[product];
   const { sizeGiB, iops, mibPerS } = disk.sized;
-  const charged = { sizeGiB, iops: limitOf(iops) ?? instead.iops, mibPerS: limitOf(mibPerS) ?? instead.mibPerS };
+  const charged = {
+    sizeGiB,
+    iops: finiteOrNull(iops) ?? fallbackSpeed.iops,
+    mibPerS: finiteOrNull(mibPerS) ?? fallbackSpeed.mibPerS,
+  };
   return price ? members * pricePerMonth(price, charged, type) : null;
 }
 
-function limitOf(value: number): number | null {
+function finiteOrNull(value: number): number | null {
   return Number.isFinite(value) ? value : null;
 }
 
-export function offerOf(disk: Sized, demand: Demand): JudgedOffer {
+export function evaluateDisk(disk: SizedDisk, demand: Demand): JudgedDiskOption {
   const { name, confidence, sources, sized, savedS } = disk;
   const { type } = productOfDisk(disk);
-  const usable = speedUnder(disk, demand.load);
+  const usable = speedUnderLoad(disk, demand.load);
   const { verdict, ruling, ...fit } = judgeFit(disk, demand.load, sized.sizeGiB * GIB, usable);
   const need = diskNeed(demand.load, savedS);
   return {
@@ -143,10 +147,10 @@ export function offerOf(disk: Sized, demand: Demand): JudgedOffer {
     syncP50Ms: modelQuantileMs(disk, 0.5),
     longestSyncMs: longestModelledMs(disk),
     sizeGiB: sized.sizeGiB,
-    iops: limitOf(sized.iops),
-    mibPerS: limitOf(sized.mibPerS),
+    iops: finiteOrNull(sized.iops),
+    mibPerS: finiteOrNull(sized.mibPerS),
     recommended: { iops: need.iops, mibPerS: need.mibPerS },
-    pricePerMonth: priceOf(disk, need, demand),
+    pricePerMonth: monthlyPrice(disk, need, demand),
     durabilityPercent: type?.durabilityPercent,
     savedS,
     ...(usable.iops > sized.iops && Number.isFinite(usable.mibPerS) && { withCredits: usable }),

@@ -31,8 +31,8 @@ export function assumed(name: string, [low, value, high]: readonly [number, numb
 }
 
 /** Inputs that change an estimate by less than this are not listed as reasons. */
-const LEAST_EFFECT = 0.02;
-const MOST_REASONS = 3;
+const MIN_EFFECT = 0.02;
+const MAX_REASONS = 3;
 
 /**
  * Evaluates `model` at the likely value of every input, then at the low and high end of each input in turn. The deviations are independent
@@ -54,20 +54,20 @@ export function estimate(model: (read: Read) => number, onInput?: (figure: Figur
       const changed = model((one) => (one === figure ? end : one.value));
       return Math.log(Math.max(changed, value / 1e6) / value);
     });
-    const least = Math.min(0, ...ends);
-    const most = Math.max(0, ...ends);
-    below += least ** 2;
-    above += most ** 2;
-    effects.push({ figure, effect: most - least });
+    const minChange = Math.min(0, ...ends);
+    const maxChange = Math.max(0, ...ends);
+    below += minChange ** 2;
+    above += maxChange ** 2;
+    effects.push({ figure, effect: maxChange - minChange });
   }
-  const strongest = effects.filter(({ effect }) => effect >= LEAST_EFFECT).sort((a, b) => b.effect - a.effect);
+  const strongest = effects.filter(({ effect }) => effect >= MIN_EFFECT).sort((a, b) => b.effect - a.effect);
   for (const { figure } of strongest) onInput?.(figure);
   const because = strongest
-    .slice(0, MOST_REASONS)
+    .slice(0, MAX_REASONS)
     .map(({ figure }) => `${figure.name} (${figure.origin}: ${figure.source})`);
   return { value, low: value * Math.exp(-Math.sqrt(below)), high: value * Math.exp(Math.sqrt(above)), because };
 }
 
-export function times({ value, low, high, because }: Estimate, factor: number): Estimate {
+export function scaleEstimate({ value, low, high, because }: Estimate, factor: number): Estimate {
   return { value: value * factor, low: low * factor, high: high * factor, because };
 }

@@ -5,16 +5,16 @@ import type { DiskFile } from '../../common/base/disk.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { readBolt, type BoltReader } from '../../common/bolt/reader.ts';
 import { storedRevisions } from '../../common/bolt/revisions.ts';
-import { kubernetesPrefixOf } from '../cluster/key-prefix.ts';
-import { isUsualResource } from '../cluster/resources.ts';
+import { inferKubernetesPrefix } from '../cluster/key-prefix.ts';
+import { isBuiltInResource } from '../cluster/resources.ts';
 import { formatSeconds } from '../results/run/index.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from './cluster.ts';
-import { COMPACTION_KEY, compactionTarget, MASTERLEASES, timeOfRenewalsS } from './compaction-interval.ts';
-import { contentsOf } from './contents/summary.ts';
+import { COMPACTION_KEY, compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
+import { summarizeContents } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
-import { isObject } from './contents/writer.ts';
-import { type Observed, type ObservedKind, sampledRateSpread, withSmallKindsAddedUp } from './observed.ts';
-import { firstDirectory, hasKnownKinds, kindOfKey, MOST_KINDS, NO_KEYS, retentionOf, type Store } from './store.ts';
+import { isKubernetesObject } from './contents/writer.ts';
+import { type Observed, type ObservedKind, sampledRateSpread, mergeSmallKinds } from './observed.ts';
+import { firstDirectory, hasKnownKinds, kindOfKey, MAX_KINDS, NO_KEYS, inferRetention, type Store } from './store.ts';
 
 const NO_RATES =
   'Write rates cannot be derived from a backup without Kubernetes data. Use --endpoints to measure them.';
@@ -24,24 +24,25 @@ const RATE_SPREAD = 1.35;
 /** Assumed: the interval is between 1 and 25 min. */
 const UNKNOWN_AGE_RATE_SPREAD = 5;
 /** The number of values to parse for their writers. A resource type with 1% of the file gets a few dozen. */
-const VALUES_READ_FOR_WRITERS = 5_000;
+const WRITER_SAMPLE_COUNT = 5_000;
 const REVISIONS_PER_REPORT = 5_000;
 const NO_WRITES = { updates: 0, creates: 0, bytes: 0 };
 
 /** Finds the key prefix. An empty root means that the keys have no resource types. */
-function storedRoot(bolt: BoltReader, given: string | undefined): Pick<Store, 'root' | 'isKubernetes'> {
+function findBackupRoot(bolt: BoltReader, given: string | undefined): Pick<Store, 'root' | 'isKubernetes'> {
   let root = given;
   const names = new Set<string>();
   for (const { kv } of storedRevisions(bolt)) {
     const key = keyOf(kv);
-    const prefix = kubernetesPrefixOf(key);
-    const isSure = prefix !== undefined && (isUsualResource(kindOfKey(key, prefix)) || isObject(valueOf(kv)));
-    if (isSure) return { root: given ?? prefix, isKubernetes: true };
+    const prefix = inferKubernetesPrefix(key);
+    const isKubernetesKey =
+      prefix !== undefined && (isBuiltInResource(kindOfKey(key, prefix)) || isKubernetesObject(valueOf(kv)));
+    if (isKubernetesKey) return { root: given ?? prefix, isKubernetes: true };
     root ??= firstDirectory(key);
-    if (names.size <= MOST_KINDS) names.add(kindOfKey(key, root));
+    if (names.size <= MAX_KINDS) names.add(kindOfKey(key, root));
   }
   if (root === undefined) throw new OperationError(NO_KEYS);
-  const hasKinds = names.size <= MOST_KINDS && (root === given || hasKnownKinds(root));
+  const hasKinds = names.size <= MAX_KINDS && (root === given || hasKnownKinds(root));
   return { root: hasKinds ? root : '', isKubernetes: false };
 }
 
@@ -52,13 +53,13 @@ export function observeBackup(
   onRead?: (share: number) => void,
 ): Observed {
   const bolt = readBolt(file);
-  const store = storedRoot(bolt, keyPrefix);
+  const store = findBackupRoot(bolt, keyPrefix);
   let compactedAt = 0;
   for (const { key, value } of bolt.entries('meta')) {
     if (Buffer.from(key).toString('latin1') === 'finishedCompactRev') compactedAt = mainOf(value);
   }
   const [fileBytes, inUseBytes] = [file.sizeBytes(), bolt.inUseBytes()];
-  const tally = new Tally(store, inUseBytes / VALUES_READ_FOR_WRITERS);
+  const tally = new Tally(store, inUseBytes / WRITER_SAMPLE_COUNT);
   const recent = new Map<string, typeof NO_WRITES>();
   const renewals = new Map<string, number>();
   let measuredEveryS: number | undefined;
@@ -75,17 +76,17 @@ export function observeBackup(
     if (value === undefined || main <= compactedAt) continue;
     if (kind === MASTERLEASES) renewals.set(key, (renewals.get(key) ?? 0) + 1);
     if (key === COMPACTION_KEY && compactionTarget(value) === compactedAt)
-      measuredEveryS = timeOfRenewalsS([...renewals.values()]);
+      measuredEveryS = elapsedFromRenewalsS([...renewals.values()]);
     const writes = recent.get(kind) ?? recent.set(kind, { ...NO_WRITES }).get(kind)!;
     writes[createRevisionOf(kv) === main ? 'creates' : 'updates']++;
     writes.bytes += value.length;
   }
   if (!hasPrefix) throw new OperationError(`the backup has no keys under ${keyPrefix}: check --etcd-prefix`);
   const { isKubernetes } = store;
-  const { retention, warnings } = retentionOf(compactedAt === 0 ? undefined : Infinity);
+  const { retention, warnings } = inferRetention(compactedAt === 0 ? undefined : Infinity);
   // The age of the history is known only if kube-apiserver compacts it.
   const hasHistory = isKubernetes && compactedAt > 0;
-  const measuredS = hasHistory ? timeOfRenewalsS([...renewals.values()]) : undefined;
+  const measuredS = hasHistory ? elapsedFromRenewalsS([...renewals.values()]) : undefined;
   const compactEveryS = statedEveryS ?? COMPACT_EVERY_S;
   const historyS = hasHistory ? (measuredS ?? meanHistoryS(compactEveryS)) : undefined;
   const isAgeAssumed = hasHistory && (measuredS ?? statedEveryS) === undefined;
@@ -100,7 +101,7 @@ export function observeBackup(
     sizeSpread: 1.05,
     rateSpread: Math.max(RATE_SPREAD, sampledRateSpread(historyS ?? Infinity)),
     ...(isAgeAssumed && { ratesOrigin: 'assumed', rateSpread: UNKNOWN_AGE_RATE_SPREAD, rateWarnings: [UNKNOWN_AGE] }),
-    kinds: withSmallKindsAddedUp(
+    kinds: mergeSmallKinds(
       [...tally.kinds].map(([name, { count, valueBytes }]): ObservedKind => {
         const { updates, creates, bytes } = recent.get(name) ?? NO_WRITES;
         return {
@@ -113,7 +114,7 @@ export function observeBackup(
         };
       }),
     ),
-    contents: contentsOf(tally.kinds, {
+    contents: summarizeContents(tally.kinds, {
       fileBytes,
       freeBytes: fileBytes - inUseBytes,
       rewritten: tally.rewritten(),

@@ -3,7 +3,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import type { History } from '../cluster/metrics/history.ts';
 import type { ValueName } from '../cluster/metrics/names.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
-import type { PresentDatabase } from '../judge/index.ts';
+import type { CurrentDatabase } from '../judge/index.ts';
 import { formatSeconds } from '../results/run/index.ts';
 import { largest, sum } from '../results/stats/index.ts';
 import { EVENTS } from './cluster.ts';
@@ -12,11 +12,11 @@ import type { Observed } from './observed.ts';
 const DAY_MS = 86_400_000;
 const DAYS_PER_MONTH = 365.25 / 12;
 /** Assumed: with less than a week of data, the weekday cycle looks like growth. */
-const LEAST_DAYS = 7;
+const MIN_DAYS = 7;
 
 export interface Trend {
   readonly source: string;
-  readonly present: PresentDatabase;
+  readonly present: CurrentDatabase;
   readonly members: number;
   readonly writesPerS: number;
   readonly peakWritesPerS: number;
@@ -27,7 +27,7 @@ export interface Trend {
   readonly warnings: readonly string[];
 }
 
-export function trendOf({ members, stepS, warnings }: History): Trend {
+export function computeTrend({ members, stepS, warnings }: History): Trend {
   const readings = members.flatMap((member) => member.readings).sort((a, b) => a.atMs - b.atMs);
   const endMs = readings.at(-1)?.atMs ?? 0;
   // Ignore members that have since been replaced.
@@ -36,8 +36,8 @@ export function trendOf({ members, stepS, warnings }: History): Trend {
     .filter(({ atMs }) => endMs - atMs <= Math.max(300, 2 * stepS) * 1000);
   const now = (name: ValueName): number | undefined =>
     Math.max(0, ...latest.map(({ values }) => values[name] ?? 0)) || undefined;
-  const steps = members.flatMap((member) => stepsOf(member.readings));
-  const total = (name: keyof Step): number => sum(steps, (step) => step[name]);
+  const steps = members.flatMap((member) => listWriteIntervals(member.readings));
+  const total = (name: keyof WriteInterval): number => sum(steps, (step) => step[name]);
   const fileBytes = now('dbSizeBytes');
   if (fileBytes === undefined || steps.length === 0) {
     throw new OperationError(
@@ -45,8 +45,8 @@ export function trendOf({ members, stepS, warnings }: History): Trend {
     );
   }
   const span = formatSeconds((endMs - readings[0]!.atMs) / 1000);
-  const growthPerMonth = growthOf(readings, endMs);
-  const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${LEAST_DAYS} days.`;
+  const growthPerMonth = fitMonthlyGrowth(readings, endMs);
+  const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_DAYS} days.`;
   return {
     source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
     present: { fileBytes, quotaBytes: now('quotaBytes') },
@@ -63,14 +63,14 @@ export function trendOf({ members, stepS, warnings }: History): Trend {
   };
 }
 
-interface Step {
+interface WriteInterval {
   readonly seconds: number;
   readonly writes: number;
   readonly bytes: number;
 }
 
 /** The applied proposals metric is a log index. On startup it jumps from zero to the cluster's index, which must not count as writes. */
-function stepsOf(readings: readonly Reading[]): Step[] {
+function listWriteIntervals(readings: readonly Reading[]): WriteInterval[] {
   return readings.slice(1).flatMap((after, i) => {
     const [from = 0, to = 0] = [readings[i]!, after].map(({ values }) => values.proposalsApplied);
     const { seconds, values, isRestarted } = changeBetween(readings[i]!, after);
@@ -82,13 +82,13 @@ function stepsOf(readings: readonly Reading[]): Step[] {
  * Fits growth to each day's peak usage, which compaction and defragmentation do not affect. The Theil-Sen estimator (the median slope
  * between all pairs of days) ignores single incidents. A shrinking database counts as zero growth.
  */
-function growthOf(readings: readonly Reading[], endMs: number): number | undefined {
+function fitMonthlyGrowth(readings: readonly Reading[], endMs: number): number | undefined {
   const highest = new Map<number, number>();
   for (const { atMs, values } of readings) {
     const [age, bytes] = [Math.floor((endMs - atMs) / DAY_MS), values.dbInUseBytes ?? values.dbSizeBytes];
     if (bytes) highest.set(age, Math.max(bytes, highest.get(age) ?? 0));
   }
-  if (highest.size < LEAST_DAYS) return undefined;
+  if (highest.size < MIN_DAYS) return undefined;
   const days = [...highest];
   const slopes = days
     .flatMap(([age, bytes], i) =>

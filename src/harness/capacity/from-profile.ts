@@ -2,30 +2,30 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { formatSeconds, type LoadObjects } from '../results/run/index.ts';
 import {
-  asPods,
-  keyspaceOf,
-  kindsOf,
+  toPodSource,
+  buildKeyspace,
+  rolloutObjectNames,
   measuredMs,
-  MORE_WRITES_OF_POD,
+  EXTRA_POD_WRITES,
   type Profile,
   ROLLOUT_RESOURCES,
-  rolloutOf,
-  roundMsOf,
+  getCachedRollout,
+  roundDurationMs,
   type Source,
   type Values,
 } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { assumedInputsOf, assumedParameters } from './assumed-parameters.ts';
+import { listAssumedInputs, assumedParameters } from './assumed-parameters.ts';
 import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from './cluster.ts';
 import type { Input } from './estimate.ts';
 import { type Observed, sampledRateSpread } from './observed.ts';
-import { isUsualResource, resourceOfPath } from '../cluster/resources.ts';
+import { isBuiltInResource, resourceFromPath } from '../cluster/resources.ts';
 import { NO_COMPACTION } from './store.ts';
 
 /** The number of object sizes to sample for the mean. */
-const SIZES = 4_000;
+const SIZE_SAMPLES = 4_000;
 /** Updates per Job, excluding its creation and deletion. Source: the `pod` model. */
-const WRITES_OF_JOB = 4;
+const UPDATES_PER_JOB = 4;
 
 /**
  * The factor by which pipeline objects can exceed their assumed size. Published runs range from 3 kB to over 1 MB. Tekton's pods were
@@ -52,7 +52,7 @@ export function observeProfile(profile: Profile, stated: Stated = {}): Observed 
       `${profile.name}: source "${unpaced.name}" has no fixed request rate to plan for: run the profile first, then use plan --run`,
     );
   }
-  const objects = objectsOf(profile, stated);
+  const objects = deriveObjects(profile, stated);
   const observed = observedLoad(objects, `the profile ${profile.name}`);
   const isTtlMeasured = profile.learned?.assumed.includes('event-ttl') === false;
   const ttlOrigin = stated.eventTtlS !== undefined ? 'given' : isTtlMeasured ? 'measured' : 'assumed';
@@ -87,16 +87,16 @@ export function observedLoad(objects: LoadObjects, source: string): Observed {
     ...(learned
       ? { origin: 'measured', rateSpread: sampledRateSpread(learned.durationS), compactEveryS: learned.compactEveryS }
       : { origin: 'assumed', rateSpread: 1.2, leftOut: 'all-but-load' }),
-    warnings: warningsAbout(kinds),
+    warnings: workloadWarnings(kinds),
   };
 }
 
-function warningsAbout(kinds: Kinds): string[] {
-  const namesOf = (matches: (kind: Kinds[number]) => boolean): string =>
+function workloadWarnings(kinds: Kinds): string[] {
+  const listNames = (matches: (kind: Kinds[number]) => boolean): string =>
     [...new Set(kinds.filter(matches).map(({ name }) => name))].join(' and ');
-  const kept = namesOf(({ isKept, keptShare }) => isKept && keptShare === undefined);
-  const growing = namesOf(({ keptShare }) => keptShare !== undefined);
-  const assumed = new Set(kinds.flatMap(({ name, sizeSpread }) => (sizeSpread ? sizeParameterOf(name) : [])));
+  const kept = listNames(({ isKept, keptShare }) => isKept && keptShare === undefined);
+  const growing = listNames(({ keptShare }) => keptShare !== undefined);
+  const assumed = new Set(kinds.flatMap(({ name, sizeSpread }) => (sizeSpread ? sizeParameterFor(name) : [])));
   return [
     kept &&
       `This workload never deletes the ${kept} that it creates. The plan includes one run’s worth; if the workload continues, it fills any quota.`,
@@ -110,7 +110,7 @@ function warningsAbout(kinds: Kinds): string[] {
 
 const RUN_RESOURCES = ['pipelineruns.tekton.dev', 'workflows.argoproj.io'];
 
-function sizeParameterOf(resource: string): string {
+function sizeParameterFor(resource: string): string {
   return RUN_RESOURCES.includes(resource) ? 'run-size' : resource === 'pods' ? 'pod-size' : 'task-size';
 }
 
@@ -121,19 +121,19 @@ export function isKubernetesLoad({ isKubernetes, kinds }: LoadObjects): boolean 
 
 /** The name of a custom resource includes its API group. */
 function isKubernetesResource(name: string): boolean {
-  return isUsualResource(name) || name === 'secrets' || name === NODE_LEASES || name.includes('.');
+  return isBuiltInResource(name) || name === 'secrets' || name === NODE_LEASES || name.includes('.');
 }
 
 /** Whether the profile models Kubernetes. `mixed` and `lease` sources model other applications, regardless of their key names. */
-function standsForKubernetes({ sources, objects, usualObjects }: Profile): boolean {
-  const isOfApplication = (object: string): boolean => {
+function modelsKubernetes({ sources, objects, usualObjects }: Profile): boolean {
+  const isApplicationObject = (object: string): boolean => {
     const users = sources.filter((source) => 'object' in source && source.object === object);
     return users.length > 0 && users.every(({ model }) => model === 'mixed' || model === 'lease');
   };
   return (
     usualObjects !== undefined ||
     Object.entries(objects).some(
-      ([name, { resource }]) => !isOfApplication(name) && isKubernetesResource(resourceOfPath(resource)),
+      ([name, { resource }]) => !isApplicationObject(name) && isKubernetesResource(resourceFromPath(resource)),
     )
   );
 }
@@ -146,7 +146,7 @@ interface ObjectsOptions {
   readonly reachedPerS?: number;
 }
 
-export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObjects {
+export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadObjects {
   const { learned, pipelines } = profile;
   const compactionsPerS = sum(profile.sources, (source) => (source.model === 'compact' ? arrivalsPerS(source) : 0));
   const isIntervalMeasured = compactionsPerS > 0 && learned?.assumed.includes('compaction-interval') === false;
@@ -154,15 +154,15 @@ export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObject
   const measuredEveryS = isIntervalMeasured ? Math.max(1, Math.round(1 / compactionsPerS)) : undefined;
   const { compactEveryS = measuredEveryS ?? COMPACT_EVERY_S, eventTtlS, reachedPerS = 0 } = options;
   const areEvents = (object: string | undefined): boolean =>
-    object !== undefined && resourceOfPath(profile.objects[object]!.resource) === EVENTS;
+    object !== undefined && resourceFromPath(profile.objects[object]!.resource) === EVENTS;
   const statedLifeMs = (object: string | undefined): number | undefined =>
     eventTtlS !== undefined && areEvents(object) ? 1000 * eventTtlS : undefined;
-  const levels = levelsOf(profile);
+  const levels = phaseLevels(profile);
   const unpacedPerS = reachedPerS / Math.max(1, profile.sources.filter(isUnpaced).length);
   const effectsAt = (level: number): Required<Effect>[] =>
     profile.sources.flatMap((source) => {
       const perS = isUnpaced(source) ? unpacedPerS : arrivalsPerS(source) * (source.pace === 'phases' ? level : 1);
-      return effectsOf(source).map(({ object, updates = 0, creates = 0, lifeMs = 0 }) => ({
+      return listEffects(source).map(({ object, updates = 0, creates = 0, lifeMs = 0 }) => ({
         object,
         updates: perS * updates,
         creates: perS * creates,
@@ -172,7 +172,7 @@ export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObject
     });
   const writesAt = (level: number): number =>
     sum(effectsAt(level), ({ updates, creates, lifeMs }) => updates + (lifeMs === Infinity ? 1 : 2) * creates);
-  const { objects } = keyspaceOf(profile, '/plan', 1);
+  const { objects } = buildKeyspace(profile, '/plan', 1);
   const kinds = objects.map(({ name, kind, values }) => {
     const effects = effectsAt(levels.usual).filter(({ object }) => object === name);
     const updatesPerS = sum(effects.map(({ updates }) => updates));
@@ -185,12 +185,12 @@ export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObject
     const count = added > 0 && statedLifeMs(name) !== undefined ? added : Math.max(stored?.count ?? kind.count, added);
     // Objects grow with each write, so use their size halfway through their lifetime or the history.
     const writes = createsPerS > 0 ? updatesPerS / createsPerS / 2 : (compactEveryS * updatesPerS) / Math.max(1, count);
-    const kept = keptOf(
+    const kept = retainedShare(
       sum(effects, ({ creates, lifeMs }) => (lifeMs === Infinity ? creates : 0)),
       createsPerS,
     );
-    const resource = resourceOfPath(kind.resource);
-    const sizes = sizesOf(values, writes);
+    const resource = resourceFromPath(kind.resource);
+    const sizes = sampleSizes(values, writes);
     return {
       name: resource,
       count,
@@ -210,12 +210,12 @@ export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObject
   });
   const ttlS = eventTtlS ?? (ownTtlMs === undefined ? undefined : ownTtlMs / 1000);
   return {
-    isKubernetes: standsForKubernetes(profile),
+    isKubernetes: modelsKubernetes(profile),
     ...(compactionsPerS > 0 && { compactEveryS: 1 / compactionsPerS }),
     ...(ttlS !== undefined && { eventTtlS: ttlS }),
     ...(learned && { learned: { durationS: learned.duration / 1000, compactEveryS: measuredEveryS } }),
-    ...partsOf(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!]))),
-    kinds: byResource(
+    ...splitIntoParts(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!]))),
+    kinds: mergeByResource(
       kinds.map((kind) => ({ ...kind, count: Math.round(kind.count) })),
       compactEveryS,
     ),
@@ -225,12 +225,12 @@ export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObject
 
 type Kinds = LoadObjects['kinds'];
 
-function keptOf(keptPerS: number, createsPerS: number): Pick<Kinds[number], 'isKept' | 'keptShare'> {
+function retainedShare(keptPerS: number, createsPerS: number): Pick<Kinds[number], 'isKept' | 'keptShare'> {
   return { isKept: keptPerS > 0, ...(keptPerS > 0 && keptPerS < createsPerS && { keptShare: keptPerS / createsPerS }) };
 }
 
 /** `kinds` is keyed by the profile's object names. */
-function partsOf(
+function splitIntoParts(
   profile: Profile,
   kinds: ReadonlyMap<string, Kinds[number]>,
 ): Omit<LoadObjects, 'kinds' | 'burstFactor'> {
@@ -240,18 +240,18 @@ function partsOf(
   const source = sources
     .filter((one) => one.model === 'jobs' || one.model === 'pod')
     .find(({ ownerObject }) => ownerObject);
-  const ofJobs = pipelines?.objects ?? [source?.object, source?.ownerObject, source?.eventObject];
+  const jobObjects = pipelines?.objects ?? [source?.object, source?.ownerObject, source?.eventObject];
   const own = [...kinds].filter(([object]) => !usual?.includes(object));
   const parts = own.map(([object, kind]): NonNullable<LoadObjects['parts']>[number] => {
     const { object: finished, ...kept } = pipelines?.finished.find((one) => one.object === object) ?? {};
-    const isOfCluster = isWholeCluster || (usual === undefined && kind.name === NODE_LEASES);
-    const growsWith = ofJobs.includes(object) ? 'jobs' : isOfCluster ? undefined : 'load';
+    const isClusterObject = isWholeCluster || (usual === undefined && kind.name === NODE_LEASES);
+    const growsWith = jobObjects.includes(object) ? 'jobs' : isClusterObject ? undefined : 'load';
     const role = {
       isRun: RUN_RESOURCES.includes(kind.name),
       isFinished: finished !== undefined,
       isEvent: kind.name === EVENTS,
     };
-    const assumedInputs = growsWith === 'jobs' ? assumedInputsOf(profile, role) : [];
+    const assumedInputs = growsWith === 'jobs' ? listAssumedInputs(profile, role) : [];
     return {
       ...kind,
       ...(growsWith && { growsWith }),
@@ -269,21 +269,22 @@ function partsOf(
 }
 
 /** Merges object types by resource, such as job pods and cluster pods, because a run stores one row per resource type. */
-function byResource(kinds: Kinds, compactEveryS: number): Kinds {
-  const storedOf = (kind: Kinds[number]): number => kind.count + compactEveryS * (kind.updatesPerS + kind.createsPerS);
+function mergeByResource(kinds: Kinds, compactEveryS: number): Kinds {
+  const storedRevisionCount = (kind: Kinds[number]): number =>
+    kind.count + compactEveryS * (kind.updatesPerS + kind.createsPerS);
   return [...new Set(kinds.map(({ name }) => name))].map((name) => {
     const parts = kinds.filter((kind) => kind.name === name);
-    const stored = sum(parts, storedOf);
+    const stored = sum(parts, storedRevisionCount);
     if (parts.length === 1 || stored === 0) return parts[0]!;
     return {
       ...parts[0]!,
       count: sum(parts, (kind) => kind.count),
-      valueBytes: sum(parts, (kind) => kind.valueBytes * storedOf(kind)) / stored,
-      sizeSigma: sum(parts, (kind) => kind.sizeSigma * storedOf(kind)) / stored,
+      valueBytes: sum(parts, (kind) => kind.valueBytes * storedRevisionCount(kind)) / stored,
+      sizeSigma: sum(parts, (kind) => kind.sizeSigma * storedRevisionCount(kind)) / stored,
       updatesPerS: sum(parts, (kind) => kind.updatesPerS),
       createsPerS: sum(parts, (kind) => kind.createsPerS),
       keptShare: undefined,
-      ...keptOf(
+      ...retainedShare(
         sum(parts, (kind) => kind.createsPerS * (kind.keptShare ?? Number(kind.isKept))),
         sum(parts, (kind) => kind.createsPerS),
       ),
@@ -291,14 +292,14 @@ function byResource(kinds: Kinds, compactEveryS: number): Kinds {
   });
 }
 
-function sizesOf(values: Values, writes: number): { valueBytes: number; sizeSigma: number } {
-  const sizes = Array.from({ length: SIZES }, (_, object) => values.sizeOf(object, writes));
-  const meanLog = sum(sizes.map(Math.log)) / SIZES;
-  const variance = sum(sizes.map((size) => (Math.log(size) - meanLog) ** 2)) / SIZES;
-  return { valueBytes: sum(sizes) / SIZES, sizeSigma: Math.sqrt(variance) };
+function sampleSizes(values: Values, writes: number): { valueBytes: number; sizeSigma: number } {
+  const sizes = Array.from({ length: SIZE_SAMPLES }, (_, object) => values.sizeOf(object, writes));
+  const meanLog = sum(sizes.map(Math.log)) / SIZE_SAMPLES;
+  const variance = sum(sizes.map((size) => (Math.log(size) - meanLog) ** 2)) / SIZE_SAMPLES;
+  return { valueBytes: sum(sizes) / SIZE_SAMPLES, sizeSigma: Math.sqrt(variance) };
 }
 
-function effectsOf(source: Source): Effect[] {
+function listEffects(source: Source): Effect[] {
   if (!('object' in source)) return [];
   const { object } = source;
   switch (source.model) {
@@ -316,19 +317,24 @@ function effectsOf(source: Source): Effect[] {
     case 'pod': {
       const lifeMs = source.bindAfter + source.statusWrites * source.statusEvery + source.runFor;
       return [
-        { object, updates: source.statusWrites + MORE_WRITES_OF_POD, creates: 1, lifeMs },
-        { object: source.ownerObject, updates: WRITES_OF_JOB, creates: 1, lifeMs },
+        { object, updates: source.statusWrites + EXTRA_POD_WRITES, creates: 1, lifeMs },
+        { object: source.ownerObject, updates: UPDATES_PER_JOB, creates: 1, lifeMs },
         { object: source.eventObject, creates: source.events, lifeMs: source.eventLease?.ttl ?? 0 },
       ].filter((effect) => effect.object !== undefined);
     }
     case 'jobs':
-      return effectsOf(asPods(source));
+      return listEffects(toPodSource(source));
     case 'rollout':
       // Created objects are counted for one rollout.
       return ROLLOUT_RESOURCES.map((resource) => {
-        const { created, existing, writes } = rolloutOf(source).counts[resource];
+        const { created, existing, writes } = getCachedRollout(source).counts[resource];
         const updates = writes - created - (resource === 'pods' ? existing : 0);
-        return { object: kindsOf(source)[resource], updates, creates: created, lifeMs: roundMsOf(source) };
+        return {
+          object: rolloutObjectNames(source)[resource],
+          updates,
+          creates: created,
+          lifeMs: roundDurationMs(source),
+        };
       });
     case 'mixed': {
       const writes = 1 - source.reads;
@@ -349,7 +355,7 @@ export function hasKnownRates({ sources }: Profile): boolean {
 }
 
 function isUnpacedWriter(source: Source): boolean {
-  return isUnpaced(source) && effectsOf(source).length > 0;
+  return isUnpaced(source) && listEffects(source).length > 0;
 }
 
 function isUnpaced({ arrivals }: Source): boolean {
@@ -362,7 +368,7 @@ function arrivalsPerS({ arrivals }: Source): number {
 }
 
 /** The average and peak rate multipliers of the profile's phases. */
-function levelsOf(profile: Profile): { usual: number; highest: number } {
+function phaseLevels(profile: Profile): { usual: number; highest: number } {
   const active = profile.phases.flatMap((phase) => {
     if (phase.kind === 'pause') return [];
     const [from, to] = phase.kind === 'ramp' ? [phase.from, phase.to] : [phase.level, phase.level];

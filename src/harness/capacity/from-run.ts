@@ -6,12 +6,12 @@ import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from 
 import { COMPACT_EVERY_S, type Cluster, UNKNOWN_RETENTION_S } from './cluster.ts';
 import { measured } from './estimate.ts';
 import { isKubernetesLoad, observedLoad } from './from-profile.ts';
-import { databaseSize, overheadOf } from './needs.ts';
+import { databaseSize, computeOverhead } from './needs.ts';
 import { observedCluster } from './observed.ts';
-import { sizeCluster, USUAL_GROWTH, USUAL_HORIZON, withRetention } from './sizing.ts';
+import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention } from './sizing.ts';
 
 /** `statedEveryS` is a compaction interval that the user has stated. */
-export function clusterOfRun(run: Run, objects: LoadObjects, statedEveryS?: number): Cluster {
+export function clusterFromRun(run: Run, objects: LoadObjects, statedEveryS?: number): Cluster {
   const { kind, members, version, settings = {}, snapshot, fill } = run.target;
   const { dbSizeBytes, dbSizeStartBytes, walFsyncMs } = run.server;
   const { hasKubernetesData } = run.facts ?? {};
@@ -76,13 +76,13 @@ function measuredGrowth({ samples = [], events = [] }: Run): Cluster['measuredGr
 
 /** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. */
 export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing): Facts {
-  const cluster = withRetention(clusterOfRun(run, objects), USUAL_GROWTH);
-  const overhead = overheadOf(cluster);
-  const sizing = sizeCluster(cluster, overhead, USUAL_GROWTH);
+  const cluster = withRetention(clusterFromRun(run, objects), DEFAULT_GROWTH_FACTOR);
+  const overhead = computeOverhead(cluster);
+  const sizing = sizeCluster(cluster, overhead, DEFAULT_GROWTH_FACTOR);
   return {
     objects,
     expectedDbBytes: databaseSize(cluster, overhead).value,
-    horizon: { ...USUAL_HORIZON, dbBytes: sizing.peakBytes },
+    horizon: { ...DEFAULT_HORIZON, dbBytes: sizing.peakBytes },
     sizing: described ? { ...combineSizings([sizing, described]), isKubernetes: sizing.isKubernetes } : sizing,
   };
 }

@@ -1,8 +1,8 @@
 /** Objects specified with --object, which override all other sources. */
 import { sum } from '../results/stats/index.ts';
-import { isLoad, isOnlyLoad, none, type Cluster, type ObjectKind } from './cluster.ts';
+import { isWorkloadKind, isWorkloadOnly, none, type Cluster, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
-import { overheadOf } from './needs.ts';
+import { computeOverhead } from './needs.ts';
 
 /** A resource type with a known count and size. */
 export interface GivenObjects {
@@ -16,23 +16,23 @@ export interface GivenObjects {
 /** Replaces the cluster's resource types with the given ones, and adds those that it does not have. */
 export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): Cluster {
   // The given objects describe the cluster, so a workload on top of it keeps its own objects.
-  const own = cluster.kinds.filter((kind) => !isLoad(kind) || isOnlyLoad(cluster));
+  const own = cluster.kinds.filter((kind) => !isWorkloadKind(kind) || isWorkloadOnly(cluster));
   const replaced = own.filter((kind) => given.some(({ name }) => name === kind.name));
   const known = new Map<string, ObjectKind>();
   for (const { name, count, valueBytes, updatesPerS } of given) {
     // A resource type can have several parts, such as running and finished pods.
     const parts = replaced.filter((kind) => kind.name === name);
-    const [usual] = parts;
-    const kind = { name, valueBytes: () => valueBytes, createsPerS: none, growsWith: usual?.growsWith ?? 'pods' };
+    const [firstPart] = parts;
+    const kind = { name, valueBytes: () => valueBytes, createsPerS: none, growsWith: firstPart?.growsWith ?? 'pods' };
     // The overhead is simulated separately at a fixed count, so that more objects never need less space.
-    const alone = overheadOf({ ...cluster, mix: [{ ...kind, count: () => 2_000, updatesPerS: () => 1 }] });
+    const alone = computeOverhead({ ...cluster, mix: [{ ...kind, count: () => 2_000, updatesPerS: () => 1 }] });
     known.set(name, {
       ...kind,
       count: () => count,
       updatesPerS:
         updatesPerS === undefined ? (read) => sum(parts, (part) => part.updatesPerS(read)) : () => updatesPerS,
       createsPerS: (read) => sum(parts, (part) => part.createsPerS(read)),
-      keptShare: usual?.keptShare,
+      keptShare: firstPart?.keptShare,
       pageFactor: alone.pages.value,
     });
   }

@@ -4,21 +4,21 @@
  * A `Cluster` lists resource types with their counts, sizes and write rates, and `computePlan` derives everything else. Each input is a
  * `Figure` with a range and a source, and each estimate names the inputs that affect it most.
  */
-export { COMPACT_EVERY_S, EVENT_TTL_S, isOnlyLoad, usualCluster, type Cluster, type Size } from './cluster.ts';
+export { COMPACT_EVERY_S, EVENT_TTL_S, isWorkloadOnly, typicalCluster, type Cluster, type Size } from './cluster.ts';
 export { PODS_PER_NODE } from '../workload/index.ts';
 export type { Candidate } from './disks.ts';
 export type { Input } from './estimate.ts';
 export type { GivenObjects } from './given-objects.ts';
-export { USUAL_HORIZON } from './sizing.ts';
+export { DEFAULT_HORIZON } from './sizing.ts';
 export { plannedNeeds } from './acceptance.ts';
-export { computePlan, todaysLoad, usualSizing, type PlanOptions } from './plan.ts';
-export { onUsualCluster } from './loads.ts';
-export { trendOf, withTrend } from './from-history.ts';
-export { capacityFacts, clusterOfRun, missingSizing } from './from-run.ts';
+export { computePlan, currentDiskLoad, defaultSizing, type PlanOptions } from './plan.ts';
+export { addToTypicalCluster } from './loads.ts';
+export { computeTrend, withTrend } from './from-history.ts';
+export { capacityFacts, clusterFromRun, missingSizing } from './from-run.ts';
 export { apiserverRequests, LISTED_OBJECTS, observeApiserver } from './apiserver.ts';
 export { findStore, NO_COMPACTION } from './store.ts';
 export { watchWrites } from './watch-writes.ts';
-export { observeEtcd, presentDatabase } from './database.ts';
+export { observeEtcd, readCurrentDatabase } from './database.ts';
 export { observeBackup } from './from-backup.ts';
-export { compactionOf, observedCluster, type Observed } from './observed.ts';
-export { hasKnownRates, objectsOf, observeProfile } from './from-profile.ts';
+export { resolveCompaction, observedCluster, type Observed } from './observed.ts';
+export { hasKnownRates, deriveObjects, observeProfile } from './from-profile.ts';

@@ -1,9 +1,9 @@
 /** How many concurrent CI jobs a quota supports, and how much deleting finished runs sooner helps. */
 import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
-import { KUBERNETES_MOST } from '../judge/plan/index.ts';
+import { KUBERNETES_LIMITS } from '../judge/plan/index.ts';
 import { firstTrue } from '../results/stats/index.ts';
-import { peakOf } from '../judge/sizing.ts';
-import { grown, resized, type Cluster, type ObjectKind } from './cluster.ts';
+import { cappedHighEstimate } from '../judge/sizing.ts';
+import { scaleAll, resizeCluster, type Cluster, type ObjectKind } from './cluster.ts';
 import type { Estimate, Plan } from '../results/plan.ts';
 import { databaseSize, type Overhead } from './needs.ts';
 
@@ -33,10 +33,10 @@ export function jobsFit(
   // Assumed sizes and parameters can be ten times too low, so the worst case is reported separately.
   const hasWideRange =
     hasAssumedSizes(cluster) || parts.some(({ assumedInputs = [] }) => assumedInputs.some(({ high }) => high > 1));
-  const plannedBytes = hasWideRange ? ({ value }: Estimate): number => value : peakOf;
-  const fitting = (one: Cluster, quotaBytes: number, bytesOf = plannedBytes): number =>
-    firstTrue(0, KUBERNETES_MOST.pods, (jobs) => {
-      const size = databaseSize(grown(resized(one, { jobs: jobs + 1 }), growth), overhead);
+  const plannedBytes = hasWideRange ? ({ value }: Estimate): number => value : cappedHighEstimate;
+  const maxJobs = (one: Cluster, quotaBytes: number, bytesOf = plannedBytes): number =>
+    firstTrue(0, KUBERNETES_LIMITS.pods, (jobs) => {
+      const size = databaseSize(scaleAll(resizeCluster(one, { jobs: jobs + 1 }), growth), overhead);
       return bytesOf(size) >= quotaFullShare.value * quotaBytes;
     });
   const quotas = new Set(
@@ -50,9 +50,9 @@ export function jobsFit(
       .sort((a, b) => a - b)
       .map((quotaBytes) => ({
         quotaBytes,
-        jobs: fitting(kept, quotaBytes),
-        ...(hasWideRange && { leastJobs: fitting(kept, quotaBytes, ({ high }) => high) }),
-        ...(pruned && { prunedJobs: fitting(pruned, quotaBytes) }),
+        jobs: maxJobs(kept, quotaBytes),
+        ...(hasWideRange && { leastJobs: maxJobs(kept, quotaBytes, ({ high }) => high) }),
+        ...(pruned && { prunedJobs: maxJobs(pruned, quotaBytes) }),
       })),
     ...(pruned && { pruning: { keptS, prunedS: PRUNED_AFTER_S, savesBytes } }),
   };

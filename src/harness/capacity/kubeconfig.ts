@@ -20,7 +20,7 @@ export async function metricsByKubectl(
   wanted: string | undefined,
   { signal, timeoutMs }: { readonly signal: AbortSignal | undefined; readonly timeoutMs: number },
 ): Promise<{ context: string; bytes: AsyncIterable<Uint8Array> } | undefined> {
-  const context = contextIn(path, wanted);
+  const context = selectContext(path, wanted);
   const flags = [`--kubeconfig=${path}`, `--context=${context}`];
   const options = {
     reject: false,
@@ -90,19 +90,19 @@ function readConfig<Config>(path: string, schema: z.ZodType<Config>): Config {
 }
 
 /** Selects the context. A kubeconfig with a single context does not need `current-context`. */
-function contextIn(path: string, wanted: string | undefined): string {
+function selectContext(path: string, wanted: string | undefined): string {
   const { contexts, 'current-context': current } = readConfig(path, ContextsSchema);
   const names = contexts.map(({ name }) => name);
   const name = [wanted, current, names.length === 1 ? names[0] : undefined].find(Boolean);
   if (name && names.includes(name)) return name;
-  const fault = name ? `context ${name} does not exist` : 'no current context is set';
+  const problem = name ? `context ${name} does not exist` : 'no current context is set';
   throw new UsageError(
-    `--apiserver ${path}: ${fault}: choose ${names.join(' or ')} with plan --context or kubectl config use-context`,
+    `--apiserver ${path}: ${problem}: choose ${names.join(' or ')} with plan --context or kubectl config use-context`,
   );
 }
 
-export function serverIn(path: string, wanted: string | undefined): Apiserver & { readonly context: string } {
-  const chosen = contextIn(path, wanted);
+export function readServerConfig(path: string, wanted: string | undefined): Apiserver & { readonly context: string } {
+  const chosen = selectContext(path, wanted);
   const { contexts, clusters, users } = readConfig(path, KubeconfigSchema);
   const { context } = contexts.find(({ name }) => name === chosen)!;
   const cluster = clusters.find(({ name }) => name === context.cluster)?.cluster;

@@ -1,25 +1,25 @@
 /** Calibrates the estimate against a measured database size. */
-import { formatBytes, formatShare } from '../results/run/index.ts';
+import { formatBytes, formatPercent } from '../results/run/index.ts';
 import type { Cluster } from './cluster.ts';
 import { measured, readValue } from './estimate.ts';
-import { sizesOf, type Overhead } from './needs.ts';
+import { modelSizes, type Overhead } from './needs.ts';
 
 /** The history alone changes the size by about this factor between two compactions. */
-const AGREES_WITHIN = 1.25;
+const AGREEMENT_FACTOR = 1.25;
 /** This much free space is normal in any file. Source: etcd's alert etcdDatabaseHighFragmentationRatio ignores databases below it. */
-const USUAL_FREE_BYTES = 100 * 2 ** 20;
+const NORMAL_FREE_BYTES = 100 * 2 ** 20;
 
 /** Adjusts the cluster so that its estimate matches the measured file size, and adds a warning if its objects do not account for that size. */
 export function withMeasuredSize(cluster: Cluster, overhead: Overhead): Cluster {
   const { warnings = [] } = cluster;
   if (cluster.measured === undefined) return cluster;
   const { fileBytes, hasSizes, isGiven } = cluster.measured;
-  const { database } = sizesOf(cluster, overhead);
+  const { database } = modelSizes(cluster, overhead);
   const estimatedBytes = database(readValue);
   const otherBytes = Math.max(0, fileBytes - estimatedBytes);
   // If object sizes were measured, the remainder cannot be objects.
-  const doubtedBytes = hasSizes && !isGiven ? 0 : Math.max(0, otherBytes - USUAL_FREE_BYTES);
-  const share = `${formatShare(otherBytes / fileBytes)} of the ${formatBytes(fileBytes)} database`;
+  const possibleObjectBytes = hasSizes && !isGiven ? 0 : Math.max(0, otherBytes - NORMAL_FREE_BYTES);
+  const share = `${formatPercent(otherBytes / fileBytes)} of the ${formatBytes(fileBytes)} database`;
   // A managed service gives no access to backups.
   const hint = cluster.present?.isManaged ? '' : ' For a breakdown, use plan --snapshot FILE.';
   const larger =
@@ -28,14 +28,14 @@ export function withMeasuredSize(cluster: Cluster, overhead: Overhead): Cluster 
       : `${share} is not accounted for by its objects and write rates. The estimate does not scale this part with the node count.`;
   const smaller = `The database file (${formatBytes(fileBytes)}) is smaller than its objects and write rates suggest (${formatBytes(estimatedBytes)}). A new or defragmented file grows back, so the range of the estimate includes the larger size.`;
   const warning = otherBytes > 0 ? larger : smaller;
-  const agrees = Math.max(fileBytes / estimatedBytes, estimatedBytes / fileBytes) < AGREES_WITHIN;
+  const agrees = Math.max(fileBytes / estimatedBytes, estimatedBytes / fileBytes) < AGREEMENT_FACTOR;
   const exact = measured('database file size', fileBytes, 'the current database');
   const file = { ...exact, high: Math.max(fileBytes, estimatedBytes) };
   return {
     ...cluster,
     otherBytes,
     sparseBytes: 0,
-    unexplained: { bytes: doubtedBytes, factor: 1 },
+    unexplained: { bytes: possibleObjectBytes, factor: 1 },
     sizeFactor: (read) => (read(file) - otherBytes) / Math.max(1, database(read)),
     warnings: agrees ? warnings : [warning, ...warnings],
   };

@@ -1,10 +1,10 @@
 /** The recommended memory for a member, and the database size up to which it is sufficient. */
-import { instanceMemoryBytes, peakMemoryBytes } from '../judge/plan/machine.ts';
+import { instanceMemoryBytes, peakMemoryBytes } from '../judge/plan/instance.ts';
 import { DATABASE_COPIES } from '../judge/sizing.ts';
 import { isBefore36 } from '../judge/wal.ts';
 import type { ClusterNeeds, Needs } from '../results/plan.ts';
-import { grown, type Cluster } from './cluster.ts';
-import { needsOf, type Overhead } from './needs.ts';
+import { scaleAll, type Cluster } from './cluster.ts';
+import { estimateUsage, type Overhead } from './needs.ts';
 
 interface Memory extends Pick<ClusterNeeds, 'machineMemoryBytes'>, Pick<ClusterNeeds['order'], 'newerMemoryBytes'> {
   /** The database size at which a host with this much memory runs out of it. */
@@ -18,19 +18,22 @@ export function largestListBytes({ kinds }: Needs): number {
 
 /** `cluster` has its size at the plan's horizon. If its version is unknown, the memory covers etcd 3.5, which needs the most. */
 export function planMemory(cluster: Cluster, overhead: Overhead): Memory {
-  const useOf = (one: Cluster, version = cluster.version ?? '3.5'): Record<'databaseBytes' | 'peakBytes', number> => {
-    const needs = needsOf({ ...one, version }, overhead);
+  const memoryUsage = (
+    one: Cluster,
+    version = cluster.version ?? '3.5',
+  ): Record<'databaseBytes' | 'peakBytes', number> => {
+    const needs = estimateUsage({ ...one, version }, overhead);
     const databaseBytes = needs.databaseBytes.value;
     return {
       databaseBytes,
       peakBytes: peakMemoryBytes(needs.memoryBytes.value, databaseBytes, largestListBytes(needs)),
     };
   };
-  const planned = useOf(cluster);
+  const planned = memoryUsage(cluster);
   const machineMemoryBytes = instanceMemoryBytes(planned.peakBytes);
-  const newerMemoryBytes = instanceMemoryBytes(useOf(cluster, '3.6').peakBytes);
+  const newerMemoryBytes = instanceMemoryBytes(memoryUsage(cluster, '3.6').peakBytes);
   // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
-  const [single, double] = [1, 2].map((factor) => useOf(grown({ ...cluster, present: undefined }, factor)));
+  const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll({ ...cluster, present: undefined }, factor)));
   const slope = (double!.peakBytes - single!.peakBytes) / (double!.databaseBytes - single!.databaseBytes);
   return {
     machineMemoryBytes,

@@ -7,13 +7,13 @@ import { assumed, estimate, type Figure, measured, readValue, type Read } from '
 import {
   COMPACT_EVERY_S,
   EVENTS,
-  logEntriesOf,
-  USUAL_MIX,
+  logEntriesInMemory,
+  TYPICAL_MIX,
   type Cluster,
   type ObjectKind,
   type Quantity,
 } from './cluster.ts';
-import { type PageUse, pageUse } from './pages.ts';
+import { type PageUse, simulatePageUse } from './pages.ts';
 import type { Estimate, Needs } from '../results/plan.ts';
 
 /** The typical length of `/registry/pods/NAMESPACE/NAME`. */
@@ -58,7 +58,7 @@ export const NETWORK_BYTES_PER_S = assumed('network bandwidth', [60e6, 120e6, 1e
 /** Only the high estimate treats unaccounted space as objects that grow with the cluster. */
 const UNEXPLAINED_GROWS = assumed('unaccounted database space', [0, 0, 1], 'may be history, free pages or objects');
 /** Assumed: the fixed cost of syncing new files, regardless of their size. */
-const LEAST_MAINTENANCE_S = 0.1;
+const MIN_MAINTENANCE_S = 0.1;
 
 /** The space overhead of the database's pages. */
 export interface Overhead {
@@ -76,11 +76,11 @@ const MAX_OVERHEADS = 1_000;
  * The precomputed simulation result for typical objects and the default compaction interval. test/harness/capacity/pages.test.ts verifies
  * it.
  */
-const USUAL_PAGE_USE = { used: 1.2270521228082056, file: 1.279676490440075 };
+const TYPICAL_PAGE_USE = { used: 1.2270521228082056, file: 1.279676490440075 };
 
-export function overheadOf(cluster: Cluster): Overhead {
+export function computeOverhead(cluster: Cluster): Overhead {
   const { kinds, mix = kinds, compactEveryS, isPacked = false } = cluster;
-  if (mix === USUAL_MIX && compactEveryS === COMPACT_EVERY_S && !isPacked) return overheadFrom(USUAL_PAGE_USE);
+  if (mix === TYPICAL_MIX && compactEveryS === COMPACT_EVERY_S && !isPacked) return overheadFrom(TYPICAL_PAGE_USE);
   const figures = mix.map((kind) => [
     ...[kind.valueBytes, kind.updatesPerS, kind.createsPerS].map((quantity) => quantity(readValue)),
     ...[keptCount(kind, readValue), kind.keyBytes, kind.sizeSigma],
@@ -94,15 +94,15 @@ export function overheadOf(cluster: Cluster): Overhead {
 function simulatedOverhead({ kinds, mix = kinds, compactEveryS, isPacked = false }: Cluster): Overhead {
   const written = mix.map((kind) => ({
     count: keptCount(kind, readValue),
-    storedBytes: (random: Random) => drawnBytes(kind, random),
+    storedBytes: (random: Random) => sampleStoredBytes(kind, random),
     updatesPerS: kind.updatesPerS(readValue),
     createsPerS: kind.createsPerS(readValue),
   }));
   const at = (packed: boolean): PageUse =>
-    pageUse(written, { compactEveryS, random: seededRandom(1), isPacked: packed });
+    simulatePageUse(written, { compactEveryS, random: seededRandom(1), isPacked: packed });
   const packed = at(true);
-  const worn = isPacked ? packed : at(false);
-  return overheadFrom(worn.used > packed.used ? worn : packed, packed.used);
+  const fragmented = isPacked ? packed : at(false);
+  return overheadFrom(fragmented.used > packed.used ? fragmented : packed, packed.used);
 }
 
 /** A defragmentation brings the overhead down to `packed`, until the objects are written again. */
@@ -120,14 +120,15 @@ interface Sizes extends Readonly<Record<'live' | 'history' | 'database', Quantit
 }
 
 /** The modeled database size, before the `sizeFactor` correction. */
-export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): Sizes {
-  const pagesOf = (kind: ObjectKind, read: Read): number =>
+export function modelSizes({ kinds, compactEveryS }: Cluster, overhead: Overhead): Sizes {
+  const pageFactorFor = (kind: ObjectKind, read: Read): number =>
     kind.pageFactor === undefined
       ? read(overhead.pages)
       : kind.pageFactor * Math.max(1, read(overhead.pages) / overhead.pages.value);
-  const liveOf: Sizes['liveOf'] = (kind, read) => pagesOf(kind, read) * keptCount(kind, read) * storedBytes(kind, read);
+  const liveOf: Sizes['liveOf'] = (kind, read) =>
+    pageFactorFor(kind, read) * keptCount(kind, read) * storedBytes(kind, read);
   const historyOf: Sizes['historyOf'] = (kind, read) =>
-    pagesOf(kind, read) *
+    pageFactorFor(kind, read) *
     2 *
     compactEveryS *
     ((kind.updatesPerS(read) + deletesPerS(kind, read)) * storedBytes(kind, read, kind.writeFactor) +
@@ -138,8 +139,8 @@ export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): 
 }
 
 /** The database file size. The file never shrinks, so this is at least its current size. */
-export function databaseOf(cluster: Cluster, overhead: Overhead): Quantity {
-  const { database } = sizesOf(cluster, overhead);
+export function modelDatabaseSize(cluster: Cluster, overhead: Overhead): Quantity {
+  const { database } = modelSizes(cluster, overhead);
   const { sizeFactor = () => 1, otherBytes = 0, sparseBytes = 0, unexplained, present } = cluster;
   const moreBytes = unexplained ? unexplained.bytes * Math.max(0, unexplained.factor - 1) : 0;
   const other: Quantity = (read) => sparseBytes + otherBytes + moreBytes * read(UNEXPLAINED_GROWS);
@@ -147,11 +148,11 @@ export function databaseOf(cluster: Cluster, overhead: Overhead): Quantity {
 }
 
 export function databaseSize(cluster: Cluster, overhead: Overhead): Estimate {
-  return estimate(databaseOf(cluster, overhead));
+  return estimate(modelDatabaseSize(cluster, overhead));
 }
 
 /** A member's WAL writes, fsyncs and bytes per second. */
-export function logOf({ kinds, syncMs = SYNC_MS }: Cluster): Record<'writes' | 'syncs' | 'bytes', Quantity> {
+export function modelWalWrites({ kinds, syncMs = SYNC_MS }: Cluster): Record<'writes' | 'syncs' | 'bytes', Quantity> {
   const writes: Quantity = (read) => writeRate(kinds, read);
   const syncs: Quantity = (read) => read(SYNC_ERROR) * syncsPerS(writes(read), read(syncMs) / 1000);
   const bytes: Quantity = (read) => read(LOG_ERROR) * (loggedBytesPerS(kinds, read) + STATE_RECORD_BYTES * syncs(read));
@@ -159,13 +160,13 @@ export function logOf({ kinds, syncMs = SYNC_MS }: Cluster): Record<'writes' | '
 }
 
 /** `overhead` can be passed in, because it is slow to compute. Maintenance times assume a disk throughput of `diskBytesPerS`. */
-export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBytesPerS = Infinity): Needs {
+export function estimateUsage(cluster: Cluster, overhead = computeOverhead(cluster), diskBytesPerS = Infinity): Needs {
   const { kinds, members, compactEveryS, sizeFactor = () => 1 } = cluster;
-  const { liveOf, historyOf, live, history } = sizesOf(cluster, overhead);
-  const database = databaseOf(cluster, overhead);
+  const { liveOf, historyOf, live, history } = modelSizes(cluster, overhead);
+  const database = modelDatabaseSize(cluster, overhead);
   const inUse: Quantity = (read) => database(read) / read(overhead.file);
   const copyS = (bytes: number, sPerGB: number): number =>
-    LEAST_MAINTENANCE_S + bytes * (sPerGB / 1e9 + 1 / diskBytesPerS);
+    MIN_MAINTENANCE_S + bytes * (sPerGB / 1e9 + 1 / diskBytesPerS);
   // If object sizes were measured, a file that is smaller than estimated must have less history, not less live data.
   const areMeasured = cluster.measured?.hasSizes === true && !cluster.measured.isGiven;
   const content: Quantity = (read) => sizeFactor(read) * (live(read) + history(read));
@@ -173,7 +174,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
     Math.max(sizeFactor(read), areMeasured ? Math.min(1, content(read) / Math.max(1, live(read))) : 0);
   const historyBytes = estimate((read) => Math.max(0, content(read) - liveFactor(read) * live(read)));
   const correction = { live: liveFactor(readValue), history: historyBytes.value / (history(readValue) || 1) };
-  const { writes, syncs, bytes: walBytes } = logOf(cluster);
+  const { writes, syncs, bytes: walBytes } = modelWalWrites(cluster);
   const commits = (read: Read): number => Math.min(BACKEND_COMMITS_PER_S, writes(read));
   const logged = (read: Read): number => loggedBytesPerS(kinds, read);
   const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
@@ -182,7 +183,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
     const revisions = (writes(read) + sum(kinds, (kind) => expiriesPerS(kind, read))) * 2 * compactEveryS;
     const entryBytes = loggedBytesPerS(mix, read) / Math.max(1e-9, writeRate(mix, read));
     const heap =
-      2 * indexBytes(keys, keys + revisions, KEY_BYTES) + read(LOG_COPIES) * logEntriesOf(cluster) * entryBytes;
+      2 * indexBytes(keys, keys + revisions, KEY_BYTES) + read(LOG_COPIES) * logEntriesInMemory(cluster) * entryBytes;
     return (PROCESS_BYTES + heap) * read(MEMORY_ERROR) + inUse(read) * read(DATABASE_IN_MEMORY);
   };
   return {
@@ -246,9 +247,9 @@ function loggedBytesPerS(kinds: readonly ObjectKind[], read: Read): number {
   return sum(kinds, (kind) => {
     const valueBytes = (kind.writeFactor ?? 1) * kind.valueBytes(read);
     return (
-      kind.updatesPerS(read) * (valueBytes + besideValue(kind, LOGGED_UPDATE)) +
-      kind.createsPerS(read) * (valueBytes + besideValue(kind, LOGGED_CREATION)) +
-      deleteRequestsPerS(kind, read) * besideValue(kind, LOGGED_DELETION)
+      kind.updatesPerS(read) * (valueBytes + recordOverheadBytes(kind, LOGGED_UPDATE)) +
+      kind.createsPerS(read) * (valueBytes + recordOverheadBytes(kind, LOGGED_CREATION)) +
+      deleteRequestsPerS(kind, read) * recordOverheadBytes(kind, LOGGED_DELETION)
     );
   });
 }
@@ -257,7 +258,7 @@ function keyBytesOf({ keyBytes = KEY_BYTES }: ObjectKind): number {
   return keyBytes;
 }
 
-function besideValue(kind: ObjectKind, { extraBytes, keys }: typeof LOGGED_UPDATE): number {
+function recordOverheadBytes(kind: ObjectKind, { extraBytes, keys }: typeof LOGGED_UPDATE): number {
   return extraBytes + keys * keyBytesOf(kind);
 }
 
@@ -266,7 +267,7 @@ function storedBytes(kind: ObjectKind, read: Read, factor = 1): number {
 }
 
 /** Draws a size from a lognormal distribution with the resource type's mean. */
-function drawnBytes(kind: ObjectKind, random: Random): number {
+function sampleStoredBytes(kind: ObjectKind, random: Random): number {
   const { sizeSigma = 0 } = kind;
   if (sizeSigma === 0) return storedBytes(kind, readValue);
   const factor = Math.exp(sizeSigma * normalQuantile(random.float() || 0.5) - sizeSigma ** 2 / 2);

@@ -8,12 +8,12 @@ import {
   NODE_LEASES,
   none,
   RENEW_LEASE_S,
-  usualObjects,
+  typicalObjects,
   type Cluster,
   type ObjectKind,
   type Quantity,
 } from './cluster.ts';
-import { onUsualCluster, withJobsMix } from './loads.ts';
+import { addToTypicalCluster, withJobsMix } from './loads.ts';
 
 export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
   /** Inferred from the name by default. */
@@ -62,7 +62,7 @@ export interface Observed extends Pick<
 }
 
 /** The compaction interval: as given by the user, else as observed, else kube-apiserver's default. */
-export function compactionOf(
+export function resolveCompaction(
   { retention, compactEveryS }: Pick<Observed, 'retention' | 'compactEveryS'>,
   statedEveryS?: number,
 ): Compaction {
@@ -84,8 +84,8 @@ export function sampledRateSpread(durationS: number): number {
   return Math.min(SAMPLE.maxSpread, Math.max(SAMPLE.minSpread, spread));
 }
 
-/** Low, typical and high value sizes for resource types whose size is unknown. Sources: as for `usualObjects`. */
-const USUAL_BYTES: Readonly<Record<string, readonly [number, number, number]>> = {
+/** Low, typical and high value sizes for resource types whose size is unknown. Sources: as for `typicalObjects`. */
+const TYPICAL_BYTES: Readonly<Record<string, readonly [number, number, number]>> = {
   pods: [5_000, 9_600, 20_000],
   nodes: [8_000, 17_000, 55_000],
   leases: [500, 700, 870],
@@ -104,7 +104,7 @@ const FIXED =
   /^(namespaces|kube-system|customresourcedefinitions|apiservices|clusterroles|clusterrolebindings|flowschemas|prioritylevelconfigurations|priorityclasses|storageclasses|masterleases|ranges|apiServerIPInfo|.*webhookconfigurations)\b/;
 
 /** Only the largest resource types are varied individually, because varying each of a thousand custom resources would take minutes. */
-const MOST_VARIED_KINDS = 12;
+const MAX_VARIED_KINDS = 12;
 
 export function observedCluster(observed: Observed, settings: Pick<Cluster, 'members'> & Compaction): Cluster {
   const {
@@ -117,10 +117,10 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     warnings = [],
     rateWarnings = [],
   } = observed;
-  const countOf = (name: string): number =>
+  const countObjects = (name: string): number =>
     Math.round(sum(kinds, (kind) => (kind.name === name ? Math.min(kind.count, kind.most ?? Infinity) : 0)));
-  const size = { nodes: countOf('nodes') || countOf(NODE_LEASES), pods: countOf('pods') };
-  const usual = usualObjects({ ...size, eventTtlS: EVENT_TTL_S });
+  const size = { nodes: countObjects('nodes') || countObjects(NODE_LEASES), pods: countObjects('pods') };
+  const typical = typicalObjects({ ...size, eventTtlS: EVENT_TTL_S });
   const hasRates = kinds.some(({ updatesPerS }) => updatesPerS !== undefined);
   const { ratesOrigin = hasRates ? origin : 'assumed' } = observed;
   // All rates share one factor: in a busier cluster, most resource types are busier.
@@ -131,10 +131,10 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
   const hasSizes = kinds.every(
     ({ name, count, valueBytes }) => count === 0 || name === 'events' || valueBytes !== undefined,
   );
-  const weightOf = (kind: ObservedKind): number =>
-    sizeOf(kind, observed).value *
+  const spaceWeight = (kind: ObservedKind): number =>
+    sizeFigure(kind, observed).value *
     (kind.count + 2 * settings.compactEveryS * ((kind.updatesPerS ?? 0) + (kind.createsPerS ?? 0)));
-  const largest = new Set(kinds.toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, MOST_VARIED_KINDS));
+  const largest = new Set(kinds.toSorted((a, b) => spaceWeight(b) - spaceWeight(a)).slice(0, MAX_VARIED_KINDS));
   const inputs: Input[] = [
     ...(observed.inputs ?? []),
     ...(origin !== 'measured' && !observed.usualCluster
@@ -171,7 +171,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     kinds: kinds.map((kind): ObjectKind => {
       const { name, count, sizeSigma, writeBytes, updatesPerS, createsPerS, keptShare, growsWith, isFinished, most } =
         kind;
-      const bytes = sizeOf(kind, observed);
+      const bytes = sizeFigure(kind, observed);
       // Running and finished runs have one size, so they vary together.
       const shared = sizes.get(name) ?? bytes;
       sizes.set(name, shared);
@@ -180,7 +180,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         (kind.assumedInputs ?? [])
           .flatMap((input) => (input.scales.includes(figure) ? parameters.get(input.name)! : []))
           .reduce<Quantity>((before, factor) => (read) => before(read) * read(factor), quantity);
-      const known = usual.find((one) => one.name === name);
+      const known = typical.find((one) => one.name === name);
       const one: ObjectKind = {
         name,
         growsWith: growsWith ?? (GROWS_WITH_NODES.test(name) ? 'nodes' : FIXED.test(name) ? 'nothing' : 'pods'),
@@ -197,7 +197,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
       return name === 'leases' && !growsWith ? { ...one, at: (nodes) => withMoreLeases(one, nodes - size.nodes) } : one;
     }),
   };
-  return observed.usualCluster ? onUsualCluster(cluster, observed.usualCluster) : withJobsMix(cluster);
+  return observed.usualCluster ? addToTypicalCluster(cluster, observed.usualCluster) : withJobsMix(cluster);
 }
 
 /** Adds one Lease per new node. Leader election Leases, which cause most writes in a small cluster, do not scale. */
@@ -209,19 +209,23 @@ function withMoreLeases(leases: ObjectKind, more: number): ObjectKind {
   };
 }
 
-function sizeOf(
+function sizeFigure(
   { name, writeBytes, valueBytes = writeBytes, sizeSpread: own }: ObservedKind,
   { source, sizeSpread, origin = 'measured' }: Observed,
 ): Figure {
   const what = `size of ${name}`;
   if (valueBytes !== undefined && valueBytes > 0)
     return { ...measured(what, valueBytes, source, own ?? sizeSpread), origin };
-  return assumed(what, USUAL_BYTES[name] ?? (name.includes('.') ? CUSTOM_RESOURCE_BYTES : OTHER_BYTES), 'typical size');
+  return assumed(
+    what,
+    TYPICAL_BYTES[name] ?? (name.includes('.') ? CUSTOM_RESOURCE_BYTES : OTHER_BYTES),
+    'typical size',
+  );
 }
 
 /** A common size factor for these resource types. Their errors are independent, so they partly cancel out. */
 function sharedSize(kinds: readonly ObservedKind[], observed: Observed): Figure {
-  const parts = kinds.map((kind) => ({ count: kind.count, size: sizeOf(kind, observed) }));
+  const parts = kinds.map((kind) => ({ count: kind.count, size: sizeFigure(kind, observed) }));
   const totalBytes = Math.max(
     1,
     sum(parts, ({ count, size }) => count * size.value),
@@ -238,14 +242,14 @@ function sharedSize(kinds: readonly ObservedKind[], observed: Observed): Figure 
 /** Each resource type slows the plan down, and any type beyond the largest 100 is less than 1% of the database. */
 const MAX_PLANNED_KINDS = 100;
 
-export function withSmallKindsAddedUp(kinds: readonly ObservedKind[]): readonly ObservedKind[] {
+export function mergeSmallKinds(kinds: readonly ObservedKind[]): readonly ObservedKind[] {
   const bytesOf = ({ count, valueBytes = OTHER_BYTES[1] }: ObservedKind): number => count * valueBytes;
   const writesOf = ({ updatesPerS = 0, createsPerS = 0 }: ObservedKind): number => updatesPerS + createsPerS;
   const writeBytesOf = ({ valueBytes = OTHER_BYTES[1], writeBytes = valueBytes }: ObservedKind): number => writeBytes;
-  const weightOf = (kind: ObservedKind): number =>
+  const spaceWeight = (kind: ObservedKind): number =>
     bytesOf(kind) + 2 * COMPACT_EVERY_S * writesOf(kind) * writeBytesOf(kind);
   const others = kinds.filter(({ name }) => !['nodes', 'pods', 'leases', 'events'].includes(name));
-  const small = others.sort((a, b) => weightOf(b) - weightOf(a)).slice(MAX_PLANNED_KINDS);
+  const small = others.sort((a, b) => spaceWeight(b) - spaceWeight(a)).slice(MAX_PLANNED_KINDS);
   if (small.length === 0) return kinds;
   const count = sum(small, (kind) => kind.count);
   const hasSizes = small.every((kind) => kind.count === 0 || kind.valueBytes !== undefined);

@@ -1,40 +1,48 @@
 /** The recommended resources per member, with room for bursts, lists and maintenance at the horizon. */
-import { providerOf, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
+import { findProvider, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import type { ComputedNeeds } from '../judge/plan/computed.ts';
-import { cpusFor, machineOf } from '../judge/plan/machine.ts';
+import { cpusFor, chooseInstance } from '../judge/plan/instance.ts';
 import {
-  bestOf,
+  chooseBestDisks,
   type DiskLoad,
   diskNeed,
-  isBeyond,
-  lacksOf,
-  MOST_SAVED_S,
-  mostGrowth,
+  exceedsLimit,
+  shortfallsWithNeeds,
+  MAX_BURST_BUCKET_S,
+  maxGrowthFactor,
   nearestLimit,
   shortfalls,
   type SizeLimit,
-  withoutPass,
+  downgradePass,
 } from '../judge/plan/index.ts';
 import type { WriteLoad } from '../judge/plan/load.ts';
-import { maxDatabaseBytes, withVolume } from '../judge/sizing.ts';
+import { maxDatabaseBytes, withVolumeSizes } from '../judge/sizing.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
 import type { Headroom, Sizing } from '../results/run/index.ts';
 import { checkAssumedSizes } from './assumed-size.ts';
-import { grown, scaled, type Cluster } from './cluster.ts';
-import { type Candidate, isVolume, offerOf, orderable, raised, type Sized, sizedFor } from './disks.ts';
+import { scaleAll, scaleNodes, type Cluster } from './cluster.ts';
+import {
+  type Candidate,
+  describesExistingVolume,
+  evaluateDisk,
+  provisionVolume,
+  upgradeVolume,
+  type SizedDisk,
+  sizeDisk,
+} from './disks.ts';
 import { readValue } from './estimate.ts';
 import { largestListBytes, planMemory } from './memory.ts';
-import { databaseOf, databaseSize, logOf, needsOf, type Overhead } from './needs.ts';
-import { releasedOrderQuota, releasedQuotaBytes } from './released-quota.ts';
+import { modelDatabaseSize, databaseSize, modelWalWrites, estimateUsage, type Overhead } from './needs.ts';
+import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { sizeCluster } from './sizing.ts';
-import { stepsOf } from './steps.ts';
+import { computeIopsSteps } from './iops-steps.ts';
 import type { ClusterNeeds } from '../results/plan.ts';
 
 /** The minimum burst factor, used because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
-export const USUAL_BURST_FACTOR = 3;
+export const MIN_BURST_FACTOR = 3;
 
 /** AWS instance sizes from etcd's hardware guide. */
-const GUIDE = [
+const HARDWARE_GUIDE = [
   { nodes: 50, machine: 'm4.large', cpus: 2, memoryGB: 8, iops: 3600, megabytesPerS: 56.25 },
   { nodes: 250, machine: 'm4.xlarge', cpus: 4, memoryGB: 16, iops: 6000, megabytesPerS: 93.75 },
   { nodes: 1000, machine: 'm4.2xlarge', cpus: 8, memoryGB: 32, iops: 8000, megabytesPerS: 125 },
@@ -58,66 +66,66 @@ interface OrderOptions {
   readonly tested?: { readonly cluster: Cluster; readonly headroom: Headroom } | undefined;
 }
 
-export function orderFor(given: Cluster, overhead: Overhead, options: OrderOptions): ComputedNeeds {
+export function recommendResources(given: Cluster, overhead: Overhead, options: OrderOptions): ComputedNeeds {
   const { growth, disks, prices, isStrict } = options;
-  const databaseBytes = databaseSize(grown(given, growth), overhead);
-  const sizing = withVolume({ ...sizeCluster(given, overhead, growth), databaseBytes: databaseBytes.value });
+  const databaseBytes = databaseSize(scaleAll(given, growth), overhead);
+  const sizing = withVolumeSizes({ ...sizeCluster(given, overhead, growth), databaseBytes: databaseBytes.value });
   // The estimates assume that the recommended settings are applied.
   const cluster = { ...given, settings: { ...given.settings, snapshotCount: sizing.snapshotCount } };
-  const last = grown(cluster, growth);
+  const atHorizon = scaleAll(cluster, growth);
   // The quota is set today, so the volume must hold it from today on.
   const grownLoad = (factor: number): DiskLoad =>
-    diskLoadOf(grown(cluster, factor), overhead, isStrict, factor <= growth ? sizing : undefined);
+    computeDiskLoad(scaleAll(cluster, factor), overhead, isStrict, factor <= growth ? sizing : undefined);
   const load = grownLoad(growth);
-  const resizedLoad = (factor: number): DiskLoad => diskLoadOf(scaled(cluster, factor), overhead, isStrict);
-  const resizedWrites = (factor: number): WriteLoad => writeLoadOf(scaled(cluster, factor), isStrict);
+  const resizedLoad = (factor: number): DiskLoad => computeDiskLoad(scaleNodes(cluster, factor), overhead, isStrict);
+  const resizedWrites = (factor: number): WriteLoad => computeWriteLoad(scaleNodes(cluster, factor), isStrict);
   const demand = { resizedWrites, load, members: cluster.members, prices };
-  const hasPresent = disks.length === 1 && isVolume(disks[0]!);
-  const volumes = disks.map((disk) => sizedFor(disk, load, hasPresent));
-  const present = hasPresent ? presentOf(volumes[0]!, grownLoad, load) : undefined;
-  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) ? raised(volumes[0]!, load) : undefined;
+  const hasCurrentVolume = disks.length === 1 && describesExistingVolume(disks[0]!);
+  const volumes = disks.map((disk) => sizeDisk(disk, load, hasCurrentVolume));
+  const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, grownLoad, load) : undefined;
+  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) ? upgradeVolume(volumes[0]!, load) : undefined;
   if (larger) volumes.push(larger);
-  const offers = volumes.map((disk) => offerOf(disk, demand));
-  const [chosen, ...tied] = bestOf(offers);
-  const volume = chosen ? volumes[offers.indexOf(chosen)] : hasPresent ? volumes[0] : undefined;
+  const offers = volumes.map((disk) => evaluateDisk(disk, demand));
+  const [chosen, ...tied] = chooseBestDisks(offers);
+  const volume = chosen ? volumes[offers.indexOf(chosen)] : hasCurrentVolume ? volumes[0] : undefined;
   const { sizeBytes, ...need } = diskNeed(load, volume?.savedS);
   const diskBytesPerS = (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20;
-  const uses = needsOf(last, overhead, diskBytesPerS);
-  const { machineMemoryBytes, maxDatabaseBytesWith, ...memory } = planMemory(last, overhead);
+  const uses = estimateUsage(atHorizon, overhead, diskBytesPerS);
+  const { machineMemoryBytes, maxDatabaseBytesWith, ...memory } = planMemory(atHorizon, overhead);
   const cpus = cpusFor(need.burstWritesPerS, largestListBytes(uses));
   // Each fsync rewrites the last page of the WAL.
   const writtenBytesPerYear = (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
   const provider =
     options.provider ??
-    (chosen && chosen.confidence !== 'measured' ? providerOf([chosen, ...tied].map(({ name }) => name)) : undefined);
+    (chosen && chosen.confidence !== 'measured' ? findProvider([chosen, ...tied].map(({ name }) => name)) : undefined);
   // The instance does not need to sustain the volume's sub-second peaks.
-  const { iops, mibPerS } = diskNeed(load, MOST_SAVED_S);
+  const { iops, mibPerS } = diskNeed(load, MAX_BURST_BUCKET_S);
   const host = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
   const diskName = (volume ?? volumes[0])?.name;
-  const machine = provider && machineOf(provider, host, { ...demand, diskName, writtenBytesPerYear });
+  const machine = provider && chooseInstance(provider, host, { ...demand, diskName, writtenBytesPerYear });
   const addMemoryAtBytes = maxDatabaseBytesWith(machine?.instance?.memoryBytes ?? machineMemoryBytes);
-  const volumeLimit = disks.length === 1 ? volumeLimitOf(volumes[0]!, cluster.nodes, resizedLoad) : undefined;
-  const holder = hasPresent ? volumes[0] : volume;
+  const volumeLimit = disks.length === 1 ? findVolumeLimit(volumes[0]!, cluster.nodes, resizedLoad) : undefined;
+  const quotaVolume = hasCurrentVolume ? volumes[0] : volume;
   const sizes = checkAssumedSizes(cluster, uses, maxDatabaseBytes(sizing));
-  const headroom = options.tested && headroomOf(cluster, options.tested, growth);
-  const isInDoubt = isBeyond(limitOf(last, sizing), 1) || (sizes.restsOnSizes ?? headroom?.isShort);
+  const headroom = options.tested && scaleHeadroom(cluster, options.tested, growth);
+  const isInDoubt = exceedsLimit(nearestSizeLimit(atHorizon, sizing), 1) || (sizes.restsOnSizes ?? headroom?.isShort);
   const now = diskNeed(grownLoad(1), volume?.savedS);
   return {
     nodes: cluster.nodes,
     pods: cluster.pods,
-    ...needsOf(cluster, overhead, diskBytesPerS),
-    quotaBytes: releasedQuotaBytes(sizing, databaseBytes, cluster),
+    ...estimateUsage(cluster, overhead, diskBytesPerS),
+    quotaBytes: legacyQuotaEstimate(sizing, databaseBytes, cluster),
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
-    disks: isInDoubt ? offers.map(withoutPass) : offers,
+    disks: isInDoubt ? offers.map(downgradePass) : offers,
     order: {
       ...need,
       cpus: cpus.recommended,
       minimum: { ...need.minimum, cpus: cpus.minimum },
       disk: chosen?.name ?? null,
-      volume: chosen && volume && (orderable(volume, volume.sized) ?? volume).name,
+      volume: chosen && volume && (provisionVolume(volume, volume.sized) ?? volume).name,
       sizing,
-      quota: releasedOrderQuota(sizing, cluster, holder && holder.sized.sizeGiB * GIB),
+      quota: legacyOrderQuota(sizing, cluster, quotaVolume && quotaVolume.sized.sizeGiB * GIB),
       today: { sizeBytes: now.sizeBytes, iops: now.iops, mibPerS: now.mibPerS },
       sustained: { iops, mibPerS },
       ...(present && { present }),
@@ -126,7 +134,7 @@ export function orderFor(given: Cluster, overhead: Overhead, options: OrderOptio
       ...(volumeLimit && { volumeLimit }),
       ...memory,
       ...(addMemoryAtBytes < sizing.quotaBytes && { addMemoryAtBytes }),
-      ...stepsOf(volume, demand),
+      ...computeIopsSteps(volume, demand),
       tiedWith: tied.map(({ name }) => name),
       writtenBytesPerYear,
       ...(machine && { machine }),
@@ -134,19 +142,19 @@ export function orderFor(given: Cluster, overhead: Overhead, options: OrderOptio
       defragmentS: uses.defragmentS,
       restoreS: uses.restoreS,
       catchUpS: uses.catchUpS,
-      guide: guideFor(load.writesPerS, last.nodes),
+      guide: guideFor(load.writesPerS, atHorizon.nodes),
     },
   };
 }
 
 /** Scales a run's headroom to the planned cluster. A lower bound is no evidence against further growth. */
-function headroomOf(
+function scaleHeadroom(
   planned: Cluster,
   { cluster, headroom }: NonNullable<OrderOptions['tested']>,
   growth: number,
 ): ClusterNeeds['order']['headroom'] {
   const { isLowerBound, missedFactor } = headroom;
-  const share = logOf(cluster).writes(readValue) / logOf(planned).writes(readValue) || 1;
+  const share = modelWalWrites(cluster).writes(readValue) / modelWalWrites(planned).writes(readValue) || 1;
   const factor = share * headroom.factor;
   return {
     factor,
@@ -156,47 +164,51 @@ function headroomOf(
   };
 }
 
-function writeLoadOf(cluster: Cluster, isStrict?: boolean): WriteLoad {
-  const { writes, bytes } = logOf(cluster);
+function computeWriteLoad(cluster: Cluster, isStrict?: boolean): WriteLoad {
+  const { writes, bytes } = modelWalWrites(cluster);
   return {
     writesPerS: writes(readValue),
     walBytesPerS: bytes(readValue),
     pods: cluster.pods,
-    burstFactor: Math.max(USUAL_BURST_FACTOR, cluster.burstFactor ?? 0),
+    burstFactor: Math.max(MIN_BURST_FACTOR, cluster.burstFactor ?? 0),
     isStrict,
   };
 }
 
-export function diskLoadOf(
+export function computeDiskLoad(
   cluster: Cluster,
   overhead: Overhead,
   isStrict?: boolean,
   sizing: Sizing = sizeCluster(cluster, overhead, 1),
 ): DiskLoad {
-  return { sizing, databaseBytes: databaseOf(cluster, overhead)(readValue), ...writeLoadOf(cluster, isStrict) };
+  return {
+    sizing,
+    databaseBytes: modelDatabaseSize(cluster, overhead)(readValue),
+    ...computeWriteLoad(cluster, isStrict),
+  };
 }
 
-function presentOf(
-  disk: Sized,
+function assessCurrentVolume(
+  disk: SizedDisk,
   loadAt: (factor: number) => DiskLoad,
   load: DiskLoad,
 ): NonNullable<ClusterNeeds['order']['present']> {
   // If the disk's name has no size, the recommended size is assumed.
   const sizeBytes = disk.sized.sizeGiB * GIB;
-  const lacks = lacksOf(disk, load, sizeBytes);
+  const lacks = shortfallsWithNeeds(disk, load, sizeBytes);
   // An assumed shortfall does not set an upgrade date.
   const mustChange = lacks.some(({ isAssumed }) => !isAssumed);
   return {
     isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined,
     lacks,
-    growthFactor: mostGrowth((factor) =>
+    growthFactor: maxGrowthFactor((factor) =>
       shortfalls(disk, loadAt(factor), sizeBytes).every(({ isAssumed }) => isAssumed && mustChange),
     ),
   };
 }
 
 /** The nearest size limit. The node and pod limits do not apply without Kubernetes, and managed services set their own. */
-export function limitOf({ nodes, pods, hasKubernetes = true, present }: Cluster, sizing: Sizing): SizeLimit {
+export function nearestSizeLimit({ nodes, pods, hasKubernetes = true, present }: Cluster, sizing: Sizing): SizeLimit {
   const size = hasKubernetes && !present?.isManaged ? { nodes, pods } : { nodes: 0, pods: 0 };
   return nearestLimit({ ...size, databaseBytes: sizing.databaseBytes }, maxDatabaseBytes(sizing));
 }
@@ -205,22 +217,25 @@ export function limitOf({ nodes, pods, hasKubernetes = true, present }: Cluster,
  * The first volume limit that a growing cluster reaches. An unspecified size is no limit. The search is over node counts, so that the
  * result does not depend on the starting size.
  */
-function volumeLimitOf(
-  disk: Sized,
+function findVolumeLimit(
+  disk: SizedDisk,
   nodes: number,
   resizedLoad: (factor: number) => DiskLoad,
 ): ClusterNeeds['order']['volumeLimit'] {
   const unit = nodes || 1;
   let first: ReturnType<typeof shortfalls>[number] | undefined;
   // The binary search ends next to the last failing size, so `first` holds the limiting resource.
-  const most = mostGrowth((size) => {
+  const maxNodes = maxGrowthFactor((size) => {
     const [lack] = shortfalls(disk, resizedLoad(size / unit), (disk.given?.sizeGiB ?? Infinity) * GIB);
     first = lack ?? first;
     return lack === undefined;
   });
-  return most === null ? undefined : { resource: first!.resource, growthFactor: most / unit };
+  return maxNodes === null ? undefined : { resource: first!.resource, growthFactor: maxNodes / unit };
 }
 
-function guideFor(writesPerS: number, nodes: number): (typeof GUIDE)[number] {
-  return GUIDE.find((one, i) => nodes <= one.nodes && writesPerS < (GUIDE_REQUESTS_PER_S[i] ?? 0)) ?? GUIDE.at(-1)!;
+function guideFor(writesPerS: number, nodes: number): (typeof HARDWARE_GUIDE)[number] {
+  return (
+    HARDWARE_GUIDE.find((one, i) => nodes <= one.nodes && writesPerS < (GUIDE_REQUESTS_PER_S[i] ?? 0)) ??
+    HARDWARE_GUIDE.at(-1)!
+  );
 }

@@ -13,7 +13,7 @@ const PAGE_HEADER_BYTES = 16;
 const ELEMENT_BYTES = 16 + 17;
 /** etcd's fill percent for the key bucket, which is append-only. */
 const FILL_SHARE = 0.9;
-const LEAST_KEYS = 2;
+const MIN_KEYS = 2;
 /** A leaf below this share of a page is merged with its neighbor. */
 const UNDERFULL_SHARE = 0.25;
 
@@ -53,7 +53,7 @@ const BULK_WRITES = 500;
 /** The number of compaction intervals to simulate. After that, the overhead hardly changes. */
 const INTERVALS = 6;
 /** Compacted revisions between two live objects in a long-running cluster. A higher number makes no difference. */
-const OLD_NEIGHBOURS = 6;
+const OLD_NEIGHBORS = 6;
 /** A deleted object leaves a revision with its key only. */
 const TOMBSTONE_BYTES = 60;
 
@@ -72,16 +72,16 @@ export interface PageUse {
   readonly file: number;
 }
 
-export function pageUse(kinds: readonly WrittenKind[], options: PageUseOptions): PageUse {
+export function simulatePageUse(kinds: readonly WrittenKind[], options: PageUseOptions): PageUse {
   const { compactEveryS, random, isPacked = false } = options;
   const objects = sum(kinds, ({ count }) => count);
   const writesPerS = sum(kinds, (kind) => kind.updatesPerS + 2 * kind.createsPerS);
-  const neighbours = isPacked || writesPerS === 0 ? 0 : OLD_NEIGHBOURS;
-  const total = objects * (1 + neighbours) + writesPerS * compactEveryS * INTERVALS;
-  const stream = new Stream(kinds, Math.min(1, SIMULATED_REVISIONS / Math.max(1, total)), random);
+  const neighbors = isPacked || writesPerS === 0 ? 0 : OLD_NEIGHBORS;
+  const total = objects * (1 + neighbors) + writesPerS * compactEveryS * INTERVALS;
+  const stream = new WriteSimulation(kinds, Math.min(1, SIMULATED_REVISIONS / Math.max(1, total)), random);
   stream.writesPerCommit = isPacked ? BULK_WRITES : writesPerS / BACKEND_COMMITS_PER_S;
-  stream.fill(neighbours);
-  if (neighbours > 0) stream.forgetNeighbours();
+  stream.fill(neighbors);
+  if (neighbors > 0) stream.forgetNeighbours();
   stream.writesPerCommit = writesPerS / BACKEND_COMMITS_PER_S;
   for (let interval = 1; interval <= INTERVALS; interval++) {
     stream.write(compactEveryS);
@@ -91,12 +91,12 @@ export function pageUse(kinds: readonly WrittenKind[], options: PageUseOptions):
 }
 
 /** Simulates the writes to a scaled-down etcd, and the leaves of its database. */
-class Stream {
+class WriteSimulation {
   private readonly kinds: readonly WrittenKind[];
   private readonly scale: number;
   private readonly random: Random;
   private readonly current: Revision[][];
-  private leaves: Leaf[] = [leafOf([])];
+  private leaves: Leaf[] = [makeLeaf([])];
   private writes = 0;
   /** bbolt splits leaves only at a commit. */
   writesPerCommit = 1;
@@ -112,13 +112,13 @@ class Stream {
     this.current = kinds.map(() => []);
   }
 
-  fill(neighbours: number): void {
+  fill(neighbors: number): void {
     const order = this.kinds.flatMap(({ count }, kind) => new Array<number>(Math.ceil(count * this.scale)).fill(kind));
-    if (neighbours > 0) shuffle(order, this.random);
-    const pick = picker(this.kinds.map((kind) => kind.updatesPerS + kind.createsPerS));
+    if (neighbors > 0) shuffle(order, this.random);
+    const pick = weightedPicker(this.kinds.map((kind) => kind.updatesPerS + kind.createsPerS));
     for (const kind of order) {
       this.current[kind]!.push(this.append(kind));
-      for (let i = 0; i < neighbours; i++) this.append(pick(this.random)).endedAt = 0;
+      for (let i = 0; i < neighbors; i++) this.append(pick(this.random)).endedAt = 0;
     }
   }
 
@@ -126,7 +126,7 @@ class Stream {
   forgetNeighbours(): void {
     this.compact();
     this.file = new PageFile();
-    for (const leaf of this.leaves) leaf.span = this.file.allocate(pagesOf(leaf));
+    for (const leaf of this.leaves) leaf.span = this.file.allocate(pageCount(leaf));
   }
 
   write(seconds: number): void {
@@ -136,7 +136,7 @@ class Stream {
     ]);
     const rates = actions.map(({ perS }) => perS);
     const count = Math.round(sum(rates) * seconds * this.scale);
-    const pick = picker(rates);
+    const pick = weightedPicker(rates);
     for (let i = 0; i < count; i++) actions[pick(this.random)]!.run();
   }
 
@@ -181,7 +181,7 @@ class Stream {
   /** bbolt never changes pages in place: it writes a changed leaf somewhere else. */
   private written(changed: Leaf): Leaf[] {
     const leaves = split(changed);
-    for (const leaf of leaves) leaf.span = this.file.allocate(pagesOf(leaf));
+    for (const leaf of leaves) leaf.span = this.file.allocate(pageCount(leaf));
     return leaves;
   }
 
@@ -211,13 +211,13 @@ class Stream {
       }
       this.file.free(leaf.span);
       if (revisions.length === 0) continue;
-      const changed = leafOf(revisions);
+      const changed = makeLeaf(revisions);
       const previous = isUnderfull(changed) ? (open.pop() ?? kept.pop()) : undefined;
       this.file.free(previous?.span);
-      open.push(previous === undefined ? changed : leafOf([...previous.revisions, ...revisions]));
+      open.push(previous === undefined ? changed : makeLeaf([...previous.revisions, ...revisions]));
     }
     commit();
-    this.leaves = kept.length === 0 ? [leafOf([])] : kept;
+    this.leaves = kept.length === 0 ? [makeLeaf([])] : kept;
     this.compactTo = this.writes;
   }
 
@@ -225,7 +225,7 @@ class Stream {
     let used = 0;
     let stored = 0;
     for (const leaf of this.leaves) {
-      used += pagesOf(leaf) * PAGE_BYTES + BRANCH_BYTES;
+      used += pageCount(leaf) * PAGE_BYTES + BRANCH_BYTES;
       for (const { bytes } of leaf.revisions) stored += bytes;
     }
     if (stored === 0) return { used: 1, file: 1 };
@@ -299,14 +299,14 @@ class PageFile {
   }
 }
 
-function pagesOf({ bytes }: Leaf): number {
+function pageCount({ bytes }: Leaf): number {
   return Math.ceil(bytes / PAGE_BYTES);
 }
 
 /** Each leaf has an element in a branch page, which is about two thirds full. */
 const BRANCH_BYTES = (ELEMENT_BYTES * 3) / 2;
 
-function leafOf(revisions: Revision[]): Leaf {
+function makeLeaf(revisions: Revision[]): Leaf {
   return {
     revisions,
     bytes: revisions.reduce((sum, { bytes }) => sum + ELEMENT_BYTES + bytes, PAGE_HEADER_BYTES),
@@ -322,12 +322,12 @@ function split({ revisions, bytes }: Leaf): Leaf[] {
   const parts: Leaf[] = [];
   let from = 0;
   let left = bytes;
-  while (revisions.length - from > 2 * LEAST_KEYS && left >= PAGE_BYTES) {
+  while (revisions.length - from > 2 * MIN_KEYS && left >= PAGE_BYTES) {
     let at = from;
     let taken = PAGE_HEADER_BYTES;
-    for (; at < revisions.length - LEAST_KEYS - 1; at++) {
+    for (; at < revisions.length - MIN_KEYS - 1; at++) {
       const more = ELEMENT_BYTES + revisions[at]!.bytes;
-      if (at - from >= LEAST_KEYS && taken + more > PAGE_BYTES * FILL_SHARE) break;
+      if (at - from >= MIN_KEYS && taken + more > PAGE_BYTES * FILL_SHARE) break;
       taken += more;
     }
     parts.push({ revisions: revisions.slice(from, at), bytes: taken });
@@ -338,7 +338,7 @@ function split({ revisions, bytes }: Leaf): Leaf[] {
 }
 
 /** Draws a weighted random index. Uses binary search, because a cluster can have thousands of resource types. */
-function picker(weights: readonly number[]): (random: Random) => number {
+function weightedPicker(weights: readonly number[]): (random: Random) => number {
   let total = 0;
   const ends = weights.map((weight) => (total += weight));
   return (random) => {

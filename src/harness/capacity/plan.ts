@@ -1,11 +1,11 @@
 /** Computes a plan: resource requirements, suitable disks, scaling limits, and ways to free space. */
 import { UsageError } from '../../common/base/errors.ts';
-import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
+import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { retentionValue } from '../judge/capacity.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota, plannedTimeouts } from '../judge/index.ts';
 import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
-import { type DiskLoad, isBeyond, remediesForManaged } from '../judge/plan/index.ts';
-import { alertBytesOf, MAX_DATABASE_BYTES } from '../judge/sizing.ts';
+import { type DiskLoad, exceedsLimit, remediesForManaged } from '../judge/plan/index.ts';
+import { alertThresholdBytes, MAX_DATABASE_BYTES } from '../judge/sizing.ts';
 import {
   formatBytes,
   formatMs,
@@ -16,18 +16,18 @@ import {
 } from '../results/run/index.ts';
 import { largestKind } from './assumed-size.ts';
 import { assertPlannable } from './bounds.ts';
-import { chosenIn, presentIn, verdictOf } from '../judge/plan/chosen.ts';
-import { grown, resized, type Cluster, type Size } from './cluster.ts';
+import { recommendedDisk, currentVolume, overallPlanVerdict } from '../judge/plan/chosen.ts';
+import { scaleAll, resizeCluster, type Cluster, type Size } from './cluster.ts';
 import type { Candidate } from './disks.ts';
 import { estimate, type Figure, type Input } from './estimate.ts';
 import { withObjects, type GivenObjects } from './given-objects.ts';
-import { carriedSize, curveOf, growthUntil, sizeAt } from './horizon.ts';
+import { maxClusterSize, computeSizeCurve, growthUntil, sizeAt } from './scaling.ts';
 import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
 import { withMeasuredSize } from './measured-size.ts';
-import { databaseOf, databaseSize, NETWORK_BYTES_PER_S, type Overhead, overheadOf } from './needs.ts';
-import { diskLoadOf, limitOf, orderFor, USUAL_BURST_FACTOR } from './order.ts';
+import { modelDatabaseSize, databaseSize, NETWORK_BYTES_PER_S, type Overhead, computeOverhead } from './needs.ts';
+import { computeDiskLoad, nearestSizeLimit, recommendResources, MIN_BURST_FACTOR } from './order.ts';
 import { remediesFor } from './remedies.ts';
-import { sizeCluster, USUAL_GROWTH, USUAL_HORIZON, withRetention } from './sizing.ts';
+import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention } from './sizing.ts';
 import type { Estimate, ManagedProvider, Plan } from '../results/plan.ts';
 
 export interface PlanOptions {
@@ -65,14 +65,14 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   assertPlannable(options);
   const { source, disks, growthPerMonth, nowMs, target, headroom, managed, objects = [] } = options;
   const named = disks.flatMap(({ name, confidence }) => (confidence === 'measured' ? [] : name));
-  const { months = USUAL_HORIZON.months, provider = providerOf(named) } = options;
+  const { months = DEFAULT_HORIZON.months, provider = findProvider(named) } = options;
   const listed = PROVIDERS[provider ?? 'aws'].prices;
   // For compatibility, a plan for named disks always has a price list's region and date, even if none of the disks is on that list.
   const { prices = (listed.region ?? options.provider) ? listed : PROVIDERS.aws.prices } = options;
   const growthAfter = (month: number): number => (1 + growthPerMonth) ** month;
   const compacted = withRetention(options.cluster, growthAfter(months));
-  const overheadNow = overheadOf(compacted);
-  const cluster = completed(compacted, objects, overheadNow);
+  const overheadNow = computeOverhead(compacted);
+  const cluster = calibrateCluster(compacted, objects, overheadNow);
   const nothing = `${source}: no objects or writes to plan for`;
   if (cluster.kinds.length === 0) throw new UsageError(nothing);
   const ordering = {
@@ -83,44 +83,46 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     isStrict: options.isStrict,
     tested: headroom && { cluster, headroom },
   };
-  const now = orderFor(cluster, overheadNow, ordering);
+  const now = recommendResources(cluster, overheadNow, ordering);
   if (!(now.databaseBytes.value > 0)) throw new UsageError(nothing);
   // All forecasts apply to the --what-if cluster, which may have more pods per node.
-  const planned = target === undefined ? cluster : resized(cluster, target);
-  const overhead = target === undefined ? overheadNow : overheadOf(planned);
-  const then = target === undefined ? now : orderFor(planned, overhead, ordering);
+  const planned = target === undefined ? cluster : resizeCluster(cluster, target);
+  const overhead = target === undefined ? overheadNow : computeOverhead(planned);
+  const plannedNeeds = target === undefined ? now : recommendResources(planned, overhead, ordering);
   const { currency, region, asOf, sources } = prices;
-  const dayOf = (factor: number): string | null => dayOfGrowth(factor, growthPerMonth, nowMs, MAX_FORECAST_MONTHS);
-  const anyDayOf = (factor: number): string | null => dayOfGrowth(factor, growthPerMonth, nowMs, MAX_PRINTABLE_MONTHS);
-  const growthTo = (bytes: number): Estimate => growthUntil(planned, overhead, bytes, grown);
+  const forecastDay = (factor: number): string | null =>
+    dayOfGrowth(factor, growthPerMonth, nowMs, MAX_FORECAST_MONTHS);
+  const distantForecastDay = (factor: number): string | null =>
+    dayOfGrowth(factor, growthPerMonth, nowMs, MAX_PRINTABLE_MONTHS);
+  const growthTo = (bytes: number): Estimate => growthUntil(planned, overhead, bytes, scaleAll);
   const reaches = (bytes: number): Dates => {
     const { value, low, high } = growthTo(bytes);
-    const expected = dayOf(value);
+    const expected = forecastDay(value);
     // An expected date comes with both ends of its range, however far away the best case is.
-    return { value: expected, low: dayOf(low), high: expected && anyDayOf(high) };
+    return { value: expected, low: forecastDay(low), high: expected && distantForecastDay(high) };
   };
-  const { sizing } = then.order;
-  const limit = limitOf(grown(planned, ordering.growth), sizing);
+  const { sizing } = plannedNeeds.order;
+  const limit = nearestSizeLimit(scaleAll(planned, ordering.growth), sizing);
   const untilLimit = limit.id === 'databaseBytes' ? growthTo(limit.needed).value : limit.needed / planned[limit.id];
-  const alertBytes = alertBytesOf(sizing);
+  const alertBytes = alertThresholdBytes(sizing);
   // A quota below the maximum is sufficient only while the high estimate stays under its alert threshold.
   const untilQuota = alertBytes < MAX_DATABASE_BYTES ? growthTo(alertBytes).low : Infinity;
-  const fit = jobsFit(planned, overhead, ordering.growth, [then.quotaBytes.value, sizing.quotaBytes]);
+  const fit = jobsFit(planned, overhead, ordering.growth, [plannedNeeds.quotaBytes.value, sizing.quotaBytes]);
   const { currentQuotaBytes } = sizing;
   const presentQuotaBytes = currentQuotaBytes === undefined ? options.testedQuotaBytes : currentQuotaBytes;
   const isQuotaFull = isNearQuota(now.databaseBytes.value, currentQuotaBytes ?? 0) || undefined;
-  const beyond = isBeyond(limit, 1)
+  const beyond = exceedsLimit(limit, 1)
     ? {
         figure: limit.id,
         most: limit.needed,
-        day: dayOf(Math.min(untilLimit, ordering.growth)) ?? dayAfter(nowMs, months),
+        day: forecastDay(Math.min(untilLimit, ordering.growth)) ?? dayAfter(nowMs, months),
       }
     : undefined;
-  const largest = largestKind(then);
+  const largest = largestKind(plannedNeeds);
   return {
     schemaVersion: 1,
     kind: 'plan',
-    verdict: verdictOf({ ...then, isQuotaFull, managed, beyond }),
+    verdict: overallPlanVerdict({ ...plannedNeeds, isQuotaFull, managed, beyond }),
     source,
     ...(managed && { managed }),
     members: cluster.members,
@@ -131,48 +133,48 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     ...now,
     horizon: { from: dayAfter(nowMs, 0), until: dayAfter(nowMs, months), months },
     byMonth: Array.from({ length: months + 1 }, (_, month) => {
-      const { low, value, high } = databaseSize(grown(planned, growthAfter(month)), overhead);
+      const { low, value, high } = databaseSize(scaleAll(planned, growthAfter(month)), overhead);
       return { month: dayAfter(nowMs, month).slice(0, 7), lowBytes: low, bytes: value, highBytes: high };
     }),
-    quotaReached: reaches(then.quotaBytes.value),
-    alertReached: reaches(quotaFullShare.value * then.quotaBytes.value),
+    quotaReached: reaches(plannedNeeds.quotaBytes.value),
+    alertReached: reaches(quotaFullShare.value * plannedNeeds.quotaBytes.value),
     forecast: { alert: reaches(alertBytes), full: reaches(sizing.quotaBytes) },
-    ...(then.order.present && {
-      enoughUntil: anyDayOf(
-        isQuotaFull ? 1 : Math.min(then.order.present.growthFactor ?? Infinity, untilQuota, untilLimit),
+    ...(plannedNeeds.order.present && {
+      enoughUntil: distantForecastDay(
+        isQuotaFull ? 1 : Math.min(plannedNeeds.order.present.growthFactor ?? Infinity, untilQuota, untilLimit),
       ),
     }),
     ...(beyond && { beyond }),
     ...(cluster.leftOut && { leftOut: cluster.leftOut }),
     ...(cluster.contents && { contents: cluster.contents }),
     ...(fit && { jobsFit: fit }),
-    settings: managed ? [] : settingsOf(cluster, then, options.peerRttMs ?? rttAcrossZones.value),
+    settings: managed ? [] : recommendSettings(cluster, plannedNeeds, options.peerRttMs ?? rttAcrossZones.value),
     prices: { currency, region, asOf, sources },
-    inputs: inputsOf({ ...options, cluster: compacted }),
+    inputs: listInputs({ ...options, cluster: compacted }),
     warnings: cluster.warnings ?? [],
     growthPerMonth,
-    carries: carriedSize(planned, overhead, then),
+    carries: maxClusterSize(planned, overhead, plannedNeeds),
     largest,
     remedies: managed
-      ? remediesForManaged(then.kinds, then.databaseBytes.value, planned.otherBytes ?? 0)
+      ? remediesForManaged(plannedNeeds.kinds, plannedNeeds.databaseBytes.value, planned.otherBytes ?? 0)
       : remediesFor(planned, overhead, largest.name),
-    curve: curveOf(planned, overhead, cluster.nodes / Math.max(1, planned.nodes)),
-    ...(target === undefined ? {} : { target: then }),
+    curve: computeSizeCurve(planned, overhead, cluster.nodes / Math.max(1, planned.nodes)),
+    ...(target === undefined ? {} : { target: plannedNeeds }),
   };
 }
 
 /** The disk load of the cluster at its current size. */
-export function todaysLoad(given: Cluster): DiskLoad {
+export function currentDiskLoad(given: Cluster): DiskLoad {
   assertPlannable({ cluster: given, disks: [], growthPerMonth: 0 });
-  const overhead = overheadOf(given);
-  return diskLoadOf(completed(given, [], overhead), overhead);
+  const overhead = computeOverhead(given);
+  return computeDiskLoad(calibrateCluster(given, [], overhead), overhead);
 }
 
 /** Sizes the cluster for the default horizon and growth rate. */
-export function usualSizing(given: Cluster): Sizing {
-  const cluster = withRetention(given, USUAL_GROWTH);
-  const overhead = overheadOf(cluster);
-  return sizeCluster(completed(cluster, [], overhead), overhead, USUAL_GROWTH);
+export function defaultSizing(given: Cluster): Sizing {
+  const cluster = withRetention(given, DEFAULT_GROWTH_FACTOR);
+  const overhead = computeOverhead(cluster);
+  return sizeCluster(calibrateCluster(cluster, [], overhead), overhead, DEFAULT_GROWTH_FACTOR);
 }
 
 /**
@@ -181,9 +183,9 @@ export function usualSizing(given: Cluster): Sizing {
  */
 function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = false): string | undefined {
   const inputs: Figure[] = [];
-  const { value } = estimate(databaseOf(cluster, overhead), (figure) => inputs.push(figure));
+  const { value } = estimate(modelDatabaseSize(cluster, overhead), (figure) => inputs.push(figure));
   const { durationS } = cluster.jobs ?? {};
-  const isMostlyJobs = databaseSize(resized(cluster, { jobs: 0 }), overhead).value < value / 2;
+  const isMostlyJobs = databaseSize(resizeCluster(cluster, { jobs: 0 }), overhead).value < value / 2;
   if (durationS && isMostlyJobs && !isDurationGiven && !hasAssumedSizes(cluster))
     return `job duration of ${formatSeconds(durationS)}`;
   return inputs.find(({ origin }) => origin === 'assumed')?.name;
@@ -193,16 +195,16 @@ function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = 
  * Adds the --object types, and calibrates against the measured file size. Objects that exceed the file are yet to be created, so they are
  * not scaled down.
  */
-function completed(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
+function calibrateCluster(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
   const whole = withObjects(cluster, objects);
-  const isMore = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
-  return isMore ? whole : withMeasuredSize(whole, overhead);
+  const exceedsFile = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
+  return exceedsFile ? whole : withMeasuredSize(whole, overhead);
 }
 
-function inputsOf({ cluster, objects = [], peerRttMs, isCompactionGiven }: PlanOptions): Input[] {
+function listInputs({ cluster, objects = [], peerRttMs, isCompactionGiven }: PlanOptions): Input[] {
   const { inputs = [], measured, burstFactor = 0, ratesOrigin = 'assumed' } = cluster;
   // Only a profile or Prometheus data can show larger bursts than the default, so such bursts have the same origin as the rates.
-  const burstOrigin = burstFactor < USUAL_BURST_FACTOR ? 'assumed' : ratesOrigin;
+  const burstOrigin = burstFactor < MIN_BURST_FACTOR ? 'assumed' : ratesOrigin;
   return [
     ...(measured
       ? [
@@ -219,7 +221,7 @@ function inputsOf({ cluster, objects = [], peerRttMs, isCompactionGiven }: PlanO
     },
     ...objects.map(({ name }): Input => ({ name: `number and size of ${name}`, origin: 'given' })),
     {
-      name: `bursts of at least ${formatNumber(Math.max(burstFactor, USUAL_BURST_FACTOR))} times the usual rate`,
+      name: `bursts of at least ${formatNumber(Math.max(burstFactor, MIN_BURST_FACTOR))} times the usual rate`,
       origin: burstOrigin,
     },
     {
@@ -236,11 +238,11 @@ function inputsOf({ cluster, objects = [], peerRttMs, isCompactionGiven }: PlanO
 }
 
 /** For an existing cluster, a snippet sets a value only if the current value is known. */
-function settingsOf({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
+function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
   const onlyDisk = needs.disks.length === 1 ? needs.disks[0] : undefined;
   const { heartbeatMs, electionMs } = plannedTimeouts(
     rttMs,
-    (presentIn(needs) ?? chosenIn(needs) ?? onlyDisk)?.longestSyncMs ?? 0,
+    (currentVolume(needs) ?? recommendedDisk(needs) ?? onlyDisk)?.longestSyncMs ?? 0,
     settings,
   );
   const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;

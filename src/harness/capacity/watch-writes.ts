@@ -4,7 +4,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import { objectRoots } from '../cluster/key-prefix.ts';
-import { kindOfKey, rangeBelow, rootOfKinds, type Store } from './store.ts';
+import { kindOfKey, prefixRange, rootOfKinds, type Store } from './store.ts';
 
 interface Write {
   readonly kind: string;
@@ -22,12 +22,12 @@ export async function* watchWrites(
 ): AsyncGenerator<Write> {
   const stream = await control.watch(signal && { signal });
   for (const root of objectRoots(store.root)) {
-    stream.send({ createRequest: { ...rangeBelow(root), progressNotify: true } });
+    stream.send({ createRequest: { ...prefixRange(root), progressNotify: true } });
   }
   const end = clock.after(1000 * durationS, () => stream.cancel());
   try {
     for await (const { events, canceled, cancelReason } of stream) {
-      if (canceled) throw new OperationError(`etcd canceled the watch: ${endedText(cancelReason)}`);
+      if (canceled) throw new OperationError(`etcd canceled the watch: ${cancelReasonText(cancelReason)}`);
       for (const { type, kv } of events) {
         if (kv === undefined) continue;
         const change = type === EventType.DELETE ? 'delete' : kv.version === 1 ? 'create' : 'update';
@@ -42,7 +42,7 @@ export async function* watchWrites(
 }
 
 /** etcd gives no reason if a watch fell behind a compaction. */
-function endedText(reason: string): string {
+function cancelReasonText(reason: string): string {
   if (reason === '') return 'the client fell behind. Retry from a host closer to the members';
   const next = /permission|auth|user/i.test(reason)
     ? 'Use a --user with read access to the Kubernetes keys'

@@ -7,7 +7,7 @@ import { splitFlag } from './command-line.ts';
 const BISECT = { good: 0, bad: 1, skip: 125, abort: 128 } as const;
 
 /** Skips the commit if the candidate fails to start or crashes, because that says nothing about the regression. */
-export function bisectCodeOf({ verdict, results }: Pick<GateDocument, 'verdict' | 'results'>): number {
+export function bisectExitCode({ verdict, results }: Pick<GateDocument, 'verdict' | 'results'>): number {
   if (verdict === 'pass') return BISECT.good;
   return failedMetrics(results).length > 0 ? BISECT.bad : BISECT.skip;
 }
@@ -16,7 +16,7 @@ export function bisectCodeOf({ verdict, results }: Pick<GateDocument, 'verdict' 
  * Git would read the usual error codes as a bad commit. A broken candidate is skipped, and any other error aborts, because the
  * next commit would hit it too.
  */
-export function bisectCodeOfError(error: unknown, exitCode: number): number {
+export function bisectErrorExitCode(error: unknown, exitCode: number): number {
   return error instanceof CandidateError ? BISECT.skip : Math.max(exitCode, BISECT.abort);
 }
 

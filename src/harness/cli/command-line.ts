@@ -1,10 +1,10 @@
 /** Parses a command line with yargs, driven by the option tables. */
 import yargs, { type Argv } from 'yargs';
-import { nearest, UsageError } from '../../common/base/errors.ts';
+import { closestMatch, UsageError } from '../../common/base/errors.ts';
 import { isPositional, type Option, type OptionTable, type Values } from '../tasks/options.ts';
 
 /** Flag names from earlier releases. They still work, but are hidden from the help. */
-const RENAMED: Readonly<Record<string, string>> = { '--workers': '--generators' };
+const FLAG_ALIASES: Readonly<Record<string, string>> = { '--workers': '--generators' };
 const ADDRESS = /^(?!-)(https?:\/\/)?[^/\s]+:\d+\/?,?$/;
 
 /** A yargs instance that never prints or exits, and keeps all values as strings. */
@@ -18,7 +18,7 @@ export function newYargs(): Argv {
 }
 
 /** Converts the raw strings to the table's option values. Throws UsageError for the first invalid value. */
-export function valuesOf<Table extends OptionTable>(
+export function parseValues<Table extends OptionTable>(
   table: Table,
   texts: ReadonlyMap<Option, readonly string[]>,
 ): Values<Table> {
@@ -30,8 +30,8 @@ export function valuesOf<Table extends OptionTable>(
  * The raw strings for each flag and positional argument. `command` is used in errors. Throws UsageError for the first
  * mistake.
  */
-export function typedTexts(table: OptionTable, argv: readonly string[], command: string): Map<Option, string[]> {
-  const { texts, positionals } = parseWords(table, argv, command);
+export function parseRawValues(table: OptionTable, argv: readonly string[], command: string): Map<Option, string[]> {
+  const { texts, positionals } = parseArgv(table, argv, command);
   for (const [one, typed] of texts) {
     if (typed.length > 1 && one.isList !== true) throw new UsageError(`${one.flag} is given twice: remove one of them`);
     if (!isPositional(one)) continue;
@@ -57,7 +57,7 @@ export function typedTexts(table: OptionTable, argv: readonly string[], command:
  * The raw strings for each flag. Positionals are returned as a list, because yargs' named positionals drop `-` and
  * anything after `--`.
  */
-export function parseWords(
+export function parseArgv(
   table: OptionTable,
   argv: readonly string[],
   command: string,
@@ -72,13 +72,13 @@ export function parseWords(
       );
     });
   for (const [flag, { placeholder }] of flags) {
-    const alias = Object.keys(RENAMED).flatMap((former) => (RENAMED[former] === flag ? former.slice(2) : []));
+    const alias = Object.keys(FLAG_ALIASES).flatMap((former) => (FLAG_ALIASES[former] === flag ? former.slice(2) : []));
     parser.option(
       flag.slice(2),
       placeholder === undefined ? { alias, type: 'boolean' } : { alias, type: 'string', nargs: 1 },
     );
   }
-  const parsed = parser.parseSync(guarded(withEndpointsJoined(argv), flags, command));
+  const parsed = parser.parseSync(sanitizeArgv(joinEndpoints(argv), flags, command));
   const texts = new Map([...flags].map(([flag, one]) => [one, [parsed[flag.slice(2)] ?? []].flat().map(String)]));
   return { texts, positionals: parsed._.map(String) };
 }
@@ -87,13 +87,13 @@ export function parseWords(
  * Rejects or rewrites input that yargs would misparse: `--no-user`, `--user --dry-run`, and `--dry-run=1`, which it
  * reads as false. The last two would send real load.
  */
-function guarded(argv: readonly string[], flags: ReadonlyMap<string, Option>, command: string): string[] {
+function sanitizeArgv(argv: readonly string[], flags: ReadonlyMap<string, Option>, command: string): string[] {
   let valueAt = -1;
   return argv.map((word, i) => {
     if (i === valueAt || !/^-./.test(word) || argv.lastIndexOf('--', i) !== -1) return word;
     const { flag, isNegated, value } = splitFlag(word);
     const one = flags.get(flag);
-    if (one === undefined || (isNegated && one.placeholder !== undefined)) throw unknownFlag(word, flags, command);
+    if (one === undefined || (isNegated && one.placeholder !== undefined)) throw unknownFlagError(word, flags, command);
     if (one.placeholder === undefined) return value === undefined ? word : `${flag}=${one.read([value]) !== isNegated}`;
     if (value !== undefined) return word;
     valueAt = i + 1;
@@ -103,7 +103,7 @@ function guarded(argv: readonly string[], flags: ReadonlyMap<string, Option>, co
 }
 
 /** Joins `--endpoints a:2379 b:2379` into a single value. */
-function withEndpointsJoined(argv: readonly string[]): string[] {
+function joinEndpoints(argv: readonly string[]): string[] {
   const words: string[] = [];
   for (const word of argv) {
     const followsEndpoint = words.at(-2) === '--endpoints' || words.at(-1)?.startsWith('--endpoints=') === true;
@@ -117,17 +117,17 @@ export function splitFlag(word: string): { flag: string; isNegated: boolean; val
   const [typed = '', value] = word.split(/=(.*)/s);
   const dashed = typed.replace(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   const flag = dashed.replace(/^--no-/, '--');
-  return { flag: RENAMED[flag] ?? flag, isNegated: flag !== dashed, value };
+  return { flag: FLAG_ALIASES[flag] ?? flag, isNegated: flag !== dashed, value };
 }
 
-function unknownFlag(word: string, flags: ReadonlyMap<string, Option>, command: string): UsageError {
+function unknownFlagError(word: string, flags: ReadonlyMap<string, Option>, command: string): UsageError {
   // Anything after the flag name may be a password.
   const typed = word.split(/[=:\s]/)[0]!;
   if (/^--(zones?|regions?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
     return new UsageError(`unknown flag ${typed}: set the peer RTT instead, for example --peer-rtt-ms 2`);
   }
-  const meant = nearest(typed, [...flags.keys()]);
-  const hint = meant === undefined ? `see etcdmark ${command} --help` : `did you mean ${meant}?`;
+  const suggestion = closestMatch(typed, [...flags.keys()]);
+  const hint = suggestion === undefined ? `see etcdmark ${command} --help` : `did you mean ${suggestion}?`;
   return new UsageError(`unknown flag ${typed}: ${hint}`);
 }
 

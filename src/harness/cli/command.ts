@@ -9,14 +9,14 @@ import { printable } from '../report/formats/characters.ts';
 import { showProgress, type Progress, type TextOptions } from '../report/index.ts';
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
-import { commandText, type TaskContext } from '../tasks/context.ts';
+import { formatCommandLine, type TaskContext } from '../tasks/context.ts';
 import { isPositional, type OptionTable, type Values } from '../tasks/options.ts';
-import { typedTexts, valuesOf } from './command-line.ts';
+import { parseRawValues, parseValues } from './command-line.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
-import { assertNoInput, inputsOf, type Input } from './inputs.ts';
+import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
 import { prepareOutputs, withForce } from './outputs.ts';
 import { SETTINGS_FILE } from './settings.ts';
-import { foreignTexts, unusedTexts } from './unused.ts';
+import { siblingOptionWarnings, unusedOptionWarnings } from './unused.ts';
 
 /** An `etcdmark` command. Create it with `defineCommand`, and register it in summaries.ts, load-command.ts and help.ts. */
 export interface Command {
@@ -31,13 +31,13 @@ export interface Command {
   /** Set by `defineGroup`. */
   readonly subcommands?: readonly Command[];
   /**
-   * Resolves to the exit code. `argv` excludes the command name. `tolerated` holds the options of sibling subcommands,
+   * Resolves to the exit code. `argv` excludes the command name. `siblingOptions` holds the options of sibling subcommands,
    * which only cause a warning.
    */
   readonly run: (
     argv: readonly string[],
     context: CliContext & Pick<TaskContext, 'presetFlags'>,
-    tolerated?: OptionTable,
+    siblingOptions?: OptionTable,
   ) => Promise<number>;
 }
 
@@ -73,24 +73,29 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
   return {
     ...definition,
     options,
-    run: async (argv, context, tolerated = {}) => {
+    run: async (argv, context, siblingOptions = {}) => {
       const table = { ...options, ...GLOBAL_OPTIONS };
-      const typed = typedTexts({ ...tolerated, ...table }, argv, name);
-      const args = valuesOf(table, typed);
-      const others = Object.entries(tolerated).flatMap(([key, one]) => (key in table || isPositional(one) ? [] : one));
+      const typed = parseRawValues({ ...siblingOptions, ...table }, argv, name);
+      const args = parseValues(table, typed);
+      const others = Object.entries(siblingOptions).flatMap(([key, one]) =>
+        key in table || isPositional(one) ? [] : one,
+      );
       const texts = new Map([...typed].filter(([one]) => Object.values(table).includes(one)));
-      const foreign = new Map([...typed].filter(([one]) => others.includes(one)));
-      const inputs = [{ path: SETTINGS_FILE }, ...inputsOf(texts, context.env)];
+      const siblingValues = new Map([...typed].filter(([one]) => others.includes(one)));
+      const inputs = [{ path: SETTINGS_FILE }, ...collectInputs(texts, context.env)];
       await prepareOutputs(options, args, inputs);
       // Some inputs are discovered only when they are read, such as a key file referenced by a kubeconfig.
       const onRead = (path: unknown): void => void inputs.push({ path: String(path) });
       userFileReads.subscribe(onRead);
       const outputErrors: unknown[] = [];
-      const commandContext = contextOf(name, args, context, inputs, outputErrors);
-      commandContext.log.info('command started', { command: commandText(context.argv), version: context.version });
+      const commandContext = createContext(name, args, context, inputs, outputErrors);
+      commandContext.log.info('command started', {
+        command: formatCommandLine(context.argv),
+        version: context.version,
+      });
       let unused = [
-        ...foreignTexts(name, foreign, context.presetFlags),
-        ...unusedTexts(name, texts, context.presetFlags),
+        ...siblingOptionWarnings(name, siblingValues, context.presetFlags),
+        ...unusedOptionWarnings(name, texts, context.presetFlags),
       ];
       try {
         const exitCode = await run(args, commandContext);
@@ -113,7 +118,7 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
 /** The text width when stdout is not a terminal. */
 const DEFAULT_WIDTH = 100;
 
-function contextOf(
+function createContext(
   name: string,
   args: Values<typeof GLOBAL_OPTIONS>,
   context: CliContext,
@@ -151,7 +156,7 @@ function contextOf(
     // Messages quote paths and other untrusted text, which may contain control characters.
     stderr: outputTo(stderr, (text) => text.split('\n').map(printable).join('\n')),
     save: async (flag, path, text) => {
-      assertNoInput(flag, path, inputs);
+      assertNotAnInput(flag, path, inputs);
       await writeNewFile(flag, path, text, 'force' in args && args.force === true);
     },
     tryOutput: async (writeOutput) => {
@@ -170,7 +175,7 @@ export function jsonText(document: unknown): string {
 }
 
 /** The exit code for a verdict. An interruption by Ctrl-C or SIGTERM takes precedence. */
-export function exitCodeOf(verdict: Verdict, isInterrupted: boolean): number {
+export function verdictExitCode(verdict: Verdict, isInterrupted: boolean): number {
   if (isInterrupted) return EXIT.interrupted;
   return { pass: EXIT.done, fail: EXIT.measuredFail, inconclusive: EXIT.inconclusive }[verdict];
 }

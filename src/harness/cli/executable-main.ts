@@ -6,7 +6,7 @@ import { LOAD_PROCESS } from '../runner/index.ts';
 import { COMMAND_LOADERS } from './load-command.ts';
 import { runAsProcess } from './own-process.ts';
 
-const WITHOUT_MEMBERS = [
+const STANDALONE_COMMANDS = [
   'probe',
   'fleet',
   'disks',
@@ -24,6 +24,6 @@ if (process.argv[2] === LOAD_PROCESS) {
   void import('../runner/worker/load-process.ts');
 } else {
   void runAsProcess(
-    Object.fromEntries(Object.entries(COMMAND_LOADERS).filter(([name]) => WITHOUT_MEMBERS.includes(name))),
+    Object.fromEntries(Object.entries(COMMAND_LOADERS).filter(([name]) => STANDALONE_COMMANDS.includes(name))),
   );
 }

@@ -1,6 +1,6 @@
 /** A command with subcommands, such as `fleet probe`. Each has its own options and its own help. */
 import { isPositional, type Option, type OptionTable } from '../tasks/options.ts';
-import { splitFlag, typedTexts } from './command-line.ts';
+import { splitFlag, parseRawValues } from './command-line.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 
@@ -19,24 +19,28 @@ interface Group extends Pick<Command, 'name' | 'summary' | 'examples'> {
  * an error.
  */
 export function defineGroup({ argument, bare, ...group }: Group): Command {
-  const chooser = Object.values(argument)[0]!;
+  const selector = Object.values(argument)[0]!;
   const own = group.subcommands.flatMap(({ options }) => Object.entries(options));
   const options: OptionTable = { ...argument, ...Object.fromEntries(own) };
-  const tolerated = { ...argument, ...Object.fromEntries(own.filter(([, one]) => !isPositional(one))) };
+  const siblingOptions = { ...argument, ...Object.fromEntries(own.filter(([, one]) => !isPositional(one))) };
   const command: Command = {
     ...group,
     options,
     run: async (argv, context) => {
-      const texts = typedTexts({ ...options, ...GLOBAL_OPTIONS }, argv, meantBy(command, argv).name);
-      const word = chooser.read(texts.get(chooser)!);
-      return (group.subcommands.find((one) => wordOf(one) === word) ?? bare!).run(argv, context, tolerated);
+      const texts = parseRawValues({ ...options, ...GLOBAL_OPTIONS }, argv, resolveSubcommand(command, argv).name);
+      const word = selector.read(texts.get(selector)!);
+      return (group.subcommands.find((one) => subcommandName(one) === word) ?? bare!).run(
+        argv,
+        context,
+        siblingOptions,
+      );
     },
   };
   return command;
 }
 
 /** The last word of a command's name: `probe` for `fleet probe`. */
-export function wordOf({ name }: Command): string {
+export function subcommandName({ name }: Command): string {
   return name.split(' ').at(-1)!;
 }
 
@@ -44,14 +48,16 @@ export function wordOf({ name }: Command): string {
  * The subcommand named in `words`, or else the command itself. Tolerates incomplete or invalid input, for help and
  * completion.
  */
-export function meantBy(command: Command, words: readonly string[]): Command {
-  const valued = Object.values(command.options).filter((one) => one.placeholder !== undefined && !isPositional(one));
+export function resolveSubcommand(command: Command, words: readonly string[]): Command {
+  const valueOptions = Object.values(command.options).filter(
+    (one) => one.placeholder !== undefined && !isPositional(one),
+  );
   const isValue = (i: number): boolean => {
     const { flag, value } = splitFlag(words.slice(0, i).findLast((word) => word !== '=') ?? '');
-    return value === undefined && valued.some((one) => one.flag === flag);
+    return value === undefined && valueOptions.some((one) => one.flag === flag);
   };
   const named = words.flatMap((word, i) =>
-    isValue(i) ? [] : (command.subcommands ?? []).filter((one) => wordOf(one) === word.toLowerCase()),
+    isValue(i) ? [] : (command.subcommands ?? []).filter((one) => subcommandName(one) === word.toLowerCase()),
   );
   return named[0] ?? command;
 }

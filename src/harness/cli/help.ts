@@ -1,15 +1,15 @@
 /** The text of `etcdmark --help` and `etcdmark COMMAND --help`. yargs lays out the latter. */
 import type { Argv } from 'yargs';
-import { isPositional, oneOfText, type Option, type OptionTable } from '../tasks/options.ts';
+import { isPositional, formatChoices, type Option, type OptionTable } from '../tasks/options.ts';
 import { newYargs, usage } from './command-line.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
-import { wordOf } from './group.ts';
+import { subcommandName } from './group.ts';
 import { type CommandName, SUMMARIES } from './summaries.ts';
 
 const WIDTH = 100;
 /** A longer list of choices moves into the option's description. */
-const MOST_PLACEHOLDER_COLUMNS = 24;
+const MAX_PLACEHOLDER_COLUMNS = 24;
 const PURPOSE = 'etcdmark is a benchmark and disk-qualification harness for etcd.';
 
 interface Section {
@@ -48,7 +48,7 @@ export function programHelp(available: readonly string[]): string {
     ['Usage: etcdmark <command> [options]'],
     ['Main jobs:', ...JOBS.flatMap((job) => section(job, '  '))],
     ...OTHER_SECTIONS.map((other) => section(other, '')),
-    ['Global options:', ...Object.values(GLOBAL_OPTIONS).map((one) => row(`  ${shownFlag(one)}`, one.help))],
+    ['Global options:', ...Object.values(GLOBAL_OPTIONS).map((one) => row(`  ${displayFlag(one)}`, one.help))],
     ['Examples:', ...examples],
     [moreHelp('etcdmark')],
   ];
@@ -61,25 +61,25 @@ function moreHelp(parent: string): string {
 
 export async function commandHelp(command: Command): Promise<string> {
   const { name, summary, examples, options, common, subcommands } = command;
-  const shown = commonFirst(offeredIn(options), common);
-  const layout = subcommands ? groupHelp(command, subcommands) : helpOf(usage(name, options), `${summary}.`, shown);
+  const shown = sortCommonFirst(visibleOptions(options), common);
+  const layout = subcommands ? groupHelp(command, subcommands) : buildHelp(usage(name, options), `${summary}.`, shown);
   const help = await layout.getHelp();
   // Append the examples ourselves: yargs would wrap them, and a wrapped command cannot be pasted.
   return `${help}\n\nExamples:\n${examples.map(([line, what]) => `  # ${what}\n  etcdmark ${line}`).join('\n\n')}`;
 }
 
 function groupHelp({ name, summary }: Command, subcommands: readonly Command[]): Argv {
-  const help = helpOf(`${name} <command>`, `${summary}.`, []).scriptName('');
-  for (const one of subcommands) help.command(wordOf(one), one.summary);
+  const help = buildHelp(`${name} <command>`, `${summary}.`, []).scriptName('');
+  for (const one of subcommands) help.command(subcommandName(one), one.summary);
   return help.epilogue(moreHelp(`etcdmark ${name}`));
 }
 
-export function offeredIn(options: OptionTable): Option[] {
+export function visibleOptions(options: OptionTable): Option[] {
   return Object.values(options).filter(({ isHidden }) => isHidden !== true);
 }
 
 /** Orders the options: common ones first, then grouped ones, then the rest. */
-function commonFirst(options: readonly Option[], common: readonly string[] | undefined): readonly Option[] {
+function sortCommonFirst(options: readonly Option[], common: readonly string[] | undefined): readonly Option[] {
   if (common === undefined) return options;
   const first = common.flatMap((flag) => options.filter((one) => one.flag === flag));
   const others = options.filter((one) => !first.includes(one));
@@ -91,20 +91,20 @@ function commonFirst(options: readonly Option[], common: readonly string[] | und
 }
 
 /** The form of the flag that overrides the default: `--no-color` instead of `--color`. */
-export function shownFlag({ flag, isOnByDefault }: Option): string {
+export function displayFlag({ flag, isOnByDefault }: Option): string {
   return isOnByDefault === true ? flag.replace('--', '--no-') : flag;
 }
 
-function helpOf(call: string, summary: string, options: readonly Option[]): Argv {
+function buildHelp(call: string, summary: string, options: readonly Option[]): Argv {
   const help = newYargs().wrap(WIDTH).usage(`Usage: etcdmark ${call} [options]\n\n${summary}`);
   help.updateStrings({ 'Positionals:': 'Arguments:' }).group([], 'Arguments:').group([], 'Options:');
   for (const one of [...options, ...Object.values(GLOBAL_OPTIONS)]) {
     const { placeholder = '' } = one;
-    const isLong = !isPositional(one) && placeholder.length > MOST_PLACEHOLDER_COLUMNS;
-    const text = isLong ? `${one.help}: ${oneOfText(placeholder.split('|'))}` : one.help;
+    const isLong = !isPositional(one) && placeholder.length > MAX_PLACEHOLDER_COLUMNS;
+    const text = isLong ? `${one.help}: ${formatChoices(placeholder.split('|'))}` : one.help;
     const describe = one.defaultText === undefined ? text : `${text} (default: ${one.defaultText})`;
     // yargs does not support value placeholders, so append the placeholder to the name.
-    const name = isPositional(one) ? one.flag : `${shownFlag(one).slice(2)} ${isLong ? 'VALUE' : placeholder}`.trim();
+    const name = isPositional(one) ? one.flag : `${displayFlag(one).slice(2)} ${isLong ? 'VALUE' : placeholder}`.trim();
     help.option(name, { describe, group: isPositional(one) ? 'Arguments:' : `${one.group ?? 'Options'}:` });
   }
   return help;

@@ -13,29 +13,33 @@ export interface Input {
 }
 
 /** Placeholders that mark an option as an input file. */
-const FILES = /\b(FILE|PROFILE|MODEL|BINARY|KUBECONFIG|SIDE)\b/;
+const FILE_PLACEHOLDERS = /\b(FILE|PROFILE|MODEL|BINARY|KUBECONFIG|SIDE)\b/;
 /** Placeholders that mark a stored result. Only its JSON files are inputs, so its reports can be regenerated. */
-const RESULTS = /\b(RUN|FOLDER)\b/;
-const VARIABLES = ['ETCDCTL_CACERT', 'ETCDCTL_CERT', 'ETCDCTL_KEY', 'KUBECONFIG'];
+const RESULT_PLACEHOLDERS = /\b(RUN|FOLDER)\b/;
+const PATH_VARIABLES = ['ETCDCTL_CACERT', 'ETCDCTL_CERT', 'ETCDCTL_KEY', 'KUBECONFIG'];
 
-export function inputsOf(typed: ReadonlyMap<Option, readonly string[]>, env: CliContext['env']): Input[] {
-  const ofOptions = [...typed].flatMap(([{ placeholder = '', writes }, texts]): Input[] => {
-    if (writes === 'directory' || RESULTS.test(placeholder)) return texts.map((path) => ({ path, names: /\.json$/ }));
-    if (writes !== undefined || !FILES.test(placeholder)) return [];
+export function collectInputs(typed: ReadonlyMap<Option, readonly string[]>, env: CliContext['env']): Input[] {
+  const optionInputs = [...typed].flatMap(([{ placeholder = '', writes }, texts]): Input[] => {
+    if (writes === 'directory' || RESULT_PLACEHOLDERS.test(placeholder))
+      return texts.map((path) => ({ path, names: /\.json$/ }));
+    if (writes !== undefined || !FILE_PLACEHOLDERS.test(placeholder)) return [];
     return texts.flatMap((text) => [
       { path: text === '-' ? '/dev/stdin' : text, ...(placeholder === 'FILE' && { names: /./ }) },
       // Paths can be embedded in a value, as in `gp3,disk.json` or `./etcd cacert=ca.crt`.
       ...(/,|SIDE/.test(placeholder) ? text.split(/[\s,=]/).map((path) => ({ path })) : []),
     ]);
   });
-  return [...ofOptions, ...VARIABLES.flatMap((name) => env[name]?.split(delimiter) ?? []).map((path) => ({ path }))];
+  return [
+    ...optionInputs,
+    ...PATH_VARIABLES.flatMap((name) => env[name]?.split(delimiter) ?? []).map((path) => ({ path })),
+  ];
 }
 
 /**
  * Throws UsageError if `output` is one of the inputs. Compares inodes, to see through links and different spellings of
  * a path.
  */
-export function assertNoInput(flag: string, output: string, inputs: readonly Input[]): void {
+export function assertNotAnInput(flag: string, output: string, inputs: readonly Input[]): void {
   const target = attempt(() => statSync(output, { bigint: true }));
   if (target?.isFile() !== true) return;
   const visit = (path: string, names: RegExp | undefined, above: readonly string[]): void => {

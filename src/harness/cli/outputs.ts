@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import { prepareAppending, prepareDirectory, prepareNewFile } from '../store/new-file.ts';
 import { toggle, type Option, type OptionTable, option, text } from '../tasks/options.ts';
-import { assertNoInput, type Input } from './inputs.ts';
+import { assertNotAnInput, type Input } from './inputs.ts';
 
 /**
  * Marks an option as an output. A `file` is written once with `context.save`, `lines` are appended, and a `directory`
@@ -35,7 +35,7 @@ export async function prepareOutputs(
   for (const [name, { flag, writes: what }] of Object.entries(table)) {
     const path = args[name];
     if (what === undefined || typeof path !== 'string') continue;
-    assertNoInput(flag, path, inputs);
+    assertNotAnInput(flag, path, inputs);
     if (what === 'file') await prepareNewFile(flag, path, args['force'] === true);
     else if (what === 'lines') await prepareAppending(flag, path);
     else await prepareDirectory(flag, path);

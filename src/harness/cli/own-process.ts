@@ -6,7 +6,7 @@ import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { asError, errorCode } from '../../common/base/errors.ts';
 import { EXIT, processContext, projectText } from '../../common/platform/process.ts';
-import { reason } from '../store/new-file.ts';
+import { describeFileError } from '../store/new-file.ts';
 import type { CommandLoaders } from './load-command.ts';
 import { runProgram } from './program.ts';
 import { hostTree, attempt } from '../host/tree.ts';
@@ -25,18 +25,18 @@ export async function runAsProcess(commands?: CommandLoaders): Promise<void> {
   // On exit, Node.js restores the terminal settings, and aborts if the terminal is gone.
   process.once('exit', () => terminals.filter((one) => !isatty(one)).forEach((one) => closeSync(one)));
   const signal = AbortSignal.any([context.signal, hangUp.signal]);
-  const stdout = fstatSync(1).isFile() ? wholeWrites(1) : process.stdout;
+  const stdout = fstatSync(1).isFile() ? fullWriteStream(1) : process.stdout;
   stdout.once('error', (error) => {
     // The reader has gone away. Stop printing, but let the command finish.
     if (errorCode(error) === 'EPIPE' || process.stdout.isTTY) return;
-    process.stderr.write(`etcdmark: cannot write to stdout: ${reason(error)}\n`);
+    process.stderr.write(`etcdmark: cannot write to stdout: ${describeFileError(error)}\n`);
     process.once('exit', () => (process.exitCode = EXIT.couldNot));
   });
   process.exitCode = await runProgram(context.argv, { ...context, stdout, signal }, commands);
 }
 
 /** A stream that fails on short writes to a file, which `process.stdout` silently ignores. */
-function wholeWrites(descriptor: number): Writable {
+function fullWriteStream(descriptor: number): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done): void {
       try {

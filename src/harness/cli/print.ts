@@ -15,7 +15,7 @@ export const REPORT_OPTION = outputFile('--report', 'Write an HTML report to a f
  * --report for commands that gained it in a later release. These ignore a shared setting, so that they do not write to
  * a file meant for another command.
  */
-export const OWN_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
+export const UNSHARED_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
 
 /** Report options for commands that have a verdict. */
 export const CI_OPTIONS = {
@@ -27,13 +27,13 @@ export const CI_OPTIONS = {
  * `CI_OPTIONS` for commands other than `gate`. Earlier releases had them only for `gate`, so a shared setting still
  * applies only to it.
  */
-export const OWN_CI_OPTIONS = {
+export const UNSHARED_CI_OPTIONS = {
   junit: { ...CI_OPTIONS.junit, isUnshared: true },
   markdown: { ...CI_OPTIONS.markdown, isUnshared: true },
 };
 
 /** Selects the summary, or with --details the full report. */
-export function extentOf({ details }: { readonly details: boolean }): RenderOptions {
+export function detailOptions({ details }: { readonly details: boolean }): RenderOptions {
   return { details, summary: !details };
 }
 

@@ -1,19 +1,19 @@
 /** The command-line entry point: dispatches to a command, and maps every outcome to an exit code. */
 import { existsSync } from 'node:fs';
-import { errorCode, errorMessage, nearest, OperationError, UsageError } from '../../common/base/errors.ts';
+import { errorCode, errorMessage, closestMatch, OperationError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
-import { bisectCodeOfError, isBisecting } from './bisect.ts';
+import { bisectErrorExitCode, isBisecting } from './bisect.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
-import { meantBy } from './group.ts';
+import { resolveSubcommand } from './group.ts';
 import { commandHelp, programHelp } from './help.ts';
 import type { TaskContext } from '../tasks/context.ts';
-import { oneOfText } from '../tasks/options.ts';
+import { formatChoices } from '../tasks/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
-import { SETTINGS_FILE, settingsOf, withoutTyped } from './settings.ts';
-import { parseWords } from './command-line.ts';
+import { SETTINGS_FILE, resolveSettings, dropOverridden } from './settings.ts';
+import { parseArgv } from './command-line.ts';
 
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
@@ -27,7 +27,7 @@ export async function runProgram(
     return await dispatch(argv, context, commands, settings);
   } catch (error) {
     const exitCode = reportError(error, argv.includes('--debug'), context);
-    return isBisecting([...settings, ...argv]) ? bisectCodeOfError(error, exitCode) : exitCode;
+    return isBisecting([...settings, ...argv]) ? bisectErrorExitCode(error, exitCode) : exitCode;
   }
 }
 
@@ -55,7 +55,8 @@ async function dispatch(
     throw new UsageError('missing command: see etcdmark --help');
   }
   const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
-  if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(meantBy(command, rest)));
+  if (isHelp || name === 'help' || endsWithHelp(command, rest))
+    return print(await commandHelp(resolveSubcommand(command, rest)));
   return runWithSettings(command, rest, context, words);
 }
 
@@ -70,7 +71,7 @@ function commandIndex(argv: readonly string[], commands: CommandLoaders): number
 /** True for `etcdmark run help`, unless a file named `help` exists. */
 function endsWithHelp({ name, options }: Command, argv: readonly string[]): boolean {
   if (!argv.includes('help') || argv.includes('--') || existsSync('help')) return false;
-  return parseWords({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.at(-1) === 'help';
+  return parseArgv({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.at(-1) === 'help';
 }
 
 /** Runs the command with the settings applied, and appends their arguments to `words`. */
@@ -95,22 +96,25 @@ async function runWithSettings(
       );
     },
   };
-  const { settings, presetFlags } = withoutTyped(settingsOf(input), [...typedArguments(command, argv), ...argv]);
+  const { settings, presetFlags } = dropOverridden(resolveSettings(input), [
+    ...explicitPositionalFlags(command, argv),
+    ...argv,
+  ]);
   words.push(...settings.map(({ word }) => word));
   try {
     return await command.run([...words, ...argv], { ...context, argv: [...context.argv, ...words], presetFlags });
   } catch (error) {
-    const untyped = settings.filter(({ flag }) => presetFlags.includes(flag));
-    const cause = error instanceof UsageError ? untyped.find(({ flag }) => names(error.message, flag)) : undefined;
+    const presets = settings.filter(({ flag }) => presetFlags.includes(flag));
+    const cause = error instanceof UsageError ? presets.find(({ flag }) => names(error.message, flag)) : undefined;
     if (cause === undefined) throw error;
     throw new UsageError(`${errorMessage(error)} (${cause.flag} is set in ${cause.source})`);
   }
 }
 
 /** The flag names of positional arguments that were given on the command line and therefore override a setting. */
-function typedArguments({ name, options }: Command, argv: readonly string[]): string[] {
+function explicitPositionalFlags({ name, options }: Command, argv: readonly string[]): string[] {
   const flags = Object.values(options).flatMap(({ flag, isSettable }) => (isSettable ? `--${flag}` : []));
-  const isTyped = flags.length > 0 && parseWords({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.length > 0;
+  const isTyped = flags.length > 0 && parseArgv({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.length > 0;
   return isTyped ? flags : [];
 }
 
@@ -131,7 +135,7 @@ function readSettings(): string | undefined {
 function findCommand(name: string, commands: CommandLoaders): Promise<Command> {
   if (Object.hasOwn(commands, name)) return commands[name]!();
   const names = Object.keys(commands);
-  const meant = nearest(name, names);
-  const hint = meant === undefined ? `use ${oneOfText(names)}` : `did you mean ${meant}?`;
+  const suggestion = closestMatch(name, names);
+  const hint = suggestion === undefined ? `use ${formatChoices(names)}` : `did you mean ${suggestion}?`;
   throw new UsageError(`unknown command '${name}': ${hint}`);
 }

@@ -2,7 +2,7 @@
  * Options from `etcdmark.yaml` in the current directory and from ETCDMARK_* variables. They are converted to
  * command-line arguments, so they get the same validation and appear in a report's command line.
  */
-import { nearest, UsageError } from '../../common/base/errors.ts';
+import { closestMatch, UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
 import { parseYamlAsText } from '../../common/platform/user-file.ts';
 import { isPositional, type Option, type OptionTable } from '../tasks/options.ts';
@@ -41,65 +41,65 @@ interface SettingsInput {
  * Resolves a command's settings. The precedence is: variable, the command's section of the file, the top level of the
  * file. An empty variable unsets the file's value. Throws UsageError for an option that no command has.
  */
-export function settingsOf(input: SettingsInput): readonly Setting[] {
+export function resolveSettings(input: SettingsInput): readonly Setting[] {
   const { env, fileText, command, commands, globalOptions, onEmpty } = input;
-  const flagsOf = ({ options }: CommandOptions): Option[] =>
+  const settableOptions = ({ options }: CommandOptions): Option[] =>
     Object.values({ ...options, ...globalOptions }).flatMap((one) =>
       one.isSettable ? { ...one, flag: `--${one.flag}`, isList: true } : isPositional(one) ? [] : one,
     );
-  const known = new Set(commands.flatMap(flagsOf).map(({ flag }) => flag.slice(2)));
-  assertVariables(env, [...known].map(variableOf));
+  const known = new Set(commands.flatMap(settableOptions).map(({ flag }) => flag.slice(2)));
+  assertVariables(env, [...known].map(envVariableName));
   const file = fileText === undefined ? {} : parseFile(fileText);
-  const ofCommand = file[command.name];
+  const commandSection = file[command.name];
   for (const [name, value] of Object.entries(file)) {
     const section = isRecord(value) || value === null ? commands.find((one) => one.name === name) : undefined;
     if (section === undefined) assertKnown(name, [...known], '');
     else {
-      const names = flagsOf(section).map(({ flag }) => flag.slice(2));
+      const names = settableOptions(section).map(({ flag }) => flag.slice(2));
       for (const key of Object.keys(value ?? {})) assertKnown(key, names, `${name}: `);
     }
   }
-  return flagsOf(command).flatMap((option): Setting[] => {
+  return settableOptions(command).flatMap((option): Setting[] => {
     const { flag } = option;
     const name = flag.slice(2);
-    const variable = variableOf(name);
+    const variable = envVariableName(name);
     const ifShared = <T>(value: T): T | undefined =>
       option.isUnshared || (typeof value === 'string' && Number.isNaN(Number(value)) && option.isForOthers?.(value))
         ? undefined
         : value;
     const text = ifShared(env[variable]);
     if (text === '') return [];
-    const places = [
+    const sources = [
       [variable, text],
-      [SETTINGS_FILE, isRecord(ofCommand) ? ofCommand[name] : undefined],
+      [SETTINGS_FILE, isRecord(commandSection) ? commandSection[name] : undefined],
       [SETTINGS_FILE, ifShared(file[name])],
     ] as const;
     const settings: Setting[] = [];
-    for (const [source, written] of places) {
+    for (const [source, written] of sources) {
       if (written === null) onEmpty?.(name);
       if (written === undefined || written === null) continue;
-      const texts = textsOf(option, written).map((one) =>
-        source === SETTINGS_FILE ? withPlainNumber(option, one) : one,
+      const texts = settingToStrings(option, written).map((one) =>
+        source === SETTINGS_FILE ? normalizeNumber(option, one) : one,
       );
       const taken = settings.map(({ key }) => key);
-      const own = texts.map((one) => ({ key: keyOf(flag, one), flag, source, word: `${flag}=${one}` }));
+      const own = texts.map((one) => ({ key: settingKey(flag, one), flag, source, word: `${flag}=${one}` }));
       settings.push(...own.filter(({ key }) => !taken.includes(key)));
       // An empty list clears the values from lower-precedence sources.
-      if (!BY_NAME.includes(flag) || texts.length === 0) break;
+      if (!MERGED_BY_NAME.includes(flag) || texts.length === 0) break;
     }
     return settings;
   });
 }
 
-function textsOf({ flag, isList, placeholder = '' }: Option, written: unknown): string[] {
+function settingToStrings({ flag, isList, placeholder = '' }: Option, written: unknown): string[] {
   if (isRecord(written)) {
     const isPairs = isList === true && placeholder.includes('=');
     // A mapping can also be a command's section: `report` is both a command and an option.
-    return isPairs ? Object.entries(written).map(([name, one]) => `${name}=${textOf(one, name)}`) : [];
+    return isPairs ? Object.entries(written).map(([name, one]) => `${name}=${requireScalar(one, name)}`) : [];
   }
   const takesCommas = placeholder.endsWith(',...');
   const values: readonly unknown[] = (isList ?? takesCommas) && Array.isArray(written) ? written : [written];
-  const texts = values.map((one) => textOf(one, flag.slice(2)));
+  const texts = values.map((one) => requireScalar(one, flag.slice(2)));
   return takesCommas && isList !== true ? [texts.join(',')] : texts;
 }
 
@@ -107,7 +107,7 @@ function textsOf({ flag, isList, placeholder = '' }: Option, written: unknown): 
 const QUANTITY_LISTS = ['--set', '--limit', '--what-if'];
 
 /** Normalizes YAML number notations, such as `1e3` and `0x10`, to plain decimals. Values of text options are unchanged. */
-function withPlainNumber(option: Option, text: string): string {
+function normalizeNumber(option: Option, text: string): string {
   const start = QUANTITY_LISTS.includes(option.flag) ? text.indexOf('=') + 1 : 0;
   const digits = text.slice(start);
   if (!/^[-+.\d]/.test(digits) || mayBeThousands(digits) || !Number.isFinite(Number(digits))) return text;
@@ -125,35 +125,44 @@ function takesNumber({ read }: Option, text: string): boolean {
 }
 
 /** List options that are merged by name: `--set jobs=50` overrides `jobs`, and keeps the other parameters. */
-const BY_NAME = ['--set', '--label', '--rule-label', '--limit', '--object', '--etcd-flag', '--prometheus-header'];
+const MERGED_BY_NAME = [
+  '--set',
+  '--label',
+  '--rule-label',
+  '--limit',
+  '--object',
+  '--etcd-flag',
+  '--prometheus-header',
+];
 
-function keyOf(flag: string, value: string): string {
-  return BY_NAME.includes(flag) ? `${flag} ${/[^=:\s]+/.exec(value)?.[0].toLowerCase()}` : flag;
+function settingKey(flag: string, value: string): string {
+  return MERGED_BY_NAME.includes(flag) ? `${flag} ${/[^=:\s]+/.exec(value)?.[0].toLowerCase()}` : flag;
 }
 
 /** The settings that the command line does not override, and their `presetFlags`. */
-export function withoutTyped(
+export function dropOverridden(
   all: readonly Setting[],
   argv: readonly string[],
 ): { settings: readonly Setting[]; presetFlags: readonly string[] } {
   const end = argv.indexOf('--');
   const words = argv.slice(0, end === -1 ? undefined : end).map(splitFlag);
-  const typed = words.flatMap(({ flag, value }, i) => [flag, keyOf(flag, value ?? argv[i + 1] ?? '')]);
+  const typed = words.flatMap(({ flag, value }, i) => [flag, settingKey(flag, value ?? argv[i + 1] ?? '')]);
   const settings = all.filter(({ key }) => !typed.includes(key));
   return { settings, presetFlags: settings.flatMap(({ flag, key }) => (typed.includes(flag) ? key : [flag, key])) };
 }
 
-function variableOf(name: string): string {
+function envVariableName(name: string): string {
   return `ETCDMARK_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
 /** Rejects only likely typos, because other programs may use variables with the same prefix. */
 function assertVariables(env: SettingsInput['env'], known: readonly string[]): void {
-  const ofOptions = known.map((name) => name.slice('ETCDMARK_'.length));
+  const optionNames = known.map((name) => name.slice('ETCDMARK_'.length));
   for (const name of Object.keys(env)) {
     if (!name.startsWith('ETCDMARK_') || known.includes(name)) continue;
-    const meant = nearest(name.slice('ETCDMARK_'.length), ofOptions);
-    if (meant !== undefined) throw new UsageError(`unknown variable ${name}: did you mean ETCDMARK_${meant}?`);
+    const suggestion = closestMatch(name.slice('ETCDMARK_'.length), optionNames);
+    if (suggestion !== undefined)
+      throw new UsageError(`unknown variable ${name}: did you mean ETCDMARK_${suggestion}?`);
   }
 }
 
@@ -167,12 +176,12 @@ function parseFile(text: string): Readonly<Record<string, unknown>> {
 
 function assertKnown(name: string, known: readonly string[], where: string): void {
   if (known.includes(name)) return;
-  const meant = nearest(name, known);
-  const hint = meant === undefined ? 'use a flag name without the leading dashes' : `did you mean ${meant}?`;
+  const suggestion = closestMatch(name, known);
+  const hint = suggestion === undefined ? 'use a flag name without the leading dashes' : `did you mean ${suggestion}?`;
   throw new UsageError(`${SETTINGS_FILE}: ${where}unknown option '${name}': ${hint}`);
 }
 
-function textOf(value: unknown, name: string): string {
+function requireScalar(value: unknown, name: string): string {
   if (typeof value === 'string') return value;
   throw new UsageError(`${SETTINGS_FILE}: ${name} needs a single value`);
 }

@@ -11,11 +11,11 @@ interface Rule {
   readonly allBut?: readonly string[];
 }
 
-const OF_OUTPUT = ['--quiet', '--verbose', '--color', '--debug', '--force'];
-const OF_CONNECTION = Object.values(CONNECTION_OPTIONS).map(({ flag }) => flag);
-const OF_LOAD = ['profile', '--set', '--nodes', '--pods', '--duration', '--rate-scale', '--seed'];
+const OUTPUT_FLAGS = ['--quiet', '--verbose', '--color', '--debug', '--force'];
+const CONNECTION_FLAGS = Object.values(CONNECTION_OPTIONS).map(({ flag }) => flag);
+const WORKLOAD_FLAGS = ['profile', '--set', '--nodes', '--pods', '--duration', '--rate-scale', '--seed'];
 
-const OF_ALL: readonly Rule[] = [
+const COMMON_RULES: readonly Rule[] = [
   { with: '--json', unused: ['--details', '--format'] },
   { without: ['--kubernetes'], unused: ['--image'] },
   { without: ['--hosts'], unused: ['--executable'] },
@@ -39,9 +39,9 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   'fleet watch': [{ unused: ['--json'] }],
   'fleet clean': [{ unused: ['--json'] }],
   'fleet agent': [{ unused: ['--json'] }],
-  run: [{ with: '--dry-run', allBut: [...OF_LOAD, '--database-size', '--snapshot', '--json'] }],
+  run: [{ with: '--dry-run', allBut: [...WORKLOAD_FLAGS, '--database-size', '--snapshot', '--json'] }],
   plan: [
-    { without: ['--endpoints'], unused: OF_CONNECTION.filter((flag) => flag !== '--etcd-prefix') },
+    { without: ['--endpoints'], unused: CONNECTION_FLAGS.filter((flag) => flag !== '--etcd-prefix') },
     { without: ['--endpoints', '--snapshot'], unused: ['--etcd-prefix'] },
     { without: ['--apiserver'], unused: ['--context'] },
     { with: '--format', unused: ['--details'] },
@@ -52,7 +52,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   ],
   gate: [{ with: '--self-test', unused: ['--details', '--explain', '--output'] }],
   diagnose: [
-    { with: '--offline', unused: [...OF_CONNECTION, '--for'] },
+    { with: '--offline', unused: [...CONNECTION_FLAGS, '--for'] },
     { with: '--watch', unused: ['--details', '--junit', '--markdown'] },
   ],
   alerts: [
@@ -68,45 +68,58 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   completion: [{ with: 'shell', unused: ['--json'] }],
 };
 
-type Texts = ReadonlyMap<Option, readonly string[]>;
+type RawValues = ReadonlyMap<Option, readonly string[]>;
 
-function givenIn(texts: Texts): [Option, readonly string[]][] {
+function enabledOptions(texts: RawValues): [Option, readonly string[]][] {
   const isOff = (one: Option, typed: readonly string[]): boolean =>
     one.placeholder === undefined && one.read(typed) === false;
   return [...texts].filter(([one, typed]) => typed.length > 0 && !isOff(one, typed));
 }
 
 /** The options given on the command line. Settings are excluded, because they are shared by many invocations. */
-function typedIn(texts: Texts, presetFlags: readonly string[]): [Option, readonly string[]][] {
-  return givenIn(texts).filter(([{ flag }]) => !presetFlags.includes(flag) && !OF_OUTPUT.includes(flag));
+function explicitOptions(texts: RawValues, presetFlags: readonly string[]): [Option, readonly string[]][] {
+  return enabledOptions(texts).filter(([{ flag }]) => !presetFlags.includes(flag) && !OUTPUT_FLAGS.includes(flag));
 }
 
-function notUsed(found: readonly [Option, readonly string[]][], when: string): string {
+function formatUnused(found: readonly [Option, readonly string[]][], when: string): string {
   const names = found.map(([one, typed]) => (isPositional(one) ? typed.join(' ') : one.flag));
   return `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${when}`;
 }
 
 /** A warning for options that belong to a sibling subcommand. */
-export function foreignTexts(command: string, texts: Texts, presetFlags: readonly string[] = []): string[] {
-  const found = typedIn(texts, presetFlags);
-  return found.length === 0 ? [] : [notUsed(found, command.includes(' ') ? `by ${command}` : 'without a subcommand')];
+export function siblingOptionWarnings(
+  command: string,
+  texts: RawValues,
+  presetFlags: readonly string[] = [],
+): string[] {
+  const found = explicitOptions(texts, presetFlags);
+  return found.length === 0
+    ? []
+    : [formatUnused(found, command.includes(' ') ? `by ${command}` : 'without a subcommand')];
 }
 
 /** Warnings for unused options, one per matching rule. */
-export function unusedTexts(command: string, texts: Texts, presetFlags: readonly string[] = []): string[] {
-  const conditions = givenIn(texts).flatMap(([{ flag }, typed]) => [flag, `${flag} ${typed[0]!.toLowerCase()}`]);
-  let open = typedIn(texts, presetFlags);
-  return [...(RULES[command] ?? []), ...OF_ALL].flatMap(({ with: present, without = [], unused = [], allBut }) => {
-    if (present !== undefined && !conditions.includes(present)) return [];
-    if (without.some((one) => conditions.includes(one))) return [];
-    const found = open.filter(([{ flag }]) => (allBut ? ![present, ...allBut].includes(flag) : unused.includes(flag)));
-    if (found.length === 0) return [];
-    open = open.filter((one) => !found.includes(one));
-    const when = [present && `with ${shown(present)}`, without[0] && `without ${without.map(shown).join(' or ')}`];
-    return notUsed(found, when.filter(Boolean).join(' and ') || `by ${command}`);
-  });
+export function unusedOptionWarnings(command: string, texts: RawValues, presetFlags: readonly string[] = []): string[] {
+  const conditions = enabledOptions(texts).flatMap(([{ flag }, typed]) => [flag, `${flag} ${typed[0]!.toLowerCase()}`]);
+  let remaining = explicitOptions(texts, presetFlags);
+  return [...(RULES[command] ?? []), ...COMMON_RULES].flatMap(
+    ({ with: present, without = [], unused = [], allBut }) => {
+      if (present !== undefined && !conditions.includes(present)) return [];
+      if (without.some((one) => conditions.includes(one))) return [];
+      const found = remaining.filter(([{ flag }]) =>
+        allBut ? ![present, ...allBut].includes(flag) : unused.includes(flag),
+      );
+      if (found.length === 0) return [];
+      remaining = remaining.filter((one) => !found.includes(one));
+      const when = [
+        present && `with ${formatCondition(present)}`,
+        without[0] && `without ${without.map(formatCondition).join(' or ')}`,
+      ];
+      return formatUnused(found, when.filter(Boolean).join(' and ') || `by ${command}`);
+    },
+  );
 }
 
-function shown(condition: string): string {
+function formatCondition(condition: string): string {
   return condition.startsWith('--') ? condition : (condition.split(' ')[1] ?? `a ${condition}`);
 }

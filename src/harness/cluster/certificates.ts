@@ -40,6 +40,6 @@ export async function makeCertificates(folder: string, wallMs: number): Promise<
       client: { ca: Buffer.from(cert), cert: Buffer.from(cert), key: Buffer.from(key) },
     };
   };
-  const [ofClients, ofPeers] = [make('client'), make('peer')];
-  return { flags: [...ofClients.flags, ...ofPeers.flags], client: ofClients.client };
+  const [clientTls, peerTls] = [make('client'), make('peer')];
+  return { flags: [...clientTls.flags, ...peerTls.flags], client: clientTls.client };
 }

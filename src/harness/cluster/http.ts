@@ -48,13 +48,13 @@ export async function awaitHealthy(
 }
 
 /** Fetches the etcd version from a client URL. Throws OperationError with the reason if the endpoint is unusable. */
-export async function versionAt(url: string, timeoutMs: number, tls?: TlsOptions): Promise<string> {
+export async function fetchVersion(url: string, timeoutMs: number, tls?: TlsOptions): Promise<string> {
   const endpoint = url.replace(/^https?:\/\//, '');
   let body: string;
   try {
     body = (await httpGet(`${url}/version`, timeoutMs, tls)).body;
   } catch (error) {
-    throw new OperationError(`${endpoint} ${explain(error, url, timeoutMs, tls)}`);
+    throw new OperationError(`${endpoint} ${describeHttpError(error, url, timeoutMs, tls)}`);
   }
   const version = attempt(() => (JSON.parse(body) as { etcdserver?: unknown }).etcdserver);
   if (typeof version !== 'string')
@@ -62,7 +62,7 @@ export async function versionAt(url: string, timeoutMs: number, tls?: TlsOptions
   return version;
 }
 
-function explain(error: unknown, url: string, timeoutMs: number, tls: TlsOptions | undefined): string {
+function describeHttpError(error: unknown, url: string, timeoutMs: number, tls: TlsOptions | undefined): string {
   const code = errorCode(error);
   const certificate = certificateProblem(error, tls);
   if (certificate !== undefined) return certificate;
@@ -83,7 +83,7 @@ function explain(error: unknown, url: string, timeoutMs: number, tls: TlsOptions
 /** Larger than any /metrics response of etcd. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
-interface HttpAnswer<Body = string> {
+interface HttpResponse<Body = string> {
   readonly status: number;
   readonly body: Body;
 }
@@ -109,12 +109,12 @@ export function getRequest(
 }
 
 /** Sends a GET request. Rejects if there is no complete response within `timeoutMs`. */
-export async function httpGet(...args: Parameters<typeof getRequest>): Promise<HttpAnswer> {
+export async function httpGet(...args: Parameters<typeof getRequest>): Promise<HttpResponse> {
   const { status, body } = await httpGetBytes(...args);
   return { status, body: body.toString('utf8') };
 }
 
-export function httpGetBytes(...args: Parameters<typeof getRequest>): Promise<HttpAnswer<Buffer>> {
+export function httpGetBytes(...args: Parameters<typeof getRequest>): Promise<HttpResponse<Buffer>> {
   const [url] = args;
   return new Promise((resolve, reject) => {
     const request = getRequest(...args);

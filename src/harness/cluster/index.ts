@@ -13,10 +13,10 @@ import { formatAddress } from '../../common/base/network.ts';
 import { compiledEntry } from '../../common/platform/process.ts';
 import { isModelFile, readDiskModel } from '../../common/disk-models/model-file.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
-import { assertProgram } from './member-process.ts';
+import { assertExecutable } from './member-process.ts';
 import { otherMembers } from './other-members.ts';
 import { spawnCluster, type StartOptions } from './spawned.ts';
-import { findProxies } from './stand-in.ts';
+import { findProxies } from './non-members.ts';
 import type { Target, TargetSpec } from './target.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { type ControlOptions, EndpointError, parseEndpoint, withControl } from './control/index.ts';
@@ -25,11 +25,11 @@ import { installationAt, type Installation } from '../host/installation.ts';
 import type { Settings } from '../results/run/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { assertJsonWithinLimits, decodeText, readUserBytes } from '../../common/platform/user-file.ts';
-import { versionAt } from './http.ts';
+import { fetchVersion } from './http.ts';
 import { findMetricsUrl } from './metrics/source.ts';
 
 export { walSizeBytes } from './wal-size.ts';
-export { DataDirectoryError, freeBytesOf, fullVolume, settingsOf } from './spawned.ts';
+export { DataDirectoryError, readFreeBytes, fullVolume, parseMemberSettings } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
 export { membersWithMetrics } from './target.ts';
 export { httpGet } from './http.ts';
@@ -39,19 +39,20 @@ export type { ListedRange, Member, MemberFaults, StartedSpec, Target, TargetSpec
 const ENDPOINT_TIMEOUT_MS = 5_000;
 
 /** Semi-space size in MiB. Node's default of 16 costs each member 25 MiB more and is no faster. */
-const YOUNG_GENERATION = '--max-semi-space-size=2';
+const SEMI_SPACE_FLAG = '--max-semi-space-size=2';
 
 /**
  * Node.js 20 optimizes a function only after it has run for a long time, so a new member is slow at first. The first
  * option cuts that threshold to a third. The second limits compilation to one thread, which leaves the CPUs free for
  * requests. Later versions optimize sooner and reject the first option.
  */
-const EARLY_COMPILER = process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000', '--v8-pool-size=1'] : [];
+const EARLY_JIT_FLAGS = process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000', '--v8-pool-size=1'] : [];
 
 export async function startTarget(spec: TargetSpec, options: StartOptions): Promise<Target> {
-  if (spec.kind === 'endpoints') return useEndpoints(spec.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS);
+  if (spec.kind === 'endpoints')
+    return connectToEndpoints(spec.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS);
   if (spec.kind === 'etcd') return spawnCluster([spec.binary], spec, options);
-  const program = [process.execPath, YOUNG_GENERATION, ...EARLY_COMPILER, memberProgram(), 'serve'] as const;
+  const program = [process.execPath, SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS, memberProgram(), 'serve'] as const;
   const { diskModel, flags = [] } = spec;
   if (diskModel === undefined) return spawnCluster(program, spec, options);
   // Read the model here too, to reject an invalid one before anything starts and to record its name in the Run.
@@ -76,8 +77,8 @@ function memberProgram(): string {
  * exists. Throws the same errors as `startTarget`.
  */
 export async function checkTarget(spec: TargetSpec): Promise<void> {
-  if (spec.kind === 'endpoints') await useEndpoints(spec.connection, ENDPOINT_TIMEOUT_MS);
-  else if (spec.kind === 'etcd') await assertProgram(spec.binary);
+  if (spec.kind === 'endpoints') await connectToEndpoints(spec.connection, ENDPOINT_TIMEOUT_MS);
+  else if (spec.kind === 'etcd') await assertExecutable(spec.binary);
   else if (spec.diskModel !== undefined) readModel(spec.diskModel);
 }
 
@@ -90,7 +91,7 @@ export function readModel(text: string): DiskModel {
 }
 
 /** Connects to a running cluster. Every endpoint must respond as etcd. */
-async function useEndpoints(connection: ControlOptions, timeoutMs: number): Promise<Target> {
+async function connectToEndpoints(connection: ControlOptions, timeoutMs: number): Promise<Target> {
   const urls = endpointUrls(connection);
   if (urls.length === 0) throw new UsageError('--endpoints is empty: use host:port,host:port');
   return withControl({ dialTimeoutMs: timeoutMs, ...connection, timeoutMs }, async (control) => {
@@ -101,10 +102,10 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
           .status({})
           .catch(async (error: unknown) => {
             // An HTTP request gives a better error about what is listening there.
-            if (error instanceof EndpointError) await versionAt(urls[i]!, timeoutMs, connection.tls);
+            if (error instanceof EndpointError) await fetchVersion(urls[i]!, timeoutMs, connection.tls);
             // Some versions allow the Status call only for root.
             if (!(error instanceof ApiError && error.name === 'permissionDenied')) throw error;
-            return { header: undefined, version: await versionAt(urls[i]!, timeoutMs, connection.tls) };
+            return { header: undefined, version: await fetchVersion(urls[i]!, timeoutMs, connection.tls) };
           }),
       ),
     );
@@ -120,8 +121,8 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
     );
     // The endpoints may cover only some of the members.
     const direct = control.endpoints.find(({ text }) => !proxies.includes(text));
-    const asked = proxies.length === 0 ? control : direct && control.at(direct.text);
-    const listed = await asked?.memberList({}).catch(() => undefined);
+    const memberListClient = proxies.length === 0 ? control : direct && control.at(direct.text);
+    const listed = await memberListClient?.memberList({}).catch(() => undefined);
     const named = members.filter(({ isProxy }) => !isProxy);
     return {
       kind: 'endpoints',
@@ -129,10 +130,10 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
       endpoints: members.map(({ name }) => name),
       members,
       others: await otherMembers(listed?.members ?? [], named, connection),
-      ...(asked === undefined && { isBehindProxy: true }),
+      ...(memberListClient === undefined && { isBehindProxy: true }),
       memberCount: listed?.members.filter(({ isLearner }) => !isLearner).length ?? urls.length,
       connection,
-      settings: presentSettings(installations.flatMap((one) => one ?? [])),
+      settings: currentSettings(installations.flatMap((one) => one ?? [])),
       failure: () => undefined,
       stop: () => Promise.resolve(),
     };
@@ -140,7 +141,7 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
 }
 
 /** Settings of the local members. If they differ, the highest value is used, so that no recommendation lowers one. */
-function presentSettings(installations: readonly Installation[]): Settings {
+function currentSettings(installations: readonly Installation[]): Settings {
   const highest = (name: string): number | undefined =>
     Math.max(0, ...installations.map(({ settings }) => Number(settings.get(name) ?? 0))) || undefined;
   const { settings } = installations[0] ?? {};

@@ -6,7 +6,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import type { Tree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import type { ControlOptions } from './control/index.ts';
-import { fetchMetrics, findMetricsUrl, memberIdIn } from './metrics/source.ts';
+import { fetchMetrics, findMetricsUrl, parseMemberId } from './metrics/source.ts';
 import { membersInDirectory, type StoredMember } from './stored-members.ts';
 
 /** Long enough that a slow member is not mistaken for a lost one. */
@@ -48,8 +48,8 @@ export async function leaderlessMembers(
     stored
       .filter(({ clientUrls }) => clientUrls.length > 0)
       .map(async (member) => {
-        const endpoint = urls.find((_, i) => memberIdIn(texts[i] ?? '') === member.id) ?? member.clientUrls[0]!;
-        const answered = answers.find((text) => memberIdIn(text) === member.id);
+        const endpoint = urls.find((_, i) => parseMemberId(texts[i] ?? '') === member.id) ?? member.clientUrls[0]!;
+        const answered = answers.find((text) => parseMemberId(text) === member.id);
         return { ...member, endpoint, metrics: answered ?? (await metricsAt(endpoint, member.id)) };
       }),
   );

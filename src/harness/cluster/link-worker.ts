@@ -11,28 +11,28 @@ const SOCKET = { noDelay: true, allowHalfOpen: true };
 const { rttMs, routes } = workerData as LinkPlan;
 /** All actions have the same delay, so the queue is ordered by due time. */
 const waiting: { readonly dueMs: number; readonly action: () => void }[] = [];
-const neverSet = new Int32Array(new SharedArrayBuffer(4));
+const sleepBuffer = new Int32Array(new SharedArrayBuffer(4));
 let isScheduled = false;
 
-function later(action: () => void): void {
+function enqueueDelayed(action: () => void): void {
   waiting.push({ dueMs: performance.now() + rttMs / 2, action });
   if (!isScheduled) schedule();
 }
 
-function restMs(): number {
+function remainingMs(): number {
   return waiting[0]!.dueMs - performance.now();
 }
 
 function schedule(): void {
   isScheduled = waiting.length > 0;
   if (!isScheduled) return;
-  if (restMs() < 1) setImmediate(deliver);
-  else setTimeout(deliver, Math.floor(restMs()));
+  if (remainingMs() < 1) setImmediate(deliver);
+  else setTimeout(deliver, Math.floor(remainingMs()));
 }
 
 function deliver(): void {
   // Timers have millisecond resolution, which would inflate short RTTs.
-  if (restMs() < 1) Atomics.wait(neverSet, 0, 0, Math.max(0, restMs()));
+  if (remainingMs() < 1) Atomics.wait(sleepBuffer, 0, 0, Math.max(0, remainingMs()));
   const nowMs = performance.now();
   const early = waiting.findIndex(({ dueMs }) => dueMs > nowMs);
   for (const { action } of waiting.splice(0, early === -1 ? waiting.length : early)) action();
@@ -40,21 +40,21 @@ function deliver(): void {
 }
 
 function forward(from: Socket, to: Socket): void {
-  let underWayBytes = 0;
+  let inFlightBytes = 0;
   from.on('data', (bytes: Buffer) => {
-    underWayBytes += bytes.length;
-    if (underWayBytes > WINDOW_BYTES) from.pause();
-    later(() =>
+    inFlightBytes += bytes.length;
+    if (inFlightBytes > WINDOW_BYTES) from.pause();
+    enqueueDelayed(() =>
       to.write(bytes, () => {
-        underWayBytes -= bytes.length;
-        if (underWayBytes <= WINDOW_BYTES) from.resume();
+        inFlightBytes -= bytes.length;
+        if (inFlightBytes <= WINDOW_BYTES) from.resume();
       }),
     );
   });
-  from.on('end', () => later(() => to.end()));
+  from.on('end', () => enqueueDelayed(() => to.end()));
   // A member that is down refuses or resets the connection. `close` follows.
   from.on('error', () => undefined);
-  from.on('close', () => later(() => to.destroySoon()));
+  from.on('close', () => enqueueDelayed(() => to.destroySoon()));
 }
 
 for (const { from, to } of routes) {

@@ -2,7 +2,7 @@
 import { execa } from 'execa';
 import { OperationError, errorCode, errorMessage } from '../../common/base/errors.ts';
 import { hostTree } from '../host/index.ts';
-import { withoutData } from './safe-log.ts';
+import { redactLogLine } from './safe-log.ts';
 import type { Member } from './target.ts';
 import { attempt } from '../host/tree.ts';
 
@@ -17,7 +17,7 @@ const ERROR_LINE = /error|fatal|panic|assert|not defined|invalid|in use|denied|n
 const DEFAULT_TERMINATE_MS = 5_000;
 
 /** A member's output closes as soon as it exits, unless a process that left its process group still holds the pipe. */
-const OUTPUT_CLOSES_MS = 1_000;
+const OUTPUT_CLOSE_TIMEOUT_MS = 1_000;
 
 /** Timeout for `--version`. A binary that times out is assumed to be usable. */
 const VERSION_TIMEOUT_MS = 2_000;
@@ -85,10 +85,10 @@ export class MemberProcess implements Member {
     child.once('exit', () => {
       killGroup(child.pid);
       const timer = setTimeout(() => {
-        killUsersOf(this.dataDir);
+        killByDataDir(this.dataDir);
         child.stdout.destroy();
         child.stderr.destroy();
-      }, OUTPUT_CLOSES_MS);
+      }, OUTPUT_CLOSE_TIMEOUT_MS);
       child.once('close', () => clearTimeout(timer));
     });
     for (const stream of [child.stdout, child.stderr]) {
@@ -100,10 +100,11 @@ export class MemberProcess implements Member {
       this.command.onProcess?.();
       const { signal, exitCode } = result;
       const exit = exitCode === undefined ? errorMessage(result) : `exit code ${exitCode}`;
-      const how = signal === undefined ? exit : `signal ${signal}`;
+      const exitStatus = signal === undefined ? exit : `signal ${signal}`;
       const startError = START_ERRORS[errorCode(result) ?? ''];
       if (startError !== undefined) this.failure = `${this.name}: cannot start ${file}: ${startError}`;
-      else if (!this.expected) this.failure = `${this.name} (${file}) exited unexpectedly: ${how}; ${this.logText()}`;
+      else if (!this.expected)
+        this.failure = `${this.name} (${file}) exited unexpectedly: ${exitStatus}; ${this.logText()}`;
     });
   }
 
@@ -130,7 +131,7 @@ export class MemberProcess implements Member {
     this.expected = true;
     if (this.child === undefined) return;
     killGroup(this.child.pid);
-    killUsersOf(this.dataDir);
+    killByDataDir(this.dataDir);
   }
 
   /** The log lines that probably explain a failure, otherwise the last ones. */
@@ -142,7 +143,7 @@ export class MemberProcess implements Member {
     const errors = lines.filter((line) => ERROR_LINE.test(line));
     if (lines.length === 0) return 'no log output';
     const shown = (errors.length > 0 ? errors : lines)
-      .map(this.command.holdsSecrets ? withoutData : readableLine)
+      .map(this.command.holdsSecrets ? redactLogLine : readableLine)
       .filter((line) => line !== '')
       .slice(-LOG_LINES_IN_ERROR);
     if (shown.length === 0) return 'log omitted because it may contain keys from the backup';
@@ -169,7 +170,7 @@ function readableLine(line: string): string {
 }
 
 /** Throws OperationError if `file` cannot be started. */
-export async function assertProgram(file: string): Promise<void> {
+export async function assertExecutable(file: string): Promise<void> {
   const result = await execa(file, ['--version'], {
     ...options(),
     stdout: 'ignore',
@@ -189,7 +190,7 @@ function killGroup(leaderPid: number | undefined): void {
 }
 
 /** Kills every member with this data directory. A script can start one outside its process group, for example with `sudo`. */
-function killUsersOf(dataDir: string): void {
+function killByDataDir(dataDir: string): void {
   const tree = hostTree();
   for (const pid of tree.names('/proc').map(Number).filter(Number.isInteger)) {
     const args = tree.text(`/proc/${pid}/cmdline`)?.split('\0') ?? [];

@@ -8,7 +8,7 @@ import { installationAt } from '../host/installation.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { type ControlClient, type ControlOptions, withControl } from './control/index.ts';
 import { leaderlessMembers } from './leaderless.ts';
-import { askMemberLists, findStandIns, StandInError } from './stand-in.ts';
+import { fetchMemberLists, findNonMembers, NonMemberError } from './non-members.ts';
 import type { StoredMember } from './stored-members.ts';
 import { attempt } from '../host/tree.ts';
 
@@ -19,20 +19,20 @@ export interface ListedMember extends StoredMember {
 
 /** Returns all members, including those not in --endpoints. Given endpoints are used verbatim. */
 export async function findMembers(connection: ControlOptions, tree: Tree): Promise<MemberInfo[]> {
-  const members = await askMembers(connection).catch(async (error: unknown) => {
-    if (error instanceof StandInError) throw error;
+  const members = await queryMembers(connection).catch(async (error: unknown) => {
+    if (error instanceof NonMemberError) throw error;
     const stored = await leaderlessMembers(connection, tree);
     if (stored === undefined) throw error;
     return stored.map(({ name, endpoint, id, isLearner }) => ({ name, endpoint, id, isLearner }));
   });
   return members.map((member) => ({
     ...member,
-    ...definedOf({ local: localMember(tree, urlOf(member.endpoint, connection.tls !== undefined)) }),
+    ...definedOf({ local: localMember(tree, endpointToUrl(member.endpoint, connection.tls !== undefined)) }),
   }));
 }
 
 /** Discovers the members over gRPC only. */
-async function askMembers(connection: ControlOptions): Promise<MemberInfo[]> {
+async function queryMembers(connection: ControlOptions): Promise<MemberInfo[]> {
   const { members, silent, statuses } = await withControl(connection, listMembers);
   const known = members
     .filter(({ endpoint }) => endpoint !== '')
@@ -65,9 +65,9 @@ export async function listMembers(control: ControlClient): Promise<Listing> {
   if (answers.every((one) => one.status === 'rejected')) throw answers[0]!.reason;
   const statuses = new Map(answers.flatMap((one, i) => (one.status === 'fulfilled' ? [[named[i]!, one.value]] : [])));
   const answering = [...statuses.keys()];
-  const lists = await askMemberLists(control, answering);
-  const [standIn] = findStandIns(answering, lists);
-  if (standIn !== undefined) throw new StandInError(standIn);
+  const lists = await fetchMemberLists(control, answering);
+  const [nonMember] = findNonMembers(answering, lists);
+  if (nonMember !== undefined) throw new NonMemberError(nonMember);
   const ids = named.map((endpoint) => statuses.get(endpoint)?.header?.memberId);
   const list = lists.find(({ status }) => status === 'fulfilled') ?? lists[0]!;
   if (list.status === 'rejected') throw list.reason;
@@ -86,7 +86,7 @@ export function byName(a: { readonly name: string }, b: { readonly name: string 
   return a.name.localeCompare(b.name, 'en', { numeric: true });
 }
 
-export function urlOf(endpoint: string, secure: boolean): string {
+export function endpointToUrl(endpoint: string, secure: boolean): string {
   const url = endpoint.includes('://') ? endpoint : `${secure ? 'https' : 'http'}://${endpoint}`;
   return localUrl(url) ?? url;
 }
@@ -115,7 +115,7 @@ function disksUnder(tree: Tree, directory: string): string[] {
 }
 
 /** Reads alarms from the errors in Status, because the Alarm call itself writes through Raft. */
-export function alarmsIn(errors: readonly string[]): { alarms: string[]; alarmedIds: Record<string, string> } {
+export function parseAlarms(errors: readonly string[]): { alarms: string[]; alarmedIds: Record<string, string> } {
   const found = ['NOSPACE', 'CORRUPT'].flatMap((name) =>
     alarmedMembers(errors, name)
       .slice(0, 1)

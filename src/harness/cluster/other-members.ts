@@ -3,8 +3,8 @@ import type { Message } from '../../common/api/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import type { ControlOptions } from './control/index.ts';
-import { urlOf } from './members.ts';
-import { fetchMetrics, findMetricsUrl, memberIdIn } from './metrics/source.ts';
+import { endpointToUrl } from './members.ts';
+import { fetchMetrics, findMetricsUrl, parseMemberId } from './metrics/source.ts';
 import type { Member, Target } from './target.ts';
 
 /** Source: assumed; a reachable member responds sooner. */
@@ -17,14 +17,14 @@ export async function otherMembers(
   connection: ControlOptions,
 ): Promise<NonNullable<Target['others']>> {
   const idAt = (url: string): Promise<string | undefined> =>
-    fetchMetrics(url, TIMEOUT_MS, connection.tls).then(memberIdIn, () => undefined);
+    fetchMetrics(url, TIMEOUT_MS, connection.tls).then(parseMemberId, () => undefined);
   const namedIds = await Promise.all(named.map(async ({ id, metricsUrl }) => id ?? (await idAt(metricsUrl))));
   const found = await Promise.all(
     listed
       .map((member) => ({ ...member, id: member.id.toString(16) }))
       .filter(({ id }) => !namedIds.includes(id))
       .map(async ({ id, name, clientUrls }): Promise<Member | string> => {
-        for (const url of clientUrls.filter((one) => /^https?:/.test(one)).map((one) => urlOf(one, false))) {
+        for (const url of clientUrls.filter((one) => /^https?:/.test(one)).map((one) => endpointToUrl(one, false))) {
           const metricsUrl = await findMetricsUrl({ id, url }, connection, installationAt(hostTree(), url));
           if ((await idAt(metricsUrl)) === id)
             return { name: `${name} (${new URL(url).host})`, clientUrl: url, metricsUrl };

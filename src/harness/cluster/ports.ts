@@ -20,7 +20,7 @@ const MAX_ATTEMPTS = 200;
 export async function freePorts(count: number, range: PortRange = RANGE): Promise<number[]> {
   const held: Server[] = [];
   try {
-    while (held.length < count) held.push(await hold(range));
+    while (held.length < count) held.push(await bindFreePort(range));
     return held.map((server) => (server.address() as AddressInfo).port);
   } finally {
     await Promise.all(held.map(close));
@@ -28,7 +28,7 @@ export async function freePorts(count: number, range: PortRange = RANGE): Promis
 }
 
 /** Returns `count` consecutive ports starting at `first`. Throws OperationError if one is in use. */
-export async function portsFrom(first: number, count: number): Promise<number[]> {
+export async function consecutivePorts(first: number, count: number): Promise<number[]> {
   const ports = Array.from({ length: count }, (_, i) => first + i);
   for (const port of ports) {
     const server = await listen({ port, host: '127.0.0.1' });
@@ -42,10 +42,10 @@ export async function portsFrom(first: number, count: number): Promise<number[]>
   return ports;
 }
 
-async function hold({ first, last }: PortRange): Promise<Server> {
+async function bindFreePort({ first, last }: PortRange): Promise<Server> {
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const port = randomInt(first, last + 1);
-    const release = await claim(port);
+    const release = await reservePort(port);
     if (release === undefined) continue;
     const server = await listen({ port, host: '127.0.0.1' });
     if (server !== undefined) return server;
@@ -59,7 +59,7 @@ async function hold({ first, last }: PortRange): Promise<Server> {
  * network namespace like a port, and disappears with the process. Returns undefined if another process holds the
  * reservation.
  */
-async function claim(port: number): Promise<(() => void) | undefined> {
+async function reservePort(port: number): Promise<(() => void) | undefined> {
   if (process.platform !== 'linux') return () => undefined;
   const server = await listen({ path: `\0etcdmark-port-${port}` });
   server?.unref();

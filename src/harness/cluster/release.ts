@@ -10,7 +10,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { pause, realClock } from '../../common/platform/clock.ts';
-import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
+import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
 
 /** Release assets are under URL/v3.6.16/. */
 export const RELEASES_URL = 'https://github.com/etcd-io/etcd/releases/download';
@@ -28,7 +28,12 @@ export interface ReleaseOptions {
 }
 
 /** Maps Node's architecture names to those in etcd's asset names. */
-const PROCESSORS: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64', ppc64: 'ppc64le', s390x: 's390x' };
+const ARCHITECTURES: Readonly<Record<string, string>> = {
+  x64: 'amd64',
+  arm64: 'arm64',
+  ppc64: 'ppc64le',
+  s390x: 's390x',
+};
 
 /** Tools that can restore a backup: etcdutl since 3.5, and etcdctl up to 3.5. */
 export const RESTORE_TOOLS = ['etcdutl', 'etcdctl'];
@@ -57,17 +62,17 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
   const binary = join(folder, version, 'etcd');
   const hasTools = RESTORE_TOOLS.some((tool) => existsSync(join(folder, version, tool)));
   if (existsSync(binary) && (hasTools || !options.needsTools)) return binary;
-  const processor = process.platform === 'linux' ? PROCESSORS[process.arch] : undefined;
-  const instead = `pass the path to an etcd ${version} binary instead`;
-  if (processor === undefined) {
+  const architecture = process.platform === 'linux' ? ARCHITECTURES[process.arch] : undefined;
+  const remedy = `pass the path to an etcd ${version} binary instead`;
+  if (architecture === undefined) {
     throw new OperationError(
-      `downloading etcd ${version} is not supported on ${process.platform} ${process.arch}: ${instead}`,
+      `downloading etcd ${version} is not supported on ${process.platform} ${process.arch}: ${remedy}`,
     );
   }
-  const name = `etcd-v${version}-linux-${processor}`;
+  const name = `etcd-v${version}-linux-${architecture}`;
   const archiveUrl = `${url}/v${version}/${name}.tar.gz`;
   onDownload(withoutSecrets(archiveUrl));
-  let work: OwnFolder | undefined;
+  let work: TempDirectory | undefined;
   try {
     const sums = (await downloadWithRetries(`${url}/v${version}/SHA256SUMS`, options)).toString();
     const expected = sums
@@ -80,7 +85,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
       throw new OperationError('the archive does not match SHA256SUMS');
     }
     await mkdir(join(folder, version), { recursive: true });
-    work = makeOwnFolder(folder);
+    work = makeTempDirectory(folder);
     const file = join(work.directory, 'archive.tar.gz');
     await writeFile(file, archive);
     await promisify(execFile)('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name]);
@@ -96,8 +101,10 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     if (existsSync(binary)) return binary;
     const isUsed = (variable: string): boolean => url.startsWith('https') || /^http_/i.test(variable);
     const proxy = PROXY_VARIABLES.filter(isUsed).find((variable) => process.env[variable]);
-    const how = proxy === undefined ? '' : ` (${proxy} is set)`;
-    throw new OperationError(withoutSecrets(`cannot download ${archiveUrl}${how}: ${reasonText(error)}: ${instead}`));
+    const proxyNote = proxy === undefined ? '' : ` (${proxy} is set)`;
+    throw new OperationError(
+      withoutSecrets(`cannot download ${archiveUrl}${proxyNote}: ${reasonText(error)}: ${remedy}`),
+    );
   } finally {
     work?.remove();
   }

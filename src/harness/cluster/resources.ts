@@ -16,19 +16,19 @@ const STORED_AS = new Map([
 ]);
 
 /** `path` is the resource part of a key, such as `minions` or `longhorn.io/nodes`. */
-export function resourceOfPath(path: string): string {
-  const words = textOfKey(path).split('/');
+export function resourceFromPath(path: string): string {
+  const words = decodeKey(path).split('/');
   if (words[0] === 'oauth') return words.join('');
   return STORED_AS.get(path) ?? resourceName(words.at(-1)!, words.at(-2) ?? '');
 }
 
 /** Keys are UTF-8. */
-export function textOfKey(key: ByteString): string {
+export function decodeKey(key: ByteString): string {
   return /[\x80-\xff]/.test(key) ? new TextDecoder().decode(bytesFrom(key)) : key;
 }
 
 /** Built-in resource types whose object names are not sensitive. */
-const OF_KUBERNETES = new Set(
+const BUILT_IN_RESOURCES = new Set(
   `apiservices clusterrolebindings clusterroles configmaps controllerrevisions cronjobs csinodes csistoragecapacities
   customresourcedefinitions daemonsets deployments endpoints endpointslices events flowschemas horizontalpodautoscalers ingress
   ingresses jobs leases masterleases mutatingwebhookconfigurations namespaces networkpolicies nodes persistentvolumeclaims
@@ -37,17 +37,18 @@ const OF_KUBERNETES = new Set(
 );
 
 /** API groups of operators that create many objects and name them after workloads or hosts. */
-const HARMLESS_GROUP =
+const NON_SENSITIVE_GROUP =
   /\.(?:tekton\.dev|argoproj\.io|fluxcd\.io|cert-manager\.io|cilium\.io|projectcalico\.org|istio\.io|longhorn\.io|karpenter\.sh|keda\.sh|kyverno\.io|wgpolicyk8s\.io|aquasecurity\.github\.io|monitoring\.coreos\.com|operators\.coreos\.com|cluster\.x-k8s\.io|velero\.io|kubevirt\.io)$/;
 
-export function isUsualResource(resource: string): boolean {
-  return OF_KUBERNETES.has(resource);
+export function isBuiltInResource(resource: string): boolean {
+  return BUILT_IN_RESOURCES.has(resource);
 }
 
 /** Other applications also use the /registry prefix. `paths` are the directories below it. */
-export function areOfKubernetes(paths: readonly string[]): boolean {
+export function areKubernetesPaths(paths: readonly string[]): boolean {
   return paths.some(
-    (path) => /^[a-z][^/]*\.[a-z]+\/[a-z]+$/.test(path) || path === 'secrets' || isUsualResource(resourceOfPath(path)),
+    (path) =>
+      /^[a-z][^/]*\.[a-z]+\/[a-z]+$/.test(path) || path === 'secrets' || isBuiltInResource(resourceFromPath(path)),
   );
 }
 
@@ -55,6 +56,6 @@ export function areOfKubernetes(paths: readonly string[]): boolean {
  * Other object names can be credentials: OpenShift before 4.6 uses the token as its name, and Dex the authorization
  * code.
  */
-export function hasHarmlessNames(resource: string): boolean {
-  return isUsualResource(resource) || HARMLESS_GROUP.test(resource);
+export function hasNonSensitiveNames(resource: string): boolean {
+  return isBuiltInResource(resource) || NON_SENSITIVE_GROUP.test(resource);
 }

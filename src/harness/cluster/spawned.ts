@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { MemberProcess } from './member-process.ts';
-import { freePorts, portsFrom } from './ports.ts';
-import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, versionAt } from './http.ts';
+import { freePorts, consecutivePorts } from './ports.ts';
+import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, fetchVersion } from './http.ts';
 import { copyData } from './copy-data.ts';
 import type { MemberData, MemberFaults, StartedSpec, Target } from './target.ts';
 import { formatBytes, type Settings } from '../results/run/index.ts';
-import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
+import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
 import { makeAuth } from './auth.ts';
 import { makeCertificates } from './certificates.ts';
 import { startLinks, type Links } from './links.ts';
@@ -92,7 +92,7 @@ export async function spawnCluster(
       member.start();
     }
     await Promise.all(members.map(awaitReady));
-    const version = await versionAt(members[0]!.clientUrl, readyTimeoutMs, tls);
+    const version = await fetchVersion(members[0]!.clientUrl, readyTimeoutMs, tls);
     const endpoints = members.map((member) => new URL(member.clientUrl).host);
     const connection = { endpoints, ...(tls && { tls }) };
     const setUp = async (): Promise<void> => auth?.enable(connection);
@@ -105,9 +105,9 @@ export async function spawnCluster(
       ...(tls && { tls: true }),
       ...(linkRttMs !== undefined && { links: { rttMs: linkRttMs } }),
       members,
-      settings: settingsOf(flags, version),
-      faults: faultsOf(members, awaitReady),
-      data: dataOf(folder, members, awaitReady, setUp, options),
+      settings: parseMemberSettings(flags, version),
+      faults: createFaultInjector(members, awaitReady),
+      data: createDataControl(folder, members, awaitReady, setUp, options),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
         return failed === undefined ? links?.failure() : (fullVolumeError(root)?.message ?? failed);
@@ -122,7 +122,7 @@ export async function spawnCluster(
   }
 }
 
-export function freeBytesOf(directory: string): number {
+export function readFreeBytes(directory: string): number {
   const { blocks, bavail, bsize } = statfsSync(directory);
   // Some virtual filesystems do not report their size.
   return blocks === 0 ? Infinity : bavail * bsize;
@@ -130,7 +130,7 @@ export function freeBytesOf(directory: string): number {
 
 /** Returns undefined if there is space for the next WAL segment, in which case a member failed for another reason. */
 export function fullVolumeError(directory: string): OperationError | undefined {
-  const freeBytes = freeBytesOf(directory);
+  const freeBytes = readFreeBytes(directory);
   if (freeBytes >= SEGMENT_BYTES) return undefined;
   return new DataDirectoryError(
     `the volume is full (${formatBytes(freeBytes)} free in ${directory}), and etcd needs ${formatBytes(SEGMENT_BYTES)} ` +
@@ -144,9 +144,9 @@ export function fullVolume(target: Target | undefined): OperationError | undefin
   return directory === undefined ? undefined : fullVolumeError(directory);
 }
 
-function newDataDirectory(parent: string): OwnFolder {
+function newDataDirectory(parent: string): TempDirectory {
   try {
-    return makeOwnFolder(parent);
+    return makeTempDirectory(parent);
   } catch (error) {
     throw new DataDirectoryError(
       `cannot create a data directory in ${parent}: ${errorCode(error) ?? errorMessage(error)}`,
@@ -158,23 +158,23 @@ function portOf(url: string): number {
   return Number(new URL(url).port);
 }
 
-function faultsOf(
+function createFaultInjector(
   members: readonly MemberProcess[],
   awaitReady: (member: MemberProcess) => Promise<void>,
 ): MemberFaults {
-  const of = (name: string): MemberProcess => {
+  const findMember = (name: string): MemberProcess => {
     const member = members.find((each) => each.name === name);
     if (member === undefined)
       throw new OperationError(`unknown member '${name}': use one of ${members.map((m) => m.name).join(', ')}`);
     return member;
   };
   return {
-    pause: (name) => of(name).signal('SIGSTOP'),
-    resume: (name) => of(name).signal('SIGCONT'),
-    kill: (name) => of(name).kill(),
-    terminate: (name) => of(name).terminate(),
+    pause: (name) => findMember(name).signal('SIGSTOP'),
+    resume: (name) => findMember(name).signal('SIGCONT'),
+    kill: (name) => findMember(name).kill(),
+    terminate: (name) => findMember(name).terminate(),
     restart: async (name) => {
-      const member = of(name);
+      const member = findMember(name);
       await member.terminate();
       member.start();
       await awaitReady(member);
@@ -183,27 +183,27 @@ function faultsOf(
 }
 
 /** `setUp` runs after members start with empty data directories. */
-function dataOf(
-  folder: OwnFolder,
+function createDataControl(
+  folder: TempDirectory,
   members: readonly MemberProcess[],
   awaitReady: (member: MemberProcess) => Promise<void>,
   setUp: () => Promise<void>,
   { clock, signal }: ReadyOptions,
 ): MemberData {
   let isSaved = false;
-  const copyOf = (dataDir: string): string => `${dataDir}-copy`;
+  const copyPath = (dataDir: string): string => `${dataDir}-copy`;
   const start = async (launcher?: readonly string[]): Promise<number> => {
     const startMs = clock.nowMs();
     for (const member of members) member.start(launcher);
     await Promise.all(members.map(awaitReady));
     return startMs;
   };
-  const startAnew = async (fromCopy: boolean, launcher?: readonly string[]): Promise<number> => {
+  const restartWithData = async (fromCopy: boolean, launcher?: readonly string[]): Promise<number> => {
     await Promise.all(members.map((member) => member.kill()));
     for (const { name, dataDir } of members) {
       await folder.removeEntry(name);
       mkdirSync(dataDir, { mode: 0o700 });
-      if (fromCopy) await copyData(copyOf(dataDir), dataDir, signal);
+      if (fromCopy) await copyData(copyPath(dataDir), dataDir, signal);
     }
     const startMs = await start(launcher);
     if (!fromCopy) await setUp();
@@ -213,12 +213,12 @@ function dataOf(
     addFlags: (flags) => members.forEach((member) => member.moreArgs.push(...flags)),
     save: async () => {
       await Promise.all(members.map((member) => member.terminate()));
-      for (const { dataDir } of members) await copyData(dataDir, copyOf(dataDir), signal);
+      for (const { dataDir } of members) await copyData(dataDir, copyPath(dataDir), signal);
       isSaved = true;
       return start();
     },
-    reset: () => startAnew(isSaved),
-    clear: (launcher) => startAnew(false, launcher),
+    reset: () => restartWithData(isSaved),
+    clear: (launcher) => restartWithData(false, launcher),
   };
 }
 
@@ -236,7 +236,7 @@ export async function planMembers(spec: StartedSpec, root: string, scheme: strin
   const count = spec.members;
   const needed = (spec.linkRttMs === undefined ? 2 : 3) * count;
   const firstPort = spec.kind === 'bundled' ? spec.firstPort : undefined;
-  const ports = firstPort === undefined ? await freePorts(needed) : await portsFrom(firstPort, needed);
+  const ports = firstPort === undefined ? await freePorts(needed) : await consecutivePorts(firstPort, needed);
   return Array.from({ length: count }, (_, i) => ({
     name: `member-${i + 1}`,
     dataDir: join(root, `member-${i + 1}`),
@@ -262,14 +262,14 @@ export function memberFlags(member: MemberPlan, all: readonly MemberPlan[], more
 }
 
 /** The members' settings: from the flags, otherwise etcd's defaults. */
-export function settingsOf(flags: readonly string[], version: string): Settings {
+export function parseMemberSettings(flags: readonly string[], version: string): Settings {
   const value = (name: string): string | undefined => {
     const prefix = `--${name}=`;
     return flags.findLast((flag) => flag.startsWith(prefix))?.slice(prefix.length);
   };
-  const number = (name: string, byDefault: number): number => {
+  const number = (name: string, defaultValue: number): number => {
     const text = value(name);
-    return text === undefined || text === '0' ? byDefault : Number(text);
+    return text === undefined || text === '0' ? defaultValue : Number(text);
   };
   return {
     heartbeatIntervalMs: number('heartbeat-interval', 100),

@@ -1,7 +1,7 @@
 /** Cleans up members and backup copies even after `kill -9`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { SHELL_FUNCTIONS } from '../host/own-folder.ts';
+import { SHELL_FUNCTIONS } from '../host/temp-directory.ts';
 
 /**
  * A shell script that kills the members' process groups and removes their data when its standard input closes. Each

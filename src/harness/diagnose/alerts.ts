@@ -27,7 +27,7 @@ const STALL_BUCKET_S = 1.024;
 
 /** `jobs` is a regular expression for etcd's scrape jobs. It is needed because a member that is down exports no metrics. */
 export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = ETCD_JOBS): Alert[] {
-  const ofEtcd = `{job=~${JSON.stringify(jobs)}}`;
+  const etcdSelector = `{job=~${JSON.stringify(jobs)}}`;
   const { walFsyncHealthyP99, walFsyncCriticalP99, backendCommitP99, peerRttP99, quotaFullShare } = limits;
   const inSeconds = ({ value }: Limit): number => value / 1_000;
   const fsync = {
@@ -42,7 +42,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       name: 'EtcdMemberDown',
       title: 'Member up',
       severity: 'warning',
-      value: `up${ofEtcd}`,
+      value: `up${etcdSelector}`,
       comparison: '==',
       limit: 0,
       forMinutes: 5,
@@ -69,7 +69,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       name: 'EtcdMajorityDown',
       title: 'Members up (%)',
       severity: 'critical',
-      value: `avg by (${CLUSTER}) (up${ofEtcd})`,
+      value: `avg by (${CLUSTER}) (up${etcdSelector})`,
       comparison: '<=',
       limit: 0.5,
       forMinutes: 3,
@@ -82,7 +82,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       name: 'EtcdMetricsMissing',
       title: 'etcd metrics missing',
       severity: 'warning',
-      value: `absent(${GAUGES.hasLeader}${ofEtcd})`,
+      value: `absent(${GAUGES.hasLeader}${etcdSelector})`,
       comparison: '>',
       limit: 0,
       forMinutes: 10,

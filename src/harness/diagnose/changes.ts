@@ -1,8 +1,8 @@
 /** Converts consecutive readings of a member into timeline samples. */
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
-import { alarmsIn } from '../cluster/members.ts';
+import { parseAlarms } from '../cluster/members.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
-import { type KernelCounters, processGrowth } from '../host/processes.ts';
+import { type KernelCounters, processCounterIncrease } from '../host/processes.ts';
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
 import { formatMs } from '../results/run/index.ts';
 
@@ -12,7 +12,7 @@ type ToSample = (reading: Reading, t: number) => MemberSample;
  * Returns a converter for one member's readings, in order. Metrics, status and kernel counters are each compared with
  * the last reading that had them.
  */
-export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | undefined): ToSample {
+export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelCounters | undefined): ToSample {
   let withMetrics: Reading | undefined;
   let leader: bigint | undefined;
   let [kernelBefore, lastT] = [kernelAtStart, 0];
@@ -37,7 +37,7 @@ export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | 
       ...when,
       statusMs: pingMs,
       readMs,
-      ...(status && alarmsIn(status.errors)),
+      ...(status && parseAlarms(status.errors)),
       ...definedOf({ process }),
     };
     if (metricsError === undefined || status === undefined) {
@@ -60,7 +60,7 @@ export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | 
 }
 
 function processBetween(before: KernelCounters, after: KernelCounters): NonNullable<MemberSample['process']> {
-  const { cpuMs, waitedS, waits, throttledS, writtenBytes, majorFaults } = processGrowth(before, after);
+  const { cpuMs, waitedS, waits, throttledS, writtenBytes, majorFaults } = processCounterIncrease(before, after);
   // The kernel rounds host and process times to ticks, so their difference can decrease.
   const growth = (name: 'stoppedS' | 'stolenS' | 'otherProgramsS'): number => Math.max(0, after[name] - before[name]);
   return {

@@ -5,10 +5,10 @@ import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { EndpointError, withControl, type ControlClient, type ControlOptions } from '../cluster/control/index.ts';
 import { getRequest } from '../cluster/http.ts';
-import { areOfKubernetes, textOfKey } from '../cluster/resources.ts';
-import { countKinds, sampleObjectBytes, type Kind } from '../cluster/kinds.ts';
+import { areKubernetesPaths, decodeKey } from '../cluster/resources.ts';
+import { countObjectsByType, sampleObjectBytes, type Kind } from '../cluster/resource-counts.ts';
 import { findKubernetesPrefix } from '../cluster/key-prefix.ts';
-import { urlOf } from '../cluster/members.ts';
+import { endpointToUrl } from '../cluster/members.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
 import type { ClusterFacts, EndpointFacts, ObjectKind } from '../results/diagnosis/facts.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
@@ -23,34 +23,34 @@ export async function readFacts(
   clock: Clock,
 ): Promise<ClusterFacts> {
   const [endpoints, objects] = await Promise.all([
-    Promise.all(members.map((member) => endpointFacts(member, connection, clock))),
-    withControl({ ...connection, timeoutMs: TIMEOUT_MS }, (control) => objectFacts(control, connection.keyPrefix)),
+    Promise.all(members.map((member) => readEndpointFacts(member, connection, clock))),
+    withControl({ ...connection, timeoutMs: TIMEOUT_MS }, (control) => readObjectFacts(control, connection.keyPrefix)),
   ]);
-  return { atMs: clock.wallMs(), endpoints, ...objects, ...definedOf({ host: hostFacts(members) }) };
+  return { atMs: clock.wallMs(), endpoints, ...objects, ...definedOf({ host: readHostFacts(members) }) };
 }
 
-async function endpointFacts(
+async function readEndpointFacts(
   { name, endpoint }: MemberInfo,
   { tls }: ControlOptions,
   clock: Clock,
 ): Promise<EndpointFacts> {
-  const url = urlOf(endpoint, tls !== undefined);
+  const url = endpointToUrl(endpoint, tls !== undefined);
   const usesTls = url.startsWith('https:');
   const host = new URL(url).hostname;
   const known = { member: name, usesTls, isLoopback: /^(localhost|127\..*|\[::1\])$/.test(host) };
   const [head, acceptsAnybody] = await Promise.all([
-    headOf(`${url}/version`, tls, clock).catch(() => undefined),
-    answersStrangers(url),
+    readCertificateAndClock(`${url}/version`, tls, clock).catch(() => undefined),
+    acceptsAnonymousClients(url),
   ]);
   return { ...known, ...head, ...definedOf({ acceptsAnybody }) };
 }
 
 /** Whether etcd accepts a client without a certificate. Undefined if the member does not respond. */
-async function answersStrangers(url: string): Promise<boolean | undefined> {
+async function acceptsAnonymousClients(url: string): Promise<boolean | undefined> {
   const tls = url.startsWith('https:') ? { insecureSkipVerify: true } : undefined;
-  const stranger = { endpoints: [url], tls, timeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
+  const anonymous = { endpoints: [url], tls, timeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
   try {
-    await withControl(stranger, (control) => control.status({}));
+    await withControl(anonymous, (control) => control.status({}));
     return true;
   } catch (error) {
     if (error instanceof ApiError) return true;
@@ -59,7 +59,7 @@ async function answersStrangers(url: string): Promise<boolean | undefined> {
 }
 
 /** Reads the certificate's expiry, which even a gRPC-only port reveals, and the server's clock from the Date header. */
-function headOf(
+function readCertificateAndClock(
   url: string,
   tls: ControlOptions['tls'],
   clock: Clock,
@@ -86,10 +86,10 @@ function headOf(
 }
 
 /** Object sizes are sampled for this many resource types. */
-const SAMPLED_KINDS = 5;
+const MAX_SAMPLED_RESOURCE_TYPES = 5;
 const ENCRYPTED = Buffer.from('k8s:enc:');
 
-async function objectFacts(
+async function readObjectFacts(
   control: ControlClient,
   given: string | undefined,
 ): Promise<Pick<ClusterFacts, 'kinds' | 'secretsAreEncrypted'>> {
@@ -97,12 +97,12 @@ async function objectFacts(
     const { prefix } = await findKubernetesPrefix(control, given);
     if (prefix === undefined) return {};
     // A single key under the prefix is not a resource type, and its name may be a secret.
-    const kinds = (await countKinds(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
-    if (!areOfKubernetes(kinds.map(({ name }) => name))) return {};
+    const kinds = (await countObjectsByType(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
+    if (!areKubernetesPaths(kinds.map(({ name }) => name))) return {};
     const sized: ObjectKind[] = [];
     for (const [i, kind] of kinds.entries()) {
-      const meanBytes = i < SAMPLED_KINDS ? await sampleObjectBytes(control, kind) : undefined;
-      sized.push({ name: textOfKey(kind.name), count: kind.count, ...definedOf({ meanBytes }) });
+      const meanBytes = i < MAX_SAMPLED_RESOURCE_TYPES ? await sampleObjectBytes(control, kind) : undefined;
+      sized.push({ name: decodeKey(kind.name), count: kind.count, ...definedOf({ meanBytes }) });
     }
     return { kinds: sized, ...definedOf({ secretsAreEncrypted: await areSecretsEncrypted(control, kinds) }) };
   } catch {
@@ -124,7 +124,7 @@ async function areSecretsEncrypted(control: ControlClient, kinds: readonly Kind[
   return first === undefined ? undefined : ENCRYPTED.equals(Buffer.from(first.value.subarray(0, ENCRYPTED.length)));
 }
 
-function hostFacts(members: readonly MemberInfo[]): ClusterFacts['host'] {
+function readHostFacts(members: readonly MemberInfo[]): ClusterFacts['host'] {
   const directories = members.flatMap(({ local }) => local?.dataDirectory ?? []);
   const volumes = directories.map((directory) => volumeFacts(hostTree(), directory));
   const host = volumes[0]?.host;

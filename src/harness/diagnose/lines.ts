@@ -8,7 +8,7 @@ import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { encodingOf } from '../../common/platform/user-file.ts';
 
 /** Longer lines are truncated. etcd does not log values, so its lines are far shorter. */
-export const LONGEST_LINE = 1 << 20;
+export const MAX_LINE_LENGTH = 1 << 20;
 
 export const HIDDEN = /(^|[/\\])\./;
 
@@ -20,7 +20,7 @@ export interface InputFile {
 }
 
 /** Lists the path itself if it is a file, or else all non-hidden files under it. */
-export function filesAt(path: string, flag: string): string[] {
+export function listFiles(path: string, flag: string): string[] {
   try {
     if (path === '-' || !statSync(path).isDirectory()) return [path];
     const files = readdirSync(path, { recursive: true, encoding: 'utf8' })
@@ -41,7 +41,7 @@ interface LineOptions {
 }
 
 /** Yields lines in batches. Stops early if `signal` aborts. */
-export async function* linesOf(
+export async function* readLineBatches(
   { path, open }: InputFile,
   flag: string,
   signal: AbortSignal,
@@ -65,7 +65,7 @@ export async function* linesOf(
       if (signal.aborted) return;
       const text = decode(chunk);
       const lines = text.split(text.includes('\r') ? /[\r\n]/ : '\n');
-      lines[0] = rest.length > LONGEST_LINE ? rest : rest + lines[0]!;
+      lines[0] = rest.length > MAX_LINE_LENGTH ? rest : rest + lines[0]!;
       rest = lines.pop()!;
       onBytes?.(readBytes);
       yield lines;

@@ -5,16 +5,16 @@ import { UsageError } from '../../common/base/errors.ts';
 import { excerptOf } from '../../common/base/excerpt.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID, type HistogramName } from '../cluster/metrics/names.ts';
-import { readingOf, type Reading } from '../cluster/metrics/readings.ts';
-import { cutText, damagedText, StrictReader } from '../cluster/metrics/strict-reader.ts';
+import { parseReading, type Reading } from '../cluster/metrics/readings.ts';
+import { truncatedText, malformedText, StrictReader } from '../cluster/metrics/strict-reader.ts';
 import type { NamedSample } from '../cluster/metrics/text.ts';
 import { otherToolText } from '../probe/index.ts';
 import type { Buckets } from '../results/run/buckets.ts';
 import type { MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
-import { countOf } from '../results/run/index.ts';
+import { pluralize } from '../results/run/index.ts';
 import { sampleBetween } from './changes.ts';
-import { filesAt, linesOf } from './lines.ts';
+import { listFiles, readLineBatches } from './lines.ts';
 
 /** Go runs a GC at least every two minutes, so this metric approximates when the file was saved. */
 const SAVED_AT = 'go_memstats_last_gc_time_seconds';
@@ -25,7 +25,7 @@ const NAMES = [
   SAVED_AT,
 ];
 
-interface Saved {
+interface SavedScrape {
   readonly name: string;
   readonly id: string | undefined;
   readonly reading: Reading;
@@ -37,20 +37,20 @@ export async function readSavedMetrics(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<Timeline> {
-  const files = paths.flatMap((path) => filesAt(path, '--metrics'));
-  const saved: Saved[] = [];
+  const files = paths.flatMap((path) => listFiles(path, '--metrics'));
+  const saved: SavedScrape[] = [];
   const cuts: string[] = [];
   const uses = new Map<string, number>();
   for (const file of files) uses.set(basename(file), (uses.get(basename(file)) ?? 0) + 1);
   for (const file of files) {
     const name = file === '-' ? 'the member' : uses.get(basename(file)) === 1 ? basename(file) : file;
-    const { answers, openLine } = await answersIn(file, signal);
-    if (openLine !== undefined) cuts.push(cutText(file === '-' ? 'the input' : file, openLine));
-    for (const [i, answer] of answers.entries())
-      saved.push(savedOf(answer, answers.length > 1 ? `${name} (${i + 1})` : name, file));
+    const { answers: scrapes, openLine } = await readScrapes(file, signal);
+    if (openLine !== undefined) cuts.push(truncatedText(file === '-' ? 'the input' : file, openLine));
+    for (const [i, scrapeSamples] of scrapes.entries())
+      saved.push(parseScrape(scrapeSamples, scrapes.length > 1 ? `${name} (${i + 1})` : name, file));
   }
-  const syncsOf = ({ reading }: Saved): number => reading.walFsync?.count ?? 0;
-  saved.sort((a, b) => a.reading.atMs - b.reading.atMs || syncsOf(a) - syncsOf(b));
+  const fsyncCount = ({ reading }: SavedScrape): number => reading.walFsync?.count ?? 0;
+  saved.sort((a, b) => a.reading.atMs - b.reading.atMs || fsyncCount(a) - fsyncCount(b));
   const members: MemberInfo[] = [];
   const last = new Map<MemberInfo, Reading>();
   const samples = saved.map(({ name, id, reading }): MemberSample => {
@@ -72,7 +72,7 @@ export async function readSavedMetrics(
     };
   });
   members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const sources = [`${countOf(files.length, 'metrics file')}, cumulative since etcd started`, ...cuts];
+  const sources = [`${pluralize(files.length, 'metrics file')}, cumulative since etcd started`, ...cuts];
   return {
     startedAt: new Date(nowMs).toISOString(),
     durationS: 0,
@@ -85,15 +85,15 @@ export async function readSavedMetrics(
 }
 
 /** Splits a file into scrapes. A file has several if a series repeats, or if its series have an `instance` label. */
-async function answersIn(
+async function readScrapes(
   file: string,
   signal: AbortSignal,
 ): Promise<{ answers: NamedSample[][]; openLine: string | undefined }> {
   const reader = new StrictReader({ names: NAMES }, (why) => new UsageError(`--metrics ${file} ${why}`));
-  const answers = new Map<string, NamedSample[]>();
+  const scrapes = new Map<string, NamedSample[]>();
   const seen = new Map<string, number>();
   let [first, otherTool]: (string | undefined)[] = [];
-  for await (const lines of linesOf({ path: file }, '--metrics', signal)) {
+  for await (const lines of readLineBatches({ path: file }, '--metrics', signal)) {
     if (first === undefined) otherTool = otherToolText(lines.join('\n'));
     for (const line of lines) {
       first ??= line.trim() || undefined;
@@ -107,24 +107,24 @@ async function answersIn(
       const round = Math.max((seen.get(series) ?? 0) + 1, seen.get(`@${instance}`) ?? 1);
       seen.set(series, round).set(`@${instance}`, round);
       const key = `${instance} ${round}`;
-      if (!answers.has(key)) answers.set(key, []);
-      answers.get(key)!.push(sample);
+      if (!scrapes.has(key)) scrapes.set(key, []);
+      scrapes.get(key)!.push(sample);
     }
   }
   signal.throwIfAborted();
-  const ofEtcd = [...answers.values()].filter((samples) => samples.some(({ name }) => name.startsWith('etcd_')));
+  const etcdScrapes = [...scrapes.values()].filter((samples) => samples.some(({ name }) => name.startsWith('etcd_')));
   // A truncated count needs no warning, because it is checked against the buckets.
   const openLine = /^\w+_count\b/.test(reader.openLine ?? '') ? undefined : reader.openLine;
-  if (ofEtcd.length > 0) return { answers: ofEtcd, openLine };
+  if (etcdScrapes.length > 0) return { answers: etcdScrapes, openLine };
   if (otherTool !== undefined) throw new UsageError(`--metrics ${file} ${otherTool}`);
   const shown = first === undefined ? 'The file is empty' : `First line: ${excerptOf(first)}`;
   throw new UsageError(`--metrics ${file} contains no etcd metrics: save the output of a member's /metrics. ${shown}`);
 }
 
-function savedOf(samples: readonly NamedSample[], name: string, file: string): Saved {
+function parseScrape(samples: readonly NamedSample[], name: string, file: string): SavedScrape {
   const find = (metric: string): NamedSample | undefined => samples.find((one) => one.name === metric);
   const text = samples.map(({ series, value }) => `${series} ${value}`).join('\n');
-  const reading = readingOf(name, (find(SAVED_AT)?.value ?? 0) * 1_000, text);
+  const reading = parseReading(name, (find(SAVED_AT)?.value ?? 0) * 1_000, text);
   for (const [key, metric] of Object.entries(HISTOGRAMS) as [HistogramName, string][]) {
     const buckets = reading[key];
     if (buckets !== undefined) assertComplete(buckets, metric, file);
@@ -135,13 +135,13 @@ function savedOf(samples: readonly NamedSample[], name: string, file: string): S
 /** Pasted histograms often lack the count or the last buckets. If both are missing, the number of slow samples is unknown. */
 function assertComplete({ bounds, count }: Buckets, metric: string, file: string): void {
   const last = bounds.at(-1);
-  if (last?.leS !== Infinity) throw damaged(file, `${metric} has neither an le="+Inf" bucket nor a _count`);
+  if (last?.leS !== Infinity) throw malformedError(file, `${metric} has neither an le="+Inf" bucket nor a _count`);
   const isRising = bounds.every(
     (one, i) => Number.isSafeInteger(one.count) && one.count >= (bounds[i - 1]?.count ?? 0),
   );
-  if (!isRising || count !== last.count) throw damaged(file, `the buckets of ${metric} do not add up`);
+  if (!isRising || count !== last.count) throw malformedError(file, `the buckets of ${metric} do not add up`);
 }
 
-function damaged(file: string, why: string): UsageError {
-  return new UsageError(`--metrics ${file} ${damagedText(why)}`);
+function malformedError(file: string, why: string): UsageError {
+  return new UsageError(`--metrics ${file} ${malformedText(why)}`);
 }

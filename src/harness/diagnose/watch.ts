@@ -2,17 +2,17 @@
 import type { Clock } from '../../common/base/clock.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlOptions } from '../cluster/control/index.ts';
-import { findMembers, urlOf } from '../cluster/members.ts';
+import { findMembers, endpointToUrl } from '../cluster/members.ts';
 import { INTERVAL_MS, sampleMembers } from '../cluster/metrics/sampler.ts';
 import { findMetricsUrl } from '../cluster/metrics/source.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
-import { watchMachine } from '../host/machine.ts';
+import { watchHost } from '../host/host-watch.ts';
 import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../results/diagnosis/timeline.ts';
-import { liveSamples } from './changes.ts';
+import { createSampleConverter } from './changes.ts';
 
 /** Longer than the stalls and elections that a diagnosis looks for. */
-const ANSWER_TIMEOUT_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 /** Extra retention, because members are sampled at slightly different times. */
 const KEEP_MARGIN_S = 5;
 /** A key that sorts before all real keys. */
@@ -37,7 +37,7 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const members = await findMembers(connection, tree);
   const metricsUrls = await Promise.all(
     members.map(({ id, endpoint }) => {
-      const url = urlOf(endpoint, connection.tls !== undefined);
+      const url = endpointToUrl(endpoint, connection.tls !== undefined);
       return findMetricsUrl({ id, url }, connection, installationAt(tree, url));
     }),
   );
@@ -47,7 +47,7 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const startedAt = new Date(clock.wallMs()).toISOString();
   const startMs = clock.nowMs();
   const second = (): number => (clock.nowMs() - startMs) / 1_000;
-  const machine = watchMachine({ tree, clock, members, second });
+  const machine = watchHost({ tree, clock, members, second });
   const timeline = (): Timeline => ({ startedAt, durationS: second(), members, samples, machine: machine.samples });
   const sampler = sampleMembers({
     members: members.map(({ name, local }, i) => ({ name, metricsUrl: metricsUrls[i]!, pid: local?.pid })),
@@ -59,12 +59,12 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
     // Without a leader the read hangs, which must not delay the scrape that would reveal a stall.
     asksMetricsLast: false,
     callTimeoutMs: READ_TIMEOUT_MS,
-    metricsTimeoutMs: ANSWER_TIMEOUT_MS,
+    metricsTimeoutMs: RESPONSE_TIMEOUT_MS,
     countedThreads: 'all threads',
     clock,
     onReading: (reading, i) => samples.push(toSample[i]!(reading, second())),
   });
-  const toSample = metricsUrls.map((url, i) => liveSamples(url, sampler.kernelAtStart[i]));
+  const toSample = metricsUrls.map((url, i) => createSampleConverter(url, sampler.kernelAtStart[i]));
   try {
     while (!signal.aborted && second() < durationS) {
       const nextMs = Math.min(INTERVAL_MS, durationS * 1_000 - second() * 1_000);

@@ -15,7 +15,7 @@ import { errorCode, errorMessage, OperationError, UsageError } from '../../commo
 import { seededRandom } from '../../common/base/random.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { etcdDirectory } from '../host/installation.ts';
-import { listenersAt, listenersOf } from '../host/listeners.ts';
+import { listenersAt, readListeners } from '../host/listeners.ts';
 import type { MeasuredProbe } from '../judge/index.ts';
 import {
   hostTree,
@@ -32,7 +32,7 @@ import {
   measureProbe,
 } from '../probe/index.ts';
 import type { Environment, Probe } from '../results/run/index.ts';
-import { startGeneratorHere, type FromWorker, type GeneratorProcess, type ToWorker } from '../runner/index.ts';
+import { startLocalGenerator, type FromWorker, type GeneratorProcess, type ToWorker } from '../runner/index.ts';
 
 interface AtPath {
   /** Defaults to the directory of the host's etcd. */
@@ -123,7 +123,7 @@ export interface AgentOptions {
 }
 
 /** The coordinator sends a ping every ten seconds. */
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 /** Resolves when the input has ended and all files are removed. */
 export async function serveAgent(options: AgentOptions): Promise<void> {
@@ -135,17 +135,17 @@ export async function serveAgent(options: AgentOptions): Promise<void> {
   const calls = agentCalls(options, end.signal);
   const running = new Set<Promise<void>>();
   const send = (message: AgentMessage): void => void output.write(`${JSON.stringify(message)}\n`);
-  let silence = clock.after(SILENCE_MS, close);
+  let idleTimer = clock.after(IDLE_TIMEOUT_MS, close);
   lines.on('line', (line) => {
-    silence.cancel();
-    silence = clock.after(SILENCE_MS, close);
-    const answered = answer(line, calls, send).finally(() => running.delete(answered));
+    idleTimer.cancel();
+    idleTimer = clock.after(IDLE_TIMEOUT_MS, close);
+    const answered = handleRequest(line, calls, send).finally(() => running.delete(answered));
     running.add(answered);
   });
   // An output error means that the connection is gone.
   output.on('error', close);
   await new Promise<void>((resolve) => lines.once('close', resolve));
-  silence.cancel();
+  idleTimer.cancel();
   signal.removeEventListener('abort', close);
   end.abort();
   await Promise.all(running);
@@ -159,14 +159,14 @@ const PEER_PORT = 2380;
 
 /** Detects an etcd in the same network namespace by its ports. */
 function listeningEtcd(tree: Tree): LiveEtcd | undefined {
-  const listeners = listenersOf(tree, 'self');
+  const listeners = readListeners(tree, 'self');
   const port = [CLIENT_PORT, PEER_PORT].find((one) => listeners.some((listener) => listener.port === one));
   if (port === undefined) return undefined;
   const metricsUrls = METRICS_URLS.filter((url) => listenersAt(listeners, new URL(url)).length > 0);
   return { evidence: `a process is listening on etcd port ${port}`, metricsUrls };
 }
 
-async function answer(line: string, calls: AgentCalls, send: (message: AgentMessage) => void): Promise<void> {
+async function handleRequest(line: string, calls: AgentCalls, send: (message: AgentMessage) => void): Promise<void> {
   const { id, call, request } = JSON.parse(line) as AgentRequest;
   const onProgress = (progress: unknown): void => send({ id, progress });
   try {
@@ -187,11 +187,11 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
   const etcdAt = (path: string): LiveEtcd | undefined =>
     (found ??= { etcd: liveEtcdAt(path) ?? (isContainer ? listeningEtcd(hostTree()) : undefined) }).etcd;
   let directory: string | undefined;
-  const ownDirectory = (): string => (directory ??= etcdDirectory(hostTree()));
+  const defaultDirectory = (): string => (directory ??= etcdDirectory(hostTree()));
   let probing = new AbortController();
   return {
     ping: () => undefined,
-    member: async ({ path = ownDirectory() }) => {
+    member: async ({ path = defaultDirectory() }) => {
       const etcd = etcdAt(path);
       if (etcd === undefined) return {};
       try {
@@ -215,7 +215,7 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
       listening?.closeAllConnections();
       listening = undefined;
     },
-    probe: async ({ path = ownDirectory(), ...options }, onProgress) => {
+    probe: async ({ path = defaultDirectory(), ...options }, onProgress) => {
       probing = new AbortController();
       const signal = AbortSignal.any([end, probing.signal]);
       const measured = await measureProbe(
@@ -233,7 +233,7 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
       return { ...probeResult(measured), environment };
     },
     stop: () => probing.abort(),
-    beginTurns: ({ path = ownDirectory() }) => {
+    beginTurns: ({ path = defaultDirectory() }) => {
       turns = takeTurns(path, nodeDisk());
     },
     setHeavy: async ({ isOn }) => {
@@ -254,7 +254,7 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
           generators.delete(generator);
           resolve({ reason });
         };
-        const child = startGeneratorHere({ onMessage: (message) => onMessage(pack(message)), onExit });
+        const child = startLocalGenerator({ onMessage: (message) => onMessage(pack(message)), onExit });
         end.addEventListener('abort', child.kill);
         generators.set(generator, child);
       }),

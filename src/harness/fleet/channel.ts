@@ -57,24 +57,24 @@ interface AgentConnection {
 /** The agent exits after a minute without a request. */
 const PING_MS = 10_000;
 /** A host that is silent for this long is considered down. kubectl does not detect that by itself. */
-const SILENCE_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 /** Time for the agent to stop a probe and remove its files, even on a slow disk. */
 const CLOSE_MS = 20_000;
 const STDERR_CHARACTERS = 4_096;
 
-interface Waiting {
+interface PendingCall {
   readonly resolve: (answer: never) => void;
   readonly reject: (error: Error) => void;
   readonly onProgress: ((progress: never) => void) | undefined;
 }
 
 export function connectAgent({ host, child, clock, explain, onText }: AgentConnection): Agent {
-  const waiting = new Map<number, Waiting>();
+  const waiting = new Map<number, PendingCall>();
   let nextId = 1;
   let stderr = '';
   let failure: OperationError | undefined;
   /** Undefined until the agent first responds, because copying the executable can take a long time. */
-  let heardMs: number | undefined;
+  let lastResponseMs: number | undefined;
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     stderr = (stderr + text).slice(-STDERR_CHARACTERS);
   });
@@ -85,7 +85,7 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
     for (const { reject } of waiting.values()) reject(failure);
     waiting.clear();
   };
-  const gone = new Promise<void>((resolve) => {
+  const exited = new Promise<void>((resolve) => {
     child.once('close', (exitCode) => {
       fail(explain(stderr, exitCode));
       resolve();
@@ -96,7 +96,7 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
     const message = line.startsWith('{"id":') ? attempt(() => JSON.parse(line) as AgentMessage) : undefined;
     const one = message && waiting.get(message.id);
     if (message === undefined) onText?.(line);
-    else heardMs = clock.nowMs();
+    else lastResponseMs = clock.nowMs();
     if (message === undefined || one === undefined) return;
     if ('progress' in message) {
       one.onProgress?.(message.progress as never);
@@ -120,19 +120,19 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
     async close() {
       child.stdin.end();
       const timer = clock.after(CLOSE_MS, () => child.kill());
-      await gone;
+      await exited;
       timer.cancel();
     },
   };
   let ping = clock.after(PING_MS, function again() {
-    if (heardMs !== undefined && clock.nowMs() - heardMs > SILENCE_MS) {
-      fail(`no response for ${SILENCE_MS / 1000} s: check that the host is up`);
+    if (lastResponseMs !== undefined && clock.nowMs() - lastResponseMs > RESPONSE_TIMEOUT_MS) {
+      fail(`no response for ${RESPONSE_TIMEOUT_MS / 1000} s: check that the host is up`);
       child.kill();
       return;
     }
     agent.call('ping', {}).catch(() => undefined);
     ping = clock.after(PING_MS, again);
   });
-  void gone.then(() => ping.cancel());
+  void exited.then(() => ping.cancel());
   return agent;
 }

@@ -1,7 +1,7 @@
 /** Explains why a PVC stays Pending, and reports volumes that remain after their PVC is deleted. */
 import { shellWord } from '../../common/base/shell.ts';
 import type { Leftover } from '../results/fleet.ts';
-import { quantityOf } from './class-manifest.ts';
+import { formatQuantity } from './class-manifest.ts';
 import type { KubernetesEvent } from './kubectl.ts';
 
 /** The fields of `kubectl get pvc -o json` that etcdmark uses. */
@@ -41,8 +41,8 @@ export function pendingReason(waiting: WaitingPod): PendingReason | undefined {
   const warnings = podEvents.filter(({ type }) => type === 'Warning');
   const newest = (reason: string): string | undefined => warnings.findLast((one) => one.reason === reason)?.message;
   if (isScheduled) {
-    const trouble = warnings.findLast(({ reason }) => reason !== 'FailedScheduling' && reason !== 'FailedBinding');
-    return trouble && { text: `the pod is not starting (${trouble.message})`, isFinal: false };
+    const podWarning = warnings.findLast(({ reason }) => reason !== 'FailedScheduling' && reason !== 'FailedBinding');
+    return podWarning && { text: `the pod is not starting (${podWarning.message})`, isFinal: false };
   }
   const refusal = claim === undefined && claimEvents.length === 0 ? newest('FailedBinding') : undefined;
   if (refusal?.includes('forbidden') === true) {
@@ -75,7 +75,7 @@ function unboundReason(
     const next = knownClasses.length === 0 ? 'create one first' : `use one of ${knownClasses.join(', ')}`;
     return pending(`the StorageClass does not exist: ${next}`, true);
   }
-  const size = quantityOf(volumeBytes);
+  const size = formatQuantity(volumeBytes);
   const next = 'add a PersistentVolume, or use a smaller --volume-size';
   if (failure.includes('no volume plugin matched')) {
     return pending(`the StorageClass has no provisioner and no available ${size} volume: ${next}`, true);
@@ -117,16 +117,16 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
       command: kubectlCommand(flags, 'delete', 'pv', name),
     };
   }
-  const stays = `Volume ${name} was kept because its reclaim policy is Retain.`;
+  const retainedText = `Volume ${name} was kept because its reclaim policy is Retain.`;
   // Deleting only the PV object would leave the backing storage, which is still billed.
   if (annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined) {
     return {
-      text: `${stays} To delete the volume and its backing storage:`,
+      text: `${retainedText} To delete the volume and its backing storage:`,
       command: patch({ persistentVolumeReclaimPolicy: 'Delete' }),
     };
   }
   return {
-    text: `${stays} The volume existed before the probe. To make it available again:`,
+    text: `${retainedText} The volume existed before the probe. To make it available again:`,
     command: patch({ claimRef: null }),
   };
 }
@@ -135,7 +135,7 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
  * Used when the user cannot list volumes. If PVCs are unreadable too, `name` is unknown. The volume may predate the
  * probe, so the command is read-only, and it omits the user's flags because an administrator runs it.
  */
-export function unseenLeftover(name: string | undefined, job: string): Leftover {
+export function unverifiedLeftover(name: string | undefined, job: string): Leftover {
   const volume = name === undefined ? `the volume of PVC ${job}-*` : `volume ${name}`;
   return {
     text: `Could not verify that ${volume} was deleted. With the Retain reclaim policy, it remains in the Released state. An administrator can check with:`,

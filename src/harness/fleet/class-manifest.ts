@@ -5,12 +5,12 @@ import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
 import { START_MS } from './job.ts';
 import {
   imageFields,
-  jobOf,
-  labelsOf,
+  buildJob,
+  jobLabels,
   MOUNT,
   NOBODY,
-  nodeAffinityOf,
-  READ_WITHIN_S,
+  buildNodeAffinity,
+  STANDALONE_JOB_TTL_S,
   RESOURCES,
   SECURITY,
   type JobOptions,
@@ -38,21 +38,21 @@ const VOLUME = 'disk';
 /** The pod owns the PVC, so the PVC is deleted however the pod ends. Source: Kubernetes, "Ephemeral Volumes". */
 export function classJob(options: ClassJobOptions): object {
   const { name, storageClass, volumeBytes, nodes, tolerated, image, args, stdin, isOpenShift } = options;
-  const labels = { ...labelsOf(name), [COMPONENT.key]: COMPONENT.value };
+  const labels = { ...jobLabels(name), [COMPONENT.key]: COMPONENT.value };
   const claim = {
     accessModes: ['ReadWriteOnce'],
     storageClassName: storageClass,
-    resources: { requests: { storage: quantityOf(volumeBytes) } },
+    resources: { requests: { storage: formatQuantity(volumeBytes) } },
   };
   const frame = { ...options, labels, completions: 1 };
-  return jobOf(frame, {
+  return buildJob(frame, {
     securityContext: {
       runAsNonRoot: true,
       // A new volume belongs to root until the kubelet applies fsGroup.
       ...(!isOpenShift && { runAsUser: NOBODY, runAsGroup: NOBODY, fsGroup: NOBODY }),
       seccompProfile: { type: 'RuntimeDefault' },
     },
-    ...(nodes.length > 0 && { affinity: { nodeAffinity: nodeAffinityOf(nodes) } }),
+    ...(nodes.length > 0 && { affinity: { nodeAffinity: buildNodeAffinity(nodes) } }),
     // Control-plane taints are not tolerated, because a local volume there may share its disk with a running etcd.
     ...(tolerated.length > 0 && { tolerations: tolerated.map((key) => ({ key, operator: 'Exists' })) }),
     containers: [
@@ -71,32 +71,32 @@ export function classJob(options: ClassJobOptions): object {
   });
 }
 
-export function claimNameOf(pod: string): string {
+export function pvcName(pod: string): string {
   return `${pod}-${VOLUME}`;
 }
 
 const SUFFIXES = { Gi: 2 ** 30, G: 1e9, Mi: 2 ** 20, M: 1e6, '': 1 };
 
 /** Formats an exact size as a Kubernetes quantity. */
-export function quantityOf(sizeBytes: number): string {
+export function formatQuantity(sizeBytes: number): string {
   const wholeBytes = Math.ceil(sizeBytes);
   const [suffix, unitBytes] = Object.entries(SUFFIXES).find(([, each]) => wholeBytes % each === 0)!;
   return `${wholeBytes / unitBytes}${suffix}`;
 }
 
 /** Source: assumed; enough to write the probe's files on a very slow volume. */
-const FILES_S = 600;
+const FILE_SETUP_S = 600;
 
 /** Maximum pod lifetime. This cleans up a pod with a Pending PVC if etcdmark is no longer running. */
-export function lifeS(durationS: number = DEFAULT_THRESHOLDS.alertWindow.value): number {
-  return Math.ceil(START_MS / 1_000 + durationS + FILES_S);
+export function podDeadlineS(durationS: number = DEFAULT_THRESHOLDS.alertWindow.value): number {
+  return Math.ceil(START_MS / 1_000 + durationS + FILE_SETUP_S);
 }
 
 /** A Job name is limited to 63 characters, and the pod's hostname adds two. */
-const MOST_NAME_CHARACTERS = 61;
+const MAX_NAME_CHARACTERS = 61;
 
 /** Job manifests for users to apply themselves. `flags` are passed to `etcdmark probe`. */
-export function printedClassJobs(
+export function renderClassJobs(
   options: ClaimOptions & Pick<JobOptions, 'image'> & { readonly namespace: string | undefined },
   flags: readonly string[],
   durationS: number | undefined,
@@ -107,31 +107,31 @@ export function printedClassJobs(
       ...options,
       storageClass,
       name: `etcdmark-${turn + 1}-${storageClass.replaceAll('.', '-')}`
-        .slice(0, MOST_NAME_CHARACTERS)
+        .slice(0, MAX_NAME_CHARACTERS)
         .replace(/-+$/, ''),
       args: ['probe', '--quiet', ...flags, `--turn=${turn}`, `--label=storage-class=${storageClass}`, MOUNT],
       stdin: false,
       isOpenShift: false,
-      deadlineS: (turn + 1) * lifeS(durationS),
-      keptS: READ_WITHIN_S,
+      deadlineS: (turn + 1) * podDeadlineS(durationS),
+      keptS: STANDALONE_JOB_TTL_S,
     }),
   );
   const kubectl = namespace === undefined ? 'kubectl' : `kubectl --namespace ${shellWord(namespace)}`;
-  const ours = `--selector app.kubernetes.io/name=etcdmark,${COMPONENT.key}=${COMPONENT.value}`;
+  const selectorFlag = `--selector app.kubernetes.io/name=etcdmark,${COMPONENT.key}=${COMPONENT.value}`;
   const notes = [
     'One Job per StorageClass. The probes run one at a time, and a Job succeeds if its StorageClass passes.',
     'On OpenShift, remove runAsUser, runAsGroup and fsGroup.',
     `Apply the Jobs: ${kubectl} apply --filename FILE`,
-    `Read the results: ${kubectl} logs ${ours}`,
-    `If a pod stays Pending: ${kubectl} describe pods,pvc ${ours}`,
-    `Delete the Jobs and their PVCs (otherwise kept for a day): ${kubectl} delete jobs ${ours}`,
+    `Read the results: ${kubectl} logs ${selectorFlag}`,
+    `If a pod stays Pending: ${kubectl} describe pods,pvc ${selectorFlag}`,
+    `Delete the Jobs and their PVCs (otherwise kept for a day): ${kubectl} delete jobs ${selectorFlag}`,
     'Volumes with the Retain reclaim policy are not deleted; kubectl get pv lists them as Released.',
   ];
-  return yamlOf(notes, jobs);
+  return renderManifests(notes, jobs);
 }
 
 /** kubectl reads YAML 1.1, in which a bare `on` is a boolean. */
-export function yamlOf(notes: readonly string[], jobs: readonly object[]): string {
+export function renderManifests(notes: readonly string[], jobs: readonly object[]): string {
   const documents = jobs.map((job) => stringify(job, { aliasDuplicateObjects: false, version: '1.1' }));
   return `${notes.map((note) => `# ${note}\n`).join('')}${documents.join('---\n')}`;
 }

@@ -14,20 +14,24 @@ import type { Agent } from './channel.ts';
 /** The clock offset is taken from the fastest of these round trips. Source: assumed; at least one sees no queueing. */
 const ROUND_TRIPS = 20;
 /** Source: assumed; below the latency SLO of every profile. */
-const MOST_SKEW_MS = 10;
+const MAX_SKEW_MS = 10;
 
 /**
  * Assigns `count` load generators to the hosts round-robin. Throws OperationError if the clock offsets are too
  * uncertain.
  */
-export async function generatorsOn(agents: readonly Agent[], count: number, clock: Clock): Promise<RemoteGenerators> {
+export async function placeGenerators(
+  agents: readonly Agent[],
+  count: number,
+  clock: Clock,
+): Promise<RemoteGenerators> {
   const clocks = await Promise.all(agents.map((agent) => compareClocks(agent, clock)));
   const [first = 0, second = 0] = clocks.map(({ errorMs }) => errorMs).sort((a, b) => b - a);
   const startSkewMs = first + second;
-  if (startSkewMs > MOST_SKEW_MS) {
+  if (startSkewMs > MAX_SKEW_MS) {
     const worst = agents[clocks.findIndex(({ errorMs }) => errorMs === first)]!;
     throw new OperationError(
-      `the load generators could start ${startSkewMs.toFixed(0)} ms apart (limit ${MOST_SKEW_MS} ms) because the RTT to ${worst.host} is ${(2 * first).toFixed(0)} ms: run etcdmark closer to the hosts`,
+      `the load generators could start ${startSkewMs.toFixed(0)} ms apart (limit ${MAX_SKEW_MS} ms) because the RTT to ${worst.host} is ${(2 * first).toFixed(0)} ms: run etcdmark closer to the hosts`,
     );
   }
   let generators = 0;

@@ -9,14 +9,14 @@
  */
 export { serveAgent } from './agent.ts';
 export type { Agent, FleetEnvironment, StartedAgents } from './channel.ts';
-export { printedClassJobs, yamlOf, type ClaimOptions } from './class-manifest.ts';
+export { renderClassJobs, renderManifests, type ClaimOptions } from './class-manifest.ts';
 export type { Fleet, FleetHost } from '../results/fleet.ts';
-export { generatorsOn } from './generators.ts';
+export { placeGenerators } from './generators.ts';
 export type { KubernetesOptions } from './job.ts';
 export { startGeneratorPods, startOnNodes } from './kubernetes.ts';
 export { admissionText, MOUNT, standaloneJob } from './manifest.ts';
 export { parseNodeSelector } from './nodes.ts';
 export { probeClasses } from './probe-classes.ts';
 export { probeFleet } from './probe-fleet.ts';
-export { readProgram, startOverSsh, type Program } from './ssh.ts';
+export { readExecutable, startOverSsh, type AgentExecutable } from './ssh.ts';
 export { watchDisk } from './watch-disk.ts';

@@ -30,18 +30,18 @@ export function jobName(): string {
   return `etcdmark-${randomBytes(4).toString('hex')}`;
 }
 
-export const selectorOf = (job: string): string => `app.kubernetes.io/instance=${job}`;
+export const jobSelector = (job: string): string => `app.kubernetes.io/instance=${job}`;
 
 const byHost = (a: { readonly host: string }, b: { readonly host: string }): number =>
   a.host.localeCompare(b.host, 'en', { numeric: true });
 
-interface Place {
+interface HostPod {
   readonly host: string;
   readonly address?: string | undefined;
   readonly pod: StartedPod | undefined;
 }
 
-interface StartedJob {
+interface JobSpec {
   readonly name: string;
   readonly job: object;
   readonly count: number;
@@ -50,17 +50,17 @@ interface StartedJob {
   /** Returns advice for when the cluster rejects the pods with this reason. */
   readonly refusalHint: (why: string) => string;
   /** Polled for each waiting pod. Returning a reason ends the wait and fails the pod. */
-  readonly whyHopeless?: (pod: StartedPod, waitedMs: number) => Promise<string | undefined>;
+  readonly permanentFailure?: (pod: StartedPod, waitedMs: number) => Promise<string | undefined>;
   /** Called just before the Job is deleted, while its resources can still be read. */
   readonly beforeRemoval?: () => Promise<void>;
 }
 
-/** Creates the Job and connects to the agents in its pods. `placesOf` maps the pods to hosts. */
+/** Creates the Job and connects to the agents in its pods. `mapPodsToHosts` maps the pods to hosts. */
 export async function startJob(
-  started: StartedJob,
+  started: JobSpec,
   options: KubernetesOptions,
   kubectl: Kubectl,
-  placesOf: (pods: readonly StartedPod[]) => readonly Place[],
+  mapPodsToHosts: (pods: readonly StartedPod[]) => readonly HostPod[],
 ): Promise<StartedAgents> {
   const { name, job, leftover, beforeRemoval } = started;
   const { signal, clock, onNotice } = options;
@@ -74,7 +74,7 @@ export async function startJob(
       await kubectl.run(remove);
     } catch {
       // A node that is down never confirms that its pod terminated.
-      const left = await kubectl.list<KubernetesPod>('pods', '--selector', selectorOf(name));
+      const left = await kubectl.list<KubernetesPod>('pods', '--selector', jobSelector(name));
       for (const { metadata, spec } of left) {
         onNotice(`${spec.nodeName ?? metadata.name}: the pod did not terminate. ${leftover}`);
         await kubectl.run(['delete', 'pod', metadata.name, '--ignore-not-found', '--force', '--grace-period=0']);
@@ -84,13 +84,13 @@ export async function startJob(
   };
   try {
     await kubectl.run(['create', '-f', '-'], JSON.stringify(job));
-    const pods = await startedPods(started, options, kubectl);
+    const pods = await waitForPods(started, options, kubectl);
     await Promise.all(
-      placesOf(pods).map(async ({ host, address, pod }) => {
+      mapPodsToHosts(pods).map(async ({ host, address, pod }) => {
         try {
           if (pod?.state.kind !== 'running') {
             throw new OperationError(
-              pod?.state.kind === 'failed' ? pod.state.why : await whyNot(kubectl, name, pod?.name),
+              pod?.state.kind === 'failed' ? pod.state.why : await latestWarning(kubectl, name, pod?.name),
             );
           }
           const agent = kubectl.attach(host, pod.name, clock);
@@ -120,15 +120,15 @@ export interface StartedPod {
 }
 
 /** Waits until every pod is running or has failed, or the start times out. */
-async function startedPods(
-  { name: job, count, refusalHint, whyHopeless }: StartedJob,
+async function waitForPods(
+  { name: job, count, refusalHint, permanentFailure: whyHopeless }: JobSpec,
   { clock, signal, image }: KubernetesOptions,
   kubectl: Kubectl,
 ): Promise<StartedPod[]> {
   const startMs = clock.nowMs();
   for (;;) {
     signal.throwIfAborted();
-    const listed = await kubectl.list<KubernetesPod>('pods', '--selector', selectorOf(job));
+    const listed = await kubectl.list<KubernetesPod>('pods', '--selector', jobSelector(job));
     const waitedMs = clock.nowMs() - startMs;
     const pods = await Promise.all(
       listed.map(async (one): Promise<StartedPod> => {
@@ -140,7 +140,7 @@ async function startedPods(
     const isSettled = pods.length === count && pods.every(({ state }) => state.kind !== 'waiting');
     if (isSettled || waitedMs > START_MS) return pods;
     if (listed.length === 0 && waitedMs > NO_PODS_MS) {
-      const why = await whyNot(kubectl, job);
+      const why = await latestWarning(kubectl, job);
       if (/forbidden|violates/.test(why)) {
         throw new OperationError(`the cluster rejected the pods: ${why}. ${refusalHint(why)}`);
       }
@@ -150,7 +150,7 @@ async function startedPods(
 }
 
 /** The newest warning about a Job or one of its pods. */
-async function whyNot(kubectl: Kubectl, job: string, pod?: string): Promise<string> {
+async function latestWarning(kubectl: Kubectl, job: string, pod?: string): Promise<string> {
   const about = (await kubectl.events()).filter(
     ({ involvedObject: { name } }) => name === pod || (pod === undefined && name.startsWith(job)),
   );

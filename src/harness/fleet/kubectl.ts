@@ -32,7 +32,7 @@ export function scopeFlags({ flags, namespace }: KubectlOptions): string[] {
   return [...flags, ...(namespace === undefined ? [] : ['--namespace', namespace])];
 }
 
-export function kubectlFor(options: KubectlOptions): Kubectl {
+export function createKubectl(options: KubectlOptions): Kubectl {
   const global = scopeFlags(options);
   const run = async (args: readonly string[], input = ''): Promise<string> => {
     // Use a separate process group, so that Ctrl-C does not kill kubectl during cleanup.

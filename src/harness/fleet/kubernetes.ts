@@ -3,9 +3,9 @@ import { OperationError } from '../../common/base/errors.ts';
 import type { DistributionId } from '../host/distributions.ts';
 import type { StartedAgents } from './channel.ts';
 import { AGENT_JOB, jobName, startJob, type KubernetesOptions } from './job.ts';
-import { kubectlFor, type Kubectl } from './kubectl.ts';
+import { createKubectl, type Kubectl } from './kubectl.ts';
 import { admissionText, directoryOnNodes, generatorJob, HOST_NAME, probeJob } from './manifest.ts';
-import { nodeDistribution, ROLE_LABELS, unusable, type KubernetesNode } from './nodes.ts';
+import { nodeDistribution, ROLE_LABELS, unschedulableReason, type KubernetesNode } from './nodes.ts';
 
 export interface NodeOptions extends KubernetesOptions {
   /** A node label selector. Defaults to the nodes that run etcd. */
@@ -21,14 +21,14 @@ const DEADLINE_S = 86_400;
 /** Throws OperationError if there is no node to measure or the cluster refuses the Job. */
 export async function startOnNodes(options: NodeOptions): Promise<StartedAgents> {
   const { image, tolerated, selector, onNotice } = options;
-  const kubectl = kubectlFor(options);
+  const kubectl = createKubectl(options);
   const nodes = await firstNodes(kubectl, selector === undefined ? ROLE_LABELS : [selector]);
   const distribution = options.distribution ?? nodeDistribution(nodes[0]!);
   const path = directoryOnNodes({ ...options, distribution });
   if (options.path === undefined)
     onNotice(`assuming the etcd data directory is ${path}; to override, run etcdmark fleet probe PATH`);
   const failed = nodes.flatMap((node) => {
-    const error = unusable(node, tolerated);
+    const error = unschedulableReason(node, tolerated);
     return error === undefined ? [] : [{ host: node.metadata.name, error }];
   });
   for (const { host, error } of failed) onNotice(`${host}: ${error}`);
@@ -77,7 +77,7 @@ export async function startGeneratorPods(count: number, options: KubernetesOptio
   const job = generatorJob({ ...AGENT_JOB, name, completions: count, image: options.image, deadlineS: DEADLINE_S });
   const leftover = 'No files were left on the node';
   const refusalHint = admissionHint(options);
-  return startJob({ name, job, count, leftover, refusalHint }, options, kubectlFor(options), (pods) =>
+  return startJob({ name, job, count, leftover, refusalHint }, options, createKubectl(options), (pods) =>
     Array.from({ length: count }, (_, i) => {
       const pod = pods[i];
       return { host: pod?.node === undefined ? `pod ${i + 1}` : `${pod.node} (${pod.name})`, pod };

@@ -47,7 +47,7 @@ export function probeJob(options: JobOptions): object {
   const { name, distribution, image, args, stdin, tolerated } = options;
   const path = directoryOnNodes(options);
   const { nodeRole = 'control-plane' } = DISTRIBUTIONS[distribution ?? 'kubeadm'];
-  const labels = labelsOf(name);
+  const labels = jobLabels(name);
   const { nodes = [{ key: roleLabel(nodeRole), operator: 'Exists' }] } = options;
   // SELinux prevents the default container type from writing to a hostPath.
   const seLinux = distribution === 'openshift' && { seLinuxOptions: { type: 'spc_t' } };
@@ -55,11 +55,11 @@ export function probeJob(options: JobOptions): object {
   const checked = distribution !== 'talos' && { type: 'Directory' };
   const security = { runAsUser: 0, ...SECURITY, ...seLinux };
   const resources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { memory: '256Mi' } };
-  return jobOf(options, {
+  return buildJob(options, {
     // Measuring peer RTT and reading etcd's metrics require the host network.
     hostNetwork: true,
     affinity: {
-      nodeAffinity: nodeAffinityOf(nodes),
+      nodeAffinity: buildNodeAffinity(nodes),
       podAntiAffinity: {
         requiredDuringSchedulingIgnoredDuringExecution: [
           { topologyKey: HOST_NAME, labelSelector: { matchLabels: labels } },
@@ -108,13 +108,13 @@ export function directoryOnNodes({
 /** A Job that spreads load generators over all schedulable nodes. It needs no special privileges. */
 export function generatorJob(options: JobFrame & Pick<JobOptions, 'image' | 'args'>): object {
   const { name, image, args } = options;
-  return jobOf(options, {
+  return buildJob(options, {
     topologySpreadConstraints: [
       {
         maxSkew: 1,
         topologyKey: HOST_NAME,
         whenUnsatisfiable: 'ScheduleAnyway',
-        labelSelector: { matchLabels: labelsOf(name) },
+        labelSelector: { matchLabels: jobLabels(name) },
       },
     ],
     containers: [
@@ -139,17 +139,20 @@ export const SECURITY = {
 export const NOBODY = 65_534;
 export const RESOURCES = { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } };
 
-export function nodeAffinityOf(nodes: readonly NodeRequirement[]): object {
+export function buildNodeAffinity(nodes: readonly NodeRequirement[]): object {
   return { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: nodes }] } };
 }
 
-export function labelsOf(name: string): object {
+export function jobLabels(name: string): object {
   return { 'app.kubernetes.io/name': 'etcdmark', 'app.kubernetes.io/instance': name };
 }
 
 type JobFrame = Pick<JobOptions, 'name' | 'completions' | 'deadlineS' | 'keptS'> & { readonly labels?: object };
 
-export function jobOf({ name, completions, deadlineS, keptS, labels = labelsOf(name) }: JobFrame, pod: object): object {
+export function buildJob(
+  { name, completions, deadlineS, keptS, labels = jobLabels(name) }: JobFrame,
+  pod: object,
+): object {
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -177,10 +180,10 @@ export function jobOf({ name, completions, deadlineS, keptS, labels = labelsOf(n
 }
 
 /** Source: assumed; time for the user to read the results of a manually applied Job. */
-export const READ_WITHIN_S = 86_400;
+export const STANDALONE_JOB_TTL_S = 86_400;
 
 /** Source: the etcd FAQ on maximum cluster size. */
-const MOST_MEMBERS = 7;
+const MAX_MEMBERS = 7;
 
 /**
  * A Job for users to apply themselves. It needs no agent and probes one node at a time. `flags` are passed to `etcdmark
@@ -205,8 +208,8 @@ export function standaloneJob(
       MOUNT,
     ],
     stdin: false,
-    deadlineS: 3_600 + Math.ceil(MOST_MEMBERS * durationS),
-    keptS: READ_WITHIN_S,
+    deadlineS: 3_600 + Math.ceil(MAX_MEMBERS * durationS),
+    keptS: STANDALONE_JOB_TTL_S,
   });
 }
 

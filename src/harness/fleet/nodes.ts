@@ -34,7 +34,7 @@ export function nodeDistribution({ metadata, status }: KubernetesNode): Distribu
 }
 
 /** Returns why a pod cannot run on this node, with a remedy, or undefined if it can. */
-export function unusable(
+export function unschedulableReason(
   { metadata: { name }, spec, status }: KubernetesNode,
   tolerated: readonly string[],
 ): string | undefined {

@@ -5,7 +5,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
-import { usualProbeS } from '../probe/index.ts';
+import { expectedProbeS } from '../probe/index.ts';
 import type { Leftover, MeasuredHost } from '../results/fleet.ts';
 import type { Step } from '../results/progress.ts';
 import type { HostProbeOptions } from './agent.ts';
@@ -14,23 +14,23 @@ import {
   isBeingReclaimed,
   kubectlCommand,
   pendingReason,
-  unseenLeftover,
+  unverifiedLeftover,
   volumeLeftover,
   type KubernetesClaim,
   type KubernetesVolume,
 } from './claims.ts';
-import { claimNameOf, classJob, lifeS, type ClaimOptions } from './class-manifest.ts';
+import { pvcName, classJob, podDeadlineS, type ClaimOptions } from './class-manifest.ts';
 import {
   AGENT_JOB,
   jobName,
   POLL_MS,
-  selectorOf,
+  jobSelector,
   START_MS,
   startJob,
   type KubernetesOptions,
   type StartedPod,
 } from './job.ts';
-import { kubectlFor, scopeFlags, type Kubectl, type KubernetesEvent } from './kubectl.ts';
+import { createKubectl, scopeFlags, type Kubectl, type KubernetesEvent } from './kubectl.ts';
 import { MOUNT } from './manifest.ts';
 import { probeHost } from './probe-fleet.ts';
 
@@ -53,14 +53,14 @@ export async function probeClasses(
   options: KubernetesOptions & ClaimOptions,
   probe: HostProbeOptions,
   environment: FleetEnvironment,
-  kubectl: Kubectl = kubectlFor(options),
+  kubectl: Kubectl = createKubectl(options),
 ): Promise<MeasuredHost[]> {
   const isOpenShift = (await kubectl.run(['api-versions'])).includes('security.openshift.io/');
   // The list is used only in messages, because manually created volumes can have a class with no StorageClass object.
   const known = await kubectl.list<{ metadata: { name: string } }>('storageclasses').catch(() => undefined);
   const cluster = { ...options, kubectl, isOpenShift, knownClasses: known?.map(({ metadata }) => metadata.name) };
   const measured: MeasuredHost[] = [];
-  const aboutS = CLAIM_S + usualProbeS(probe);
+  const aboutS = CLAIM_S + expectedProbeS(probe);
   const steps = options.classes.map((name) => ({ phase: `probing ${name}`, aboutS }));
   environment.progress.plan(steps);
   for (const [i, storageClass] of options.classes.entries()) {
@@ -83,7 +83,7 @@ async function probeClass(
   const { kubectl, signal } = cluster;
   const { progress } = environment;
   const name = jobName();
-  const job = classJob({ ...cluster, ...AGENT_JOB, name, storageClass, deadlineS: lifeS(probe.durationS) });
+  const job = classJob({ ...cluster, ...AGENT_JOB, name, storageClass, deadlineS: podDeadlineS(probe.durationS) });
   const seen: { node?: string | undefined; claim?: KubernetesClaim | undefined; unremoved?: Leftover } = {};
   let measured: MeasuredHost;
   progress.begin(step);
@@ -96,10 +96,10 @@ async function probeClass(
         count: 1,
         leftover: 'The volume may remain attached to the node',
         refusalHint: () => 'Use --namespace to choose a namespace that allows them',
-        whyHopeless: pendingWatch(storageClass, name, cluster),
+        permanentFailure: watchPendingPod(storageClass, name, cluster),
         beforeRemoval: async () => {
           progress.update({ phase: `${storageClass}: deleting the PVC`, elapsedS: 0 });
-          seen.claim = await claimOf(name, kubectl);
+          seen.claim = await findClaim(name, kubectl);
         },
       },
       cluster,
@@ -122,34 +122,34 @@ async function probeClass(
       error: signal.aborted ? 'interrupted before the probe started' : errorMessage(error),
     };
   }
-  const { node, claim, unremoved } = seen;
+  const { node, claim, unremoved: undeletedJob } = seen;
   const volume = claim?.spec.volumeName;
-  const leftover = unremoved ?? (await leftoverOf(name, volume, node !== undefined, cluster));
+  const leftover = undeletedJob ?? (await findLeftover(name, volume, node !== undefined, cluster));
   const facts = definedOf({ node, volume, capacity: claim?.status?.capacity?.storage });
   return { ...measured, claim: facts, ...definedOf({ leftover }) };
 }
 
 /** Returns undefined if the PVC does not exist or is not readable. */
-async function claimOf(job: string, kubectl: Kubectl): Promise<KubernetesClaim | undefined> {
-  const claims = await kubectl.list<KubernetesClaim>('pvc', '--selector', selectorOf(job)).catch(() => []);
+async function findClaim(job: string, kubectl: Kubectl): Promise<KubernetesClaim | undefined> {
+  const claims = await kubectl.list<KubernetesClaim>('pvc', '--selector', jobSelector(job)).catch(() => []);
   return claims[0];
 }
 
 /** Reports each new reason why the pod is waiting, and gives up on a permanent error or a timeout. */
-function pendingWatch(
+function watchPendingPod(
   storageClass: string,
   job: string,
   { kubectl, knownClasses, volumeBytes, onNotice }: Cluster,
 ): (pod: StartedPod, waitedMs: number) => Promise<string | undefined> {
-  const eventsOf = (name: string): Promise<KubernetesEvent[]> =>
+  const fetchEvents = (name: string): Promise<KubernetesEvent[]> =>
     kubectl.events('--field-selector', `involvedObject.name=${name}`);
-  let told: string | undefined;
+  let lastReported: string | undefined;
   return async ({ name, node }, waitedMs) => {
     if (waitedMs < SETTLE_MS) return undefined;
     const [podEvents, claimEvents, claim] = await Promise.all([
-      eventsOf(name),
-      eventsOf(claimNameOf(name)),
-      claimOf(job, kubectl),
+      fetchEvents(name),
+      fetchEvents(pvcName(name)),
+      findClaim(job, kubectl),
     ]);
     const reason = pendingReason({
       isScheduled: node !== undefined,
@@ -163,9 +163,9 @@ function pendingWatch(
     if (waitedMs > START_MS) {
       return reason?.text ?? 'the pod did not start in time, and no visible event explains why: see kubectl get events';
     }
-    if (reason !== undefined && reason.text !== told) {
-      told = reason.text;
-      onNotice(`${storageClass}: waiting up to ${START_MS / 60_000} minutes; ${told}`);
+    if (reason !== undefined && reason.text !== lastReported) {
+      lastReported = reason.text;
+      onNotice(`${storageClass}: waiting up to ${START_MS / 60_000} minutes; ${lastReported}`);
     }
     return undefined;
   };
@@ -175,7 +175,7 @@ function pendingWatch(
  * Checks whether the volume of a deleted Job remains. `wasScheduled` implies that a volume existed, even if its name is
  * unknown.
  */
-async function leftoverOf(
+async function findLeftover(
   job: string,
   name: string | undefined,
   wasScheduled: boolean,
@@ -186,7 +186,7 @@ async function leftoverOf(
   const startMs = clock.nowMs();
   for (;;) {
     const volumes = await kubectl.list<KubernetesVolume>('pv', ...which).catch(() => undefined);
-    if (volumes === undefined) return name !== undefined || wasScheduled ? unseenLeftover(name, job) : undefined;
+    if (volumes === undefined) return name !== undefined || wasScheduled ? unverifiedLeftover(name, job) : undefined;
     const volume = volumes.find(({ spec }) => spec.claimRef?.name.startsWith(`${job}-`));
     if (volume === undefined) return undefined;
     if (!isBeingReclaimed(volume) || clock.nowMs() - startMs > RECLAIM_MS) return volumeLeftover(volume, flags);

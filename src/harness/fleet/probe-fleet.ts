@@ -2,7 +2,7 @@
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { formatAddress } from '../../common/base/network.ts';
 import { pause } from '../../common/platform/clock.ts';
-import { usualProbeS } from '../probe/index.ts';
+import { expectedProbeS } from '../probe/index.ts';
 import type { FailedLink, FleetMeasurement, MeasuredHost, RoundTrip } from '../results/fleet.ts';
 import type { Step } from '../results/progress.ts';
 import type { HostProbeOptions, MemberState } from './agent.ts';
@@ -37,7 +37,7 @@ export async function probeFleet(
   const search = plan.allAtOnce && agents.length > 1 ? sharedStorageStep(agents) : undefined;
   const probes = (plan.allAtOnce ? ['all disks'] : agents.map(({ host }) => host)).map((name) => ({
     phase: `probing ${name}`,
-    aboutS: usualProbeS(plan.probe),
+    aboutS: expectedProbeS(plan.probe),
   }));
   progress.plan([trips, search, ...probes].filter((step) => step !== undefined));
   if (trips) progress.begin(trips);
@@ -46,7 +46,7 @@ export async function probeFleet(
   const storage = search && (await findSharedStorage(agents, path, environment));
   const hosts = plan.allAtOnce
     ? await Promise.all(agents.map((agent) => probeHost(agent, plan, environment, probes[0]!)))
-    : await oneAfterAnother(agents, members, plan, environment, probes);
+    : await probeSequentially(agents, members, plan, environment, probes);
   return { hosts, ...links, sharedStorage: storage };
 }
 
@@ -73,13 +73,13 @@ export async function probeHost(
 }
 
 /** Interval between leader checks during a probe. */
-const WATCH_MS = 1_000;
+const LEADER_POLL_MS = 1_000;
 
 /**
  * Checks the leader before each probe and once per second during it. If the leader changes, the remaining hosts are
  * skipped.
  */
-async function oneAfterAnother(
+async function probeSequentially(
   agents: readonly Agent[],
   members: ReadonlyMap<Agent, MemberState>,
   plan: FleetPlan,
@@ -101,7 +101,7 @@ async function oneAfterAnother(
   const ask = (agent: Agent): Promise<MemberState> =>
     agent.call('member', { path }).catch((error: unknown) => ({ unreadable: errorMessage(error) }));
   /** Returns the cluster's problem, or undefined if it is healthy. */
-  const trouble = async (): Promise<string | undefined> => {
+  const checkCluster = async (): Promise<string | undefined> => {
     for (const agent of watched) {
       const first = await ask(agent);
       // Retry once, because a single response may be late on a busy host.
@@ -115,7 +115,7 @@ async function oneAfterAnother(
   const hosts: MeasuredHost[] = [];
   let stopped: string | undefined;
   for (const [i, agent] of agents.entries()) {
-    stopped ??= await trouble();
+    stopped ??= await checkCluster();
     if (stopped !== undefined) {
       hosts.push({ host: agent.host, error: `${stopped}; repair the cluster first` });
       continue;
@@ -123,12 +123,12 @@ async function oneAfterAnother(
     const watching = { isOver: false };
     const watch = async (): Promise<string | undefined> => {
       while (!watching.isOver && watched.length > 0) {
-        const found = await trouble();
+        const found = await checkCluster();
         if (found !== undefined) {
           await agent.call('stop', {}).catch(() => undefined);
           return found;
         }
-        await pause(clock, WATCH_MS);
+        await pause(clock, LEADER_POLL_MS);
       }
       return undefined;
     };

@@ -21,9 +21,9 @@ export interface Round {
  * Source: assumed; two writers on a shared device get about half each. A smaller slowdown may be the network or the
  * hypervisor.
  */
-const SLOWER = 1.5;
+const MIN_SLOWDOWN_FACTOR = 1.5;
 /** Source: assumed; smaller differences are CPU noise. */
-const SLOWER_MS = 0.2;
+const MIN_SLOWDOWN_MS = 0.2;
 
 /** The pairs of hosts that slow each other down, each in both directions and in most rounds. */
 export function sharedStorage(hosts: readonly string[], rounds: readonly Round[]): [string, string][] {
@@ -39,38 +39,38 @@ function slows(writer: string, host: string, rounds: readonly Round[]): boolean 
   const quiet = rounds.flatMap(({ quietMs }) => quietMs[host] ?? []);
   const busy = rounds.flatMap(({ busyMs }) => busyMs[writer]?.[host] ?? []);
   if (quiet.length === 0 || busy.length === 0) return false;
-  const usualMs = median(quiet);
-  const isSlower = (ms: number): boolean => ms > usualMs * SLOWER && ms - usualMs > SLOWER_MS;
+  const baselineMs = median(quiet);
+  const isSlower = (ms: number): boolean => ms > baselineMs * MIN_SLOWDOWN_FACTOR && ms - baselineMs > MIN_SLOWDOWN_MS;
   // Tolerate one noisy round, in either direction.
   return (
     isSlower(median(busy)) &&
     busy.filter(isSlower).length >= busy.length - 1 &&
-    median(busy) > Math.max(...trimmed(quiet))
+    median(busy) > Math.max(...withoutMax(quiet))
   );
 }
 
 /** Drops the largest value if there are at least three. */
-function trimmed(values: readonly number[]): readonly number[] {
+function withoutMax(values: readonly number[]): readonly number[] {
   return values.length < 3 ? values : [...values].sort((a, b) => a - b).slice(0, -1);
 }
 
 const ROUNDS = 4;
 /** Time for the storage queues to settle after heavy writes start or stop. */
 const SETTLE_MS = 300;
-const LEAST_TURN_MS = 1_500;
-const MOST_TURN_MS = 4_000;
+const MIN_TURN_MS = 1_500;
+const MAX_TURN_MS = 4_000;
 /** A turn should be long enough for this many fsyncs. */
 const SYNCS_PER_TURN = 12;
 
-const SEARCHING = 'checking for shared storage';
+const PROGRESS_LABEL = 'checking for shared storage';
 
-function turnsOf(agents: readonly Agent[]): number {
+function countTurns(agents: readonly Agent[]): number {
   return ROUNDS * (agents.length + 1);
 }
 
 /** The estimate assumes fast disks. An extra initial turn calibrates the turn length. */
 export function sharedStorageStep(agents: readonly Agent[]): Step {
-  return { phase: SEARCHING, aboutS: ((turnsOf(agents) + 1) * (LEAST_TURN_MS + SETTLE_MS)) / 1_000 };
+  return { phase: PROGRESS_LABEL, aboutS: ((countTurns(agents) + 1) * (MIN_TURN_MS + SETTLE_MS)) / 1_000 };
 }
 
 /** Returns undefined if the check failed or was interrupted. */
@@ -90,24 +90,24 @@ export async function findSharedStorage(
   };
   try {
     await Promise.all(agents.map((agent) => agent.call('beginTurns', { path })));
-    const first = await medians(LEAST_TURN_MS);
-    const turnMs = Math.min(MOST_TURN_MS, Math.max(LEAST_TURN_MS, SYNCS_PER_TURN * Math.max(...Object.values(first))));
-    const turns = turnsOf(agents);
+    const first = await medians(MIN_TURN_MS);
+    const turnMs = Math.min(MAX_TURN_MS, Math.max(MIN_TURN_MS, SYNCS_PER_TURN * Math.max(...Object.values(first))));
+    const turns = countTurns(agents);
     const startMs = clock.nowMs();
-    const tell = (done: number): void =>
+    const reportProgress = (done: number): void =>
       progress.update({
-        phase: SEARCHING,
+        phase: PROGRESS_LABEL,
         elapsedS: (clock.nowMs() - startMs) / 1_000,
         leftS: ((turns - done) * (turnMs + SETTLE_MS)) / 1_000,
       });
     const rounds: Round[] = [];
     for (let i = 0; i < ROUNDS; i++) {
       if (signal.aborted) return undefined;
-      tell(i * (agents.length + 1));
+      reportProgress(i * (agents.length + 1));
       const quietMs = await medians(turnMs);
       const busyMs: Record<string, Record<string, number>> = {};
       for (const [j, writer] of agents.entries()) {
-        tell(i * (agents.length + 1) + j + 1);
+        reportProgress(i * (agents.length + 1) + j + 1);
         await writer.call('setHeavy', { isOn: true });
         busyMs[writer.host] = await medians(turnMs);
         await writer.call('setHeavy', { isOn: false });

@@ -12,11 +12,11 @@ import { gzip } from 'node:zlib';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { connectAgent, type Agent } from './channel.ts';
-import { ownName, SHELL_FUNCTIONS } from '../host/own-folder.ts';
-import { AS_OWNER } from '../probe/index.ts';
+import { tempDirectoryName, SHELL_FUNCTIONS } from '../host/temp-directory.ts';
+import { RUN_AS_OWNER_HINT } from '../probe/index.ts';
 
 /** The compressed executable that is sent to the hosts. */
-export interface Program {
+export interface AgentExecutable {
   readonly zipped: Buffer;
   readonly sha256: string;
   /** The target platform, in the format of `uname -sm`. */
@@ -48,7 +48,7 @@ const SCRIPT = [
 ].join('; ');
 
 export interface SshOptions {
-  readonly program: Program;
+  readonly program: AgentExecutable;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Runs the agent as root, with sudo. */
@@ -57,17 +57,17 @@ export interface SshOptions {
 
 const ELF = Buffer.from('\x7fELF', 'latin1');
 /** `e_machine` in the header of an ELF file. Source: elf(5). */
-const MACHINES: Readonly<Record<number, string>> = { 62: 'Linux x86_64', 183: 'Linux aarch64' };
+const ELF_PLATFORMS: Readonly<Record<number, string>> = { 62: 'Linux x86_64', 183: 'Linux aarch64' };
 
 /** Reads and compresses the executable once for all hosts. */
-export async function readProgram(path: string): Promise<Program> {
+export async function readExecutable(path: string): Promise<AgentExecutable> {
   let bytes: Buffer;
   try {
     bytes = await readFile(path);
   } catch (error) {
     throw new OperationError(`cannot read the executable for the hosts: ${errorMessage(error)}`);
   }
-  const machine = bytes.subarray(0, 4).equals(ELF) ? MACHINES[bytes.readUInt16LE(18)] : undefined;
+  const machine = bytes.subarray(0, 4).equals(ELF) ? ELF_PLATFORMS[bytes.readUInt16LE(18)] : undefined;
   if (machine === undefined)
     throw new UsageError(`${path} is not a Linux executable: build one with npm run build:executable`);
   return {
@@ -80,7 +80,13 @@ export async function readProgram(path: string): Promise<Program> {
 /** Throws OperationError with the message from ssh or the host. */
 export async function startOverSsh(host: string, options: SshOptions): Promise<Agent> {
   const { program, clock, signal, sudo } = options;
-  const words = [program.zipped.length, program.sha256, `"${program.machine}"`, '"$SSH_CONNECTION"', ownName('work')];
+  const words = [
+    program.zipped.length,
+    program.sha256,
+    `"${program.machine}"`,
+    '"$SSH_CONNECTION"',
+    tempDirectoryName('work'),
+  ];
   const command = `${sudo ? 'sudo -n ' : ''}sh -c '${SCRIPT}' sh ${words.join(' ')}`;
   // Disable prompts, which would hang because several hosts are contacted at once.
   const settings = ['BatchMode=yes', 'ConnectTimeout=15', 'ServerAliveInterval=5', 'ServerAliveCountMax=3'];
@@ -98,7 +104,7 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
     host,
     child,
     clock,
-    explain: (stderr, exitCode) => explained(host, stderr, exitCode),
+    explain: (stderr, exitCode) => describeSshFailure(host, stderr, exitCode),
     onText: (line) => {
       // The address that ssh connected to, as the host sees it.
       address = /^etcdmark-agent \S+ \d+ (\S+) \d+$/.exec(line)?.[1] ?? address;
@@ -113,7 +119,7 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
   const call: Agent['call'] = (...args) =>
     agent.call(...args).catch((error: unknown) => {
       // The agent does not know how it was started.
-      if (!sudo && error instanceof Error) error.message = error.message.replace(AS_OWNER, 'add --sudo');
+      if (!sudo && error instanceof Error) error.message = error.message.replace(RUN_AS_OWNER_HINT, 'add --sudo');
       throw error;
     });
   return { ...agent, call, address };
@@ -128,14 +134,14 @@ const HINTS: readonly (readonly [RegExp, (host: string) => string])[] = [
   [/Connection refused|timed out|No route to host/, (host) => `check that the host is up, and try: ssh ${host} true`],
 ];
 
-function explained(host: string, stderr: string, exitCode: number | null): string {
+function describeSshFailure(host: string, stderr: string, exitCode: number | null): string {
   if (exitCode !== null && exitCode < 0) return 'ssh not found: install the OpenSSH client';
   const lines = stderr.split('\n').map((line) => line.trim());
   const own = lines.findLast((line) => line.startsWith('etcdmark: '));
   if (own !== undefined) return own.slice('etcdmark: '.length);
-  const [said, hint] = HINTS.flatMap(([pattern, text]) => {
+  const [errorLine, hint] = HINTS.flatMap(([pattern, text]) => {
     const line = lines.findLast((one) => pattern.test(one));
     return line === undefined ? [] : [[line, text(host)] as const];
   })[0] ?? [lines.findLast((line) => line !== ''), `try: ssh ${host} true`];
-  return `${said === undefined ? 'connection closed' : said.replace(/\.$/, '')}: ${hint}`;
+  return `${errorLine === undefined ? 'connection closed' : errorLine.replace(/\.$/, '')}: ${hint}`;
 }

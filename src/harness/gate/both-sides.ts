@@ -3,22 +3,28 @@ import { dirname } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage } from '../../common/base/errors.ts';
 import { DataDirectoryError, fullVolume, startTarget, type Target, type TargetSpec } from '../cluster/index.ts';
-import { latencyOfBuckets } from '../results/run/buckets.ts';
+import { latencyFromBuckets } from '../results/run/buckets.ts';
 import type { Snapshot } from '../results/run/index.ts';
 import { SIDES, type Side } from '../results/gate.ts';
-import { faultOfAnswers, faultOfSyncs, faultsOfMember, type Fault, type SideFault } from '../judge/gate/faults.ts';
+import {
+  findResponseFault,
+  findSkippedFsyncs,
+  findMemberFaults,
+  type Fault,
+  type SideFault,
+} from '../judge/gate/faults.ts';
 import {
   SliceTarget,
   startRestored,
   TargetFailure,
-  timeUpkeep,
+  timeMaintenance,
   type Observer,
   type Slice,
   type SliceLoads,
-  type Upkeep,
+  type MaintenanceTimes,
 } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
-import { syncsOf } from './figures.ts';
+import { countWalFsyncs } from './figures.ts';
 import type { GatePlan } from './scenarios.ts';
 
 export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
@@ -41,9 +47,9 @@ export class SideFailure extends Error {
 }
 
 /** Extracts the side failures from an error, and rethrows any other error. */
-export function sideFailuresOf(error: unknown): SideFailure[] {
+export function extractSideFailures(error: unknown): SideFailure[] {
   if (error instanceof SideFailure) return [error];
-  if (error instanceof AggregateError) return error.errors.flatMap(sideFailuresOf);
+  if (error instanceof AggregateError) return error.errors.flatMap(extractSideFailures);
   throw error;
 }
 
@@ -55,11 +61,11 @@ export class SideLog {
   readonly warnings: string[] = [];
   readonly faults: SideFault[] = [];
   /** Members that expose no disk metrics. */
-  readonly unseen = new Set<string>();
+  readonly membersWithoutMetrics = new Set<string>();
 }
 
 /** Called before a workload runs. Returns a function that starts observing the side at the workload's start time. */
-export type ObserverOf = (target: SliceTarget, side: Side) => Promise<(startMs: number) => Observer>;
+export type ObserverFactory = (target: SliceTarget, side: Side) => Promise<(startMs: number) => Observer>;
 
 export class BothSides {
   /** The first side is started, prepared and loaded slightly before the second. */
@@ -67,7 +73,7 @@ export class BothSides {
   private readonly options: SideOptions;
   private readonly log: SideLog;
   private readonly running = new Map<Side, SliceTarget>();
-  private readonly upkeep: Partial<Record<Side, Upkeep>> = {};
+  private readonly upkeep: Partial<Record<Side, MaintenanceTimes>> = {};
 
   constructor(options: SideOptions, log: SideLog, order: readonly Side[] = SIDES) {
     this.options = options;
@@ -118,16 +124,16 @@ export class BothSides {
     seed: number,
     streamsLists = false,
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
-    const send = await this.blame(side, () =>
+    const send = await this.attributeFailure(side, () =>
       this.of(side).prepare(loads, profile, seed, this.options.signal, streamsLists),
     );
-    return (startMs, observer) => this.blame(side, () => send(startMs, observer));
+    return (startMs, observer) => this.attributeFailure(side, () => send(startMs, observer));
   }
 
   async supportRangeStream(): Promise<boolean> {
     const { clock } = this.options;
     const { baseline, candidate } = await this.each((side) =>
-      this.blame(side, () => this.of(side).supportsRangeStream(clock)),
+      this.attributeFailure(side, () => this.of(side).supportsRangeStream(clock)),
     );
     return baseline && candidate;
   }
@@ -138,14 +144,14 @@ export class BothSides {
    */
   check(side: Side, slice: Slice, { isKept = false } = {}): Slice {
     this.options.signal.throwIfAborted();
-    const found = faultOfAnswers(slice);
+    const found = findResponseFault(slice);
     const fault: Fault | undefined = isKept && found?.kind === 'unserved' ? { ...found, kind: 'errors' } : found;
     if (fault !== undefined && fault.kind !== 'errors') throw new SideFailure(side, fault);
     const faults = fault === undefined ? [] : [fault];
     for (const { name, walFsync, backendCommit, values } of slice.use.members) {
-      if (walFsync === undefined) this.log.unseen.add(`${name} of the ${side}`);
-      const calls = [walFsync, backendCommit].flatMap((times) => (times ? latencyOfBuckets(times) : []));
-      faults.push(...faultsOfMember(name, calls, values.leaderChanges));
+      if (walFsync === undefined) this.log.membersWithoutMetrics.add(`${name} of the ${side}`);
+      const calls = [walFsync, backendCommit].flatMap((times) => (times ? latencyFromBuckets(times) : []));
+      faults.push(...findMemberFaults(name, calls, values.leaderChanges));
     }
     // All members see the same election, so count each type of fault once.
     this.log.faults.push(...new Map(faults.map((one) => [one.kind, { ...one, side }])).values());
@@ -154,19 +160,19 @@ export class BothSides {
 
   /** Throws SideFailure if the candidate skipped WAL fsyncs that the baseline performed. */
   checkSyncs({ baseline, candidate }: Readonly<Record<Side, Slice>>, profile: Profile): void {
-    const fault = faultOfSyncs(syncsOf(baseline, profile), syncsOf(candidate, profile));
+    const fault = findSkippedFsyncs(countWalFsyncs(baseline, profile), countWalFsyncs(candidate, profile));
     if (fault !== undefined) throw new SideFailure('candidate', fault);
   }
 
-  async blame<T>(side: Side, action: () => Promise<T>): Promise<T> {
+  async attributeFailure<T>(side: Side, action: () => Promise<T>): Promise<T> {
     try {
       return await action();
     } catch (error) {
       if (!(error instanceof TargetFailure)) throw error;
       const full = fullVolume(this.running.get(side)?.target);
       if (full !== undefined) throw full;
-      const hasEnded = this.running.get(side)?.target.failure() !== undefined;
-      if (hasEnded) throw new SideFailure(side, { id: 'ended', kind: 'broken', message: error.message });
+      const hasExited = this.running.get(side)?.target.failure() !== undefined;
+      if (hasExited) throw new SideFailure(side, { id: 'ended', kind: 'broken', message: error.message });
       throw new SideFailure(side, { id: 'no-service', kind: 'unserved', message: error.message });
     }
   }
@@ -175,7 +181,7 @@ export class BothSides {
    * Returns a directory on the disk that both sides use. Undefined if their data roots differ, because the disks may then be the
    * change under test.
    */
-  sharedFolder(): string | undefined {
+  sharedDirectory(): string | undefined {
     const { baseline, candidate } = this.options;
     if (baseline.kind === 'endpoints' || candidate.kind === 'endpoints') return undefined;
     const dataDir = this.running.get('baseline')?.target.members[0]?.dataDir;
@@ -187,7 +193,7 @@ export class BothSides {
     const { [side]: spec, plan } = this.options;
     if (plan.backup === undefined || spec.kind === 'endpoints') return;
     try {
-      this.upkeep[side] ??= await timeUpkeep(spec, plan.backup, this.options);
+      this.upkeep[side] ??= await timeMaintenance(spec, plan.backup, this.options);
     } catch (error) {
       if (error instanceof DataDirectoryError) throw error;
       throw new SideFailure(side, { id: 'bad-backup', kind: 'unserved', message: errorMessage(error) });

@@ -4,16 +4,16 @@ import {
   isAllocation,
   isCpuTime,
   isMemory,
-  isOfStage,
+  isClusterMetric,
   metricOf,
-  STAGE_METRICS,
+  CLUSTER_METRICS,
   type MetricName,
 } from '../judge/gate/metrics.ts';
 import { formatBytes } from '../results/run/index.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 
 /** A part of the gate's plan, and the metrics that measure it. */
-interface Subject {
+interface CoverageItem {
   readonly text: string;
   readonly includes: (metric: MetricName) => boolean;
 }
@@ -28,17 +28,17 @@ export function coverageNotes(
   const limited = results
     .filter(({ obstacle }) => obstacle === 'generator')
     .map(({ metric }) => scenarioOf.get(metric));
-  const subjects: Subject[] = [
+  const subjects: CoverageItem[] = [
     ...plan.scenarios.map((each) => ({
       text: each.subject,
       includes: (key: MetricName) => !limited.includes(each) && key !== 'startMs' && scenarioOf.get(key) === each,
     })),
-    ...stageSubjects(plan, measured),
+    ...clusterCoverageItems(plan, measured),
     { text: 'CPU time', includes: isCpuTime },
     { text: 'allocations', includes: isAllocation },
     { text: 'memory', includes: isMemory },
   ];
-  const strictestAction = ({ includes }: Subject): MetricResult['action'] | undefined =>
+  const strictestAction = ({ includes }: CoverageItem): MetricResult['action'] | undefined =>
     (['fail', 'warn'] as const).find((action) => measured.some((one) => one.action === action && includes(one.metric)));
   const textsWith = (action: MetricResult['action'] | undefined): string[] =>
     subjects.filter((subject) => strictestAction(subject) === action).map(({ text }) => text);
@@ -53,13 +53,16 @@ export function coverageNotes(
   ];
 }
 
-function stageSubjects({ stage }: GatePlan, measured: readonly Pick<MetricResult, 'metric' | 'action'>[]): Subject[] {
+function clusterCoverageItems(
+  { stage }: GatePlan,
+  measured: readonly Pick<MetricResult, 'metric' | 'action'>[],
+): CoverageItem[] {
   if (stage === undefined) return [];
   const deciding = measured.filter(({ action }) => action === 'fail').map(({ metric }) => metric);
-  if (!deciding.some(isOfStage)) return [{ text: stage.subject, includes: isOfStage }];
-  const others = Object.keys(STAGE_METRICS).filter((key) => !deciding.includes(key));
+  if (!deciding.some(isClusterMetric)) return [{ text: stage.subject, includes: isClusterMetric }];
+  const others = Object.keys(CLUSTER_METRICS).filter((key) => !deciding.includes(key));
   return [
-    { text: `${stage.subject} (empty database)`, includes: isOfStage },
+    { text: `${stage.subject} (empty database)`, includes: isClusterMetric },
     ...others.map((key) => ({ text: `“${metricOf(key).name}”`, includes: (metric: MetricName) => metric === key })),
   ];
 }

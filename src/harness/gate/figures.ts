@@ -1,32 +1,32 @@
 /** Extracts the gate's metrics from a slice: one short run of a scenario on one side. */
 import type { Clock } from '../../common/base/clock.ts';
-import { addBuckets, latencyOfBuckets } from '../results/run/buckets.ts';
+import { addBuckets, latencyFromBuckets } from '../results/run/buckets.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
 import type { Syncs } from '../judge/gate/faults.ts';
 import type { METRICS, MetricName } from '../judge/gate/metrics.ts';
 import type { Slice, SliceTarget } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import { slowShare } from './tail.ts';
-import { LOADED_SHARE } from './turns.ts';
+import { DUTY_CYCLE } from './turns.ts';
 
-type Figure = number | undefined;
-export type Figures<Name extends MetricName = MetricName> = Partial<Record<Name, Figure>>;
+type MetricValue = number | undefined;
+export type MetricValues<Name extends MetricName = MetricName> = Partial<Record<Name, MetricValue>>;
 /** Extracts metrics from a slice. `other` is the matching slice from the other side. */
-export type FiguresOf<Name extends MetricName = MetricName> = (slice: Slice, other: Slice) => Figures<Name>;
+export type MetricExtractor<Name extends MetricName = MetricName> = (slice: Slice, other: Slice) => MetricValues<Name>;
 
 /**
  * The default scenarios in run order, with their metrics. The write scenarios come late, because they leave the faster side with
  * more history and higher memory use.
  */
-export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
+export const DEFAULT_EXTRACTORS: ReadonlyMap<string, MetricExtractor> = new Map<
   string,
-  FiguresOf<keyof typeof METRICS | 'generatorCpuShare'>
+  MetricExtractor<keyof typeof METRICS | 'generatorCpuShare'>
 >([
   [
     'gate/reads',
     (slice, other) => ({
       readP50Ms: p50(slice, 'get pods'),
-      slowReadShare: tailOf(slice, other, 'get pods'),
+      slowReadShare: slowRequestShare(slice, other, 'get pods'),
       serializableReadP50Ms: p50(slice, 'serializable get pods'),
       listP50Ms: p50(slice, 'list pods'),
       keysOnlyP50Ms: p50(slice, 'list-keys pods'),
@@ -35,7 +35,7 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
         ? {
             cpuMsPerPage: per(slice.use.cpuMs, slice.total.completed),
             memoryBytes: slice.use.rssBytes,
-            ...heapFigures(slice, 'Page'),
+            ...allocationMetrics(slice, 'Page'),
           }
         : {}),
     }),
@@ -45,7 +45,7 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
     (slice) => ({
       watchP50Ms: slice.deliveryMs.p50,
       cpuMsPerChange: per(slice.use.cpuMs, slice.total.completed),
-      ...heapFigures(slice, 'Change'),
+      ...allocationMetrics(slice, 'Change'),
       updateP50Ms: p50(slice, 'update pods'),
       deleteP50Ms: p50(slice, 'delete jobs'),
       leasedWriteP50Ms: p50(slice, 'create events'),
@@ -74,7 +74,7 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
         peerBytesPerWrite: per(use.peerBytes, completed),
         writeP50Ms: responseMs?.p50,
         writeP99Ms: responseMs?.p99,
-        slowWriteShare: tailOf(slice, other, 'update pods'),
+        slowWriteShare: slowRequestShare(slice, other, 'update pods'),
       };
     },
   ],
@@ -83,7 +83,7 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
     'gate/many-readers',
     (slice) => ({
       crowdedReadP50Ms: p50(slice, 'range'),
-      ...heapFigures(slice, 'Read'),
+      ...allocationMetrics(slice, 'Read'),
       cpuMsPerRead: per(slice.use.cpuMs, slice.total.completed),
     }),
   ],
@@ -96,7 +96,7 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
   ],
 ]);
 
-type Probe = (side: SliceTarget, clock: Clock, hasRunningSide: boolean) => Promise<Figures<keyof typeof METRICS>>;
+type Probe = (side: SliceTarget, clock: Clock, hasRunningSide: boolean) => Promise<MetricValues<keyof typeof METRICS>>;
 
 /** Extra measurements taken on each side after a scenario's workload. */
 export const PROBES: ReadonlyMap<string, Probe> = new Map<string, Probe>([
@@ -105,22 +105,22 @@ export const PROBES: ReadonlyMap<string, Probe> = new Map<string, Probe>([
   ['gate/compaction', async (side, _, hasRunningSide) => (hasRunningSide ? {} : side.compactedSizes())],
 ]);
 
-function tailOf(slice: Slice, other: Slice, kind: string): Figure {
+function slowRequestShare(slice: Slice, other: Slice, kind: string): MetricValue {
   return slowShare(slice.operations[kind]?.serviceMs.sorted, other.operations[kind]?.serviceMs.sorted);
 }
 
-export function streamedListFigures(slice: Slice): Figures<keyof typeof METRICS> {
+export function streamedListMetrics(slice: Slice): MetricValues<keyof typeof METRICS> {
   return { streamedListP50Ms: p50(slice, 'list pods') };
 }
 
-export function writeCosts(slice: Slice): Record<string, Figure> {
-  return { cpuMsPerWrite: per(slice.use.cpuMs, slice.total.completed), ...heapFigures(slice, 'Write') };
+export function writeCosts(slice: Slice): Record<string, MetricValue> {
+  return { cpuMsPerWrite: per(slice.use.cpuMs, slice.total.completed), ...allocationMetrics(slice, 'Write') };
 }
 
-export function writeRate({ durationMs, total, generatorCpuShare }: Slice): Record<string, Figure> {
+export function writeRate({ durationMs, total, generatorCpuShare }: Slice): Record<string, MetricValue> {
   return {
-    maxRatePerS: per(total.completed, (LOADED_SHARE * durationMs) / 1_000),
-    generatorCpuShare: shareOfTime(generatorCpuShare, LOADED_SHARE),
+    maxRatePerS: per(total.completed, (DUTY_CYCLE * durationMs) / 1_000),
+    generatorCpuShare: shareOfTime(generatorCpuShare, DUTY_CYCLE),
   };
 }
 
@@ -130,18 +130,18 @@ export function writeRate({ durationMs, total, generatorCpuShare }: Slice): Reco
  */
 const MIN_REQUESTS_FOR_HEAP = 400;
 
-export function figuresOfProfile(name: string, withMemory: boolean): FiguresOf {
+export function customProfileExtractor(name: string, withMemory: boolean): MetricExtractor {
   return (slice) => ({
     ...Object.fromEntries(Object.keys(slice.operations).map((kind) => [`${name}.${kind}.p50Ms`, p50(slice, kind)])),
     [`${name}.p99Ms`]: slice.total.responseMs.p99,
     [`${name}.watchP50Ms`]: slice.deliveryMs.p50,
     [`${name}.cpuMsPerRequest`]: per(slice.use.cpuMs, slice.total.completed),
-    ...(slice.total.scheduled >= MIN_REQUESTS_FOR_HEAP && heapFigures(slice, 'Request', `${name}.`)),
+    ...(slice.total.scheduled >= MIN_REQUESTS_FOR_HEAP && allocationMetrics(slice, 'Request', `${name}.`)),
     [`${name}.memoryBytes`]: withMemory ? slice.use.rssBytes : undefined,
   });
 }
 
-function heapFigures({ use, total }: Slice, request: string, prefix = ''): Record<string, Figure> {
+function allocationMetrics({ use, total }: Slice, request: string, prefix = ''): Record<string, MetricValue> {
   return {
     [`${prefix}allocationsPer${request}`]: per(use.allocations, total.completed),
     [`${prefix}allocatedBytesPer${request}`]: per(use.allocatedBytes, total.completed),
@@ -152,7 +152,7 @@ function heapFigures({ use, total }: Slice, request: string, prefix = ''): Recor
  * Drops the values that cannot be compared. For a running cluster, kernel counters are unavailable, memory depends on earlier
  * activity, and other clients cause allocations too. A server that is not written in Go reports no allocations.
  */
-export function comparable(slice: Slice, other: Slice, hasRunningSide: boolean): Slice {
+export function dropIncomparable(slice: Slice, other: Slice, hasRunningSide: boolean): Slice {
   const lacksAllocations = hasRunningSide || other.use.allocations === undefined;
   const use = {
     ...slice.use,
@@ -171,11 +171,11 @@ export const DISK_HISTOGRAMS = [
 export function slowestMember(
   slices: readonly Slice[],
   histogram: 'walFsync' | 'backendCommit',
-): { name: string; p99Ms: Figure } | undefined {
+): { name: string; p99Ms: MetricValue } | undefined {
   const changes = slices.flatMap(({ use }) => use.members).filter((change) => change[histogram] !== undefined);
   const members = [...new Set(changes.map(({ name }) => name))].map((name) => {
     const own = changes.filter((change) => change.name === name).map((change) => change[histogram]!);
-    return { name, p99Ms: latencyOfBuckets(addBuckets(own)).p99 ?? undefined };
+    return { name, p99Ms: latencyFromBuckets(addBuckets(own)).p99 ?? undefined };
   });
   return members.sort((a, b) => (b.p99Ms ?? Infinity) - (a.p99Ms ?? Infinity))[0];
 }
@@ -184,20 +184,20 @@ export function slowestMember(
  * Returns the p50 service time, measured from the actual send. The generator can send up to 1 ms late, which would mask a change
  * in a fast request.
  */
-export function p50({ operations }: Slice, kind: string): Figure {
+export function p50({ operations }: Slice, kind: string): MetricValue {
   return operations[kind]?.serviceMs.p50;
 }
 
-export function writesOf({ operations }: Slice): number {
+export function countWrites({ operations }: Slice): number {
   const writing = Object.entries(operations).filter(([kind]) => /^(create|update|delete|put)\b/.test(kind));
   return sum(writing, ([, { completed }]) => completed);
 }
 
-export function syncsOf(slice: Slice, { sources }: Profile): Syncs {
+export function countWalFsyncs(slice: Slice, { sources }: Profile): Syncs {
   const isSerial = sum(sources, ({ arrivals }) => (arrivals.kind === 'closed' ? arrivals.clients : Infinity)) === 1;
-  return { writes: writesOf(slice), syncs: slice.use.walSyncs, isSerial };
+  return { writes: countWrites(slice), syncs: slice.use.walSyncs, isSerial };
 }
 
-function per(amount: number | undefined, count: number): Figure {
+function per(amount: number | undefined, count: number): MetricValue {
   return amount === undefined || count === 0 ? undefined : amount / count;
 }

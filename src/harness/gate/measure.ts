@@ -4,14 +4,14 @@ import type { TargetSpec } from '../cluster/index.ts';
 import { decide, isUndecided, type Decision } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type Pair, type Round } from '../results/gate.ts';
 import type { ProgressReporter } from '../results/progress.ts';
-import { isToBlame } from '../judge/gate/faults.ts';
-import { isOfStage, METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
+import { isCausedBySide } from '../judge/gate/faults.ts';
+import { isClusterMetric, METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
 import { failedMetrics } from '../judge/gate/ranking.ts';
-import { SideLog, sideFailuresOf } from './both-sides.ts';
+import { SideLog, extractSideFailures } from './both-sides.ts';
 import { coverageNotes } from './coverage.ts';
-import { explainPairs, explainRounds, mostExplainS, type Explained, type ExplainOptions } from './explain.ts';
-import { PairMeter } from './pairs.ts';
-import { RoundMeter } from './rounds.ts';
+import { explainPairs, explainRounds, maxExplainS, type ExplainResult, type ExplainOptions } from './explain.ts';
+import { PairRunner } from './pairs.ts';
+import { RoundRunner } from './rounds.ts';
 import { measurePairs, sourceScenarios, type Schedule } from './schedule.ts';
 
 export interface GateOptions extends ExplainOptions {
@@ -29,7 +29,7 @@ export interface GateMeasurement
   readonly decision: Decision;
   readonly coverage: readonly string[];
   readonly warnings: readonly string[];
-  readonly explained?: Explained | undefined;
+  readonly explained?: ExplainResult | undefined;
 }
 
 /** A smaller cluster cannot elect a new leader. */
@@ -37,7 +37,13 @@ const FAILOVER_MEMBERS = 3;
 /** Assumed: a busy host can make one start fail, but this many failed starts mean that the baseline is misconfigured. */
 const MAX_FIRST_STARTS = 3;
 /** These metrics are measured while no workload runs, so profiling a workload would not explain them. */
-const UNPROFILED: readonly MetricName[] = ['failoverMs', 'startMs', 'watchProgressMs', 'dbInUseBytes', 'dbSizeBytes'];
+const UNPROFILED_METRICS: readonly MetricName[] = [
+  'failoverMs',
+  'startMs',
+  'watchProgressMs',
+  'dbInUseBytes',
+  'dbSizeBytes',
+];
 
 /** Throws UsageError if the rules ask for a metric that a side cannot provide. */
 export function assertMeasurable(rules: readonly Rule[], sides: readonly TargetSpec[]): void {
@@ -59,7 +65,7 @@ export async function measureGate(options: GateOptions): Promise<GateMeasurement
       if (gate.pairs.length + gate.rounds.length === 0) throw signal.reason;
     });
     // Decide before profiling, so that the profiler cannot affect the verdict.
-    measured = gate.judged();
+    measured = gate.toMeasurement();
     if (options.mayExplain && !signal.aborted)
       measured = { ...measured, explained: await gate.explain(measured.decision) };
   } finally {
@@ -72,20 +78,20 @@ class Gate {
   readonly pairs: Pair[] = [];
   readonly rounds: Round[] = [];
   readonly log = new SideLog();
-  readonly pairMeter: PairMeter;
-  private readonly roundMeter: RoundMeter | undefined;
+  readonly pairMeter: PairRunner;
+  private readonly roundMeter: RoundRunner | undefined;
   private readonly options: GateOptions;
   private readonly startMs: number;
   /** Aborts profiling if it takes too long. */
-  private readonly overdue = new AbortController();
+  private readonly explainTimeout = new AbortController();
 
   constructor(options: GateOptions) {
     const { plan, clock, signal } = options;
-    this.options = { ...options, signal: AbortSignal.any([signal, this.overdue.signal]) };
+    this.options = { ...options, signal: AbortSignal.any([signal, this.explainTimeout.signal]) };
     this.startMs = clock.nowMs();
-    this.pairMeter = new PairMeter(this.options, this.log);
+    this.pairMeter = new PairRunner(this.options, this.log);
     const isJudged = this.stageRules().length > 0;
-    this.roundMeter = plan.stage && isJudged ? new RoundMeter(plan.stage, this.options, this.log) : undefined;
+    this.roundMeter = plan.stage && isJudged ? new RoundRunner(plan.stage, this.options, this.log) : undefined;
   }
 
   async measure(): Promise<void> {
@@ -97,8 +103,8 @@ class Gate {
     progress.plan([...(plan.scenarios.length > 0 ? [pairs] : []), ...(roundMeter ? [rounds] : [])]);
     if (plan.scenarios.length > 0) {
       progress.begin(pairs);
-      const wasServed = await this.measurePairs(pairs.aboutS);
-      if (!wasServed || (!isExhaustive && decide({ pairs: this.pairs }, this.rules()).verdict === 'fail')) return;
+      const wasMeasured = await this.measurePairs(pairs.aboutS);
+      if (!wasMeasured || (!isExhaustive && decide({ pairs: this.pairs }, this.rules()).verdict === 'fail')) return;
     }
     if (roundMeter === undefined) return;
     progress.begin(rounds);
@@ -106,19 +112,22 @@ class Gate {
     await this.measureRounds(roundMeter);
   }
 
-  judged(): GateMeasurement {
+  toMeasurement(): GateMeasurement {
     const { pairs, rounds, log } = this;
     const { plan, signal } = this.options;
-    const { scenarioOf, memberOf } = this.pairMeter;
+    const { scenarioOf, slowestMemberByMetric: memberOf } = this.pairMeter;
     const planned = { ...(plan.scenarios.length > 0 && { pairs }), ...(this.roundMeter && { rounds }) };
     const evidence = { ...planned, faults: log.faults, isCutShort: signal.aborted };
     const decision = decide(evidence, this.rules());
     const results = decision.results.map((result) => ({
       ...result,
       member: memberOf.get(result.metric),
-      profile: (isOfStage(result.metric) ? plan.stage : scenarioOf.get(result.metric))?.name,
+      profile: (isClusterMetric(result.metric) ? plan.stage : scenarioOf.get(result.metric))?.name,
     }));
-    const leftOut = [...plan.leftOut, ...[...log.unseen].map((member) => `the disk of ${member} (no metrics)`)];
+    const leftOut = [
+      ...plan.leftOut,
+      ...[...log.membersWithoutMetrics].map((member) => `the disk of ${member} (no metrics)`),
+    ];
     return {
       decision: { ...decision, results },
       durationS: this.elapsedS(),
@@ -133,18 +142,18 @@ class Gate {
   }
 
   /** Profiles the worst failed metric. Resolves with undefined if no metric that can be profiled has failed. */
-  async explain({ results }: Decision): Promise<Explained | undefined> {
+  async explain({ results }: Decision): Promise<ExplainResult | undefined> {
     const { options, pairMeter, roundMeter } = this;
-    const metric = failedMetrics(results).find((one) => !UNPROFILED.includes(one.metric))?.metric;
+    const metric = failedMetrics(results).find((one) => !UNPROFILED_METRICS.includes(one.metric))?.metric;
     if (metric === undefined) return undefined;
-    const totalS = mostExplainS(metric, options.plan);
+    const totalS = maxExplainS(metric, options.plan);
     const step = { phase: 'profiling the regression', aboutS: totalS, mayEndEarly: true };
     options.progress.plan([step]);
     options.progress.begin(step);
     options.progress.update({ phase: step.phase, elapsedS: 0, totalS });
-    const timer = options.clock.after(1_000 * totalS, () => this.overdue.abort());
+    const timer = options.clock.after(1_000 * totalS, () => this.explainTimeout.abort());
     try {
-      if (isOfStage(metric)) return await explainRounds(metric, roundMeter!, options);
+      if (isClusterMetric(metric)) return await explainRounds(metric, roundMeter!, options);
       const [scenario] = sourceScenarios(metric, options.plan.scenarios, pairMeter.scenarioOf);
       return await explainPairs(metric, scenario!, pairMeter, options);
     } finally {
@@ -153,15 +162,16 @@ class Gate {
   }
 
   /** Runs the planned rounds, and adds more while metrics are inconclusive and time remains. */
-  private async measureRounds(meter: RoundMeter): Promise<void> {
+  private async measureRounds(meter: RoundRunner): Promise<void> {
     const { plan, isExhaustive } = this.options;
     const { budgetS } = plan;
     const planned = meter.stage.rounds;
     for (let number = 1; ; number++) {
       const beforeS = this.elapsedS();
-      const tell = (): void => this.tell(`3-member clusters, round ${number} of ${Math.max(number, planned)}`);
-      tell();
-      const round = await this.served(() => meter.measure(number, tell), budgetS);
+      const reportRound = (): void =>
+        this.reportProgress(`3-member clusters, round ${number} of ${Math.max(number, planned)}`);
+      reportRound();
+      const round = await this.withRetries(() => meter.measure(number, reportRound), budgetS);
       if (round === undefined) return;
       this.rounds.push(round);
       const { verdict, results } = decide({ rounds: this.rounds }, this.stageRules());
@@ -183,8 +193,11 @@ class Gate {
       rules: () => this.rules(),
       elapsedS: () => this.elapsedS(),
       measure: (scenarios, number, { step, metrics }) => {
-        this.tell(`${number === 1 ? setup : ''}${step}, pair ${number}`);
-        return this.served(() => this.pairMeter.measure(scenarios, number, metrics.includes('failoverMs')), budgetS);
+        this.reportProgress(`${number === 1 ? setup : ''}${step}, pair ${number}`);
+        return this.withRetries(
+          () => this.pairMeter.measure(scenarios, number, metrics.includes('failoverMs')),
+          budgetS,
+        );
       },
     };
     return measurePairs(schedule, this.pairs);
@@ -194,24 +207,24 @@ class Gate {
     return (this.options.clock.nowMs() - this.startMs) / 1_000;
   }
 
-  private tell(phase: string): void {
+  private reportProgress(phase: string): void {
     this.options.progress.update({ phase, elapsedS: this.elapsedS(), totalS: this.options.plan.budgetS });
   }
 
   private rules(): readonly Rule[] {
-    const ofProfiles = [...this.pairMeter.scenarioOf.keys()].filter((key) => key.includes('.'));
-    return this.options.rulesFor([...METRIC_NAMES, ...ofProfiles]);
+    const customMetrics = [...this.pairMeter.scenarioOf.keys()].filter((key) => key.includes('.'));
+    return this.options.rulesFor([...METRIC_NAMES, ...customMetrics]);
   }
 
   private stageRules(): readonly Rule[] {
-    return this.options.rulesFor(METRIC_NAMES.filter(isOfStage));
+    return this.options.rulesFor(METRIC_NAMES.filter(isClusterMetric));
   }
 
   /**
    * Retries `measure` when a side fails to serve the workload. Resolves with undefined if the candidate is at fault, or if both
    * sides have failed and time is up.
    */
-  private async served<T>(measure: () => Promise<T>, untilS: number): Promise<T | undefined> {
+  private async withRetries<T>(measure: () => Promise<T>, untilS: number): Promise<T | undefined> {
     const { signal } = this.options;
     const { faults, warnings, versions } = this.log;
     for (;;) {
@@ -219,14 +232,14 @@ class Gate {
         return await measure();
       } catch (error) {
         signal.throwIfAborted();
-        const failures = sideFailuresOf(error);
+        const failures = extractSideFailures(error);
         faults.push(...failures.map(({ fault }) => fault));
-        const blamed = failures.find(({ fault }) => isToBlame(fault, faults));
+        const blamed = failures.find(({ fault }) => isCausedBySide(fault, faults));
         if (blamed?.fault.side === 'baseline') throw blamed;
         if (blamed !== undefined) return undefined;
-        const ofBaseline = failures.find(({ fault }) => fault.side === 'baseline');
+        const baselineFailure = failures.find(({ fault }) => fault.side === 'baseline');
         const attempts = faults.filter(({ side }) => side === 'baseline').length;
-        if (ofBaseline && versions.baseline === undefined && attempts >= MAX_FIRST_STARTS) throw ofBaseline;
+        if (baselineFailure && versions.baseline === undefined && attempts >= MAX_FIRST_STARTS) throw baselineFailure;
         const haveBothFailed = SIDES.every((side) =>
           faults.some((one) => one.side === side && one.kind === 'unserved'),
         );

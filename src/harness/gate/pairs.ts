@@ -4,21 +4,21 @@ import type { Random } from '../../common/base/random.ts';
 import { SIDES, type Pair, type Side } from '../results/gate.ts';
 import type { MetricName } from '../judge/gate/metrics.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../runner/index.ts';
-import { BothSides, type ObserverOf, type SideLog, type SideOptions } from './both-sides.ts';
-import { syncMs } from './disk-witness.ts';
-import { comparable, DISK_HISTOGRAMS, PROBES, slowestMember, type Figures } from './figures.ts';
+import { BothSides, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
+import { measureFsyncMs } from './fsync-sample.ts';
+import { dropIncomparable, DISK_HISTOGRAMS, PROBES, slowestMember, type MetricValues } from './figures.ts';
 import { PROFILER_FLAG } from './profiler.ts';
 import { measuresDisk, type Scenario } from './scenarios.ts';
 import { groupByStart } from './schedule.ts';
-import { inTurns, takesTurns } from './turns.ts';
+import { splitIntoTurns, takesTurns } from './turns.ts';
 
 export interface PairOptions extends SideOptions {
   readonly random: Random;
 }
 
-export class PairMeter {
+export class PairRunner {
   /** For each disk metric, the candidate's slowest member in the latest pair. */
-  readonly memberOf = new Map<MetricName, string>();
+  readonly slowestMemberByMetric = new Map<MetricName, string>();
   /** Maps each metric to the scenario that measured it. */
   readonly scenarioOf = new Map<MetricName, Scenario>();
   private readonly options: PairOptions;
@@ -56,7 +56,7 @@ export class PairMeter {
     const loads = random.below(2) === 0 ? this.loads : this.loads.toReversed();
     const figures: Record<Side, Record<MetricName, number>> = { baseline: {}, candidate: {} };
     const hasRunningSide = SIDES.some((side) => this.options[side].kind === 'endpoints');
-    const keep = (side: Side, scenario: Scenario, measured: Figures): void => {
+    const keep = (side: Side, scenario: Scenario, measured: MetricValues): void => {
       const own = definedOf(measured);
       Object.assign(figures[side], own);
       for (const metric of Object.keys(own)) this.scenarioOf.set(metric, scenario);
@@ -67,8 +67,8 @@ export class PairMeter {
       const first = group[0]!;
       const startMs = await sides.each((side) => this.restart(side, first));
       if (!hasRunningSide) for (const side of SIDES) keep(side, first, { startMs: startMs[side] });
-      const folder = sides.sharedFolder();
-      if (folder !== undefined) diskMs ??= await syncMs(clock, folder);
+      const folder = sides.sharedDirectory();
+      if (folder !== undefined) diskMs ??= await measureFsyncMs(clock, folder);
       for (const scenario of group) {
         if (scenario.streaming === 'required' && !(await this.streamsLists(scenario))) continue;
         const slices = await this.measureSlices(scenario, order, loads, seed);
@@ -76,9 +76,14 @@ export class PairMeter {
         for (const side of order) {
           if (measuresDisk(scenario)) writing[side].push(slices[side]);
           const other = side === 'baseline' ? slices.candidate : slices.baseline;
-          keep(side, scenario, scenario.figuresOf(comparable(slices[side], other, hasRunningSide), other));
+          keep(side, scenario, scenario.figuresOf(dropIncomparable(slices[side], other, hasRunningSide), other));
           const probe = PROBES.get(scenario.name);
-          if (probe) keep(side, scenario, await sides.blame(side, () => probe(sides.of(side), clock, hasRunningSide)));
+          if (probe)
+            keep(
+              side,
+              scenario,
+              await sides.attributeFailure(side, () => probe(sides.of(side), clock, hasRunningSide)),
+            );
         }
       }
     }
@@ -88,20 +93,21 @@ export class PairMeter {
       for (const [metric, histogram] of hasAllWrites ? DISK_HISTOGRAMS : []) {
         const slowest = slowestMember(writing[side], histogram);
         if (slowest?.p99Ms !== undefined) figures[side][metric] = slowest.p99Ms;
-        if (slowest && side === 'candidate') this.memberOf.set(metric, slowest.name);
+        if (slowest && side === 'candidate') this.slowestMemberByMetric.set(metric, slowest.name);
       }
-      if (withFailover) figures[side]['failoverMs'] = await sides.blame(side, () => sides.of(side).failOver(clock));
+      if (withFailover)
+        figures[side]['failoverMs'] = await sides.attributeFailure(side, () => sides.of(side).failOver(clock));
     }
     return { ...figures, diskMs };
   }
 
   /** Restarts both sides with the profiler enabled, and sends one slice that does not count toward the verdict. */
-  async repeat(scenario: Scenario, observerOf: ObserverOf): Promise<Record<Side, Slice>> {
+  async repeat(scenario: Scenario, createObserver: ObserverFactory): Promise<Record<Side, Slice>> {
     const { sides } = this;
     await sides.open();
     for (const side of SIDES) sides.of(side).target.data?.addFlags([PROFILER_FLAG]);
     await sides.each((side) => this.restart(side, { isOnEmpty: scenario.isOnEmpty ?? false }));
-    const observe = await sides.each((side) => observerOf(sides.of(side), side));
+    const observe = await sides.each((side) => createObserver(sides.of(side), side));
     return this.measureSlices({ ...scenario, launcher: undefined }, SIDES, this.loads, 0, (side, startMs) =>
       observe[side](startMs),
     );
@@ -115,13 +121,15 @@ export class PairMeter {
     const { sides } = this;
     const { plan, signal } = this.options;
     if (isOnEmpty) {
-      await sides.blame(side, () => sides.of(side).clear(launcher));
+      await sides.attributeFailure(side, () => sides.of(side).clear(launcher));
       return undefined;
     }
     const profiles = plan.scenarios.filter((one) => !one.isOnEmpty).map(({ profile }) => profile);
     const content = { databaseBytes: plan.databaseBytes, profiles };
     try {
-      return await sides.blame(side, () => sides.of(side).renew(this.loads[SIDES.indexOf(side)]!, content, signal));
+      return await sides.attributeFailure(side, () =>
+        sides.of(side).renew(this.loads[SIDES.indexOf(side)]!, content, signal),
+      );
     } catch (error) {
       // A partly filled database would differ from the other side's.
       await sides.close([side]);
@@ -146,7 +154,7 @@ export class PairMeter {
     const { profile, launcher } = scenario;
     const streamsLists = await this.streamsLists(scenario);
     const start = await sides.each((side) => {
-      const own = takesTurns(profile) && launcher === undefined ? inTurns(profile, side === order[0]) : profile;
+      const own = takesTurns(profile) && launcher === undefined ? splitIntoTurns(profile, side === order[0]) : profile;
       return sides.prepare(side, loads[SIDES.indexOf(side)]!, own, seed, streamsLists);
     });
     const send = async (side: Side, nowMs: number): Promise<Slice> => {

@@ -5,20 +5,20 @@ import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
 import type { Stack } from '../judge/gate/growth.ts';
 
-const OF_PROFILER = /^(runtime|net\/http)\/pprof\./;
+const PROFILER_FUNCTION = /^(runtime|net\/http)\/pprof\./;
 
 /**
  * Decodes a profile into stacks, excluding the profiler's own work. `measured` names the sample type to use as the cost, in the
  * file's unit. `counted` names the sample type that holds the sample count.
  */
-export function stacksOf(file: Uint8Array, measured: string, counted = measured): Stack[] {
+export function decodeStacks(file: Uint8Array, measured: string, counted = measured): Stack[] {
   const { stringTable, sampleType, sample, location, function: all } = decode(file);
-  const textOf = (index: number | bigint): string => stringTable.strings[Number(index)] ?? '';
-  const names = new Map(all.map(({ id, name }) => [id, textOf(name)]));
+  const lookUpString = (index: number | bigint): string => stringTable.strings[Number(index)] ?? '';
+  const names = new Map(all.map(({ id, name }) => [id, lookUpString(name)]));
   // A location has one line per inlined function, innermost first.
   const inlined = new Map(location.map(({ id, line }) => [id, line.map((one) => names.get(one.functionId) ?? '')]));
   const [costAt, samplesAt] = [measured, counted].map((name) =>
-    sampleType.findIndex(({ type }) => textOf(type) === name),
+    sampleType.findIndex(({ type }) => lookUpString(type) === name),
   );
   if (costAt === -1 || samplesAt === -1) throw notAProfile(`the /debug/pprof response has no "${measured}" samples`);
   let frames = 0;
@@ -35,7 +35,7 @@ export function stacksOf(file: Uint8Array, measured: string, counted = measured)
       cost: Number(value[costAt!] ?? 0),
       samples: Number(value[samplesAt!] ?? 0),
     }))
-    .filter(({ cost, functions }) => cost > 0 && !functions.some((name) => OF_PROFILER.test(name)));
+    .filter(({ cost, functions }) => cost > 0 && !functions.some((name) => PROFILER_FUNCTION.test(name)));
 }
 
 function decode(file: Uint8Array): Profile {
@@ -58,7 +58,7 @@ function tooLarge(): OperationError {
 }
 
 /** Encodes stacks with costs in nanoseconds as a file for `go tool pprof`. */
-export function fileOf(stacks: readonly Stack[], measured: string): Uint8Array {
+export function encodeProfile(stacks: readonly Stack[], measured: string): Uint8Array {
   const stringTable = new StringTable();
   const ids = new Map([...new Set(stacks.flatMap(({ functions }) => functions))].map((name, i) => [name, i + 1]));
   const profile = new Profile({

@@ -1,16 +1,16 @@
 /** Computes the metrics of one cluster round from the per-second data of the load generators and members. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
-import type { STAGE_METRICS } from '../judge/gate/metrics.ts';
+import type { CLUSTER_METRICS } from '../judge/gate/metrics.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { Round, Side } from '../results/gate.ts';
 import { largest, median, smallest, sum } from '../results/stats/index.ts';
 import type { SecondRecord, Slice } from '../runner/index.ts';
 import { measuredMs, type Profile } from '../workload/index.ts';
-import { p50, writesOf } from './figures.ts';
+import { p50, countWrites } from './figures.ts';
 
 /** The raw measurements of one side in one round. */
-export interface Watched {
+export interface RoundRecording {
   readonly slice: Slice;
   /** When the warm-up began. */
   readonly startMs: number;
@@ -31,49 +31,53 @@ interface Second {
 }
 
 /** Assumed: more keys than all jobs delete in a second, and far fewer than one lease holds. */
-const LEAST_EXPIRED_KEYS = 50;
+const MIN_EXPIRED_KEYS = 50;
 /** Assumed: a delay of up to this multiple of what both sides see is caused by the host. */
 const SHARED_STALL_FACTOR = 2;
 
-export function roundOf(watched: Readonly<Record<Side, Watched>>, profile: Profile): Round {
+export function summarizeRound(watched: Readonly<Record<Side, RoundRecording>>, profile: Profile): Round {
   const usualTailMs = smallest(Object.values(watched).map(({ slice }) => slice.total.serviceMs.p99 ?? Infinity));
   const stallMs = Math.max(DEFAULT_THRESHOLDS.slowApply.value, SHARED_STALL_FACTOR * usualTailMs);
   const [baseline, candidate] = [
-    secondsOf(watched.baseline, profile, stallMs),
-    secondsOf(watched.candidate, profile, stallMs),
+    splitIntoSeconds(watched.baseline, profile, stallMs),
+    splitIntoSeconds(watched.candidate, profile, stallMs),
   ];
   const hasMemory = Object.values(watched).every((one) => one.heapsBefore.length > 0 && one.heapsAfter.length > 0);
   return {
-    baseline: figuresOf(watched.baseline, baseline, candidate, hasMemory),
-    candidate: figuresOf(watched.candidate, candidate, baseline, hasMemory),
-    series: { baseline: seriesOf(baseline), candidate: seriesOf(candidate) },
+    baseline: computeRoundMetrics(watched.baseline, baseline, candidate, hasMemory),
+    candidate: computeRoundMetrics(watched.candidate, candidate, baseline, hasMemory),
+    series: { baseline: buildSeries(baseline), candidate: buildSeries(candidate) },
   };
 }
 
-function figuresOf(
-  { slice, readings, heapsBefore, heapsAfter }: Watched,
+function computeRoundMetrics(
+  { slice, readings, heapsBefore, heapsAfter }: RoundRecording,
   seconds: readonly Second[],
   others: readonly Second[],
   hasMemory: boolean,
 ): Round[Side] {
   const keptBytes = sum(heapsAfter, ({ bytes }) => bytes) - sum(heapsBefore, ({ bytes }) => bytes);
   // An expiry finishes in the second in which its keys disappear, or in the next.
-  const waitsMs = expiriesIn(seconds).map((at) => largest(seconds.slice(at, at + 2).map((one) => one.longestMs)));
+  const waitsMs = findExpiries(seconds).map((at) => largest(seconds.slice(at, at + 2).map((one) => one.longestMs)));
   return definedOf({
     replicatedWriteP50Ms: p50(slice, 'update deployments'),
     watchOpenP50Ms: p50(slice, 'watch deployments'),
     largeWriteP50Ms: p50(slice, 'update customresources'),
     expiryWaitMs: waitsMs.length === 0 ? undefined : median(waitsMs),
-    stalledMsPerMin: (60 * ownStallsMs(seconds, others)) / seconds.length,
+    stalledMsPerMin: (60 * unsharedStallMs(seconds, others)) / seconds.length,
     followerLagMs: lagMs(seconds, readings),
     replicatedWatchP50Ms: slice.deliveryMs.p50,
     clusterP99Ms: slice.total.serviceMs.p99,
-    keptBytesPerWrite: hasMemory && writesOf(slice) > 0 ? Math.max(0, keptBytes) / writesOf(slice) : undefined,
-  } satisfies Record<keyof typeof STAGE_METRICS, number | undefined>);
+    keptBytesPerWrite: hasMemory && countWrites(slice) > 0 ? Math.max(0, keptBytes) / countWrites(slice) : undefined,
+  } satisfies Record<keyof typeof CLUSTER_METRICS, number | undefined>);
 }
 
 /** Splits a round into seconds. A request counts as stalled if it took over `stallMs`. */
-function secondsOf({ slice, startMs, seconds, readings }: Watched, profile: Profile, stallMs: number): Second[] {
+function splitIntoSeconds(
+  { slice, startMs, seconds, readings }: RoundRecording,
+  profile: Profile,
+  stallMs: number,
+): Second[] {
   const [first, length] = [Math.ceil(profile.warmup / 1_000), Math.floor(measuredMs(profile) / 1_000)];
   const msPerRequest = measuredMs(profile) / Math.max(1, slice.total.scheduled);
   return Array.from({ length }, (_, i): Second => {
@@ -92,25 +96,25 @@ function secondsOf({ slice, startMs, seconds, readings }: Watched, profile: Prof
 }
 
 /** Sums the stalls that only this side had. A host or disk stall hits both sides within a second of each other. */
-function ownStallsMs(seconds: readonly Second[], others: readonly Second[]): number {
+function unsharedStallMs(seconds: readonly Second[], others: readonly Second[]): number {
   return sum(seconds, ({ stalledMs }, at) => {
     const sharedMs = sum(others.slice(Math.max(0, at - 1), at + 2), (other) => other.stalledMs);
     return stalledMs > SHARED_STALL_FACTOR * sharedMs ? stalledMs : 0;
   });
 }
 
-function valuesOf({ readings }: Pick<Second, 'readings'>, name: 'keys' | 'proposalsApplied' | 'rssBytes'): number[] {
+function readValues({ readings }: Pick<Second, 'readings'>, name: 'keys' | 'proposalsApplied' | 'rssBytes'): number[] {
   return readings.flatMap(({ values }) => values[name] ?? []);
 }
 
 /** Finds the seconds in which the members started deleting the keys of an expired lease. */
-function expiriesIn(seconds: readonly Second[]): number[] {
+function findExpiries(seconds: readonly Second[]): number[] {
   const expiries: number[] = [];
   let before = -Infinity;
   for (const [at, second] of seconds.entries()) {
-    const keys = valuesOf(second, 'keys');
+    const keys = readValues(second, 'keys');
     if (keys.length === 0) continue;
-    if (before - smallest(keys) >= LEAST_EXPIRED_KEYS && expiries.at(-1) !== at - 1) expiries.push(at);
+    if (before - smallest(keys) >= MIN_EXPIRED_KEYS && expiries.at(-1) !== at - 1) expiries.push(at);
     before = smallest(keys);
   }
   return expiries;
@@ -121,7 +125,7 @@ function expiriesIn(seconds: readonly Second[]): number[] {
  * a lower bound: a busy host scrapes members at different moments, and that offset must not count as lag.
  */
 function lagMs(seconds: readonly Second[], readings: readonly Reading[]): number | undefined {
-  const [all, times] = [valuesOf({ readings }, 'proposalsApplied'), readings.map(({ atMs }) => atMs)];
+  const [all, times] = [readValues({ readings }, 'proposalsApplied'), readings.map(({ atMs }) => atMs)];
   const msPerEntry = (largest(times) - smallest(times)) / (largest(all) - smallest(all));
   const behindMs = (last: Reading, first: Reading): number => {
     const entries = first.values.proposalsApplied! - last.values.proposalsApplied!;
@@ -140,10 +144,10 @@ function lagMs(seconds: readonly Second[], readings: readonly Reading[]): number
   return lagsMs.length > 0 && Number.isFinite(msPerEntry) ? sum(lagsMs) / lagsMs.length : undefined;
 }
 
-function seriesOf(seconds: readonly Second[]): Round['series'][Side] {
+function buildSeries(seconds: readonly Second[]): Round['series'][Side] {
   return {
     longestMs: seconds.map(({ longestMs }) => longestMs || null),
-    rssBytes: seconds.map((one) => largest(valuesOf(one, 'rssBytes'), 0) || null),
-    expiries: expiriesIn(seconds),
+    rssBytes: seconds.map((one) => largest(readValues(one, 'rssBytes'), 0) || null),
+    expiries: findExpiries(seconds),
   };
 }

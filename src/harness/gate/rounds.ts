@@ -4,13 +4,13 @@ import type { Reading } from '../cluster/metrics/readings.ts';
 import { SIDES, type Round, type Side } from '../results/gate.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type SecondRecord, type Slice } from '../runner/index.ts';
 import { measuredMs } from '../workload/index.ts';
-import { BothSides, sideFailuresOf, type ObserverOf, type SideLog, type SideOptions } from './both-sides.ts';
-import { collectedHeap, PROFILER_FLAG, type Heap } from './profiler.ts';
-import { roundOf, type Watched } from './round-figures.ts';
-import { STAGE_MEMBERS, type Stage } from './scenarios.ts';
+import { BothSides, extractSideFailures, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
+import { measureLiveHeap, PROFILER_FLAG, type Heap } from './profiler.ts';
+import { summarizeRound, type RoundRecording } from './round-figures.ts';
+import { CLUSTER_STAGE_MEMBERS, type ClusterStage } from './scenarios.ts';
 
-export class RoundMeter {
-  readonly stage: Stage;
+export class RoundRunner {
+  readonly stage: ClusterStage;
   /** The heap profiles of all members after each round. */
   readonly heaps: Record<Side, Uint8Array[]> = { baseline: [], candidate: [] };
   /** The pprof endpoint is the only way to trigger a garbage collection from outside. */
@@ -18,7 +18,7 @@ export class RoundMeter {
   private readonly options: SideOptions;
   private readonly log: SideLog;
 
-  constructor(stage: Stage, options: SideOptions, log: SideLog) {
+  constructor(stage: ClusterStage, options: SideOptions, log: SideLog) {
     this.stage = stage;
     this.options = options;
     this.log = log;
@@ -28,17 +28,17 @@ export class RoundMeter {
   /** Measures one round. `onSecond` is called for each second of the workload. */
   async measure(seed: number, onSecond: () => void): Promise<Round> {
     const seconds: Record<Side, SecondRecord[]> = { baseline: [], candidate: [] };
-    const seen: Partial<Record<Side, Omit<Watched, 'slice' | 'seconds'>>> = {};
+    const seen: Partial<Record<Side, Omit<RoundRecording, 'slice' | 'seconds'>>> = {};
     const samplers: { abort: () => Promise<void> }[] = [];
-    const watch: ObserverOf = async (running, side) => {
-      const before = await this.heapsOf(running.target);
+    const watch: ObserverFactory = async (running, side) => {
+      const before = await this.measureHeaps(running.target);
       return (startMs) => {
         const readings: Reading[] = [];
         const sampler = running.sample(this.options.clock, (reading) => readings.push(reading));
         samplers.push(sampler);
         return async () => {
           await sampler.abort();
-          const after = await this.heapsOf(running.target);
+          const after = await this.measureHeaps(running.target);
           this.heaps[side].push(...after.map(({ file }) => file));
           seen[side] = { startMs, readings, heapsBefore: before, heapsAfter: after };
         };
@@ -48,19 +48,19 @@ export class RoundMeter {
       seconds[side].push(record);
       onSecond();
     }).finally(() => Promise.all(samplers.map((sampler) => sampler.abort())));
-    const of = (side: Side): Watched => ({ ...seen[side]!, slice: slices[side], seconds: seconds[side] });
-    return roundOf({ baseline: of('baseline'), candidate: of('candidate') }, this.stage.profile);
+    const of = (side: Side): RoundRecording => ({ ...seen[side]!, slice: slices[side], seconds: seconds[side] });
+    return summarizeRound({ baseline: of('baseline'), candidate: of('candidate') }, this.stage.profile);
   }
 
   /** Runs an extra round that does not count toward the verdict. */
-  repeat(observerOf: ObserverOf): Promise<Record<Side, Slice>> {
-    return this.send(0, observerOf, () => undefined);
+  repeat(createObserver: ObserverFactory): Promise<Record<Side, Slice>> {
+    return this.send(0, createObserver, () => undefined);
   }
 
   /** Runs one round on new generators and members, so that a difference between two processes does not carry over to the next round. */
   private async send(
     seed: number,
-    observerOf: ObserverOf,
+    createObserver: ObserverFactory,
     onSecond: (side: Side, record: SecondRecord) => void,
   ): Promise<Record<Side, Slice>> {
     const { clock, signal, generators: workers } = this.options;
@@ -74,7 +74,7 @@ export class RoundMeter {
     signal.addEventListener('abort', interrupt);
     try {
       const start = await sides.each((side) => sides.prepare(side, loads[order.indexOf(side)]!, profile, seed));
-      const observe = await sides.each((side) => observerOf(sides.of(side), side));
+      const observe = await sides.each((side) => createObserver(sides.of(side), side));
       const startMs = clock.nowMs() + SLICE_START_AFTER_MS;
       // Stop on time, because unfinished jobs would otherwise run for another 20 s.
       const end = clock.after(SLICE_START_AFTER_MS + profile.warmup + measuredMs(profile), stop);
@@ -100,7 +100,8 @@ export class RoundMeter {
     } catch (error) {
       await sides.close();
       // An etcd-compatible program may reject the profiler flag.
-      const isRefused = this.hasProfiler && sideFailuresOf(error).some((one) => one.message.includes(PROFILER_FLAG));
+      const isRefused =
+        this.hasProfiler && extractSideFailures(error).some((one) => one.message.includes(PROFILER_FLAG));
       if (!isRefused) throw error;
       this.hasProfiler = false;
       return this.start(order);
@@ -110,13 +111,15 @@ export class RoundMeter {
   private asCluster(spec: TargetSpec): TargetSpec {
     if (spec.kind === 'endpoints') return spec;
     const flags = [...(spec.flags ?? []), ...(this.hasProfiler ? [PROFILER_FLAG] : [])];
-    return { ...spec, members: Math.max(STAGE_MEMBERS, spec.members), flags };
+    return { ...spec, members: Math.max(CLUSTER_STAGE_MEMBERS, spec.members), flags };
   }
 
   /** Returns an empty list without a profiler, or if a member does not respond. Memory is then reported as not covered. */
-  private async heapsOf({ members, connection: { tls } }: Target): Promise<Heap[]> {
+  private async measureHeaps({ members, connection: { tls } }: Target): Promise<Heap[]> {
     if (!this.hasProfiler) return [];
     const { clock, signal } = this.options;
-    return Promise.all(members.map(({ clientUrl: url }) => collectedHeap({ url, tls, clock, signal }))).catch(() => []);
+    return Promise.all(members.map(({ clientUrl: url }) => measureLiveHeap({ url, tls, clock, signal }))).catch(
+      () => [],
+    );
   }
 }

@@ -1,19 +1,19 @@
 /** Plans which scenarios a gate runs and which it skips. */
 import { UsageError } from '../../common/base/errors.ts';
-import type { Backup } from '../backup/for-load.ts';
+import type { Backup } from '../backup/for-workload.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { BUDGET_S, DEFAULT_BUDGET_S, roundsIn } from '../judge/gate/rounds.ts';
-import { compacts, hasLargePreload, loadProfile, mayWrite } from '../runner/index.ts';
+import { BUDGET_S, DEFAULT_BUDGET_S, planRounds } from '../judge/gate/rounds.ts';
+import { hasCompaction, hasLargePreload, loadProfile, mayWrite } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import {
-  DEFAULT_FIGURES,
-  figuresOfProfile,
-  streamedListFigures,
+  DEFAULT_EXTRACTORS,
+  customProfileExtractor,
+  streamedListMetrics,
   writeCosts,
   writeRate,
-  type FiguresOf,
+  type MetricExtractor,
 } from './figures.ts';
-import { condensed, LOADED_SHARE } from './turns.ts';
+import { condenseProfile, DUTY_CYCLE } from './turns.ts';
 
 export interface Scenario {
   /** The name to pass to `--profile`. */
@@ -22,7 +22,7 @@ export interface Scenario {
   readonly subject: string;
   /** The workload for one side in one slice. */
   readonly profile: Profile;
-  readonly figuresOf: FiguresOf;
+  readonly figuresOf: MetricExtractor;
   /** Whether the scenario runs on an empty database. All later scenarios then do too. */
   readonly isOnEmpty?: boolean;
   /** Whether both sides restart first, for example to be pinned to a CPU or to reset their peak memory. */
@@ -37,7 +37,7 @@ export interface Scenario {
 }
 
 /** The cluster stage. Its profile describes one round. */
-export interface Stage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
+export interface ClusterStage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
   readonly rounds: number;
   /** The stage's share of the time budget. */
   readonly budgetS: number;
@@ -46,7 +46,7 @@ export interface Stage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
 export interface GatePlan {
   /** The total time budget for the pairs and the cluster stage. */
   readonly budgetS: number;
-  readonly stage?: Stage | undefined;
+  readonly stage?: ClusterStage | undefined;
   readonly scenarios: readonly Scenario[];
   readonly databaseBytes: number;
   /** A backup that both sides start from, instead of being prefilled. */
@@ -55,7 +55,7 @@ export interface GatePlan {
   readonly leftOut: readonly string[];
 }
 
-interface Wishes {
+interface GateRequest {
   /** The `--profile` values as typed. If empty, the default scenarios run too. */
   readonly profile: readonly string[];
   /** The workloads of the user's cluster. */
@@ -78,88 +78,96 @@ export const DEFAULT_DATABASE_BYTES = 128 * 1024 ** 2;
  * These scenarios look for changes of a few percent, so they run on an empty database. Copying a database would cost pairs, and
  * the kernel counts several times as many bytes for a write to a copied WAL.
  */
-const ON_EMPTY = ['gate/one-writer', 'gate/many-writers', 'gate/many-readers'];
+const EMPTY_DATABASE_SCENARIOS = ['gate/one-writer', 'gate/many-writers', 'gate/many-readers'];
 /** This scenario builds its own history. With a longer history, the in-memory raft log of etcd 3.5 would hide the cost of the watchers. */
 const LAGGING = 'gate/lagging-watches';
 const WRITERS = 'gate/many-writers';
 const READS = 'gate/reads';
 const COMPACTION = 'gate/compaction';
 
-export const STAGE = 'gate/cluster';
+export const CLUSTER_PROFILE = 'gate/cluster';
 /** The smallest cluster that survives a member failure, and the usual size for a control plane. */
-export const STAGE_MEMBERS = 3;
+export const CLUSTER_STAGE_MEMBERS = 3;
 /** Flags that set an address, name or directory, which three members cannot share. */
-const OF_ONE_MEMBER = /^--?(listen-|advertise-|initial-advertise-|initial-cluster=|config-file|data-dir|wal-dir|name=)/;
+const PER_MEMBER_FLAG =
+  /^--?(listen-|advertise-|initial-advertise-|initial-cluster=|config-file|data-dir|wal-dir|name=)/;
 
-export function isOfGate(name: string): boolean {
-  return name === STAGE || DEFAULT_FIGURES.has(name);
+export function isBuiltInScenario(name: string): boolean {
+  return name === CLUSTER_PROFILE || DEFAULT_EXTRACTORS.has(name);
 }
 
 /** Plans the gate. A scenario that cannot run is skipped, or rejected with UsageError if the user asked for it explicitly. */
-export function planGate(wishes: Wishes, sides: readonly TargetSpec[]): GatePlan {
+export function planGate(request: GateRequest, sides: readonly TargetSpec[]): GatePlan {
   const pairs = planPairs(
-    wishes,
+    request,
     sides.some(({ kind }) => kind === 'endpoints'),
   );
-  const whole = loadProfile(STAGE);
+  const whole = loadProfile(CLUSTER_PROFILE);
   const subject = whole.description;
-  const obstacle = stageObstacle(wishes, sides);
+  const obstacle = findClusterSkipReason(request, sides);
   if (obstacle !== undefined) {
-    if (wishes.profile.includes(STAGE)) throw new UsageError(`--profile ${STAGE}: ${obstacle}`);
+    if (request.profile.includes(CLUSTER_PROFILE)) throw new UsageError(`--profile ${CLUSTER_PROFILE}: ${obstacle}`);
     const leftOut = [...pairs.leftOut, `${subject} (${obstacle})`];
-    return { ...pairs, leftOut, budgetS: wishes.budgetS ?? BUDGET_S.pairs };
+    return { ...pairs, leftOut, budgetS: request.budgetS ?? BUDGET_S.pairs };
   }
-  const usualS = pairs.scenarios.length === 0 ? BUDGET_S.stage : DEFAULT_BUDGET_S;
-  const { budgetS = usualS } = wishes;
-  const ownS = (budgetS * BUDGET_S.stage) / usualS;
-  const { count, loadS } = roundsIn(ownS);
+  const defaultBudgetS = pairs.scenarios.length === 0 ? BUDGET_S.stage : DEFAULT_BUDGET_S;
+  const { budgetS = defaultBudgetS } = request;
+  const stageBudgetS = (budgetS * BUDGET_S.stage) / defaultBudgetS;
+  const { count, loadS } = planRounds(stageBudgetS);
   const profile = { ...whole, phases: whole.phases.map((phase) => ({ ...phase, duration: 1_000 * loadS })) };
-  return { ...pairs, budgetS, stage: { name: STAGE, subject, profile, rounds: count, budgetS: ownS } };
+  return {
+    ...pairs,
+    budgetS,
+    stage: { name: CLUSTER_PROFILE, subject, profile, rounds: count, budgetS: stageBudgetS },
+  };
 }
 
-function stageObstacle({ profile, budgetS = Infinity }: Wishes, sides: readonly TargetSpec[]): string | undefined {
+function findClusterSkipReason(
+  { profile, budgetS = Infinity }: GateRequest,
+  sides: readonly TargetSpec[],
+): string | undefined {
   if (sides.some(({ kind }) => kind === 'endpoints'))
     return 'the gate must start its own members, so neither side can be host:port';
-  const flag = sides.flatMap((side) => ('flags' in side && side.flags) || []).find((one) => OF_ONE_MEMBER.test(one));
+  const flag = sides.flatMap((side) => ('flags' in side && side.flags) || []).find((one) => PER_MEMBER_FLAG.test(one));
   if (flag !== undefined) return `three members cannot share ${flag.split('=')[0]}`;
-  if (profile.includes(STAGE)) return undefined;
-  if (profile.length > 0) return `add --profile ${STAGE}`;
+  if (profile.includes(CLUSTER_PROFILE)) return undefined;
+  if (profile.length > 0) return `add --profile ${CLUSTER_PROFILE}`;
   return budgetS < DEFAULT_BUDGET_S ? `needs --time-budget ${DEFAULT_BUDGET_S / 60}m or more` : undefined;
 }
 
-function planPairs(wishes: Wishes, hasRunningSide: boolean): Omit<GatePlan, 'budgetS' | 'stage'> {
-  const mayFill = !hasRunningSide || wishes.allowFill;
-  const { databaseBytes = mayFill ? DEFAULT_DATABASE_BYTES : 0 } = wishes;
-  const obstacleOf = ({ name, profile }: Scenario): string | undefined => {
+function planPairs(request: GateRequest, hasRunningSide: boolean): Omit<GatePlan, 'budgetS' | 'stage'> {
+  const mayFill = !hasRunningSide || request.allowFill;
+  const { databaseBytes = mayFill ? DEFAULT_DATABASE_BYTES : 0 } = request;
+  const findSkipReason = ({ name, profile }: Scenario): string | undefined => {
     if (name === LAGGING && hasRunningSide) return 'slow watchers would stall writes on a running cluster';
     if (hasLargePreload(profile) && !mayFill) return 'a running cluster needs --allow-fill';
-    if (!compacts(profile)) return undefined;
-    if (hasRunningSide && !(mayFill && wishes.allowCompaction))
+    if (!hasCompaction(profile)) return undefined;
+    if (hasRunningSide && !(mayFill && request.allowCompaction))
       return 'a running cluster needs --allow-fill and --allow-compaction';
     return databaseBytes === 0 ? 'compaction needs a --database-size above 0' : undefined;
   };
   const scenarios: Scenario[] = [];
   const leftOut: string[] = [];
-  for (const [name, scenario] of scenariosOf(wishes)) {
-    const obstacle = obstacleOf(scenario);
-    const wantsData = wishes.backup ? wishes.profile.includes(name) : wishes.databaseBytes !== undefined;
+  for (const [name, scenario] of collectScenarios(request)) {
+    const obstacle = findSkipReason(scenario);
+    const wantsData = request.backup ? request.profile.includes(name) : request.databaseBytes !== undefined;
     const isOnFresh = name === LAGGING;
-    if (!hasRunningSide && (isOnFresh || (ON_EMPTY.includes(name) && !wantsData))) {
+    if (!hasRunningSide && (isOnFresh || (EMPTY_DATABASE_SCENARIOS.includes(name) && !wantsData))) {
       scenarios.push({ ...scenario, subject: `${scenario.subject} (empty database)`, isOnEmpty: true, isOnFresh });
     } else if (obstacle === undefined) {
       // Restart after the reads. Each extra pair of a scenario repeats the earlier ones in its group, and the reads would triple that time.
       const followsReads = !hasRunningSide && scenarios.at(-1)?.name === READS;
-      scenarios.push(...(name === READS ? bySource(scenario) : [{ ...scenario, isOnFresh: followsReads }]));
-    } else if (wishes.profile.includes(name) || (wishes.profile.length > 0 && !DEFAULT_FIGURES.has(name)))
+      scenarios.push(...(name === READS ? splitBySource(scenario) : [{ ...scenario, isOnFresh: followsReads }]));
+    } else if (request.profile.includes(name) || (request.profile.length > 0 && !DEFAULT_EXTRACTORS.has(name)))
       throw new UsageError(`--profile ${name}: ${obstacle}`);
     else leftOut.push(`${scenario.subject} (${obstacle})`);
   }
   scenarios.sort((a, b) => Number(a.isOnEmpty ?? false) - Number(b.isOnEmpty ?? false));
   const isFilled = scenarios.some(({ isOnEmpty }) => !isOnEmpty);
   return {
-    scenarios: withDuet(scenarios, wishes.launcher),
+    scenarios: addPinnedWriters(scenarios, request.launcher),
     databaseBytes: isFilled ? databaseBytes : 0,
-    backup: wishes.backup,
+    backup: request.backup,
     leftOut,
   };
 }
@@ -171,13 +179,13 @@ function planPairs(wishes: Wishes, hasRunningSide: boolean): Omit<GatePlan, 'bud
  *
  * Source: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020).
  */
-function withDuet(scenarios: readonly Scenario[], launcher: Scenario['launcher']): readonly Scenario[] {
+function addPinnedWriters(scenarios: readonly Scenario[], launcher: Scenario['launcher']): readonly Scenario[] {
   const writers = scenarios.find(({ name, isOnEmpty }) => name === WRITERS && isOnEmpty);
   if (writers === undefined || launcher === undefined) return scenarios;
   const inTurns = scenarios.map((one) => (one === writers ? { ...one, figuresOf: writeRate } : one));
   const subject = 'cost per write, with both sides pinned to one CPU';
   // Run for as long as both sides' turns combined.
-  const phases = writers.profile.phases.map((phase) => ({ ...phase, duration: phase.duration / LOADED_SHARE }));
+  const phases = writers.profile.phases.map((phase) => ({ ...phase, duration: phase.duration / DUTY_CYCLE }));
   const profile = { ...writers.profile, phases };
   return [...inTurns, { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, launcher }];
 }
@@ -192,11 +200,11 @@ const TAIL_SOURCE = { name: 'reads', factor: 3 };
 const STREAMED_SOURCE = 'streamed-lists';
 const STREAMED: Partial<Scenario> = {
   subject: 'streamed lists (if both sides support RangeStream)',
-  figuresOf: streamedListFigures,
+  figuresOf: streamedListMetrics,
   streaming: 'required',
 };
 
-function bySource({ name, profile, figuresOf }: Scenario): Scenario[] {
+function splitBySource({ name, profile, figuresOf }: Scenario): Scenario[] {
   const longer = profile.phases.map((phase) => ({ ...phase, duration: TAIL_SOURCE.factor * phase.duration }));
   return profile.sources.map((source) => ({
     name,
@@ -207,11 +215,11 @@ function bySource({ name, profile, figuresOf }: Scenario): Scenario[] {
   }));
 }
 
-function scenariosOf({ profile: names, loads }: Wishes): Map<string, Scenario> {
-  const wanted = new Set(names.length === 0 ? DEFAULT_FIGURES.keys() : names);
+function collectScenarios({ profile: names, loads }: GateRequest): Map<string, Scenario> {
+  const wanted = new Set(names.length === 0 ? DEFAULT_EXTRACTORS.keys() : names);
   const scenarios = new Map<string, Scenario>();
   let isSameWork = true;
-  const typed = [...wanted].filter((name) => !isOfGate(name));
+  const typed = [...wanted].filter((name) => !isBuiltInScenario(name));
   for (const [i, profile] of loads.entries()) {
     const { name } = profile;
     const action = profile.actions.find((each) => each.do !== 'compact');
@@ -223,19 +231,19 @@ function scenariosOf({ profile: names, loads }: Wishes): Map<string, Scenario> {
     if (scenarios.has(name)) {
       throw new UsageError(`--profile ${name}: two profiles are named "${profile.name}": rename one`);
     }
-    if (compacts(profile) || profile.sources.some(({ model }) => model === 'compact')) wanted.add(COMPACTION);
+    if (hasCompaction(profile) || profile.sources.some(({ model }) => model === 'compact')) wanted.add(COMPACTION);
     // Without a rate limit, the faster side does more work and uses more memory from then on.
     isSameWork &&= profile.sources.every(({ arrivals }) => arrivals.kind !== 'closed' || arrivals.rate !== undefined);
     const subject = `workload ${profile.name}`;
     scenarios.set(name, {
       name: typed[i] ?? name,
       subject,
-      profile: condensed(profile),
-      figuresOf: figuresOfProfile(profile.name, isSameWork),
+      profile: condenseProfile(profile),
+      figuresOf: customProfileExtractor(profile.name, isSameWork),
       streaming: 'preferred',
     });
   }
-  for (const [name, figuresOf] of DEFAULT_FIGURES) {
+  for (const [name, figuresOf] of DEFAULT_EXTRACTORS) {
     if (!wanted.has(name)) continue;
     const profile = loadProfile(name);
     scenarios.set(name, { name, subject: profile.description, profile, figuresOf });

@@ -11,7 +11,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
 
 /** The default is one member, because the baseline and the candidate run at the same time, often on two CPUs. */
 const DEFAULT_MEMBERS = 1;
-const MOST_MEMBERS = 9;
+const MAX_MEMBERS = 9;
 
 const ENDPOINTS = /^(https?:\/\/)?[^/\s]+:\d+\/?(,|$)/;
 
@@ -19,7 +19,7 @@ const VARIABLE = /^([A-Z_][A-Z0-9_]*)=(.*)$/;
 
 /** Parses one side. `flag` is used in error messages, and `env` provides the ETCDCTL_* variables for a running cluster. */
 export function parseSide(text: string, flag: string, env: Variables): TargetSpec {
-  const [what, ...words] = wordsOf(text.trim());
+  const [what, ...words] = splitWords(text.trim());
   if (what === undefined || what === '' || what.startsWith('-')) {
     throw new UsageError(`${flag} must start with an etcd binary, a version, 'bundled' or host:port`);
   }
@@ -30,7 +30,7 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
     throw new UsageError(`${flag}: '${what}' is not a full version: include the patch number, such as 3.6.16`);
   }
   if (ENDPOINTS.test(what)) {
-    const settings = { ...settingsFromEnvironment(env), ...accessOf(words, flag, env), endpoints: what.split(',') };
+    const settings = { ...settingsFromEnvironment(env), ...parseAccess(words, flag, env), endpoints: what.split(',') };
     return { kind: 'endpoints', connection: controlOptions(settings) };
   }
   if (/(^|\s)(--)?(user|password)[=\s]/.test(text)) {
@@ -44,7 +44,7 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
     const [, name, value = ''] = VARIABLE.exec(word) ?? [];
     return name === undefined ? [] : [[name, value] as const];
   });
-  const settings = settingsOf(
+  const settings = parseSettings(
     others.filter((word) => !word.startsWith('-') && !VARIABLE.test(word)),
     flag,
   );
@@ -53,12 +53,12 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
     throw new UsageError(`${flag}: data-root=${dataRoot} is not an existing directory`);
   }
   const shared = {
-    members: membersOf(settings.get('members'), flag),
+    members: parseMembers(settings.get('members'), flag),
     flags,
     ...(variables.length > 0 && { env: Object.fromEntries(variables) }),
     ...(others.length < words.length && { tls: true }),
     ...(dataRoot === undefined ? {} : { dataRoot }),
-    ...(settings.has('auth') && { auth: tokenKindOf(settings.get('auth')!, flag) }),
+    ...(settings.has('auth') && { auth: parseTokenKind(settings.get('auth')!, flag) }),
   };
   const diskModel = settings.get('disk-model');
   if (what === 'bundled') return { kind: 'bundled', ...shared, ...(diskModel === undefined ? {} : { diskModel }) };
@@ -69,24 +69,24 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
 
 /** Lists the flags and settings that differ between two sides, without their values. Undefined unless both start the same program. */
 export function changesBetween(baseline: string, candidate: string): string[] | undefined {
-  const [program = '', ...before] = wordsOf(baseline.trim());
-  const [otherProgram, ...after] = wordsOf(candidate.trim());
+  const [program = '', ...before] = splitWords(baseline.trim());
+  const [otherProgram, ...after] = splitWords(candidate.trim());
   if (program !== otherProgram || ENDPOINTS.test(program)) return undefined;
   const changed = [...before, ...after].filter((word) => before.includes(word) !== after.includes(word));
   return [...new Set(changed.map((word) => word.split('=')[0]!))];
 }
 
 /** Splits on spaces, except within an existing path such as `/mnt/new disk/etcd` or `data-root=/mnt/new disk`. */
-function wordsOf(text: string): string[] {
+function splitWords(text: string): string[] {
   if (text === '') return [];
   const ends = [...text.matchAll(/\s+|$/g)].map(({ index }) => index);
   const isPath = (end: number): boolean => existsSync(text.slice(0, end).replace(/^[\w-]+=/, ''));
   const end = ends.findLast(isPath) ?? ends[0];
-  return [text.slice(0, end), ...wordsOf(text.slice(end).trimStart())];
+  return [text.slice(0, end), ...splitWords(text.slice(end).trimStart())];
 }
 
 /** Parses the TLS and login settings for a running cluster. Errors never quote the input, because it may contain part of a password. */
-function accessOf(words: readonly string[], flag: string, env: Variables): ConnectionSettings {
+function parseAccess(words: readonly string[], flag: string, env: Variables): ConnectionSettings {
   const typed = new Map<string, string>();
   for (const [i, word] of words.entries()) {
     const [, name, value = ''] =
@@ -119,7 +119,7 @@ function accessOf(words: readonly string[], flag: string, env: Variables): Conne
   };
 }
 
-function settingsOf(words: readonly string[], flag: string): Map<Setting, string> {
+function parseSettings(words: readonly string[], flag: string): Map<Setting, string> {
   const settings = new Map<Setting, string>();
   for (const word of words) {
     const name = SETTINGS.find((each) => word.startsWith(`${each}=`));
@@ -133,14 +133,14 @@ function settingsOf(words: readonly string[], flag: string): Map<Setting, string
   return settings;
 }
 
-function tokenKindOf(text: string, flag: string): TokenKind {
+function parseTokenKind(text: string, flag: string): TokenKind {
   const kind = TOKEN_KINDS.find((each) => each === text.toLowerCase());
   if (kind === undefined) throw new UsageError(`${flag}: unknown auth token type: use auth=simple or auth=jwt`);
   return kind;
 }
 
-function membersOf(text: string | undefined, flag: string): number {
+function parseMembers(text: string | undefined, flag: string): number {
   const members = text === undefined ? DEFAULT_MEMBERS : Number(text);
-  if (Number.isInteger(members) && members >= 1 && members <= MOST_MEMBERS) return members;
-  throw new UsageError(`${flag}: members=${text} is not a whole number from 1 to ${MOST_MEMBERS}`);
+  if (Number.isInteger(members) && members >= 1 && members <= MAX_MEMBERS) return members;
+  throw new UsageError(`${flag}: members=${text} is not a whole number from 1 to ${MAX_MEMBERS}`);
 }

@@ -6,7 +6,7 @@
  * sides simultaneously. Here they take turns, because they would otherwise contend for fsyncs and for the CPUs of a small runner.
  */
 import { fitProfile, measuredMs, type Profile, type Source, withPlainSources } from '../workload/index.ts';
-import { compacts, hasLaggingWatches } from '../runner/index.ts';
+import { hasCompaction, hasLaggingWatches } from '../runner/index.ts';
 import { sum } from '../results/stats/index.ts';
 
 /**
@@ -15,18 +15,18 @@ import { sum } from '../results/stats/index.ts';
  */
 const TURN_MS = 100;
 /** Each side is loaded for half of the time. */
-export const LOADED_SHARE = 0.5;
+export const DUTY_CYCLE = 0.5;
 
 /** Whether the sides can alternate. A compaction or a watcher that is catching up cannot be paused, so those scenarios run sequentially. */
 export function takesTurns(profile: Profile): boolean {
-  return !compacts(profile) && !hasLaggingWatches(profile);
+  return !hasCompaction(profile) && !hasLaggingWatches(profile);
 }
 
 /**
  * Splits a profile into turns for one side. The first and last turns are half as long, so both sides are loaded for the same
  * duration and around the same mean time. A host that steadily slows down then favors neither.
  */
-export function inTurns(profile: Profile, isFirst: boolean): Profile {
+export function splitIntoTurns(profile: Profile, isFirst: boolean): Profile {
   const turns = 2 * Math.ceil(measuredMs(profile) / TURN_MS);
   const lengths = [TURN_MS / 2, ...new Array<number>(turns - 1).fill(TURN_MS), TURN_MS / 2];
   const phases = lengths.map((duration, i): Profile['phases'][number] => {
@@ -39,11 +39,11 @@ export function inTurns(profile: Profile, isFirst: boolean): Profile {
 /** Load duration per side. Assumed: allows 15 pairs of three profiles in five minutes. */
 const SLICE_MS = 1_500;
 /** Assumed: enough requests for a median. A full list is sent only once or twice, because more would crowd out the other requests. */
-const LEAST_PER_S = 5;
-const LEAST_LISTS_PER_S = 1;
+const MIN_REQUESTS_PER_S = 5;
+const MIN_LISTS_PER_S = 1;
 
 /** Condenses a custom profile into one short phase at its mean level, in which every source sends requests. */
-export function condensed(given: Profile): Profile {
+export function condenseProfile(given: Profile): Profile {
   const profile = withPlainSources(given);
   const loaded = profile.phases.filter((phase) => phase.kind !== 'pause');
   const load = sum(loaded, (p) => p.duration * (p.kind === 'ramp' ? (p.from + p.to) / 2 : p.level));
@@ -52,7 +52,7 @@ export function condensed(given: Profile): Profile {
   const sources = profile.sources.flatMap((source, i): Source[] => {
     if (source.model === 'compact') return [];
     const followsPhases = source.pace === 'phases' && source.arrivals.kind !== 'recorded';
-    const arrivals = withinSlice(followsPhases ? scaled[i]! : source, measuredMs(profile), i / scaled.length);
+    const arrivals = fitArrivalsToSlice(followsPhases ? scaled[i]! : source, measuredMs(profile), i / scaled.length);
     return [{ ...withoutWaits(source), pace: 'phases', arrivals } as Source];
   });
   const phases = [{ name: 'load', kind: 'hold', duration: SLICE_MS, level: 1 } as const];
@@ -63,19 +63,19 @@ export function condensed(given: Profile): Profile {
  * Adjusts a source's arrivals to fit a slice. `spread` (0 to 1) gives each rare source a different rate, so that they do not send
  * in lockstep.
  */
-function withinSlice({ model, arrivals }: Source, durationMs: number, spread: number): Source['arrivals'] {
-  const least = (model === 'list' || model === 'list-keys' ? LEAST_LISTS_PER_S : LEAST_PER_S) * (1 + spread / 2);
+function fitArrivalsToSlice({ model, arrivals }: Source, durationMs: number, spread: number): Source['arrivals'] {
+  const minRate = (model === 'list' || model === 'list-keys' ? MIN_LISTS_PER_S : MIN_REQUESTS_PER_S) * (1 + spread / 2);
   if (arrivals.kind === 'recorded') {
     return {
       kind: 'constant',
-      rate: Math.max(least, (1_000 * arrivals.offsets.length) / (arrivals.every ?? durationMs)),
+      rate: Math.max(minRate, (1_000 * arrivals.offsets.length) / (arrivals.every ?? durationMs)),
     };
   }
   const { rate = 0 } = arrivals;
   if (rate === 0) return arrivals;
-  if (rate < least) return { kind: 'constant', rate: least };
+  if (rate < minRate) return { kind: 'constant', rate: minRate };
   return arrivals.kind === 'bursts'
-    ? { ...arrivals, burst: Math.min(arrivals.burst, Math.ceil(rate / least)) }
+    ? { ...arrivals, burst: Math.min(arrivals.burst, Math.ceil(rate / minRate)) }
     : arrivals;
 }
 

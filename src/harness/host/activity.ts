@@ -1,5 +1,5 @@
 /** Disk activity: the kernel's disk counters and per-process writes. */
-import { processesOf } from './running-etcds.ts';
+import { listPids } from './running-etcds.ts';
 import { numberAfter, type Tree } from './tree.ts';
 
 export interface DiskCounters {
@@ -57,7 +57,7 @@ type WriteCounts = ReadonlyMap<number, Writer>;
 /** How much each process has written, from /proc/PID/io. Without root only processes of the same user are visible. */
 export function processWrites(tree: Tree): WriteCounts {
   const writers = new Map<number, Writer>();
-  for (const pid of processesOf(tree)) {
+  for (const pid of listPids(tree)) {
     const writtenBytes = numberAfter('write_bytes', tree.text(`/proc/${pid}/io`));
     if (writtenBytes === undefined) continue;
     const command = tree.text(`/proc/${pid}/comm`)?.trim() ?? '';

@@ -51,18 +51,18 @@ function device(tree: Tree, name: string, depth: number): BlockDevice {
   const directory = `/sys/class/block/${name}`;
   const slaves = depth >= MAX_DEPTH ? [] : tree.names(`${directory}/slaves`);
   const below = slaves.map((slave) => device(tree, slave, depth + 1));
-  if (trimmed(tree, `${directory}/partition`) !== undefined) {
+  if (readTrimmed(tree, `${directory}/partition`) !== undefined) {
     const parent = basename((tree.link(directory) ?? '').split('/').slice(0, -1).join('/'));
     return { name, kind: 'partition', below: parent === '' ? [] : [device(tree, parent, depth + 1)] };
   }
-  const uuid = trimmed(tree, `${directory}/dm/uuid`);
+  const uuid = readTrimmed(tree, `${directory}/dm/uuid`);
   if (uuid !== undefined || name.startsWith('dm-')) {
-    const label = trimmed(tree, `${directory}/dm/name`);
+    const label = readTrimmed(tree, `${directory}/dm/name`);
     return { name, kind: mapperKind(uuid ?? ''), ...(label === undefined ? {} : { label }), below };
   }
-  const level = trimmed(tree, `${directory}/md/level`);
+  const level = readTrimmed(tree, `${directory}/md/level`);
   if (level !== undefined) return { name, kind: 'md', label: level, below };
-  const backing = trimmed(tree, `${directory}/loop/backing_file`);
+  const backing = readTrimmed(tree, `${directory}/loop/backing_file`);
   if (/^loop\d/.test(name)) return { name, kind: 'loop', ...(backing === undefined ? {} : { label: backing }), below };
   return { name, kind: 'disk', below };
 }
@@ -82,7 +82,7 @@ export function disksUnder(top: BlockDevice): BlockDevice[] {
 }
 
 /** All layers from top to bottom, without duplicates. */
-export function layersOf(top: BlockDevice): BlockDevice[] {
+export function flattenLayers(top: BlockDevice): BlockDevice[] {
   const found = new Map<string, BlockDevice>();
   for (let level: readonly BlockDevice[] = [top]; level.length > 0; level = level.flatMap((one) => one.below)) {
     for (const one of level) found.set(one.name, one);
@@ -98,7 +98,7 @@ export function describeLayer({ name, kind, label }: BlockDevice): string {
 
 export function diskProperties(tree: Tree, name: string): DiskProperties {
   const directory = `/sys/class/block/${name}`;
-  const read = (path: string): string | undefined => trimmed(tree, `${directory}/${path}`);
+  const read = (path: string): string | undefined => readTrimmed(tree, `${directory}/${path}`);
   const flag = (path: string): boolean | undefined => {
     const text = read(path);
     return text === undefined ? undefined : text === '1';
@@ -114,11 +114,11 @@ export function diskProperties(tree: Tree, name: string): DiskProperties {
     fua: flag('queue/fua'),
     // The kernel always counts in units of 512 bytes here.
     sizeBytes: Number.isFinite(sectors) ? sectors * 512 : undefined,
-    transport: transportOf(name, read('device/modalias') ?? read('device/uevent') ?? ''),
+    transport: detectTransport(name, read('device/modalias') ?? read('device/uevent') ?? ''),
   };
 }
 
-function transportOf(name: string, identity: string): string | undefined {
+function detectTransport(name: string, identity: string): string | undefined {
   if (name.startsWith('nvme')) return 'nvme';
   if (/virtio/.test(identity) || name.startsWith('vd')) return 'virtio';
   if (/xen/.test(identity) || name.startsWith('xvd')) return 'xen';
@@ -127,7 +127,7 @@ function transportOf(name: string, identity: string): string | undefined {
   return name.startsWith('sd') ? 'scsi' : undefined;
 }
 
-function trimmed(tree: Tree, path: string): string | undefined {
+function readTrimmed(tree: Tree, path: string): string | undefined {
   const text = tree.text(path)?.trim();
   return text === undefined || text === '' ? undefined : text;
 }

@@ -12,15 +12,15 @@ export type IoLimit = NonNullable<Volume['ioLimits']>[number];
 
 /** The limits that apply to this process on `devices` (as `major:minor`). */
 export function ioLimits(tree: Tree, devices: readonly string[]): IoLimit[] {
-  return cgroupsOf(tree, 'self', 'blkio').flatMap(({ path: cgroup, read }) =>
+  return readCgroups(tree, 'self', 'blkio').flatMap(({ path: cgroup, read }) =>
     [...new Set(devices)].flatMap((device) => {
-      const limitOf = (v2: string, v1: string): number | undefined => {
+      const readLimit = (v2: string, v1: string): number | undefined => {
         const digits = new RegExp(`^${device} .*\\b${v2}=(\\d+)`, 'm').exec(read('io.max') ?? '')?.[1];
         return digits === undefined ? numberAfter(device, read(`blkio.throttle.${v1}_device`)) : Number(digits);
       };
       const set = definedOf({
-        writeBytesPerS: limitOf('wbps', 'write_bps'),
-        writesPerS: limitOf('wiops', 'write_iops'),
+        writeBytesPerS: readLimit('wbps', 'write_bps'),
+        writesPerS: readLimit('wiops', 'write_iops'),
       });
       return Object.keys(set).length === 0 ? [] : [{ cgroup, device, ...set }];
     }),
@@ -28,15 +28,18 @@ export function ioLimits(tree: Tree, devices: readonly string[]): IoLimit[] {
 }
 
 /** The tightest CPU and memory limits of this process, or null if only the host limits it. */
-export function cgroupLimits(tree: Tree, machineBytes: number): Record<'cpuLimit' | 'memoryLimitBytes', number | null> {
-  const cpus = cgroupsOf(tree, 'self', 'cpu').map(({ read }) => {
+export function cgroupLimits(
+  tree: Tree,
+  hostMemoryBytes: number,
+): Record<'cpuLimit' | 'memoryLimitBytes', number | null> {
+  const cpus = readCgroups(tree, 'self', 'cpu').map(({ read }) => {
     const [quota, period] = read('cpu.max')?.split(' ') ?? [read('cpu.cfs_quota_us'), read('cpu.cfs_period_us')];
     return Number(quota) / Number(period);
   });
-  const bytes = cgroupsOf(tree, 'self', 'memory').map(({ read }) =>
+  const bytes = readCgroups(tree, 'self', 'memory').map(({ read }) =>
     Number(read('memory.max') ?? read('memory.limit_in_bytes')),
   );
-  return { cpuLimit: smallest(cpus, Infinity), memoryLimitBytes: smallest(bytes, machineBytes) };
+  return { cpuLimit: smallest(cpus, Infinity), memoryLimitBytes: smallest(bytes, hostMemoryBytes) };
 }
 
 /** "No limit" is written as `max`, as -1 or as a huge number. */
@@ -47,7 +50,7 @@ function smallest(limits: readonly number[], below: number): number | null {
 
 /** CPU throttling time of the process's cgroup or an ancestor, such as its pod. */
 export function throttledSeconds(tree: Tree, pid: number): number | undefined {
-  const each = cgroupsOf(tree, pid, 'cpu').flatMap(({ read }) => {
+  const each = readCgroups(tree, pid, 'cpu').flatMap(({ read }) => {
     const stat = read('cpu.stat');
     const [us, ns] = [numberAfter('throttled_usec', stat), numberAfter('throttled_time', stat)];
     return (us === undefined ? ns && ns / 1e9 : us / 1e6) ?? [];
@@ -62,7 +65,7 @@ interface Cgroup {
 }
 
 /** Returns the process's cgroup and its ancestors. A controller that is in no v1 hierarchy belongs to v2. */
-function cgroupsOf(tree: Tree, pid: number | 'self', controller: 'cpu' | 'memory' | 'blkio'): Cgroup[] {
+function readCgroups(tree: Tree, pid: number | 'self', controller: 'cpu' | 'memory' | 'blkio'): Cgroup[] {
   const lines = [...(tree.text(`/proc/${pid}/cgroup`) ?? '').matchAll(/^\d+:([^:]*):(.*)$/gm)];
   const pathIn = (name: string): string | undefined => lines.find((line) => line[1]!.split(',').includes(name))?.[2];
   const root = pathIn(controller) === undefined ? '/sys/fs/cgroup' : `/sys/fs/cgroup/${controller}`;

@@ -102,6 +102,6 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
 };
 
 /** Each distribution stores etcd's CA at a distinct path. Returns undefined for an unknown path. */
-export function distributionOf(caPath: string | undefined, program = ''): DistributionId | undefined {
+export function detectDistribution(caPath: string | undefined, program = ''): DistributionId | undefined {
   return DISTRIBUTION_IDS.find((id) => DISTRIBUTIONS[id].certificates?.mark.test(`${program} ${caPath ?? ''}`));
 }

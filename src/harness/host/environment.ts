@@ -4,7 +4,7 @@ import type { Environment } from '../results/run/probe.ts';
 import { cgroupLimits } from './cgroup-limits.ts';
 import { hostTree, type Tree } from './tree.ts';
 
-export function environmentOf(version: string, labels: readonly (readonly [string, string])[] = []): Environment {
+export function collectEnvironment(version: string, labels: readonly (readonly [string, string])[] = []): Environment {
   return {
     etcdmark: version,
     ...hostFacts(),
@@ -22,7 +22,7 @@ export function hostFacts(tree: Tree = hostTree()): Omit<Environment, 'etcdmark'
     memoryBytes: totalmem(),
     ...(osName === undefined ? {} : { os: osName }),
     arch: arch(),
-    ...machineOf(tree),
+    ...detectVirtualization(tree),
     hostName: hostname(),
     ...cgroupLimits(tree, totalmem()),
   };
@@ -32,7 +32,7 @@ export function hostFacts(tree: Tree = hostTree()): Omit<Environment, 'etcdmark'
  * Reads the VM's vendor and product (null on bare metal) and the instance type. Amazon and Scaleway expose the instance
  * type through DMI; other clouds provide it only over the network.
  */
-function machineOf(tree: Tree): Pick<Environment, 'virtualization' | 'instanceType'> {
+function detectVirtualization(tree: Tree): Pick<Environment, 'virtualization' | 'instanceType'> {
   const vendor = tree.text('/sys/class/dmi/id/sys_vendor')?.trim() ?? '';
   const product = tree.text('/sys/class/dmi/id/product_name')?.trim() ?? '';
   const isVirtual = /^flags\s*:.*\bhypervisor\b/m.test(tree.text('/proc/cpuinfo') ?? '');

@@ -15,7 +15,10 @@ interface EtcdProcess {
 }
 
 /** The URLs at which the member is reachable from this host. */
-export function ownUrls(settings: EtcdSettings, scheme = 'http'): { clientUrls: string[]; metricsUrls: string[] } {
+export function localListenUrls(
+  settings: EtcdSettings,
+  scheme = 'http',
+): { clientUrls: string[]; metricsUrls: string[] } {
   const urls = (list = ''): string[] => list.split(',').flatMap((url) => localUrl(url.trim()) ?? []);
   const client = settings.get('listen-client-urls') ?? `${scheme}://127.0.0.1:2379`;
   const metrics = [settings.get('listen-metrics-urls'), settings.get('listen-client-http-urls') ?? client];
@@ -30,35 +33,37 @@ export function pathOnHost(tree: Tree, pid: number, path: string): string {
 }
 
 /** As in etcd, flags override the environment, and a configuration file replaces both. */
-export function settingsOf(tree: Tree, { pid, dataDirectory }: EtcdProcess): EtcdSettings {
+export function readEtcdSettings(tree: Tree, { pid, dataDirectory }: EtcdProcess): EtcdSettings {
   const list = (file: string): string[] => (tree.text(`/proc/${pid}/${file}`) ?? '').split('\0');
-  const typed = new Map([...variablesIn(list('environ')), ...flagsIn(list('cmdline'))]);
+  const typed = new Map([...parseVariables(list('environ')), ...parseFlags(list('cmdline'))]);
   // k3s runs etcd in its own process, and writes its settings to this file in the data directory.
   const file = typed.get('config-file') ?? (dataDirectory && `${dataDirectory}/config`);
-  const fromFile = settingsInFile(file && tree.text(pathOnHost(tree, pid, file)));
+  const fromFile = parseSettingsFile(file && tree.text(pathOnHost(tree, pid, file)));
   return fromFile.size > 0 ? fromFile : typed;
 }
 
 /** Reads an environment file, the manifest of a static pod, or a configuration file. */
-export function settingsInFile(text: string | undefined): EtcdSettings {
-  const variables = variablesIn((text ?? '').split('\n').map((line) => line.trim().replace(/=(["'])(.*)\1$/, '=$2')));
+export function parseSettingsFile(text: string | undefined): EtcdSettings {
+  const variables = parseVariables(
+    (text ?? '').split('\n').map((line) => line.trim().replace(/=(["'])(.*)\1$/, '=$2')),
+  );
   if (variables.length > 0) return new Map(variables);
   const file = asRecord(attempt((): unknown => parse(text ?? '')));
   const containers: unknown = asRecord(file['spec'])['containers'];
   if (Array.isArray(containers)) {
     const { command, args } = asRecord(containers[0]);
-    return new Map(flagsIn([command, args].flat().filter((word) => typeof word === 'string')));
+    return new Map(parseFlags([command, args].flat().filter((word) => typeof word === 'string')));
   }
   return new Map([
-    ...scalarsIn(file),
-    ...scalarsIn(file['client-transport-security']),
-    ...scalarsIn(file['peer-transport-security'], 'peer-'),
+    ...scalarSettings(file),
+    ...scalarSettings(file['client-transport-security']),
+    ...scalarSettings(file['peer-transport-security'], 'peer-'),
   ]);
 }
 
 type Setting = [name: string, value: string];
 
-function flagsIn(args: readonly string[]): Setting[] {
+function parseFlags(args: readonly string[]): Setting[] {
   return args.flatMap((arg, i): Setting[] => {
     const [, name, value] = /^--?([a-z][^=]*)(?:=(.*))?$/s.exec(arg) ?? [];
     const next = args[i + 1] ?? '';
@@ -67,14 +72,14 @@ function flagsIn(args: readonly string[]): Setting[] {
   });
 }
 
-function variablesIn(entries: readonly string[]): Setting[] {
+function parseVariables(entries: readonly string[]): Setting[] {
   return entries.flatMap((entry): Setting[] => {
     const [, name, value] = /^ETCD_(\w+)=(.+)$/s.exec(entry) ?? [];
     return name === undefined ? [] : [[name.toLowerCase().replaceAll('_', '-'), value!]];
   });
 }
 
-function scalarsIn(section: unknown, prefix = ''): Setting[] {
+function scalarSettings(section: unknown, prefix = ''): Setting[] {
   return Object.entries(asRecord(section))
     .filter(([, value]) => typeof value !== 'object' && value !== '')
     .map(([name, value]) => [prefix + name, String(value)]);

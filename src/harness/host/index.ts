@@ -13,6 +13,6 @@ export {
   type Writer,
 } from './activity.ts';
 export { findLiveEtcds, type LiveEtcd } from './live-etcd.ts';
-export { stolenSeconds } from './processes.ts';
+export { stealSeconds } from './processes.ts';
 export { hostTree, type RecordedTree, type Tree } from './tree.ts';
 export { recordFacts, volumeFacts, type VolumeFacts } from './volume.ts';

@@ -1,8 +1,15 @@
 /** Describes a running or stopped etcd on this host. Values that could not be detected are undefined. */
 import { dirname } from 'node:path/posix';
 import { definedOf } from '../../common/base/defined.ts';
-import { DISTRIBUTION_IDS, DISTRIBUTIONS, distributionOf, type DistributionId } from './distributions.ts';
-import { localUrl, ownUrls, pathOnHost, settingsInFile, settingsOf, type EtcdSettings } from './etcd-settings.ts';
+import { DISTRIBUTION_IDS, DISTRIBUTIONS, detectDistribution, type DistributionId } from './distributions.ts';
+import {
+  localUrl,
+  localListenUrls,
+  pathOnHost,
+  parseSettingsFile,
+  readEtcdSettings,
+  type EtcdSettings,
+} from './etcd-settings.ts';
 import { isInOtherNetwork } from './listeners.ts';
 import { runningEtcds, type RunningEtcd } from './running-etcds.ts';
 import type { Tree } from './tree.ts';
@@ -37,7 +44,7 @@ export function installationAt(tree: Tree, url: string): Installation | undefine
   return localInstallations(tree).find(({ pid, clientUrls, settings }) => {
     if (pid === undefined || (local !== undefined && isInOtherNetwork(tree, pid))) return false;
     if (settings.get('advertise-client-urls')?.split(',').includes(url) === true) return true;
-    return local !== undefined && clientUrls.some((one) => byAddress(one) === byAddress(local));
+    return local !== undefined && clientUrls.some((one) => normalizeLocalhost(one) === normalizeLocalhost(local));
   });
 }
 
@@ -51,26 +58,26 @@ export function etcdDirectory(tree: Tree): string {
   return found?.walDirectory ?? found?.dataDirectory ?? dataDirectory;
 }
 
-function byAddress(url: string): string {
+function normalizeLocalhost(url: string): string {
   return url.replace('//localhost:', '//127.0.0.1:');
 }
 
 function runningInstallation(tree: Tree, live: RunningEtcd): Installation {
   const { pid, dataDirectory, walDirectory } = live;
-  const settings = settingsOf(tree, live);
+  const settings = readEtcdSettings(tree, live);
   const file = (name: string): string | undefined => {
     const path = settings.get(name);
     return path === undefined ? undefined : pathOnHost(tree, pid, path);
   };
   const program = tree.text(`/proc/${pid}/comm`)?.trim();
-  const distribution = distributionOf(settings.get('trusted-ca-file'), program) ?? 'systemd';
+  const distribution = detectDistribution(settings.get('trusted-ca-file'), program) ?? 'systemd';
   // An etcd in a pod has its own loopback address.
-  const urls = isInOtherNetwork(tree, pid) ? { clientUrls: [], metricsUrls: [] } : ownUrls(settings);
+  const urls = isInOtherNetwork(tree, pid) ? { clientUrls: [], metricsUrls: [] } : localListenUrls(settings);
   const own = definedOf({ caCert: file('trusted-ca-file'), cert: file('cert-file'), key: file('key-file') });
   const certificates =
     clientCertificates(tree, distribution, own.caCert && dirname(own.caCert)) ??
     clientCertificates(tree, distribution) ??
-    (ownUrls(settings).clientUrls[0]?.startsWith('https:') === true ? own : {});
+    (localListenUrls(settings).clientUrls[0]?.startsWith('https:') === true ? own : {});
   return { distribution, pid, dataDirectory, walDirectory, ...urls, certificates, settings };
 }
 
@@ -79,9 +86,9 @@ function stoppedInstallations(tree: Tree): Installation[] {
     const certificates = clientCertificates(tree, distribution);
     if (certificates === undefined) return [];
     const { settingsFile } = DISTRIBUTIONS[distribution];
-    const settings = settingsInFile(settingsFile && tree.text(settingsFile));
+    const settings = parseSettingsFile(settingsFile && tree.text(settingsFile));
     const directories = { dataDirectory: settings.get('data-dir'), walDirectory: settings.get('wal-dir') };
-    return [{ distribution, ...directories, ...ownUrls(settings, 'https'), certificates, settings }];
+    return [{ distribution, ...directories, ...localListenUrls(settings, 'https'), certificates, settings }];
   });
 }
 
@@ -90,20 +97,20 @@ function clientCertificates(tree: Tree, id: DistributionId, at?: string): Instal
   const names = DISTRIBUTIONS[id].certificates;
   if (names === undefined) return undefined;
   const folder = at ?? names.folder;
-  const files = filesIn(tree, folder, 3);
-  const keyOf = (file: string): string => file.replace(/\.crt$/, '.key').replace(/\.pem$/, '-key.pem');
+  const files = listFiles(tree, folder, 3);
+  const keyFileFor = (file: string): string => file.replace(/\.crt$/, '.key').replace(/\.pem$/, '-key.pem');
   const caCert = files.find((file) => names.caCert.test(file));
   const cert = names.cert
     .flatMap((pattern) => files.filter((file) => pattern.test(file)))
-    .find((file) => files.includes(keyOf(file)));
+    .find((file) => files.includes(keyFileFor(file)));
   if (caCert === undefined || cert === undefined) return undefined;
-  return { caCert: `${folder}/${caCert}`, cert: `${folder}/${cert}`, key: `${folder}/${keyOf(cert)}` };
+  return { caCert: `${folder}/${caCert}`, cert: `${folder}/${cert}`, key: `${folder}/${keyFileFor(cert)}` };
 }
 
 /** Lists files recursively, relative to `folder`. */
-function filesIn(tree: Tree, folder: string, depth: number): string[] {
+function listFiles(tree: Tree, folder: string, depth: number): string[] {
   return tree.names(folder).flatMap((name) => {
-    const below = depth > 1 ? filesIn(tree, `${folder}/${name}`, depth - 1) : [];
+    const below = depth > 1 ? listFiles(tree, `${folder}/${name}`, depth - 1) : [];
     return below.length === 0 ? [name] : below.map((file) => `${name}/${file}`);
   });
 }

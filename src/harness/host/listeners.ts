@@ -13,18 +13,18 @@ export interface Listener {
 const LISTEN = '0A';
 
 /** Returns all listeners in the network namespace of `pid`. Any user can read them. */
-export function listenersOf(tree: Tree, pid: number | 'self'): Listener[] {
+export function readListeners(tree: Tree, pid: number | 'self'): Listener[] {
   const lines = ['tcp', 'tcp6'].flatMap((file) => (tree.text(`/proc/${pid}/net/${file}`) ?? '').split('\n'));
   return lines.flatMap((line) => {
     const [, local = '', , state, , , , uid, , inode] = line.trim().split(/\s+/);
     if (state !== LISTEN) return [];
     const [address = '', port = ''] = local.split(':');
-    return [{ host: hostOf(address), port: parseInt(port, 16), uid: Number(uid), socket: `socket:[${inode}]` }];
+    return [{ host: decodeAddress(address), port: parseInt(port, 16), uid: Number(uid), socket: `socket:[${inode}]` }];
   });
 }
 
 /** The kernel prints addresses as 32-bit words in host byte order. */
-function hostOf(hex: string): string {
+function decodeAddress(hex: string): string {
   const words = Uint32Array.from(hex.match(/.{8}/g) ?? [], (word) => parseInt(word, 16));
   const bytes = Buffer.from(words.buffer);
   if (bytes.length === 4) return bytes.join('.');
@@ -44,7 +44,7 @@ export function isInOtherNetwork(tree: Tree, pid: number): boolean {
   const namespace = tree.link(`/proc/${pid}/ns/net`);
   if (namespace !== undefined) return namespace !== tree.link('/proc/self/ns/net');
   // The namespace of another user's process is unreadable, but each socket belongs to exactly one namespace.
-  const ours = new Set(listenersOf(tree, 'self').map(({ socket }) => socket));
-  const its = listenersOf(tree, pid);
-  return its.length > 0 && !its.some(({ socket }) => ours.has(socket));
+  const ownSockets = new Set(readListeners(tree, 'self').map(({ socket }) => socket));
+  const processListeners = readListeners(tree, pid);
+  return processListeners.length > 0 && !processListeners.some(({ socket }) => ownSockets.has(socket));
 }

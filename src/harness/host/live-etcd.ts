@@ -2,10 +2,17 @@
 import { realpathSync, statSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path/posix';
 import { type BlockDevice, disksUnder } from './block-devices.ts';
-import { listenersOf } from './listeners.ts';
-import { deviceOfMount, mountOf, mountOfOpenFile, mountsOf, type Mount } from './mounts.ts';
-import { isInOwnFolder } from './own-folder.ts';
-import { ANY_WAL, descriptorsOf, processesOf, programOf, runningEtcds, type RunningEtcd } from './running-etcds.ts';
+import { readListeners } from './listeners.ts';
+import { findMountDevice, findMount, findOpenFileMount, readMounts, type Mount } from './mounts.ts';
+import { isInTempDirectory } from './temp-directory.ts';
+import {
+  ANY_WAL,
+  readDescriptors,
+  listPids,
+  readProcessName,
+  runningEtcds,
+  type RunningEtcd,
+} from './running-etcds.ts';
 import { attempt, type Tree } from './tree.ts';
 
 export interface LiveEtcd {
@@ -37,13 +44,13 @@ interface Storage {
 
 /** `path` must have its symlinks resolved. Instances whose disk is unknown are included, after the confirmed ones. */
 export function findLiveEtcds(tree: Tree, path: string, deviceOf = deviceOnHost): LiveEtcd[] {
-  const here = storageOfPath(tree, path, deviceOf);
+  const here = identifyPathStorage(tree, path, deviceOf);
   const certain: LiveEtcd[] = [];
   const possible: LiveEtcd[] = [];
   for (const etcd of [...runningEtcds(tree), ...unreadableK3s(tree)]) {
     const { pid, dataDirectory, openFiles } = etcd;
-    const live = { pid, dataDirectory, isTemporary: isInOwnFolder(dataDirectory ?? '') };
-    const uses = usesOf(tree, etcd, deviceOf);
+    const live = { pid, dataDirectory, isTemporary: isInTempDirectory(dataDirectory ?? '') };
+    const uses = listStorageUses(tree, etcd, deviceOf);
     const shared = uses.find(({ storage }) => storage.names.some((name) => here.names.includes(name)));
     const unknown = uses.find(({ storage }) => !storage.isKnown || !here.isKnown);
     const needsRoot = openFiles.length === 0 && here.isKnown;
@@ -56,8 +63,8 @@ export function findLiveEtcds(tree: Tree, path: string, deviceOf = deviceOnHost)
 
 /** With hidepid, only root and one group can see other users' processes, such as PID 1. Source: proc(5). */
 function hiddenProcesses(tree: Tree): LiveEtcd[] {
-  const { options = [] } = mountOf(mountsOf(tree, 'self'), '/proc') ?? {};
-  const isHidden = options.some((one) => /^hidepid=(?!0|off)/.test(one)) && programOf(tree, 1) === undefined;
+  const { options = [] } = findMount(readMounts(tree, 'self'), '/proc') ?? {};
+  const isHidden = options.some((one) => /^hidepid=(?!0|off)/.test(one)) && readProcessName(tree, 1) === undefined;
   const evidence = '/proc hides the processes of other users (hidepid), so etcd may be running on this disk';
   return isHidden ? [{ evidence, needsRoot: true }] : [];
 }
@@ -70,53 +77,57 @@ const PEER_PORT = 2380;
  * indicates etcd.
  */
 function unreadableK3s(tree: Tree): RunningEtcd[] {
-  return processesOf(tree)
-    .filter((pid) => /^k3s(-server)?$/.test(programOf(tree, pid) ?? '') && descriptorsOf(tree, pid).length === 0)
-    .filter((pid) => listenersOf(tree, pid).some(({ port }) => port === PEER_PORT))
+  return listPids(tree)
+    .filter(
+      (pid) => /^k3s(-server)?$/.test(readProcessName(tree, pid) ?? '') && readDescriptors(tree, pid).length === 0,
+    )
+    .filter((pid) => readListeners(tree, pid).some(({ port }) => port === PEER_PORT))
     .map((pid) => ({ pid, openFiles: [] }));
 }
 
-function usesOf(tree: Tree, etcd: RunningEtcd, deviceOf: DeviceOf): { text: string; storage: Storage }[] {
+function listStorageUses(tree: Tree, etcd: RunningEtcd, deviceOf: DeviceOf): { text: string; storage: Storage }[] {
   const { pid, openFiles, dataDirectory, walDirectory } = etcd;
   if (openFiles.length > 0) {
     // The path means nothing outside the mount namespace of the process, but the descriptor leads to the file itself.
     return openFiles.map(({ name, link }) => ({
       text: `process ${pid} has ${link} open`,
-      storage: storageOf(tree, mountOfOpenFile(tree, pid, name), deviceOf(`/proc/${pid}/fd/${name}`)),
+      storage: identifyStorage(tree, findOpenFileMount(tree, pid, name), deviceOf(`/proc/${pid}/fd/${name}`)),
     }));
   }
   return [dataDirectory, ...(walDirectory === undefined ? [] : [walDirectory])].map((directory) => ({
     text: `etcd is running as process ${pid}${directory === undefined ? '' : ` with data in ${directory}`}`,
     storage:
       directory !== undefined && isAbsolute(directory)
-        ? storageOfSetting(tree, pid, resolve(directory), deviceOf)
+        ? identifyConfiguredStorage(tree, pid, resolve(directory), deviceOf)
         : { names: [], isKnown: false },
   }));
 }
 
 /** Locates a configured directory of a process whose open files are unreadable, using its mount table. */
-function storageOfSetting(tree: Tree, pid: number, directory: string, deviceOf: DeviceOf): Storage {
-  const its = mountOf(mountsOf(tree, pid), directory);
-  if (its?.mountPoint === directory) return storageOf(tree, its, undefined);
-  const ours = mountOf(mountsOf(tree, 'self'), directory);
-  const isSameView = its === undefined || (numberOf(its) === numberOf(ours) && its.root === ours?.root);
-  if (isSameView) return storageOfPath(tree, directory, deviceOf);
+function identifyConfiguredStorage(tree: Tree, pid: number, directory: string, deviceOf: DeviceOf): Storage {
+  const processMount = findMount(readMounts(tree, pid), directory);
+  if (processMount?.mountPoint === directory) return identifyStorage(tree, processMount, undefined);
+  const ownMount = findMount(readMounts(tree, 'self'), directory);
+  const isSameView =
+    processMount === undefined ||
+    (deviceNumber(processMount) === deviceNumber(ownMount) && processMount.root === ownMount?.root);
+  if (isSameView) return identifyPathStorage(tree, directory, deviceOf);
   // A symlink that only the process can see may point to another of its mounts.
-  return { names: storageOf(tree, its, undefined).names, isKnown: false };
+  return { names: identifyStorage(tree, processMount, undefined).names, isKnown: false };
 }
 
-function storageOfPath(tree: Tree, path: string, deviceOf: DeviceOf): Storage {
+function identifyPathStorage(tree: Tree, path: string, deviceOf: DeviceOf): Storage {
   const device = deviceOf(path);
   if (device === undefined) return { names: [], isKnown: false };
-  return storageOf(tree, mountOf(mountsOf(tree, 'self'), attempt(() => realpathSync(path)) ?? path), device);
+  return identifyStorage(tree, findMount(readMounts(tree, 'self'), attempt(() => realpathSync(path)) ?? path), device);
 }
 
 /** Partitions, logical volumes, subvolumes and datasets have their own device numbers, but share a disk or pool. */
-function storageOf(tree: Tree, mount: Mount | undefined, device: number | undefined): Storage {
-  const top = mount && deviceOfMount(tree, mountsOf(tree, 'self'), mount);
+function identifyStorage(tree: Tree, mount: Mount | undefined, device: number | undefined): Storage {
+  const top = mount && findMountDevice(tree, readMounts(tree, 'self'), mount);
   const names = [
     device === undefined ? [] : `device ${device}`,
-    mount === undefined ? [] : `mount ${numberOf(mount)}`,
+    mount === undefined ? [] : `mount ${deviceNumber(mount)}`,
     top === undefined ? [] : diskNames(tree, top),
     mount?.filesystem === 'zfs' ? `pool ${mount.source.split('/')[0]}` : [],
   ].flat();
@@ -128,14 +139,14 @@ function storageOf(tree: Tree, mount: Mount | undefined, device: number | undefi
 /** A loop device writes to the disk under its file. */
 function diskNames(tree: Tree, top: BlockDevice, seen: readonly string[] = []): string[] {
   return disksUnder(top).flatMap(({ name, kind, label: file }) => {
-    const mounts = kind === 'loop' && !seen.includes(name) ? mountsOf(tree, 'self') : [];
-    const mount = file === undefined ? undefined : mountOf(mounts, file);
-    const below = mount && deviceOfMount(tree, mounts, mount);
+    const mounts = kind === 'loop' && !seen.includes(name) ? readMounts(tree, 'self') : [];
+    const mount = file === undefined ? undefined : findMount(mounts, file);
+    const below = mount && findMountDevice(tree, mounts, mount);
     return [`disk ${name}`, ...(below ? diskNames(tree, below, [...seen, name]) : [])];
   });
 }
 
-function numberOf(mount: Mount | undefined): string | undefined {
+function deviceNumber(mount: Mount | undefined): string | undefined {
   return mount && `${mount.major}:${mount.minor}`;
 }
 

@@ -2,10 +2,10 @@
  * Finds the addresses at which a running etcd can safely be scraped. No request or certificate may go to another
  * process at the same address.
  */
-import { ownUrls, pathOnHost, settingsOf, type EtcdSettings } from './etcd-settings.ts';
-import { isInOtherNetwork, listenersAt, listenersOf, type Listener } from './listeners.ts';
+import { localListenUrls, pathOnHost, readEtcdSettings, type EtcdSettings } from './etcd-settings.ts';
+import { isInOtherNetwork, listenersAt, readListeners, type Listener } from './listeners.ts';
 import type { LiveEtcd } from './live-etcd.ts';
-import { descriptorsOf } from './running-etcds.ts';
+import { readDescriptors } from './running-etcds.ts';
 import { numberAfter, type Tree } from './tree.ts';
 
 export interface MetricsAddress {
@@ -22,7 +22,7 @@ export function metricsAddresses(tree: Tree, live: LiveEtcd): MetricsAddresses {
   if (metricsUrls !== undefined) return metricsUrls.map((url) => ({ url }));
   if (pid === undefined) return { unreadable: 'the etcd process is not visible' };
   if (isInOtherNetwork(tree, pid)) return { unreadable: 'etcd runs in another network namespace' };
-  const settings = settingsOf(tree, { pid, dataDirectory });
+  const settings = readEtcdSettings(tree, { pid, dataDirectory });
   const urls = listenedUrls(tree, pid, settings);
   if ('unreadable' in urls) return urls;
   const pem = (name: string): Buffer | undefined => {
@@ -37,22 +37,22 @@ export function metricsAddresses(tree: Tree, live: LiveEtcd): MetricsAddresses {
 
 /** Returns the configured addresses on which only this process listens. */
 function listenedUrls(tree: Tree, pid: number, settings: EtcdSettings): string[] | { unreadable: string } {
-  const listeners = listenersOf(tree, pid);
-  const only = (urls: readonly string[], isIts: (listener: Listener) => boolean): string[] =>
+  const listeners = readListeners(tree, pid);
+  const only = (urls: readonly string[], isOwnListener: (listener: Listener) => boolean): string[] =>
     urls.filter((url) => {
       const found = listenersAt(listeners, new URL(url));
-      return found.length > 0 && found.every(isIts);
+      return found.length > 0 && found.every(isOwnListener);
     });
-  const links = descriptorsOf(tree, pid).map(({ link }) => link);
+  const links = readDescriptors(tree, pid).map(({ link }) => link);
   if (links.length > 0) {
-    const urls = only(ownUrls(settings).metricsUrls, ({ socket }) => links.includes(socket));
+    const urls = only(localListenUrls(settings).metricsUrls, ({ socket }) => links.includes(socket));
     return urls.length > 0 ? urls : { unreadable: 'etcd is not listening on any of its configured TCP addresses' };
   }
   if (!tree.text(`/proc/${pid}/cmdline`)) return { unreadable: 'the etcd process has exited' };
   // etcd does not start unless it can bind every configured address, so a listener there with the same UID must be
   // etcd. The default address does not count, because the unreadable environment may override it.
-  const told = ownUrls(new Map([['listen-client-urls', ''], ...settings])).metricsUrls;
+  const configuredUrls = localListenUrls(new Map([['listen-client-urls', ''], ...settings])).metricsUrls;
   const uid = numberAfter('Uid', tree.text(`/proc/${pid}/status`));
-  const urls = only(told, (listener) => listener.uid === uid);
+  const urls = only(configuredUrls, (listener) => listener.uid === uid);
   return urls.length > 0 ? urls : { unreadable: 'finding the etcd listen address requires root' };
 }

@@ -17,12 +17,12 @@ export interface Mount {
 }
 
 /** Any user can read the mount table of any process. */
-export function mountsOf(tree: Tree, pid: number | 'self'): Mount[] {
+export function readMounts(tree: Tree, pid: number | 'self'): Mount[] {
   return parseMounts(tree.text(`/proc/${pid}/mountinfo`) ?? '');
 }
 
 /** The mount through which a process has opened a file. Source: proc_pid_fdinfo(5). */
-export function mountOfOpenFile(tree: Tree, pid: number, descriptor: string): Mount | undefined {
+export function findOpenFileMount(tree: Tree, pid: number, descriptor: string): Mount | undefined {
   const id = numberAfter('mnt_id', tree.text(`/proc/${pid}/fdinfo/${descriptor}`));
   const lines = (tree.text(`/proc/${pid}/mountinfo`) ?? '').split('\n');
   return parseMounts(lines.find((line) => line.startsWith(`${id} `)) ?? '')[0];
@@ -52,7 +52,7 @@ export function parseMounts(mountinfo: string): Mount[] {
 }
 
 /** Finds the mount that contains `path`. If several share a mount point, the last one hides the others. */
-export function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
+export function findMount(mounts: readonly Mount[], path: string): Mount | undefined {
   let best: Mount | undefined;
   for (const mount of mounts) {
     if (isWithin(path, mount.mountPoint) && (best === undefined || mount.mountPoint.length >= best.mountPoint.length))
@@ -74,15 +74,15 @@ export function mountPointsInFstab(tree: Tree): string[] {
 }
 
 /** `mounts` is the mount table of this process. */
-export function deviceOfMount(tree: Tree, mounts: readonly Mount[], mount: Mount): BlockDevice | undefined {
+export function findMountDevice(tree: Tree, mounts: readonly Mount[], mount: Mount): BlockDevice | undefined {
   if (mount.major !== 0) return deviceByNumber(tree, mount.major, mount.minor);
   // btrfs and bcachefs use virtual device numbers, so find the device by the source of the mount.
   if (mount.source.startsWith('/dev/')) return deviceBySource(tree, mount.source);
   const upper = mount.options.find((option) => option.startsWith('upperdir='))?.slice('upperdir='.length);
   if (mount.filesystem !== 'overlay' || upper === undefined) return undefined;
-  const below = mountOf(mounts, upper);
+  const below = findMount(mounts, upper);
   // Inside a container, the upper directory is a path of the host. If it seems to be on the overlay itself, ignore it.
-  return below === undefined || below.filesystem === 'overlay' ? undefined : deviceOfMount(tree, mounts, below);
+  return below === undefined || below.filesystem === 'overlay' ? undefined : findMountDevice(tree, mounts, below);
 }
 
 /** Spaces, tabs, newlines and backslashes are written in octal. */

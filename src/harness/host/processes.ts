@@ -77,8 +77,8 @@ export function processCounters(tree: Tree, pid: number, counted: CountedThreads
 }
 
 /** Sums the counters of a process and its descendants, because a member's binary may be a wrapper script. */
-export function familyCounters(tree: Tree, pid: number): ProcessCounters {
-  const children = childPids(tree, pid).map((child) => familyCounters(tree, child));
+export function processTreeCounters(tree: Tree, pid: number): ProcessCounters {
+  const children = childPids(tree, pid).map((child) => processTreeCounters(tree, child));
   return mapDefined(processCounters(tree, pid), (own, name) => sumIfKnown([own, ...children.map((one) => one[name])]));
 }
 
@@ -87,7 +87,7 @@ function childPids(tree: Tree, pid: number): number[] {
 }
 
 /** Returns a counter of the CPU seconds used by processes other than `ownPids` and their descendants. */
-function otherProgramsCpu(tree: Tree, ownPids: () => readonly number[]): () => number {
+function otherProcessesCpu(tree: Tree, ownPids: () => readonly number[]): () => number {
   // The CPU time of an exited process remains in the host's total.
   const ownS = new Map<number, number>();
   const read = (pid: number): void => {
@@ -103,7 +103,7 @@ function otherProgramsCpu(tree: Tree, ownPids: () => readonly number[]): () => n
 }
 
 /** Omits counters that decreased, which happens when a thread exits or the process is replaced. */
-export function processGrowth(before: ProcessCounters, after: ProcessCounters): ProcessCounters {
+export function processCounterIncrease(before: ProcessCounters, after: ProcessCounters): ProcessCounters {
   return mapDefined(after, (now, name) => {
     const then = before[name];
     return then === undefined || now < then ? undefined : now - then;
@@ -111,7 +111,7 @@ export function processGrowth(before: ProcessCounters, after: ProcessCounters): 
 }
 
 /** CPU steal time, averaged over all CPUs. Steal time does not appear in any process's wait time. */
-export function stolenSeconds(tree: Tree): number {
+export function stealSeconds(tree: Tree): number {
   const ticks = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu\d+(?: \d+){7} (\d+)/gm)].map(([, steal]) =>
     Number(steal),
   );
@@ -166,7 +166,7 @@ interface KernelWatch {
 export function watchKernel(members: readonly Member[], clock: Clock, counted: CountedThreads): KernelWatch {
   const tree = hostTree();
   const stoppedMs = new Map(members.map(({ name }) => [name, 0]));
-  const otherProgramsS = otherProgramsCpu(tree, () => [process.pid, ...members.flatMap(({ pid }) => pid ?? [])]);
+  const otherProgramsS = otherProcessesCpu(tree, () => [process.pid, ...members.flatMap(({ pid }) => pid ?? [])]);
   let lastMs = clock.nowMs();
   let timer = clock.after(STOP_CHECK_MS, check);
   function check(): void {
@@ -185,7 +185,7 @@ export function watchKernel(members: readonly Member[], clock: Clock, counted: C
         ...processFigures(tree, pid),
         isStopped: isStopped(tree, pid),
         stoppedS: stoppedMs.get(name)! / 1_000,
-        stolenS: stolenSeconds(tree),
+        stolenS: stealSeconds(tree),
         otherProgramsS: otherProgramsS(),
         idleS: idleSeconds(tree, pid),
       };

@@ -1,6 +1,6 @@
 /** Finds the etcd processes on this host. */
 import { definedOf } from '../../common/base/defined.ts';
-import { settingsOf } from './etcd-settings.ts';
+import { readEtcdSettings } from './etcd-settings.ts';
 import type { Tree } from './tree.ts';
 
 export interface Descriptor {
@@ -19,7 +19,7 @@ export interface RunningEtcd {
   readonly openFiles: readonly Descriptor[];
 }
 
-const USUAL_WAL = /\/member\/wal\/[^/]+\.wal$/;
+const DEFAULT_WAL = /\/member\/wal\/[^/]+\.wal$/;
 /**
  * With --wal-dir, only the file name (sequence number and index) identifies a WAL. Source: etcd
  * server/storage/wal/util.go.
@@ -29,21 +29,21 @@ const DATABASE = /\/member\/snap\/db$/;
 
 /** Any process with an open WAL counts as etcd. If its open files are unreadable, its name and flags decide. */
 export function runningEtcds(tree: Tree): RunningEtcd[] {
-  return processesOf(tree).flatMap((pid): RunningEtcd[] => {
-    const descriptors = descriptorsOf(tree, pid);
-    const [usual, any, database] = [USUAL_WAL, ANY_WAL, DATABASE].map((file) =>
+  return listPids(tree).flatMap((pid): RunningEtcd[] => {
+    const descriptors = readDescriptors(tree, pid);
+    const [usual, any, database] = [DEFAULT_WAL, ANY_WAL, DATABASE].map((file) =>
       descriptors.find(({ link }) => file.test(link)),
     );
     const wal = usual ?? (database && any);
     if (wal !== undefined) {
       const directories = definedOf({
-        dataDirectory: database?.link.replace(DATABASE, '') ?? wal.link.replace(USUAL_WAL, ''),
+        dataDirectory: database?.link.replace(DATABASE, '') ?? wal.link.replace(DEFAULT_WAL, ''),
         walDirectory: usual === undefined ? wal.link.replace(ANY_WAL, '') : undefined,
       });
       return [{ pid, openFiles: [wal, database ?? []].flat(), ...directories }];
     }
     if (descriptors.length > 0 || !looksLikeEtcd(tree, pid)) return [];
-    const settings = settingsOf(tree, { pid });
+    const settings = readEtcdSettings(tree, { pid });
     const directories = definedOf({ dataDirectory: settings.get('data-dir'), walDirectory: settings.get('wal-dir') });
     return [{ pid, openFiles: [], ...directories }];
   });
@@ -57,15 +57,15 @@ const ETCD_FLAG = /^--?(initial-cluster|(listen|advertise)-client-urls|(listen|i
 function looksLikeEtcd(tree: Tree, pid: number): boolean {
   const args = (tree.text(`/proc/${pid}/cmdline`) ?? '').split('\0').slice(1);
   const hasFlags = args[0]?.startsWith('-') === true && args.some((arg) => ETCD_FLAG.test(arg));
-  return hasFlags || ETCD_NAME.test(programOf(tree, pid) ?? '');
+  return hasFlags || ETCD_NAME.test(readProcessName(tree, pid) ?? '');
 }
 
-export function processesOf(tree: Tree): number[] {
+export function listPids(tree: Tree): number[] {
   return tree.names('/proc').map(Number).filter(Number.isInteger);
 }
 
 /** Returns an empty list without permission. */
-export function descriptorsOf(tree: Tree, pid: number): Descriptor[] {
+export function readDescriptors(tree: Tree, pid: number): Descriptor[] {
   return tree.names(`/proc/${pid}/fd`).flatMap((name) => {
     const link = tree.link(`/proc/${pid}/fd/${name}`);
     return link === undefined ? [] : [{ name, link }];
@@ -73,6 +73,6 @@ export function descriptorsOf(tree: Tree, pid: number): Descriptor[] {
 }
 
 /** Returns undefined for a zombie process, which has no command line. */
-export function programOf(tree: Tree, pid: number): string | undefined {
+export function readProcessName(tree: Tree, pid: number): string | undefined {
   return tree.text(`/proc/${pid}/cmdline`) ? tree.text(`/proc/${pid}/comm`)?.trim() : undefined;
 }

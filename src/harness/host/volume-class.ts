@@ -90,12 +90,12 @@ const RULES: readonly Rule[] = [
 
 const UNKNOWN: VolumeClass = { name: 'unknown', storage: 'unknown' };
 
-export function classOfDisk(disk: DiskProperties, host: HostIdentity): VolumeClass {
+export function classifyDisk(disk: DiskProperties, host: HostIdentity): VolumeClass {
   return RULES.find((rule) => rule.matches(disk, host))?.class ?? UNKNOWN;
 }
 
 /** The class for filesystems without a device, or whose device does not matter; undefined for others. */
-export function classOfFilesystem(filesystem: string): VolumeClass | undefined {
+export function classifyFilesystem(filesystem: string): VolumeClass | undefined {
   if (filesystem === 'tmpfs' || filesystem === 'ramfs') return { name: filesystem, storage: 'memory' };
   if (filesystem === 'overlay') return { name: 'overlay', storage: 'layered' };
   if (/^nfs/.test(filesystem)) return { name: 'nfs', storage: 'network' };

@@ -6,12 +6,12 @@ import {
   diskProperties,
   type DiskProperties,
   disksUnder,
-  layersOf,
+  flattenLayers,
 } from './block-devices.ts';
 import { type IoLimit, ioLimits } from './cgroup-limits.ts';
-import { deviceOfMount, type Mount, mountOf, mountsOf, parseMounts } from './mounts.ts';
+import { findMountDevice, type Mount, findMount, readMounts, parseMounts } from './mounts.ts';
 import { type RecordedTree, recordingTree, type Tree } from './tree.ts';
-import { classOfDisk, classOfFilesystem, type VolumeClass } from './volume-class.ts';
+import { classifyDisk, classifyFilesystem, type VolumeClass } from './volume-class.ts';
 
 export interface VolumeFacts {
   readonly mount: Mount | undefined;
@@ -27,14 +27,14 @@ export interface VolumeFacts {
 
 /** `path` must be absolute, with its symbolic links resolved. */
 export function volumeFacts(tree: Tree, path: string): VolumeFacts {
-  const mounts = mountsOf(tree, 'self');
-  const mount = mountOf(mounts, path);
-  const device = mount === undefined ? undefined : deviceOfMount(tree, mounts, mount);
+  const mounts = readMounts(tree, 'self');
+  const mount = findMount(mounts, path);
+  const device = mount === undefined ? undefined : findMountDevice(tree, mounts, mount);
   const disks = device === undefined ? [] : disksUnder(device).map(({ name }) => diskProperties(tree, name));
   return {
     mount,
     device,
-    stack: device === undefined ? [] : layersOf(device).map(describeLayer),
+    stack: device === undefined ? [] : flattenLayers(device).map(describeLayer),
     disks,
     class: volumeClass(tree, mount, device, disks),
     limits: ioLimits(
@@ -51,13 +51,13 @@ function volumeClass(
   device: BlockDevice | undefined,
   disks: readonly DiskProperties[],
 ): VolumeClass {
-  const byFilesystem = mount === undefined ? undefined : classOfFilesystem(mount.filesystem);
+  const byFilesystem = mount === undefined ? undefined : classifyFilesystem(mount.filesystem);
   if (byFilesystem !== undefined) return byFilesystem;
-  const loop = device === undefined ? undefined : layersOf(device).find((layer) => layer.kind === 'loop');
+  const loop = device === undefined ? undefined : flattenLayers(device).find((layer) => layer.kind === 'loop');
   if (loop !== undefined)
     return { name: 'loop', storage: 'layered', note: loop.label ?? 'a file on another filesystem' };
   const identity = hostIdentity(tree);
-  const classes = disks.map((disk) => classOfDisk(disk, identity));
+  const classes = disks.map((disk) => classifyDisk(disk, identity));
   const [first] = classes;
   if (first === undefined) return { name: 'unknown', storage: 'unknown' };
   // A RAID of different disk types has no single class.
@@ -119,7 +119,7 @@ export function recordFacts(tree: Tree, path: string): RecordedTree {
 }
 
 function ownMounts(mountinfo: string, path: string): string {
-  const own = mountOf(parseMounts(mountinfo), path);
+  const own = findMount(parseMounts(mountinfo), path);
   return mountinfo
     .split('\n')
     .filter((line) => parseMounts(line)[0]?.mountPoint === own?.mountPoint && own !== undefined)

@@ -1,10 +1,10 @@
 /** Combines the verdicts and recommendations of several runs. */
-import { checksOf, worstFirst, worstVerdict, wrongAnswers } from '../results/run/index.ts';
+import { checksOf, worstFirst, worstVerdict, listViolations } from '../results/run/index.ts';
 import type { Decision, Probe, Reason, Recommendation, Run, Sizing, Verdict } from '../results/run/index.ts';
-import { lacksSamples, leaning } from './disk/checks.ts';
-import { sureVerdict } from './disk/percentile.ts';
-import { DISK_METRICS, isAsProbed } from './run/disks.ts';
-import { RAISED_ONLY } from './settings.ts';
+import { lacksSamples, likelyVerdict } from './disk/checks.ts';
+import { confidentVerdict } from './disk/percentile.ts';
+import { DISK_METRICS, usesProbedVolume } from './run/disks.ts';
+import { NEVER_LOWERED_DEFAULTS } from './settings.ts';
 import { combineSizings } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
@@ -14,73 +14,73 @@ import { DEFAULT_THRESHOLDS } from './thresholds.ts';
  */
 export function decidingReason(runs: readonly Run[]): Decision | undefined {
   const probed = runs.find((run) => run.disk !== undefined);
-  const ofLoads = runs
+  const fromWorkloads = runs
     .toSorted((a, b) => (b.server.walFsyncMs.p99 ?? 0) - (a.server.walFsyncMs.p99 ?? 0))
     .flatMap((run) => {
-      const all = loadReasons(run);
+      const all = workloadReasons(run);
       // A stored failure stands, even if the current rules would excuse it.
-      const reasons: Reason[] = loadVerdict(run) === 'fail' && all[0] ? [{ ...all[0], verdict: 'fail' }] : all;
+      const reasons: Reason[] = workloadVerdict(run) === 'fail' && all[0] ? [{ ...all[0], verdict: 'fail' }] : all;
       const counted = reasons.filter(
         ({ verdict, metric }) => verdict !== 'pass' || metric === DISK_METRICS['wal-fsync'],
       );
       return counted.map((reason) => ({ ...reason, load: run.profile.name }));
     });
-  const ofProbe = probed && !isSettledByMembers(probed.disk!, runs) ? probed.reasons!.filter(isOfProbe) : [];
-  return worstFirst<Decision>([...ofProbe, ...ofLoads, ...missingLoads(runs)])[0];
+  const fromProbe = probed && !isResolvedByWorkloads(probed.disk!, runs) ? probed.reasons!.filter(isProbeReason) : [];
+  return worstFirst<Decision>([...fromProbe, ...fromWorkloads, ...missingWorkloadReasons(runs)])[0];
 }
 
 /** Warning code on the last run of an assessment that ended early. */
-export const LOADS_MISSING = 'loads-missing';
+export const WORKLOADS_MISSING = 'loads-missing';
 
 /** Returns an inconclusive reason if the assessment ended before all workloads ran. */
-export function missingLoads(runs: readonly Run[]): Reason[] {
-  const warnings = runs.flatMap(({ warnings = [] }) => warnings.filter(({ code }) => code === LOADS_MISSING));
+export function missingWorkloadReasons(runs: readonly Run[]): Reason[] {
+  const warnings = runs.flatMap(({ warnings = [] }) => warnings.filter(({ code }) => code === WORKLOADS_MISSING));
   return warnings.map(({ text }) => ({ metric: 'partial', verdict: 'inconclusive', text }));
 }
 
 /** True if a probe was within its limits but had too few samples, and members on the same disk supplied enough. */
-function isSettledByMembers(probe: Probe, runs: readonly Run[]): boolean {
+function isResolvedByWorkloads(probe: Probe, runs: readonly Run[]): boolean {
   if (probe.verdict !== 'inconclusive' || probe.partial) return false;
   const isWithin = checksOf(probe).every(
-    (one) => one.verdict === 'pass' || (lacksSamples(one) && leaning(one) === 'pass'),
+    (one) => one.verdict === 'pass' || (lacksSamples(one) && likelyVerdict(one) === 'pass'),
   );
-  const areHealthy = runs.every((run) => isAsProbed(run) && loadVerdict(run) === 'pass');
+  const areHealthy = runs.every((run) => usesProbedVolume(run) && workloadVerdict(run) === 'pass');
   // The members' samples replace the probe's, so they must meet the same confidence level.
   const limitMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
-  return isWithin && areHealthy && runs.some(({ server }) => sureVerdict(server.walFsyncMs, limitMs) === 'pass');
+  return isWithin && areHealthy && runs.some(({ server }) => confidentVerdict(server.walFsyncMs, limitMs) === 'pass');
 }
 
 /** True if the workload is inconclusive only because it has too few samples. */
 export function needsMoreTime(run: Run): boolean {
-  const open = loadReasons(run).filter(({ verdict }) => verdict !== 'pass');
+  const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
 
-export function isOfProbe({ metric }: Pick<Reason, 'metric'>): boolean {
+export function isProbeReason({ metric }: Pick<Reason, 'metric'>): boolean {
   return metric.startsWith('disk.');
 }
 
 /** Returns a run's reasons without those of its disk probe, worst first. */
-export function loadReasons({ reasons = [] }: Run): Reason[] {
-  return reasons.filter((reason) => !isOfProbe(reason));
+export function workloadReasons({ reasons = [] }: Run): Reason[] {
+  return reasons.filter((reason) => !isProbeReason(reason));
 }
 
 /** Returns the verdict of the workload alone, ignoring the disk probe. */
-export function loadVerdict(run: Run): Verdict {
+export function workloadVerdict(run: Run): Verdict {
   // A failed consistency check overrides any stored verdict.
-  if (run.audit !== undefined && wrongAnswers(run.audit).length > 0) return 'fail';
+  if (run.audit !== undefined && listViolations(run.audit).length > 0) return 'fail';
   if (run.total.scheduled > 0 && (run.disk?.verdict ?? 'pass') === 'pass') return run.verdict;
-  return worstVerdict(loadReasons(run).map(({ verdict }) => verdict));
+  return worstVerdict(workloadReasons(run).map(({ verdict }) => verdict));
 }
 
 /** Combines the sizings of all workloads. Returns undefined if any run lacks one. */
-export function sizingForAll(runs: readonly Run[]): Sizing | undefined {
+export function combineRunSizings(runs: readonly Run[]): Sizing | undefined {
   const [first, ...others] = runs.flatMap(({ facts }) => facts?.sizing ?? []);
   return first && others.length === runs.length - 1 ? combineSizings([first, ...others]) : undefined;
 }
 
 /** Picks the strictest recommendation for each setting, so that one etcd can handle all the workloads. */
-export function adviceForAll(perRun: readonly (readonly Recommendation[])[]): Recommendation[] {
+export function strictestRecommendations(perRun: readonly (readonly Recommendation[])[]): Recommendation[] {
   const settings = [...new Set(perRun.flat().map(({ setting }) => setting))];
   return settings.map((setting) =>
     perRun
@@ -92,6 +92,6 @@ export function adviceForAll(perRun: readonly (readonly Recommendation[])[]): Re
 
 /** Stricter means higher for timeouts and the quota, and lower for the retention and the snapshot count. */
 function isStricter(a: Recommendation, b: Recommendation): boolean {
-  if (!(a.setting in RAISED_ONLY)) return (a.need?.value ?? Infinity) < (b.need?.value ?? Infinity);
+  if (!(a.setting in NEVER_LOWERED_DEFAULTS)) return (a.need?.value ?? Infinity) < (b.need?.value ?? Infinity);
   return (Number(a.recommended) - Number(b.recommended) || (a.need?.value ?? 0) - (b.need?.value ?? 0)) > 0;
 }

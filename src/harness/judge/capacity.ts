@@ -1,14 +1,14 @@
 /** The quota, auto-compaction retention and snapshot count that a run recommends. All three follow from its sizing. */
 import type { Sizing } from '../results/run/index.ts';
-import type { Case } from './evidence.ts';
+import type { AdviceInput } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
-import { quotaFor, sizeEtcd } from './sizing.ts';
+import { minQuotaFor, sizeEtcd } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
-export type CapacityGround =
+export type CapacityReason =
   | Ruling<'apiserver-compacts' | 'compacted' | 'no-count'>
   | Ruling<'planned-quota' | 'present-size' | 'lasting-load' | 'request-rate', { measured: number }>
   | Ruling<'quota' | 'uncompacted' | 'wal', { sizing: Sizing }>;
@@ -16,7 +16,7 @@ export type CapacityGround =
 /** `needed` is the minimum quota for the estimate. Only the JSON field `need` shows it. */
 export type QuotaNeed = Ruling<'quota', { needed: number; sizing: Sizing }>;
 
-type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityGround> & {
+type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityReason> & {
   readonly need: QuotaNeed;
   /** The quota to set if the database turns out to be below each size. Set only if the size was not measured. */
   readonly cases?: readonly { readonly belowBytes: number; readonly recommended: number }[];
@@ -26,23 +26,23 @@ type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityGround> & {
 export type LimitNeed = Ruling<'uncompacted' | 'wal', { needed: number; sizing: Sizing }>;
 
 /** `need` is set only if the setting must change. */
-type LimitSetting<Id extends string> = SettingAdvice<Id, CapacityGround> & { readonly need?: LimitNeed };
+type LimitSetting<Id extends string> = SettingAdvice<Id, CapacityReason> & { readonly need?: LimitNeed };
 
 export type CapacityAdvice =
   | QuotaSetting
   | (LimitSetting<'auto-compaction-retention'> & { readonly isByRevision: boolean })
   | LimitSetting<'snapshot-count'>;
 
-export function capacity(context: Case): CapacityAdvice[] {
+export function adviseCapacity(context: AdviceInput): CapacityAdvice[] {
   const sizing = context.facts.sizing ?? sizingWithoutWorkload(context);
-  return [quota(context, sizing), retention(context, sizing), snapshotCount(context, sizing)];
+  return [adviseQuota(context, sizing), adviseRetention(context, sizing), snapshotCount(context, sizing)];
 }
 
 /** Sizes a run whose objects are unknown: a partial run, or one from an early release, which had only Kubernetes workloads. */
-export function sizingWithoutWorkload({ run, facts }: Case): Sizing {
+export function sizingWithoutWorkload({ run, facts }: AdviceInput): Sizing {
   const { target, cluster } = run;
   const { plannedQuotaBytes = 0, expectedDbBytes = 0, horizon } = facts;
-  const present = presentDatabase({ run, facts });
+  const present = currentDatabaseInRun({ run, facts });
   return sizeEtcd({
     databaseBytes: Math.max(expectedDbBytes, present.fileBytes),
     peakBytes: Math.max(horizon?.dbBytes ?? expectedDbBytes, quotaFullShare.value * plannedQuotaBytes - 1),
@@ -56,23 +56,26 @@ export function sizingWithoutWorkload({ run, facts }: Case): Sizing {
   });
 }
 
-function presentDatabase({ run: { target, server } }: Case): { fileBytes: number; quotaBytes: number | undefined } {
+function currentDatabaseInRun({ run: { target, server } }: AdviceInput): {
+  fileBytes: number;
+  quotaBytes: number | undefined;
+} {
   return {
     fileBytes: (target.kind === 'endpoints' && server.dbSizeBytes) || 0,
     quotaBytes: (target.fill ?? target).isQuotaRaised ? undefined : target.settings?.quotaBackendBytes,
   };
 }
 
-function quota(context: Case, sizing: Sizing): QuotaSetting {
+function adviseQuota(context: AdviceInput, sizing: Sizing): QuotaSetting {
   const { plannedQuotaBytes = 0, expectedDbBytes = 0 } = context.facts;
-  const { fileBytes, quotaBytes = null } = presentDatabase(context);
+  const { fileBytes, quotaBytes = null } = currentDatabaseInRun(context);
   const sizes = [
     { id: 'planned-quota', measured: plannedQuotaBytes },
     { id: 'present-size', measured: fileBytes },
     { id: 'lasting-load', measured: expectedDbBytes },
   ] as const;
   const values = compareValues(quotaBytes, sizing.quotaBytes);
-  const needed = quotaFor(sizing.peakBytes, { fileBytes });
+  const needed = minQuotaFor(sizing.peakBytes, { fileBytes });
   const cases = [quotaDefault.value, 2 * quotaDefault.value, quotaMax.value].map((bytes) => ({
     belowBytes: quotaFullShare.value * bytes,
     recommended: Math.max(bytes, Math.min(needed, sizing.quotaBytes), quotaBytes ?? 0),
@@ -89,9 +92,9 @@ function quota(context: Case, sizing: Sizing): QuotaSetting {
 }
 
 /** A larger quota for members that a workload has filled, so that the test can be repeated. */
-export function quotaForLoad({ run, facts }: Case): number {
+export function quotaForRetry({ run, facts }: AdviceInput): number {
   const fileBytes = Math.max(run.server.dbSizeBytes ?? 0, run.target.settings?.quotaBackendBytes ?? 0);
-  return quotaFor(facts.expectedDbBytes ?? 0, { fileBytes });
+  return minQuotaFor(facts.expectedDbBytes ?? 0, { fileBytes });
 }
 
 /** The value of `--auto-compaction-retention`, such as `1h` or `30m`. */
@@ -99,7 +102,7 @@ export function retentionValue(retentionS: number): string {
   return retentionS % 3600 === 0 ? `${retentionS / 3600}h` : `${retentionS / 60}m`;
 }
 
-function retention({ run }: Case, sizing: Sizing): CapacityAdvice {
+function adviseRetention({ run }: AdviceInput, sizing: Sizing): CapacityAdvice {
   const id = 'auto-compaction-retention';
   const { autoCompactionMode, autoCompactionRetention: current = null } = run.target.settings ?? {};
   if (sizing.autoCompaction !== undefined) {
@@ -125,11 +128,11 @@ function retention({ run }: Case, sizing: Sizing): CapacityAdvice {
   };
 }
 
-function snapshotCount({ run }: Case, sizing: Sizing): CapacityAdvice {
+function snapshotCount({ run }: AdviceInput, sizing: Sizing): CapacityAdvice {
   const id = 'snapshot-count';
   const current = run.target.settings?.snapshotCount ?? null;
   const need = { id: 'wal', needed: sizing.snapshotCount, sizing } as const;
-  const because: CapacityGround[] = [need, { id: 'request-rate', measured: run.total.ratePerS }];
+  const because: CapacityReason[] = [need, { id: 'request-rate', measured: run.total.ratePerS }];
   if (sizing.replacedSnapshotCount) return { id, ...compareValues(current, need.needed), need, because };
   return { id, ...compareValues(current, current), because: current === null ? [{ id: 'no-count' }] : because };
 }

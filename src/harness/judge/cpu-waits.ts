@@ -7,25 +7,25 @@ import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 const { cpuBusy, cpuDenied, cpuStopped, freeCpus, timeSlice } = DEFAULT_THRESHOLDS;
 
 /** Causes of CPU waits. `crowded`: run-queue waits not caused by other processes. `saturated`: the member's single thread was always busy. */
-const KEEPERS = ['cpu-limit', 'stopped', 'steal-time', 'other-programs', 'crowded', 'saturated'] as const;
-type Keeper = (typeof KEEPERS)[number];
+const WAIT_CAUSES = ['cpu-limit', 'stopped', 'steal-time', 'other-programs', 'crowded', 'saturated'] as const;
+type WaitCause = (typeof WAIT_CAUSES)[number];
 
 /** The CPU waits of one member during one sample interval. */
-export interface Wait {
+export interface CpuWait {
   readonly member: string;
   readonly fromS: number;
   readonly toS: number;
-  readonly ms: Readonly<Partial<Record<Keeper, number>>>;
+  readonly ms: Readonly<Partial<Record<WaitCause, number>>>;
   readonly otherProgramsS: number;
   /** The member was never idle, so its backlog carries over to the next sample. */
   readonly isBehind: boolean;
 }
 
 /** The main cause of a member's CPU waits. `share` is the fraction of time lost to all causes. */
-export type Shortage = Ruling<Keeper, { member: string; share: number; otherCpus: number }>;
+export type CpuShortage = Ruling<WaitCause, { member: string; share: number; otherCpus: number }>;
 
 /** Extracts CPU waits from samples. Remote members have none. */
-export function cpuWaits(samples: readonly MemberSample[]): Wait[] {
+export function cpuWaits(samples: readonly MemberSample[]): CpuWait[] {
   return samples.flatMap(({ member, t, seconds, process }) => {
     if (process === undefined || seconds <= 0) return [];
     const { ranS = 0, throttledS = 0, stoppedS = 0, stolenS = 0, otherProgramsS = 0, isSaturated } = process;
@@ -57,20 +57,20 @@ function contendedSeconds(process: NonNullable<MemberSample['process']>, seconds
   return isFull || 1000 * waitedS >= timeSlice.value * waits ? queuedS : 0;
 }
 
-function lostMs({ ms }: Wait, keepers: readonly Keeper[] = KEEPERS): number {
-  return sum(keepers, (keeper) => ms[keeper] ?? 0);
+function lostMs({ ms }: CpuWait, causes: readonly WaitCause[] = WAIT_CAUSES): number {
+  return sum(causes, (cause) => ms[cause] ?? 0);
 }
 
 /** Returns the time that one member waited for CPU between `fromS` and `toS`. */
-export function waitedMs(waits: readonly Wait[], fromS: number, toS: number, keepers?: readonly Keeper[]): number {
+export function waitedMs(waits: readonly CpuWait[], fromS: number, toS: number, causes?: readonly WaitCause[]): number {
   return sum(waits, (wait) => {
     const overlapS = Math.max(0, Math.min(toS, wait.toS) - Math.max(fromS, wait.fromS));
-    return (lostMs(wait, keepers) * overlapS) / (wait.toS - wait.fromS);
+    return (lostMs(wait, causes) * overlapS) / (wait.toS - wait.fromS);
   });
 }
 
 /** Returns an upper bound on the CPU wait of a single call. `waits` must be in chronological order. */
-export function longestWaitMs(waits: readonly Wait[]): number {
+export function longestWaitMs(waits: readonly CpuWait[]): number {
   let [longestMs, backlogMs] = [0, 0];
   for (const wait of waits) {
     const { fromS, toS, isBehind } = wait;
@@ -81,16 +81,17 @@ export function longestWaitMs(waits: readonly Wait[]): number {
   return longestMs;
 }
 
-export function waitsByMember(waits: readonly Wait[]): Wait[][] {
+export function waitsByMember(waits: readonly CpuWait[]): CpuWait[][] {
   return [...new Set(waits.map(({ member }) => member))].map((name) => waits.filter(({ member }) => member === name));
 }
 
 /** Returns the shortage of the member that waited longest, or undefined if it is too small to affect a p99. */
-export function cpuShortage(all: readonly Wait[]): Shortage | undefined {
-  const each = waitsByMember(all).map((waits): Shortage => {
+export function cpuShortage(all: readonly CpuWait[]): CpuShortage | undefined {
+  const each = waitsByMember(all).map((waits): CpuShortage => {
     const spanS = sum(waits, ({ fromS, toS }) => toS - fromS);
-    const share = (keepers?: readonly Keeper[]): number => sum(waits, (wait) => lostMs(wait, keepers)) / (1000 * spanS);
-    const [id] = KEEPERS.toSorted((a, b) => share([b]) - share([a]));
+    const share = (causes?: readonly WaitCause[]): number =>
+      sum(waits, (wait) => lostMs(wait, causes)) / (1000 * spanS);
+    const [id] = WAIT_CAUSES.toSorted((a, b) => share([b]) - share([a]));
     const otherCpus = sum(waits, ({ otherProgramsS }) => otherProgramsS) / spanS;
     return { id: id!, member: waits[0]!.member, share: share(), otherCpus };
   });

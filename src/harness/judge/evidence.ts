@@ -2,21 +2,21 @@
 import { isMeasured } from '../results/run/index.ts';
 import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Verdict } from '../results/run/index.ts';
 import { linkRttMs } from './peer-rtt.ts';
-import { bucketsOf } from './run/timeline.ts';
+import { toBuckets } from './run/timeline.ts';
 import { confirmTimesMs } from './run/time-spent.ts';
-import { longestSyncMs, memberChecks } from './run/disks.ts';
+import { longestFsyncMs, memberChecks } from './run/disks.ts';
 import { longestProbedMs } from './disk/stored.ts';
-import { bandOf } from './disk/percentile.ts';
+import { classifyBand } from './disk/percentile.ts';
 import type { Ruling } from './ruling.ts';
 
 /** The input to the recommendation rules. */
-export interface Case {
+export interface AdviceInput {
   readonly run: MeasuredRun;
   readonly facts: Facts;
 }
 
 /** A duration in ms and its origin. `isInterpolated` marks values from etcd's coarse histogram buckets. */
-export type Timed = { readonly measured: number } & (
+export type TimedEvidence = { readonly measured: number } & (
   | Ruling<'probed-p99', { samples: number; path: string }>
   | Ruling<'members-p99', { diskModel: string | undefined; isInterpolated: boolean }>
   | Ruling<'probed-longest', { path: string }>
@@ -29,57 +29,58 @@ export type Timed = { readonly measured: number } & (
  * The fsync latency used for all recommendations. It comes from the probe, or from the members' metrics if there is no probe or they
  * show a fault that the probe missed.
  */
-export interface DiskFigure {
+export interface DiskLatency {
   readonly band: Band;
   /** True if it is uncertain whether the p99 exceeds the limit for a healthy disk. */
   readonly isUndecided: boolean;
-  readonly evidence: Timed;
+  readonly evidence: TimedEvidence;
 }
 
-export function diskFigure({ run }: Case): DiskFigure | undefined {
-  const probed = run.disk && probedFigure(run.disk);
+export function diskLatency({ run }: AdviceInput): DiskLatency | undefined {
+  const probed = run.disk && probedDiskLatency(run.disk);
   const { walFsyncMs } = run.server;
   const { diskModel } = run.target;
   const verdict = memberChecks(run).find(({ id }) => id === 'wal-fsync')?.verdict;
   if (verdict === undefined || !isMeasured(walFsyncMs)) return probed;
-  const isNews = verdict === 'fail' && (probed === undefined || probed.band === 'healthy' || probed.isUndecided);
-  if (!isNews && (probed !== undefined || diskModel !== undefined)) return probed;
+  const isMissedByProbe =
+    verdict === 'fail' && (probed === undefined || probed.band === 'healthy' || probed.isUndecided);
+  if (!isMissedByProbe && (probed !== undefined || diskModel !== undefined)) return probed;
   const isInterpolated = walFsyncMs.buckets !== undefined;
-  return figure(verdict, { id: 'members-p99', measured: walFsyncMs.p99, diskModel, isInterpolated });
+  return toDiskLatency(verdict, { id: 'members-p99', measured: walFsyncMs.p99, diskModel, isInterpolated });
 }
 
 /** Returns the longest fsync attributable to the disk, in the probe or under load. */
-export function longestSync(run: MeasuredRun): Timed {
-  const measured = longestSyncMs(run);
-  const probed = run.disk && longestProbedSync(run.disk);
+export function longestFsync(run: MeasuredRun): TimedEvidence {
+  const measured = longestFsyncMs(run);
+  const probed = run.disk && longestProbedFsync(run.disk);
   return probed !== undefined && probed.measured > measured ? probed : { id: 'members-longest', measured };
 }
 
 /** Ignores the slow fsyncs of an inconclusive probe, because other processes may have caused them. */
-export function longestProbedSync(probe: Probe): Timed {
+export function longestProbedFsync(probe: Probe): TimedEvidence {
   const { verdict, path } = probe;
   return { id: 'probed-longest', measured: verdict === 'inconclusive' ? 0 : longestProbedMs(probe), path };
 }
 
-export function probedFigure({ walFsyncMs, path, verdict }: Probe): DiskFigure | undefined {
+export function probedDiskLatency({ walFsyncMs, path, verdict }: Probe): DiskLatency | undefined {
   if (!isMeasured(walFsyncMs)) return undefined;
-  return figure(verdict, { id: 'probed-p99', measured: walFsyncMs.p99, samples: walFsyncMs.count, path });
+  return toDiskLatency(verdict, { id: 'probed-p99', measured: walFsyncMs.p99, samples: walFsyncMs.count, path });
 }
 
-function figure(verdict: Verdict, evidence: Timed): DiskFigure {
-  return { band: bandOf(evidence.measured), isUndecided: verdict === 'inconclusive', evidence };
+function toDiskLatency(verdict: Verdict, evidence: TimedEvidence): DiskLatency {
+  return { band: classifyBand(evidence.measured), isUndecided: verdict === 'inconclusive', evidence };
 }
 
-export function isOnOneMachine({ target }: MeasuredRun): boolean {
+export function isOnOneHost({ target }: MeasuredRun): boolean {
   return target.kind !== 'endpoints' || target.colocated === true;
 }
 
 /** Returns the measured peer RTT. etcd's own metric is used only if the members run on different hosts. */
-export function peerRtt({ run, facts }: Case): Timed | undefined {
+export function peerRtt({ run, facts }: AdviceInput): TimedEvidence | undefined {
   if (facts.peerRtt !== undefined) {
     const { meanMs, source } = facts.peerRtt;
-    const isOfLinks = source === 'flag' && run.target.links?.rttMs === meanMs;
-    return { id: 'rtt', measured: meanMs, origin: isOfLinks ? 'links' : source };
+    const isSimulatedRtt = source === 'flag' && run.target.links?.rttMs === meanMs;
+    return { id: 'rtt', measured: meanMs, origin: isSimulatedRtt ? 'links' : source };
   }
   const reads = run.target.kind === 'endpoints' ? confirmTimesMs(run) : [];
   // Prefer timed reads: etcd's metric includes a busy member's response time and is updated only every 30 s.
@@ -88,8 +89,8 @@ export function peerRtt({ run, facts }: Case): Timed | undefined {
     return { id: 'rtt', measured: Math.max(leaderMs, farthestMs - leaderMs), origin: 'reads' };
   }
   const metric = run.server.peerRttMs;
-  if (isOnOneMachine(run) || !isMeasured(metric)) return undefined;
+  if (isOnOneHost(run) || !isMeasured(metric)) return undefined;
   const isInterpolated = metric.buckets !== undefined;
-  const measured = isInterpolated ? linkRttMs(bucketsOf(metric)) : metric.mean;
+  const measured = isInterpolated ? linkRttMs(toBuckets(metric)) : metric.mean;
   return { id: 'rtt', measured, origin: 'metric', isInterpolated };
 }

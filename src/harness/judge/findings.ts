@@ -7,14 +7,14 @@ import {
   type MeasuredRun,
   SEVERITIES,
 } from '../results/run/index.ts';
-import { type Warning, worstFirst, wrongAnswers } from '../results/run/index.ts';
+import { type Warning, worstFirst, listViolations } from '../results/run/index.ts';
 import { changePoints, median } from '../results/stats/index.ts';
 import type { CauseRuling } from './diagnosis/cause.ts';
-import { bandOf } from './disk/percentile.ts';
-import type { DiskCheck } from './disk/shapes.ts';
+import { classifyBand } from './disk/percentile.ts';
+import type { DiskCheck } from './disk/types.ts';
 import { unsafeVolume } from './disk/volume.ts';
 import { warningRole } from './disk/warnings.ts';
-import { diskFigure } from './evidence.ts';
+import { diskLatency } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import type { RunCauses } from './run/cause.ts';
 import { memberChecks, overloadsSharedDisk } from './run/disks.ts';
@@ -23,8 +23,8 @@ import { isNearQuota } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 export type Slowdown = Record<'t' | 'beforeMs' | 'afterMs', number> & { member: string };
-export type Lateness = { figure: 'scheduleLagMs' | 'serviceMs'; ownMs: number; usualMs: number };
-type Counted = 'leader-changes' | 'proposals-failed' | 'skipped-arrivals' | 'request-errors' | 'even-members';
+export type GeneratorLag = { figure: 'scheduleLagMs' | 'serviceMs'; ownMs: number; usualMs: number };
+type CountedFindingId = 'leader-changes' | 'proposals-failed' | 'skipped-arrivals' | 'request-errors' | 'even-members';
 
 /** `code` overrides `id` as the finding's code in the JSON. */
 export type FindingRuling = { readonly severity: Finding['severity']; readonly code?: string } & (
@@ -34,34 +34,36 @@ export type FindingRuling = { readonly severity: Finding['severity']; readonly c
   | Ruling<'disk-became-slower', { slowdowns: Slowdown[] }>
   | Ruling<'disk-unknown', { members: readonly string[] }>
   | Ruling<'disk-warning', { warning: Warning }>
-  | Ruling<'slow-generator', { host: string; lateness: Lateness[] }>
+  | Ruling<'slow-generator', { host: string; lateness: GeneratorLag[] }>
   | Ruling<'quota-near' | 'fragmented', { measured: number; needed: number }>
-  | Ruling<Counted, { measured: number }>
+  | Ruling<CountedFindingId, { measured: number }>
 );
 
-type Found = FindingRuling | false | undefined;
+type MaybeFinding = FindingRuling | false | undefined;
 
 /** Returns the findings, most severe first. If the volume filled up, errors and latency say nothing about the target and are skipped. */
 export function judgeFindings(run: MeasuredRun, explained: RunCauses | undefined): FindingRuling[] {
   const cause = explained && (explained.causes[0]?.cause ?? 'unknown');
   const isFull = fullVolumeText(run) !== undefined;
-  const all: Found[] = [
-    run.audit && wrongAnswers(run.audit).length > 0 && { id: 'wrong-answers', severity: 'critical' },
+  const all: MaybeFinding[] = [
+    run.audit && listViolations(run.audit).length > 0 && { id: 'wrong-answers', severity: 'critical' },
     isFull && { id: 'volume-full', severity: 'critical' },
-    ...(isFull ? [] : [...aboutDisk(run, cause), ...aboutLoad(run, explained), ...aboutCluster(run, cause)]),
+    ...(isFull
+      ? []
+      : [...diskFindings(run, cause), ...workloadFindings(run, explained), ...clusterFindings(run, cause)]),
   ];
   return SEVERITIES.flatMap((severity) => all.flatMap((one) => (one && one.severity === severity ? one : [])));
 }
 
 type Cause = CauseRuling['cause'] | undefined;
 
-function aboutDisk(run: MeasuredRun, cause: Cause): Found[] {
+function diskFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
   const { disk, server, target } = run;
   const { unseenMembers: members = [] } = server;
   const [checks, slower, isUnknown] = [
     memberChecks(run),
-    slowerDisk(run),
-    diskFigure({ run, facts: {} }) === undefined,
+    detectDiskSlowdown(run),
+    diskLatency({ run, facts: {} }) === undefined,
   ];
   const isUnsafe = disk?.warnings.some((one) => one.isUnsafe) === true || unsafeVolume(run) !== undefined;
   const worst = worstCheck(run, checks, cause);
@@ -82,7 +84,12 @@ function aboutDisk(run: MeasuredRun, cause: Cause): Found[] {
       },
     ...(disk?.warnings ?? [])
       .filter(({ code, isUnsafe }) => warningRole(code) !== 'remark' && !isUnsafe)
-      .map((warning): Found => ({ id: 'disk-warning', code: `disk-${warning.code}`, severity: 'warning', warning })),
+      .map((warning): MaybeFinding => ({
+        id: 'disk-warning',
+        code: `disk-${warning.code}`,
+        severity: 'warning',
+        warning,
+      })),
     areCommitsSlow ? { id: 'slow-backend-commit', severity: 'warning', check: commits } : undefined,
   ];
 }
@@ -98,7 +105,7 @@ function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause
   if (check === undefined || check.id === 'safety' || (check !== probed && cause === 'cpu')) return undefined;
   if (check.verdict === 'pass') return { id: 'disk-healthy', severity: 'good', check };
   // The overall p99 can be healthy even though another check fails.
-  const { band = 'healthy' } = diskFigure({ run, facts: {} }) ?? {};
+  const { band = 'healthy' } = diskLatency({ run, facts: {} }) ?? {};
   if (check.verdict === 'inconclusive')
     return {
       id: 'disk-in-doubt',
@@ -111,7 +118,7 @@ function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause
 }
 
 /** Detects a lasting rise in fsync latency at constant load, as when a volume runs out of burst credits. */
-function slowerDisk({ samples = [] }: MeasuredRun): FindingRuling | undefined {
+function detectDiskSlowdown({ samples = [] }: MeasuredRun): FindingRuling | undefined {
   const { slowerForS, slowerSyncs, sameLoad } = DEFAULT_THRESHOLDS;
   const slowdowns = [...new Set(samples.map(({ member }) => member))].flatMap((member) => {
     const known = samples.filter((sample) => sample.member === member && (sample.metrics['walFsyncMeanMs'] ?? 0) > 0);
@@ -124,7 +131,7 @@ function slowerDisk({ samples = [] }: MeasuredRun): FindingRuling | undefined {
     const p99Ms = median(values('walFsyncP99Ms', last.index));
     return { member, t: known[last.index]!.t, beforeMs: last.before, afterMs: last.after, p99Ms };
   });
-  const band = bandOf(Math.max(0, ...slowdowns.map(({ p99Ms }) => p99Ms)));
+  const band = classifyBand(Math.max(0, ...slowdowns.map(({ p99Ms }) => p99Ms)));
   const severity = band === 'degraded' ? 'warning' : 'critical';
   return band === 'healthy' ? undefined : { id: 'disk-became-slower', severity, slowdowns };
 }
@@ -140,10 +147,10 @@ export const BOTTLENECKS = {
   unknown: { answer: 'cannot tell', code: 'bottleneck-unknown', severity: 'unknown' },
 } as const;
 
-function aboutLoad(run: MeasuredRun, explained: RunCauses | undefined): Found[] {
+function workloadFindings(run: MeasuredRun, explained: RunCauses | undefined): MaybeFinding[] {
   const cause: string = explained?.causes[0]?.cause ?? 'unknown';
   const { answer, ...own } = BOTTLENECKS[cause as keyof typeof BOTTLENECKS] ?? { answer: 'server queue' };
-  const ofTestMachine =
+  const busyHostOverride =
     explained?.context.miss.doubted === 'cpu' && ({ code: 'busy-machine', severity: 'unknown' } as const);
   return [
     explained
@@ -152,7 +159,7 @@ function aboutLoad(run: MeasuredRun, explained: RunCauses | undefined): Found[] 
           code: `bottleneck-${answer.replace(' ', '-')}`,
           severity: 'warning',
           ...own,
-          ...ofTestMachine,
+          ...busyHostOverride,
         }
       : run.total.scheduled > 0 && { id: 'bottleneck-none', severity: 'good' },
     ...slowGenerators(run),
@@ -161,7 +168,7 @@ function aboutLoad(run: MeasuredRun, explained: RunCauses | undefined): Found[] 
 }
 
 /** Remote generators share the load equally, so a slower one points to its host or network. */
-function slowGenerators({ generator: { each = [] } }: MeasuredRun): Found[] {
+function slowGenerators({ generator: { each = [] } }: MeasuredRun): MaybeFinding[] {
   const { slowGenerator, slowGeneratorMs } = DEFAULT_THRESHOLDS;
   return (each.length > 1 ? each : []).map((one) => {
     const lateness = (['scheduleLagMs', 'serviceMs'] as const).flatMap((figure) => {
@@ -175,7 +182,7 @@ function slowGenerators({ generator: { each = [] } }: MeasuredRun): Found[] {
   });
 }
 
-function aboutCluster(run: MeasuredRun, cause: Cause): Found[] {
+function clusterFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
   const { server, target, total, events = [] } = run;
   const { fragmentedAbove, fragmentedShare } = DEFAULT_THRESHOLDS;
   const [fileBytes, inUseBytes] = [server.dbSizeBytes ?? 0, server.dbInUseBytes ?? Infinity];
@@ -183,10 +190,13 @@ function aboutCluster(run: MeasuredRun, cause: Cause): Found[] {
   // Fragmentation is irrelevant for a cluster started for the run: it is temporary and holds only etcdmark's data.
   const isStarted = target.kind !== 'endpoints';
   const isFragmented = fileBytes >= fragmentedAbove.value && inUseBytes < fileBytes * fragmentedShare.value;
-  const counted = (id: Counted, measured: number, severity: Finding['severity'] = 'warning'): Found =>
-    measured > 0 && { id, severity, measured };
+  const countFinding = (
+    id: CountedFindingId,
+    measured: number,
+    severity: Finding['severity'] = 'warning',
+  ): MaybeFinding => measured > 0 && { id, severity, measured };
   return [
-    counted('leader-changes', unplannedElections(run), 'critical'),
+    countFinding('leader-changes', unplannedElections(run), 'critical'),
     cause !== 'quota' &&
       isNearQuota(fileBytes, quotaBytes) && {
         id: 'quota-near',
@@ -201,28 +211,28 @@ function aboutCluster(run: MeasuredRun, cause: Cause): Found[] {
         measured: inUseBytes,
         needed: fileBytes,
       },
-    !isStarted && target.members % 2 === 0 && counted('even-members', target.members),
+    !isStarted && target.members % 2 === 0 && countFinding('even-members', target.members),
     target.kind === 'bundled' && { id: 'bundled-target', severity: 'info' },
-    counted('proposals-failed', server.proposalsFailed ?? 0),
-    counted('skipped-arrivals', total.skipped),
-    counted('request-errors', total.errors),
+    countFinding('proposals-failed', server.proposalsFailed ?? 0),
+    countFinding('skipped-arrivals', total.skipped),
+    countFinding('request-errors', total.errors),
     cause === 'network' && { id: 'slow-network', severity: 'warning' },
     overloadsSharedDisk(run) && { id: 'shared-disk', severity: 'unknown' },
   ];
 }
 
 /** Finding codes that only explain a result or restate a metric, and so need no action. */
-const EXPLANATION =
+const EXPLANATORY_CODES =
   /^(bottleneck-(disk|unknown)|leader-changes|proposals-failed|skipped-arrivals|request-errors|slow-network|shared-disk)$/;
-const OF_ANSWER =
+const CODES_IN_VERDICT =
   /^(bottleneck-.*|busy-machine|generator-bound|quota-reached|disk-(healthy|degraded|critical|emergency|stalls|failed-check|neighbour-load|unknown))$/;
 
 export function isActionable({ code, severity }: Finding): boolean {
-  const explains = EXPLANATION.test(code) || warningRole(/^disk-(.*)/.exec(code)?.[1] ?? '') === 'explanation';
+  const explains = EXPLANATORY_CODES.test(code) || warningRole(/^disk-(.*)/.exec(code)?.[1] ?? '') === 'explanation';
   return severity !== 'info' && severity !== 'good' && !explains;
 }
 
 /** True for an actionable finding that the run's checks and cause do not already cover. */
-export function isAside(finding: Finding): boolean {
-  return isActionable(finding) && !OF_ANSWER.test(finding.code);
+export function isSecondaryFinding(finding: Finding): boolean {
+  return isActionable(finding) && !CODES_IN_VERDICT.test(finding.code);
 }

@@ -2,7 +2,7 @@
  * Reads etcd's histogram of peer round trips, which mixes two probes in equal parts. One reuses its connection and times the link. The
  * other opens a new connection each time, so it also times DNS and the TCP and TLS handshakes. Source: etcd 3.5 to 3.7, rafthttp.
  */
-import { type Buckets, quantileMs, quantileOverMs } from '../results/run/buckets.ts';
+import { type Buckets, quantileMs, quantileLowerBoundMs } from '../results/run/buckets.ts';
 
 /**
  * The faster half of the samples measures the link. This quantile is that half's p90, and stays in it if the probe
@@ -23,7 +23,7 @@ export function linkQuantile({ count }: Buckets): number {
 
 /** A lower bound for the link's RTT. */
 export function linkRttOverMs(times: Buckets): number {
-  return quantileOverMs(times, linkQuantile(times));
+  return quantileLowerBoundMs(times, linkQuantile(times));
 }
 
 /** Estimates the link's RTT. The mean is an upper bound, and is exact if the server has no second probe. */

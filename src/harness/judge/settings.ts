@@ -4,7 +4,7 @@ import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 /** etcd's defaults for the settings that must never be lowered. */
-export const RAISED_ONLY: Readonly<Record<string, number>> = {
+export const NEVER_LOWERED_DEFAULTS: Readonly<Record<string, number>> = {
   'heartbeat-interval': DEFAULT_THRESHOLDS.heartbeatDefault.value,
   'election-timeout': DEFAULT_THRESHOLDS.electionDefault.value,
   'quota-backend-bytes': DEFAULT_THRESHOLDS.quotaDefault.value,
@@ -23,5 +23,7 @@ export function compareValues(current: number | null, recommended: number | null
 
 /** True if the measurements require more than etcd's default, and the setting is not known to be high enough. */
 export function mustBeRaised({ setting, answer, need }: Recommendation): boolean {
-  return (answer === 'change' || answer === 'set') && (need?.value ?? 0) > (RAISED_ONLY[setting] ?? Infinity);
+  return (
+    (answer === 'change' || answer === 'set') && (need?.value ?? 0) > (NEVER_LOWERED_DEFAULTS[setting] ?? Infinity)
+  );
 }

@@ -16,7 +16,7 @@ const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 export const MAX_DATABASE_BYTES = quotaFullShare.value * quotaMax.value;
 
 /** The database size and current quota of an existing etcd. */
-export interface PresentDatabase {
+export interface CurrentDatabase {
   /** The file size, including free pages. etcd compares this with the quota. */
   readonly fileBytes?: number | undefined;
   readonly quotaBytes?: number | undefined;
@@ -27,7 +27,7 @@ export interface PresentDatabase {
 export interface SizingInput
   extends Pick<Sizing, 'databaseBytes' | 'peakBytes' | 'isKubernetes' | 'isMeasured'>, WalInput {
   /** Undefined for a new cluster. */
-  readonly present?: PresentDatabase | undefined;
+  readonly present?: CurrentDatabase | undefined;
   /** The size of the database file if it was stated instead of read. The quota must hold it too. */
   readonly statedFileBytes?: number | undefined;
   /** Set only if nothing compacts the history, which then grows at this rate from `usedBytes`. */
@@ -39,7 +39,7 @@ export function sizeEtcd(input: SizingInput): Sizing {
   const quota = chooseQuota(input);
   const wal = sizeWal(input);
   const freeBytes = Math.max(0, (present?.quotaBytes ?? quota.quotaBytes) - (uncompacted?.usedBytes ?? 0));
-  return withVolume({
+  return withVolumeSizes({
     databaseBytes,
     peakBytes,
     isKubernetes,
@@ -72,22 +72,22 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
   const { peakBytes, isKubernetes, isMeasured, present, statedFileBytes = 0 } = input;
   if (present?.isManaged && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
   const existing = { ...present, fileBytes: Math.max(present?.fileBytes ?? 0, statedFileBytes) };
-  const forDatabase = quotaFor(peakBytes, existing);
-  const wanted = isKubernetes && !isMeasured ? quotaMax.value : Math.min(forDatabase, quotaMax.value);
-  const quotaBytes = Math.max(wanted, quotaFor(0, existing));
-  if (quotaBytes === forDatabase) return { quotaBytes, quotaReason: 'database' };
-  return { quotaBytes, quotaReason: quotaBytes > forDatabase ? 'custom-resources' : 'maximum' };
+  const minQuotaBytes = minQuotaFor(peakBytes, existing);
+  const targetQuotaBytes = isKubernetes && !isMeasured ? quotaMax.value : Math.min(minQuotaBytes, quotaMax.value);
+  const quotaBytes = Math.max(targetQuotaBytes, minQuotaFor(0, existing));
+  if (quotaBytes === minQuotaBytes) return { quotaBytes, quotaReason: 'database' };
+  return { quotaBytes, quotaReason: quotaBytes > minQuotaBytes ? 'custom-resources' : 'maximum' };
 }
 
 /** The smallest standard quota whose alert threshold is above `databaseBytes` and the current file. A current quota that qualifies is kept. */
-export function quotaFor(databaseBytes: number, { fileBytes = 0, quotaBytes = 0 }: PresentDatabase = {}): number {
+export function minQuotaFor(databaseBytes: number, { fileBytes = 0, quotaBytes = 0 }: CurrentDatabase = {}): number {
   const bytes = Math.max(databaseBytes, fileBytes);
   // At or above the maximum quota, the remedy is to shrink the database rather than raise the quota.
   if (quotaBytes >= quotaMax.value && bytes < quotaBytes) return quotaBytes;
   const fits = (quota: number): boolean => quota > 0 && !isNearQuota(bytes, quota);
   const step = quotaDefault.value;
-  const usual = [quotaBytes, step, 2 * step, quotaMax.value].find(fits);
-  return usual ?? (Math.floor(bytes / quotaFullShare.value / step) + 1) * step;
+  const standardQuota = [quotaBytes, step, 2 * step, quotaMax.value].find(fits);
+  return standardQuota ?? (Math.floor(bytes / quotaFullShare.value / step) + 1) * step;
 }
 
 export function isNearQuota(fileBytes: number, quotaBytes: number, { quotaFullShare } = DEFAULT_THRESHOLDS): boolean {
@@ -98,7 +98,7 @@ export function isNearQuota(fileBytes: number, quotaBytes: number, { quotaFullSh
  * The database size to choose the quota for. Unused quota costs nothing, so this is the high estimate, capped at what the maximum quota
  * holds.
  */
-export function peakOf({ value, high }: Readonly<Record<'value' | 'high', number>>): number {
+export function cappedHighEstimate({ value, high }: Readonly<Record<'value' | 'high', number>>): number {
   return Math.max(value, Math.min(high, MAX_DATABASE_BYTES - 1));
 }
 
@@ -108,7 +108,7 @@ export function maxDatabaseBytes({ quotaBytes, quotaReason }: Pick<Sizing, 'quot
 }
 
 /** The alert threshold of the recommended quota or of the maximum quota, whichever is lower. */
-export function alertBytesOf(sizing: Pick<Sizing, 'quotaBytes' | 'quotaReason'>): number {
+export function alertThresholdBytes(sizing: Pick<Sizing, 'quotaBytes' | 'quotaReason'>): number {
   return Math.min(quotaFullShare.value * sizing.quotaBytes, maxDatabaseBytes(sizing));
 }
 
@@ -116,8 +116,8 @@ export function alertBytesOf(sizing: Pick<Sizing, 'quotaBytes' | 'quotaReason'>)
 const RETENTIONS_S = [3600, 1800, 600, 300];
 
 /** The longest auto-compaction retention that needs no larger quota than the shortest one does. */
-export function chooseRetention(peakBytesWith: (retentionS: number) => number, present?: PresentDatabase): number {
-  const quotas = RETENTIONS_S.map((retentionS) => quotaFor(peakBytesWith(retentionS), present));
+export function chooseRetention(peakBytesWith: (retentionS: number) => number, present?: CurrentDatabase): number {
+  const quotas = RETENTIONS_S.map((retentionS) => minQuotaFor(peakBytesWith(retentionS), present));
   return RETENTIONS_S[quotas.findIndex((quotaBytes) => quotaBytes <= quotas.at(-1)!)]!;
 }
 
@@ -130,13 +130,13 @@ export const USABLE_SHARE = 0.9;
 const VOLUME_STEP_BYTES = 10 * GIB;
 
 /** The minimum volume size for a quota. etcd may fill the quota, and clearing the alarm then requires a defragmentation. */
-export function spaceFor(quotaBytes: number, walBytes = IDLE_WAL_BYTES): number {
+export function minVolumeFor(quotaBytes: number, walBytes = IDLE_WAL_BYTES): number {
   return DATABASE_COPIES * quotaBytes + walBytes;
 }
 
 /** Adds the volume sizes. The recommended size leaves room for the filesystem, or for one backup if that is larger. */
-export function withVolume(sizing: Omit<Sizing, 'minVolumeBytes' | 'volumeBytes'>): Sizing {
-  const minVolumeBytes = spaceFor(sizing.quotaBytes, sizing.walBytes);
+export function withVolumeSizes(sizing: Omit<Sizing, 'minVolumeBytes' | 'volumeBytes'>): Sizing {
+  const minVolumeBytes = minVolumeFor(sizing.quotaBytes, sizing.walBytes);
   const bytes = Math.max(minVolumeBytes / USABLE_SHARE, minVolumeBytes + sizing.databaseBytes);
   return { ...sizing, minVolumeBytes, volumeBytes: VOLUME_STEP_BYTES * Math.ceil(bytes / VOLUME_STEP_BYTES) };
 }
@@ -153,7 +153,7 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
     .flatMap((sizing) => sizing.autoCompaction ?? [])
     .sort((a, b) => a.retentionS - b.retentionS || (a.fillsInS ?? Infinity) - (b.fillsInS ?? Infinity));
   const { currentQuotaBytes } = sizings.find((sizing) => sizing.currentQuotaBytes !== undefined) ?? {};
-  return withVolume({
+  return withVolumeSizes({
     databaseBytes: highest('databaseBytes'),
     peakBytes: highest('peakBytes'),
     isKubernetes: sizings.some((sizing) => sizing.isKubernetes),

@@ -9,12 +9,12 @@ export interface Limit {
 const ETCD_TUNING = 'etcd documentation, "Tuning"';
 const ETCD_HARDWARE = 'etcd documentation, "Hardware recommendations" and FAQ';
 export const ETCD_MIXIN = 'etcd’s published Prometheus alerts';
-const FIELD_BANDS = 'common operational practice (10, 50 and 100 ms bands)';
+const OPERATIONAL_BANDS = 'common operational practice (10, 50 and 100 ms bands)';
 
 const GIB = 1_073_741_824;
 
 /** Defaults and rules of etcd and Kubernetes. */
-const FACTS = {
+const UPSTREAM_DEFAULTS = {
   heartbeatPerRttMin: { value: 0.5, unit: '× round trip', source: ETCD_TUNING },
   heartbeatDefault: { value: 100, unit: 'ms', source: ETCD_TUNING },
   electionPerRtt: { value: 10, unit: '× round trip', source: ETCD_TUNING },
@@ -32,8 +32,8 @@ const FACTS = {
 /** The limits that --limit replaces in `diagnose` and `alerts`. */
 const ADJUSTABLE = {
   walFsyncHealthyP99: { value: 10, unit: 'ms', source: ETCD_HARDWARE },
-  walFsyncDegradedP99: { value: 50, unit: 'ms', source: FIELD_BANDS },
-  walFsyncCriticalP99: { value: 100, unit: 'ms', source: FIELD_BANDS },
+  walFsyncDegradedP99: { value: 50, unit: 'ms', source: OPERATIONAL_BANDS },
+  walFsyncCriticalP99: { value: 100, unit: 'ms', source: OPERATIONAL_BANDS },
   backendCommitP99: { value: 25, unit: 'ms', source: ETCD_HARDWARE },
   slowApply: { value: 100, unit: 'ms', source: 'etcd, --warning-apply-duration: a commit blocks all applies' },
   peerRttP99: { value: 50, unit: 'ms', source: 'OpenShift 4.20 documentation, "etcd practices"' },
@@ -79,7 +79,7 @@ const ADJUSTABLE = {
 };
 
 /** Thresholds for judging and explaining a run. */
-const OF_RUNS = {
+const RUN_THRESHOLDS = {
   minCompletedShare: { value: 0.9, unit: 'of the scheduled requests', source: 'etcdctl check perf' },
   maxErrorShare: {
     value: 0.01,
@@ -148,7 +148,7 @@ const OF_RUNS = {
 };
 
 /** Thresholds at which a probe fails the disk or distrusts its own measurement. */
-const OF_PROBES = {
+const PROBE_THRESHOLDS = {
   writeWait: { value: 150, unit: 'ms', source: `${ETCD_MIXIN}, etcdGRPCRequestsSlow` },
   throughputHeadroom: {
     value: 30,
@@ -166,7 +166,12 @@ const OF_PROBES = {
   clockStep: { value: 0.1, unit: 'of the median fsync', source: 'assumed: a coarser clock distorts the percentiles' },
 };
 
-export const DEFAULT_THRESHOLDS = { ...FACTS, ...ADJUSTABLE, ...OF_RUNS, ...OF_PROBES } satisfies Record<string, Limit>;
+export const DEFAULT_THRESHOLDS = {
+  ...UPSTREAM_DEFAULTS,
+  ...ADJUSTABLE,
+  ...RUN_THRESHOLDS,
+  ...PROBE_THRESHOLDS,
+} satisfies Record<string, Limit>;
 
 export const LIMIT_NAMES = Object.keys(ADJUSTABLE) as readonly (keyof typeof ADJUSTABLE)[];
 

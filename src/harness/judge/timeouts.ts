@@ -1,7 +1,7 @@
 /** Recommends the heartbeat interval and election timeout from the peer RTT and the longest fsync. */
 import { isMeasured, type PeerRtt, type Probe, type Settings } from '../results/run/index.ts';
-import { diskFigure, isOnOneMachine, longestProbedSync, longestSync, peerRtt, probedFigure } from './evidence.ts';
-import type { Case, DiskFigure, Timed } from './evidence.ts';
+import { diskLatency, isOnOneHost, longestProbedFsync, longestFsync, peerRtt, probedDiskLatency } from './evidence.ts';
+import type { AdviceInput, DiskLatency, TimedEvidence } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
@@ -13,11 +13,12 @@ const { electionPerRtt, electionPerHeartbeat, electionPerStall, keptElectionPerS
 const MAX_HEARTBEAT_MS = electionMax.value / electionPerHeartbeat.value;
 
 /** Typical topologies, identified by the threshold that holds their assumed RTT. */
-const DISTANCES = ['rttInOneZone', 'rttAcrossZones', 'rttAcrossRegions'] as const;
-export type Distance = (typeof DISTANCES)[number];
+const TOPOLOGIES = ['rttInOneZone', 'rttAcrossZones', 'rttAcrossRegions'] as const;
+export type Topology = (typeof TOPOLOGIES)[number];
 
 type UnknownRtt = Ruling<'one-member' | 'one-machine' | 'no-rtt'> | Ruling<'local-peers', { port: string }>;
-export type TimeoutGround = Timed | UnknownRtt | Ruling<'fix-disk'> | Ruling<'heartbeat', { measured: number }>;
+export type TimeoutEvidence =
+  TimedEvidence | UnknownRtt | Ruling<'fix-disk'> | Ruling<'heartbeat', { measured: number }>;
 
 /** The value that the measurements require, regardless of the current setting. `measured` is the duration it derives from. */
 export type TimeoutNeed = Ruling<
@@ -25,25 +26,25 @@ export type TimeoutNeed = Ruling<
   { needed: number; measured: number }
 >;
 
-export type TimeoutAdvice = SettingAdvice<'heartbeat-interval' | 'election-timeout', TimeoutGround> & {
+export type TimeoutAdvice = SettingAdvice<'heartbeat-interval' | 'election-timeout', TimeoutEvidence> & {
   readonly need: TimeoutNeed;
   /** Timeouts for typical topologies. Set only if the peer RTT is unknown. */
-  readonly cases?: readonly { readonly distance: Distance; readonly recommended: number }[];
+  readonly cases?: readonly { readonly distance: Topology; readonly recommended: number }[];
 };
 
 /** Inputs for the timeout recommendation, from a run or from probes. */
-interface TimeoutCase {
+interface TimeoutInput {
   /** The settings that the members ran with. */
   readonly current: Settings;
   /** The settings that the user chose. These are kept if they are long enough. */
   readonly settings: Settings;
-  readonly rtt: Timed | undefined;
+  readonly rtt: TimedEvidence | undefined;
   readonly unknown: UnknownRtt;
-  readonly disk: DiskFigure | undefined;
-  readonly longest: Timed;
+  readonly disk: DiskLatency | undefined;
+  readonly longest: TimedEvidence;
 }
 
-export function timeouts(context: Case): TimeoutAdvice[] {
+export function timeouts(context: AdviceInput): TimeoutAdvice[] {
   const { run } = context;
   const { kind, settings: current = {} } = run.target;
   // Default values on members started for the run are not a user's choice.
@@ -53,9 +54,9 @@ export function timeouts(context: Case): TimeoutAdvice[] {
     current,
     settings: kind !== 'endpoints' && hasDefaults ? {} : current,
     rtt: peerRtt(context),
-    unknown: { id: run.target.members === 1 ? 'one-member' : isOnOneMachine(run) ? 'one-machine' : 'no-rtt' },
-    disk: diskFigure(context),
-    longest: longestSync(run),
+    unknown: { id: run.target.members === 1 ? 'one-member' : isOnOneHost(run) ? 'one-machine' : 'no-rtt' },
+    disk: diskLatency(context),
+    longest: longestFsync(run),
   });
 }
 
@@ -72,8 +73,8 @@ export function timeoutsForPeers(probes: readonly Probe[], peers: readonly Probe
     settings: {},
     rtt: farthest && { id: 'probed-rtt', measured: farthest.rtt.meanMs, ...farthest, peers: size },
     unknown: { id: 'local-peers', port: peers[0]!.address.split(':').at(-1)! },
-    disk: probedFigure(slowest),
-    longest: probes.map(longestProbedSync).reduce((a, b) => (b.measured > a.measured ? b : a)),
+    disk: probedDiskLatency(slowest),
+    longest: probes.map(longestProbedFsync).reduce((a, b) => (b.measured > a.measured ? b : a)),
   });
 }
 
@@ -96,38 +97,38 @@ function isLoopback(address: string): boolean {
   return /^(127\.|localhost:|\[::1\]|\[::ffff:127\.)/i.test(address);
 }
 
-function adviseTimeouts(context: TimeoutCase): TimeoutAdvice[] {
+function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
   const { current, settings, rtt, unknown, disk, longest } = context;
   const { heartbeatIntervalMs = null, electionTimeoutMs = null } = current;
   const heartbeat = { id: 'heartbeat-interval', need: heartbeatNeed(rtt?.measured, settings) } as const;
   const election = { id: 'election-timeout', need: electionNeed(heartbeat.need.needed, context) } as const;
   const electionFor = (syncMs: number): number => plannedTimeouts(0, syncMs, settings).electionMs;
   const isRaisedByDisk = electionFor(longest.measured) > electionFor(0);
-  const faults: TimeoutGround[] = isRaisedByDisk ? [longest] : [];
+  const faults: TimeoutEvidence[] = isRaisedByDisk ? [longest] : [];
   if (disk !== undefined && disk.band !== 'healthy' && !disk.isUndecided) faults.push(disk.evidence);
   // Longer timeouts hide a slow disk, so this comes before any advice to raise them.
   if (faults.length > 0) faults.push({ id: 'fix-disk' });
   if (rtt !== undefined) {
     const { heartbeatMs, electionMs } = plannedTimeouts(rtt.measured, longest.measured, settings);
-    const because: TimeoutGround[] = [...faults, rtt, { id: 'heartbeat', measured: heartbeatMs }];
+    const because: TimeoutEvidence[] = [...faults, rtt, { id: 'heartbeat', measured: heartbeatMs }];
     return [
       { ...heartbeat, ...compareValues(heartbeatIntervalMs, heartbeatMs), because: [...faults, rtt] },
       { ...election, ...compareValues(electionTimeoutMs, electionMs), because },
     ];
   }
-  const usual = DISTANCES.map((distance) => {
+  const byTopology = TOPOLOGIES.map((distance) => {
     const rttMs = DEFAULT_THRESHOLDS[distance].value;
     const heartbeatMs = Math.max(recommendHeartbeat(rttMs, {}), heartbeatIntervalMs ?? 0);
     return { distance, heartbeatMs, electionMs: recommendElection(heartbeatMs, rttMs, longest.measured, settings) };
   });
   const cases = (key: keyof Timeouts): NonNullable<TimeoutAdvice['cases']> =>
-    usual.map((one) => ({ distance: one.distance, recommended: one[key] }));
+    byTopology.map((one) => ({ distance: one.distance, recommended: one[key] }));
   // The minimum that the disk requires is known even without the RTT.
-  const [leastMs, because] = isRaisedByDisk ? [usual[0]!.electionMs, faults] : [null, [unknown, ...faults]];
+  const [minElectionMs, because] = isRaisedByDisk ? [byTopology[0]!.electionMs, faults] : [null, [unknown, ...faults]];
   const open = { ...compareValues(heartbeatIntervalMs, null), because: [unknown, ...faults] };
   return [
     { ...heartbeat, ...open, cases: cases('heartbeatMs') },
-    { ...election, ...compareValues(electionTimeoutMs, leastMs), because, cases: cases('electionMs') },
+    { ...election, ...compareValues(electionTimeoutMs, minElectionMs), because, cases: cases('electionMs') },
   ];
 }
 
@@ -151,46 +152,47 @@ function recommendHeartbeat(rttMs: number, { heartbeatIntervalMs: current }: Set
 function heartbeatNeed(rttMs: number | undefined, settings: Settings): TimeoutNeed {
   const needed = recommendHeartbeat(rttMs ?? 0, {});
   if (rttMs === undefined) return { id: 'assumed-rtt', needed, measured: needed };
-  const isLessKept = recommendHeartbeat(rttMs, settings) < needed;
-  return { id: 'rtt', needed: isLessKept ? Math.ceil(rttMs * heartbeatPerRttMin.value) : needed, measured: rttMs };
+  const keepsLowerValue = recommendHeartbeat(rttMs, settings) < needed;
+  return { id: 'rtt', needed: keepsLowerValue ? Math.ceil(rttMs * heartbeatPerRttMin.value) : needed, measured: rttMs };
 }
 
 /** Keeps a longer current value, because it may be deliberate. */
 function recommendElection(heartbeatMs: number, rttMs: number, syncMs: number, settings: Settings): number {
   const { electionTimeoutMs } = settings;
-  const holds = (electionTimeoutMs ?? electionDefault.value) >= (heartbeatMs + syncMs) * keptElectionPerStall.value;
-  const { needed } = leastElection(heartbeatMs, rttMs, syncMs, holds ? 0 : electionPerStall.value);
+  const isSufficient =
+    (electionTimeoutMs ?? electionDefault.value) >= (heartbeatMs + syncMs) * keptElectionPerStall.value;
+  const { needed } = minElectionTimeout(heartbeatMs, rttMs, syncMs, isSufficient ? 0 : electionPerStall.value);
   return Math.max(electionTimeoutMs ?? 0, needed);
 }
 
 /** A timeout that must be raised gets a larger margin than one that is kept. */
-function electionNeed(neededHeartbeatMs: number, { settings, rtt, longest }: TimeoutCase): TimeoutNeed {
+function electionNeed(neededHeartbeatMs: number, { settings, rtt, longest }: TimeoutInput): TimeoutNeed {
   const rttMs = rtt?.measured ?? 0;
   const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longest.measured, settings);
   const isKept = electionMs === settings.electionTimeoutMs;
   const countedMs = isKept ? Math.min(neededHeartbeatMs, heartbeatMs) : heartbeatMs;
-  const least = leastElection(countedMs, rttMs, longest.measured, keptElectionPerStall.value);
-  if (!isKept) return { ...least, needed: electionMs };
-  return { ...least, id: rtt === undefined ? 'no-rtt' : least.id, needed: Math.min(electionMs, least.needed) };
+  const minimum = minElectionTimeout(countedMs, rttMs, longest.measured, keptElectionPerStall.value);
+  if (!isKept) return { ...minimum, needed: electionMs };
+  return { ...minimum, id: rtt === undefined ? 'no-rtt' : minimum.id, needed: Math.min(electionMs, minimum.needed) };
 }
 
 /**
  * Returns the minimum election timeout for the RTT, heartbeat and disk. A leader sends no heartbeats while it waits for its own fsync,
  * so a slow fsync delays the next heartbeat.
  */
-function leastElection(heartbeatMs: number, rttMs: number, syncMs: number, perStall: number): TimeoutNeed {
+function minElectionTimeout(heartbeatMs: number, rttMs: number, syncMs: number, perStall: number): TimeoutNeed {
   const needs: TimeoutNeed[] = [
     { id: 'default', measured: syncMs, needed: electionDefault.value },
     { id: 'round-trips', measured: rttMs, needed: rttMs * electionPerRtt.value },
     { id: 'heartbeats', measured: heartbeatMs, needed: heartbeatMs * electionPerHeartbeat.value },
     { id: 'stall', measured: syncMs, needed: (heartbeatMs + syncMs) * perStall },
   ];
-  const largest = needs.reduce((most, one) => (one.needed > most.needed ? one : most));
-  return { ...largest, needed: inHeartbeats(largest.needed, heartbeatMs) };
+  const largest = needs.reduce((largestSoFar, one) => (one.needed > largestSoFar.needed ? one : largestSoFar));
+  return { ...largest, needed: roundToHeartbeats(largest.needed, heartbeatMs) };
 }
 
 /** etcd rounds its election timeout down to whole heartbeats. Source: ElectionTicks in server/embed/config.go. */
-function inHeartbeats(electionMs: number, heartbeatMs: number): number {
+function roundToHeartbeats(electionMs: number, heartbeatMs: number): number {
   return Math.min(roundUp(electionMs, heartbeatMs), heartbeatMs * Math.floor(electionMax.value / heartbeatMs));
 }
 
@@ -202,7 +204,7 @@ export function withDefaults(advised: Timeouts, defaults: Timeouts): Timeouts {
   const neededMs = advised.electionMs > defaults.electionMs ? advised.electionMs + addedMs : defaults.electionMs;
   return {
     heartbeatMs,
-    electionMs: inHeartbeats(Math.max(neededMs, electionPerHeartbeat.value * heartbeatMs), heartbeatMs),
+    electionMs: roundToHeartbeats(Math.max(neededMs, electionPerHeartbeat.value * heartbeatMs), heartbeatMs),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Decides whether a trial of the headroom search met the SLO. A trial is judged like any run, and only a pass counts. */
-import { sharingMembers } from '../results/run/describe.ts';
+import { membersSharingDisk } from '../results/run/describe.ts';
 import type { Headroom, Reason, Run } from '../results/run/index.ts';
 import { isMiss } from './run/reasons.ts';
 
@@ -25,7 +25,7 @@ export function whyMissed(run: Run): Miss | undefined {
   if (reason.doubt === 'generator' || limit === 'generator') return { reason, limit: 'generator', isLowerBound: true };
   // In production, a member shares neither its CPUs with the load generator nor its disk with other members.
   const isShortOfCpu = limit === 'cpu' && run.target.kind !== 'endpoints';
-  const isOnSharedDisk = limit === 'disk' && sharingMembers(run) !== undefined;
+  const isOnSharedDisk = limit === 'disk' && membersSharingDisk(run) !== undefined;
   if (reason.doubt !== undefined || isShortOfCpu || isOnSharedDisk)
     return { reason, limit: 'machine', isLowerBound: true };
   return { reason, limit, isLowerBound: false };

@@ -60,9 +60,9 @@ function peakWalBytes(snapshotCount: number, input: WalInput): number {
 
 /** The total size of `entries` consecutive WAL entries. */
 function loggedBytes(entries: number, { writesPerS, walBytesPerS, objects = [] }: WalInput): number {
-  const usualBytes = writesPerS > 0 ? (entries * walBytesPerS) / writesPerS : 0;
+  const averageBytes = writesPerS > 0 ? (entries * walBytesPerS) / writesPerS : 0;
   return objects.reduce(
     (max, { count, valueBytes }) => Math.max(max, Math.min(entries, count) * valueBytes),
-    usualBytes,
+    averageBytes,
   );
 }

@@ -5,13 +5,13 @@
 import type { Random } from '../../common/base/random.ts';
 import { COMPACT_EVERY_S, type Observed } from '../capacity/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { sharedLeaseTerms } from '../workload/index.ts';
-import { neutralNames } from './neutral-names.ts';
+import { splitGrantedTtl } from '../workload/index.ts';
+import { anonymizeResourceTypes } from './neutral-names.ts';
 
 export type Change = 'create' | 'update' | 'delete';
 
 /** Rates of the read requests that kube-apiserver sent to etcd for one resource type. */
-export interface Reads {
+export interface ReadRates {
   readonly name: string;
   readonly getsPerS: number;
   /** List requests per second. Each page counts as a request, and so does a single-namespace list. */
@@ -26,7 +26,7 @@ export interface Reads {
 /** Write counts per 100 ms time slot. */
 type Slots = Map<number, number>;
 
-interface Written {
+interface WriteStats {
   readonly counts: Record<Change, number>;
   /** A uniform random sample of the value sizes. */
   readonly lengths: number[];
@@ -36,9 +36,9 @@ interface Written {
 }
 
 /** Value sizes sampled per resource type. This gives a p99 that is accurate to a few percent. */
-const MOST_LENGTHS = 5_000;
+const MAX_SIZE_SAMPLES = 5_000;
 /** With fewer observed writes than this, the sizes of stored objects are added to the sample. */
-const ENOUGH_LENGTHS = 500;
+const MIN_SIZE_SAMPLES = 500;
 const SLOT_MS = 100;
 
 /** The same thresholds as in the built-in profiles. Without them, a run would pass at any latency. */
@@ -54,7 +54,7 @@ const THRESHOLDS = [
 ];
 
 export class Learner {
-  readonly #written = new Map<string, Written>();
+  readonly #written = new Map<string, WriteStats>();
   readonly #random: Random;
 
   constructor(random: Random) {
@@ -63,7 +63,7 @@ export class Learner {
 
   /** Records one write. `name` is the resource type, and `atMs` is the time since the watch started. */
   add(name: string, change: Change, valueBytes: number, isLeased: boolean, atMs: number): void {
-    const written = this.#written.get(name) ?? nothingWritten();
+    const written = this.#written.get(name) ?? emptyWriteStats();
     this.#written.set(name, written);
     written.counts[change]++;
     if (isLeased) written.leased++;
@@ -72,13 +72,13 @@ export class Learner {
     slots.set(slot, (slots.get(slot) ?? 0) + 1);
     if (change === 'delete') return;
     // Reservoir sampling.
-    const at = written.seen < MOST_LENGTHS ? written.seen : this.#random.below(written.seen + 1);
+    const at = written.seen < MAX_SIZE_SAMPLES ? written.seen : this.#random.below(written.seen + 1);
     written.seen++;
-    if (at < MOST_LENGTHS) written.lengths[at] = valueBytes;
+    if (at < MAX_SIZE_SAMPLES) written.lengths[at] = valueBytes;
   }
 
   /** Builds a profile for `run` and `plan`, ready to be serialized as YAML. */
-  profile({ name, durationS, observed, reads, rangesPerS, grantedTtlsS }: Learned): object {
+  profile({ name, durationS, observed, reads, rangesPerS, grantedTtlsS }: LearnerInput): object {
     const stored: Record<string, object> = {};
     const objects: Record<string, object> = {};
     const sources: object[] = [];
@@ -89,34 +89,35 @@ export class Learner {
     /** Rate of the reads that the write sources already send. */
     let includedPerS = READS_PER_RENEWAL * renewalsPerS;
     const kinds = observed.kinds.filter(({ count }) => count > 0).map((kind) => kind.name);
-    for (const [kind, object] of neutralNames([...kinds, ...this.#written.keys()])) {
+    for (const [kind, object] of anonymizeResourceTypes([...kinds, ...this.#written.keys()])) {
       const written = this.#written.get(kind);
       const known = observed.kinds.find((one) => one.name === kind);
       const lengths = written?.lengths ?? [];
-      const sizes = lengths.length >= ENOUGH_LENGTHS ? lengths : [...lengths, ...(known?.lengths ?? [])];
-      const size = sizeOf(sizes, known?.valueBytes);
-      const count = Math.min(MOST_OBJECTS, known?.count ?? 0);
+      const sizes = lengths.length >= MIN_SIZE_SAMPLES ? lengths : [...lengths, ...(known?.lengths ?? [])];
+      const size = buildSizeDistribution(sizes, known?.valueBytes);
+      const count = Math.min(MAX_PRELOAD_OBJECTS, known?.count ?? 0);
       const isEvent = written !== undefined && written.leased > 0 && kind !== 'masterleases';
-      const readsOf = reads.find((one) => one.name === kind);
+      const kindReads = reads.find((one) => one.name === kind);
       const add = (verb: string, perS: number, more: object, dispersion = 0): void => {
         if (perS * durationS < 0.5) return;
-        const pace = dispersion < EVEN ? 'steady' : 'phases';
-        sources.push({ name: `${verb}-${object}`, object, arrivals: arrivalsOf(perS, dispersion), pace, ...more });
+        const pace = dispersion < MAX_PERIODIC_DISPERSION ? 'steady' : 'phases';
+        sources.push({ name: `${verb}-${object}`, object, arrivals: chooseArrivals(perS, dispersion), pace, ...more });
       };
       const perS = (change: Change): number => (written?.counts[change] ?? 0) / durationS;
-      const dispersion = (change: Change): number => (written ? dispersionOf(written.slots[change], durationS) : 0);
+      const dispersion = (change: Change): number =>
+        written ? computeDispersion(written.slots[change], durationS) : 0;
       const replaced = written === undefined || isEvent ? 0 : replacedCount(written, durationS) / durationS;
       includedPerS += replaced;
       // Updates and replacements need at least one existing object to pick.
       const existing = Math.max(count, perS('update') + replaced > 0 ? 1 : 0);
       objects[object] = {
-        resource: STORED_AS[object] ?? object,
+        resource: RESOURCE_KEY_NAMES[object] ?? object,
         count: existing,
         preload: existing,
         size,
         entropy: 0.35,
       };
-      const differences = known && differencesFrom(known, existing, sum(sizes) / sizes.length);
+      const differences = known && findStoredOverrides(known, existing, sum(sizes) / sizes.length);
       if (differences !== undefined) stored[object] = differences;
       if (kind === 'masterleases') {
         add('renew', renewalsPerS, { model: 'masterlease' });
@@ -128,17 +129,17 @@ export class Learner {
       const pick = kind === 'leases' ? 'round-robin' : 'uniform';
       add('update', perS('update'), { model: 'update', pick }, dispersion('update'));
       add('replace', replaced, { model: 'replace' }, dispersion('create'));
-      const lease = isEvent && { lease: leaseOf(grantedTtlsS?.get(kind)) };
+      const lease = isEvent && { lease: buildLeaseSettings(grantedTtlsS?.get(kind)) };
       add('create', perS('create') - replaced, { model: 'create', ...lease }, dispersion('create'));
-      if (readsOf === undefined) continue;
+      if (kindReads === undefined) continue;
       // Each deletion reads the object first, and each renewal of a masterlease reads the endpoints.
       const included = replaced + (READ_BY_RENEWALS.includes(kind) ? renewalsPerS : 0);
-      add('get', readsOf.getsPerS - included, { model: 'get' });
-      const { wholePerS, page, smallPerS } = splitLists(readsOf, existing);
+      add('get', kindReads.getsPerS - included, { model: 'get' });
+      const { wholePerS, page, smallPerS } = splitLists(kindReads, existing);
       add('list', wholePerS, { model: 'list', page });
       add('small-list', smallPerS, { model: 'cached-list' });
-      add('list-keys', readsOf.keyListsPerS ?? 0, { model: 'list-keys' });
-      add('count', readsOf.countsPerS, { model: 'count' });
+      add('list-keys', kindReads.keyListsPerS ?? 0, { model: 'list-keys' });
+      add('count', kindReads.countsPerS, { model: 'count' });
     }
     const knownPerS = reads.reduce(
       (sum, one) => sum + one.getsPerS + one.listsPerS + (one.keyListsPerS ?? 0) + one.countsPerS,
@@ -167,7 +168,7 @@ export class Learner {
       warmup: '3s',
       phases: this.#phases(durationS),
       objects,
-      sources: [...sources, ...maintenanceOf(observed)],
+      sources: [...sources, ...buildMaintenanceSources(observed)],
       watches,
       thresholds: THRESHOLDS,
     };
@@ -175,13 +176,18 @@ export class Learner {
 
   /** Splits the overall write rate into up to ten phases. Lease renewals are constant, so they are ignored. */
   #phases(durationS: number): object[] {
-    const parts = Math.max(1, Math.min(MOST_PHASES, Math.floor(durationS / LEAST_PHASE_S)));
+    const parts = Math.max(1, Math.min(MAX_PHASES, Math.floor(durationS / MIN_PHASE_S)));
     const sums = new Array<number>(parts).fill(0);
     for (const [kind, { slots: byChange }] of this.#written) {
       // Deletions are ignored, because no source replays their timing. Event deletions are lease expiries, which arrive in
       // bulk.
       for (const slots of [byChange.create, byChange.update]) {
-        if (dispersionOf(slots, durationS) < EVEN || kind === 'leases' || kind === 'masterleases') continue;
+        if (
+          computeDispersion(slots, durationS) < MAX_PERIODIC_DISPERSION ||
+          kind === 'leases' ||
+          kind === 'masterleases'
+        )
+          continue;
         for (const [slot, count] of slots) {
           sums[Math.min(parts - 1, Math.floor((slot * SLOT_MS * parts) / (1000 * durationS)))]! += count;
         }
@@ -197,12 +203,12 @@ export class Learner {
   }
 }
 
-export interface Learned {
+export interface LearnerInput {
   readonly name: string;
   readonly durationS: number;
   /** The objects stored in the cluster. */
   readonly observed: Observed;
-  readonly reads: readonly Reads[];
+  readonly reads: readonly ReadRates[];
   /** Total rate of Range requests across all members. */
   readonly rangesPerS: number;
   /** The granted lease TTL of the first leased object of each resource type. */
@@ -217,7 +223,7 @@ const READ_BY_RENEWALS = ['endpoints', 'endpointslices'];
 const NOT_CACHED = ['masterleases', 'ranges', 'other'];
 
 /** Returns the compactor and the other periodic requests of kube-apiserver. Source: profiles/steady-state.yaml. */
-function maintenanceOf({ retention, compactEveryS = COMPACT_EVERY_S }: Observed): object[] {
+function buildMaintenanceSources({ retention, compactEveryS = COMPACT_EVERY_S }: Observed): object[] {
   const every = (name: string, model: string, everyS: number): object => ({
     name,
     model,
@@ -231,9 +237,9 @@ function maintenanceOf({ retention, compactEveryS = COMPACT_EVERY_S }: Observed)
 /** Source: kube-apiserver's default --event-ttl, and its lease manager. */
 const DEFAULT_LEASE = { ttl: '1h', reuseFor: '60s', reuseObjects: 1000 };
 
-function leaseOf(grantedS: number | undefined): object {
+function buildLeaseSettings(grantedS: number | undefined): object {
   if (grantedS === undefined) return DEFAULT_LEASE;
-  const { ttlS, reuseForS } = sharedLeaseTerms(grantedS);
+  const { ttlS, reuseForS } = splitGrantedTtl(grantedS);
   return { ...DEFAULT_LEASE, ttl: `${ttlS}s`, reuseFor: `${reuseForS}s` };
 }
 
@@ -244,8 +250,9 @@ const MAX_CHANCE_DEVIATIONS = 3;
  * Returns how many creations are offset by a deletion. In a steady state all are, but a short watch sees more of one or
  * the other by chance. Only a surplus beyond random variation counts as growth.
  */
-function replacedCount({ counts, slots }: Written, durationS: number): number {
-  const varianceOf = (change: Change): number => counts[change] * Math.max(1, dispersionOf(slots[change], durationS));
+function replacedCount({ counts, slots }: WriteStats, durationS: number): number {
+  const varianceOf = (change: Change): number =>
+    counts[change] * Math.max(1, computeDispersion(slots[change], durationS));
   const chance = MAX_CHANCE_DEVIATIONS * Math.sqrt(varianceOf('create') + varianceOf('delete'));
   return counts.delete > 0 && counts.create - counts.delete <= chance ? counts.create : counts.delete;
 }
@@ -258,7 +265,7 @@ const PAGE_OBJECTS = 500;
  * remaining small requests, such as lists of an empty namespace. If the number of listed objects is unknown, every
  * request counts as a full page.
  */
-function splitLists(reads: Reads, count: number): Readonly<Record<'wholePerS' | 'page' | 'smallPerS', number>> {
+function splitLists(reads: ReadRates, count: number): Readonly<Record<'wholePerS' | 'page' | 'smallPerS', number>> {
   const { listsPerS } = reads;
   const pages = Math.max(1, Math.ceil(count / PAGE_OBJECTS));
   if (reads.listedObjectsPerS === undefined || count === 0)
@@ -275,7 +282,7 @@ const SAME_SIZE_FACTOR = 1.1;
  * Returns the actual count and size of the stored objects, for a plan, where they differ from what the profile preloads
  * and writes.
  */
-function differencesFrom(
+function findStoredOverrides(
   { count, valueBytes }: Observed['kinds'][number],
   preloaded: number,
   writtenBytes: number,
@@ -287,22 +294,23 @@ function differencesFrom(
 }
 
 /** Caps the preload per resource type, because a run must write it before it starts. */
-const MOST_OBJECTS = 20_000;
-const MOST_PHASES = 10;
-const LEAST_PHASE_S = 10;
+const MAX_PRELOAD_OBJECTS = 20_000;
+const MAX_PHASES = 10;
+const MIN_PHASE_S = 10;
 
-const STORED_AS: Readonly<Record<string, string>> = {
+const RESOURCE_KEY_NAMES: Readonly<Record<string, string>> = {
   nodes: 'minions',
   services: 'services/specs',
   endpoints: 'services/endpoints',
 };
 
 /** Bounds on the value size in a profile. */
-const LEAST_BYTES = 24;
-const MOST_BYTES = 1_500_000;
+const MIN_VALUE_BYTES = 24;
+const MAX_VALUE_BYTES = 1_500_000;
 
-function sizeOf(lengths: readonly number[], meanBytes: number | undefined): string | object {
-  const bytes = (value: number): string => `${Math.round(Math.min(MOST_BYTES, Math.max(LEAST_BYTES, value)))}B`;
+function buildSizeDistribution(lengths: readonly number[], meanBytes: number | undefined): string | object {
+  const bytes = (value: number): string =>
+    `${Math.round(Math.min(MAX_VALUE_BYTES, Math.max(MIN_VALUE_BYTES, value)))}B`;
   if (lengths.length === 0) return bytes(meanBytes ?? 1_000);
   const sorted = lengths.toSorted((a, b) => a - b);
   const at = (q: number): number => sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))]!;
@@ -312,7 +320,7 @@ function sizeOf(lengths: readonly number[], meanBytes: number | undefined): stri
 }
 
 /** Index of dispersion (variance / mean) of the writes per time slot: 0 for periodic writes, 1 for a Poisson process. */
-function dispersionOf(slots: Slots, durationS: number): number {
+function computeDispersion(slots: Slots, durationS: number): number {
   if (slots.size === 0) return 0;
   const counts = [...slots.values()];
   const length = Math.max(slots.size, (1000 * durationS) / SLOT_MS);
@@ -320,19 +328,19 @@ function dispersionOf(slots: Slots, durationS: number): number {
   return (sum(counts, (count) => (count - mean) ** 2) + (length - slots.size) * mean ** 2) / length / mean;
 }
 
-function nothingWritten(): Written {
+function emptyWriteStats(): WriteStats {
   const slots = { create: new Map(), update: new Map(), delete: new Map() };
   return { counts: { create: 0, update: 0, delete: 0 }, lengths: [], seen: 0, slots, leased: 0 };
 }
 
-/** Dispersion thresholds: writes are periodic below `EVEN`, and bursty above `BURSTS`. */
-const EVEN = 0.5;
-const BURSTS = 2;
+/** Dispersion thresholds: writes are periodic below `MAX_PERIODIC_DISPERSION`, and bursty above `MIN_BURSTY_DISPERSION`. */
+const MAX_PERIODIC_DISPERSION = 0.5;
+const MIN_BURSTY_DISPERSION = 2;
 
-function arrivalsOf(perS: number, dispersion: number): object {
+function chooseArrivals(perS: number, dispersion: number): object {
   const rate = rateText(perS);
-  if (dispersion < EVEN) return { kind: 'constant', rate };
-  if (dispersion < BURSTS) return { kind: 'poisson', rate };
+  if (dispersion < MAX_PERIODIC_DISPERSION) return { kind: 'constant', rate };
+  if (dispersion < MIN_BURSTY_DISPERSION) return { kind: 'poisson', rate };
   return { kind: 'bursts', rate, burst: Math.round(dispersion) };
 }
 

@@ -4,7 +4,8 @@
  */
 
 /** Resource types that kube-apiserver stores, as named in its keys. `other` covers keys without a resource type. */
-const BUILT_IN = `apiservices certificatesigningrequests clusterrolebindings clusterroles configmaps controllerrevisions
+const BUILT_IN_RESOURCES =
+  `apiservices certificatesigningrequests clusterrolebindings clusterroles configmaps controllerrevisions
   controllers cronjobs csidrivers csinodes csistoragecapacities customresourcedefinitions daemonsets deployments endpoints
   endpointslices events flowschemas horizontalpodautoscalers ingress ingressclasses ipaddresses jobs leases limitranges
   masterleases mutatingwebhookconfigurations namespaces networkpolicies nodes other persistentvolumeclaims
@@ -13,13 +14,16 @@ const BUILT_IN = `apiservices certificatesigningrequests clusterrolebindings clu
   services statefulsets storageclasses validatingwebhookconfigurations volumeattachments`.split(/\s+/);
 
 /** Built-in resource types keep their names. Others become `custom-a`, `custom-b` and so on. */
-export function neutralNames(kinds: Iterable<string>): Map<string, string> {
+export function anonymizeResourceTypes(kinds: Iterable<string>): Map<string, string> {
   let count = 0;
   return new Map(
-    [...new Set(kinds)].map((kind) => [kind, BUILT_IN.includes(kind) ? kind : `custom-${letters(count++)}`]),
+    [...new Set(kinds)].map((kind) => [
+      kind,
+      BUILT_IN_RESOURCES.includes(kind) ? kind : `custom-${toLetters(count++)}`,
+    ]),
   );
 }
 
-function letters(number: number): string {
-  return (number < 26 ? '' : letters(Math.floor(number / 26) - 1)) + String.fromCharCode(97 + (number % 26));
+function toLetters(number: number): string {
+  return (number < 26 ? '' : toLetters(Math.floor(number / 26) - 1)) + String.fromCharCode(97 + (number % 26));
 }

@@ -11,7 +11,7 @@ import {
   watchWrites,
 } from '../capacity/index.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
-import { Learner, type Reads } from './learner.ts';
+import { Learner, type ReadRates } from './learner.ts';
 import { sum } from '../results/stats/index.ts';
 
 export interface LearnOptions {
@@ -33,13 +33,13 @@ export interface LearnOptions {
 }
 
 /** Objects sampled per resource type. Enough to estimate the p90 size. */
-const PLACES = 50;
+const SAMPLES_PER_RESOURCE = 50;
 
 /** Overhead of a watch event besides its value: key, revisions and framing. */
 const EVENT_BYTES = 100;
 
 /** Estimates the watch traffic in bytes/s. The watch receives every write once. */
-export function watchCost({ kinds }: Observed): number {
+export function estimateWatchBytesPerS({ kinds }: Observed): number {
   return sum(
     kinds,
     ({ updatesPerS = 0, createsPerS = 0, valueBytes = 1000 }) =>
@@ -51,9 +51,9 @@ export function watchCost({ kinds }: Observed): number {
 export async function learnProfile(options: LearnOptions): Promise<object> {
   const { control, clock, signal, durationS, apiserver, rangesServed, onSecond } = options;
   const store = await findStore(control, options.keyPrefix);
-  const observed = await observeEtcd(control, clock, { places: PLACES, store });
+  const observed = await observeEtcd(control, clock, { places: SAMPLES_PER_RESOURCE, store });
   observed.warnings?.forEach(options.onWarning);
-  options.onCost(watchCost(observed));
+  options.onCost(estimateWatchBytesPerS(observed));
   const learner = new Learner(options.random);
   const requestsBefore = apiserver === undefined ? undefined : await apiserverRequests(apiserver);
   const rangesBefore = await rangesServed();
@@ -78,7 +78,7 @@ export async function learnProfile(options: LearnOptions): Promise<object> {
   const watchedS = Math.max(1, elapsedS());
   const ranges = rangesBefore === undefined ? 0 : ((await rangesServed()) ?? rangesBefore) - rangesBefore;
   const after = apiserver === undefined ? undefined : await apiserverRequests(apiserver);
-  const reads = readsBetween(requestsBefore, after, watchedS);
+  const reads = computeReadRates(requestsBefore, after, watchedS);
   return learner.profile({
     name: options.name,
     durationS: watchedS,
@@ -102,7 +102,11 @@ async function grantedTtlS(control: LearnOptions['control'], id: bigint): Promis
 
 type Requests = Awaited<ReturnType<typeof apiserverRequests>>;
 
-export function readsBetween(before: Requests | undefined, after: Requests | undefined, durationS: number): Reads[] {
+export function computeReadRates(
+  before: Requests | undefined,
+  after: Requests | undefined,
+  durationS: number,
+): ReadRates[] {
   if (before === undefined || after === undefined) return [];
   return [...after].map(([name, counts]) => {
     const perS = (...operations: readonly string[]): number =>

@@ -1,6 +1,6 @@
 /** Measures how busy the CPUs of the host are during a probe. */
 import type { Clock } from '../../common/base/clock.ts';
-import { allowedCpus, idleSeconds, stolenSeconds } from '../host/processes.ts';
+import { allowedCpus, idleSeconds, stealSeconds } from '../host/processes.ts';
 import type { Tree } from '../host/tree.ts';
 import type { CpuUse } from '../judge/disk/warnings.ts';
 
@@ -11,7 +11,7 @@ const MIN_ELAPSED_S = 0.5;
 export function watchCpuUse(tree: Tree, clock: Clock): () => CpuUse | undefined {
   const read = (): Record<'atS' | 'ownS' | 'stolenS', number> & { idleS: number | undefined } => {
     const { user, system } = process.cpuUsage();
-    const [idleS, stolenS] = [idleSeconds(tree, process.pid), stolenSeconds(tree)];
+    const [idleS, stolenS] = [idleSeconds(tree, process.pid), stealSeconds(tree)];
     return { atS: clock.nowMs() / 1000, ownS: (user + system) / 1e6, stolenS, idleS };
   };
   const start = read();

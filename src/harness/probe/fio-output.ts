@@ -7,14 +7,14 @@ import { assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { FioJob } from '../judge/disk/fio.ts';
 import { percentileMs, type FioTimes } from '../judge/disk/fio-times.ts';
 import { objectEnd } from '../results/run/parse.ts';
-import { countSyncs, workloadsOfText } from './fio-text-workload.ts';
+import { countSyncs, parseTextWorkloads } from './fio-text-workload.ts';
 import { FIO_MARK, otherToolText } from './other-tools.ts';
 
 type Refuse = (why: string) => never;
 
 const MS_PER: Readonly<Record<string, number>> = { nsec: 1e-6, usec: 1e-3, msec: 1 };
 const FACTORS: Readonly<Record<string, number>> = { '': 1, k: 1e3, M: 1e6, G: 1e9 };
-const CUT_OFF = 'is truncated or corrupt: provide the complete fio output';
+const TRUNCATED_MESSAGE = 'is truncated or corrupt: provide the complete fio output';
 /** The options that open the file with O_DIRECT, O_SYNC or O_DSYNC. Source: fio(1), "I/O type". */
 const UNBUFFERED = /\b(?:direct=1|buffered=0|sync=(?:1|d?sync))\b/;
 
@@ -26,32 +26,34 @@ export function parseFioOutput(output: string, name: string): FioJob[] {
   const text = stripVTControlCharacters(output).replaceAll('\u00a0', ' ');
   const [before = '', ...parts] = text.split(HEADING);
   const sections = parts.flatMap((part, i) => (i % 2 === 0 ? { heading: part, text: parts[i + 1]! } : []));
-  const ofFio = sections.filter((section) => FIO_MARK.test(section.text));
-  if (ofFio.length < 2 || FIO_MARK.test(before)) return jobsIn(text, name);
-  assertWithin(INPUT_LIMITS.fioJobs, ofFio.length, name);
-  const jobs = ofFio.flatMap(({ heading, text }) =>
-    jobsIn(text, `${name}, ${heading},`).map((job) => ({ ...job, heading })),
+  const fioSections = sections.filter((section) => FIO_MARK.test(section.text));
+  if (fioSections.length < 2 || FIO_MARK.test(before)) return parseJobs(text, name);
+  assertWithin(INPUT_LIMITS.fioJobs, fioSections.length, name);
+  const jobs = fioSections.flatMap(({ heading, text }) =>
+    parseJobs(text, `${name}, ${heading},`).map((job) => ({ ...job, heading })),
   );
   assertWithin(INPUT_LIMITS.fioJobs, jobs.length, name);
   return jobs;
 }
 
-function jobsIn(text: string, name: string): FioJob[] {
+function parseJobs(text: string, name: string): FioJob[] {
   const refuse: Refuse = (why) => {
     throw new UsageError(`${name} ${why}`);
   };
   if (text.trim() === '') refuse('is empty: check that fio ran');
-  const summaries = summariesIn(text);
-  const documents = documentsIn(text, name);
+  const summaries = parseEtcdPerfSummaries(text);
+  const documents = extractJsonDocuments(text, name);
   // Users often truncate the JSON above etcd-perf's summary lines. The summary alone can never pass.
-  if (documents === undefined && summaries.length === 0) refuse(CUT_OFF);
-  const ofJson = (documents ?? []).flatMap((document) => jobsOfJson(document, refuse));
-  const ofText = [...(documents === undefined ? [] : jobsOfText(text, refuse)), ...summaries];
-  assertWithin(INPUT_LIMITS.fioJobs, Math.max(ofJson.length, ofText.length), name);
+  if (documents === undefined && summaries.length === 0) refuse(TRUNCATED_MESSAGE);
+  const jsonJobs = (documents ?? []).flatMap((document) => parseJsonJobs(document, refuse));
+  const textJobs = [...(documents === undefined ? [] : parseTextJobs(text, refuse)), ...summaries];
+  assertWithin(INPUT_LIMITS.fioJobs, Math.max(jsonJobs.length, textJobs.length), name);
   // --output-format=normal,json prints each job twice.
-  const all = [...ofJson, ...ofText.filter((job) => !ofJson.some((one) => isSameJob(one, job)))];
+  const all = [...jsonJobs, ...textJobs.filter((job) => !jsonJobs.some((one) => isSameJob(one, job)))];
   const jobs = all.filter(
-    (job, i) => i < ofJson.length || !all.some((one, k) => k !== i && quotes(job, one) && (k < i || !quotes(one, job))),
+    (job, i) =>
+      i < jsonJobs.length ||
+      !all.some((one, k) => k !== i && isExcerptFrom(job, one) && (k < i || !isExcerptFrom(one, job))),
   );
   if (jobs.some(({ syncs }) => syncs !== undefined && percentileMs(syncs, 99) === undefined))
     refuse('has no fsync p99: run fio without --percentile_list, and provide the complete output');
@@ -71,7 +73,7 @@ function jobsIn(text: string, name: string): FioJob[] {
 }
 
 /** Whether `job` is a partial copy of `whole`. Users often paste the important part a second time. */
-function quotes(job: FioJob, whole: FioJob): boolean {
+function isExcerptFrom(job: FioJob, whole: FioJob): boolean {
   const isPart = (times: FioTimes | undefined, all: FioTimes | undefined): boolean =>
     times === undefined ||
     (all !== undefined &&
@@ -82,7 +84,7 @@ function quotes(job: FioJob, whole: FioJob): boolean {
 }
 
 /** Parses the summary lines of the etcd-perf container. Source: its run.sh. */
-function summariesIn(text: string): FioJob[] {
+function parseEtcdPerfSummaries(text: string): FioJob[] {
   const lines = text.matchAll(/\b99th percentile of (?:the )?fsync is (?:greater than [a-z ]{1,40})?(\d{1,15}) ns/g);
   return [...lines].map(([, ns]) => ({
     name: 'etcd-perf',
@@ -100,7 +102,7 @@ function isSameJob(a: FioJob, b: FioJob): boolean {
 }
 
 /** Extracts fio's JSON documents from the text. Returns undefined if one is corrupt. */
-function documentsIn(text: string, name: string): unknown[] | undefined {
+function extractJsonDocuments(text: string, name: string): unknown[] | undefined {
   const fields = /"(fio version|jobname|lat_ns)"/;
   const documents: unknown[] = [];
   const start = /\{\s*"/g;
@@ -157,16 +159,16 @@ const DocumentSchema = z.object({
   client_stats: JobSchema.array().optional(),
 });
 
-function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
+function parseJsonJobs(document: unknown, refuse: Refuse): FioJob[] {
   const { data, error } = DocumentSchema.safeParse(document);
   if (error !== undefined) refuse(`has no valid '${error.issues[0]!.path.join('.')}': provide the complete fio output`);
   const jobs = data.jobs ?? data.client_stats?.filter(({ jobname }) => jobname !== 'All clients') ?? [];
   // A version of fio writes `sync` for every job or for none.
-  if (new Set(jobs.map(({ sync }) => sync === undefined)).size !== 1) refuse(CUT_OFF);
+  if (new Set(jobs.map(({ sync }) => sync === undefined)).size !== 1) refuse(TRUNCATED_MESSAGE);
   return jobs.map(({ jobname, hostname, error, write, sync, 'job options': own, iodepth_level: depths }): FioJob => {
     const name = hostname === undefined ? jobname : `${jobname} on ${hostname}`;
     const job = { name, version: data['fio version'], error, durationMs: write?.runtime };
-    const syncs = timesOfJson(sync?.lat_ns, refuse);
+    const syncs = parseJsonTimes(sync?.lat_ns, refuse);
     if (syncs === undefined) return job;
     const option = (key: string): unknown => own?.[key] ?? data['global options']?.[key];
     const writesPerSync = Number(option('fdatasync')) || Number(option('fsync')) || 1;
@@ -180,7 +182,7 @@ function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
       ...job,
       samples: samples || undefined,
       syncs,
-      writes: writesOf(timesOfJson(write?.lat_ns, refuse), timesOfJson(write?.clat_ns, refuse)),
+      writes: selectWriteTimes(parseJsonTimes(write?.lat_ns, refuse), parseJsonTimes(write?.clat_ns, refuse)),
       bytesPerWrite: bytes / writes || undefined,
       isUnbuffered: UNBUFFERED.test(switches.join(' ')),
       workload: {
@@ -194,80 +196,80 @@ function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
   });
 }
 
-function timesOfJson(latency: z.infer<typeof LatencySchema> | undefined, refuse: Refuse): FioTimes | undefined {
+function parseJsonTimes(latency: z.infer<typeof LatencySchema> | undefined, refuse: Refuse): FioTimes | undefined {
   if (latency === undefined || latency.N === 0 || latency.max === 0) return undefined;
   const [minMs, maxMs, meanMs, stdDevMs] = [latency.min, latency.max, latency.mean, latency.stddev].map(
     (ns) => ns && ns / 1e6,
   );
   const percentiles = Object.entries(latency.percentile).map(([level, ns]) => ({ level: Number(level), ms: ns / 1e6 }));
-  return checked({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
+  return validateTimes({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
 }
 
-function jobsOfText(text: string, refuse: Refuse): FioJob[] {
+function parseTextJobs(text: string, refuse: Refuse): FioJob[] {
   const version = /\bfio-\d+\.[\w.-]+/.exec(text)?.[0] ?? 'fio';
   // The text format lists no options, but users often paste their command line too.
   const isUnbuffered = UNBUFFERED.test(text);
   const parts = text.split(/^(?=.*\(groupid=)/m);
-  const workloads = workloadsOfText(parts);
+  const workloads = parseTextWorkloads(parts);
   const jobs = parts.flatMap((part, partIndex): FioJob[] => {
     const header = /^(.*): \(groupid=\d+, jobs=\d+\): err= *(-?\d+)/.exec(part);
-    if (header === null && part.includes('(groupid=')) refuse(CUT_OFF);
+    if (header === null && part.includes('(groupid=')) refuse(TRUNCATED_MESSAGE);
     const job = { name: header?.[1]!.trim() ?? 'unnamed', version, error: Number(header?.[2] ?? 0), isUnbuffered };
     // An excerpt can begin at the percentiles.
     const blocks = part.split(
       /(?=\bsync \([num]sec\):)|(?=\bsync percentiles \([num]sec\):)(?<!\bsync \([num]sec\):[^|]{0,200})/,
     );
-    const ofSyncs = blocks.flatMap((block, i) =>
+    const syncJobs = blocks.flatMap((block, i) =>
       /^sync (?:percentiles )?\([num]sec\):/.test(block)
-        ? { ...job, ...writesOfText(blocks[i - 1] ?? '', refuse), ...syncsOfText(block, refuse) }
+        ? { ...job, ...parseTextWrites(blocks[i - 1] ?? '', refuse), ...parseTextSyncs(block, refuse) }
         : [],
     );
     // Any further block is a quote, or an excerpt of another run.
-    if (ofSyncs.length > 0 || header === null)
-      return ofSyncs.map((one, i) => (i === 0 ? { ...one, workload: workloads[partIndex]! } : one));
-    return part.includes('IO depths') && !part.includes('sync_file_range:') ? [job] : refuse(CUT_OFF);
+    if (syncJobs.length > 0 || header === null)
+      return syncJobs.map((one, i) => (i === 0 ? { ...one, workload: workloads[partIndex]! } : one));
+    return part.includes('IO depths') && !part.includes('sync_file_range:') ? [job] : refuse(TRUNCATED_MESSAGE);
   });
   // fio announces all jobs before it starts. With --group_reporting there are fewer results than jobs, so also look for the final summary.
   const announced = text.split(/: \(g=\d+\): /).length - 1;
-  return announced > jobs.length && !/Run status group|"jobname"/.test(text) ? refuse(CUT_OFF) : jobs;
+  return announced > jobs.length && !/Run status group|"jobname"/.test(text) ? refuse(TRUNCATED_MESSAGE) : jobs;
 }
 
-function syncsOfText(block: string, refuse: Refuse): Pick<FioJob, 'syncs' | 'samples'> {
+function parseTextSyncs(block: string, refuse: Refuse): Pick<FioJob, 'syncs' | 'samples'> {
   return {
-    syncs: timesOfText('sync', block, refuse) ?? refuse(CUT_OFF),
+    syncs: parseTextTimes('sync', block, refuse) ?? refuse(TRUNCATED_MESSAGE),
     samples: countSyncs(block),
   };
 }
 
 /** `before` is the text that ends at the syncs. Reads and trims have the same lines as writes. */
-function writesOfText(before: string, refuse: Refuse): Pick<FioJob, 'writes' | 'bytesPerWrite' | 'durationMs'> {
+function parseTextWrites(before: string, refuse: Refuse): Pick<FioJob, 'writes' | 'bytesPerWrite' | 'durationMs'> {
   const sections = before.split(/(?=\b(?:read|write|trim|mixed) ?: IOPS=)/);
   const own = sections.findLast((one) => !/^(read|trim|mixed) ?: IOPS=/.test(one)) ?? '';
   const [, perS, bytesPerS] = /^write: IOPS=([\d.]+[kM]?), BW=\S+ \(([\d.]+[kMG]?)B\/s\)/.exec(own) ?? [];
   return {
-    writes: writesOf(timesOfText('lat', own, refuse), timesOfText('clat', own, refuse)),
-    bytesPerWrite: numberOf(bytesPerS) / numberOf(perS) || undefined,
+    writes: selectWriteTimes(parseTextTimes('lat', own, refuse), parseTextTimes('clat', own, refuse)),
+    bytesPerWrite: parseScaledNumber(bytesPerS) / parseScaledNumber(perS) || undefined,
     durationMs: Number(/^write: IOPS=.{0,100}\/ *(\d+)msec\)/.exec(own)?.[1]) || undefined,
   };
 }
 
 /** Parses a number such as `12.3k`. */
-function numberOf(text = ''): number {
+function parseScaledNumber(text = ''): number {
   const [, digits, prefix = ''] = /^([\d.]+)([kMG]?)$/.exec(text) ?? [];
   return Number(digits) * FACTORS[prefix]!;
 }
 
 /** Parses the statistics line and percentile table with this name. Returns undefined if the text has neither. */
-function timesOfText(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse): FioTimes | undefined {
+function parseTextTimes(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse): FioTimes | undefined {
   const figure = ' *([\\d.]+[kM]?) *';
   const line = new RegExp(
     `\\b${name} \\(([num]sec)\\): +min=(?:${figure}, +max=${figure}, +avg=${figure},(?: +stdev=${figure})?)?`,
   );
   const [found, unit = '', ...figures] = line.exec(text) ?? [];
   const [minMs, maxMs, meanMs, stdDevMs] = [0, 1, 2, 3].map((i) =>
-    figures[i] === undefined ? undefined : numberOf(figures[i]) * MS_PER[unit]!,
+    figures[i] === undefined ? undefined : parseScaledNumber(figures[i]) * MS_PER[unit]!,
   );
-  if (found !== undefined && minMs === undefined) refuse(CUT_OFF);
+  if (found !== undefined && minMs === undefined) refuse(TRUNCATED_MESSAGE);
   const [, tableUnit, rest = ''] = text.split(new RegExp(`\\b${name} percentiles \\(([num]sec)\\):`), 3);
   if (found === undefined && tableUnit === undefined) return undefined;
   // Users often replace rows with dots, so the table ends only at the next heading.
@@ -278,20 +280,20 @@ function timesOfText(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse
       ms: Number(value) * MS_PER[tableUnit!]!,
     }),
   );
-  return checked({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
+  return validateTimes({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
 }
 
 /** Submitting a write is assumed to take microseconds, so a longer submission means that the write blocked. */
 const SUBMISSION_MS = 0.1;
 
 /** By default, fio reports percentiles only for completion latency. An asynchronous engine can also block during submission. */
-function writesOf(total: FioTimes | undefined, completion: FioTimes | undefined): FioTimes | undefined {
+function selectWriteTimes(total: FioTimes | undefined, completion: FioTimes | undefined): FioTimes | undefined {
   if (total === undefined || completion === undefined || total.percentiles.length > 0) return total ?? completion;
   const [totalMs = 0, completionMs = totalMs] = [total.meanMs, completion.meanMs];
   return totalMs - completionMs <= SUBMISSION_MS ? { ...total, percentiles: completion.percentiles } : total;
 }
 
-function checked(times: FioTimes, refuse: Refuse): FioTimes {
+function validateTimes(times: FioTimes, refuse: Refuse): FioTimes {
   const { minMs = 0, maxMs = Infinity, meanMs = 0 } = times;
   const percentiles = times.percentiles.filter(({ level }) => level !== 0).sort((a, b) => a.level - b.level);
   // Percentiles are the middles of fio's buckets, and its text rounds them up to whole units.

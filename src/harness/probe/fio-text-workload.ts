@@ -12,7 +12,7 @@ interface Announcement {
 }
 
 /** One workload for each part. Each part begins at the header of a job, except for the text before the first job. */
-export function workloadsOfText(parts: readonly string[]): FioWorkload[] {
+export function parseTextWorkloads(parts: readonly string[]): FioWorkload[] {
   const latest = new Map<string, Announcement>();
   const resultCounts = new Map<Announcement, number>();
   const jobs = parts.map((part) => {

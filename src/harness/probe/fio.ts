@@ -68,26 +68,26 @@ export async function compareWithFio(
   const rateFlags = options.ratePerS === undefined ? [] : [`--rate_iops=${Math.round(options.ratePerS)}`];
   const flags = [...(findRecipe(options.recipe ?? '')?.fioFlags ?? []), `--runtime=${sliceS}`, ...rateFlags];
   const ofFio = (): Promise<FioFigures> => runFio(probedDirectory(options.path), flags, signal);
-  const ofEtcdmark = async (): Promise<Latency> =>
+  const measureOwn = async (): Promise<Latency> =>
     (await measureProbe({ ...options, durationS: sliceS }, { ...environment, watchBeforeMs: 0 })).document.walFsyncMs;
   const pairs: { readonly fio: FioFigures; readonly own: Latency }[] = [];
   try {
     for (let i = 0; i < count && signal?.aborted !== true; i++) {
       onPair({ number: i + 1, count, leftS: 2 * sliceS * (count - i) });
       const first = i % 2 === 0 ? await ofFio() : undefined;
-      const own = await ofEtcdmark();
+      const own = await measureOwn();
       pairs.push({ fio: first ?? (await ofFio()), own });
     }
   } catch (error) {
     if (signal?.aborted !== true) throw error;
   }
-  return pairs.length < 2 ? undefined : comparedFigures(pairs);
+  return pairs.length < 2 ? undefined : summarizePairs(pairs);
 }
 
-export function comparedFigures(pairs: readonly { readonly fio: FioFigures; readonly own: Latency }[]): FioFigures {
+export function summarizePairs(pairs: readonly { readonly fio: FioFigures; readonly own: Latency }[]): FioFigures {
   const middle = (name: 'p50Ms' | 'p99Ms' | 'p999Ms'): number => median(pairs.map(({ fio }) => fio[name]));
-  const ratio = (ofFio: 'p50Ms' | 'p99Ms', ofOwn: 'p50' | 'p99'): FioFigures['p99Ratio'] => {
-    const slices = pairs.map(({ fio, own }) => ({ candidate: own[ofOwn] ?? 0, baseline: fio[ofFio] }));
+  const ratio = (ofFio: 'p50Ms' | 'p99Ms', ownField: 'p50' | 'p99'): FioFigures['p99Ratio'] => {
+    const slices = pairs.map(({ fio, own }) => ({ candidate: own[ownField] ?? 0, baseline: fio[ofFio] }));
     const { ratio, interval } = ratioOf(slices);
     return { ratio, low: interval[0], high: interval[1] };
   };

@@ -1,8 +1,8 @@
 /** Reads the fsync latency of a running etcd from its /metrics. That provides far more samples than a probe, and adds no disk load. */
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { httpGet } from '../cluster/index.ts';
-import { readingOf, type Reading } from '../cluster/metrics/readings.ts';
-import { latencyOfBuckets } from '../results/run/buckets.ts';
+import { parseReading, type Reading } from '../cluster/metrics/readings.ts';
+import { latencyFromBuckets } from '../results/run/buckets.ts';
 import { metricsAddresses, type MetricsAddress, type MetricsAddresses } from '../host/metrics-addresses.ts';
 import { liveVerdict } from '../judge/index.ts';
 import type { Probe } from '../results/run/index.ts';
@@ -38,8 +38,8 @@ export async function readLiveEtcd(
   if ('unreadable' in reading) return reading;
   const { walFsync, backendCommit } = reading.found;
   const timings = {
-    walFsyncMs: latencyOfBuckets(walFsync),
-    ...(backendCommit && { backendCommitMs: latencyOfBuckets(backendCommit) }),
+    walFsyncMs: latencyFromBuckets(walFsync),
+    ...(backendCommit && { backendCommitMs: latencyFromBuckets(backendCommit) }),
   };
   return { ...timings, verdict: liveVerdict(timings, limits) };
 }
@@ -53,27 +53,27 @@ export interface MemberHealth {
 
 /** Queries the first address that responds. Throws OperationError if none does. */
 export async function memberHealth(tree: Tree, live: LiveEtcd): Promise<MemberHealth> {
-  const healthOf = ({ values: { hasLeader, leaderChanges = 0 } }: Reading): MemberHealth | undefined =>
+  const extractHealth = ({ values: { hasLeader, leaderChanges = 0 } }: Reading): MemberHealth | undefined =>
     hasLeader === undefined ? undefined : { hasLeader: hasLeader === 1, leaderChanges };
-  const reading = await firstReading(metricsAddresses(tree, live), readOverHttp, 'has no etcd metrics', healthOf);
+  const reading = await firstReading(metricsAddresses(tree, live), readOverHttp, 'has no etcd metrics', extractHealth);
   if ('unreadable' in reading) throw new OperationError(reading.unreadable);
   return reading.found;
 }
 
-/** Returns the first result of `find` from any address. `lack` is the error text for metrics in which it finds nothing. */
+/** Returns the first result of `find` from any address. `missingText` is the error text for metrics in which it finds nothing. */
 async function firstReading<T>(
   addresses: MetricsAddresses,
   read: ReadMetrics,
-  lack: string,
+  missingText: string,
   find: (reading: Reading) => T | undefined,
 ): Promise<{ found: T } | { unreadable: string }> {
   if ('unreadable' in addresses) return addresses;
   let unreadable = 'its metrics address is unknown';
   for (const address of addresses) {
     try {
-      const found = find(readingOf(address.url, 0, await read(address)));
+      const found = find(parseReading(address.url, 0, await read(address)));
       if (found !== undefined) return { found };
-      unreadable = `${address.url}/metrics ${lack}`;
+      unreadable = `${address.url}/metrics ${missingText}`;
     } catch (error) {
       const isLate = errorCode(error) === 'ABORT_ERR';
       unreadable = `${address.url}/metrics${isLate ? ` did not respond within ${TIMEOUT_MS / 1_000} s` : `: ${errorMessage(error)}`}`;

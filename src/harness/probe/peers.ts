@@ -48,13 +48,13 @@ export async function probePeer(options: PeerProbeOptions, clock: Clock, signal?
     for (let i = 0; i < connects && signal?.aborted !== true; i++) {
       socket?.destroy();
       const startMs = clock.nowMs();
-      socket = await connected(host, port, address, timeoutMs);
+      socket = await openConnection(host, port, address, timeoutMs);
       recordMs(connectTimes, clock.nowMs() - startMs);
       await pause(clock, everyMs);
     }
     for (let i = 0; i < requests && socket !== undefined && signal?.aborted !== true; i++) {
       const startMs = clock.nowMs();
-      if (!(await answered(socket, host, timeoutMs))) break;
+      if (!(await sendRequest(socket, host, timeoutMs))) break;
       recordMs(requestTimes, clock.nowMs() - startMs);
       await pause(clock, everyMs);
     }
@@ -74,7 +74,7 @@ export function parseAddress(address: string): { host: string; port: number } {
   return { host, port };
 }
 
-function connected(host: string, port: number, address: string, timeoutMs: number): Promise<Socket> {
+function openConnection(host: string, port: number, address: string, timeoutMs: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, noDelay: true, timeout: timeoutMs });
     const refuse = (why: string): void => {
@@ -88,7 +88,7 @@ function connected(host: string, port: number, address: string, timeoutMs: numbe
 }
 
 /** Sends one request, and resolves to whether a complete response arrived, according to its Content-Length. */
-function answered(socket: Socket, host: string, timeoutMs: number): Promise<boolean> {
+function sendRequest(socket: Socket, host: string, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     let received = '';
     const settle = (complete: boolean): void => {

@@ -39,7 +39,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
   const database = parts.options.database ?? rest.database;
   const sizing = database && (parts.options.sizing ?? sizeDatabase(database.sizeBytes, false));
   const isLikeFio = parts.recipe.fioFlags !== undefined;
-  const windows = windowsOf(result, isLikeFio);
+  const windows = collectWindows(result, isLikeFio);
   const preallocation = parts.preparation === 'fallocate' ? 'fallocate' : 'none';
   const document: MeasuredProbe['document'] = {
     schemaVersion: PROBE_SCHEMA_VERSION,
@@ -62,7 +62,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     budgetMs: budget.p99Ms,
     budget,
     effectiveSamples: main.judgedMs.count,
-    overBudget: overBudgetOf(main.judgedMs, budget.p99Ms),
+    overBudget: countOverBudget(main.judgedMs, budget.p99Ms),
     ...(liveEtcd === undefined ? {} : { liveEtcd }),
     ...(method && { method: { ...method, ...(parts.preparation && { preallocation }) } }),
     stalls: main.stalls,
@@ -75,7 +75,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
       transparentHugePages: facts.host.transparentHugePages ?? null,
       cpuGovernor: facts.host.cpuGovernor ?? null,
     },
-    volume: volumeOf(facts, parts.freeBytes),
+    volume: describeVolume(facts, parts.freeBytes),
     warnings: [...(rest.warnings ?? []), ...parts.warnings],
   };
   const observations = {
@@ -102,7 +102,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
  * Builds the windows to check. Without a WAL, the p99 check applies to commits. The fio recipes omit write latency, which fio does not
  * report.
  */
-function windowsOf({ main, probe, windows = [] }: RecipeResult, isLikeFio: boolean): Window[] {
+function collectWindows({ main, probe, windows = [] }: RecipeResult, isLikeFio: boolean): Window[] {
   const { walFsyncMs, backendCommitMs } = probe;
   const hasWaits = isMeasured(walFsyncMs) && !isLikeFio;
   const whole = {
@@ -123,7 +123,7 @@ function slowestPeriod(windows: readonly Window[]): Probe['slowestPeriod'] {
   return periods.sort((a, b) => b.latencyMs.p99! - a.latencyMs.p99! || b.latencyMs.mean! - a.latencyMs.mean!)[0];
 }
 
-function overBudgetOf(latency: Latency, budgetMs: number): NonNullable<Probe['overBudget']> {
+function countOverBudget(latency: Latency, budgetMs: number): NonNullable<Probe['overBudget']> {
   const { surely, passConfidence } = judgeP99(latency, budgetMs);
   return { samples: surely, passConfidence };
 }
@@ -144,7 +144,7 @@ function deviceUse({ during, before, writers, result: { syncs } }: DocumentParts
 }
 
 /** Describes only the first disk. The disks of a RAID are usually identical; otherwise the class is 'mixed'. */
-export function volumeOf(facts: VolumeFacts, freeBytes: number | null): Probe['volume'] {
+export function describeVolume(facts: VolumeFacts, freeBytes: number | null): Probe['volume'] {
   const { mount, device, stack, class: volume, limits } = facts;
   const [disk] = facts.disks;
   const name = [disk?.vendor, disk?.model].filter((part) => part !== undefined && !/^0x/.test(part)).join(' ');

@@ -5,7 +5,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
-import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, stolenSeconds } from '../host/index.ts';
+import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, stealSeconds } from '../host/index.ts';
 import { attempt, type Tree } from '../host/tree.ts';
 import type { MeasuredProbe } from '../judge/index.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
@@ -22,7 +22,7 @@ import {
   type ProbeOptions,
   type ProbeProgress,
   type ProbeSetup,
-  recipeOf,
+  resolveRecipe,
   setUpProbe,
 } from './setup.ts';
 
@@ -30,8 +30,8 @@ import {
 const BLOCK_BYTES = 512;
 
 /** The expected duration of a probe. It ends earlier on a clear failure, and may run longer near a limit. */
-export function usualProbeS(options: Pick<ProbeOptions, 'recipe' | 'durationS'>): number {
-  return options.durationS ?? recipeOf(options).durationS;
+export function expectedProbeS(options: Pick<ProbeOptions, 'recipe' | 'durationS'>): number {
+  return options.durationS ?? resolveRecipe(options).durationS;
 }
 
 /**
@@ -49,12 +49,12 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
   const freeBytes = disk.freeBytes(path);
   try {
     const names = facts.disks.map((one) => one.name);
-    const before = await otherLoad(tree, names, clock, watchBeforeMs);
+    const before = await measureBackgroundLoad(tree, names, clock, watchBeforeMs);
     const countersBefore = diskCounters(tree, names);
     const writesBefore = processWrites(tree);
     const readCpuUse = watchCpuUse(tree, clock);
     const runner = environment.runner ?? workerRunner(disk);
-    const probeOf = (outcome: Outcome): MeasuredProbe =>
+    const buildProbe = (outcome: Outcome): MeasuredProbe =>
       probeDocument({
         ...setup,
         ...outcome,
@@ -71,8 +71,8 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
         roomBytes: freeBytes + usedBytes(join(path, 'member')),
       });
     const { onPartial } = environment;
-    const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(probeOf(outcome)));
-    return probeOf(await runRecipe(setup, scratch, runner, environment, onOutcome));
+    const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(buildProbe(outcome)));
+    return buildProbe(await runRecipe(setup, scratch, runner, environment, onOutcome));
   } catch (error) {
     // A directory that is being removed can be briefly empty before it disappears.
     const directoryExists = existsSync(scratch.directory) && errorCode(error) !== 'ENOENT';
@@ -84,7 +84,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
 }
 
 /** Builds a partial outcome from the running step alone. CPU waits are known only after a load ends. */
-function unfinished(main: Measurement, phase: string): Outcome {
+function partialOutcome(main: Measurement, phase: string): Outcome {
   const probe = { walFsyncMs: main.syncMs, writeMs: main.writeMs };
   return {
     result: { main, syncs: main.samples, probe },
@@ -122,8 +122,8 @@ async function runRecipe(
     };
     report({ phase, elapsedS: 0, leftS, p99Ms: undefined });
     const waitedBeforeMs = runner.cpuWaitMs() ?? 0;
-    const stolenBeforeS = stolenSeconds(tree);
-    const onPartial = onOutcome && ((soFar: Measurement): void => onOutcome(unfinished(soFar, phase)));
+    const stolenBeforeS = stealSeconds(tree);
+    const onPartial = onOutcome && ((soFar: Measurement): void => onOutcome(partialOutcome(soFar, phase)));
     const goesOn = (soFar: Measurement): boolean => {
       if (!measuring.goesOn?.(soFar)) return false;
       leftS += measuring.maxDurationS;
@@ -140,7 +140,7 @@ async function runRecipe(
       onSync: onSync && ((syncMs) => onSync(options.path, syncMs)),
     });
     measured.cpuWaitMs += (runner.cpuWaitMs() ?? 0) - waitedBeforeMs;
-    measured.stolenMs += (stolenSeconds(tree) - stolenBeforeS) * 1000;
+    measured.stolenMs += (stealSeconds(tree) - stolenBeforeS) * 1000;
     measured.durationS += measurement.durationS;
     for (const { durationMs } of measurement.stalls.longest) {
       if (durationMs > (longestSync?.durationMs ?? 0)) longestSync = { durationMs, step: name };
@@ -166,12 +166,12 @@ async function runRecipe(
     if (signal?.aborted === true) throw new OperationError('interrupted before the first fsync');
     throw new OperationError('the probe ended before the first fsync: use a longer --duration');
   }
-  const shareOf = (ms: number): number => shareOfTime(ms / 1000, measured.durationS);
+  const toTimeShare = (ms: number): number => shareOfTime(ms / 1000, measured.durationS);
   return {
     result: isProlonged ? { ...result, probe: { ...result.probe, isProlonged } } : result,
     longestSync,
-    cpuWaitShare: shareOf(measured.cpuWaitMs),
-    stolenShare: shareOf(measured.stolenMs),
+    cpuWaitShare: toTimeShare(measured.cpuWaitMs),
+    stolenShare: toTimeShare(measured.stolenMs),
   };
 }
 
@@ -182,7 +182,7 @@ function usedBytes(folder: string): number {
 }
 
 /** Measures the disk's utilization before the probe starts. */
-async function otherLoad(
+async function measureBackgroundLoad(
   tree: Tree,
   names: readonly string[],
   clock: Clock,

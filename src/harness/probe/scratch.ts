@@ -4,15 +4,15 @@ import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../common/base/disk.ts';
 import { OperationError, UsageError, errorCode } from '../../common/base/errors.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { makeOwnFolder, sweep, type OwnFolder } from '../host/own-folder.ts';
+import { makeTempDirectory, removeStaleDirectories, type TempDirectory } from '../host/temp-directory.ts';
 import { attempt } from '../host/tree.ts';
 
-export interface Scratch extends OwnFolder {
+export interface Scratch extends TempDirectory {
   /** Creates a subdirectory for one load. */
   nextDirectory(): string;
 }
 
-export const AS_OWNER = 'run as its owner';
+export const RUN_AS_OWNER_HINT = 'run as its owner';
 
 /**
  * The real path of the directory to probe. If `path` does not exist yet, as etcd's data directory before the installation, this is
@@ -30,23 +30,23 @@ export function probedDirectory(path: string): string {
     const linked = attempt(() => resolve(dirname(path), readlinkSync(path)));
     if (code === 'ENOENT') return probedDirectory(linked ?? dirname(resolve(path)));
     if (code === 'ENOTDIR') throw new UsageError(`${path} has a file as a parent: specify etcd’s data directory`);
-    if (code === 'EACCES') throw new OperationError(`${path} is not accessible: ${AS_OWNER}`);
+    if (code === 'EACCES') throw new OperationError(`${path} is not accessible: ${RUN_AS_OWNER_HINT}`);
     throw error;
   }
 }
 
 /** Removes the directories of killed probes in `path`, checks the free space, and creates a new directory. */
 export function makeScratch(path: string, neededBytes: number, disk: Disk): Scratch {
-  sweep(path, disk);
+  removeStaleDirectories(path, disk);
   const freeBytes = disk.freeBytes(path);
   if (freeBytes < neededBytes) {
     throw new OperationError(
       `${path} does not have enough free space: the probe needs ${formatBytes(neededBytes)}, but only ${formatBytes(freeBytes)} is available`,
     );
   }
-  let folder: OwnFolder;
+  let folder: TempDirectory;
   try {
-    folder = makeOwnFolder(path, 'probe', disk);
+    folder = makeTempDirectory(path, 'probe', disk);
   } catch (error) {
     throw makeError(path, errorCode(error));
   }
@@ -65,7 +65,9 @@ function makeError(path: string, code: string | undefined): Error {
   if (code === 'EROFS')
     return new OperationError(`${path} is read-only: specify a writable directory on etcd’s data volume`);
   if (code === 'EACCES' || code === 'EPERM') {
-    return new OperationError(`${path} is not writable by this user: ${AS_OWNER} (etcd's data directory is 0700)`);
+    return new OperationError(
+      `${path} is not writable by this user: ${RUN_AS_OWNER_HINT} (etcd's data directory is 0700)`,
+    );
   }
   if (code === 'ENOSPC' || code === 'EDQUOT') {
     return new OperationError(`${path} has no space for a new directory (${code})`);

@@ -7,7 +7,7 @@ import type { Disk } from '../../common/base/disk.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import type { Random } from '../../common/base/random.ts';
 import { findLiveEtcds, hostTree, volumeFacts, type LiveEtcd, type Tree, type VolumeFacts } from '../host/index.ts';
-import { limitsOf, USUAL_CONFIDENCE, type MeasuredProbe } from '../judge/index.ts';
+import { buildProbeLimits, DEFAULT_CONFIDENCE, type MeasuredProbe } from '../judge/index.ts';
 import { liveEtcdTexts } from '../results/run/describe.ts';
 import type { Probe, Sizing, StatedCluster } from '../results/run/index.ts';
 import { readLiveEtcd, type ReadMetrics } from './live-etcd.ts';
@@ -83,13 +83,13 @@ export interface ProbeEnvironment {
 }
 
 /** The recipes that write nothing but the WAL when their rate is low. */
-const GENTLE_RECIPES = ['member', 'wal'];
+const LIVE_SAFE_RECIPES = ['member', 'wal'];
 
 /** The probe's duration if the running etcd's metrics already fail. The probe then only confirms that the disk is still slow. */
 const LIVE_CHECK_S = 15;
 
 export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtcd' | 'warnings'> {
-  readonly limits: ReturnType<typeof limitsOf>;
+  readonly limits: ReturnType<typeof buildProbeLimits>;
   readonly recipe: Recipe;
   readonly options: ProbeOptions & { readonly durationS: number };
   readonly mayGoOn: boolean;
@@ -100,22 +100,22 @@ export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtc
 }
 
 export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironment, tree: Tree): Promise<ProbeSetup> {
-  const recipe = recipeOf(given);
+  const recipe = resolveRecipe(given);
   const path = probedDirectory(given.path);
   if (given.requireMount) assertOwnMount(tree, given.path);
   const missing = `${resolve(given.path)} does not exist yet, so the probe uses ${path}. If etcd will use a dedicated volume, mount it first.`;
   const warnings = existsSync(given.path) ? [] : [{ code: 'missing-path', text: missing }];
   const live = liveEtcdAt(path, tree) ?? environment.liveEtcd;
   const paced = protectLiveEtcd(given, recipe, live);
-  const { budget = recipe.budget ?? WAL_BUDGETS.etcd, confidence = USUAL_CONFIDENCE } = given;
+  const { budget = recipe.budget ?? WAL_BUDGETS.etcd, confidence = DEFAULT_CONFIDENCE } = given;
   const terms = { budgetMs: budget.p99Ms, confidence, ...(given.isStrict && { isStrict: true as const }) };
   const liveEtcd: Probe['liveEtcd'] = live && {
     evidence: live.evidence,
     ...definedOf({ pid: live.pid, pacedToPerS: given.liveEtcdAtRisk ? undefined : paced.ratePerS }),
     // The running etcd's metrics describe the WAL, so only the WAL recipes use them.
-    ...(GENTLE_RECIPES.includes(recipe.name) && (await readLiveEtcd(tree, live, terms, environment.readMetrics))),
+    ...(LIVE_SAFE_RECIPES.includes(recipe.name) && (await readLiveEtcd(tree, live, terms, environment.readMetrics))),
   };
-  const limits = limitsOf({ ...terms, liveEtcd });
+  const limits = buildProbeLimits({ ...terms, liveEtcd });
   const isKnown = liveEtcd?.verdict === 'fail';
   const options = { ...paced, durationS: given.durationS ?? (isKnown ? LIVE_CHECK_S : recipe.durationS) };
   const facts = volumeFacts(tree, path);
@@ -133,7 +133,7 @@ export function liveEtcdAt(path: string, tree: Tree = hostTree()): LiveEtcd | un
   return findLiveEtcds(tree, probedDirectory(path))[0];
 }
 
-export function recipeOf({ recipe = 'member' }: Pick<ProbeOptions, 'recipe'>): Recipe {
+export function resolveRecipe({ recipe = 'member' }: Pick<ProbeOptions, 'recipe'>): Recipe {
   const found = findRecipe(recipe);
   if (found !== undefined) return found;
   throw new UsageError(`unknown recipe '${recipe}': use ${RECIPES.map(({ name }) => name).join(', ')}`);
@@ -142,7 +142,7 @@ export function recipeOf({ recipe = 'member' }: Pick<ProbeOptions, 'recipe'>): R
 /** On a volume that a running etcd uses, only WAL syncs at a low rate are allowed, unless the user accepts the risk. */
 function protectLiveEtcd(options: ProbeOptions, recipe: Recipe, live: LiveEtcd | undefined): ProbeOptions {
   if (live === undefined || options.liveEtcdAtRisk === true) return options;
-  if (!GENTLE_RECIPES.includes(recipe.name)) {
+  if (!LIVE_SAFE_RECIPES.includes(recipe.name)) {
     throw new UsageError(
       `${options.path}: ${live.evidence}, and recipe '${recipe.name}' would slow it down: use --recipe wal, or add --live-etcd-at-risk`,
     );

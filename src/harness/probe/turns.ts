@@ -35,19 +35,19 @@ export function lightSyncs(options: LightOptions, onSyncs: (syncsMs: readonly nu
   const runner = workerRunner(disk);
   const neededBytes = (HEAVY_WRITERS + 1) * FILE_BYTES;
   const scratch = makeScratch(probedDirectory(path), neededBytes, disk);
-  const specOf = (seed: number): LoadSpec => {
+  const buildSpec = (seed: number): LoadSpec => {
     const directory = scratch.nextDirectory();
     const recordSizes = fixedSize(RECORD_BYTES);
     return { shape: { kind: 'append', directory, fileBytes: FILE_BYTES, recordSizes, atEnd: 'again' }, seed };
   };
-  const light = runner.start({ ...specOf(1), ratePerS }, (batch) => onSyncs(batch.map(({ syncMs }) => syncMs)));
+  const light = runner.start({ ...buildSpec(1), ratePerS }, (batch) => onSyncs(batch.map(({ syncMs }) => syncMs)));
   // Callers receive the error through `ended` or `stop`.
   light.ended.catch(() => undefined);
   return {
     startHeavy: async (seed) => {
       let begun = (): void => undefined;
       const first = new Promise<void>((resolve) => (begun = resolve));
-      const load = runner.start(specOf(seed), () => begun());
+      const load = runner.start(buildSpec(seed), () => begun());
       await Promise.race([first, load.ended]);
       return load;
     },

@@ -1,7 +1,7 @@
 /** Loads profiles by name or from a file. */
 import { existsSync, statSync } from 'node:fs';
 import { basename, extname } from 'node:path';
-import { MistakeError, UsageError, errorMessage, nearest } from '../../common/base/errors.ts';
+import { ValidationError, UsageError, errorMessage, closestMatch } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, parseYaml, readUserBytes } from '../../common/platform/user-file.ts';
 import { lineOf, withLines } from '../../common/platform/yaml-lines.ts';
@@ -9,9 +9,9 @@ import {
   type ClusterSize,
   composeProfile,
   parseProfile,
-  pathWhenSet,
+  resolveWhenSetPath,
   type Profile,
-  profileMistakes,
+  validateProfile,
   scalesBy,
   withSteadyLoad,
 } from '../workload/index.ts';
@@ -40,13 +40,15 @@ export function gateProfileNames(): string[] {
 
 /** The text of a shipped profile or of a file. Throws UsageError if there is none. */
 export function profileText(nameOrFile: string): string {
-  const isOfGate = gateProfileNames().includes(nameOrFile);
-  if (isOfGate || profileNames().includes(nameOrFile)) return projectText(`profiles/${nameOrFile}${EXTENSION}`);
+  const isGateProfile = gateProfileNames().includes(nameOrFile);
+  if (isGateProfile || profileNames().includes(nameOrFile)) return projectText(`profiles/${nameOrFile}${EXTENSION}`);
   const looksLikeFile = nameOrFile.includes('/') || ['.yaml', '.yml', '.json'].includes(extname(nameOrFile));
   if (!looksLikeFile && !existsSync(nameOrFile)) {
-    const meant = nearest(nameOrFile, profileNames());
+    const suggestion = closestMatch(nameOrFile, profileNames());
     const hint =
-      meant === undefined ? `use a file name or one of ${profileNames().join(', ')}` : `did you mean ${meant}?`;
+      suggestion === undefined
+        ? `use a file name or one of ${profileNames().join(', ')}`
+        : `did you mean ${suggestion}?`;
     throw new UsageError(`unknown profile "${nameOrFile}": ${hint}`);
   }
   try {
@@ -76,7 +78,7 @@ export function loadProfile(nameOrFile: string, size: ClusterSize = {}): Profile
 export function loadProfiles(names: readonly string[], { parameters = {}, ...size }: ProfileSettings): Profile[] {
   const given = Object.entries(parameters);
   if (given.length === 0) return names.map((name) => loadProfile(name, size));
-  assertKnown(Object.keys(parameters), names);
+  assertKnownParameters(Object.keys(parameters), names);
   return names.map((name) => {
     const known = parameterNames(name);
     const own = given.filter(([parameter]) => known.includes(parameter));
@@ -93,7 +95,7 @@ export function parameterNames(nameOrFile: string): string[] {
   const text = profileText(nameOrFile);
   // Avoids parsing every shipped profile to find the few that have parameters.
   if (profileNames().includes(nameOrFile) && !text.includes('\nparameters:')) return [];
-  const profile = shipped(nameOrFile) ?? withLines(nameOrFile, text, () => parsedProfile(nameOrFile));
+  const profile = findShippedProfile(nameOrFile) ?? withLines(nameOrFile, text, () => readProfile(nameOrFile));
   return Object.keys(profile.parameters ?? {});
 }
 
@@ -101,26 +103,26 @@ export function parameterNames(nameOrFile: string): string[] {
  * Finds the shipped profiles that declare these parameters. A shared parameter, such as `controller-qps`, is attributed
  * to the profiles that the other parameters select. Throws UsageError for an unknown parameter.
  */
-export function profilesWith(parameters: readonly string[]): string[] {
+export function findProfilesForParameters(parameters: readonly string[]): string[] {
   const all = profileNames().map((name) => ({ name, known: parameterNames(name) }));
   const owners = parameters.map((one) => all.flatMap(({ name, known }) => (known.includes(one) ? name : [])));
-  if (owners.some((names) => names.length === 0)) assertKnown(parameters, profileNames());
-  const certain = owners.filter((names) => names.length === 1).flat();
-  const open = owners.filter((names) => !names.some((name) => certain.includes(name))).flat();
-  return [...new Set([...certain, ...open])];
+  if (owners.some((names) => names.length === 0)) assertKnownParameters(parameters, profileNames());
+  const unambiguous = owners.filter((names) => names.length === 1).flat();
+  const open = owners.filter((names) => !names.some((name) => unambiguous.includes(name))).flat();
+  return [...new Set([...unambiguous, ...open])];
 }
 
-function assertKnown(parameters: readonly string[], names: readonly string[]): void {
-  const offers = names.map((name) => ({ name, known: parameterNames(name) })).filter(({ known }) => known.length > 0);
-  const all = offers.flatMap(({ known }) => known);
+function assertKnownParameters(parameters: readonly string[], names: readonly string[]): void {
+  const declared = names.map((name) => ({ name, known: parameterNames(name) })).filter(({ known }) => known.length > 0);
+  const all = declared.flatMap(({ known }) => known);
   const unknown = parameters.find((one) => !all.includes(one));
   if (unknown === undefined) return;
-  const meant = nearest(unknown, all);
+  const suggestion = closestMatch(unknown, all);
   const others = profileNames().filter((name) => parameterNames(name).includes(unknown));
   const parts = [
-    ...(meant === undefined ? [] : [`did you mean ${meant}?`]),
-    ...offers.map(({ name, known }) => `${name} accepts ${known.join(', ')}.`),
-    ...(offers.length === 0 ? [`no parameters are defined in ${names.join(', ')}.`] : []),
+    ...(suggestion === undefined ? [] : [`did you mean ${suggestion}?`]),
+    ...declared.map(({ name, known }) => `${name} accepts ${known.join(', ')}.`),
+    ...(declared.length === 0 ? [`no parameters are defined in ${names.join(', ')}.`] : []),
     ...(others.length === 0 ? [] : [`"${unknown}" is a parameter of ${others.join(' and ')}.`]),
   ];
   throw new UsageError(`--set ${unknown}: unknown parameter; ${parts.join(' ')}`);
@@ -154,14 +156,14 @@ function load(nameOrFile: string, size: ClusterSize, set: ProfileSettings['param
     const profile = parseProfile(data, nameOrFile, set);
     assertProfileLimits(profile, nameOrFile);
     try {
-      const composed = forSize(profile, size);
+      const composed = composeForClusterSize(profile, size);
       assertProfileLimits(composed, nameOrFile);
-      return nameOrFile === STEADY_PROFILE ? asUsualCluster(composed) : composed;
+      return nameOrFile === STEADY_PROFILE ? markAsBaseCluster(composed) : composed;
     } catch (error) {
-      if (set === undefined || !(error instanceof MistakeError)) throw error;
+      if (set === undefined || !(error instanceof ValidationError)) throw error;
       // Omit the line number, because users cannot edit a shipped profile.
       if (profileNames().includes(nameOrFile)) throw new UsageError(error.message);
-      throw new MistakeError(pathWhenSet(data, error.path), error.message);
+      throw new ValidationError(resolveWhenSetPath(data, error.path), error.message);
     }
   });
 }
@@ -170,11 +172,11 @@ function load(nameOrFile: string, size: ClusterSize, set: ProfileSettings['param
  * Scales the profile to the cluster size. If it does not scale with nodes or pods itself, the matching steady-state
  * traffic is added.
  */
-function forSize(profile: Profile, size: ClusterSize): Profile {
-  const composed = composeProfile(profile, shipped, size);
-  const own = scalesBy(profile, shipped);
+function composeForClusterSize(profile: Profile, size: ClusterSize): Profile {
+  const composed = composeProfile(profile, findShippedProfile, size);
+  const own = scalesBy(profile, findShippedProfile);
   if ((size.nodes === undefined || own.has('node')) && (size.pods === undefined || own.has('pod'))) return composed;
-  const steady = parsedProfile(STEADY_PROFILE);
+  const steady = readProfile(STEADY_PROFILE);
   const isNeeded = (user: object): boolean => {
     const per = 'object' in user ? steady.objects[String(user.object)]?.per : undefined;
     return per === undefined || !own.has(per);
@@ -185,31 +187,31 @@ function forSize(profile: Profile, size: ClusterSize): Profile {
     sources: steady.sources.filter(isNeeded),
     watches: steady.watches.filter(isNeeded),
   };
-  const background = composeProfile(rest, shipped, size);
-  return withSteadyLoad(composed, own.size === 0 ? asUsualCluster(background) : background);
+  const background = composeProfile(rest, findShippedProfile, size);
+  return withSteadyLoad(composed, own.size === 0 ? markAsBaseCluster(background) : background);
 }
 
-function asUsualCluster(steady: Profile): Profile {
+function markAsBaseCluster(steady: Profile): Profile {
   return { ...steady, usualObjects: Object.keys(steady.objects) };
 }
 
 /** Lists a profile's validation errors with their line numbers. Errors that only `loadProfile` detects are not included. */
-export function mistakesIn(nameOrFile: string): readonly { readonly line: number; readonly text: string }[] {
+export function listProfileErrors(nameOrFile: string): readonly { readonly line: number; readonly text: string }[] {
   const written = profileText(nameOrFile);
   const data = profileYaml(written, nameOrFile);
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
-  return profileMistakes(data)
+  return validateProfile(data)
     .map(({ path, text }) => ({ line: lineOf(written, path), text }))
     .toSorted((a, b) => a.line - b.line);
 }
 
 const shippedProfiles = new Map<string, Profile>();
 
-function shipped(name: string): Profile | undefined {
-  if (!shippedProfiles.has(name) && profileNames().includes(name)) shippedProfiles.set(name, parsedProfile(name));
+function findShippedProfile(name: string): Profile | undefined {
+  if (!shippedProfiles.has(name) && profileNames().includes(name)) shippedProfiles.set(name, readProfile(name));
   return shippedProfiles.get(name);
 }
 
-function parsedProfile(nameOrFile: string): Profile {
+function readProfile(nameOrFile: string): Profile {
   return parseProfile(profileYaml(profileText(nameOrFile), nameOrFile), nameOrFile);
 }

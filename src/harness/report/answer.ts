@@ -1,6 +1,6 @@
 /** Adds the top-level `text` (the headline) and `reason` (a code for what decided the verdict) to a result. */
 import { decidingResult } from '../judge/gate/ranking.ts';
-import { loadReasons } from '../judge/index.ts';
+import { workloadReasons } from '../judge/index.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
 import type { Plan } from '../results/plan.ts';
@@ -14,12 +14,12 @@ export function answered<Of extends Result>(result: Of): Of {
   if (result.kind === 'profile') return result;
   const { text, reason } = result as Pick<Probe, 'text' | 'reason'>;
   const worded = (): string | undefined => flat(describe(result, {})).find((block) => block.type === 'answer')?.text;
-  return { ...result, text: text ?? worded(), reason: reason ?? reasonOf(result) };
+  return { ...result, text: text ?? worded(), reason: reason ?? decidingReasonCode(result) };
 }
 
 const OK = 'ok';
 
-function reasonOf(result: Result): string {
+function decidingReasonCode(result: Result): string {
   if (!('verdict' in result) || result.verdict === undefined || result.verdict === 'pass') return OK;
   switch (result.kind) {
     case 'probe':
@@ -68,5 +68,5 @@ function probeReason({ warnings, decidedBy = 'wal-fsync' }: Probe): string {
 
 function runReason(run: Run): string {
   if (run.disk?.verdict === run.verdict) return probeReason(run.disk);
-  return loadReasons(run)[0]?.metric ?? 'not-measured';
+  return workloadReasons(run)[0]?.metric ?? 'not-measured';
 }

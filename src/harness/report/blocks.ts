@@ -103,8 +103,8 @@ export interface AnswerBlock {
 }
 
 /** An `AnswerBlock` as the renderers receive it, with omitted lists set to empty. */
-export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof NO_LISTS>>;
-const NO_LISTS = { figures: [], checks: [], notes: [], next: [], settings: [] };
+export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof EMPTY_LISTS>>;
+const EMPTY_LISTS = { figures: [], checks: [], notes: [], next: [], settings: [] };
 
 export interface Section {
   readonly title: string;
@@ -136,7 +136,7 @@ export function flat(blocks: Blocks): Block[] {
   return 'type' in blocks ? [blocks] : blocks.flatMap(flat);
 }
 
-export const answer = (block: AnswerBlock): Blocks => ({ type: 'answer', ...NO_LISTS, ...block });
+export const answer = (block: AnswerBlock): Blocks => ({ type: 'answer', ...EMPTY_LISTS, ...block });
 export const paragraph = (text = ''): Blocks => text !== '' && { type: 'paragraph', text };
 export const note = (text = ''): Blocks => text !== '' && { type: 'note', text };
 /** A line that is neither indented nor wrapped on a terminal, so that scripts can parse it. */
@@ -157,10 +157,10 @@ export function sectionWithId(id: string, title: string, ...blocks: Blocks[]): B
 
 /** `steps` are numbered. */
 export function list(items: readonly (string | Item)[], type: 'list' | 'steps' = 'list'): Blocks {
-  return items.length > 0 && { type, items: items.map(itemOf) };
+  return items.length > 0 && { type, items: items.map(toItem) };
 }
 
-export function itemOf(cell: Cell): Item {
+export function toItem(cell: Cell): Item {
   if (typeof cell === 'string') return { text: cell };
   return 'text' in cell ? cell : { mark: cell.verdict, text: MARKS[cell.verdict].word };
 }
@@ -186,15 +186,15 @@ export function withoutCharts(blocks: Blocks, names: readonly string[]): Block[]
 }
 
 /** A collapsed section. `id` is its link target. */
-export function folded(title: string, blocks: Blocks, id?: string): Blocks {
-  return detail({ type: 'section', title, blocks: flat(blocks), isFolded: true, id });
+export function collapsed(title: string, blocks: Blocks, id?: string): Blocks {
+  return reportOnly({ type: 'section', title, blocks: flat(blocks), isFolded: true, id });
 }
 
 /** Shown in Markdown and HTML only, to keep terminal output short. */
-export const detail = (...blocks: Blocks[]): Blocks => only(['markdown', 'html'], blocks);
-/** Shown on a terminal only, in place of a `detail`. */
-export const inShort = (...blocks: Blocks[]): Blocks => only(['text'], blocks);
-export const onPage = (...blocks: Blocks[]): Blocks => only(['html'], blocks);
+export const reportOnly = (...blocks: Blocks[]): Blocks => only(['markdown', 'html'], blocks);
+/** Shown on a terminal only, in place of a `reportOnly`. */
+export const terminalOnly = (...blocks: Blocks[]): Blocks => only(['text'], blocks);
+export const htmlOnly = (...blocks: Blocks[]): Blocks => only(['html'], blocks);
 
 function only(formats: readonly Format[], blocks: Blocks): Blocks {
   return flat(blocks).map((block) => ({ ...block, formats: formats.filter((format) => isIn(format, block)) }));
@@ -205,12 +205,12 @@ function isIn(format: Format, { formats }: Block): boolean {
 }
 
 /** Selects the blocks that a format shows, and drops empty sections. */
-export function shownIn(format: Format, blocks: Blocks): Block[] {
+export function blocksForFormat(format: Format, blocks: Blocks): Block[] {
   return flat(blocks).flatMap((block): Block[] => {
     if (!isIn(format, block)) return [];
-    if (block.type === 'chart' && format !== 'html') return shownIn(format, block.instead);
+    if (block.type === 'chart' && format !== 'html') return blocksForFormat(format, block.instead);
     if (block.type !== 'section') return [block];
-    const inner = shownIn(format, block.blocks);
+    const inner = blocksForFormat(format, block.blocks);
     return inner.length === 0 ? [] : [{ ...block, blocks: inner }];
   });
 }

@@ -7,13 +7,13 @@
  */
 export { answered } from './answer.ts';
 export type { Format } from './blocks.ts';
-export { loadLine } from './describe/run-answer.ts';
+export { workloadLine } from './describe/run-answer.ts';
 export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
 export { renderJUnit } from './junit.ts';
 export { showProgress, type Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from '../results/result.ts';
-export { adviceOf, snippetsOf } from './describe/settings.ts';
-export { snippetText } from './describe/settings-lines.ts';
+export { combineAdvice, buildSnippets } from './describe/settings.ts';
+export { snippetText } from './describe/settings-snippets.ts';
 export { planSettingsText, settingsWarning } from './describe/plan-settings.ts';

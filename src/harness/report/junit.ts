@@ -1,12 +1,12 @@
 /** Renders a result as JUnit XML. A failed result has at least one failure, and a passing result has none. */
 import { UsageError } from '../../common/base/errors.ts';
-import { isOfProbe, loadReasons, missingLoads } from '../judge/index.ts';
+import { isProbeReason, workloadReasons, missingWorkloadReasons } from '../judge/index.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
 import { answered } from './answer.ts';
 import type { Result } from '../results/result.ts';
 import { withNext } from '../wording/run/reasons.ts';
 
-interface Case {
+interface TestCase {
   readonly metric: string;
   readonly verdict: Verdict;
   readonly text: string;
@@ -14,34 +14,34 @@ interface Case {
 }
 
 export function renderJUnit(result: Result): string {
-  return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suitesOf(result), '</testsuites>', ''].join(
+  return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...buildSuites(result), '</testsuites>', ''].join(
     '\n',
   );
 }
 
-function suitesOf(result: Result): string[] {
+function buildSuites(result: Result): string[] {
   switch (result.kind) {
     case 'run':
       return [runSuite(result, result.reasons ?? [])];
     case 'runs':
-      return result.runs.flatMap(suitesOf);
+      return result.runs.flatMap(buildSuites);
     case 'assessment':
       return assessmentSuites(result.runs);
     case 'gate': {
       // A metric that only warns is never a failure.
-      const cases = result.results.map((one): Case =>
+      const cases = result.results.map((one): TestCase =>
         one.action === 'warn' && one.verdict === 'fail' ? { ...one, verdict: 'inconclusive' } : one,
       );
       return [suite('etcdmark gate', 'etcdmark.gate', cases, durationOf(result))];
     }
     case 'probe': {
       const cases = (result.checks ?? []).map((check) => ({ ...check, metric: check.id }));
-      return [suite(`etcdmark ${result.path}`, 'etcdmark.probe', [answerOf(result), ...cases], durationOf(result))];
+      return [suite(`etcdmark ${result.path}`, 'etcdmark.probe', [verdictCase(result), ...cases], durationOf(result))];
     }
     case 'probes':
-      return result.probes.flatMap(suitesOf);
+      return result.probes.flatMap(buildSuites);
     default:
-      return [suite(`etcdmark ${result.kind}`, `etcdmark.${result.kind}`, [answerOf(result)], durationOf(result))];
+      return [suite(`etcdmark ${result.kind}`, `etcdmark.${result.kind}`, [verdictCase(result)], durationOf(result))];
   }
 }
 
@@ -50,8 +50,8 @@ function durationOf(result: Result | undefined): number {
   return (result !== undefined && 'durationS' in result ? result.durationS : undefined) ?? 0;
 }
 
-function answerOf(result: Result): Case {
-  const { verdict, text = '', accepted } = answered(result) as Partial<Case> & { accepted?: boolean };
+function verdictCase(result: Result): TestCase {
+  const { verdict, text = '', accepted } = answered(result) as Partial<TestCase> & { accepted?: boolean };
   if (verdict === undefined) {
     throw new UsageError(`'${result.kind}' results have no verdict to write as JUnit: use Markdown or HTML`);
   }
@@ -61,13 +61,13 @@ function answerOf(result: Result): Case {
 
 /** Returns one suite for the disk and one per workload. */
 function assessmentSuites(runs: readonly Run[]): string[] {
-  const disk = runs[0]?.reasons?.filter(isOfProbe) ?? [];
-  const loads = runs.map((run) => runSuite(run, [...loadReasons(run), ...missingLoads([run])]));
+  const disk = runs[0]?.reasons?.filter(isProbeReason) ?? [];
+  const loads = runs.map((run) => runSuite(run, [...workloadReasons(run), ...missingWorkloadReasons([run])]));
   if (disk.length === 0) return loads;
   return [suite('etcdmark disk', 'etcdmark.disk', disk, durationOf(runs[0]?.disk)), ...loads];
 }
 
-function runSuite(run: Run, cases: readonly Case[]): string {
+function runSuite(run: Run, cases: readonly TestCase[]): string {
   const { name } = run.profile;
   const timestamp = run.startedAt.slice(0, 19);
   return suite(`etcdmark ${name}`, `etcdmark.${name}`, cases, run.durationS, { timestamp }, run.environment.labels);
@@ -77,7 +77,7 @@ function runSuite(run: Run, cases: readonly Case[]): string {
 function suite(
   name: string,
   className: string,
-  cases: readonly Case[],
+  cases: readonly TestCase[],
   durationS: number,
   extra: Readonly<Record<string, string>> = {},
   labels: Readonly<Record<string, string>> = {},
@@ -95,7 +95,7 @@ function suite(
   ].join('\n');
 }
 
-function testCase(one: Case, className: string): string {
+function testCase(one: TestCase, className: string): string {
   const { metric, verdict } = one;
   const open = `    <testcase ${attributes({ classname: className, name: metric, time: '0' })}`;
   if (verdict === 'pass') return `${open}/>`;

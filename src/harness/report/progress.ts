@@ -3,7 +3,7 @@ import stringWidth from 'string-width';
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../results/progress.ts';
-import { countOf, formatCount, formatMs, formatSeconds } from '../results/run/index.ts';
+import { pluralize, formatCount, formatMs, formatSeconds } from '../results/run/index.ts';
 import { printable } from './formats/characters.ts';
 
 interface ProgressOptions {
@@ -44,7 +44,7 @@ export function showProgress({ stream, isTerminal, clock, color, quiet = false, 
     const { phase, ...figures } = position.progress;
     if (log !== undefined) return log.info(phase, figures);
     const live = liveTexts(figures);
-    if (!hasBar) return void stream.write(`${[textOf(position, Infinity), ...live].join(' · ')}\n`);
+    if (!hasBar) return void stream.write(`${[formatPosition(position, Infinity), ...live].join(' · ')}\n`);
     // A line that fills the last column would wrap and could not be redrawn. A new pseudo-terminal reports 0 columns.
     const columns = (stream.columns || DEFAULT_COLUMNS) - 1;
     const bar = barLine(position, columns);
@@ -91,9 +91,9 @@ export function showProgress({ stream, isTerminal, clock, color, quiet = false, 
 
 function barLine(position: Position, columns: number): string {
   const cells = columns >= 110 ? 20 : columns >= 70 ? 10 : 0;
-  if (position.doneShare === undefined || cells === 0) return textOf(position, columns);
+  if (position.doneShare === undefined || cells === 0) return formatPosition(position, columns);
   const full = Math.floor(cells * position.doneShare);
-  return `${'█'.repeat(full)}${'░'.repeat(cells - full)} ${textOf(position, columns - cells - 1)}`;
+  return `${'█'.repeat(full)}${'░'.repeat(cells - full)} ${formatPosition(position, columns - cells - 1)}`;
 }
 
 function liveTexts({ ratePerS, p50Ms, p99Ms, maxMs, walFsyncP99Ms, errors }: LiveFigures): string[] {
@@ -102,7 +102,7 @@ function liveTexts({ ratePerS, p50Ms, p99Ms, maxMs, walFsyncP99Ms, errors }: Liv
     p50Ms !== undefined && `p50 ${formatMs(p50Ms)}`,
     p99Ms !== undefined && `p99 ${formatMs(p99Ms)}`,
     maxMs !== undefined && `max fsync ${formatMs(maxMs)}`,
-    errors !== undefined && countOf(errors, 'error'),
+    errors !== undefined && pluralize(errors, 'error'),
     walFsyncP99Ms !== undefined && `WAL fsync p99 ${formatMs(walFsyncP99Ms)}`,
   ].filter((text) => text !== false);
 }
@@ -110,14 +110,14 @@ function liveTexts({ ratePerS, p50Ms, p99Ms, maxMs, walFsyncP99Ms, errors }: Liv
 /** Live metrics get their own line, because they do not fit next to the bar in 80 columns. */
 function liveLine(texts: readonly string[], columns: number): string {
   const wide = texts.join('   ');
-  return cut(stringWidth(wide) <= columns ? wide : texts.join('  '), columns);
+  return truncate(stringWidth(wide) <= columns ? wide : texts.join('  '), columns);
 }
 
 /**
  * Formats `step 4 of 8 · event-flood: rise · about 45 s left · 12 s elapsed`. To fit, it drops the elapsed time first, then truncates
  * the phase.
  */
-function textOf({ progress, partElapsedS, mayEndEarly }: Position, columns: number): string {
+function formatPosition({ progress, partElapsedS, mayEndEarly }: Position, columns: number): string {
   const { phase, step, stepCount = 1, jobLeftS } = progress;
   const [time, ...figures] = [
     jobLeftS !== undefined && `${mayEndEarly ? 'up to' : 'about'} ${formatSeconds(Math.ceil(jobLeftS))} left`,
@@ -129,7 +129,7 @@ function textOf({ progress, partElapsedS, mayEndEarly }: Position, columns: numb
   const name = printable(phase);
   while (figures.length > 0 && stringWidth(lineOf(name, figures)) > columns) figures.pop();
   const roomForName = columns - stringWidth(lineOf('…')) + 1;
-  return cut(lineOf(cut(name, roomForName), figures), columns);
+  return truncate(lineOf(truncate(name, roomForName), figures), columns);
 }
 
 /** Includes seconds during the first hour, so that the line visibly updates. */
@@ -138,7 +138,7 @@ function elapsedText(elapsedS: number): string {
   return `${Math.floor(elapsedS / 60)} min ${elapsedS % 60} s`;
 }
 
-function cut(text: string, columns: number): string {
+function truncate(text: string, columns: number): string {
   if (stringWidth(text) <= columns) return text;
   const characters = Array.from(text).slice(0, Math.max(0, columns - 1));
   while (characters.length > 0 && stringWidth(characters.join('')) >= columns) characters.pop();

@@ -1,6 +1,6 @@
 /** Turns a result into blocks, and those into a format. */
 import { UsageError } from '../../common/base/errors.ts';
-import { type Blocks, type Format, shownIn } from './blocks.ts';
+import { type Blocks, type Format, blocksForFormat } from './blocks.ts';
 import { describeAdvice } from './describe/advice.ts';
 import { describeAlerts } from './describe/alerts.ts';
 import { describeAssessment } from './describe/assessment.ts';
@@ -63,12 +63,12 @@ export type RenderOptions = ReportOptions & Partial<TextOptions>;
 /** Renders a result. The output is deterministic. */
 export async function render(result: Result, format: Format, options: RenderOptions = {}): Promise<string> {
   if (!Object.hasOwn(RENDERERS, format)) throw new UsageError(`unknown format '${format}': use text, markdown or html`);
-  return RENDERERS[format](shownIn(format, describe(result, options)), options);
+  return RENDERERS[format](blocksForFormat(format, describe(result, options)), options);
 }
 
 /** Renders text synchronously. Only HTML charts need to be asynchronous. */
 export function renderText(result: Result, options: RenderOptions = {}): string {
-  return toText(shownIn('text', describe(result, options)), options);
+  return toText(blocksForFormat('text', describe(result, options)), options);
 }
 
 export function describe(result: Result, options: ReportOptions): Blocks {

@@ -1,6 +1,6 @@
 /** Formats etcd settings as configuration snippets for each distribution. */
 import type { Recommendation } from '../results/run/index.ts';
-import { RAISED_ONLY } from '../judge/settings.ts';
+import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { withDefaults } from '../judge/timeouts.ts';
 
@@ -31,32 +31,32 @@ type Values = Readonly<Record<string, number | string>>;
  * Defaults above etcd's. Source: k3s pkg/etcd/etcd.go, which RKE2 uses too; kubespray roles/etcd_defaults/defaults/main.yml; openshift/api
  * operator/v1/types_etcd.go.
  */
-const OWN_DEFAULTS: Readonly<Partial<Record<SettingFormat, typeof RAISED_ONLY>>> = {
+const DISTRIBUTION_DEFAULTS: Readonly<Partial<Record<SettingFormat, typeof NEVER_LOWERED_DEFAULTS>>> = {
   k3s: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
   rke2: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
   kubespray: { [HEARTBEAT]: 250, [ELECTION]: 5000 },
   openshift: { [QUOTA]: 8 * 2 ** 30 },
 };
 
-export type Advised = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> &
+export type AdvisedSetting = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> &
   Partial<Pick<Recommendation, 'current'>>;
 
-export function isTimeout({ setting }: Advised): boolean {
+export function isTimeout({ setting }: AdvisedSetting): boolean {
   return setting === HEARTBEAT || setting === ELECTION;
 }
 
-function defaultsOf(format: SettingFormat): typeof RAISED_ONLY {
-  return { ...RAISED_ONLY, ...OWN_DEFAULTS[format] };
+function defaultsOf(format: SettingFormat): typeof NEVER_LOWERED_DEFAULTS {
+  return { ...NEVER_LOWERED_DEFAULTS, ...DISTRIBUTION_DEFAULTS[format] };
 }
 
 /**
  * Adapts recommendations to a cluster with unknown settings. Many clusters already use etcd's maximum quota, so a smaller quota is
  * only a comment.
  */
-export function aboveDefaults(recommendations: readonly Advised[], format: SettingFormat): Advised[] {
+export function aboveDefaults(recommendations: readonly AdvisedSetting[], format: SettingFormat): AdvisedSetting[] {
   return recommendations.map((one) => {
     const { setting, recommended } = one;
-    if (!(setting in RAISED_ONLY)) return one;
+    if (!(setting in NEVER_LOWERED_DEFAULTS)) return one;
     const isAbove = Number(recommended) > defaultsOf(format)[setting]!;
     const mayLower = setting === QUOTA && Number(recommended) < DEFAULT_THRESHOLDS.quotaMax.value;
     return { setting, recommended, answer: !isAbove ? 'keep' : mayLower ? 'set' : 'change' };
@@ -68,16 +68,19 @@ export function aboveDefaults(recommendations: readonly Advised[], format: Setti
  * setting with an unknown current value is only a comment. Both timeouts are set or neither, because etcd does not start if they are
  * inconsistent.
  */
-export function pasteText(recommendations: readonly Advised[], format: SettingFormat): string {
+export function pasteText(recommendations: readonly AdvisedSetting[], format: SettingFormat): string {
   const { values, comments } = toPaste(recommendations, format);
   if (Object.keys(values).length > 0) return settingsText(values, format) + comments;
   return comments || '# No changes needed: no measurement requires a higher value.\n';
 }
 
 /** The values to set, and comments on the other settings. */
-function toPaste(recommendations: readonly Advised[], format: SettingFormat): { values: Values; comments: string } {
+function toPaste(
+  recommendations: readonly AdvisedSetting[],
+  format: SettingFormat,
+): { values: Values; comments: string } {
   const defaults = defaultsOf(format);
-  const minimums = minimumsOf(recommendations, defaults);
+  const minimums = computeMinimums(recommendations, defaults);
   const values: Record<string, number | string> = {};
   let comments = '';
   for (const one of recommendations) {
@@ -101,9 +104,12 @@ function toPaste(recommendations: readonly Advised[], format: SettingFormat): { 
   return { values, comments };
 }
 
-function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED_ONLY): typeof RAISED_ONLY {
+function computeMinimums(
+  recommendations: readonly AdvisedSetting[],
+  defaults: typeof NEVER_LOWERED_DEFAULTS,
+): typeof NEVER_LOWERED_DEFAULTS {
   // The volume may be too small for the default quota, so the quota has no minimum.
-  const values: Record<string, number> = { ...RAISED_ONLY, [QUOTA]: 0 };
+  const values: Record<string, number> = { ...NEVER_LOWERED_DEFAULTS, [QUOTA]: 0 };
   for (const { setting, recommended, current = null } of recommendations) {
     if (setting in values) values[setting] = Math.max(values[setting]!, Number(recommended), Number(current));
   }
@@ -120,8 +126,11 @@ function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED
 }
 
 /** Returns the election timeout in effect after applying the snippet. Undefined for OpenShift, where the operator sets it. */
-export function pastedElectionMs(recommendations: readonly Advised[], format: SettingFormat): number | undefined {
-  return format === 'openshift' ? undefined : minimumsOf(recommendations, defaultsOf(format))[ELECTION];
+export function pastedElectionMs(
+  recommendations: readonly AdvisedSetting[],
+  format: SettingFormat,
+): number | undefined {
+  return format === 'openshift' ? undefined : computeMinimums(recommendations, defaultsOf(format))[ELECTION];
 }
 
 function settingsText(values: Values, format: SettingFormat): string {
@@ -193,11 +202,11 @@ oc patch etcd/cluster --type=merge -p '{"spec": {"controlPlaneHardwareSpeed": "S
   return `${lines.join('\n') || '# No changes needed: the OpenShift defaults are sufficient.'}\n`;
 }
 
-const MINIMUMS = '# Keep a higher quota, and keep both timeouts if they are longer.\n';
+const KEEP_HIGHER_COMMENT = '# Keep a higher quota, and keep both timeouts if they are longer.\n';
 const CHECK = '# Check: journalctl -u etcd | grep -E "starting an etcd server|heartbeat =|election =" | tail -n 2\n';
 
 function restart(what: string): string {
-  return `${MINIMUMS}# Then restart ${what}, one member at a time, and wait until each is healthy.\n`;
+  return `${KEEP_HIGHER_COMMENT}# Then restart ${what}, one member at a time, and wait until each is healthy.\n`;
 }
 
 function variable(name: string): string {
@@ -206,7 +215,7 @@ function variable(name: string): string {
 
 function kubeadm(version: string): string {
   return `# This is a fragment. Never pass it to kubeadm as --config: the member would lose its address and data directory.
-${MINIMUMS}# 1. Set each as "- --NAME=VALUE" in the command in /etc/kubernetes/manifests/etcd.yaml, and leave no copy in that directory.
+${KEEP_HIGHER_COMMENT}# 1. Set each as "- --NAME=VALUE" in the command in /etc/kubernetes/manifests/etcd.yaml, and leave no copy in that directory.
 #    This restarts etcd: change one member at a time, and wait until each is healthy.
 # 2. To keep the settings across upgrades, merge them into: kubectl -n kube-system edit configmap kubeadm-config
 apiVersion: kubeadm.k8s.io/${version}
@@ -223,6 +232,6 @@ function quoted(value: string | number): string {
 }
 
 /** True if the database does not fit the current quota, and the quota cannot be raised. */
-function isTooSmall({ setting, answer, recommended }: Advised): boolean {
+function isTooSmall({ setting, answer, recommended }: AdvisedSetting): boolean {
   return setting === QUOTA && answer === 'cannot tell' && recommended !== null;
 }

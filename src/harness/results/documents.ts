@@ -2,21 +2,21 @@
 import { z } from 'zod';
 import { SizingSchema } from './run/sizing.ts';
 import { FindingSchema, RecommendationSchema } from './run/advice.ts';
-import { documentOf, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
+import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
 import { DecisionSchema } from './run/check.ts';
 import { ProbeSchema } from './run/probe.ts';
 import { RunSchema } from './run/run.ts';
 
 const runs = listOf(RunSchema, 1);
-export const RunsSchema = documentOf('runs', { runs });
-export const AssessmentSchema = documentOf('assessment', {
+export const RunsSchema = documentSchema('runs', { runs });
+export const AssessmentSchema = documentSchema('assessment', {
   verdict,
   decision: DecisionSchema.optional(),
   disk: ProbeSchema.optional(),
   runs,
 });
 
-export const ProbesSchema = documentOf('probes', {
+export const ProbesSchema = documentSchema('probes', {
   verdict: verdict.optional(),
   probes: listOf(ProbeSchema, 1),
   /** All stored probes of the same disks, including the new ones. */
@@ -42,7 +42,7 @@ const KnownDiskSchema = object({
   ...fields(text.optional(), 'text', 'note'),
 });
 export type KnownDisk = z.infer<typeof KnownDiskSchema>;
-export const DisksSchema = documentOf('disks', { disks: listOf(KnownDiskSchema) });
+export const DisksSchema = documentSchema('disks', { disks: listOf(KnownDiskSchema) });
 
 /**
  * The outcome of one timeout trial. `falseElections` counts elections without a member failure. `failoverMs` is the
@@ -51,7 +51,7 @@ export const DisksSchema = documentOf('disks', { disks: listOf(KnownDiskSchema) 
 const TriedSchema = object(fields(number, 'heartbeatMs', 'electionMs', 'falseElections', 'failoverMs'));
 export type TriedTimeouts = z.infer<typeof TriedSchema>;
 
-export const AdviceSchema = documentOf('advice', {
+export const AdviceSchema = documentSchema('advice', {
   recommendations: listOf(RecommendationSchema),
   findings: listOf(FindingSchema).optional(),
   sizing: SizingSchema.optional(),
@@ -75,23 +75,23 @@ const AlertSchema = object({
   unit: z.enum(['s', 'bytes', 'Bps', 'percentunit', 'short']),
 });
 export type Alert = z.infer<typeof AlertSchema>;
-export const AlertsSchema = documentOf('alerts', { alerts: listOf(AlertSchema) });
+export const AlertsSchema = documentSchema('alerts', { alerts: listOf(AlertSchema) });
 
-export const ProfilesSchema = documentOf('profiles', {
+export const ProfilesSchema = documentSchema('profiles', {
   profiles: listOf(object({ name: text, durationS: number, description: text })),
 });
 
-const checked = documentOf('profile-check', { file: text.optional() });
+const checked = documentSchema('profile-check', { file: text.optional() });
 export const ProfileCheckSchema = z.discriminatedUnion('valid', [
   checked.extend({ valid: z.literal(true), name: text, classes: texts.default([]), warnings: texts.optional() }),
   checked.extend({ valid: z.literal(false), mistakes: listOf(object({ line: number, text })) }),
 ]);
 
-export const RunbooksSchema = documentOf('runbooks', {
+export const RunbooksSchema = documentSchema('runbooks', {
   runbooks: listOf(object({ name: text, summary: text, canRun: flag })),
 });
 
-export const ClusterSchema = documentOf('cluster', {
+export const ClusterSchema = documentSchema('cluster', {
   endpoints: texts,
   members: listOf(object({ name: text, clientUrl: text, pid: number.optional() })),
 });
@@ -110,5 +110,5 @@ const BACKUP = {
 };
 
 /** The top-level fields describe the last file, and `files` has the result for each file. */
-export const BackupSchema = documentOf('backup', { ...BACKUP, files: listOf(object({ file: text, ...BACKUP })) });
+export const BackupSchema = documentSchema('backup', { ...BACKUP, files: listOf(object({ file: text, ...BACKUP })) });
 export type BackupDocument = z.infer<typeof BackupSchema>;

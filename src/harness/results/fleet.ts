@@ -1,7 +1,7 @@
 /** The result of `fleet probe`. */
 import { z } from 'zod';
 import { RecommendationSchema } from './run/advice.ts';
-import { documentOf, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
+import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
 import { ProbeSchema, type Probe } from './run/probe.ts';
 
 /** The RTT from one member to another. */
@@ -30,7 +30,7 @@ const HostSchema = object({
 });
 export type FleetHost = z.infer<typeof HostSchema>;
 
-export const FleetSchema = documentOf('fleet', {
+export const FleetSchema = documentSchema('fleet', {
   verdict,
   /** The user accepted a failed disk with --accept. */
   accepted: z.literal(true).optional(),

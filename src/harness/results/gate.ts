@@ -2,7 +2,18 @@
 import { LatencySchema } from './run/latency.ts';
 import { z } from 'zod';
 import { StatedClusterSchema } from './run/cluster.ts';
-import { documentOf, fields, flag, listOf, MEASUREMENT, number, object, text, texts, verdict } from './run/fields.ts';
+import {
+  documentSchema,
+  fields,
+  flag,
+  listOf,
+  MEASUREMENT,
+  number,
+  object,
+  text,
+  texts,
+  verdict,
+} from './run/fields.ts';
 import { SnapshotSchema } from './run/run.ts';
 
 export const SIDES = ['baseline', 'candidate'] as const;
@@ -112,7 +123,7 @@ const ExplanationSchema = object({
 });
 export type Explanation = z.infer<typeof ExplanationSchema>;
 
-export const GateSchema = documentOf('gate', {
+export const GateSchema = documentSchema('gate', {
   verdict,
   results: listOf(MetricResultSchema),
   /**
@@ -144,14 +155,14 @@ export function historyLine({ pairs, rounds: _rounds, ...rest }: GateDocument): 
   return `${JSON.stringify({ ...rest, explanation, pairCount: pairs.length })}\n`;
 }
 
-export const SelfTestSchema = documentOf('gate-self-test', {
+export const SelfTestSchema = documentSchema('gate-self-test', {
   verdict,
   /** The total number of gates, and the number per verdict. */
   ...fields(number, 'gates', ...verdict.options),
   documents: listOf(GateSchema),
 });
 
-export const ComparisonSchema = documentOf('comparison', {
+export const ComparisonSchema = documentSchema('comparison', {
   verdict,
   ...fields(text, ...SIDES),
   /** The median of each side. `ratio` is candidate / baseline, and is absent if the baseline is 0. */
@@ -192,5 +203,5 @@ const SeriesSchema = object({ name: text, entries: listOf(EntrySchema, 1), trend
 export type Series = z.infer<typeof SeriesSchema>;
 
 /** `warnings` lists the results that were skipped. */
-export const HistorySchema = documentOf('history', { series: listOf(SeriesSchema, 1), warnings: texts });
+export const HistorySchema = documentSchema('history', { series: listOf(SeriesSchema, 1), warnings: texts });
 export type History = z.infer<typeof HistorySchema>;

@@ -35,7 +35,7 @@ export function recordMs(histogram: Histogram, durationMs: number): void {
 /** Converts a histogram in µs to a Latency. */
 export function latencyFrom(histogram: Histogram): Latency {
   if (histogram.totalCount === 0) return emptyLatency();
-  return figuresOf(histogram, histogram.getValueAtPercentile(0) / 1000, histogram.maxValue / 1000);
+  return summarizeHistogram(histogram, histogram.getValueAtPercentile(0) / 1000, histogram.maxValue / 1000);
 }
 
 /** Decodes a Latency's histogram, in µs. Empty if the Latency has no samples or only Prometheus buckets. */
@@ -62,17 +62,17 @@ export function combineLatencies(parts: readonly Latency[]): Latency {
   // The minimum and maximum of the parts are exact; those of the decoded histograms have only three digits.
   const min = smallest(measured.map((part) => part.min));
   const max = largest(measured.map((part) => part.max));
-  return figuresOf(combined, min, max);
+  return summarizeHistogram(combined, min, max);
 }
 
 /** The distribution of durations in ms. */
-export function latencyOf(durationsMs: Iterable<number>): Latency {
+export function latencyFromDurations(durationsMs: Iterable<number>): Latency {
   const histogram = newHistogram();
   for (const durationMs of durationsMs) recordMs(histogram, durationMs);
   return latencyFrom(histogram);
 }
 
-function figuresOf(histogram: Histogram, minMs: number, maxMs: number): Latency {
+function summarizeHistogram(histogram: Histogram, minMs: number, maxMs: number): Latency {
   // A percentile is the upper end of its bucket, which can be slightly above the largest value.
   const at = (percentile: number): number => Math.min(histogram.getValueAtPercentile(percentile) / 1000, maxMs);
   return {
@@ -83,15 +83,15 @@ function figuresOf(histogram: Histogram, minMs: number, maxMs: number): Latency 
     p99: at(99),
     p999: at(99.9),
     max: maxMs,
-    ...momentsMsOf(histogram),
+    ...computeMomentsMs(histogram),
     hdr: encodeIntoCompressedBase64(histogram),
   };
 }
 
 /** The non-empty buckets in ascending order, each with its midpoint and upper bound. */
-export function filledBuckets(of: Histogram): { us: number; highestUs: number; count: number }[] {
+export function nonEmptyBuckets(of: Histogram): { us: number; highestUs: number; count: number }[] {
   const histogram = of as JsHistogram;
-  const filled: ReturnType<typeof filledBuckets> = [];
+  const filled: ReturnType<typeof nonEmptyBuckets> = [];
   for (let i = 0; i < histogram.countsArrayLength; i++) {
     const count = histogram.getCountAtIndex(i);
     if (count === 0) continue;
@@ -109,8 +109,8 @@ export function filledBuckets(of: Histogram): { us: number; highestUs: number; c
  * Computes the mean and standard deviation, which a run needs every second. The library's versions take milliseconds,
  * because they evaluate every empty bucket.
  */
-function momentsMsOf(histogram: Histogram): { mean: number; stdDev: number } {
-  const filled = filledBuckets(histogram);
+function computeMomentsMs(histogram: Histogram): { mean: number; stdDev: number } {
+  const filled = nonEmptyBuckets(histogram);
   const meanUs = sum(filled, ({ us, count }) => us * count) / histogram.totalCount;
   const variance = sum(filled, ({ us, count }) => (us - meanUs) ** 2 * count) / histogram.totalCount;
   return { mean: meanUs / 1000, stdDev: Math.sqrt(variance) / 1000 };

@@ -3,7 +3,7 @@ import type { Probe } from './run/index.ts';
 import { largest, sum } from './stats/index.ts';
 
 /** Twelve minutes at one-second resolution, which is three times what a chart can show. */
-export const MOST_SERIES_POINTS = 720;
+export const MAX_SERIES_POINTS = 720;
 
 /** How often a measurement reports partial results. */
 export const PARTIAL_EVERY_MS = 60_000;
@@ -14,7 +14,7 @@ export interface Span {
   readonly spanS?: number | undefined;
 }
 
-export function endOf({ t, spanS = 1 }: Span): number {
+export function spanEndS({ t, spanS = 1 }: Span): number {
   return t + spanS;
 }
 
@@ -26,11 +26,11 @@ export class MergedSeries<Point extends Span> {
   readonly points: Point[] = [];
   /** The resolution of new points in seconds, always a power of two. */
   private stepS = 1;
-  private readonly mostPoints: number;
+  private readonly maxPoints: number;
   private readonly combine: (earlier: Point, later: Point) => Point;
 
-  constructor(combine: (earlier: Point, later: Point) => Point, mostPoints = MOST_SERIES_POINTS) {
-    this.mostPoints = mostPoints;
+  constructor(combine: (earlier: Point, later: Point) => Point, maxPoints = MAX_SERIES_POINTS) {
+    this.maxPoints = maxPoints;
     this.combine = combine;
   }
 
@@ -44,10 +44,10 @@ export class MergedSeries<Point extends Span> {
     const { points } = this;
     const at = points.findLastIndex(({ t }) => t <= point.t);
     points.splice(at + 1, 0, point);
-    if (at >= 0 && point.t < Math.max(endOf(points[at]!), this.endFor(points[at]!.t))) this.mergeAt(at);
-    while (points.length > this.mostPoints) {
-      const slotOf = (i: number): number => Math.floor((points[i]?.t ?? NaN) / (2 * this.stepS));
-      const pair = points.findIndex((_, i) => slotOf(i) === slotOf(i + 1));
+    if (at >= 0 && point.t < Math.max(spanEndS(points[at]!), this.endFor(points[at]!.t))) this.mergeAt(at);
+    while (points.length > this.maxPoints) {
+      const slotIndex = (i: number): number => Math.floor((points[i]?.t ?? NaN) / (2 * this.stepS));
+      const pair = points.findIndex((_, i) => slotIndex(i) === slotIndex(i + 1));
       if (pair === -1) this.stepS *= 2;
       else this.mergeAt(pair);
     }
@@ -55,15 +55,15 @@ export class MergedSeries<Point extends Span> {
 
   private mergeAt(at: number): void {
     const [earlier, later] = [this.points[at]!, this.points[at + 1]!];
-    const spanS = Math.max(endOf(earlier), endOf(later)) - earlier.t;
+    const spanS = Math.max(spanEndS(earlier), spanEndS(later)) - earlier.t;
     this.points.splice(at, 2, { ...this.combine(earlier, later), t: earlier.t, ...(spanS > 1 && { spanS }) });
   }
 }
 
-type Syncs = Omit<NonNullable<Probe['series']>[number], keyof Span>;
+type FsyncStats = Omit<NonNullable<Probe['series']>[number], keyof Span>;
 
 /** Merges several seconds of a probe. The p99 is that of the worst second, because percentiles cannot be combined. */
-export function combineSyncs(seconds: readonly Syncs[]): Syncs {
+export function mergeFsyncStats(seconds: readonly FsyncStats[]): FsyncStats {
   const count = sum(seconds, (second) => second.count);
   const switches = sum(seconds, (second) => second.switches ?? 0);
   return {

@@ -6,7 +6,7 @@ import { RecommendationSchema } from './run/advice.ts';
 import { SizingSchema } from './run/sizing.ts';
 import { StatedClusterSchema } from './run/cluster.ts';
 import { confidence } from './documents.ts';
-import { documentOf, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
+import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
 import { PaceSchema } from '../workload/index.ts';
 
 export const REMEDY_IDS = [
@@ -59,7 +59,7 @@ export type Needs = z.infer<typeof NeedsSchema>;
 
 /** `growthFactor` is how much the cluster can grow before the disk is too slow; null if the disk has no known limit. */
 const DISK = { name: text, title: text, verdict, text, syncP99Ms: number, growthFactor: number.nullable() };
-const OfferSchema = object({
+const DiskOptionSchema = object({
   ...DISK,
   confidence,
   sources: texts,
@@ -78,9 +78,9 @@ const OfferSchema = object({
   /** `savedS` is the disk's burst allowance in seconds of unused IOPS, if known. */
   ...fields(number.optional(), 'durabilityPercent', 'syncP50Ms', 'savedS'),
 });
-export type Offer = z.infer<typeof OfferSchema>;
+export type DiskOption = z.infer<typeof DiskOptionSchema>;
 
-const SizedSchema = NeedsSchema.extend({
+const SizedClusterSchema = NeedsSchema.extend({
   ...fields(number, 'nodes', 'pods', 'diskSizeBytes', 'machineMemoryBytes'),
   /** The minimum quota for the estimate. The recommended quota is in `order.sizing`. */
   quotaBytes: estimate,
@@ -88,11 +88,11 @@ const SizedSchema = NeedsSchema.extend({
 });
 
 /** The modeled WAL fsync p99 in a burst, and the slowest commit during a compaction. */
-const FELT = fields(number, 'iops', 'burstSyncMs', 'compactionCommitMs');
+const PREDICTED_LATENCY = fields(number, 'iops', 'burstSyncMs', 'compactionCommitMs');
 
 /** A member's current resource usage, and the recommendation for the horizon. */
-const OrderedSchema = SizedSchema.extend({
-  disks: listOf(OfferSchema),
+const ClusterNeedsSchema = SizedClusterSchema.extend({
+  disks: listOf(DiskOptionSchema),
   order: object({
     /** Recommended resources, assuming the burst allowance of the chosen disk. */
     ...fields(number, 'cpus', 'iops', 'mibPerS', 'burstWritesPerS', 'burstBytesPerS'),
@@ -123,8 +123,8 @@ const OrderedSchema = SizedSchema.extend({
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
     /** The memory to order for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
     newerMemoryBytes: number.optional(),
-    steps: listOf(object({ ...FELT, pricePerMonth: number.nullable() }), 1).optional(),
-    byIops: listOf(object(FELT), 1).optional(),
+    steps: listOf(object({ ...PREDICTED_LATENCY, pricePerMonth: number.nullable() }), 1).optional(),
+    byIops: listOf(object(PREDICTED_LATENCY), 1).optional(),
     /** The disks that rank equally with `disk`. */
     tiedWith: texts.optional(),
     writtenBytesPerYear: number.optional(),
@@ -165,14 +165,14 @@ const OrderedSchema = SizedSchema.extend({
     guide: object({ machine: text, ...fields(number, 'nodes', 'cpus', 'memoryGB', 'iops', 'megabytesPerS') }),
   }),
 });
-export type ClusterNeeds = z.infer<typeof OrderedSchema>;
+export type ClusterNeeds = z.infer<typeof ClusterNeedsSchema>;
 
 /** A date is null if the cluster does not grow, or if it is more than 20 years away. `high` has no such limit if `value` is set. */
 const dates = object(fields(text.nullable(), 'value', 'low', 'high'));
 const SIZES = fields(number, 'lowBytes', 'bytes', 'highBytes');
 
 /** Sizes include keys and values. History is the data that a compaction would remove. */
-const USE = { name: text, ...fields(number, 'count', 'liveBytes', 'historyBytes') };
+const USAGE = { name: text, ...fields(number, 'count', 'liveBytes', 'historyBytes') };
 
 /** A breakdown of the database file. Lists have only the largest entries, in descending order. A `writer` is a manager in `managedFields`. */
 const ContentsSchema = object({
@@ -185,9 +185,9 @@ const ContentsSchema = object({
   /** The watched writes do not account for the used part of the file, so every `historyBytes` is only a lower bound. */
   isHistoryUnknown: z.literal(true).optional(),
   kinds: listOf(
-    object({ ...USE, namespace: object({ name: text, bytes: number }).optional(), writer: text.optional() }),
+    object({ ...USAGE, namespace: object({ name: text, bytes: number }).optional(), writer: text.optional() }),
   ),
-  namespaces: listOf(object(USE)),
+  namespaces: listOf(object(USAGE)),
   rewritten: listOf(
     object({
       kind: text,
@@ -200,10 +200,10 @@ const ContentsSchema = object({
 export type Contents = z.infer<typeof ContentsSchema>;
 
 /** The plan schema of early releases. */
-export const PlanWithoutOrderSchema = documentOf('plan', {
+export const PlanWithoutOrderSchema = documentSchema('plan', {
   source: text,
   ...fields(number, 'members', 'growthPerMonth'),
-  ...SizedSchema.shape,
+  ...SizedClusterSchema.shape,
   /** When the database fills `quotaBytes`. */
   quotaReached: dates,
   /**
@@ -221,12 +221,12 @@ export const PlanWithoutOrderSchema = documentOf('plan', {
   remedies: listOf(object({ text, savesBytes: number, id: z.enum(REMEDY_IDS).optional() })),
   /** Database size by node count, at the planned number of pods per node. */
   curve: listOf(object({ nodes: number, pods: number, ...SIZES }), 1),
-  target: SizedSchema.optional(),
+  target: SizedClusterSchema.optional(),
   command: text.optional(),
 });
 
 export const PlanSchema = PlanWithoutOrderSchema.extend({
-  ...OrderedSchema.shape,
+  ...ClusterNeedsSchema.shape,
   /** The verdict of the current volume, or else of the recommended disk; `fail` if every disk fails. It does not affect the exit code. */
   verdict: verdict.optional(),
   /** From --label. The label `cluster` is the cluster's name. */
@@ -279,6 +279,6 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   /** The plan's inputs. `given` means set by a flag or a learned profile. Only `round-trip` and `network` have an `id`. */
   inputs: listOf(object({ name: text, origin: z.enum(['measured', 'given', 'assumed']), id: text.optional() })),
   warnings: texts,
-  target: OrderedSchema.optional(),
+  target: ClusterNeedsSchema.optional(),
 });
 export type Plan = z.infer<typeof PlanSchema>;

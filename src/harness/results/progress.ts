@@ -132,7 +132,7 @@ function plannedS(steps: readonly Step[]): number {
 }
 
 /** Extrapolates the time left from the completed fraction. Gives no estimate in the first second, which is too noisy. */
-export function progressByShare(phase: string, elapsedS: number, doneShare: number): ProgressState {
+export function progressFromFraction(phase: string, elapsedS: number, doneShare: number): ProgressState {
   if (!(elapsedS >= 1 && doneShare > 0 && doneShare <= 1)) return { phase, elapsedS };
   const totalS = elapsedS / doneShare;
   return { phase, elapsedS, totalS: Math.ceil(totalS), leftS: totalS - elapsedS };
@@ -148,7 +148,7 @@ export function asRepetition(progress: ProgressReporter, name: string, index: nu
       progress.begin(steps[index]!);
     },
     begin: ({ phase }) => progress.update({ phase, elapsedS: 0 }),
-    update: ({ leftS: _ofOneStep, ...state }) => progress.update(state),
+    update: ({ leftS: _stepLeftS, ...state }) => progress.update(state),
     note: (text) => progress.note(text),
   };
 }

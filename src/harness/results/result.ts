@@ -5,7 +5,7 @@ import { PlanSchema } from './plan.ts';
 import { CauseChangeSchema, DiagnosisSchema } from './diagnosis/schema.ts';
 import { ComparisonSchema, GateSchema, HistorySchema, SelfTestSchema, type GateDocument } from './gate.ts';
 import * as documents from './documents.ts';
-import { documentOf, listOf, text, texts, verdict } from './run/fields.ts';
+import { documentSchema, listOf, text, texts, verdict } from './run/fields.ts';
 import { ProbeSchema } from './run/probe.ts';
 import { RunSchema } from './run/run.ts';
 import { DryRunSchema, type Profile } from '../workload/index.ts';
@@ -16,7 +16,7 @@ export const RESULT_SCHEMAS = {
   probe: ProbeSchema.extend({ history: documents.ProbesSchema.shape.history }),
   runs: documents.RunsSchema,
   assessment: documents.AssessmentSchema,
-  'disk-comparison': documentOf('disk-comparison', {
+  'disk-comparison': documentSchema('disk-comparison', {
     verdict,
     disks: listOf(documents.DiskResultSchema, 1),
     /** The models that an interruption left without a run. */
@@ -32,7 +32,7 @@ export const RESULT_SCHEMAS = {
   comparison: ComparisonSchema,
   history: HistorySchema,
   advice: documents.AdviceSchema,
-  'dry-run': documentOf('dry-run', DryRunSchema.shape),
+  'dry-run': documentSchema('dry-run', DryRunSchema.shape),
   disks: documents.DisksSchema,
   profiles: documents.ProfilesSchema,
   'profile-check': documents.ProfileCheckSchema,
@@ -40,7 +40,7 @@ export const RESULT_SCHEMAS = {
   alerts: documents.AlertsSchema,
   cluster: documents.ClusterSchema,
   diagnosis: DiagnosisSchema.or(CauseChangeSchema),
-  runbook: documentOf('runbook', RunbookSchema.shape).or(documentOf('runbook', { name: text, done: texts })),
+  runbook: documentSchema('runbook', RunbookSchema.shape).or(documentSchema('runbook', { name: text, done: texts })),
 };
 
 export type Result =

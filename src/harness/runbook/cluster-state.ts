@@ -6,13 +6,20 @@ import {
   type ControlClient,
   type ControlOptions,
 } from '../cluster/control/index.ts';
-import { USUAL_PREFIXES } from '../cluster/key-prefix.ts';
-import { StandInError } from '../cluster/stand-in.ts';
+import { DEFAULT_KEY_PREFIXES } from '../cluster/key-prefix.ts';
+import { NonMemberError } from '../cluster/non-members.ts';
 import { leaderlessMembers } from '../cluster/leaderless.ts';
-import { alarmedMembers, alarmsIn, byName, listMembers, urlOf, type ListedMember } from '../cluster/members.ts';
-import { parseMetrics, sumOf } from '../cluster/metrics/text.ts';
+import {
+  alarmedMembers,
+  parseAlarms,
+  byName,
+  listMembers,
+  endpointToUrl,
+  type ListedMember,
+} from '../cluster/members.ts';
+import { parseMetrics, sumMetric } from '../cluster/metrics/text.ts';
 import { membersInDirectory, type StoredMember } from '../cluster/stored-members.ts';
-import { DISTRIBUTIONS, distributionOf, type DistributionId } from '../host/distributions.ts';
+import { DISTRIBUTIONS, detectDistribution, type DistributionId } from '../host/distributions.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt, localInstallations, type Installation } from '../host/installation.ts';
 import { READ_TIMEOUT_MS } from '../results/diagnosis/timeline.ts';
@@ -24,7 +31,7 @@ export interface Directories {
 }
 
 /** Values from options, which override detected values. `{name}` in a directory expands to the member name. */
-export interface Given extends Partial<Directories> {
+export interface Overrides extends Partial<Directories> {
   readonly distribution?: DistributionId;
 }
 
@@ -61,14 +68,14 @@ export interface ClusterState extends Directories {
   readonly isDistributionGuessed?: boolean;
   /** A linearizable read succeeded, even if some members are unreachable from this host. */
   readonly hasQuorum?: boolean;
-  readonly given?: Given;
+  readonly given?: Overrides;
 }
 
 /** k3s and RKE2 name a member after its node, plus a random suffix. Source: k3s pkg/etcd/etcd.go. */
-const RANCHER_ENDING = /-[0-9a-f]{8}$/;
+const RANCHER_SUFFIX = /-[0-9a-f]{8}$/;
 /** Long enough that a slow member is not mistaken for a lost one. */
 const STATUS_TIMEOUT_MS = 10_000;
-export const PATIENT = { dialTimeoutMs: STATUS_TIMEOUT_MS, timeoutMs: STATUS_TIMEOUT_MS };
+export const LONG_TIMEOUTS = { dialTimeoutMs: STATUS_TIMEOUT_MS, timeoutMs: STATUS_TIMEOUT_MS };
 
 /** Flags that are not member-specific, which a new member must share. Source: etcd's flags. */
 const SHARED_FLAGS = [
@@ -94,23 +101,23 @@ const SHARED_FLAGS = [
 export async function readCluster(
   connection: ControlOptions,
   settings: ConnectionSettings,
-  given: Given = {},
+  given: Overrides = {},
 ): Promise<ClusterState> {
   try {
-    const { members, hint, hasQuorum } = await askCluster({ ...connection, ...PATIENT });
-    return { ...described(members, settings, given, hint), hasQuorum };
+    const { members, hint, hasQuorum } = await queryCluster({ ...connection, ...LONG_TIMEOUTS });
+    return { ...buildClusterState(members, settings, given, hint), hasQuorum };
   } catch (error) {
-    if (error instanceof StandInError) throw error;
+    if (error instanceof NonMemberError) throw error;
     const members = await leaderlessMembers(connection, hostTree(), given.dataDirectory);
     if (members === undefined) throw error;
     const states = members.map(({ metrics, ...member }) =>
-      metrics === undefined ? member : { ...member, status: statusIn(metrics) },
+      metrics === undefined ? member : { ...member, status: statusFromMetrics(metrics) },
     );
-    return described(states, settings, given);
+    return buildClusterState(states, settings, given);
   }
 }
 
-async function askCluster(
+async function queryCluster(
   connection: ControlOptions,
 ): Promise<{ members: ClusterMember[]; hint: DistributionId | undefined; hasQuorum: boolean }> {
   return withControl(connection, async (named) => {
@@ -118,12 +125,12 @@ async function askCluster(
     const members = await Promise.all(
       listed.members.map(async (member) => {
         if (member.endpoint === '') return member;
-        const endpoint = urlOf(member.endpoint, connection.tls !== undefined);
-        const status = await withControl({ ...connection, endpoints: [endpoint] }, (own) => statusAt(own, endpoint));
+        const endpoint = endpointToUrl(member.endpoint, connection.tls !== undefined);
+        const status = await withControl({ ...connection, endpoints: [endpoint] }, (own) => fetchStatus(own, endpoint));
         return { ...member, endpoint, ...definedOf({ status }) };
       }),
     );
-    const key = USUAL_PREFIXES.openshift;
+    const key = DEFAULT_KEY_PREFIXES.openshift;
     const keys = await named
       .range({ key, rangeEnd: `${key}\xff`, countOnly: true, serializable: true })
       .catch(() => undefined);
@@ -135,9 +142,9 @@ async function askCluster(
   });
 }
 
-function statusIn(text: string): NonNullable<ClusterMember['status']> {
+function statusFromMetrics(text: string): NonNullable<ClusterMember['status']> {
   const metrics = parseMetrics(text);
-  const value = (name: string): number => sumOf(metrics, name) ?? 0;
+  const value = (name: string): number => sumMetric(metrics, name) ?? 0;
   return {
     version: metrics.get('etcd_server_version')?.[0]?.labels['server_version'] ?? '',
     isLeader: false,
@@ -152,7 +159,7 @@ function statusIn(text: string): NonNullable<ClusterMember['status']> {
 /** Reconstructs the state of an unreachable cluster from a backup, or else from the data of a stopped local member. */
 export function stoppedCluster(
   settings: ConnectionSettings,
-  given: Given,
+  given: Overrides,
   backedUp?: readonly StoredMember[],
 ): ClusterState {
   const stopped = localInstallations(hostTree()).find(
@@ -160,7 +167,7 @@ export function stoppedCluster(
   );
   const directory = given.dataDirectory ?? stopped?.dataDirectory;
   const stored = backedUp ?? (directory === undefined ? [] : membersInDirectory(directory));
-  return described(
+  return buildClusterState(
     stored.map((member) => ({ ...member, endpoint: member.clientUrls[0] ?? '' })),
     settings,
     given,
@@ -168,10 +175,10 @@ export function stoppedCluster(
 }
 
 /** Adds information from local installations. `hint` is the distribution that the cluster's keys suggest. */
-function described(
+function buildClusterState(
   members: readonly ClusterMember[],
   access: ConnectionSettings,
-  given: Given,
+  given: Overrides,
   hint?: DistributionId,
 ): ClusterState {
   const tree = hostTree();
@@ -182,21 +189,21 @@ function described(
   );
   const local = installations.find((one) => one !== undefined);
   const settings = [...(local?.settings ?? [])];
-  const sure = given.distribution ?? local?.distribution;
-  const byNames = members.length > 0 && members.every(({ name }) => RANCHER_ENDING.test(name)) ? 'k3s' : undefined;
-  const distribution = sure ?? distributionOf(access.caCert) ?? hint ?? byNames;
+  const knownDistribution = given.distribution ?? local?.distribution;
+  const byNames = members.length > 0 && members.every(({ name }) => RANCHER_SUFFIX.test(name)) ? 'k3s' : undefined;
+  const distribution = knownDistribution ?? detectDistribution(access.caCert) ?? hint ?? byNames;
   const initial = local?.settings.get('initial-cluster') ?? '';
   return {
     members: members
       .map((member, i) => ({ ...member, ...definedOf({ directories: directoriesIn(installations[i]) }) }))
       .sort(byName),
-    access: accessOf(access),
+    access: publicCredentials(access),
     sharedFlags: settings.filter(([name]) => SHARED_FLAGS.includes(name)).map(([name, value]) => `--${name}=${value}`),
     experimentalFlags: settings.map(([name]) => `--${name}`).filter((flag) => flag.startsWith('--experimental-')),
     firstNames: Object.fromEntries([...initial.matchAll(/([^,=]+)=([^,]+)/g)].map(([, name, url]) => [url!, name!])),
     version: members.find(({ status }) => status !== undefined)?.status?.version,
     distribution,
-    isDistributionGuessed: sure === undefined,
+    isDistributionGuessed: knownDistribution === undefined,
     ...(directoriesIn(local) ?? { dataDirectory: DISTRIBUTIONS[distribution ?? 'systemd'].dataDirectory }),
     given,
   };
@@ -207,12 +214,18 @@ function directoriesIn(installation: Installation | undefined): Directories | un
   return dataDirectory?.startsWith('/') === true ? { dataDirectory, walDirectory } : undefined;
 }
 
-function accessOf({ caCert, cert, key, insecureSkipTlsVerify, user }: ConnectionSettings): ClusterState['access'] {
+function publicCredentials({
+  caCert,
+  cert,
+  key,
+  insecureSkipTlsVerify,
+  user,
+}: ConnectionSettings): ClusterState['access'] {
   return { caCert, cert, key, insecureSkipTlsVerify, ...(user === undefined ? {} : { user: user.split(':')[0]! }) };
 }
 
 /** Returns undefined if the member is unreachable. */
-export async function statusAt(control: ControlClient, endpoint: string): Promise<ClusterMember['status']> {
+export async function fetchStatus(control: ControlClient, endpoint: string): Promise<ClusterMember['status']> {
   try {
     const status = await control.at(endpoint).status({}, { timeoutMs: STATUS_TIMEOUT_MS });
     return {
@@ -222,7 +235,7 @@ export async function statusAt(control: ControlClient, endpoint: string): Promis
       appliedIndex: status.raftAppliedIndex,
       databaseBytes: status.dbSize,
       inUseBytes: status.dbSizeInUse,
-      alarms: alarmsIn(status.errors).alarms,
+      alarms: parseAlarms(status.errors).alarms,
       corruptIds: alarmedMembers(status.errors, 'CORRUPT'),
     };
   } catch {
@@ -230,7 +243,7 @@ export async function statusAt(control: ControlClient, endpoint: string): Promis
   }
 }
 
-export function revisionOf({ members }: ClusterState): number {
+export function latestRevision({ members }: ClusterState): number {
   return Math.max(0, ...members.map(({ status }) => status?.revision ?? 0));
 }
 

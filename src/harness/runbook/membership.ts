@@ -2,39 +2,41 @@
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
-import { asNew, directoriesOf, startLine, startNotes } from './start-line.ts';
+import { toNewMember, resolveDirectories, startCommand, startNotes } from './start-command.ts';
 import {
   assertNotCorrupt,
   ctl,
   endpointsOf,
   hasAlarm,
-  look,
+  statusCheckStep,
   moveLeader,
-  namesOf,
-  patiently,
-  preparation,
-  silence,
-  soundVoters,
-  votersOf,
-  write,
-  type Details,
+  formatMemberNames,
+  withRetries,
+  shellSetupStep,
+  unreachableText,
+  requireHealthyVoters,
+  classifyVoters,
+  writeCheckStep,
+  type RunbookInputs,
   type NewMember,
   type Procedure,
   type Step,
 } from './steps.ts';
 
 /** Learners that are waiting to be started or promoted. */
-function waitingIn({ members }: ClusterState): ClusterMember[] {
+function pendingLearners({ members }: ClusterState): ClusterMember[] {
   return members.filter(({ isLearner, name, status }) => isLearner && (name === '' || status !== undefined));
 }
 
 /** The members to remove: the named member, or all unreachable ones. Throws if the removal would lose quorum. */
-export function leavingMembers(cluster: ClusterState, { member: name }: Details): ClusterMember[] {
+export function leavingMembers(cluster: ClusterState, { member: name }: RunbookInputs): ClusterMember[] {
   const { members } = cluster;
-  const { answering, silent, hasMajority } = votersOf(cluster);
+  const { answering, silent, hasMajority } = classifyVoters(cluster);
   if (!hasMajority)
-    throw new OperationError(`${silence(silent)}, so the cluster has no quorum: see etcdmark runbook lost-quorum`);
-  const waiting = waitingIn(cluster);
+    throw new OperationError(
+      `${unreachableText(silent)}, so the cluster has no quorum: see etcdmark runbook lost-quorum`,
+    );
+  const waiting = pendingLearners(cluster);
   const lost = members.filter((one) => one.status === undefined && !waiting.includes(one));
   const leaving =
     name === undefined
@@ -43,8 +45,8 @@ export function leavingMembers(cluster: ClusterState, { member: name }: Details)
   if (leaving.length === 0 && !waiting.some((one) => name === undefined || ['', name].includes(one.name))) {
     throw new UsageError(
       name === undefined
-        ? `all members are reachable: choose the member to replace with --member (${namesOf(members)})`
-        : `--member ${name} is not in the cluster: use one of ${namesOf(members)}`,
+        ? `all members are reachable: choose the member to replace with --member (${formatMemberNames(members)})`
+        : `--member ${name} is not in the cluster: use one of ${formatMemberNames(members)}`,
     );
   }
   if (answering.every((one) => leaving.includes(one)))
@@ -53,41 +55,41 @@ export function leavingMembers(cluster: ClusterState, { member: name }: Details)
   const others = lost.filter((one) => !leaving.includes(one));
   if (others.length > 0) {
     throw new OperationError(
-      `${silence(others)}: repair or replace ${others.length === 1 ? 'it' : 'them'} first. Omit --member to replace ${namesOf(lost)}`,
+      `${unreachableText(others)}: repair or replace ${others.length === 1 ? 'it' : 'them'} first. Omit --member to replace ${formatMemberNames(lost)}`,
     );
   }
   assertNotCorrupt(cluster, leaving);
   return leaving;
 }
 
-export function removals(leaving: readonly ClusterMember[], cluster: ClusterState): Step[] {
-  const staying = votersOf(cluster).answering.filter((one) => !leaving.includes(one));
+export function removalSteps(leaving: readonly ClusterMember[], cluster: ClusterState): Step[] {
+  const staying = classifyVoters(cluster).answering.filter((one) => !leaving.includes(one));
   const at = endpointsOf(staying);
   const removal = (member: ClusterMember): Step => ({
-    title: `Remove ${namesOf([member])}`,
+    title: `Remove ${formatMemberNames([member])}`,
     lines: [
-      patiently(ctl(at, `member remove ${member.id}`)) +
+      withRetries(ctl(at, `member remove ${member.id}`)) +
         // The alarm outlives its member.
         (member.id === staying[0]?.status?.corruptIds?.[0] ? ` && ${ctl(at, 'alarm disarm')}` : ''),
     ],
     action: { kind: 'remove', member },
   });
   return [
-    preparation(cluster),
-    look(staying),
+    shellSetupStep(cluster),
+    statusCheckStep(staying),
     ...leaving.flatMap((member) => [...moveLeader(member, staying[0]), removal(member)]),
   ];
 }
 
-export function replaceMember(cluster: ClusterState, details: Details): Procedure {
+export function replaceMember(cluster: ClusterState, details: RunbookInputs): Procedure {
   const leaving = leavingMembers(cluster, details);
   const staying = cluster.members.filter((one) => !leaving.includes(one));
   const named = (member: ClusterMember): NewMember => {
-    const { name, peerUrl } = asNew(member);
+    const { name, peerUrl } = toNewMember(member);
     // A member has no name until it first starts.
     return { peerUrl, name: name || (details.member ?? cluster.firstNames?.[peerUrl] ?? `member-${member.id}`) };
   };
-  const waiting = waitingIn(cluster).filter(
+  const waiting = pendingLearners(cluster).filter(
     (one) => staying.includes(one) && (one.name === '' || leaving.length === 0),
   );
   const places = [...waiting, ...leaving].map(named);
@@ -97,7 +99,7 @@ export function replaceMember(cluster: ClusterState, details: Details): Procedur
   const joining = [...details.add, ...open.slice(0, Math.max(0, places.length - details.add.length))];
   const joiners = joining.map(({ name, peerUrl }) => `${name} at ${peerUrl}`).join(', ');
   const leavers = leaving.map(
-    (one) => `${namesOf([one])} (${one.status === undefined ? 'unreachable' : 'still running'})`,
+    (one) => `${formatMemberNames([one])} (${one.status === undefined ? 'unreachable' : 'still running'})`,
   );
   return {
     about: [
@@ -107,12 +109,12 @@ export function replaceMember(cluster: ClusterState, details: Details): Procedur
       'Old members are removed before new members join, which preserves quorum. No data is lost.',
       ...(hasAlarm(cluster, 'CORRUPT') ? ['The CORRUPT alarm is disarmed after the corrupt member is removed.'] : []),
     ],
-    steps: [...removals(leaving, cluster), ...additions(joining, staying, cluster)],
+    steps: [...removalSteps(leaving, cluster), ...additionSteps(joining, staying, cluster)],
   };
 }
 
-export function grow(cluster: ClusterState, { add, to }: Details): Procedure {
-  const voters = soundVoters(cluster);
+export function grow(cluster: ClusterState, { add, to }: RunbookInputs): Procedure {
+  const voters = requireHealthyVoters(cluster);
   const now = voters.length;
   const left = add.filter(
     ({ name, peerUrl }) => !voters.some((one) => one.name === name && one.peerUrls.includes(peerUrl)),
@@ -131,23 +133,27 @@ export function grow(cluster: ClusterState, { add, to }: Details): Procedure {
       `Grows the cluster from ${from} to ${target} members (failure tolerance: ${Math.floor((target - 1) / 2)}).`,
       `Each write will wait for ${Math.floor(target / 2) + 1} disks (currently ${Math.floor(from / 2) + 1}).`,
     ],
-    steps: [preparation(cluster), look(voters), ...additions(left, cluster.members, cluster)],
+    steps: [shellSetupStep(cluster), statusCheckStep(voters), ...additionSteps(left, cluster.members, cluster)],
   };
 }
 
 /** Adds each member as a learner, which does not affect quorum, and promotes it once it has caught up. */
-function additions(joining: readonly NewMember[], present: readonly ClusterMember[], cluster: ClusterState): Step[] {
+function additionSteps(
+  joining: readonly NewMember[],
+  present: readonly ClusterMember[],
+  cluster: ClusterState,
+): Step[] {
   const voters = present.filter(({ isLearner }) => !isLearner);
   const at = endpointsOf(voters);
-  const learnerOf = ({ peerUrl }: NewMember): ClusterMember | undefined =>
+  const findLearner = ({ peerUrl }: NewMember): ClusterMember | undefined =>
     present.find(({ isLearner, peerUrls }) => isLearner && peerUrls.includes(peerUrl));
   // By default, etcd allows only one learner at a time, so a pending learner goes first.
-  const ordered = [...joining.filter((one) => learnerOf(one)), ...joining.filter((one) => !learnerOf(one))];
-  const others = present.filter((one) => !joining.map(learnerOf).includes(one));
-  const stranger = others.find(({ name }) => name === '');
-  if (stranger !== undefined) {
+  const ordered = [...joining.filter((one) => findLearner(one)), ...joining.filter((one) => !findLearner(one))];
+  const others = present.filter((one) => !joining.map(findLearner).includes(one));
+  const unnamedLearner = others.find(({ name }) => name === '');
+  if (unnamedLearner !== undefined) {
     throw new UsageError(
-      `a learner was added but has not started: resume with --add NAME=${stranger.peerUrls[0]}, or replace it with etcdmark runbook replace-member --member ${stranger.id}`,
+      `a learner was added but has not started: resume with --add NAME=${unnamedLearner.peerUrls[0]}, or replace it with etcdmark runbook replace-member --member ${unnamedLearner.id}`,
     );
   }
   const known = others.flatMap(({ name, peerUrls }) => peerUrls.map((peerUrl) => ({ name, peerUrl })));
@@ -157,12 +163,12 @@ function additions(joining: readonly NewMember[], present: readonly ClusterMembe
       throw new UsageError(`--add ${member.name}=${member.peerUrl}: another member already has this name or address`);
     }
     const initial = [...before, member].map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
-    const { dataDirectory, walDirectory } = directoriesOf(member, cluster);
+    const { dataDirectory, walDirectory } = resolveDirectories(member, cluster);
     const id = `$(${ctl(at, 'member list')} | grep -F ${shellWord(`, ${member.peerUrl}, `)} | cut -d, -f1)`;
     const add: Step = {
       title: `Add ${member.name} as a learner`,
       lines: [
-        patiently(ctl(at, `member add ${shellWord(member.name)} --peer-urls=${shellWord(member.peerUrl)} --learner`)),
+        withRetries(ctl(at, `member add ${shellWord(member.name)} --peer-urls=${shellWord(member.peerUrl)} --learner`)),
       ],
       action: { kind: 'add', member },
     };
@@ -173,7 +179,7 @@ function additions(joining: readonly NewMember[], present: readonly ClusterMembe
       lines: [
         [
           ...[`${dataDirectory}/member`, walDirectory ?? []].flat().map((path) => `test ! -e ${shellWord(path)}`),
-          startLine(member, cluster, [`--initial-cluster=${initial}`, '--initial-cluster-state=existing']),
+          startCommand(member, cluster, [`--initial-cluster=${initial}`, '--initial-cluster-state=existing']),
         ].join(' && '),
       ],
       isByHand: true,
@@ -181,12 +187,12 @@ function additions(joining: readonly NewMember[], present: readonly ClusterMembe
     const promote: Step = {
       title: `Promote ${member.name} to a voting member`,
       note: 'If the learner is still not in sync when the retries end, run this command again.',
-      lines: [patiently(ctl(at, `member promote ${id}`))],
+      lines: [withRetries(ctl(at, `member promote ${id}`))],
       action: { kind: 'promote', member },
     };
-    const learner = learnerOf(member);
+    const learner = findLearner(member);
     if (learner === undefined) return [add, start, promote];
     return learner.status === undefined ? [start, promote] : [promote];
   });
-  return [...steps, write(voters)];
+  return [...steps, writeCheckStep(voters)];
 }

@@ -2,17 +2,17 @@
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { formatCount } from '../results/run/index.ts';
-import { revisionOf, type ClusterMember, type ClusterState } from './cluster-state.ts';
-import { asNew, directoriesOf, guessNote, startLine, startNotes } from './start-line.ts';
+import { latestRevision, type ClusterMember, type ClusterState } from './cluster-state.ts';
+import { toNewMember, resolveDirectories, assumedDirectoryNote, startCommand, startNotes } from './start-command.ts';
 import {
   ctl,
   endpointsOf,
-  namesOf,
-  patiently,
-  preparation,
-  votersOf,
-  write,
-  type Details,
+  formatMemberNames,
+  withRetries,
+  shellSetupStep,
+  classifyVoters,
+  writeCheckStep,
+  type RunbookInputs,
   type Procedure,
   type Snapshot,
   type Step,
@@ -25,8 +25,8 @@ interface Survivor {
 }
 
 /** Picks the named voting member, or the most up-to-date one. Throws if the cluster has quorum. */
-export function survivorOf(cluster: ClusterState, { member: name }: Details): Survivor {
-  const { answering, silent, hasMajority } = votersOf(cluster);
+export function chooseSurvivor(cluster: ClusterState, { member: name }: RunbookInputs): Survivor {
+  const { answering, silent, hasMajority } = classifyVoters(cluster);
   const voters = [...answering.sort((a, b) => b.status!.appliedIndex - a.status!.appliedIndex), ...silent];
   if (hasMajority) {
     throw new UsageError(
@@ -36,7 +36,7 @@ export function survivorOf(cluster: ClusterState, { member: name }: Details): Su
   const survivor = name === undefined ? answering[0] : voters.find((one) => one.name === name || one.id === name);
   if (survivor === undefined) {
     throw new OperationError(
-      `${name === undefined ? 'no member is reachable' : `${name} is not a voting member`}: use --member to choose a member that still has its data (${namesOf(voters)}), or see etcdmark runbook restore`,
+      `${name === undefined ? 'no member is reachable' : `${name} is not a voting member`}: use --member to choose a member that still has its data (${formatMemberNames(voters)}), or see etcdmark runbook restore`,
     );
   }
   const revision = survivor.status === undefined ? 'an unknown revision' : `revision ${survivor.status.revision}`;
@@ -45,28 +45,28 @@ export function survivorOf(cluster: ClusterState, { member: name }: Details): Su
     others: cluster.members.filter((one) => one !== survivor),
     about: [
       `Recovers to ${revision}, the latest on ${survivor.name}. Writes that reached only the lost members are discarded.`,
-      `Continue only if these members are permanently lost: ${namesOf(silent.filter((one) => one !== survivor))}. If you can restart enough of them to regain quorum, do that instead.`,
+      `Continue only if these members are permanently lost: ${formatMemberNames(silent.filter((one) => one !== survivor))}. If you can restart enough of them to regain quorum, do that instead.`,
     ],
   };
 }
 
 /** Returns a command that copies the member's data, and fails if there is none. */
-export function copyOfData(member: ClusterMember, cluster: ClusterState, token: string): string {
-  const { dataDirectory, walDirectory } = directoriesOf(asNew(member), cluster);
+export function copyDataCommand(member: ClusterMember, cluster: ClusterState, token: string): string {
+  const { dataDirectory, walDirectory } = resolveDirectories(toNewMember(member), cluster);
   return [`${dataDirectory}/member`, walDirectory ?? []]
     .flat()
     .map((path) => `cp -aH ${shellWord(path)} ${shellWord(`${path}-before-${token}`)}`)
     .join(' && ');
 }
 
-export function lostQuorum(cluster: ClusterState, details: Details): Procedure {
-  const { survivor, others, about } = survivorOf(cluster, details);
-  const own = asNew(survivor);
+export function lostQuorum(cluster: ClusterState, details: RunbookInputs): Procedure {
+  const { survivor, others, about } = chooseSurvivor(cluster, details);
+  const own = toNewMember(survivor);
   const running = others.filter(({ status }) => status !== undefined);
-  const voters = others.filter(({ isLearner }) => !isLearner).map(asNew);
+  const voters = others.filter(({ isLearner }) => !isLearner).map(toNewMember);
   const adds = voters.map(({ name, peerUrl }) => `--add ${shellWord(`${name}=${peerUrl}`)}`).join(' ');
   // In an empty directory, etcd would serve an empty database.
-  const hasData = `test -d ${shellWord(`${directoriesOf(own, cluster).dataDirectory}/member`)}`;
+  const hasData = `test -d ${shellWord(`${resolveDirectories(own, cluster).dataDirectory}/member`)}`;
   return {
     about,
     steps: [
@@ -76,7 +76,7 @@ export function lostQuorum(cluster: ClusterState, details: Details): Procedure {
       })),
       {
         title: `On ${survivor.name}: stop etcd and back up the data directory`,
-        lines: [copyOfData(survivor, cluster, details.token)],
+        lines: [copyDataCommand(survivor, cluster, details.token)],
       },
       {
         title: `Start ${survivor.name} once with its usual flags plus --force-new-cluster, or use this command. Once it serves requests, restart it without that flag`,
@@ -84,18 +84,18 @@ export function lostQuorum(cluster: ClusterState, details: Details): Procedure {
           'With --config-file, etcd ignores flags: set force-new-cluster: true in the file for this start only.',
           ...startNotes(own, cluster),
         ].join(' '),
-        lines: [`${hasData} && ${startLine(own, cluster, ['--force-new-cluster'])}`],
+        lines: [`${hasData} && ${startCommand(own, cluster, ['--force-new-cluster'])}`],
       },
-      preparation(cluster),
-      write([survivor]),
+      shellSetupStep(cluster),
+      writeCheckStep([survivor]),
       { title: `Add the other members back: etcdmark runbook grow 1-to-${voters.length + 1} ${adds}`, lines: [] },
     ],
   };
 }
 
 /** Describes the data loss from restoring this backup. */
-export function aboutBackup(cluster: ClusterState, { path, revision, lacksChecksum }: Snapshot): string[] {
-  const now = revisionOf(cluster);
+export function describeRestoreImpact(cluster: ClusterState, { path, revision, lacksChecksum }: Snapshot): string[] {
+  const now = latestRevision(cluster);
   // A revision bump from an earlier restore does not represent real changes.
   const count = now - revision < REVISION_BUMP ? formatCount(now - revision) : 'all';
   const lost = now > revision ? ` The cluster is at revision ${now}, so ${count} later changes will be lost.` : '';
@@ -116,7 +116,7 @@ const REVISION_BUMP = 1_000_000_000;
  * Guards the rename of the WAL directory. A wrong --wal-dir would move other data, and renaming a symlink would take
  * the WAL off its disk.
  */
-function onlyWalIn(folder: string): string {
+function walDirectoryGuard(folder: string): string {
   const isOther = String.raw`test -L ${folder} || mountpoint -q ${folder} || ls -A ${folder} | grep -qvE '\.(wal|tmp|broken)$'`;
   return `if ${isOther}; then echo ${folder} 'is a link or a mount point, or contains files other than the WAL: check --wal-dir'; false; fi`;
 }
@@ -124,28 +124,28 @@ function onlyWalIn(folder: string): string {
 /** `service` holds the commands that stop and start the services on one host, if known. */
 export function restore(
   cluster: ClusterState,
-  { snapshot, token }: Details,
+  { snapshot, token }: RunbookInputs,
   service?: Readonly<Record<'stop' | 'start', readonly string[]>>,
 ): Procedure {
   if (snapshot === undefined) throw new UsageError('restore requires a backup: add --snapshot FILE');
   const { path, revision, isPacked, lacksChecksum } = snapshot;
   if (isPacked) throw new UsageError(`--snapshot ${path} is compressed: decompress it first with gunzip or unzip`);
-  const now = revisionOf(cluster);
+  const now = latestRevision(cluster);
   // etcdutl adds the bump to the backup's revision.
   const bump = REVISION_BUMP + Math.max(0, now - revision);
-  const jump =
+  const bumpNote =
     now > 0
       ? 'The restore bumps the revision so that clients invalidate their caches.'
       : `The current revision is unknown. If clients have seen revision ${revision + bump} or higher (for example, after an earlier restore), raise --bump-revision to the same value on all members. Otherwise, client caches will be stale.`;
   const members = cluster.members.filter(({ name, isLearner }) => name !== '' && !isLearner);
   // etcdutl was introduced in 3.5.
-  const isOld = /^3\.[0-4]\./.test(cluster.version ?? '');
+  const lacksEtcdutl = /^3\.[0-4]\./.test(cluster.version ?? '');
   const initial = members.map(({ name, peerUrls }) => `${name}=${peerUrls[0]!}`).join(',');
-  const aside = (old: string): string =>
+  const moveAsideCommand = (old: string): string =>
     `if test -e ${shellWord(old)}; then mv -T ${shellWord(old)} ${shellWord(`${old}-before-${token}`)}; fi`;
   const restoreOne = (member: ClusterMember): Step => {
-    const own = asNew(member);
-    const { dataDirectory, walDirectory, isGuess } = directoriesOf(own, cluster);
+    const own = toNewMember(member);
+    const { dataDirectory, walDirectory, isGuess } = resolveDirectories(own, cluster);
     // Keep the directory itself, because it may be a mount point.
     const inside = (name: string): string => shellWord(`${dataDirectory}/${name}`);
     const flags = [
@@ -154,28 +154,28 @@ export function restore(
       `--initial-cluster-token=${token}`,
       `--initial-advertise-peer-urls=${own.peerUrl}`,
       `--data-dir=${dataDirectory}/${token}`,
-      ...(isOld ? [] : [`--bump-revision=${bump}`, '--mark-compacted']),
+      ...(lacksEtcdutl ? [] : [`--bump-revision=${bump}`, '--mark-compacted']),
       ...(lacksChecksum ? ['--skip-hash-check'] : []),
     ];
     const commands = [
-      ...(walDirectory === undefined ? [] : [onlyWalIn(shellWord(walDirectory))]),
+      ...(walDirectory === undefined ? [] : [walDirectoryGuard(shellWord(walDirectory))]),
       ...(isGuess
         ? [
             `ls -d ${inside('member/snap')} ${walDirectory === undefined ? inside('member/wal') : shellWord(walDirectory)}`,
           ]
         : []),
-      `${isOld ? 'etcdctl' : 'etcdutl'} snapshot restore ${shellWord(path)} ${flags.map(shellWord).join(' ')}`,
+      `${lacksEtcdutl ? 'etcdctl' : 'etcdutl'} snapshot restore ${shellWord(path)} ${flags.map(shellWord).join(' ')}`,
       `chown -R --reference=${shellWord(dataDirectory)} ${inside(token)}`,
-      aside(`${dataDirectory}/member`),
+      moveAsideCommand(`${dataDirectory}/member`),
       `mv ${inside(`${token}/member`)} ${inside('member')}`,
       ...(walDirectory === undefined
         ? []
-        : [aside(walDirectory), `mv ${inside('member/wal')} ${shellWord(walDirectory)}`]),
+        : [moveAsideCommand(walDirectory), `mv ${inside('member/wal')} ${shellWord(walDirectory)}`]),
       `rmdir ${inside(token)}`,
     ];
     return {
       title: `On ${own.name}: copy the backup to this host, then restore it`,
-      note: guessNote(own, cluster)
+      note: assumedDirectoryNote(own, cluster)
         .map((note) => `${note} If the directory contains no member data, this command changes nothing.`)
         .join(' '),
       // Chain the commands, so that the old data stays in place if the restore fails.
@@ -184,17 +184,20 @@ export function restore(
   };
   return {
     about: [
-      ...aboutBackup(cluster, snapshot),
-      isOld
+      ...describeRestoreImpact(cluster, snapshot),
+      lacksEtcdutl
         ? 'etcd 3.4 cannot bump the revision, so client caches will be stale. Restart all clients afterward, including kubelets and controllers.'
-        : `${jump} If etcdutl is missing or lacks --bump-revision, get it from the latest patch release of your etcd version.`,
+        : `${bumpNote} If etcdutl is missing or lacks --bump-revision, get it from the latest patch release of your etcd version.`,
     ],
     steps: [
       { title: 'On every host: stop kube-apiserver and etcd', lines: service?.stop ?? [] },
       ...members.map(restoreOne),
       { title: 'On every host: start etcd, then kube-apiserver', lines: service?.start ?? [] },
-      preparation(cluster),
-      { title: 'Check that all members are healthy', lines: [patiently(ctl(endpointsOf(members), 'endpoint health'))] },
+      shellSetupStep(cluster),
+      {
+        title: 'Check that all members are healthy',
+        lines: [withRetries(ctl(endpointsOf(members), 'endpoint health'))],
+      },
     ],
   };
 }

@@ -1,16 +1,16 @@
 /** Rolling runbooks, which change one member at a time. */
 import { UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
-import { leaderLast, revisionOf, type ClusterState } from './cluster-state.ts';
+import { leaderLast, latestRevision, type ClusterState } from './cluster-state.ts';
 import {
   ctl,
-  look,
+  statusCheckStep,
   moveLeader,
-  patiently,
-  preparation,
-  soundVoters,
-  write,
-  type Details,
+  withRetries,
+  shellSetupStep,
+  requireHealthyVoters,
+  writeCheckStep,
+  type RunbookInputs,
   type Procedure,
   type Step,
 } from './steps.ts';
@@ -27,17 +27,17 @@ export function renewCertificates(cluster: ClusterState): Procedure {
       'Issue new certificates for the same names from your CA, and overwrite the existing files. etcd loads them on the next connection; no restart is needed.',
     ],
     steps: [
-      preparation(cluster),
+      shellSetupStep(cluster),
       ...leaderLast(cluster.members).map(({ name, endpoint }) => ({
         title: `On ${name}: replace the certificates. Continue only when the member is healthy`,
-        lines: [show, patiently(ctl(endpoint, 'endpoint health'))],
+        lines: [show, withRetries(ctl(endpoint, 'endpoint health'))],
       })),
     ],
   };
 }
 
-export function upgrade(cluster: ClusterState, { to }: Details): Procedure {
-  const members = soundVoters(cluster);
+export function upgrade(cluster: ClusterState, { to }: RunbookInputs): Procedure {
+  const members = requireHealthyVoters(cluster);
   const version = members.map(({ status }) => status!.version).sort(byVersion)[0]!;
   const [major = 3, minor = 0] = version.split('.').map(Number);
   const [toMajor, toMinor] = (to ?? `${major}.${minor + 1}`).split('.').map(Number);
@@ -64,17 +64,17 @@ export function upgrade(cluster: ClusterState, { to }: Details): Procedure {
             'Upgrade to the latest 3.5 patch release first: older releases can leave a member in a state that 3.6 rejects.',
           ]
         : []),
-      ...(minor === 6 && toMinor === 7 ? conditionsOf37(version, cluster) : []),
+      ...(minor === 6 && toMinor === 7 ? prerequisitesFor37(version, cluster) : []),
     ],
     steps: [
-      preparation(cluster),
-      look(members),
+      shellSetupStep(cluster),
+      statusCheckStep(members),
       {
         title: 'Save a backup',
         lines: [
           ctl(
             (leader ?? members[0]!).endpoint,
-            `snapshot save ${shellWord(`before-${target}-revision-${revisionOf(cluster)}.db`)}`,
+            `snapshot save ${shellWord(`before-${target}-revision-${latestRevision(cluster)}.db`)}`,
           ),
         ],
       },
@@ -82,10 +82,10 @@ export function upgrade(cluster: ClusterState, { to }: Details): Procedure {
         ...moveLeader(member, successor),
         {
           title: `On ${member.name}: stop etcd, install etcd ${target}, and start it. Continue only when the member is healthy`,
-          lines: [patiently(ctl(member.endpoint, 'endpoint health'))],
+          lines: [withRetries(ctl(member.endpoint, 'endpoint health'))],
         },
       ]),
-      write(members),
+      writeCheckStep(members),
     ],
   };
 }
@@ -95,12 +95,12 @@ function byVersion(a: string, b: string): number {
 }
 
 /** Source: etcd documentation, "Upgrade etcd from v3.6 to v3.7". */
-const OLDEST_BEFORE_3_7 = '3.6.11';
+const MIN_VERSION_FOR_3_7 = '3.6.11';
 
-function conditionsOf37(version: string, { experimentalFlags = [] }: ClusterState): string[] {
-  if (byVersion(version, OLDEST_BEFORE_3_7) < 0) {
+function prerequisitesFor37(version: string, { experimentalFlags = [] }: ClusterState): string[] {
+  if (byVersion(version, MIN_VERSION_FOR_3_7) < 0) {
     throw new UsageError(
-      `3.7 requires ${OLDEST_BEFORE_3_7} or later on all members, but a member runs ${version}: first upgrade with --to ${OLDEST_BEFORE_3_7} or a later 3.6`,
+      `3.7 requires ${MIN_VERSION_FOR_3_7} or later on all members, but a member runs ${version}: first upgrade with --to ${MIN_VERSION_FOR_3_7} or a later 3.6`,
     );
   }
   return [

@@ -4,11 +4,11 @@ import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { pause } from '../../common/platform/clock.ts';
-import { connectControl, type ControlClient, type ControlOptions, unlessCompacted } from '../cluster/control/index.ts';
-import { alarmsIn } from '../cluster/members.ts';
-import { countOf, formatBytes, formatCount, formatMs } from '../results/run/index.ts';
+import { connectControl, type ControlClient, type ControlOptions, ignoreCompacted } from '../cluster/control/index.ts';
+import { parseAlarms } from '../cluster/members.ts';
+import { pluralize, formatBytes, formatCount, formatMs } from '../results/run/index.ts';
 import { stepsText } from '../results/runbook.ts';
-import { PATIENT, statusAt, type ClusterMember, type ClusterState } from './cluster-state.ts';
+import { LONG_TIMEOUTS, fetchStatus, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import { CHECK_KEY, type Action, type NewMember, type Runbook, type Step } from './steps.ts';
 
 /** Long enough for a write to survive a leader election. */
@@ -20,11 +20,11 @@ const RECOVERY_MS = 60_000;
 /** Time for the operator to start a new member, and for the member to copy the database. */
 const JOIN_MS = 1_800_000;
 /** Short, because the operator is waiting after an interruption. */
-const LAST_LOOK_MS = 3_000;
+const FINAL_STATUS_TIMEOUT_MS = 3_000;
 const POLL_MS = 500;
 /** Followers apply slightly after the leader. A lag of more entries than this counts as unhealthy. */
-const MOST_BEHIND = 1_000;
-const NO_LEADER_YET = /not in sync|can only promote|no leader|timed out|unhealthy cluster/;
+const MAX_LAG_ENTRIES = 1_000;
+const TRANSIENT_PROMOTE_ERROR = /not in sync|can only promote|no leader|timed out|unhealthy cluster/;
 
 export interface RunOptions {
   readonly connection: ControlOptions;
@@ -81,7 +81,7 @@ class Runner {
 
   #connect(): ControlClient {
     const endpoints = this.#members.map(({ endpoint }) => endpoint);
-    return connectControl({ ...this.#options.connection, ...PATIENT, timeoutMs: CALL_TIMEOUT_MS, endpoints });
+    return connectControl({ ...this.#options.connection, ...LONG_TIMEOUTS, timeoutMs: CALL_TIMEOUT_MS, endpoints });
   }
 
   /** Switches the health checks to these members, and waits until they are healthy. */
@@ -94,7 +94,7 @@ class Runner {
 
   /** Describes the current members and alarms, and the command that runs the steps in `left`. */
   async state(left: readonly Step[]): Promise<string> {
-    const briefly = { timeoutMs: LAST_LOOK_MS };
+    const briefly = { timeoutMs: FINAL_STATUS_TIMEOUT_MS };
     const answers = await Promise.all([
       this.#control.memberList({ linearizable: false }, briefly),
       this.#control.status({}, briefly),
@@ -103,15 +103,15 @@ class Runner {
     const [{ members }, { errors }] = answers;
     const voters = members.filter(({ isLearner }) => !isLearner);
     const facts = [
-      `${countOf(voters.length, 'voting member')} (${voters
+      `${pluralize(voters.length, 'voting member')} (${voters
         .map(({ name }) => name)
         .sort()
         .join(', ')})`,
       ...members.filter(({ isLearner }) => isLearner).map(({ peerUrls }) => `a learner at ${peerUrls[0]}`),
-      ...alarmsIn(errors).alarms.map((alarm) => `a ${alarm} alarm`),
+      ...parseAlarms(errors).alarms.map((alarm) => `a ${alarm} alarm`),
     ];
     const mustRemove = left.some(
-      ({ action }) => action?.kind === 'remove' && members.some(({ id }) => id === idOf(action.member)),
+      ({ action }) => action?.kind === 'remove' && members.some(({ id }) => id === numericId(action.member)),
     );
     // The cluster forgets a removed member, so the resume command must name it.
     const adds = left
@@ -151,7 +151,7 @@ class Runner {
         const revision = Math.max(0, ...this.#members.map(({ status }, i) => (statuses[i] ?? status)?.revision ?? 0));
         await control
           .compact({ revision, physical: true }, { timeoutMs: DEFRAG_TIMEOUT_MS, signal: this.#options.signal })
-          .catch(unlessCompacted);
+          .catch(ignoreCompacted);
         return `to revision ${formatCount(revision)}`;
       }
       case 'defragment':
@@ -167,12 +167,12 @@ class Runner {
         return '';
       }
       case 'move-leader':
-        await control.at(action.from.endpoint).moveLeader({ targetId: idOf(action.to) });
+        await control.at(action.from.endpoint).moveLeader({ targetId: numericId(action.to) });
         return '';
       case 'remove':
         // A member that removes itself may exit before it responds.
         await this.#follow(this.#members.filter(({ id }) => id !== action.member.id));
-        await this.#patiently(() => this.#control.memberRemove({ id: idOf(action.member) }));
+        await this.#patiently(() => this.#control.memberRemove({ id: numericId(action.member) }));
         return this.#healthy();
       case 'add': {
         const { member } = action;
@@ -186,11 +186,11 @@ class Runner {
 
   /** For five seconds after a change, etcd refuses the next one as 'unhealthy cluster'. */
   async #patiently(change: () => Promise<unknown>): Promise<void> {
-    await this.#until(RECOVERY_MS, () => refusalOf(change(), /unhealthy cluster/));
+    await this.#until(RECOVERY_MS, () => tryChange(change(), /unhealthy cluster/));
   }
 
   #statuses(): Promise<ClusterMember['status'][]> {
-    return Promise.all(this.#members.map(({ endpoint }) => statusAt(this.#control, endpoint)));
+    return Promise.all(this.#members.map(({ endpoint }) => fetchStatus(this.#control, endpoint)));
   }
 
   /** Waits until all members respond, agree on a leader and have caught up. */
@@ -209,17 +209,17 @@ class Runner {
     if (known.some(({ alarms }) => alarms.includes('CORRUPT'))) return 'a member raised a CORRUPT alarm';
     const indexes = known.map(({ appliedIndex }) => appliedIndex);
     const behind = Math.max(...indexes) - Math.min(...indexes);
-    return behind > MOST_BEHIND ? `a member is ${formatCount(behind)} entries behind` : undefined;
+    return behind > MAX_LAG_ENTRIES ? `a member is ${formatCount(behind)} entries behind` : undefined;
   }
 
   async #defragment({ endpoint, name }: ClusterMember): Promise<string> {
     const { clock } = this.#options;
-    const before = await statusAt(this.#control, endpoint);
+    const before = await fetchStatus(this.#control, endpoint);
     const startMs = clock.nowMs();
     await this.#control.at(endpoint).defragment({}, { timeoutMs: DEFRAG_TIMEOUT_MS });
     const tookMs = clock.nowMs() - startMs;
     await this.#healthy();
-    const after = await statusAt(this.#control, endpoint);
+    const after = await fetchStatus(this.#control, endpoint);
     if (before === undefined || after === undefined) throw new Error(`${name} is unreachable`);
     return `${formatBytes(before.databaseBytes)} before, ${formatBytes(after.databaseBytes)} after, took ${formatMs(tookMs)}`;
   }
@@ -247,7 +247,10 @@ class Runner {
       if (member === undefined) throw new Error(`${name} is no longer in the member list`);
       const [endpoint] = member.clientUrls;
       if (endpoint === undefined) return late;
-      if (member.isLearner && (await refusalOf(this.#control.memberPromote({ id: member.id }), NO_LEADER_YET)))
+      if (
+        member.isLearner &&
+        (await tryChange(this.#control.memberPromote({ id: member.id }), TRANSIENT_PROMOTE_ERROR))
+      )
         return late;
       voters.push({ ...member, id: member.id.toString(16), endpoint });
       return undefined;
@@ -268,16 +271,16 @@ class Runner {
 }
 
 /** Returns the message of a transient error, or undefined on success. Throws any other error. */
-async function refusalOf(change: Promise<unknown>, passing: RegExp): Promise<string | undefined> {
+async function tryChange(change: Promise<unknown>, transient: RegExp): Promise<string | undefined> {
   try {
     await change;
     return undefined;
   } catch (error) {
-    if (passing.test(errorMessage(error))) return errorMessage(error);
+    if (transient.test(errorMessage(error))) return errorMessage(error);
     throw error;
   }
 }
 
-function idOf({ id }: ClusterMember): bigint {
+function numericId({ id }: ClusterMember): bigint {
   return BigInt(`0x${id}`);
 }

@@ -7,15 +7,15 @@ import { grow, replaceMember } from './membership.ts';
 import { lostQuorum, restore } from './recovery.ts';
 import { renewCertificates, upgrade } from './rolling.ts';
 import { defragment, recoverSpace } from './space.ts';
-import { hasAlarm, type Details, type Runbook, type Writer } from './steps.ts';
+import { hasAlarm, type RunbookInputs, type Runbook, type ProcedureBuilder } from './steps.ts';
 import { VENDOR_PAGES, vendorProcedure } from './vendors.ts';
 
-export type { Details, NewMember, Runbook, Snapshot } from './steps.ts';
+export type { RunbookInputs, NewMember, Runbook, Snapshot } from './steps.ts';
 
 interface RunbookKind {
   readonly summary: string;
   readonly canRun: boolean;
-  readonly write: Writer;
+  readonly write: ProcedureBuilder;
 }
 
 export const RUNBOOKS: Readonly<Record<string, RunbookKind>> = {
@@ -30,31 +30,31 @@ export const RUNBOOKS: Readonly<Record<string, RunbookKind>> = {
 };
 
 /** Runbooks that need only the etcd API, so `--run` supports them on every distribution. */
-const BY_API = ['recover-space', 'defragment'];
+const API_ONLY_RUNBOOKS = ['recover-space', 'defragment'];
 
 /** Whether the runbook refers to the vendor's procedure, in which case it needs no connection. */
-export function isLeftToVendor(name: string, { distribution = 'systemd' }: ClusterState): boolean {
+export function usesVendorProcedure(name: string, { distribution = 'systemd' }: ClusterState): boolean {
   return name in VENDOR_PAGES[distribution];
 }
 
-export function writeRunbook(name: string, cluster: ClusterState, details: Details): Runbook {
+export function writeRunbook(name: string, cluster: ClusterState, details: RunbookInputs): Runbook {
   const own = (cluster.distribution === 'kubeadm' ? KUBEADM[name] : undefined) ?? RUNBOOKS[name]!.write;
-  const isVendors = isLeftToVendor(name, cluster);
-  const { about, steps } = isVendors ? vendorProcedure(name, cluster, details) : own(cluster, details);
-  const differs = isVendors || !BY_API.includes(name);
-  return { name, about: [...about, ...(differs ? [forWhom(cluster)] : [])], steps };
+  const isVendorProcedure = usesVendorProcedure(name, cluster);
+  const { about, steps } = isVendorProcedure ? vendorProcedure(name, cluster, details) : own(cluster, details);
+  const differs = isVendorProcedure || !API_ONLY_RUNBOOKS.includes(name);
+  return { name, about: [...about, ...(differs ? [distributionNote(cluster)] : [])], steps };
 }
 
-function forWhom({ distribution, isDistributionGuessed = distribution === undefined }: ClusterState): string {
+function distributionNote({ distribution, isDistributionGuessed = distribution === undefined }: ClusterState): string {
   const guess = isDistributionGuessed ? ' The distribution was assumed; use --distribution to override it.' : '';
   return `These steps are for ${DISTRIBUTIONS[distribution ?? 'systemd'].name}.${guess}`;
 }
 
 /** Returns the steps for `--run`. Throws UsageError if they must be done manually. */
-export function runbookToRun(name: string, cluster: ClusterState, details: Details): Runbook {
+export function runbookToRun(name: string, cluster: ClusterState, details: RunbookInputs): Runbook {
   const { distribution = 'systemd' } = cluster;
   // kubeadm does not manage the members after writing their static pods.
-  if (distribution !== 'kubeadm' && isLeftToVendor(name, cluster) && !BY_API.includes(name)) {
+  if (distribution !== 'kubeadm' && usesVendorProcedure(name, cluster) && !API_ONLY_RUNBOOKS.includes(name)) {
     throw new UsageError(
       `${DISTRIBUTIONS[distribution].name} manages etcd membership itself: omit --run to print the procedure`,
     );

@@ -1,15 +1,15 @@
 /** The runbooks that free space. */
 import { DISTRIBUTIONS } from '../host/distributions.ts';
 import { formatBytes, formatCount, formatSeconds } from '../results/run/index.ts';
-import { leaderLast, revisionOf, type ClusterMember, type ClusterState } from './cluster-state.ts';
+import { leaderLast, latestRevision, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import {
   ctl,
   endpointsOf,
   hasAlarm,
-  look,
-  preparation,
-  soundVoters,
-  write,
+  statusCheckStep,
+  shellSetupStep,
+  requireHealthyVoters,
+  writeCheckStep,
   type Procedure,
   type Step,
 } from './steps.ts';
@@ -25,7 +25,7 @@ function pauseText({ status }: ClusterMember): string {
   return high < 1 ? 'up to a second' : `about ${formatSeconds(low)} to ${formatSeconds(high)}`;
 }
 
-function defragmentations(members: readonly ClusterMember[], isFull: boolean): Step[] {
+function defragmentSteps(members: readonly ClusterMember[], isFull: boolean): Step[] {
   // `endpoint health` fails for every member during an alarm.
   const check = ctl(endpointsOf(members), isFull ? 'endpoint status' : 'endpoint health');
   return leaderLast(members).map((member) => ({
@@ -36,11 +36,11 @@ function defragmentations(members: readonly ClusterMember[], isFull: boolean): S
 }
 
 export function recoverSpace(cluster: ClusterState): Procedure {
-  const members = soundVoters(cluster);
+  const members = requireHealthyVoters(cluster);
   const isFull = hasAlarm(cluster, 'NOSPACE');
   const at = endpointsOf(members);
   const { settingsFormat } = DISTRIBUTIONS[cluster.distribution ?? 'systemd'];
-  const revision = revisionOf(cluster);
+  const revision = latestRevision(cluster);
   return {
     about: [
       isFull
@@ -54,8 +54,8 @@ export function recoverSpace(cluster: ClusterState): Procedure {
         : []),
     ],
     steps: [
-      preparation(cluster),
-      look(members),
+      shellSetupStep(cluster),
+      statusCheckStep(members),
       {
         title: `Compact the history up to revision ${formatCount(revision)}`,
         lines: [
@@ -63,20 +63,20 @@ export function recoverSpace(cluster: ClusterState): Procedure {
         ],
         action: { kind: 'compact' },
       },
-      ...defragmentations(members, isFull),
+      ...defragmentSteps(members, isFull),
       {
         title: 'Disarm the alarm',
         note: 'etcdctl disarms all alarms at once, so this command does nothing while a CORRUPT alarm is active.',
         lines: [`alarms=$(${ctl(at, 'alarm list')}) && ! echo "$alarms" | grep CORRUPT && ${ctl(at, 'alarm disarm')}`],
         action: { kind: 'disarm' },
       },
-      write(members),
+      writeCheckStep(members),
     ],
   };
 }
 
 export function defragment(cluster: ClusterState): Procedure {
-  const members = soundVoters(cluster);
+  const members = requireHealthyVoters(cluster);
   const isFull = hasAlarm(cluster, 'NOSPACE');
   const free = members.map(
     ({ name, status }) => `${formatBytes((status?.databaseBytes ?? 0) - (status?.inUseBytes ?? 0))} on ${name}`,
@@ -90,10 +90,10 @@ export function defragment(cluster: ClusterState): Procedure {
         : []),
     ],
     steps: [
-      preparation(cluster),
-      look(members),
-      ...defragmentations(members, isFull),
-      ...(isFull ? [] : [write(members)]),
+      shellSetupStep(cluster),
+      statusCheckStep(members),
+      ...defragmentSteps(members, isFull),
+      ...(isFull ? [] : [writeCheckStep(members)]),
     ],
   };
 }

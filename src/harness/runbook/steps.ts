@@ -31,7 +31,7 @@ export type Runbook = Omit<z.infer<typeof RunbookSchema>, 'steps'> & { readonly 
 
 export type Procedure = Omit<Runbook, 'name'>;
 
-export type Writer = (cluster: ClusterState, details: Details) => Procedure;
+export type ProcedureBuilder = (cluster: ClusterState, details: RunbookInputs) => Procedure;
 
 export interface Snapshot {
   readonly path: string;
@@ -41,7 +41,7 @@ export interface Snapshot {
   readonly lacksChecksum?: boolean;
 }
 
-export interface Details {
+export interface RunbookInputs {
   /** The member to replace or to recover from. */
   readonly member?: string | undefined;
   readonly add: readonly NewMember[];
@@ -56,7 +56,7 @@ export function step(title: string, ...lines: string[]): Step {
 }
 
 /** Exports the credentials once, to keep the commands short. etcdctl rejects a flag if its variable is also set. */
-export function preparation({ access }: ClusterState): Step {
+export function shellSetupStep({ access }: ClusterState): Step {
   const files = {
     ETCDCTL_CACERT: access.caCert,
     ETCDCTL_CERT: access.cert,
@@ -81,7 +81,7 @@ export function endpointsOf(members: readonly ClusterMember[]): string[] {
   return members.map(({ endpoint }) => endpoint);
 }
 
-export function look(members: readonly ClusterMember[]): Step {
+export function statusCheckStep(members: readonly ClusterMember[]): Step {
   return {
     title: 'Check that all members respond and one is the leader',
     lines: [ctl(endpointsOf(members), 'endpoint status -w table')],
@@ -91,11 +91,11 @@ export function look(members: readonly ClusterMember[]): Step {
 
 export const CHECK_KEY = 'etcdmark/runbook-check';
 
-export function write(members: readonly ClusterMember[]): Step {
+export function writeCheckStep(members: readonly ClusterMember[]): Step {
   const at = endpointsOf(members);
   return {
     title: 'Check that writes succeed',
-    lines: [patiently(ctl(at, `put ${CHECK_KEY} works`)), ctl(at, `del ${CHECK_KEY}`)],
+    lines: [withRetries(ctl(at, `put ${CHECK_KEY} works`)), ctl(at, `del ${CHECK_KEY}`)],
     action: { kind: 'write' },
   };
 }
@@ -104,7 +104,7 @@ export function write(members: readonly ClusterMember[]): Step {
  * Retries a command up to 60 times. etcd rejects a membership change for a few seconds after the last one, and members
  * need time to start.
  */
-export function patiently(line: string): string {
+export function withRetries(line: string): string {
   return `(for i in $(seq 60); do ${line} && exit; sleep 1; done; exit 1)`;
 }
 
@@ -119,12 +119,12 @@ export function moveLeader(from: ClusterMember, to: ClusterMember | undefined): 
   ];
 }
 
-export function namesOf(members: readonly { readonly name: string; readonly id?: string }[]): string {
+export function formatMemberNames(members: readonly { readonly name: string; readonly id?: string }[]): string {
   return members.map(({ name, id }) => name || id).join(', ');
 }
 
-export function silence(members: readonly ClusterMember[]): string {
-  return `${namesOf(members)} ${members.length === 1 ? 'is' : 'are'} unreachable`;
+export function unreachableText(members: readonly ClusterMember[]): string {
+  return `${formatMemberNames(members)} ${members.length === 1 ? 'is' : 'are'} unreachable`;
 }
 
 interface Voters {
@@ -134,25 +134,25 @@ interface Voters {
 }
 
 /** Throws if a majority is unreachable from this host although the cluster has quorum. */
-export function votersOf({ members, hasQuorum }: ClusterState): Voters {
+export function classifyVoters({ members, hasQuorum }: ClusterState): Voters {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const answering = voters.filter(({ status }) => status !== undefined);
   const silent = voters.filter(({ status }) => status === undefined);
   const hasMajority = answering.length > silent.length;
   if (!hasMajority && hasQuorum === true) {
     throw new OperationError(
-      `${silence(silent)} from this host, but the cluster has quorum: pass a reachable address for every member in --endpoints`,
+      `${unreachableText(silent)} from this host, but the cluster has quorum: pass a reachable address for every member in --endpoints`,
     );
   }
   return { answering, silent, hasMajority };
 }
 
 /** Returns the voting members. Throws if any is unreachable or corrupt. */
-export function soundVoters(cluster: ClusterState): ClusterMember[] {
-  const { answering, silent, hasMajority } = votersOf(cluster);
+export function requireHealthyVoters(cluster: ClusterState): ClusterMember[] {
+  const { answering, silent, hasMajority } = classifyVoters(cluster);
   if (silent.length > 0) {
     throw new OperationError(
-      `${silence(silent)}: fix that first, or see etcdmark runbook ${hasMajority ? 'replace-member' : 'lost-quorum'}`,
+      `${unreachableText(silent)}: fix that first, or see etcdmark runbook ${hasMajority ? 'replace-member' : 'lost-quorum'}`,
     );
   }
   assertNotCorrupt(cluster);
@@ -167,11 +167,11 @@ export function hasAlarm({ members }: ClusterState, alarm: string): boolean {
 export function assertNotCorrupt(cluster: ClusterState, leaving: readonly ClusterMember[] = []): void {
   if (!hasAlarm(cluster, 'CORRUPT')) return;
   const ids = new Set(cluster.members.flatMap(({ status }) => status?.corruptIds ?? []));
-  const damaged = ids.size === 1 ? cluster.members.find(({ id }) => ids.has(id)) : undefined;
-  if (damaged !== undefined && leaving.includes(damaged)) return;
+  const corrupt = ids.size === 1 ? cluster.members.find(({ id }) => ids.has(id)) : undefined;
+  if (corrupt !== undefined && leaving.includes(corrupt)) return;
   const next =
-    damaged === undefined || cluster.members.length === 1 ? 'restore' : `replace-member --member ${damaged.id}`;
+    corrupt === undefined || cluster.members.length === 1 ? 'restore' : `replace-member --member ${corrupt.id}`;
   throw new OperationError(
-    `${damaged?.name ?? 'the cluster'} has a CORRUPT alarm, and disarming it would hide the corruption: see etcdmark runbook ${next}`,
+    `${corrupt?.name ?? 'the cluster'} has a CORRUPT alarm, and disarming it would hide the corruption: see etcdmark runbook ${next}`,
   );
 }

@@ -6,8 +6,8 @@ import { DISTRIBUTIONS, type DistributionId } from '../host/distributions.ts';
 import { formatBytes } from '../results/run/index.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
 import { leavingMembers } from './membership.ts';
-import { aboutBackup, survivorOf } from './recovery.ts';
-import { namesOf, soundVoters, step, type Details, type Procedure } from './steps.ts';
+import { describeRestoreImpact, chooseSurvivor } from './recovery.ts';
+import { formatMemberNames, requireHealthyVoters, step, type RunbookInputs, type Procedure } from './steps.ts';
 
 /** The vendor link and extra checks, by runbook name. */
 type Pages = Readonly<Record<string, readonly [address: string, ...checks: string[]]>>;
@@ -28,7 +28,7 @@ const RANCHER_RESTORE = [
   'Unzip the backup if it is compressed. If config.yaml sets etcd-s3, pass --etcd-s3=false to restore a local file',
   'Start the service only if the restore succeeded. Otherwise, it starts with the old data',
 ];
-const OPENSHIFT_FOLDERS =
+const OPENSHIFT_DIRECTORY_CHECK =
   'On each node, look in /var/lib/etcd for directories named etcdmark-* or .etcdmark-*, such as etcdmark-watch. Stop their pods and move the directories elsewhere, because the restore aborts on unknown files';
 const TALOS_RECOVERY = [
   'Find the partition that holds the etcd data: EPHEMERAL, or possibly ETCD in Talos 1.14 and later',
@@ -66,8 +66,12 @@ export const VENDOR_PAGES: Readonly<Record<DistributionId, Pages>> = {
   openshift: {
     'replace-member': [OPENSHIFT_RECOVERY],
     grow: [`${OPENSHIFT}/etcd/index`],
-    'lost-quorum': [OPENSHIFT_RECOVERY, OPENSHIFT_FOLDERS],
-    restore: [OPENSHIFT_RECOVERY, 'Get the complete directory that cluster-backup.sh created', OPENSHIFT_FOLDERS],
+    'lost-quorum': [OPENSHIFT_RECOVERY, OPENSHIFT_DIRECTORY_CHECK],
+    restore: [
+      OPENSHIFT_RECOVERY,
+      'Get the complete directory that cluster-backup.sh created',
+      OPENSHIFT_DIRECTORY_CHECK,
+    ],
     'renew-certificates': [`${OPENSHIFT}/security_and_compliance/certificate-types-and-descriptions`],
     upgrade: [`${OPENSHIFT}/updating_clusters/index`],
   },
@@ -112,16 +116,19 @@ const FIRST_CHECKS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Throws if the state of the reachable members shows that this runbook does not apply. */
-export function vendorProcedure(name: string, cluster: ClusterState, details: Details): Procedure {
+export function vendorProcedure(name: string, cluster: ClusterState, details: RunbookInputs): Procedure {
   const { members, distribution = 'systemd' } = cluster;
   const [address, ...checks] = VENDOR_PAGES[distribution][name]!;
-  const isSeen = members.some(({ status }) => status !== undefined);
-  const about = isSeen ? members.map(stateOf) : ['No member is reachable, so the cluster state is unknown.'];
-  const leaving = isSeen && name === 'replace-member' ? leavingMembers(cluster, details) : [];
-  if (leaving.length > 0) about.push(`Replaces ${namesOf(leaving)}.`);
-  if (isSeen && name === 'lost-quorum') about.push(...survivorOf(cluster, details).about);
-  if (isSeen && ['recover-space', 'defragment'].includes(name)) soundVoters(cluster);
-  if (name === 'restore' && details.snapshot !== undefined) about.push(...aboutBackup(cluster, details.snapshot));
+  const isReachable = members.some(({ status }) => status !== undefined);
+  const about = isReachable
+    ? members.map(describeMemberState)
+    : ['No member is reachable, so the cluster state is unknown.'];
+  const leaving = isReachable && name === 'replace-member' ? leavingMembers(cluster, details) : [];
+  if (leaving.length > 0) about.push(`Replaces ${formatMemberNames(leaving)}.`);
+  if (isReachable && name === 'lost-quorum') about.push(...chooseSurvivor(cluster, details).about);
+  if (isReachable && ['recover-space', 'defragment'].includes(name)) requireHealthyVoters(cluster);
+  if (name === 'restore' && details.snapshot !== undefined)
+    about.push(...describeRestoreImpact(cluster, details.snapshot));
   const titles = [
     ...(FIRST_CHECKS[name] ?? [
       'Check that all members are running. With fewer than three members, stopping one causes an outage',
@@ -133,7 +140,7 @@ export function vendorProcedure(name: string, cluster: ClusterState, details: De
   return { about, steps: titles.map((title) => step(title)) };
 }
 
-function stateOf({ name, id, status, isLearner, directories }: ClusterMember): string {
+function describeMemberState({ name, id, status, isLearner, directories }: ClusterMember): string {
   const facts = [
     status === undefined ? 'unreachable' : `revision ${status.revision}, ${formatBytes(status.databaseBytes)}`,
     isLearner ? 'learner' : status?.isLeader === true && 'leader',

@@ -5,23 +5,23 @@
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, UsageError, errorMessage } from '../../common/base/errors.ts';
-import { connectControl, type ControlClient, unlessCompacted } from '../cluster/control/index.ts';
+import { connectControl, type ControlClient, ignoreCompacted } from '../cluster/control/index.ts';
 import type { Member, MemberFaults, Target } from '../cluster/index.ts';
 import { AlarmAction } from '../../common/api/index.ts';
-import { countOf, type RunEvent } from '../results/run/index.ts';
+import { pluralize, type RunEvent } from '../results/run/index.ts';
 import type { Action, Profile } from '../workload/index.ts';
 import { compactHistory } from './safety.ts';
 import { pause } from '../../common/platform/clock.ts';
 
 /** Defragmenting a large database can take minutes. */
-const DEFRAGMENT_MS = 120_000;
+const DEFRAGMENT_TIMEOUT_MS = 120_000;
 /** A member under load can be slow to accept a connection. etcdmark started it, so a long timeout is safe. */
-const DIAL_MS = 30_000;
+const DIAL_TIMEOUT_MS = 30_000;
 
 /** Throws UsageError if the profile has actions and etcdmark did not start the members. */
-export function assertActionsAllowed(profile: Profile, isOurs: boolean): void {
+export function assertActionsAllowed(profile: Profile, isManaged: boolean): void {
   const [first] = profile.actions;
-  if (first === undefined || isOurs) return;
+  if (first === undefined || isManaged) return;
   throw new UsageError(
     `${profile.name} uses the action "${first.do}", which is allowed only on members that etcdmark starts (the bundled cluster or --etcd): remove --endpoints`,
   );
@@ -43,7 +43,11 @@ interface ActionOptions {
 /** Runs every action at its time. `done` resolves after the last one; `stop` cancels those that have not started. */
 export function runActions(options: ActionOptions): { readonly done: Promise<void>; stop(): void } {
   const { profile, target, clock, startMs } = options;
-  const control = connectControl({ ...target.connection, timeoutMs: DEFRAGMENT_MS, dialTimeoutMs: DIAL_MS });
+  const control = connectControl({
+    ...target.connection,
+    timeoutMs: DEFRAGMENT_TIMEOUT_MS,
+    dialTimeoutMs: DIAL_TIMEOUT_MS,
+  });
   const stopped = new AbortController();
   // Every action adds a listener to this signal.
   setMaxListeners(0, stopped.signal);
@@ -80,7 +84,7 @@ async function perform(
   switch (action.do) {
     case 'compact':
       // The members' metrics report the event.
-      await control.compact({ revision }).catch(unlessCompacted);
+      await control.compact({ revision }).catch(ignoreCompacted);
       break;
     case 'defragment':
       await defragmentAll(target, control, clock, report);
@@ -89,7 +93,7 @@ async function perform(
       await recoverSpace(target, control, clock, report);
       break;
     case 'kill-leader': {
-      const leader = await leaderOf(target, control);
+      const leader = await findLeader(target, control);
       report('fault', leader, 'killed the leader (SIGKILL)');
       await faults.kill(leader.name);
       await wait();
@@ -97,7 +101,7 @@ async function perform(
       break;
     }
     case 'pause-leader': {
-      const leader = await leaderOf(target, control);
+      const leader = await findLeader(target, control);
       report('fault', leader, 'paused the leader (SIGSTOP)');
       faults.pause(leader.name);
       await wait();
@@ -138,10 +142,10 @@ async function recoverSpace(target: Target, control: ControlClient, clock: Clock
   await defragmentAll(target, control, clock, report);
   const { alarms } = await control.alarm({ action: AlarmAction.GET });
   for (const { memberId, alarm } of alarms) await control.alarm({ action: AlarmAction.DEACTIVATE, memberId, alarm });
-  report('alarm', first!, `disarmed ${countOf(alarms.length, 'alarm')}`);
+  report('alarm', first!, `disarmed ${pluralize(alarms.length, 'alarm')}`);
 }
 
-export async function leaderOf(target: Target, control: ControlClient): Promise<Member> {
+export async function findLeader(target: Target, control: ControlClient): Promise<Member> {
   for (const [i, member] of target.members.entries()) {
     const { header, leader } = await control.at(target.endpoints[i]!).status({});
     if (header !== undefined && header.memberId === leader) return member;

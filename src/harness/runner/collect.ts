@@ -27,9 +27,9 @@ export function collectClasses(
   const measured = records.filter((record) => record.phase >= warmupPhases);
   const oversampled = oversampledClasses(profile);
   // In a short run, a few large lists would set the p99. The delays that they cause other requests still count.
-  const totalOf = (some: readonly ClassRecord[], durationS: number): OperationStats => {
+  const aggregateTotal = (some: readonly ClassRecord[], durationS: number): OperationStats => {
     const typical = some.filter((record) => !oversampled.includes(record.class));
-    return statsOf(some, durationS, typical.length > 0 ? typical : some);
+    return aggregateStats(some, durationS, typical.length > 0 ? typical : some);
   };
   const phases = timedPhases(profile).map(({ startMs, ...phase }, index): Phase => {
     const inPhase = measured.filter((record) => record.phase === index + warmupPhases);
@@ -37,38 +37,38 @@ export function collectClasses(
     const leftS = measuredS - (startMs - profile.warmup) / 1_000;
     const plannedS = phase.duration / 1_000;
     const isLast = index === profile.phases.length - 1;
-    const lastedS = isLast ? leftS : Math.min(plannedS, leftS);
+    const actualS = isLast ? leftS : Math.min(plannedS, leftS);
     // A phase that never started keeps its planned duration.
-    const durationS = lastedS > 0 ? lastedS : plannedS;
-    const total = totalOf(inPhase, durationS);
+    const durationS = actualS > 0 ? actualS : plannedS;
+    const total = aggregateTotal(inPhase, durationS);
     return {
       name: phase.name,
       profile: profile.name,
       startS,
       durationS,
       ratePerS: total.scheduled / (isLast ? durationS - (measuredS - scheduledS) : durationS),
-      operations: byClass(inPhase, durationS),
+      operations: statsByClass(inPhase, durationS),
       total,
     };
   });
   const warmupS = profile.warmup / 1_000;
   const inWarmup = records.filter((record) => record.phase === 0);
   return {
-    operations: byClass(measured, measuredS),
-    total: totalOf(measured, measuredS),
+    operations: statsByClass(measured, measuredS),
+    total: aggregateTotal(measured, measuredS),
     phases,
-    warmup: warmupPhases === 0 ? undefined : { durationS: warmupS, total: statsOf(inWarmup, warmupS) },
+    warmup: warmupPhases === 0 ? undefined : { durationS: warmupS, total: aggregateStats(inWarmup, warmupS) },
   };
 }
 
-function byClass(records: readonly ClassRecord[], durationS: number): Operations {
+function statsByClass(records: readonly ClassRecord[], durationS: number): Operations {
   const names = [...new Set(records.map((record) => record.class))].sort();
-  const ofClass = (name: string): ClassRecord[] => records.filter((record) => record.class === name);
-  return Object.fromEntries(names.map((name) => [name, statsOf(ofClass(name), durationS)]));
+  const recordsForClass = (name: string): ClassRecord[] => records.filter((record) => record.class === name);
+  return Object.fromEntries(names.map((name) => [name, aggregateStats(recordsForClass(name), durationS)]));
 }
 
 /** Sums the counts of `records`. Latencies come only from the `timed` records. */
-function statsOf(records: readonly ClassRecord[], durationS: number, timed = records): OperationStats {
+function aggregateStats(records: readonly ClassRecord[], durationS: number, timed = records): OperationStats {
   const total = (field: 'scheduled' | 'completed' | 'errors' | 'skipped' | 'conflicts'): number =>
     sum(records, (record) => record[field]);
   const completed = total('completed');
@@ -78,8 +78,8 @@ function statsOf(records: readonly ClassRecord[], durationS: number, timed = rec
     errors: total('errors'),
     skipped: total('skipped'),
     ratePerS: durationS > 0 ? completed / durationS : 0,
-    responseMs: latencyOfCounts(timed.map((record) => record.response)),
-    serviceMs: latencyOfCounts(timed.map((record) => record.service)),
+    responseMs: latencyFromCounts(timed.map((record) => record.response)),
+    serviceMs: latencyFromCounts(timed.map((record) => record.service)),
     errorsByCode: sumByName(records.map((record) => record.errorsByCode)),
     conflicts: total('conflicts'),
   };
@@ -90,7 +90,7 @@ export function addCounts(histogram: Histogram, counts: SparseCounts): Histogram
   return histogram;
 }
 
-export function latencyOfCounts(parts: Iterable<SparseCounts>): Latency {
+export function latencyFromCounts(parts: Iterable<SparseCounts>): Latency {
   const histogram = newHistogram();
   for (const part of parts) addCounts(histogram, part);
   return latencyFrom(histogram);

@@ -8,12 +8,12 @@ import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
-import { settingsOf, type Target } from '../cluster/index.ts';
+import { parseMemberSettings, type Target } from '../cluster/index.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { keyspaceOf, measuredMs, type Profile } from '../workload/index.ts';
+import { buildKeyspace, measuredMs, type Profile } from '../workload/index.ts';
 import { connectLoadClient } from './client/index.ts';
-import { connectOptionsOf } from './generators.ts';
+import { buildConnectOptions } from './generators.ts';
 
 /** The objects to fill with. Source: the pods in the steady-state profile. */
 const POD = { resource: 'pods', namespaces: 50, preload: 0, size: 10_240, entropy: 0.35, growth: 0 } as const;
@@ -26,7 +26,7 @@ const WRITERS = 256;
 /** Assumed: a member can stall for seconds while it grows its database on a slow disk, and a put is safe to retry. */
 const ATTEMPTS = 3;
 /** Timeout for the compaction after the fill. Assumed: enough for 8 GiB on a slow disk. */
-const AGE_TIMEOUT_MS = 1_800_000;
+const COMPACT_TIMEOUT_MS = 1_800_000;
 
 interface FillOptions {
   readonly sizeBytes: number;
@@ -46,18 +46,18 @@ export async function fillDatabase(target: Target, options: FillOptions): Promis
     const from = (await control.status({}, { signal: options.signal })).header?.revision ?? 0;
     await writeRevisions(target, control, options);
     // Never compact an external cluster's history.
-    if (target.kind !== 'endpoints') await age(control, from, options.signal);
+    if (target.kind !== 'endpoints') await compactOlderHalf(control, from, options.signal);
   } finally {
     control.close();
   }
 }
 
 /** Compacts the older half of the history, as kube-apiserver would. This leaves free pages scattered across the file. */
-async function age(control: ControlClient, from: number, signal: AbortSignal): Promise<void> {
+async function compactOlderHalf(control: ControlClient, from: number, signal: AbortSignal): Promise<void> {
   const to = (await control.status({}, { signal })).header?.revision ?? 0;
   await control.compact(
     { revision: Math.ceil((from + to) / 2), physical: true },
-    { timeoutMs: AGE_TIMEOUT_MS, signal },
+    { timeoutMs: COMPACT_TIMEOUT_MS, signal },
   );
 }
 
@@ -65,9 +65,9 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
   const { sizeBytes, prefix, clock, signal, onProgress } = options;
   const revisions = Math.ceil(sizeBytes / BYTES_PER_REVISION);
   const count = Math.ceil(revisions / REVISIONS_PER_KEY);
-  const space = keyspaceOf({ objects: { pod: { ...POD, count } }, sources: [] }, prefix, 1).of('pod');
+  const space = buildKeyspace({ objects: { pod: { ...POD, count } }, sources: [] }, prefix, 1).of('pod');
   const random = seededRandom(1);
-  const client = connectLoadClient(await connectOptionsOf(target, control), clock);
+  const client = connectLoadClient(await buildConnectOptions(target, control), clock);
   let next = 0;
   let failure: string | undefined;
   const put = (object: number, sequence: number, connection: number): Promise<string | undefined> =>
@@ -117,17 +117,17 @@ export function withCompaction(profile: Profile, sizeBytes: number): Profile {
  * Returns member flags with a quota that fits `sizeBytes` plus the default quota for the workload. Throws UsageError if
  * the given flags set too small a quota. `smaller` tells the user how to ask for less data.
  */
-export function withRoomFor(
+export function withQuotaFor(
   sizeBytes: number,
   flags: readonly string[],
   smaller = 'a smaller --database-size',
 ): readonly string[] {
   if (sizeBytes === 0) return flags;
-  const quotaOf = (of: readonly string[]): number => settingsOf(of, '').quotaBackendBytes!;
-  const raised = [`--quota-backend-bytes=${quotaOf([]) + Math.ceil(2 * sizeBytes)}`, ...flags];
-  if (!isNearQuota(sizeBytes, quotaOf(raised), DEFAULT_THRESHOLDS)) return raised;
+  const quotaFromFlags = (of: readonly string[]): number => parseMemberSettings(of, '').quotaBackendBytes!;
+  const raised = [`--quota-backend-bytes=${quotaFromFlags([]) + Math.ceil(2 * sizeBytes)}`, ...flags];
+  if (!isNearQuota(sizeBytes, quotaFromFlags(raised), DEFAULT_THRESHOLDS)) return raised;
   throw new UsageError(
-    `the database (${formatBytes(sizeBytes)}) would be too close to or over the quota (${formatBytes(quotaOf(raised))}): ` +
+    `the database (${formatBytes(sizeBytes)}) would be too close to or over the quota (${formatBytes(quotaFromFlags(raised))}): ` +
       `use ${smaller} or a larger --quota-backend-bytes`,
   );
 }

@@ -7,7 +7,7 @@ import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import type { Audit } from '../results/run/index.ts';
-import { type FoundKey, KeyAudit, type Keyspace, MOST_VIOLATION_LINES, type ObjectSpace } from '../workload/index.ts';
+import { type FoundKey, KeyAudit, type Keyspace, MAX_VIOLATION_LINES, type ObjectSpace } from '../workload/index.ts';
 import { auditWatches } from './watches.ts';
 import type { Reports } from './generators.ts';
 import { sum } from '../results/stats/index.ts';
@@ -38,7 +38,7 @@ export async function finalAudit({ control, clock, keyspace, loads, watches }: A
     revisionRegressions: sum(loads, (load) => load.regressions),
     watchGaps: watch?.gaps ?? 0,
     watchDisorders: watch?.disorders ?? 0,
-    violations: violations.slice(0, MOST_VIOLATION_LINES),
+    violations: violations.slice(0, MAX_VIOLATION_LINES),
   };
 }
 

@@ -3,9 +3,9 @@ import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
-import { keyspaceOf, type Keyspace, type LedgerReport } from '../workload/index.ts';
+import { buildKeyspace, type Keyspace, type LedgerReport } from '../workload/index.ts';
 import type { ClientKind, ConnectOptions } from './client/index.ts';
-import { caughtUpWatches, planWatches, reportOfWatches } from './watches.ts';
+import { waitForWatches, planWatches, collectWatchReports } from './watches.ts';
 import { Generator } from './worker/generator.ts';
 import type { LoadReport, LoadTaskConfig, RemoteGenerators, WatchReport } from './worker/generator.ts';
 import type { SecondRecord } from './worker/recorder.ts';
@@ -22,7 +22,7 @@ export const CONNECT_DEFAULTS = { connections: 8, timeoutMs: 10_000 };
  * Builds connection options, with an auth token if the target has a user. etcd's simple tokens do not expire while in
  * use.
  */
-export async function connectOptionsOf(
+export async function buildConnectOptions(
   { endpoints, listed, connection: { tls, user } }: Target,
   control: ControlClient,
   client: ClientKind = 'lean',
@@ -31,7 +31,7 @@ export async function connectOptionsOf(
   return { ...CONNECT_DEFAULTS, client, endpoints, ...definedOf({ tls, token, listed }) };
 }
 
-export interface Placement {
+export interface GeneratorPlacement {
   /** Number of generator processes on this host. */
   readonly workers?: number | undefined;
   /** Generators on other hosts, used instead of local ones. */
@@ -55,7 +55,11 @@ export class Generators {
   private readonly watchers: Generator[] = [];
   private prepared: (Load & { keyspace: Keyspace; watchers: Generator[] }) | undefined;
 
-  constructor(clock: Clock, { workers = 1, remote }: Placement = {}, onSecond?: (record: SecondRecord) => void) {
+  constructor(
+    clock: Clock,
+    { workers = 1, remote }: GeneratorPlacement = {},
+    onSecond?: (record: SecondRecord) => void,
+  ) {
     this.clock = clock;
     this.places = remote?.places;
     const length = this.places?.length ?? workers;
@@ -72,7 +76,7 @@ export class Generators {
     const mostInFlight = Math.ceil((load.mostInFlight ?? Infinity) / shards);
     const task = { ...load, kind: 'load', shards, mostInFlight } as const;
     await Promise.all(this.senders.map((one, shard) => one.prepare({ ...task, shard, preloaded })));
-    this.prepared = { ...load, keyspace: keyspaceOf(load.profile, load.prefix, load.seed), watchers: [] };
+    this.prepared = { ...load, keyspace: buildKeyspace(load.profile, load.prefix, load.seed), watchers: [] };
   }
 
   async openWatches(control: ControlClient, version: string): Promise<void> {
@@ -98,7 +102,7 @@ export class Generators {
   /** Collects reports while the workload is running. Their ledgers are empty. */
   async interim(): Promise<Reports> {
     const { keyspace, watchers } = this.prepared!;
-    const [loads, watches] = await Promise.all([this.loadReports(true), reportOfWatches(watchers, true)]);
+    const [loads, watches] = await Promise.all([this.loadReports(true), collectWatchReports(watchers, true)]);
     return { keyspace, loads, watches };
   }
 
@@ -107,7 +111,7 @@ export class Generators {
     const { keyspace, connect, watchers } = this.prepared!;
     const loads = await this.loadReports(false);
     const ledgers = loads.map(({ ledger }) => ledger);
-    const watches = await caughtUpWatches(watchers, ledgers, keyspace, this.clock);
+    const watches = await waitForWatches(watchers, ledgers, keyspace, this.clock);
     for (const watcher of watchers) await watcher.prepare({ kind: 'watch', connect, watches: [], warmupMs: 0 });
     return { keyspace, loads, watches };
   }

@@ -10,14 +10,21 @@
  * acknowledged writes are audited and the keys are deleted. If the load generator was the bottleneck, the run is marked.
  */
 export { assertActionsAllowed } from './actions.ts';
-export { objectiveOf, parseSlo, withObjective } from './objective.ts';
-export { gateProfileNames, loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../profiles/load.ts';
-export { fillDatabase, withCompaction, withRoomFor } from './fill.ts';
+export { findLatencySlo, parseSlo, withSlo } from './objective.ts';
+export {
+  gateProfileNames,
+  loadProfile,
+  loadWhenSet,
+  listProfileErrors,
+  profileNames,
+  profileText,
+} from '../profiles/load.ts';
+export { fillDatabase, withCompaction, withQuotaFor } from './fill.ts';
 export { timeWrites } from './link-writes.ts';
-export { startRestored, timeUpkeep, type Upkeep } from './restored.ts';
+export { startRestored, timeMaintenance, type MaintenanceTimes } from './restored.ts';
 export { SliceLoads } from './slice-loads.ts';
 export {
-  compacts,
+  hasCompaction,
   hasLargePreload,
   mayWrite,
   preloadedBytes,
@@ -27,11 +34,11 @@ export {
   type Slice,
   type Observer,
 } from './slices.ts';
-export { assertEndpointsSafe, holdsKubernetes } from './safety.ts';
+export { assertEndpointsSafe, detectKubernetesData } from './safety.ts';
 export { tryTimeouts } from './try-timeouts.ts';
 export {
   LOAD_PROCESS,
-  startGeneratorHere,
+  startLocalGenerator,
   type FromWorker,
   type GeneratorProcess,
   type RemoteGenerators,
@@ -43,6 +50,6 @@ export type { Progress } from './live.ts';
 export type { RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';
-export { generatorsFor } from './generator-count.ts';
+export { chooseGeneratorCount } from './generator-count.ts';
 export { CONNECT_DEFAULTS } from './generators.ts';
 export type { SecondRecord } from './worker/recorder.ts';

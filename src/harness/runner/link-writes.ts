@@ -6,7 +6,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { median } from '../results/stats/index.ts';
-import { leaderOf } from './actions.ts';
+import { findLeader } from './actions.ts';
 
 /** Assumed: enough samples that the first write, which opens the connection, does not affect the median. */
 const WRITES = 11;
@@ -30,7 +30,7 @@ export function timeWrites(
       }
       return median(timesMs);
     };
-    const leader = target.members.indexOf(await leaderOf(target, control));
+    const leader = target.members.indexOf(await findLeader(target, control));
     return { leaderWriteMs: await medianAt(leader), followerWriteMs: await medianAt(leader === 0 ? 1 : 0) };
   });
   // Ignore errors, because the workload that follows hits the same fault and reports it.

@@ -5,7 +5,7 @@ import { newHistogram } from '../results/histogram.ts';
 import type { LiveFigures, RequestCounts } from '../results/progress.ts';
 import { quantileMs } from '../results/run/buckets.ts';
 import { sum } from '../results/stats/index.ts';
-import { levelsOf, measuredMs, type Profile, timedPhases } from '../workload/index.ts';
+import { buildLevels, measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import { addCounts } from './collect.ts';
 import type { MemberLog } from './metrics/member-log.ts';
 import type { SecondRecord } from './worker/recorder.ts';
@@ -61,10 +61,10 @@ export class LiveWindow {
 
   private takeRequests(untilS: number): RequestCounts {
     const records = this.unreported.splice(0);
-    const ofClosedLoops = closedLoopRequests(this.profile, this.reportedS, untilS);
+    const closedLoopCount = closedLoopRequests(this.profile, this.reportedS, untilS);
     this.reportedS = untilS;
     return {
-      planned: ofClosedLoops === undefined ? undefined : ofClosedLoops + sum(records, ({ due = 0 }) => due),
+      planned: closedLoopCount === undefined ? undefined : closedLoopCount + sum(records, ({ due = 0 }) => due),
       completed: sum(records.flatMap(({ completed }) => Object.values(completed))),
       errors: sum(records, ({ errors }) => errors),
       latencies: records.map(({ measuredResponse, response }) => measuredResponse ?? response),
@@ -74,7 +74,7 @@ export class LiveWindow {
 
 /** Returns how many requests the closed loops' rate limits allow in this interval, or undefined if any loop is unlimited. */
 function closedLoopRequests({ sources, warmup, phases }: Profile, fromS: number, toS: number): number | undefined {
-  const level = levelsOf(warmup, phases).levelAt((1_000 * (fromS + toS)) / 2);
+  const level = buildLevels(warmup, phases).levelAt((1_000 * (fromS + toS)) / 2);
   const ratesPerS = sources.flatMap(({ arrivals, pace }) =>
     arrivals.kind === 'closed' ? (arrivals.rate ?? NaN) * (pace === 'steady' ? 1 : level) : [],
   );

@@ -1,7 +1,7 @@
 /** Parses and applies the latency SLO given with `--slo`. */
 import { UsageError } from '../../common/base/errors.ts';
 import { DURATION_MS, parseQuantity } from '../../common/base/units.ts';
-import { firstResponseLimit, percentileOf, RESPONSE_METRIC } from '../results/run/index.ts';
+import { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from '../results/run/index.ts';
 import type { Profile } from '../workload/index.ts';
 
 export interface Slo {
@@ -14,7 +14,7 @@ export interface Slo {
 /** Parses `p95<50ms`, or k6's `p(95)<50ms`. Throws UsageError. */
 export function parseSlo(text: string): Slo {
   const [, digits = '', limit = ''] = /^p\(?([\d.,]+)\)?\s*<(.*)$/i.exec(text.trim()) ?? [];
-  const percentile = percentileOf(`p${digits.replace(',', '.')}`);
+  const percentile = parsePercentile(`p${digits.replace(',', '.')}`);
   const limitMs = parseQuantity(limit, DURATION_MS, '--slo');
   if (percentile === undefined || limitMs === undefined) {
     throw new UsageError(`--slo: '${text}' is not a valid SLO: use a percentile, < and a duration, such as p99<50ms`);
@@ -23,7 +23,7 @@ export function parseSlo(text: string): Slo {
 }
 
 /** Adds the SLO to the profile's thresholds, replacing any threshold for the same percentile. */
-export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo): Profile {
+export function withSlo(profile: Profile, { text, quantile, limitMs }: Slo): Profile {
   const metric = RESPONSE_METRIC + quantile;
   const others = profile.thresholds.filter((threshold) => threshold.metric !== metric);
   const objective = { metric, comparison: '<', value: limitMs, unit: 'ms', source: `--slo ${text}` } as const;
@@ -31,7 +31,7 @@ export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo
 }
 
 /** Returns the profile's first threshold on a percentile of total latency. */
-export function objectiveOf({ thresholds }: Profile): Slo | undefined {
+export function findLatencySlo({ thresholds }: Profile): Slo | undefined {
   const own = firstResponseLimit(thresholds);
-  return own && { text: `p${percentileOf(own.quantile)}<${own.limitMs}ms`, ...own };
+  return own && { text: `p${parsePercentile(own.quantile)}<${own.limitMs}ms`, ...own };
 }

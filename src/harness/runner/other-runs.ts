@@ -1,34 +1,34 @@
 /** Finds keys that a killed run has left in a cluster. */
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import type { ControlClient, ControlOptions } from '../cluster/control/index.ts';
-import { countOf, type Warning } from '../results/run/index.ts';
+import { pluralize, type Warning } from '../results/run/index.ts';
 import { readStamp } from '../workload/index.ts';
-import { deleteLine } from './safety.ts';
+import { buildDeleteCommand } from './safety.ts';
 
-const MOST_FOLDERS = 10;
+const MAX_RUN_PREFIXES = 10;
 
 /**
  * Warns about keys from other runs, but never deletes them, because those runs may still be active. Only prefixes in
- * the format of `prefixOfRun` count.
+ * the format of `chooseRunPrefix` count.
  */
-export async function keysOfOtherRuns(
+export async function findLeftoverKeys(
   control: ControlClient,
   prefix: ByteString,
   connection: ControlOptions,
 ): Promise<Warning[]> {
   const warnings: Warning[] = [];
   const rangeEnd = prefixEnd(`${prefix}/`);
-  for (let key = `${prefix}/`, i = 0; i < MOST_FOLDERS; i++) {
+  for (let key = `${prefix}/`, i = 0; i < MAX_RUN_PREFIXES; i++) {
     const [first] = (await control.range({ key, rangeEnd, limit: 1 })).kvs;
     if (first === undefined) break;
     const [name = ''] = first.key.slice(prefix.length + 1).split('/');
-    const folder = `${prefix}/${name}/`;
-    key = prefixEnd(folder);
+    const runPrefix = `${prefix}/${name}/`;
+    key = prefixEnd(runPrefix);
     // The user's own keys may have a similar name, but their values lack a generator's stamp.
-    const isOurs = readStamp(first.value) !== undefined || first.key === `${folder}compact_rev_key`;
-    if (!isOurs || !/^[0-9a-f]{8}$/.test(name)) continue;
-    const { count } = await control.range({ key: folder, rangeEnd: key, countOnly: true });
-    const text = `another run has ${countOf(count, 'key')} in this cluster. If that run has ended, delete them with: ${deleteLine(folder, connection)}`;
+    const isFromEtcdmark = readStamp(first.value) !== undefined || first.key === `${runPrefix}compact_rev_key`;
+    if (!isFromEtcdmark || !/^[0-9a-f]{8}$/.test(name)) continue;
+    const { count } = await control.range({ key: runPrefix, rangeEnd: key, countOnly: true });
+    const text = `another run has ${pluralize(count, 'key')} in this cluster. If that run has ended, delete them with: ${buildDeleteCommand(runPrefix, connection)}`;
     warnings.push({ code: 'keys-of-other-run', text });
   }
   return warnings;

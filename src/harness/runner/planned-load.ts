@@ -1,5 +1,5 @@
 /** Computes the planned load: the requests that the generators would have sent with zero latency. */
-import { endOf, type Span } from '../results/merged-series.ts';
+import { spanEndS, type Span } from '../results/merged-series.ts';
 import { sum } from '../results/stats/index.ts';
 import { measuredMs, type Profile } from '../workload/index.ts';
 import type { LoadReport } from './worker/generator.ts';
@@ -21,6 +21,6 @@ export function plannedLoad(loads: readonly LoadReport[], profile: Profile): Pla
   const lastMs = Math.max(...plans.map(({ endMs }) => endMs - profile.warmup));
   return {
     durationS: Math.max(measuredMs(profile), lastMs) / 1_000,
-    requestsIn: (span) => sum(plans, ({ bySecond }) => sum(bySecond.slice(span.t, endOf(span)))),
+    requestsIn: (span) => sum(plans, ({ bySecond }) => sum(bySecond.slice(span.t, spanEndS(span)))),
   };
 }

@@ -8,7 +8,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { connectLoadClient, type LoadError } from './client/index.ts';
-import { connectOptionsOf } from './generators.ts';
+import { buildConnectOptions } from './generators.ts';
 
 /** Whether every endpoint supports RangeStream. Throws OperationError for any status other than OK and Unimplemented. */
 export async function supportsRangeStream(
@@ -17,7 +17,7 @@ export async function supportsRangeStream(
   key: ByteString,
   clock: Clock,
 ): Promise<boolean> {
-  const options = await connectOptionsOf(target, control);
+  const options = await buildConnectOptions(target, control);
   for (const endpoint of target.endpoints) {
     const client = connectLoadClient({ ...options, endpoints: [endpoint], connections: 1 }, clock);
     const error = await new Promise<LoadError | undefined>((answered) => {

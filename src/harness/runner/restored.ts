@@ -2,7 +2,7 @@
 import { prefixEnd } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
-import { settle, type Backup } from '../backup/for-load.ts';
+import { prepareRestoredCluster, type Backup } from '../backup/for-workload.ts';
 import { startFromBackup } from '../backup/start.ts';
 import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { fullVolume, type ListedRange, type StartedSpec, type Target } from '../cluster/index.ts';
@@ -12,7 +12,7 @@ import { sum } from '../results/stats/index.ts';
 import type { Profile } from '../workload/index.ts';
 import { compactHistory } from './safety.ts';
 
-export type Upkeep = Omit<Snapshot, 'listedObjects'>;
+export type MaintenanceTimes = Omit<Snapshot, 'listedObjects'>;
 
 interface Timing {
   readonly clock: Clock;
@@ -26,7 +26,11 @@ const CALL_TIMEOUT_MS = 1_800_000;
  * Times restore, start, compaction and defragmentation on one member with its own copy. In production each member has
  * its own disk, and the workload needs the backup unmodified.
  */
-export async function timeUpkeep(spec: StartedSpec, backup: Backup, { clock, signal }: Timing): Promise<Upkeep> {
+export async function timeMaintenance(
+  spec: StartedSpec,
+  backup: Backup,
+  { clock, signal }: Timing,
+): Promise<MaintenanceTimes> {
   let sinceMs = clock.nowMs();
   const lapS = (): number => {
     const fromMs = sinceMs;
@@ -39,12 +43,12 @@ export async function timeUpkeep(spec: StartedSpec, backup: Backup, { clock, sig
   const onRestored = (): void => void (restoreS = lapS());
   const target = await startFromBackup(alone, backup, { clock, signal, allowsNoSpace: true, onRestored });
   const startS = lapS();
-  const upkeep = await withSettled(target, backup, signal, async (control) => {
-    const patient = { timeoutMs: CALL_TIMEOUT_MS, signal };
+  const upkeep = await withSettledMembers(target, backup, signal, async (control) => {
+    const callOptions = { timeoutMs: CALL_TIMEOUT_MS, signal };
     lapS();
-    await compactHistory(control, patient);
+    await compactHistory(control, callOptions);
     const compactS = lapS();
-    await control.defragment({}, patient);
+    await control.defragment({}, callOptions);
     return { compactS, defragmentS: lapS(), defragmentedBytes: (await control.status({})).dbSize };
   });
   await target.stop();
@@ -53,7 +57,7 @@ export async function timeUpkeep(spec: StartedSpec, backup: Backup, { clock, sig
 }
 
 interface RestoredOptions extends Timing {
-  readonly upkeep: Upkeep;
+  readonly upkeep: MaintenanceTimes;
   readonly profiles: readonly Profile[];
   /** Limits each list to the first objects of its resource type, so that a large backup does not make it slower. */
   readonly isSampled?: boolean;
@@ -63,13 +67,13 @@ interface RestoredOptions extends Timing {
 export async function startRestored(spec: StartedSpec, backup: Backup, options: RestoredOptions): Promise<Target> {
   const { clock, signal, upkeep } = options;
   const target = await startFromBackup(spec, backup, { clock, signal, allowsNoSpace: true });
-  const found = await withSettled(target, backup, signal, (control) => listedRanges(control, options));
+  const found = await withSettledMembers(target, backup, signal, (control) => listedRanges(control, options));
   const listedObjects = sum([...new Map(found.map(({ key, count }) => [key, count])).values()]);
   return { ...target, listed: found, snapshot: { ...upkeep, listedObjects } };
 }
 
 /** Calls `use` once the restored members have settled. Stops the members if anything fails. */
-async function withSettled<T>(
+async function withSettledMembers<T>(
   target: Target,
   backup: Backup,
   signal: AbortSignal,
@@ -79,7 +83,7 @@ async function withSettled<T>(
   const connection = { ...target.connection, timeoutMs: 60_000, dialTimeoutMs: 30_000 };
   try {
     return await withControl(connection, async (control) => {
-      await settle(control, backup, signal);
+      await prepareRestoredCluster(control, backup, signal);
       return use(control);
     });
   } catch (error) {
@@ -93,10 +97,10 @@ async function withSettled<T>(
 /** Objects per sampled list. Source: the gate/reads profile lists the same number. */
 const SAMPLED_OBJECTS = 2_000;
 /** The key prefix that workloads write under, unless --prefix is set. */
-const OF_LOADS = '/etcdmark/';
+const WORKLOAD_PREFIX = '/etcdmark/';
 
 type Range = Pick<ListedRange, 'key' | 'rangeEnd'>;
-type Counted = Range & { readonly count: number };
+type CountedRange = Range & { readonly count: number };
 
 /**
  * Finds the key ranges to list. Resource types that the backup lacks are omitted. Non-Kubernetes keys have no resource
@@ -105,7 +109,7 @@ type Counted = Range & { readonly count: number };
 async function listedRanges(
   control: ControlClient,
   { profiles, isSampled = false }: RestoredOptions,
-): Promise<(ListedRange & Counted)[]> {
+): Promise<(ListedRange & CountedRange)[]> {
   const kinds = profiles.flatMap(({ sources, objects }) =>
     sources.flatMap((one) =>
       one.model === 'list' || one.model === 'list-keys' || one.model === 'count' ? objects[one.object]! : [],
@@ -113,31 +117,31 @@ async function listedRanges(
   );
   if (kinds.length === 0) return [];
   const { prefix } = await findKubernetesPrefix(control);
-  const rangesOf = (resource: string): Range[] =>
+  const candidateRanges = (resource: string): Range[] =>
     prefix === undefined
       ? [
-          { key: '\0', rangeEnd: OF_LOADS },
-          { key: prefixEnd(OF_LOADS), rangeEnd: '\0' },
+          { key: '\0', rangeEnd: WORKLOAD_PREFIX },
+          { key: prefixEnd(WORKLOAD_PREFIX), rangeEnd: '\0' },
         ]
       : objectRoots(prefix).map((root) => ({ key: `${root}${resource}/`, rangeEnd: prefixEnd(`${root}${resource}/`) }));
-  const listed: (ListedRange & Counted)[] = [];
+  const listed: (ListedRange & CountedRange)[] = [];
   for (const [resource, { preload }] of new Map(kinds.map((kind) => [kind.resource, kind]))) {
-    const whole = await largestOf(control, rangesOf(resource));
+    const whole = await findLargestRange(control, candidateRanges(resource));
     if (whole.count === 0) continue;
-    const range = isSampled || prefix === undefined ? await sampleOf(control, whole) : whole;
+    const range = isSampled || prefix === undefined ? await sampleRange(control, whole) : whole;
     listed.push({ resource, ...range, withCreated: preload === 0 });
   }
   return listed;
 }
 
-async function largestOf(control: ControlClient, ranges: readonly Range[]): Promise<Counted> {
+async function findLargestRange(control: ControlClient, ranges: readonly Range[]): Promise<CountedRange> {
   const counted = await Promise.all(
     ranges.map(async (range) => ({ ...range, count: (await control.range({ ...range, countOnly: true })).count })),
   );
   return counted.reduce((a, b) => (b.count > a.count ? b : a));
 }
 
-async function sampleOf(control: ControlClient, { key, rangeEnd, count }: Counted): Promise<Counted> {
+async function sampleRange(control: ControlClient, { key, rangeEnd, count }: CountedRange): Promise<CountedRange> {
   if (count <= SAMPLED_OBJECTS) return { key, rangeEnd, count };
   const { kvs } = await control.range({ key, rangeEnd, keysOnly: true, limit: SAMPLED_OBJECTS });
   return { key, rangeEnd: `${kvs.at(-1)!.key}\0`, count: kvs.length };

@@ -14,21 +14,27 @@ import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
 import { everySecond } from './every-second.ts';
 import { finalAudit } from './final-audit.ts';
-import { generatorsFor } from './generator-count.ts';
-import { connectOptionsOf, Generators, type Placement, type Reports, START_AFTER_MS } from './generators.ts';
+import { chooseGeneratorCount } from './generator-count.ts';
+import {
+  buildConnectOptions,
+  Generators,
+  type GeneratorPlacement,
+  type Reports,
+  START_AFTER_MS,
+} from './generators.ts';
 import { LiveWindow, type Progress, recentWalFsync } from './live.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
-import { keysOfOtherRuns } from './other-runs.ts';
+import { findLeftoverKeys } from './other-runs.ts';
 import { RunSeries } from './run-series.ts';
-import { ClusterMonitor, assertSafe, cleanUp, prefixOfRun } from './safety.ts';
-import { INTERRUPTED, type RunParts, summarize, type Measured } from './summarize.ts';
+import { ClusterMonitor, assertSafe, cleanUp, chooseRunPrefix } from './safety.ts';
+import { INTERRUPTED, type RunParts, summarize, type RunMeasurements } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 
 const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
 /** Grace period for operations still in flight at the end of the profile, such as a pod's lifecycle. Source: assumed. */
 const TAIL_MS = 60_000;
 /** Open-loop arrivals are skipped beyond this many in flight. Source: assumed; at 10,000/s the server has then stalled for 4 s. */
-const MOST_IN_FLIGHT = 40_000;
+const MAX_IN_FLIGHT = 40_000;
 
 /** Time from the start command to the start of the profile, for remote generators. Source: assumed. */
 const REMOTE_START_AFTER_MS = 1_000;
@@ -36,7 +42,7 @@ const REMOTE_START_AFTER_MS = 1_000;
 /** Assumed: the generators report each second within this time after it ends. */
 const REPORT_DELAY_MS = 150;
 
-export interface RunProfileOptions extends Placement {
+export interface RunProfileOptions extends GeneratorPlacement {
   /** The profile with its includes resolved, as `loadProfile` returns it. */
   readonly profile: Profile;
   readonly target: Target;
@@ -88,7 +94,7 @@ class ProfileRun {
   private readonly live: LiveWindow;
   private onPartial: OnPartial | undefined;
   private partials = 0;
-  private handingOver: Promise<void> | undefined;
+  private pendingPartial: Promise<void> | undefined;
   /** Undefined until the run can have written keys. */
   private generators: Generators | undefined;
   private sampler: Sampler | undefined;
@@ -102,7 +108,7 @@ class ProfileRun {
     this.options = options;
     this.profile = profile;
     this.control = control;
-    this.prefix = prefixOfRun(options.prefix ?? DEFAULT_PREFIX, options.target);
+    this.prefix = chooseRunPrefix(options.prefix ?? DEFAULT_PREFIX, options.target);
   }
 
   async measure(): Promise<RunParts> {
@@ -112,7 +118,7 @@ class ProfileRun {
     await assertSafe(this.control, target, this.options.allowKubernetes ?? false);
     const others =
       target.kind === 'endpoints'
-        ? await keysOfOtherRuns(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection)
+        ? await findLeftoverKeys(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection)
         : [];
     const generators = await this.prepare();
     const status = this.profile.actions.length > 0 ? await this.control.status({}) : undefined;
@@ -130,29 +136,29 @@ class ProfileRun {
   private async stopSampling(): Promise<void> {
     this.onPartial = undefined;
     await this.sampler?.stop();
-    await this.handingOver;
+    await this.pendingPartial;
   }
 
   /**
    * Emits a partial result if one is due. Called right after a metrics round, so that this work does not make the
    * members look slow.
    */
-  private handOverIfDue(startMs: number): void {
+  private emitPartialIfDue(startMs: number): void {
     const elapsedMs = this.options.clock.nowMs() - startMs;
     const due = Math.floor(elapsedMs / PARTIAL_EVERY_MS);
     const { onPartial } = this;
-    if (onPartial === undefined || due <= this.partials || this.handingOver !== undefined) return;
+    if (onPartial === undefined || due <= this.partials || this.pendingPartial !== undefined) return;
     this.partials = due;
-    this.handingOver = this.generators!.interim()
+    this.pendingPartial = this.generators!.interim()
       .then((reports) =>
         onPartial(this.summary({ ...reports, audit: undefined, startMs, elapsedMs, isUnfinished: true })),
       )
       .catch((error: unknown) => this.stopEarly(errorMessage(error)))
-      .finally(() => (this.handingOver = undefined));
+      .finally(() => (this.pendingPartial = undefined));
   }
 
   private summary(
-    reported: Pick<Measured, 'loads' | 'watches' | 'audit' | 'elapsedMs' | 'isUnfinished'> & { startMs: number },
+    reported: Pick<RunMeasurements, 'loads' | 'watches' | 'audit' | 'elapsedMs' | 'isUnfinished'> & { startMs: number },
   ): RunParts {
     const { clock } = this.options;
     return summarize({
@@ -179,11 +185,11 @@ class ProfileRun {
   private async prepare(): Promise<Generators> {
     const { options, control, profile, prefix } = this;
     const { target, seed, clock, client } = options;
-    const connect = { ...(await connectOptionsOf(target, control, client)), streamsLists: true };
+    const connect = { ...(await buildConnectOptions(target, control, client)), streamsLists: true };
     const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
-    const { remote, workers = remote ? undefined : generatorsFor([profile]) } = options;
+    const { remote, workers = remote ? undefined : chooseGeneratorCount([profile]) } = options;
     this.generators = new Generators(clock, { workers, remote }, (record) => this.onSecond(record));
-    await this.generators.prepareLoad({ connect, profile, seed, prefix, mayCompact, mostInFlight: MOST_IN_FLIGHT });
+    await this.generators.prepareLoad({ connect, profile, seed, prefix, mayCompact, mostInFlight: MAX_IN_FLIGHT });
     await this.generators.openWatches(control, target.version);
     return this.generators;
   }
@@ -205,7 +211,7 @@ class ProfileRun {
       clock,
       startMs,
       onRound: (latest) => {
-        this.handOverIfDue(startMs);
+        this.emitPartialIfDue(startMs);
         if (monitor) return monitor.onRound(latest, clock.nowMs());
         const failure = target.failure();
         if (failure !== undefined) this.stopEarly(failure);

@@ -4,10 +4,10 @@ import { combineLatencies } from '../results/histogram.ts';
 import { MergedSeries } from '../results/merged-series.ts';
 import type { Run, SeriesPoint } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { latencyOfCounts, sumByName } from './collect.ts';
+import { latencyFromCounts, sumByName } from './collect.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 
-const MOST_STALLS = 50;
+const MAX_STALLS = 50;
 /** How long a point waits for late generator reports. Later reports still count, but are more expensive to merge. */
 const LATE_S = 3;
 
@@ -29,11 +29,11 @@ export class RunSeries {
     const { second, response } = record;
     this.noteStall(second, (response.at(-2) ?? 0) / 1_000);
     this.endS = Math.max(this.endS, second + 1);
-    if (second < this.mergedUntilS) this.merged.add(this.pointOf([record], second, second + 1));
+    if (second < this.mergedUntilS) this.merged.add(this.buildPoint([record], second, second + 1));
     else this.recent.push(record);
     while (this.merged.endFor(this.mergedUntilS) + LATE_S < this.endS) {
       const untilS = this.merged.endFor(this.mergedUntilS);
-      this.merged.add(this.pointOf(this.recent, this.mergedUntilS, untilS));
+      this.merged.add(this.buildPoint(this.recent, this.mergedUntilS, untilS));
       this.recent = this.recent.filter((one) => one.second >= untilS);
       this.mergedUntilS = untilS;
     }
@@ -43,7 +43,7 @@ export class RunSeries {
   points(): SeriesPoint[] {
     const points = [...this.merged.points];
     for (let t = this.mergedUntilS; t < this.endS; t = this.merged.endFor(t)) {
-      points.push(this.pointOf(this.recent, t, Math.min(this.merged.endFor(t), this.endS)));
+      points.push(this.buildPoint(this.recent, t, Math.min(this.merged.endFor(t), this.endS)));
     }
     return points;
   }
@@ -60,17 +60,17 @@ export class RunSeries {
     if (this.longest.some((one) => one.atS === atS && one.durationMs >= durationMs)) return;
     this.longest = [...this.longest.filter((one) => one.atS !== atS), { atS, durationMs }]
       .sort((a, b) => b.durationMs - a.durationMs)
-      .slice(0, MOST_STALLS);
+      .slice(0, MAX_STALLS);
   }
 
-  private pointOf(records: readonly SecondRecord[], t: number, untilS: number): SeriesPoint {
+  private buildPoint(records: readonly SecondRecord[], t: number, untilS: number): SeriesPoint {
     const parts = records.filter(({ second }) => second >= t && second < untilS);
     return {
       t,
       ...(untilS - t > 1 && { spanS: untilS - t }),
-      ...countsOf(parts),
-      responseMs: latencyOfCounts(parts.map((part) => part.response)),
-      serviceMs: latencyOfCounts(parts.map((part) => part.service)),
+      ...sumCounts(parts),
+      responseMs: latencyFromCounts(parts.map((part) => part.response)),
+      serviceMs: latencyFromCounts(parts.map((part) => part.service)),
       ...(untilS <= this.warmupS && { warmup: true }),
     };
   }
@@ -79,16 +79,16 @@ export class RunSeries {
 function combinePoints(...parts: [SeriesPoint, SeriesPoint]): SeriesPoint {
   return {
     t: parts[0].t,
-    ...countsOf(parts),
+    ...sumCounts(parts),
     responseMs: combineLatencies(parts.map((part) => part.responseMs)),
     serviceMs: combineLatencies(parts.flatMap((part) => part.serviceMs ?? [])),
     ...(parts.every((part) => part.warmup === true) && { warmup: true }),
   };
 }
 
-type Counted = Pick<SeriesPoint, 'completed' | 'errors' | 'skipped'>;
+type PointCounts = Pick<SeriesPoint, 'completed' | 'errors' | 'skipped'>;
 
-function countsOf(parts: readonly Counted[]): Counted {
+function sumCounts(parts: readonly PointCounts[]): PointCounts {
   return {
     completed: sumByName(parts.map((part) => part.completed)),
     errors: sum(parts.map((part) => part.errors)),

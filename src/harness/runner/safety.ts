@@ -11,22 +11,22 @@ import {
   type CallOptions,
   type ControlClient,
   type ControlOptions,
-  unlessCompacted,
+  ignoreCompacted,
   withControl,
 } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
-import { alarmsIn, urlOf } from '../cluster/members.ts';
-import { withoutCache } from '../cluster/stand-in.ts';
+import { parseAlarms, endpointToUrl } from '../cluster/members.ts';
+import { withoutCache } from '../cluster/non-members.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
-import { countOf, type Warning } from '../results/run/index.ts';
+import { pluralize, type Warning } from '../results/run/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 
 /**
  * Returns the key prefix of a run. The prefix is unique on an external cluster or a backup, so that the cleanup and the
  * audit see only the run's own keys, and concurrent runs do not collide.
  */
-export function prefixOfRun(prefix: ByteString, { kind, snapshot }: Pick<Target, 'kind' | 'snapshot'>): ByteString {
+export function chooseRunPrefix(prefix: ByteString, { kind, snapshot }: Pick<Target, 'kind' | 'snapshot'>): ByteString {
   return kind === 'endpoints' || snapshot !== undefined ? `${prefix}/${randomUUID().slice(0, 8)}` : prefix;
 }
 
@@ -36,7 +36,7 @@ export async function assertEndpointsSafe(connection: ControlOptions, allowKuber
 }
 
 /** Whether the cluster stores Kubernetes data. Returns false if that cannot be determined. */
-export async function holdsKubernetes(connection: ControlOptions): Promise<boolean> {
+export async function detectKubernetesData(connection: ControlOptions): Promise<boolean> {
   const found = await withControl(connection, (control) =>
     findKubernetesPrefix(withoutCache(control), connection.keyPrefix),
   ).catch(() => undefined);
@@ -72,7 +72,7 @@ async function assertNoKubernetes(control: ControlClient, given: string | undefi
   let count = 0;
   for (const key of roots) count += (await control.range({ key, rangeEnd: prefixEnd(key), countOnly: true })).count;
   throw new UsageError(
-    `this cluster holds ${countOf(count, 'Kubernetes key')} under ${roots.join(' and ')}, and the workload would slow Kubernetes down: add --allow-kubernetes to run anyway`,
+    `this cluster holds ${pluralize(count, 'Kubernetes key')} under ${roots.join(' and ')}, and the workload would slow Kubernetes down: add --allow-kubernetes to run anyway`,
   );
 }
 
@@ -88,8 +88,8 @@ export class ClusterMonitor {
   private readonly onStopReason: (reason: string) => void;
   private first: readonly Reading[] | undefined;
   private firstLeader: bigint | undefined;
-  private answeredMs = -Infinity;
-  private isAsking = false;
+  private lastResponseMs = -Infinity;
+  private isPolling = false;
 
   constructor(control: StatusSource, onStopReason: (reason: string) => void) {
     this.control = control;
@@ -98,10 +98,10 @@ export class ClusterMonitor {
 
   /** Takes the latest reading of every member. Later rounds are compared with the first. */
   onRound(latest: readonly Reading[], nowMs: number): void {
-    if (this.first === undefined && latest.length === 0) this.answeredMs = nowMs;
+    if (this.first === undefined && latest.length === 0) this.lastResponseMs = nowMs;
     this.first ??= latest;
-    this.answeredMs = Math.max(this.answeredMs, ...latest.map(({ atMs }) => atMs));
-    const reason = stopReason(this.first, latest) ?? silenceOf(nowMs - this.answeredMs);
+    this.lastResponseMs = Math.max(this.lastResponseMs, ...latest.map(({ atMs }) => atMs));
+    const reason = stopReason(this.first, latest) ?? unresponsiveReason(nowMs - this.lastResponseMs);
     if (reason !== undefined) this.onStopReason(reason);
     void this.checkStatus(latest.length > 0, nowMs);
   }
@@ -111,14 +111,14 @@ export class ClusterMonitor {
    * fallback for missing metrics.
    */
   private async checkStatus(hasMetrics: boolean, nowMs: number): Promise<void> {
-    if (this.isAsking) return;
-    this.isAsking = true;
+    if (this.isPolling) return;
+    this.isPolling = true;
     try {
       const { errors, leader, dbSize, dbSizeQuota } = await this.control.status({});
-      const [alarm] = alarmsIn(errors).alarms;
+      const [alarm] = parseAlarms(errors).alarms;
       if (alarm !== undefined) this.onStopReason(`the cluster raised a ${alarm} alarm`);
       if (hasMetrics) return;
-      this.answeredMs = nowMs;
+      this.lastResponseMs = nowMs;
       this.firstLeader ??= leader;
       const asReading = (values: Reading['values']): Reading[] => [{ member: 'the cluster', atMs: nowMs, values }];
       const reason = stopReason(
@@ -134,9 +134,9 @@ export class ClusterMonitor {
       );
       if (reason !== undefined) this.onStopReason(reason);
     } catch {
-      // Ignore single failures. The run stops if no member responds for `SILENT_MS`.
+      // Ignore single failures. The run stops if no member responds for `MAX_UNRESPONSIVE_MS`.
     } finally {
-      this.isAsking = false;
+      this.isPolling = false;
     }
   }
 }
@@ -162,10 +162,10 @@ export function stopReason(
 }
 
 /** A run stops if no member responds for this long. Source: assumed, etcd's request timeout. */
-const SILENT_MS = 5_000;
+const MAX_UNRESPONSIVE_MS = 5_000;
 
-function silenceOf(silentMs: number): string | undefined {
-  return silentMs < SILENT_MS ? undefined : `no member has responded for ${Math.round(silentMs / 1_000)} s`;
+function unresponsiveReason(silentMs: number): string | undefined {
+  return silentMs < MAX_UNRESPONSIVE_MS ? undefined : `no member has responded for ${Math.round(silentMs / 1_000)} s`;
 }
 
 /** Deleting a hundred thousand keys at once would hold a server's write lock for seconds. */
@@ -183,7 +183,7 @@ export async function cleanUp(
   } catch (error) {
     const text =
       `cleanup failed (${errorMessage(error)}), so keys may remain under ${prefix}/. ` +
-      `Delete them with: ${deleteLine(`${prefix}/`, connection)}`;
+      `Delete them with: ${buildDeleteCommand(`${prefix}/`, connection)}`;
     return { code: 'keys-left', text };
   }
 }
@@ -192,9 +192,9 @@ export async function cleanUp(
  * Builds an etcdctl command that deletes a prefix. The endpoints are explicit, because the shell's environment may
  * point to another cluster.
  */
-export function deleteLine(folder: ByteString, { endpoints, tls }: ControlOptions): string {
-  const urls = endpoints.map((one) => urlOf(typeof one === 'string' ? one : one.text, tls !== undefined));
-  return `etcdctl del --prefix ${shellWord(folder)} --endpoints=${shellWord(urls.join(','))}`;
+export function buildDeleteCommand(prefixToDelete: ByteString, { endpoints, tls }: ControlOptions): string {
+  const urls = endpoints.map((one) => endpointToUrl(typeof one === 'string' ? one : one.text, tls !== undefined));
+  return `etcdctl del --prefix ${shellWord(prefixToDelete)} --endpoints=${shellWord(urls.join(','))}`;
 }
 
 async function removeKeys(control: ControlClient, prefix: ByteString): Promise<void> {
@@ -223,6 +223,6 @@ export async function compactHistory(control: ControlClient, options?: CallOptio
   const revision = (await control.status({})).header?.revision ?? 0;
   await control
     .compact({ revision, physical: true }, { timeoutMs: COMPACTION_TIMEOUT_MS, ...options })
-    .catch(unlessCompacted);
+    .catch(ignoreCompacted);
   return revision;
 }

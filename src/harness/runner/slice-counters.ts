@@ -1,14 +1,14 @@
 /** Measures the resource usage of a target's members during a slice. */
 import { mapDefined } from '../../common/base/defined.ts';
 import { httpGet, type Target } from '../cluster/index.ts';
-import { changeBetween, readingOf, type Change, type Reading } from '../cluster/metrics/readings.ts';
-import { parseMetrics, sumOf } from '../cluster/metrics/text.ts';
+import { changeBetween, parseReading, type Change, type Reading } from '../cluster/metrics/readings.ts';
+import { parseMetrics, sumMetric } from '../cluster/metrics/text.ts';
 import { hostTree } from '../host/index.ts';
-import { familyCounters, processGrowth, type ProcessCounters } from '../host/processes.ts';
+import { processTreeCounters, processCounterIncrease, type ProcessCounters } from '../host/processes.ts';
 import { sumIfKnown } from '../results/stats/index.ts';
 
 /** Resource usage of all members of a target. A field is undefined if the target does not report it. */
-export interface ServerUse {
+export interface ServerUsage {
   readonly cpuMs: number | undefined;
   /** Number of WAL fsyncs. */
   readonly walSyncs: number | undefined;
@@ -48,17 +48,17 @@ type HeapCounters = Partial<Record<keyof typeof HEAP_COUNTERS, number>>;
 
 function heapCounters(text: string): HeapCounters {
   const metrics = parseMetrics(text.match(/^go_memstats_.*/gm)?.join('\n') ?? '');
-  return mapDefined(HEAP_COUNTERS, (name) => sumOf(metrics, name));
+  return mapDefined(HEAP_COUNTERS, (name) => sumMetric(metrics, name));
 }
 
-function minus(counters: HeapCounters, other: HeapCounters): HeapCounters {
+function subtractCounters(counters: HeapCounters, other: HeapCounters): HeapCounters {
   return mapDefined(counters, (value, name) => (other[name] === undefined ? undefined : value - other[name]));
 }
 
-export function countersOf({ kind, members, connection }: Target, moment: Moment): Promise<MemberCounters[]> {
+export function readMemberCounters({ kind, members, connection }: Target, moment: Moment): Promise<MemberCounters[]> {
   return Promise.all(
     members.map(async ({ name, pid, metricsUrl }) => {
-      const readProcess = (): ProcessCounters => (pid === undefined ? {} : familyCounters(hostTree(), pid));
+      const readProcess = (): ProcessCounters => (pid === undefined ? {} : processTreeCounters(hostTree(), pid));
       const scrape = (): Promise<string> =>
         httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection.tls).then(
           ({ body }) => body,
@@ -74,20 +74,20 @@ export function countersOf({ kind, members, connection }: Target, moment: Moment
       let heap = heapCounters(text);
       if (moment === 'after the load' && heap.allocations !== undefined) {
         // A scrape also allocates as much as dozens of requests. Measure that with a second scrape, and subtract it.
-        const ofOneScrape = minus(heapCounters(await scrape()), heap);
-        heap = minus(heap, ofOneScrape);
+        const scrapeOverhead = subtractCounters(heapCounters(await scrape()), heap);
+        heap = subtractCounters(heap, scrapeOverhead);
       }
-      return { reading: readingOf(name, 0, text), kernel: early ?? readProcess(), heap };
+      return { reading: parseReading(name, 0, text), kernel: early ?? readProcess(), heap };
     }),
   );
 }
 
-export function useBetween(before: readonly MemberCounters[], after: readonly MemberCounters[]): ServerUse {
+export function usageBetween(before: readonly MemberCounters[], after: readonly MemberCounters[]): ServerUsage {
   const members = after.map(({ reading, kernel, heap }, i) => ({
     name: reading.member,
     ...changeBetween(before[i]!.reading, reading),
-    kernel: processGrowth(before[i]!.kernel, kernel),
-    heap: minus(heap, before[i]!.heap),
+    kernel: processCounterIncrease(before[i]!.kernel, kernel),
+    heap: subtractCounters(heap, before[i]!.heap),
   }));
   // A restarted member has lost part of its counts.
   const sum = (pick: (member: (typeof members)[number]) => number | undefined): number | undefined =>

@@ -4,7 +4,7 @@ import { backgroundTimers } from '../../common/platform/clock.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import type { LedgerReport, Profile } from '../workload/index.ts';
-import { connectOptionsOf, Generators } from './generators.ts';
+import { buildConnectOptions, Generators } from './generators.ts';
 
 /** The location of a slice's keys. */
 export interface SliceKeys {
@@ -34,7 +34,7 @@ export class SliceLoads extends Generators {
     { prefix, preloaded }: SliceKeys,
     streamsLists = false,
   ): Promise<void> {
-    const connect = { ...(await connectOptionsOf(target, control)), streamsLists };
+    const connect = { ...(await buildConnectOptions(target, control)), streamsLists };
     await this.prepareLoad({ connect, profile, seed: KEY_SEED, planSeed, prefix }, preloaded);
     await this.openWatches(control, target.version);
   }

@@ -25,27 +25,29 @@ export interface SliceRequests {
   readonly deliveryMs: TimesMs;
 }
 
-export function requestsOf({ loads, watches }: Reports, hasWarmup: boolean): SliceRequests {
+export function aggregateSliceRequests({ loads, watches }: Reports, hasWarmup: boolean): SliceRequests {
   const records = loads.flatMap(({ classes }) => classes).filter(({ phase }) => !hasWarmup || phase > 0);
   const kinds = [...new Set(records.map((record) => record.class))].sort();
   return {
-    operations: Object.fromEntries(kinds.map((kind) => [kind, sumOf(records.filter((each) => each.class === kind))])),
-    total: sumOf(records),
-    deliveryMs: timesOf(watches === undefined ? [] : [watches.delivery]),
+    operations: Object.fromEntries(
+      kinds.map((kind) => [kind, aggregateRecords(records.filter((each) => each.class === kind))]),
+    ),
+    total: aggregateRecords(records),
+    deliveryMs: summarizeLatencies(watches === undefined ? [] : [watches.delivery]),
   };
 }
 
-function sumOf(records: readonly ClassRecord[]): Requests {
+function aggregateRecords(records: readonly ClassRecord[]): Requests {
   return {
     scheduled: sum(records, ({ scheduled }) => scheduled),
     completed: sum(records, ({ completed }) => completed),
     errorCodes: [...new Set(records.flatMap(({ errorsByCode }) => Object.keys(errorsByCode)))],
-    responseMs: timesOf(records.map(({ response }) => response)),
-    serviceMs: timesOf(records.map(({ service }) => service)),
+    responseMs: summarizeLatencies(records.map(({ response }) => response)),
+    serviceMs: summarizeLatencies(records.map(({ service }) => service)),
   };
 }
 
-function timesOf(parts: readonly SparseCounts[]): TimesMs {
+function summarizeLatencies(parts: readonly SparseCounts[]): TimesMs {
   const timesMs: number[] = [];
   for (const counts of parts) {
     for (let i = 0; i < counts.length; i += 2)

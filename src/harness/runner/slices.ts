@@ -12,15 +12,15 @@ import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { formatBytes } from '../results/run/index.ts';
 import { dryRun, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { leaderOf } from './actions.ts';
+import { findLeader } from './actions.ts';
 import { fillDatabase } from './fill.ts';
 import { finalAudit } from './final-audit.ts';
 import type { Reports } from './generators.ts';
 import { supportsRangeStream } from './range-stream-support.ts';
-import { assertSafe, cleanUp, compactHistory, prefixOfRun } from './safety.ts';
-import { countersOf, METRICS_TIMEOUT_MS, useBetween, type ServerUse } from './slice-counters.ts';
+import { assertSafe, cleanUp, compactHistory, chooseRunPrefix } from './safety.ts';
+import { readMemberCounters, METRICS_TIMEOUT_MS, usageBetween, type ServerUsage } from './slice-counters.ts';
 import type { SliceKeys, SliceLoads } from './slice-loads.ts';
-import { requestsOf, type SliceRequests } from './slice-requests.ts';
+import { aggregateSliceRequests, type SliceRequests } from './slice-requests.ts';
 import { timeWatchProgress } from './watch-progress.ts';
 import { auditWatches } from './watches.ts';
 
@@ -28,7 +28,7 @@ export interface Slice extends SliceRequests {
   /** The planned duration. */
   readonly durationMs: number;
   /** The members' resource usage over `tookMs`. */
-  readonly use: ServerUse;
+  readonly use: ServerUsage;
   readonly tookMs: number;
   readonly compactionMs: number | undefined;
   /** Consistency violations that the audit found. */
@@ -48,18 +48,18 @@ export class TargetFailure extends OperationError {}
 /** Time for the start command to reach every generator. Shorter than for a run, because a gate has many slices. */
 export const SLICE_START_AFTER_MS = 50;
 /** Assumed: with etcd's default timeouts an election takes one to two seconds. */
-const LONGEST_FAILOVER_MS = 30_000;
+const MAX_FAILOVER_MS = 30_000;
 const LEADER_POLL_MS = 10;
 /** A larger preload takes too long to write and read back for every slice. Source: assumed. */
 const SMALL_PRELOAD_OBJECTS = 1_000;
 /** Assumed: a minimum duration, so that there are requests to compare even if the compaction finishes immediately. */
-const LEAST_COMPACTION_LOAD_MS = 100;
+const MIN_COMPACTION_LOAD_MS = 100;
 
 export function hasLargePreload(profile: Profile): boolean {
   return preloadedObjects(profile) > SMALL_PRELOAD_OBJECTS;
 }
 
-export function compacts({ actions }: Profile): boolean {
+export function hasCompaction({ actions }: Profile): boolean {
   return actions.some((action) => action.do === 'compact');
 }
 
@@ -92,7 +92,7 @@ export class SliceTarget {
     const control = connectControl(target.connection);
     try {
       await assertSafe(control, target, allowKubernetes);
-      return new SliceTarget(target, control, prefixOfRun(prefix, target));
+      return new SliceTarget(target, control, chooseRunPrefix(prefix, target));
     } catch (error) {
       control.close();
       throw error;
@@ -117,10 +117,10 @@ export class SliceTarget {
     }
     const isRestored = target.snapshot !== undefined;
     const sizeBytes = state === 'filled' || isRestored ? 0 : databaseBytes;
-    const missing = withOwnObjects(profiles).filter(
+    const missing = uniqueByObjects(profiles).filter(
       (profile) => hasLargePreload(profile) && !this.stored.has(profile.objects),
     );
-    if (data === undefined) await this.assertRoom(sizeBytes + preloadedBytes(missing));
+    if (data === undefined) await this.assertQuotaHeadroom(sizeBytes + preloadedBytes(missing));
     const startMs = await this.attempt(loads, async () => {
       const prefix = `${this.prefix}/content`;
       if (sizeBytes > 0) await fillDatabase(target, { sizeBytes, prefix, clock: loads.clock, signal });
@@ -143,7 +143,7 @@ export class SliceTarget {
    * leader.
    */
   leader(): Promise<Member> {
-    return leaderOf(this.target, this.control).catch(() => this.target.members[0]!);
+    return findLeader(this.target, this.control).catch(() => this.target.members[0]!);
   }
 
   /** Scrapes every member's metrics once per second, until aborted. */
@@ -178,9 +178,9 @@ export class SliceTarget {
    * Throws if the data would bring the database close to its quota. A full quota would block writes for every user of
    * the cluster.
    */
-  private async assertRoom(moreBytes: number): Promise<void> {
+  private async assertQuotaHeadroom(moreBytes: number): Promise<void> {
     const status = await this.attempt(undefined, () => this.control.status({}));
-    for (const { reading } of await this.attempt(undefined, () => countersOf(this.target, 'before the load'))) {
+    for (const { reading } of await this.attempt(undefined, () => readMemberCounters(this.target, 'before the load'))) {
       const {
         dbInUseBytes = status.dbSizeInUse,
         dbSizeBytes = status.dbSize,
@@ -216,25 +216,25 @@ export class SliceTarget {
     const isUsedUp = target.data === undefined && mayWrite(profile) && this.stored.delete(profile.objects);
     const before = await this.attempt(loads, async () => {
       await loads.prepare(target, control, profile, seed, keys, streamsLists);
-      return countersOf(target, 'before the load');
+      return readMemberCounters(target, 'before the load');
     });
     return (startMs, observer) =>
       this.attempt(loads, async () => {
-        const compaction = compacts(profile) ? this.compact(loads, startMs + profile.warmup, signal) : undefined;
+        const compaction = hasCompaction(profile) ? this.compact(loads, startMs + profile.warmup, signal) : undefined;
         const [compactionMs] = await Promise.all([compaction, loads.run(startMs)]);
         // The side that finishes first must not disturb the other side's last turn.
         if (compaction === undefined)
           await pause(loads.clock, Math.max(0, startMs + measuredMs(profile) - loads.clock.nowMs()), signal);
         signal.throwIfAborted();
         const tookMs = loads.clock.nowMs() - startMs;
-        const use = useBetween(before, await countersOf(target, 'after the load'));
+        const use = usageBetween(before, await readMemberCounters(target, 'after the load'));
         await observer?.();
         const reports = await loads.finish();
         const audit = await this.audit(profile, reports, loads.clock);
         if (isUsedUp) await cleanUp(control, keys.prefix, this.target.connection);
         const generatorCpuShare = Math.max(...reports.loads.map(({ cpuUs }) => cpuUs)) / 1_000 / tookMs;
         return {
-          ...requestsOf(reports, profile.warmup > 0),
+          ...aggregateSliceRequests(reports, profile.warmup > 0),
           durationMs: measuredMs(profile),
           generatorCpuShare,
           use,
@@ -254,7 +254,7 @@ export class SliceTarget {
       const startMs = clock.nowMs();
       await compactHistory(this.control, { signal });
       const tookMs = clock.nowMs() - startMs;
-      await pause(clock, Math.max(0, LEAST_COMPACTION_LOAD_MS - tookMs));
+      await pause(clock, Math.max(0, MIN_COMPACTION_LOAD_MS - tookMs));
       return tookMs;
     } finally {
       loads.stop();
@@ -272,10 +272,10 @@ export class SliceTarget {
     const { violations = [], late = [] } = watches === undefined ? {} : auditWatches(watches, ledgers, keyspace);
     const isAudited = this.audited.has(profile.objects);
     if (hasLargePreload(profile)) this.audited.add(profile.objects);
-    const ofKeys = isAudited
+    const keyViolations = isAudited
       ? loads.flatMap((load) => load.violations)
       : (await finalAudit({ control: this.control, clock, ...reports, watches: undefined })).violations;
-    return { violations: [...ofKeys, ...violations.filter((one) => !late.includes(one))], lateWatches: late };
+    return { violations: [...keyViolations, ...violations.filter((one) => !late.includes(one))], lateWatches: late };
   }
 
   supportsRangeStream(clock: Clock): Promise<boolean> {
@@ -294,7 +294,7 @@ export class SliceTarget {
       // Pages count as free only after later commits, which another compaction forces.
       await this.control.put({ key: `${this.prefix}/compacted`, value: new Uint8Array(1) });
       await compactHistory(this.control);
-      const counters = await countersOf(this.target, 'before the load');
+      const counters = await readMemberCounters(this.target, 'before the load');
       const highest = (name: ValueName): number | undefined =>
         Math.max(...counters.map(({ reading }) => reading.values[name] ?? NaN)) || undefined;
       return { dbInUseBytes: highest('dbInUseBytes'), dbSizeBytes: highest('dbSizeBytes') };
@@ -321,7 +321,7 @@ export class SliceTarget {
 
   private async timeFailover(clock: Clock): Promise<number> {
     const { target, control } = this;
-    const leader = await leaderOf(target, control);
+    const leader = await findLeader(target, control);
     const survivors = target.members.flatMap((member, i) => (member === leader ? [] : [target.endpoints[i]!]));
     const remaining = connectControl({ ...target.connection, endpoints: survivors });
     try {
@@ -329,8 +329,8 @@ export class SliceTarget {
       const killedMs = clock.nowMs();
       await target.faults!.kill(leader.name);
       for (let leaderId = killedId; leaderId === killedId || leaderId === 0n;) {
-        if (clock.nowMs() - killedMs > LONGEST_FAILOVER_MS) {
-          throw new OperationError(`no new leader within ${LONGEST_FAILOVER_MS / 1_000} s`);
+        if (clock.nowMs() - killedMs > MAX_FAILOVER_MS) {
+          throw new OperationError(`no new leader within ${MAX_FAILOVER_MS / 1_000} s`);
         }
         await pause(clock, LEADER_POLL_MS);
         leaderId = (await remaining.status({})).leader;
@@ -365,7 +365,7 @@ export class SliceTarget {
 }
 
 /** Deduplicates profiles by their `objects`, which the parts of a split profile share. */
-function withOwnObjects(profiles: readonly Profile[]): Profile[] {
+function uniqueByObjects(profiles: readonly Profile[]): Profile[] {
   return [...new Map(profiles.map((profile) => [profile.objects, profile])).values()];
 }
 
@@ -374,5 +374,5 @@ export function mayWrite({ sources }: Profile): boolean {
 }
 
 export function preloadedBytes(profiles: readonly Profile[]): number {
-  return sum(withOwnObjects(profiles), (profile) => dryRun({ profile, seed: 1, durationS: 0.1 }).preloadedBytes);
+  return sum(uniqueByObjects(profiles), (profile) => dryRun({ profile, seed: 1, durationS: 0.1 }).preloadedBytes);
 }

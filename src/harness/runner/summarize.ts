@@ -13,16 +13,16 @@ import {
   type Run,
   type SeriesPoint,
   type Target as TargetInfo,
-  countOf,
+  pluralize,
   type MeasuredRun,
 } from '../results/run/index.ts';
 import { shareOfTime, steadyState, sum } from '../results/stats/index.ts';
 import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
-import { collectClasses, latencyOfCounts } from './collect.ts';
+import { collectClasses, latencyFromCounts } from './collect.ts';
 import { CONNECT_DEFAULTS } from './generators.ts';
-import { withoutJobs } from './measured-pace.ts';
+import { warnIfTooShortForJobs } from './measured-pace.ts';
 import { serverStats } from './metrics/changes.ts';
-import { endOf } from '../results/merged-series.ts';
+import { spanEndS } from '../results/merged-series.ts';
 import type { MemberLog } from './metrics/member-log.ts';
 import { plannedLoad } from './planned-load.ts';
 import type { RunSeries } from './run-series.ts';
@@ -38,7 +38,7 @@ export type RunParts = Omit<
   [Part in 'phases' | 'events' | 'samples' | 'warnings' | 'steadyState']: NonNullable<Run[Part]>;
 };
 
-export interface Measured {
+export interface RunMeasurements {
   readonly profile: Profile;
   readonly target: Target;
   readonly seed: number;
@@ -60,7 +60,7 @@ export interface Measured {
 
 export const INTERRUPTED = 'interrupted';
 
-export function summarize(measured: Measured): RunParts {
+export function summarize(measured: RunMeasurements): RunParts {
   const { profile, target, loads, watches, audit, log, seconds, stopReason, isUnfinished = false } = measured;
   const partial = isUnfinished || stopReason !== undefined;
   const stalls = seconds.stalls(measured.wallStartMs);
@@ -77,7 +77,7 @@ export function summarize(measured: Measured): RunParts {
     plannedS,
   );
   const series = seconds.points().map((point) => ({ ...point, ...definedOf({ planned: planned?.requestsIn(point) }) }));
-  const generator = { ...generatorStats(measured, elapsedS, total), ...eachGenerator(measured) };
+  const generator = { ...generatorStats(measured, elapsedS, total), ...perGeneratorStats(measured) };
   const watched = watches?.watches ?? [];
   return {
     durationS: elapsedS,
@@ -92,11 +92,11 @@ export function summarize(measured: Measured): RunParts {
     watch: {
       events: sum(watched, (watch) => watch.events),
       gaps: audit?.watchGaps ?? 0,
-      deliveryMs: latencyOfCounts(watches === undefined ? [] : [watches.delivery]),
+      deliveryMs: latencyFromCounts(watches === undefined ? [] : [watches.delivery]),
     },
     server: {
       ...serverStats(log.readings.values(), total.completed + (warmup?.total.completed ?? 0)),
-      unseenMembers: unseenMembers(target, log),
+      unseenMembers: listMembersWithoutMetrics(target, log),
       walSizeBytes: walSizeBytes(target.members) ?? null,
     },
     generator,
@@ -107,7 +107,7 @@ export function summarize(measured: Measured): RunParts {
       : judgeSteadyState(series, profile),
     phases,
     ...(audit === undefined ? {} : { audit }),
-    warnings: [...warningsOf(measured), ...overtakenWatches(watched), ...withoutJobs(profile)],
+    warnings: [...collectWarnings(measured), ...compactedWatchWarnings(watched), ...warnIfTooShortForJobs(profile)],
     events: log.events(),
     ...(stalls.length > 0 && { stalls }),
     samples: log.samples(),
@@ -115,12 +115,19 @@ export function summarize(measured: Measured): RunParts {
   };
 }
 
-function unseenMembers(target: Target, log: MemberLog): string[] {
+function listMembersWithoutMetrics(target: Target, log: MemberLog): string[] {
   const watched = membersWithMetrics(target).map(({ name }) => name);
-  return [...watched.filter((name) => !log.covers(name)), ...(target.others?.unreachable ?? [])];
+  return [...watched.filter((name) => !log.hasCurrentFsyncMetrics(name)), ...(target.others?.unreachable ?? [])];
 }
 
-function warningsOf({ target, loads, audit, log, stopReason, isUnfinished = false }: Measured): RunParts['warnings'] {
+function collectWarnings({
+  target,
+  loads,
+  audit,
+  log,
+  stopReason,
+  isUnfinished = false,
+}: RunMeasurements): RunParts['warnings'] {
   const noAudit = isUnfinished
     ? 'the consistency check has not run yet'
     : 'the cluster did not respond to the final consistency check';
@@ -128,8 +135,8 @@ function warningsOf({ target, loads, audit, log, stopReason, isUnfinished = fals
     stopReason === undefined
       ? 'the run was still in progress when this result was saved'
       : `the run was stopped early: ${stopReason}`;
-  const omitted = `the event list omits ${countOf(log.omittedEvents, 'event')} of the most frequent types`;
-  const unseen = unseenMembers(target, log);
+  const omitted = `the event list omits ${pluralize(log.omittedEvents, 'event')} of the most frequent types`;
+  const unseen = listMembersWithoutMetrics(target, log);
   const noMetrics = `cannot read metrics from ${unseen.join(', ')}, so disk latency, database size and leader elections are unknown there: add --metrics-endpoints`;
   return [
     ...(isUnfinished || stopReason !== undefined ? [{ code: 'cut-short', text: cutShort }] : []),
@@ -140,16 +147,16 @@ function warningsOf({ target, loads, audit, log, stopReason, isUnfinished = fals
   ];
 }
 
-function overtakenWatches(watches: WatchReport['watches']): RunParts['warnings'] {
+function compactedWatchWarnings(watches: WatchReport['watches']): RunParts['warnings'] {
   const overtaken = watches.filter(({ isOvertaken }) => isOvertaken).length;
   const text = `a compaction canceled ${overtaken} of the lagging watches, so the consistency check could not verify that they received every event`;
   return overtaken === 0 ? [] : [{ code: 'watch-overtaken', text }];
 }
 
-function generatorStats(measured: Measured, elapsedS: number, total: Run['total']): RunParts['generator'] {
+function generatorStats(measured: RunMeasurements, elapsedS: number, total: Run['total']): RunParts['generator'] {
   const { loads, profile } = measured;
-  const lag = latencyOfCounts(loads.flatMap((load) => load.scheduleLag.slice(profile.warmup > 0 ? 1 : 0)));
-  const loopDelay = latencyOfCounts(loads.map((load) => load.loopDelay));
+  const lag = latencyFromCounts(loads.flatMap((load) => load.scheduleLag.slice(profile.warmup > 0 ? 1 : 0)));
+  const loopDelay = latencyFromCounts(loads.map((load) => load.loopDelay));
   const cpuShare = shareOfTime(Math.max(...loads.map((load) => load.cpuUs)) / 1e6, elapsedS);
   const because = saturation(lag, loopDelay, cpuShare, total.responseMs);
   const requests = sum(loads, (load) => load.requests);
@@ -175,7 +182,7 @@ function errorTexts(loads: readonly LoadReport[]): string[] {
 }
 
 /** Returns per-generator statistics, if the generators ran on remote hosts. */
-function eachGenerator({ loads, profile, remote }: Measured): Pick<GeneratorStats, 'startSkewMs' | 'each'> {
+function perGeneratorStats({ loads, profile, remote }: RunMeasurements): Pick<GeneratorStats, 'startSkewMs' | 'each'> {
   if (remote === undefined) return {};
   const firstPhase = profile.warmup > 0 ? 1 : 0;
   const each = loads.map(({ classes, scheduleLag }, i) => {
@@ -183,8 +190,8 @@ function eachGenerator({ loads, profile, remote }: Measured): Pick<GeneratorStat
     return {
       host: remote.places[i]!.host,
       completed: sum(measured, ({ completed }) => completed),
-      serviceMs: latencyOfCounts(measured.map(({ service }) => service)),
-      scheduleLagMs: latencyOfCounts(scheduleLag.slice(firstPhase)),
+      serviceMs: latencyFromCounts(measured.map(({ service }) => service)),
+      scheduleLagMs: latencyFromCounts(scheduleLag.slice(firstPhase)),
     };
   });
   return { startSkewMs: remote.startSkewMs, each };
@@ -222,17 +229,17 @@ function profileInfo(profile: Profile): Run['profile'] {
 }
 
 /** A steady state needs at least this many seconds of constant load. Source: assumed. */
-const LEAST_STEADY_SECONDS = 10;
+const MIN_STEADY_SECONDS = 10;
 
 /** Finds when latency stabilized in the longest constant-load phase. */
 export function judgeSteadyState(series: readonly SeriesPoint[], profile: Profile): NonNullable<Run['steadyState']> {
   const hold = longestHold(profile);
   if (hold === undefined) return { reached: null, fromS: null, text: 'this profile has no constant-load phase' };
   const points = series.filter(
-    (point) => point.t >= hold.startS && endOf(point) <= hold.endS && (point.responseMs.p50 ?? 0) > 0,
+    (point) => point.t >= hold.startS && spanEndS(point) <= hold.endS && (point.responseMs.p50 ?? 0) > 0,
   );
-  if (points.length < LEAST_STEADY_SECONDS) {
-    const text = `phase "${hold.name}" has ${points.length} seconds of constant load; at least ${LEAST_STEADY_SECONDS} are needed`;
+  if (points.length < MIN_STEADY_SECONDS) {
+    const text = `phase "${hold.name}" has ${points.length} seconds of constant load; at least ${MIN_STEADY_SECONDS} are needed`;
     return { reached: null, fromS: null, text };
   }
   const { reached, from, level } = steadyState(points.map((point) => point.responseMs.p50!));
@@ -241,7 +248,7 @@ export function judgeSteadyState(series: readonly SeriesPoint[], profile: Profil
     const text = `p50 latency did not stabilize in phase "${hold.name}" (last change at ${fromS} s)`;
     return { reached, fromS: null, text };
   }
-  const total = totalOf(series.filter((point) => point.t >= fromS && endOf(point) <= hold.endS));
+  const total = sumPoints(series.filter((point) => point.t >= fromS && spanEndS(point) <= hold.endS));
   const text =
     `p50 latency stabilized at ${level.toFixed(2)} ms after ${fromS} s ` +
     `(throughput ${formatRate(total.ratePerS)} and p99 latency ${formatMs(total.responseMs.p99 ?? 0)} over the next ${total.durationS} s)`;
@@ -249,7 +256,7 @@ export function judgeSteadyState(series: readonly SeriesPoint[], profile: Profil
 }
 
 /** Totals the points of the steady-state interval. */
-function totalOf(points: readonly SeriesPoint[]): NonNullable<NonNullable<Run['steadyState']>['total']> {
+function sumPoints(points: readonly SeriesPoint[]): NonNullable<NonNullable<Run['steadyState']>['total']> {
   const completed = points.reduce((sum, point) => sum + Object.values(point.completed).reduce((a, b) => a + b, 0), 0);
   const durationS = sum(points, ({ spanS = 1 }) => spanS);
   return {

@@ -4,7 +4,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
 import { startTarget } from '../cluster/index.ts';
 import type { TriedTimeouts } from '../results/documents.ts';
-import { leaderOf } from './actions.ts';
+import { findLeader } from './actions.ts';
 
 export interface Timeouts {
   readonly heartbeatMs: number;
@@ -25,7 +25,7 @@ export interface TrialConditions {
 
 const WRITE_EVERY_MS = 20;
 const WRITE_TIMEOUT_MS = 1_000;
-const GIVE_UP_MS = 120_000;
+const FAILOVER_TIMEOUT_MS = 120_000;
 
 export async function tryTimeouts(timeouts: Timeouts, conditions: TrialConditions): Promise<TriedTimeouts> {
   const { rttMs, jitterMs, diskModel, watchS, clock, signal } = conditions;
@@ -45,19 +45,19 @@ export async function tryTimeouts(timeouts: Timeouts, conditions: TrialCondition
   );
   const control = connectControl(target.connection);
   try {
-    const before = await termOf(control);
+    const before = await fetchRaftTerm(control);
     const untilMs = clock.nowMs() + 1000 * watchS;
     while (clock.nowMs() < untilMs) {
       signal.throwIfAborted();
       await write(control);
       await pause(clock, WRITE_EVERY_MS);
     }
-    const falseElections = (await termOf(control)) - before;
-    const leader = await leaderOf(target, control);
+    const falseElections = (await fetchRaftTerm(control)) - before;
+    const leader = await findLeader(target, control);
     // Read the clock first, because `kill` waits for the process to exit.
     const killedMs = clock.nowMs();
     await target.faults!.kill(leader.name);
-    while (!(await write(control)) && clock.nowMs() < killedMs + GIVE_UP_MS) {
+    while (!(await write(control)) && clock.nowMs() < killedMs + FAILOVER_TIMEOUT_MS) {
       signal.throwIfAborted();
       await pause(clock, WRITE_EVERY_MS);
     }
@@ -68,7 +68,7 @@ export async function tryTimeouts(timeouts: Timeouts, conditions: TrialCondition
   }
 }
 
-async function termOf(control: ControlClient): Promise<number> {
+async function fetchRaftTerm(control: ControlClient): Promise<number> {
   return Number((await control.status({})).raftTerm);
 }
 

@@ -6,7 +6,7 @@ import type { ControlClient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { median } from '../results/stats/index.ts';
 import { connectLoadClient } from './client/index.ts';
-import { connectOptionsOf } from './generators.ts';
+import { buildConnectOptions } from './generators.ts';
 
 /** Assumed: enough for a median. */
 const REQUESTS = 15;
@@ -26,7 +26,7 @@ export async function timeWatchProgress(
   key: ByteString,
   clock: Clock,
 ): Promise<number> {
-  const client = connectLoadClient({ ...(await connectOptionsOf(target, control)), connections: 1 }, clock);
+  const client = connectLoadClient({ ...(await buildConnectOptions(target, control)), connections: 1 }, clock);
   const timesMs: number[] = [];
   let sentMs = clock.nowMs();
   let timer: { cancel(): void } | undefined;

@@ -7,7 +7,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { formatCount } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import {
-  entriesOf,
+  iterateEntries,
   entryOf,
   measuredMs,
   type Keyspace,
@@ -80,7 +80,7 @@ const CATCH_UP_MS = 10_000;
 const CHECK_EVERY_MS = 100;
 
 /** Resolves with the report of the watches when they have delivered every write, or after `CATCH_UP_MS`. */
-export async function caughtUpWatches(
+export async function waitForWatches(
   watchers: readonly Generator[],
   ledgers: readonly LedgerReport[],
   keyspace: Keyspace,
@@ -88,14 +88,15 @@ export async function caughtUpWatches(
 ): Promise<WatchReport | undefined> {
   if (watchers.length === 0) return undefined;
   const deadlineMs = clock.nowMs() + CATCH_UP_MS;
-  const leastEvents = new Map<string, number>();
+  const minEventsByRange = new Map<string, number>();
   for (;;) {
-    const report = await reportOfWatches(watchers);
+    const report = await collectWatchReports(watchers);
     const haveCaughtUp = report.watches.every((watch) => {
       const range = `${watch.key}@${watch.startRevision}`;
-      const least = leastEvents.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision).least;
-      leastEvents.set(range, least);
-      return eventsOfWrites(watch, ledgers, keyspace) >= least || watch.ended !== undefined;
+      const least =
+        minEventsByRange.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision).least;
+      minEventsByRange.set(range, least);
+      return countWriteEvents(watch, ledgers, keyspace) >= least || watch.ended !== undefined;
     });
     if (haveCaughtUp || clock.nowMs() > deadlineMs) return report;
     await pause(clock, CHECK_EVERY_MS);
@@ -103,7 +104,7 @@ export async function caughtUpWatches(
 }
 
 /** Collects the watch reports. A final (not interim) report also tells lagging watches to catch up. */
-export async function reportOfWatches(watchers: readonly Generator[], isInterim = false): Promise<WatchReport> {
+export async function collectWatchReports(watchers: readonly Generator[], isInterim = false): Promise<WatchReport> {
   const reports = await Promise.all(watchers.map(async (one) => (await one.report({ isInterim })) as WatchReport));
   return {
     kind: 'watch',
@@ -113,7 +114,7 @@ export async function reportOfWatches(watchers: readonly Generator[], isInterim 
 }
 
 /** Counts a watch's events, excluding deletions caused by lease expiry. */
-function eventsOfWrites(
+function countWriteEvents(
   { key, events, deletions = 0 }: WatchReport['watches'][number],
   ledgers: readonly LedgerReport[],
   { spaces }: Keyspace,
@@ -153,7 +154,7 @@ function expectedEvents(
         const gone = ledger.shelves[number]?.gone;
         total.least += gone?.acknowledged ?? 0;
         total.unanswered += gone?.unanswered ?? 0;
-        for (const entry of entriesOf(ledger, number)) add(entry);
+        for (const entry of iterateEntries(ledger, number)) add(entry);
       }
     }
   }
@@ -183,7 +184,7 @@ export function auditWatches(report: WatchReport, ledgers: readonly LedgerReport
     const { least, most } = expected.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision);
     expected.set(range, { least, most });
     const name = `watch "${watch.name}" on ${watch.key}`;
-    const events = eventsOfWrites(watch, ledgers, keyspace);
+    const events = countWriteEvents(watch, ledgers, keyspace);
     if (watch.isOvertaken) continue;
     if (watch.ended !== undefined) {
       gaps++;

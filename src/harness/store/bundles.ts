@@ -2,18 +2,18 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { withSizing, worstProbe } from '../assemble/probe.ts';
 import { assessmentDecision } from '../assemble/run.ts';
-import { sizingForAll } from '../judge/index.ts';
+import { combineRunSizings } from '../judge/index.ts';
 import type { Result, ResultOf } from '../report/index.ts';
 import { worstVerdict, type Probe, type Run, type Verdict } from '../results/run/index.ts';
 
-export function assessmentOf(runs: readonly Run[]): ResultOf<'assessment'> {
+export function bundleAssessment(runs: readonly Run[]): ResultOf<'assessment'> {
   const decision = assessmentDecision(runs);
-  const disk = runs[0]?.disk && withSizing(runs[0].disk, sizingForAll(runs));
+  const disk = runs[0]?.disk && withSizing(runs[0].disk, combineRunSizings(runs));
   return { schemaVersion: 1, kind: 'assessment', verdict: decision.verdict, decision, disk, runs };
 }
 
 /** Bundles probes into one result. A single probe is returned unwrapped. */
-export function probesOf(probes: readonly Probe[]): ResultOf<'probe' | 'probes'> & { readonly verdict: Verdict } {
+export function bundleProbes(probes: readonly Probe[]): ResultOf<'probe' | 'probes'> & { readonly verdict: Verdict } {
   const verdict = worstVerdict(probes.map((probe) => probe.verdict));
   if (probes.length === 1) return probes[0]!;
   // Scripts expect a fio file's metrics at the top level, however many jobs it has.
@@ -28,10 +28,10 @@ export function runsIn(result: Result): readonly Run[] {
 }
 
 /** Combines several runs, or several probes, into one result for comparison. */
-export function combined(results: readonly Result[]): Result {
+export function combineResults(results: readonly Result[]): Result {
   if (results.length === 1) return results[0]!;
   if (results.every((one) => one.kind === 'probe' || one.kind === 'probes')) {
-    return probesOf(results.flatMap((one) => (one.kind === 'probe' ? one : one.probes)));
+    return bundleProbes(results.flatMap((one) => (one.kind === 'probe' ? one : one.probes)));
   }
   if (results.every((one) => runsIn(one).length > 0)) {
     return { schemaVersion: 1, kind: 'runs', runs: results.flatMap(runsIn) };

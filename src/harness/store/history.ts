@@ -6,7 +6,7 @@ import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { readUserBytes } from '../../common/platform/user-file.ts';
 import { historyLine, type GateDocument } from '../results/gate.ts';
-import type { Dated } from '../report/history.ts';
+import type { HistoryResult } from '../report/history.ts';
 import type { Result } from '../report/index.ts';
 import { runsIn } from './bundles.ts';
 import { appendLine } from './new-file.ts';
@@ -14,7 +14,7 @@ import { parseResult } from './parse-result.ts';
 import { PROBE_FILE, readResult, readResultText, runDirectoriesIn } from './read-result.ts';
 
 interface StoredHistory {
-  readonly results: readonly Dated[];
+  readonly results: readonly HistoryResult[];
   readonly warnings: readonly string[];
 }
 
@@ -30,7 +30,7 @@ const isFile = (path: string): boolean => existsSync(path) && statSync(path).isF
 export async function isHistory(path: string): Promise<boolean> {
   if (isFolder(path)) {
     const isOneResult = ['run.json', 'report.html'].some((name) => existsSync(join(path, name)));
-    return !isOneResult && (await resultsIn(path)).length > 1;
+    return !isOneResult && (await listResults(path)).length > 1;
   }
   const text = await readResultText(path);
   return text.trim().includes('\n') && GATE_LINE.test(text);
@@ -41,14 +41,14 @@ export async function readHistory(path: string): Promise<StoredHistory> {
   if (!existsSync(path))
     throw new UsageError(`${path} does not exist: pass the directory that etcdmark run --output writes to`);
   const parts: { name: string; read: (name: string) => Result | Promise<Result> }[] = isFolder(path)
-    ? (await resultsIn(path)).map((name) => ({ name, read: readResult }))
+    ? (await listResults(path)).map((name) => ({ name, read: readResult }))
     : (await readResultText(path))
         .split('\n')
         .flatMap((line, i) =>
           line.trim() === '' ? [] : { name: `${path}, line ${i + 1}`, read: (name: string) => parseResult(line, name) },
         );
   // Deduplicate, because a copy of a result is not a second measurement.
-  const results = new Map<string, Dated>();
+  const results = new Map<string, HistoryResult>();
   const problems: string[] = [];
   for (const { name, read } of parts) {
     try {
@@ -67,7 +67,7 @@ export async function readHistory(path: string): Promise<StoredHistory> {
   return { results: [...results.values()], warnings: problems.map((problem) => `Skipped: ${problem}`) };
 }
 
-async function resultsIn(folder: string): Promise<string[]> {
+async function listResults(folder: string): Promise<string[]> {
   const directories = await runDirectoriesIn(folder);
   const files = (await readdir(folder)).filter((name) => name.endsWith('.json') && !PROBE_FILE.test(name));
   return [...directories, ...files.map((name) => join(folder, name))];

@@ -4,18 +4,18 @@ import { appendFile, chmod, chown, lstat, rename, writeFile } from 'node:fs/prom
 import { dirname, join } from 'node:path';
 import { errorCode, errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
-import { makeOwnFolder } from '../host/own-folder.ts';
+import { makeTempDirectory } from '../host/temp-directory.ts';
 
 type Content = string | Uint8Array;
 
 /** Writes a file. Overwrites only with `force`, and never follows a symlink. `flag` is used in errors. */
 export async function writeNewFile(flag: string, path: string, text: Content, force = false): Promise<void> {
   makeDirectory(flag, dirname(path));
-  await assertFree(flag, path, force);
+  await assertWritablePath(flag, path, force);
   try {
     await replaceFile(path, text);
   } catch (error) {
-    throw new OperationError(`${flag} ${path}: ${reason(error)}`);
+    throw new OperationError(`${flag} ${path}: ${describeFileError(error)}`);
   }
 }
 
@@ -33,12 +33,12 @@ export async function replaceFile(path: string, text: Content): Promise<void> {
 }
 
 /** Checks that a directory is writable by writing to it, because permissions do not reveal a full disk. */
-export async function tryWriting(directory: string): Promise<void> {
+export async function assertDirectoryWritable(directory: string): Promise<void> {
   await withDraft(directory, '\n');
 }
 
 async function withDraft(directory: string, text: Content, keep?: (draft: string) => Promise<void>): Promise<void> {
-  const folder = makeOwnFolder(directory, 'draft');
+  const folder = makeTempDirectory(directory, 'draft');
   const draft = join(folder.directory, 'draft');
   try {
     await writeFile(draft, text, { flag: 'wx', flush: keep !== undefined });
@@ -51,7 +51,7 @@ async function withDraft(directory: string, text: Content, keep?: (draft: string
 /** Checks an output path up front, so that `writeNewFile` does not fail after a long measurement. */
 export async function prepareNewFile(flag: string, path: string, force: boolean): Promise<void> {
   if (path === '' || path.endsWith('/')) throw new UsageError(`${flag} '${path}' is not a file path: add a file name`);
-  await assertFree(flag, path, force);
+  await assertWritablePath(flag, path, force);
   await prepareDirectory(flag, dirname(path));
 }
 
@@ -62,9 +62,9 @@ export async function prepareAppending(flag: string, path: string): Promise<void
 export async function prepareDirectory(flag: string, directory: string): Promise<void> {
   makeDirectory(flag, directory);
   try {
-    await tryWriting(directory);
+    await assertDirectoryWritable(directory);
   } catch (error) {
-    throw new OperationError(`${flag}: cannot write to the directory ${directory}: ${reason(error)}`);
+    throw new OperationError(`${flag}: cannot write to the directory ${directory}: ${describeFileError(error)}`);
   }
 }
 
@@ -77,7 +77,7 @@ function makeDirectory(flag: string, directory: string): void {
   }
 }
 
-async function assertFree(flag: string, path: string, force: boolean): Promise<void> {
+async function assertWritablePath(flag: string, path: string, force: boolean): Promise<void> {
   const found = await lstat(path).catch((error: unknown) => {
     if (errorCode(error) === 'ENAMETOOLONG') throw new UsageError(`${flag} ${path}: use a shorter name`);
   });
@@ -96,7 +96,7 @@ export async function appendLine(flag: string, path: string, line: string): Prom
 }
 
 /** Why a file operation failed, in plain words. */
-export function reason(error: unknown): string {
+export function describeFileError(error: unknown): string {
   const texts: Readonly<Record<string, string>> = {
     EACCES: 'permission denied',
     EROFS: 'the filesystem is read-only',

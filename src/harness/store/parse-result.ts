@@ -8,7 +8,7 @@ import { parseProbe, parseRun, type Probe } from '../results/run/index.ts';
 import { parseDocument } from '../results/run/parse.ts';
 import { object, text } from '../results/run/fields.ts';
 import { ParametersSchema } from '../workload/index.ts';
-import { upgraded } from './upgrade.ts';
+import { upgradeResult } from './upgrade.ts';
 
 const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {
   ...RESULT_SCHEMAS,
@@ -22,25 +22,25 @@ const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {
 
 /** Parses and upgrades any result. `name` identifies it in errors, which are the same as for `parseRun`. */
 export function parseResult(json: string, name: string): Result {
-  return upgraded(asStored(json, name));
+  return upgradeResult(parseWithoutUpgrade(json, name));
 }
 
 /** Like `parseResult`, but accepts only a probe. */
 export function parseStoredProbe(json: string, name: string): Probe {
-  return upgraded(parseProbe(json, name));
+  return upgradeResult(parseProbe(json, name));
 }
 
-function asStored(json: string, name: string): Result {
+function parseWithoutUpgrade(json: string, name: string): Result {
   if (/^\{.*\}\n\{/.test(json)) {
     throw new UsageError(`${name} has one result on each line: save one of the lines to a file, and use that`);
   }
   // A stored run can be hundreds of MB, so avoid parsing it twice.
   if (/^\{\s*"schemaVersion": ?\d+,\s*"kind": ?"run"/.test(json)) return parseRun(json, name);
-  const fields = outline(json);
+  const fields = peekFields(json);
   const kind = fields['kind'] ?? 'run';
   // A profile is printed in its file format, which has no `kind`.
   if (!('kind' in fields) && 'description' in fields && 'phases' in fields) {
-    return asStored(JSON.stringify({ ...fields, kind: 'profile' }), name);
+    return parseWithoutUpgrade(JSON.stringify({ ...fields, kind: 'profile' }), name);
   }
   if (kind === 'run') return parseRun(json, name);
   if (kind === 'probe') return parseProbe(json, name);
@@ -54,7 +54,7 @@ function asStored(json: string, name: string): Result {
   return parseDocument(json, name, { kind: known[0], version: 1, schema }) as Result;
 }
 
-function outline(json: string): { readonly kind?: unknown } {
+function peekFields(json: string): { readonly kind?: unknown } {
   try {
     return { ...(JSON.parse(json) as object) };
   } catch {

@@ -17,7 +17,7 @@ export async function historyWith(
 ): Promise<Probe[]> {
   const keys = new Set(probes.map((probe) => historyKey(probe)));
   const earlier: Probe[] = [];
-  const own = probes.map((probe) => fileOf(directory, probe));
+  const own = probes.map((probe) => historyFilePath(directory, probe));
   for (const name of (await readdir(directory)).filter((file) => PROBE_FILE.test(file)).sort()) {
     const file = join(directory, name);
     if (own.includes(file)) continue;
@@ -36,7 +36,7 @@ export async function addToHistory(directory: string, probes: readonly Probe[]):
   const files: string[] = [];
   for (const [i, probe] of probes.entries()) {
     const number = probes.slice(0, i + 1).filter(({ startedAt }) => startedAt === probe.startedAt).length;
-    const file = fileOf(directory, probe, number);
+    const file = historyFilePath(directory, probe, number);
     const held = await readResultText(file).then(
       (text) => parseProbe(text, file),
       () => undefined,
@@ -49,9 +49,9 @@ export async function addToHistory(directory: string, probes: readonly Probe[]):
 
 export function partialProbeWriter(directory: string, tell: (text: string) => void): (probe: Probe) => Promise<void> {
   const write = partialWriter(tell);
-  return (probe) => write(fileOf(directory, probe), serializeProbe(probe));
+  return (probe) => write(historyFilePath(directory, probe), serializeProbe(probe));
 }
 
-function fileOf(directory: string, { startedAt = '' }: Probe, number = 1): string {
+function historyFilePath(directory: string, { startedAt = '' }: Probe, number = 1): string {
   return join(directory, `probe-${startedAt.replaceAll(/[:.]/g, '-')}-${number}.json`);
 }

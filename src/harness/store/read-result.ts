@@ -8,8 +8,8 @@ import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { Result } from '../report/index.ts';
 import type { Run } from '../results/run/index.ts';
-import { assessmentOf, probesOf, runsIn } from './bundles.ts';
-import { reason } from './new-file.ts';
+import { bundleAssessment, bundleProbes, runsIn } from './bundles.ts';
+import { describeFileError } from './new-file.ts';
 import { parseResult, parseStoredProbe } from './parse-result.ts';
 
 export const PROBE_FILE = /^probe-.*\.json$/;
@@ -17,19 +17,19 @@ const RUN_DIRECTORY = /^\d{4}-[\d-]+T[\d-]+Z-[^.]*$/;
 
 /** Reads a file of saved `--json` output, or a result directory from `run`, `assess` or `probe --history`. */
 export async function readResult(path: string): Promise<Result> {
-  const names = await namesIn(path);
+  const names = await listDirectory(path);
   if (names === undefined) return parseResult(await readResultText(path), path);
   if (names.includes('run.json')) return readResult(join(path, 'run.json'));
   const runs = await runDirectoriesIn(path);
   // `assess` writes an overall report next to its run directories.
-  if (runs.length > 0 && names.includes('report.html')) return assessmentOf(await Promise.all(runs.map(loadRun)));
+  if (runs.length > 0 && names.includes('report.html')) return bundleAssessment(await Promise.all(runs.map(loadRun)));
   if (runs.length > 1) throw new UsageError(`${path} contains several runs: use one of ${runs.join(', ')}`);
   if (runs.length === 1) return readResult(runs[0]!);
   const files = names.filter((name) => PROBE_FILE.test(name)).map((name) => join(path, name));
   if (files.length === 0) {
     throw new UsageError(`${path} contains no results: use a directory created by run, assess or probe --history`);
   }
-  return probesOf(await Promise.all(files.map(async (file) => parseStoredProbe(await readResultText(file), file))));
+  return bundleProbes(await Promise.all(files.map(async (file) => parseStoredProbe(await readResultText(file), file))));
 }
 
 /** Like `readResult`, but requires a result with exactly one Run. */
@@ -44,13 +44,13 @@ export async function loadRun(path: string): Promise<Run> {
 
 /** Lists run directories, including those whose run.json is missing, so that an assessment cannot pass without them. */
 export async function runDirectoriesIn(path: string): Promise<string[]> {
-  return ((await namesIn(path)) ?? [])
+  return ((await listDirectory(path)) ?? [])
     .filter((name) => RUN_DIRECTORY.test(name) || existsSync(join(path, name, 'run.json')))
     .map((name) => join(path, name));
 }
 
 /** The sorted directory entries; undefined if the path is not a directory. */
-async function namesIn(path: string): Promise<string[] | undefined> {
+async function listDirectory(path: string): Promise<string[] | undefined> {
   try {
     return (await stat(path)).isDirectory() ? (await readdir(path)).sort() : undefined;
   } catch (error) {
@@ -65,7 +65,7 @@ export async function readResultText(path: string): Promise<string> {
     try {
       const stats = await file.stat();
       if (!stats.isFile()) throw new UsageError(`${path} is not a file: use a run.json or its directory`);
-      assertFits(stats.size, path);
+      assertFitsInHeap(stats.size, path);
       const text = decodeText(await file.readFile());
       if (/^\s*[[{]/.test(text)) assertJsonWithinLimits(text, path);
       return text;
@@ -83,7 +83,7 @@ export async function readResultText(path: string): Promise<string> {
  */
 const HEAP_PER_BYTE = 5;
 
-function assertFits(bytes: number, path: string): void {
+function assertFitsInHeap(bytes: number, path: string): void {
   assertWithin(INPUT_LIMITS.storedResult, bytes, path);
   if (bytes * HEAP_PER_BYTE <= getHeapStatistics().heap_size_limit) return;
   const neededMib = Math.ceil((bytes * HEAP_PER_BYTE) / 2 ** 20);
@@ -95,5 +95,5 @@ function readError(path: string, error: unknown): Error {
   if (errorCode(error) === 'ENOENT') {
     return new UsageError(`${path} does not exist: use a run.json file or a result directory`);
   }
-  return new OperationError(`cannot read ${path}: ${reason(error)}`);
+  return new OperationError(`cannot read ${path}: ${describeFileError(error)}`);
 }

@@ -3,12 +3,12 @@ import { basename, dirname, join, relative } from 'node:path';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
-import { vacate } from '../host/own-folder.ts';
+import { removeIfUnused } from '../host/temp-directory.ts';
 import { answered, render, renderJUnit, type ResultOf } from '../report/index.ts';
 import { renderIntervalLog } from '../report/interval-log.ts';
 import { renderPrometheusText } from '../report/prometheus-text.ts';
 import { serializeRun, type Run } from '../results/run/index.ts';
-import { reason, tryWriting } from './new-file.ts';
+import { describeFileError, assertDirectoryWritable } from './new-file.ts';
 import { partialWriter } from './partial.ts';
 
 interface RunPaths {
@@ -18,7 +18,7 @@ interface RunPaths {
 }
 
 /** Runs with the same time and name get the suffixes `-2`, `-3` and so on, up to this number. */
-const MOST_SAME_NAMES = 100;
+const MAX_NAME_COLLISIONS = 100;
 
 /**
  * Stores a Run and its reports in a new directory `<root>/<UTC time>-<name>/`. run.json is written first, so that an error
@@ -32,7 +32,7 @@ export async function writeRunDirectory(run: Run, { root }: { readonly root: str
   );
   const paths = { directory, run: join(directory, 'run.json'), report: join(directory, 'report.html') };
   await writeNew(paths.run, text);
-  vacate(dirname(partialRunPath(run, root)), 'run.json');
+  removeIfUnused(dirname(partialRunPath(run, root)), 'run.json');
   await writeNew(paths.report, await render(run, 'html'));
   await writeNew(join(directory, 'summary.md'), await render(run, 'markdown'));
   await writeNew(join(directory, 'junit.xml'), renderJUnit(run));
@@ -54,7 +54,7 @@ export async function writeAssessmentDirectory(assessment: ResultOf<'assessment'
   const directory = await newRunDirectory(root, directoryName(runs[0]!.startedAt, 'assess'));
   const links: string[] = [];
   for (const run of runs) links.push(relative(directory, (await writeRunDirectory(run, { root: directory })).report));
-  for (const run of runs) vacate(dirname(partialRunPath(run, root)), 'run.json');
+  for (const run of runs) removeIfUnused(dirname(partialRunPath(run, root)), 'run.json');
   const report = join(directory, 'report.html');
   await writeNew(report, await render(assessment, 'html', { links }));
   await writeNew(join(directory, 'summary.md'), await render(assessment, 'markdown'));
@@ -63,8 +63,8 @@ export async function writeAssessmentDirectory(assessment: ResultOf<'assessment'
 }
 
 /** Returns a writer for partial runs. `writeRunDirectory` removes the partial file once the final run is stored. */
-export function partialRunWriter(root: string, tell: (text: string) => void): (run: Run) => Promise<void> {
-  const write = partialWriter(tell);
+export function partialRunWriter(root: string, notify: (text: string) => void): (run: Run) => Promise<void> {
+  const write = partialWriter(notify);
   return (run) => write(partialRunPath(run, root), serializeRun(run));
 }
 
@@ -86,10 +86,10 @@ function directoryName(startedAt: string, title: string): string {
 export async function prepareRunRoot(root: string): Promise<void> {
   try {
     makeDirectories(root);
-    await tryWriting(root);
+    await assertDirectoryWritable(root);
   } catch (error) {
     throw new OperationError(
-      `cannot store runs under ${root}: ${reason(error)}; choose another directory with --output`,
+      `cannot store runs under ${root}: ${describeFileError(error)}; choose another directory with --output`,
     );
   }
 }
@@ -98,15 +98,15 @@ export async function prepareRunRoot(root: string): Promise<void> {
 async function newRunDirectory(root: string, name: string): Promise<string> {
   try {
     makeDirectories(root);
-    for (let i = 1; i <= MOST_SAME_NAMES; i++) {
+    for (let i = 1; i <= MAX_NAME_COLLISIONS; i++) {
       const directory = join(root, i === 1 ? name : `${name}-${i}`);
       if (await makeDirectory(directory)) return directory;
     }
   } catch (error) {
-    throw new OperationError(`cannot store the run under ${root}: ${reason(error)}`);
+    throw new OperationError(`cannot store the run under ${root}: ${describeFileError(error)}`);
   }
   throw new OperationError(
-    `cannot store the run under ${root}: ${name} and ${MOST_SAME_NAMES - 1} more directories with this name already exist`,
+    `cannot store the run under ${root}: ${name} and ${MAX_NAME_COLLISIONS - 1} more directories with this name already exist`,
   );
 }
 
@@ -125,6 +125,6 @@ async function writeNew(path: string, text: string): Promise<void> {
   try {
     await writeFile(path, text, { flag: 'wx', mode: 0o644 });
   } catch (error) {
-    throw new OperationError(`cannot write ${path}: ${reason(error)}`);
+    throw new OperationError(`cannot write ${path}: ${describeFileError(error)}`);
   }
 }

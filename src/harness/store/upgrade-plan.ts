@@ -1,16 +1,16 @@
 /** Upgrades a plan from an earlier release to the current schema, without changing its figures. */
 import { plannedSize } from '../judge/plan/chosen.ts';
-import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, spaceFor, withVolume } from '../judge/sizing.ts';
+import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
 import { defaultSnapshotCount } from '../judge/wal.ts';
 import type { ClusterNeeds, Plan } from '../results/plan.ts';
 import { formatBytes, type Sizing } from '../results/run/index.ts';
 
-export function upgradedPlan(stored: Plan): Plan {
+export function upgradePlan(stored: Plan): Plan {
   const plan = { ...stored, inputs: stored.inputs.map(withInputId) };
   if (Object.hasOwn(plan.order, 'sizing')) return plan;
   const withSizing = <Needs extends ClusterNeeds>(needs: Needs): Needs => ({
     ...needs,
-    order: { ...needs.order, sizing: storedSizing(needs, plan) },
+    order: { ...needs.order, sizing: reconstructSizing(needs, plan) },
   });
   const sized = { ...withSizing(plan), ...(plan.target && { target: withSizing(plan.target) }) };
   const { quotaBytes, order } = plannedSize(sized);
@@ -30,18 +30,18 @@ function withInputId(input: Plan['inputs'][number]): Plan['inputs'][number] {
 }
 
 /** Releases up to 1.2.0 assumed Kubernetes, and a WAL of fixed size. */
-function storedSizing({ order, quotaBytes: smallest, diskSizeBytes }: ClusterNeeds, plan: Plan): Sizing {
-  const { id, recommendedBytes: quotaBytes = smallest.value } = order.quota ?? {};
-  const sizing = withVolume({
+function reconstructSizing({ order, quotaBytes: minQuota, diskSizeBytes }: ClusterNeeds, plan: Plan): Sizing {
+  const { id, recommendedBytes: quotaBytes = minQuota.value } = order.quota ?? {};
+  const sizing = withVolumeSizes({
     databaseBytes: order.databaseBytes.value,
     peakBytes: order.databaseBytes.value,
     isKubernetes: true,
     isMeasured: plan.leftOut === undefined,
     quotaBytes,
-    quotaReason: id === 'maximum' ? id : quotaBytes > smallest.value ? 'custom-resources' : 'database',
+    quotaReason: id === 'maximum' ? id : quotaBytes > minQuota.value ? 'custom-resources' : 'database',
     ...(plan.presentQuotaBytes !== undefined && { currentQuotaBytes: plan.presentQuotaBytes }),
     snapshotCount: defaultSnapshotCount(undefined),
     walBytes: IDLE_WAL_BYTES,
   });
-  return diskSizeBytes >= spaceFor(quotaBytes) ? { ...sizing, volumeBytes: diskSizeBytes } : sizing;
+  return diskSizeBytes >= minVolumeFor(quotaBytes) ? { ...sizing, volumeBytes: diskSizeBytes } : sizing;
 }

@@ -1,30 +1,31 @@
 /** Adds the reasons, cause and recommendations that a run from an earlier release lacks. Its verdict never changes. */
 import { definedOf } from '../../common/base/defined.ts';
 import { judgeRun } from '../judge/run/reasons.ts';
-import { wordedReason } from '../wording/run/reasons.ts';
-import { advised } from '../assemble/run.ts';
+import { describeReason } from '../wording/run/reasons.ts';
+import { withAdvice } from '../assemble/run.ts';
 import type { Reason, Run } from '../results/run/index.ts';
 
 /** The caller must upgrade the run's probe first. */
-export function upgradedRun(stored: Run): Run {
+export function upgradeRun(stored: Run): Run {
   if (stored.reasons?.every(({ row, note }) => row ?? note)) return stored;
-  const today = judgeRun(stored).map((ruling) => wordedReason(ruling, stored));
-  const reasons = stored.reasons?.map((reason) => withParts(reason, today)) ?? today;
+  const currentReasons = judgeRun(stored).map((ruling) => describeReason(ruling, stored));
+  const reasons = stored.reasons?.map((reason) => splitLegacyReason(reason, currentReasons)) ?? currentReasons;
   const run = { ...stored, reasons };
-  const { cause, findings, recommendations } = advised(run);
+  const { cause, findings, recommendations } = withAdvice(run);
   const hasAdvice = stored.findings.length + stored.recommendations.length > 0;
   return { ...run, ...definedOf({ cause: stored.cause ?? cause }), ...(!hasAdvice && { findings, recommendations }) };
 }
 
 /** Up to 1.0.0 a reason was stored as one text: `Errors: 3 (must be exactly 0). Why that is in doubt.` */
-const OF_LIMIT = /^([^\n]+?): ((?:(?!: ).)+?) \(((?:must|should) be [^)]+)\)\.\s*(.*)$/s;
+const LEGACY_REASON_PATTERN = /^([^\n]+?): ((?:(?!: ).)+?) \(((?:must|should) be [^)]+)\)\.\s*(.*)$/s;
 
-function withParts(reason: Reason, today: readonly Reason[]): Reason {
+function splitLegacyReason(reason: Reason, currentReasons: readonly Reason[]): Reason {
   const { metric, verdict, text } = reason;
-  const [, name, value = '', limit = '', rest = text] = (!metric.startsWith('disk.') && OF_LIMIT.exec(text)) || [];
+  const [, name, value = '', limit = '', rest = text] =
+    (!metric.startsWith('disk.') && LEGACY_REASON_PATTERN.exec(text)) || [];
   const row = name === undefined ? undefined : { name, value, limit };
   // Releases before 1.0 stored no doubt.
-  const doubt = today.find((one) => one.metric === metric && one.verdict === verdict)?.doubt;
+  const doubt = currentReasons.find((one) => one.metric === metric && one.verdict === verdict)?.doubt;
   return { ...definedOf({ doubt, row, note: rest.replace(/^That is/, `${name} is`) || undefined }), ...reason };
 }
 

@@ -7,34 +7,34 @@ import type { Result } from '../report/index.ts';
 import type { MeasuredHost } from '../results/fleet.ts';
 import type { GateDocument } from '../results/gate.ts';
 import type { Probe, Run } from '../results/run/index.ts';
-import { upgradedPlan } from './upgrade-plan.ts';
+import { upgradePlan } from './upgrade-plan.ts';
 import { upgradedProbe } from './upgrade-probe.ts';
-import { upgradedRun, withHeadroom } from './upgrade-run.ts';
+import { upgradeRun, withHeadroom } from './upgrade-run.ts';
 
-export function upgraded<Stored extends Result>(result: Stored): Stored;
-export function upgraded(result: Result): Result {
+export function upgradeResult<Stored extends Result>(result: Stored): Stored;
+export function upgradeResult(result: Result): Result {
   switch (result.kind) {
     case 'run':
-      return runWithProbe(result);
+      return upgradeRunAndProbe(result);
     case 'runs':
-      return { ...result, runs: result.runs.map(runWithProbe) };
+      return { ...result, runs: result.runs.map(upgradeRunAndProbe) };
     case 'assessment':
-      return { ...withDisk(result), runs: result.runs.map(runWithProbe) };
+      return { ...withDisk(result), runs: result.runs.map(upgradeRunAndProbe) };
     case 'disk-comparison':
       return {
         ...result,
-        disks: result.disks.map((one) => ({ ...one, run: runWithProbe(one.run) })),
-        ...(result.plan && { plan: upgraded(result.plan) }),
+        disks: result.disks.map((one) => ({ ...one, run: upgradeRunAndProbe(one.run) })),
+        ...(result.plan && { plan: upgradeResult(result.plan) }),
       };
     case 'probe':
       return withHistory(upgradedProbe(result));
     case 'probes':
       return { ...withHistory(result), probes: result.probes.map(upgradedProbe) };
     case 'fleet':
-      return { ...result, hosts: result.hosts.map(upgradedHost) };
+      return { ...result, hosts: result.hosts.map(upgradeHost) };
     case 'plan':
       // The earliest plans have neither an order nor inputs.
-      return Object.hasOwn(result, 'order') ? upgradedPlan(result) : result;
+      return Object.hasOwn(result, 'order') ? upgradePlan(result) : result;
     case 'gate':
       return withCoverageIndex(result);
     case 'gate-self-test':
@@ -45,12 +45,12 @@ export function upgraded(result: Result): Result {
 }
 
 /** Also used for new probes, because a remote host's image or executable can be from another release. */
-export function upgradedHost<Host extends MeasuredHost>(host: Host): Host {
+export function upgradeHost<Host extends MeasuredHost>(host: Host): Host {
   return host.probe === undefined ? host : { ...host, probe: upgradedProbe(host.probe) };
 }
 
-function runWithProbe(run: Run): Run {
-  return withHeadroom(upgradedRun(withDisk(run)));
+function upgradeRunAndProbe(run: Run): Run {
+  return withHeadroom(upgradeRun(withDisk(run)));
 }
 
 function withDisk<Holder extends { readonly disk?: Probe | undefined }>(holder: Holder): Holder {

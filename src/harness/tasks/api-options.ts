@@ -32,7 +32,7 @@ export interface TaskOptions {
 }
 
 /** Maps option table keys to API names, where the two differ. */
-interface Names {
+interface ApiNames {
   durationS: 'duration';
   probeDurationS: 'probeDuration';
   databaseBytes: 'databaseSize';
@@ -47,7 +47,7 @@ interface Names {
 }
 
 /** Options whose API type differs from the parsed value that the task receives. */
-type Written = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'since' | 'until', Quantity> &
+type ApiTypes = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'since' | 'until', Quantity> &
   Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval', Quantity> &
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
     plan: string | ResultOf<'plan'>;
@@ -57,28 +57,28 @@ type Written = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudge
     quota: number | string;
   };
 
-type NameOf<Key> = Key extends keyof Names ? Names[Key] : Key;
-type Plain<Value> = Value extends boolean | number | string
+type ApiName<Key> = Key extends keyof ApiNames ? ApiNames[Key] : Key;
+type ApiValue<Value> = Value extends boolean | number | string
   ? Value
   : Value extends readonly unknown[]
     ? OneOrMore
     : string;
 
 /** Derives the API options from an option table. `Own` overrides types for one task. */
-type OptionsOf<Table extends OptionTable, Own = unknown, Special = Written & Own> = TaskOptions &
+type ApiOptions<Table extends OptionTable, Own = unknown, Special = ApiTypes & Own> = TaskOptions &
   Optional<{
-    [Key in keyof Table as NameOf<Key>]: NameOf<Key> extends keyof Special
-      ? Special[NameOf<Key>]
-      : Plain<NonNullable<Values<Table>[Key]>>;
+    [Key in keyof Table as ApiName<Key>]: ApiName<Key> extends keyof Special
+      ? Special[ApiName<Key>]
+      : ApiValue<NonNullable<Values<Table>[Key]>>;
   }>;
 
-export type ProbeOptions = OptionsOf<typeof PROBE_OPTIONS, { path: string; recipe: string; profile: string }>;
+export type ProbeOptions = ApiOptions<typeof PROBE_OPTIONS, { path: string; recipe: string; profile: string }>;
 /** Options for `run`. The result and its reports are stored only if `output` names a directory. */
-export type RunOptions = OptionsOf<typeof RUN_OPTIONS, { neighbour: string; profile: string }> & {
+export type RunOptions = ApiOptions<typeof RUN_OPTIONS, { neighbour: string; profile: string }> & {
   readonly profile: string;
 };
-export type AssessOptions = OptionsOf<typeof ASSESS_OPTIONS, { neighbour: string }>;
-export type GateOptions = OptionsOf<typeof GATE_OPTIONS> & { readonly baseline: string; readonly candidate: string };
-export type PlanOptions = OptionsOf<typeof PLAN_OPTIONS, { peerRttMs: Quantity; profile: string }>;
-export type DiagnoseOptions = OptionsOf<Omit<typeof DIAGNOSE_OPTIONS, 'durationS'>> & Optional<{ for: Quantity }>;
-export type ClusterOptions = OptionsOf<typeof LOCAL_CLUSTER_OPTIONS>;
+export type AssessOptions = ApiOptions<typeof ASSESS_OPTIONS, { neighbour: string }>;
+export type GateOptions = ApiOptions<typeof GATE_OPTIONS> & { readonly baseline: string; readonly candidate: string };
+export type PlanOptions = ApiOptions<typeof PLAN_OPTIONS, { peerRttMs: Quantity; profile: string }>;
+export type DiagnoseOptions = ApiOptions<Omit<typeof DIAGNOSE_OPTIONS, 'durationS'>> & Optional<{ for: Quantity }>;
+export type ClusterOptions = ApiOptions<typeof LOCAL_CLUSTER_OPTIONS>;

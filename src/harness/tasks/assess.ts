@@ -5,28 +5,40 @@ import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { hostFacts } from '../host/environment.ts';
 import { needsMoreTime } from '../judge/assessment.ts';
-import { loadReasons, LOADS_MISSING, overloadsSharedDisk } from '../judge/index.ts';
-import { LONG_LOAD_S } from '../judge/run/disks.ts';
-import { type ProbeOptions, usualProbeS } from '../probe/index.ts';
-import { loadLine, probeLine, type ResultOf } from '../report/index.ts';
+import { workloadReasons, WORKLOADS_MISSING, overloadsSharedDisk } from '../judge/index.ts';
+import { LONG_WORKLOAD_S } from '../judge/run/disks.ts';
+import { type ProbeOptions, expectedProbeS } from '../probe/index.ts';
+import { workloadLine, probeLine, type ResultOf } from '../report/index.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Step } from '../results/progress.ts';
 import { fullVolumeText, type Probe, type Run } from '../results/run/index.ts';
-import { assessmentOf } from '../store/bundles.ts';
+import { bundleAssessment } from '../store/bundles.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
 import { type TaskContext, unlessInterrupted } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
-import { checkLoad } from './load-checks.ts';
-import { forTarget, LOAD_OPTIONS, measureLoad, withLoadSetup, type LoadArguments } from './load-options.ts';
-import { inOrder, loadSteps } from './load-steps.ts';
+import { runPreflightChecks } from './load-checks.ts';
+import {
+  resolveTargetArguments,
+  LOAD_OPTIONS,
+  measureWorkload,
+  withLoadSetup,
+  type LoadArguments,
+} from './load-options.ts';
+import { orderSteps, loadSteps } from './load-steps.ts';
 import { existingDirectory, option, measuredSeconds } from './options.ts';
-import { ACCEPTANCE_OPTIONS, profileOfPlan, readPlan } from './plan-file.ts';
-import { ENDURANCE_OPTION, tellProbe } from './probe.ts';
-import { describedSizing, loadOfPlan, probedLoad } from './probed-load.ts';
+import { ACCEPTANCE_OPTIONS, profilesFromPlan, readPlan } from './plan-file.ts';
+import { ENDURANCE_OPTION, reportProbeProgress } from './probe.ts';
+import { describedSizing, workloadFromPlan, probedLoad } from './probed-load.ts';
 import { runProbe } from './run-probe.ts';
 import { withSnapshot } from './started-members.ts';
 import { DEFAULT_MEMBERS, peerFacts, targetSpec } from './target-options.ts';
-import { OF_LOAD, profilesOf, withDefaults, without, type ClusterArguments } from './your-cluster.ts';
+import {
+  WORKLOAD_OPTION_NAMES,
+  loadSelectedProfiles,
+  withDefaults,
+  dropUnusableOptions,
+  type ClusterArguments,
+} from './your-cluster.ts';
 
 /** The workloads that stress a control plane most: a release rollout, an event flood, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
@@ -35,10 +47,10 @@ const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
  * Default workload duration: enough requests for a p99 per request class, and the minimum for ci-200-jobs to reach full
  * concurrency.
  */
-const LOAD_S = 10;
+const DEFAULT_WORKLOAD_S = 10;
 
 /** One CPU per member and one for the load generator. With fewer, the workloads would measure CPU contention. */
-const CPUS_FOR_THREE = DEFAULT_MEMBERS + 1;
+const MIN_CPUS_FOR_THREE_MEMBERS = DEFAULT_MEMBERS + 1;
 
 export const ASSESS_OPTIONS = {
   path: option(
@@ -57,7 +69,7 @@ export const ASSESS_OPTIONS = {
   ...LOAD_OPTIONS,
   members: {
     ...LOAD_OPTIONS.members,
-    help: `Number of members to start (default: 3, or 1 with fewer than ${CPUS_FOR_THREE} CPUs)`,
+    help: `Number of members to start (default: 3, or 1 with fewer than ${MIN_CPUS_FOR_THREE_MEMBERS} CPUs)`,
   },
   dataRoot: {
     ...LOAD_OPTIONS.dataRoot,
@@ -66,7 +78,7 @@ export const ASSESS_OPTIONS = {
   durationS: option(
     '--duration',
     measuredSeconds,
-    `Duration of each workload (default: ${LOAD_S}s, rerun for ${LONG_LOAD_S}s if a result is close to its limit)`,
+    `Duration of each workload (default: ${DEFAULT_WORKLOAD_S}s, rerun for ${LONG_WORKLOAD_S}s if a result is close to its limit)`,
   ),
 };
 
@@ -96,13 +108,13 @@ async function assessTarget(
     throw new UsageError('--plan and --require-mount need a directory to probe: etcdmark assess PATH');
   }
   const plan = given.plan === undefined ? undefined : readPlan(given.plan, context);
-  const stated = plan === undefined ? given : withClusterOf(plan, given, context);
-  const args = forTarget({ ...stated, durationS: given.durationS ?? LOAD_S }, context);
+  const stated = plan === undefined ? given : applyPlanCluster(plan, given, context);
+  const args = resolveTargetArguments({ ...stated, durationS: given.durationS ?? DEFAULT_WORKLOAD_S }, context);
   const dataRoot = args.dataRoot ?? args.path ?? '.';
-  const gently =
+  const probeHint =
     args.dataRoot === undefined ? `run a rate-limited test with etcdmark probe ${shellWord(dataRoot)}` : undefined;
   const spec = targetSpec(args, context);
-  protectLiveEtcd([spec.kind === 'endpoints' ? spec : { ...spec, dataRoot }], args, gently);
+  protectLiveEtcd([spec.kind === 'endpoints' ? spec : { ...spec, dataRoot }], args, probeHint);
   return withSnapshot(args, dataRoot, context, (checked) => {
     // The probe uses the stated database size even when the target is a running cluster.
     const databaseBytes = checked.backup?.bytes ?? stated.databaseBytes;
@@ -112,19 +124,24 @@ async function assessTarget(
 }
 
 /** Takes the cluster size and workloads from the plan, unless --profile was given on the command line. */
-function withClusterOf<Arguments extends ClusterArguments>(
+function applyPlanCluster<Arguments extends ClusterArguments>(
   plan: Plan,
   given: Arguments,
   context: TaskContext,
 ): Arguments {
   if (given.profile.length > 0 && !context.presetFlags?.includes('--profile')) return given;
-  const args = without(given, OF_LOAD, context, (flag) => `--plan already describes the cluster: remove ${flag}`);
-  const { nodes, pods, parameters = {} } = loadOfPlan(plan).cluster ?? {};
+  const args = dropUnusableOptions(
+    given,
+    WORKLOAD_OPTION_NAMES,
+    context,
+    (flag) => `--plan already describes the cluster: remove ${flag}`,
+  );
+  const { nodes, pods, parameters = {} } = workloadFromPlan(plan).cluster ?? {};
   return {
     ...args,
     nodes,
     pods,
-    profile: profileOfPlan(plan),
+    profile: profilesFromPlan(plan),
     set: Object.entries(parameters),
   };
 }
@@ -134,26 +151,28 @@ async function assess(
   {
     described,
     plan,
-    mayGoOn,
+    mayGoOn: mayExtend,
   }: { readonly described: ClusterArguments; readonly plan: Plan | undefined; readonly mayGoOn: boolean },
   context: TaskContext,
   { onPartial, onProbe, onLoads }: Listeners,
 ): Promise<ResultOf<'assessment'>> {
   const { signal, progress } = context;
-  const profiles = profilesOf(args, context, DEFAULT_PROFILES);
-  const spec = targetSpec({ ...args, members: args.members ?? membersFor(args, profiles) }, context);
+  const profiles = loadSelectedProfiles(args, context, DEFAULT_PROFILES);
+  const spec = targetSpec({ ...args, members: args.members ?? defaultMemberCount(args, profiles) }, context);
   const isStartedHere = spec.kind !== 'endpoints';
   const peers = await peerFacts(args, context);
   const path = args.path ?? (isStartedHere ? '.' : undefined);
   const onDisk = isStartedHere && spec.dataRoot === undefined && path !== undefined;
   let specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;
-  await checkLoad(profiles, specOnDisk, args);
+  await runPreflightChecks(profiles, specOnDisk, args);
   const scaled = profiles.map((one) => fitProfile(one, { rateScale: args.rateScale }));
   const { probeDurationS: durationS, enduranceBytes, requireMount } = args;
   // The probe's default workload is already the heaviest of the default workloads.
-  const isChosen = args.profile.length + args.set.length > 0 || (args.rateScale ?? 1) !== 1;
-  const load = plan ? loadOfPlan(plan) : probedLoad(described, isChosen ? scaled : []);
-  const sizes = plan ? { planned: load.sizing } : { described: describedSizing(described, isChosen ? scaled : []) };
+  const isCustomWorkload = args.profile.length + args.set.length > 0 || (args.rateScale ?? 1) !== 1;
+  const load = plan ? workloadFromPlan(plan) : probedLoad(described, isCustomWorkload ? scaled : []);
+  const sizes = plan
+    ? { planned: load.sizing }
+    : { described: describedSizing(described, isCustomWorkload ? scaled : []) };
   const options = {
     ...load,
     durationFlag: ASSESS_OPTIONS.probeDurationS.flag,
@@ -165,9 +184,9 @@ async function assess(
       liveEtcdAtRisk: args.liveEtcdAtRisk,
     }),
   };
-  const probing = { phase: 'probing the disk', aboutS: usualProbeS(options) };
+  const probing = { phase: 'probing the disk', aboutS: expectedProbeS(options) };
   const loads = profiles.map((profile) => ({ profile, steps: loadSteps(profile.name, profile, spec, args) }));
-  progress.plan([...(path === undefined ? [] : [probing]), ...loads.flatMap(({ steps }) => inOrder(steps))]);
+  progress.plan([...(path === undefined ? [] : [probing]), ...loads.flatMap(({ steps }) => orderSteps(steps))]);
   const disk =
     path === undefined ? undefined : await probe({ path, ...options }, args.seed, probing, context, onPartial);
   if (disk !== undefined) {
@@ -190,7 +209,7 @@ async function assess(
         disk,
         upkeep,
       };
-      return unlessInterrupted(measureLoad(load, { ...args, durationS: loadS }, context), signal);
+      return unlessInterrupted(measureWorkload(load, { ...args, durationS: loadS }, context), signal);
     };
     let run = await measure();
     if (run === undefined) break;
@@ -206,40 +225,44 @@ async function assess(
       const note = `${specOnDisk.members} members sharing this disk overloaded it during ${profile.name}. Production members each have their own disk, so the assessment continued with one member.`;
       progress.note(note);
       specOnDisk = { ...specOnDisk, members: 1 };
-      const alone = await measure();
-      if (alone) run = { ...alone, warnings: [...(alone.warnings ?? []), { code: 'one-member', text: note }] };
+      const singleMemberRun = await measure();
+      if (singleMemberRun)
+        run = {
+          ...singleMemberRun,
+          warnings: [...(singleMemberRun.warnings ?? []), { code: 'one-member', text: note }],
+        };
     }
-    if (mayGoOn && !signal.aborted && needsMoreTime(run)) {
-      const note = `${profile.name} was inconclusive after ${LOAD_S} s and was rerun for ${LONG_LOAD_S} s. Result of the first run: ${loadReasons(run)[0]!.text}`;
-      progress.note(`${profile.name} is close to a limit. Rerunning it for ${LONG_LOAD_S} s.`);
+    if (mayExtend && !signal.aborted && needsMoreTime(run)) {
+      const note = `${profile.name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]!.text}`;
+      progress.note(`${profile.name} is close to a limit. Rerunning it for ${LONG_WORKLOAD_S} s.`);
       const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
-      const longer = await measure(LONG_LOAD_S);
+      const longer = await measure(LONG_WORKLOAD_S);
       if (longer)
         run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, { code: 'measured-on', text: note }] };
     }
     runs.push(run);
-    onLoads?.(assessedSoFar(runs, profiles));
-    progress.note(loadLine(run));
+    onLoads?.(buildAssessment(runs, profiles));
+    progress.note(workloadLine(run));
     if (fullVolumeText(run) !== undefined) break;
   }
   if (runs.length === 0) signal.throwIfAborted();
-  return assessedSoFar(runs, profiles);
+  return buildAssessment(runs, profiles);
 }
 
 /** The assessment of the runs so far. It cannot pass while workloads are missing. */
-function assessedSoFar(runs: readonly Run[], profiles: readonly Profile[]): ResultOf<'assessment'> {
+function buildAssessment(runs: readonly Run[], profiles: readonly Profile[]): ResultOf<'assessment'> {
   const missing = profiles.slice(runs.length).map(({ name }) => name);
-  if (missing.length === 0) return assessmentOf(runs);
+  if (missing.length === 0) return bundleAssessment(runs);
   const last = runs.at(-1)!;
-  const warning = { code: LOADS_MISSING, text: `The assessment ended before running ${missing.join(' and ')}.` };
-  return assessmentOf([...runs.slice(0, -1), { ...last, warnings: [...(last.warnings ?? []), warning] }]);
+  const warning = { code: WORKLOADS_MISSING, text: `The assessment ended before running ${missing.join(' and ')}.` };
+  return bundleAssessment([...runs.slice(0, -1), { ...last, warnings: [...(last.warnings ?? []), warning] }]);
 }
 
 /**
  * Returns 1 if the host has too few CPUs for three members, and otherwise undefined for the default. Profiles that stop
  * members, and simulated links, always need several members.
  */
-function membersFor(
+function defaultMemberCount(
   { endpoints, linkRttMs }: Pick<LoadArguments, 'endpoints' | 'linkRttMs'>,
   profiles: readonly Profile[],
 ): number | undefined {
@@ -248,7 +271,7 @@ function membersFor(
   return endpoints === undefined &&
     !needsOthers &&
     !linkRttMs &&
-    Math.min(cpuCount, cpuLimit ?? Infinity) < CPUS_FOR_THREE
+    Math.min(cpuCount, cpuLimit ?? Infinity) < MIN_CPUS_FOR_THREE_MEMBERS
     ? 1
     : undefined;
 }
@@ -267,6 +290,6 @@ function probe(
     signal,
     onPartial,
     onSync: context.liveMetrics?.addSync,
-    onProgress: (state) => tellProbe(progress, step, 'disk', state),
+    onProgress: (state) => reportProbeProgress(progress, step, 'disk', state),
   });
 }

@@ -2,7 +2,7 @@
  * Runs a task for the public API. Options are parsed with the command's option table, so the API has the same defaults
  * and validation as the flags.
  */
-import { nearest, UsageError } from '../../common/base/errors.ts';
+import { closestMatch, UsageError } from '../../common/base/errors.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
 import { projectText } from '../../common/platform/process.ts';
@@ -10,7 +10,7 @@ import type { Result } from '../report/index.ts';
 import { trackSteps } from '../results/progress.ts';
 import type { TaskOptions, TaskProgress } from './api-options.ts';
 import type { TaskContext } from './context.ts';
-import { isPositional, oneOfText, type Option, type OptionTable, type Values } from './options.ts';
+import { isPositional, formatChoices, type Option, type OptionTable, type Values } from './options.ts';
 import { parseResult } from '../store/parse-result.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 
@@ -20,23 +20,26 @@ export async function callTask<Table extends OptionTable, Outcome>(
   options: TaskOptions,
   task: (args: Values<Table>, context: TaskContext) => Promise<Outcome>,
 ): Promise<Outcome> {
-  if (!isPlain(options)) throw new UsageError(`${command} takes an options object: write { name: value }`);
+  if (!isPlainObject(options)) throw new UsageError(`${command} takes an options object: write { name: value }`);
   const { signal: callerSignal = new AbortController().signal, onProgress = () => {}, ...flags } = options;
   if (!(callerSignal instanceof AbortSignal)) throw new UsageError('signal must be an AbortSignal');
   if (typeof onProgress !== 'function') throw new UsageError('onProgress must be a function');
   const results = new Map<string, Result>();
-  const { args, argv } = readOptions(command, table, withNamedResults(flags, results));
+  const { args, argv } = readOptions(command, table, registerResults(flags, results));
   const failure = new AbortController();
   const signal = AbortSignal.any([callerSignal, failure.signal]);
   // Progress is reported from timers, where an exception in the callback would crash the process.
-  const tell = (progress: TaskProgress): void =>
+  const emitProgress = (progress: TaskProgress): void =>
     void new Promise((resolve) => resolve(onProgress(progress))).catch((error) => failure.abort(error));
   const clock = realClock();
-  const { position, ...steps } = trackSteps(clock, () => tell(position().progress));
-  const progress: TaskContext['progress'] = { ...steps, note: (note) => tell({ ...position().progress, note }) };
+  const { position, ...steps } = trackSteps(clock, () => emitProgress(position().progress));
+  const progress: TaskContext['progress'] = {
+    ...steps,
+    note: (note) => emitProgress({ ...position().progress, note }),
+  };
   const { version } = JSON.parse(projectText('package.json')) as { version: string };
   callerSignal.throwIfAborted();
-  tell(position().progress);
+  emitProgress(position().progress);
   try {
     return await task(args, {
       argv,
@@ -56,13 +59,13 @@ export async function callTask<Table extends OptionTable, Outcome>(
 }
 
 /** `plan` and `disk` also accept result objects. Stores each such object in `results`, and replaces it with its key there. */
-function withNamedResults(
+function registerResults(
   values: Readonly<Record<string, unknown>>,
   results: Map<string, Result>,
 ): Record<string, unknown> {
   const named = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(named);
-    if (!isPlain(value) || !Object.hasOwn(value as object, 'kind')) return value;
+    if (!isPlainObject(value) || !Object.hasOwn(value as object, 'kind')) return value;
     const result = parseResult(JSON.stringify(value), 'the given result');
     const wanted = result.kind === 'probe' ? result.path.replaceAll(/[,;\s]/g, '_') : `${result.kind}.json`;
     const name = results.has(wanted) ? `${wanted}#${results.size + 1}` : wanted;
@@ -78,44 +81,44 @@ function readOptions<Table extends OptionTable>(
   table: Table,
   values: Readonly<Record<string, unknown>>,
 ): { args: Values<Table>; argv: string[] } {
-  const known = [...Object.values(table).map(nameOf), 'signal', 'onProgress'];
+  const known = [...Object.values(table).map(apiOptionName), 'signal', 'onProgress'];
   const unknown = Object.keys(values).find((name) => !known.includes(name));
   if (unknown !== undefined) {
-    const meant = nearest(unknown, known);
-    const hint = meant === undefined ? `use ${oneOfText(known)}` : `did you mean ${meant}?`;
+    const suggestion = closestMatch(unknown, known);
+    const hint = suggestion === undefined ? `use ${formatChoices(known)}` : `did you mean ${suggestion}?`;
     throw new UsageError(`unknown option ${unknown}: ${hint}`);
   }
   const argv = [command];
   const args = Object.entries(table).map(([key, option]) => {
-    const texts = textsOf(option, values[nameOf(option)]);
+    const texts = toArgumentStrings(option, values[apiOptionName(option)]);
     argv.push(...texts.map((text) => (isPositional(option) ? text : `${option.flag}=${text}`)));
     return [key, option.read(texts)];
   });
   return { args: Object.fromEntries(args) as Values<Table>, argv };
 }
 
-function nameOf({ flag }: Option): string {
+function apiOptionName({ flag }: Option): string {
   return flag.replace(/^--/, '').replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 }
 
 /** Converts an API value to command-line strings. Errors never echo the value, because it may be a password. */
-function textsOf(option: Option, value: unknown): string[] {
+function toArgumentStrings(option: Option, value: unknown): string[] {
   const { placeholder, isList = false, isRequired = false } = option;
-  const refuse = (what: string): never => {
-    throw new UsageError(`option ${nameOf(option)} ${what} (${option.help})`);
+  const reject = (what: string): never => {
+    throw new UsageError(`option ${apiOptionName(option)} ${what} (${option.help})`);
   };
-  if (value === undefined) return isRequired ? refuse('is missing') : [];
-  if (placeholder === undefined) return typeof value === 'boolean' ? [String(value)] : refuse('must be true or false');
-  const textOf = (one: unknown): string =>
-    typeof one === 'string' || typeof one === 'number' ? String(one) : refuse('must be a string or a number');
+  if (value === undefined) return isRequired ? reject('is missing') : [];
+  if (placeholder === undefined) return typeof value === 'boolean' ? [String(value)] : reject('must be true or false');
+  const toArgumentString = (one: unknown): string =>
+    typeof one === 'string' || typeof one === 'number' ? String(one) : reject('must be a string or a number');
   let texts: string[];
-  if (Array.isArray(value) && (isList || placeholder.includes(','))) texts = value.map(textOf);
-  else if (isPlain(value) && placeholder.includes('=')) {
-    texts = Object.entries(definedOf(value as object)).map(([name, one]) => `${name}=${textOf(one)}`);
-  } else texts = [textOf(value)];
-  return isList ? texts : [texts.join(',') || refuse('is empty')];
+  if (Array.isArray(value) && (isList || placeholder.includes(','))) texts = value.map(toArgumentString);
+  else if (isPlainObject(value) && placeholder.includes('=')) {
+    texts = Object.entries(definedOf(value as object)).map(([name, one]) => `${name}=${toArgumentString(one)}`);
+  } else texts = [toArgumentString(value)];
+  return isList ? texts : [texts.join(',') || reject('is empty')];
 }
 
-function isPlain(value: unknown): boolean {
+function isPlainObject(value: unknown): boolean {
   return Object.prototype.toString.call(value) === '[object Object]';
 }

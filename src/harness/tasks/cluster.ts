@@ -2,7 +2,7 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { startTarget } from '../cluster/index.ts';
 import type { ResultOf } from '../report/index.ts';
-import { countOf } from '../results/run/index.ts';
+import { pluralize } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
 import { existingDirectory, listOption, option, text, wholeNumber, type Values } from './options.ts';
 import { DEFAULT_MEMBERS, memberCount } from './target-options.ts';
@@ -34,7 +34,7 @@ export async function clusterTask(
 ): Promise<LocalCluster> {
   const lastPort = (port ?? 0) + 2 * members - 1;
   if (lastPort > 65_535) throw new UsageError(`--port ${port} is too high: the last member would use port ${lastPort}`);
-  progress.update({ phase: `starting ${countOf(members, 'member')}`, elapsedS: 0 });
+  progress.update({ phase: `starting ${pluralize(members, 'member')}`, elapsedS: 0 });
   const target = await startTarget(
     { kind: 'bundled', members, flags: etcdFlag, ...definedOf({ dataRoot: dataDir, firstPort: port }) },
     { clock, signal },

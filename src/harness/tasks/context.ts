@@ -37,24 +37,24 @@ export function unlessInterrupted<T>(step: Promise<T>, signal: AbortSignal): Pro
 }
 
 /** The command line for reports, quoted for a POSIX shell, with passwords and header values redacted. */
-export function commandText(argv: readonly string[]): string {
+export function formatCommandLine(argv: readonly string[]): string {
   const words = argv.map((word, i) => {
     const [, flag = '', header] = /^(--prometheus-?header=)(.*)/is.exec(word) ?? [];
     if (header !== undefined || /^--prometheus-?header$/i.test(argv[i - 1] ?? ''))
-      return flag + withoutValue(header ?? word);
-    if (/^--(prometheus-?)?user=/i.test(word)) return withoutPassword(word);
-    return /^--(prometheus-?)?user$/i.test(argv[i - 1] ?? '') ? withoutPassword(word) : withoutSecrets(word);
+      return flag + redactHeader(header ?? word);
+    if (/^--(prometheus-?)?user=/i.test(word)) return redactPassword(word);
+    return /^--(prometheus-?)?user$/i.test(argv[i - 1] ?? '') ? redactPassword(word) : withoutSecrets(word);
   });
   return ['etcdmark', ...words.map(shellWord)].join(' ');
 }
 
 /** `Name: secret` becomes `Name=HIDDEN`. */
-function withoutValue(header: string): string {
+function redactHeader(header: string): string {
   const name = /^\s*([\w.-]+) *[:=]/.exec(header)?.[1];
   return name === undefined ? 'HIDDEN' : `${name}=HIDDEN`;
 }
 
 /** `name:secret` becomes `name:PASSWORD`. */
-function withoutPassword(word: string): string {
+function redactPassword(word: string): string {
   return word.replace(/:.*/s, ':PASSWORD');
 }

@@ -1,24 +1,24 @@
 /** Finds out why a cluster is or was slow, or changed its leader. Read-only. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { controlOptions } from '../cluster/control/index.ts';
-import { StandInError } from '../cluster/stand-in.ts';
+import { NonMemberError } from '../cluster/non-members.ts';
 import { readFacts } from '../diagnose/facts.ts';
 import { readLogs } from '../diagnose/log/read-logs.ts';
 import { readSavedMetrics } from '../diagnose/saved-metrics.ts';
-import { timelineOfHistory } from '../diagnose/stored-metrics.ts';
+import { historyToTimeline } from '../diagnose/stored-metrics.ts';
 import { lastSeconds, watchCluster } from '../diagnose/watch.ts';
-import { environmentOf } from '../host/environment.ts';
+import { collectEnvironment } from '../host/environment.ts';
 import type { Cause, Diagnosis } from '../results/diagnosis/schema.ts';
-import { verdictOf } from '../judge/diagnosis/cause.ts';
+import { causeVerdict } from '../judge/diagnosis/cause.ts';
 import { diagnose, findCause } from '../assemble/diagnosis.ts';
 import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
-import { progressByShare, type Step } from '../results/progress.ts';
+import { progressFromFraction, type Step } from '../results/progress.ts';
 import type { Result } from '../report/index.ts';
-import { commandText, type TaskContext } from './context.ts';
+import { formatCommandLine, type TaskContext } from './context.ts';
 import { limitOption, STRICT_OPTION } from './limit-option.ts';
 import { option, measuredSeconds, text, listOption, toggle, type Values } from './options.ts';
-import { historyOf, PROMETHEUS_OPTIONS } from './prometheus-options.ts';
+import { readPrometheusHistory, PROMETHEUS_OPTIONS } from './prometheus-options.ts';
 import type { Thresholds } from '../judge/index.ts';
 import { CLUSTER_OPTIONS, clusterSettings } from './target-options.ts';
 
@@ -37,7 +37,7 @@ type DiagnoseArguments = Values<typeof DIAGNOSE_OPTIONS>;
 
 const DEFAULT_SINCE_S = 12 * 3_600;
 
-function limitsOf({ limits, strictCommits }: DiagnoseArguments): Thresholds {
+function resolveLimits({ limits, strictCommits }: DiagnoseArguments): Thresholds {
   return strictCommits ? { ...limits, slowApply: limits.backendCommitP99 } : limits;
 }
 
@@ -46,7 +46,7 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
   const reading = { phase: 'reading logs', aboutS: 1 };
   const watching = { phase: 'watching', aboutS: args.durationS };
   progress.plan([...(args.log.length > 0 ? [reading] : []), ...(args.offline ? [] : [watching])]);
-  const parts = await readPast(args, context, reading);
+  const parts = await readHistoricalSources(args, context, reading);
   if (args.offline && parts.length === 0) throw new UsageError('--offline needs --log, --metrics or --prometheus');
   let facts: ClusterFacts = { atMs: clock.wallMs(), endpoints: [] };
   if (parts.length === 0 || !(args.offline || signal.aborted)) {
@@ -61,7 +61,7 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
       facts = await readFacts(live.members, connection, clock);
       parts.unshift(live);
     } catch (error) {
-      const isStandIn = error instanceof StandInError;
+      const isStandIn = error instanceof NonMemberError;
       if (isStandIn) parts[0] ??= emptyTimeline(clock.wallMs());
       if (parts[0] === undefined || !(error instanceof OperationError)) throw error;
       const gap = isStandIn
@@ -77,8 +77,8 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
   }
   if (signal.aborted && parts.every(({ gaps = [] }) => gaps.length === 0))
     parts[0] = { ...parts[0]!, gaps: [{ text: 'the diagnosis was interrupted', next: 'Run the command again.' }] };
-  const about = { partial: signal.aborted, command: commandText(argv), environment: environmentOf(version) };
-  return diagnose(parts, facts, about, limitsOf(args));
+  const about = { partial: signal.aborted, command: formatCommandLine(argv), environment: collectEnvironment(version) };
+  return diagnose(parts, facts, about, resolveLimits(args));
 }
 
 function emptyTimeline(nowMs: number): Timeline {
@@ -86,7 +86,11 @@ function emptyTimeline(nowMs: number): Timeline {
 }
 
 /** Reads logs, Prometheus and saved metrics. The order matters: earlier sources have better member names. */
-async function readPast(args: DiagnoseArguments, context: TaskContext, reading: Step): Promise<Timeline[]> {
+async function readHistoricalSources(
+  args: DiagnoseArguments,
+  context: TaskContext,
+  reading: Step,
+): Promise<Timeline[]> {
   const { log, metrics, prometheus, sinceS, untilMs } = args;
   const { clock, signal, progress } = context;
   if ((sinceS ?? untilMs) !== undefined && prometheus === undefined && log.length === 0) {
@@ -97,24 +101,24 @@ async function readPast(args: DiagnoseArguments, context: TaskContext, reading: 
   }
   const nowMs = clock.wallMs();
   const saved = metrics.length === 0 ? undefined : await readSavedMetrics(metrics, nowMs, signal);
-  const history = await historyOf(args, context, DEFAULT_SINCE_S);
+  const history = await readPrometheusHistory(args, context, DEFAULT_SINCE_S);
   const period = { fromMs: (untilMs ?? nowMs) - (sinceS ?? Infinity) * 1_000, toMs: untilMs ?? Infinity };
   const startMs = clock.nowMs();
   const onProgress = (readShare: number): void => {
     // Show no progress before the first bytes arrive, because the program feeding the pipe may prompt for a password.
     progress.begin(reading);
-    progress.update(progressByShare(reading.phase, (clock.nowMs() - startMs) / 1_000, readShare));
+    progress.update(progressFromFraction(reading.phase, (clock.nowMs() - startMs) / 1_000, readShare));
   };
   // A log is empty right after rotation, and the live cluster can still be diagnosed.
   const onEmpty = args.offline
     ? undefined
     : (file: string): void => progress.note(`--log ${file} is empty and was skipped`);
   const logs = log.length === 0 ? undefined : await readLogs(log, { period, nowMs, signal, onProgress, onEmpty });
-  return [logs, history && timelineOfHistory(history), saved].filter((part) => part !== undefined);
+  return [logs, history && historyToTimeline(history), saved].filter((part) => part !== undefined);
 }
 
 /** A cause must persist this long to be reported. The first seconds of a watch or an incident can be misleading. */
-const SETTLED_S = 3;
+const MIN_STABLE_S = 3;
 
 /** Calls `onChange` whenever the cause changes, until the signal aborts. */
 export async function watchCauses(
@@ -122,7 +126,7 @@ export async function watchCauses(
   context: TaskContext,
   onChange: (change: Extract<Result, { at: string }>) => void,
 ): Promise<void> {
-  const [windowS, limits] = [args.durationS, limitsOf(args)];
+  const [windowS, limits] = [args.durationS, resolveLimits(args)];
   const { clock, signal, progress } = context;
   const connection = controlOptions(clusterSettings(args, context));
   let last: Cause | undefined;
@@ -131,11 +135,11 @@ export async function watchCauses(
     progress.update({ phase: 'watching', elapsedS: timeline.durationS });
     const answer = findCause(lastSeconds(timeline, windowS), limits);
     if (answer.cause !== next?.cause) next = { cause: answer.cause, sinceS: timeline.durationS };
-    const isSettled = timeline.durationS - next.sinceS >= SETTLED_S;
+    const isSettled = timeline.durationS - next.sinceS >= MIN_STABLE_S;
     if (!isSettled || answer.cause === last || (answer.cause === 'unknown' && timeline.durationS < windowS)) return;
     last = answer.cause;
     const at = new Date(clock.wallMs()).toISOString();
-    const verdict = verdictOf(answer.cause);
+    const verdict = causeVerdict(answer.cause);
     onChange({ schemaVersion: 1, kind: 'diagnosis', at, verdict, ...answer });
   };
   await watchCluster({ connection, durationS: Infinity, keepS: windowS, clock, signal, onSecond });

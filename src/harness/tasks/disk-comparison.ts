@@ -1,19 +1,19 @@
 /** Runs one profile on the bundled cluster with several disk models. */
 import { UsageError } from '../../common/base/errors.ts';
-import { USUAL_HORIZON } from '../capacity/index.ts';
+import { DEFAULT_HORIZON } from '../capacity/index.ts';
 import type { ResultOf } from '../report/index.ts';
 import type { DiskResult } from '../results/documents.ts';
 import type { Plan } from '../results/plan.ts';
 import { type Run, worstVerdict } from '../results/run/index.ts';
 import { type TaskContext, unlessInterrupted } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
-import { checkLoad } from './load-checks.ts';
-import { forTarget, measureLoad, withLoadSetup } from './load-options.ts';
-import { inOrder, loadSteps } from './load-steps.ts';
+import { runPreflightChecks } from './load-checks.ts';
+import { resolveTargetArguments, measureWorkload, withLoadSetup } from './load-options.ts';
+import { orderSteps, loadSteps } from './load-steps.ts';
 import { makePlan } from './make-plan.ts';
-import { describedRun } from './plan-cluster.ts';
-import { candidateOf } from './plan.ts';
-import { loadOf, type RunArguments } from './run.ts';
+import { describeRunCluster } from './plan-cluster.ts';
+import { parseCandidateDisk } from './plan.ts';
+import { resolveWorkload, type RunArguments } from './run.ts';
 import { withSnapshot } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
 import { judgeRunOnModel } from '../judge/index.ts';
@@ -25,7 +25,7 @@ export async function compareDisks(
   context: TaskContext,
 ): Promise<ResultOf<'disk-comparison'>> {
   protectLiveEtcd([targetSpec(args, context)], args);
-  return withLoadSetup(forTarget(args, context), context, (ready, live) =>
+  return withLoadSetup(resolveTargetArguments(args, context), context, (ready, live) =>
     withSnapshot(ready, args.dataRoot, live, (checked) => compare(models, checked, live)),
   );
 }
@@ -36,18 +36,18 @@ async function compare(
   context: TaskContext,
 ): Promise<ResultOf<'disk-comparison'>> {
   const { signal, progress } = context;
-  const { profile, spec } = loadOf(args, context);
+  const { profile, spec } = resolveWorkload(args, context);
   if (args.findKnee) throw new UsageError('--find-knee needs a single --disk-model');
   const facts = await peerFacts(args, context);
   const specs = models.map((diskModel) => ({ ...spec, diskModel }));
-  for (const each of specs) await checkLoad([profile], each, args);
+  for (const each of specs) await runPreflightChecks([profile], each, args);
   const steps = models.map((model) => loadSteps(model, profile, spec, args));
-  progress.plan(steps.flatMap((own) => inOrder(own)));
+  progress.plan(steps.flatMap((own) => orderSteps(own)));
   const disks: DiskResult[] = [];
   for (const [i, each] of specs.entries()) {
     if (signal.aborted) break;
     const load = { profile, spec: each, steps: steps[i]!, facts, prefix: args.prefix };
-    const run = await unlessInterrupted(measureLoad(load, args, context), signal);
+    const run = await unlessInterrupted(measureWorkload(load, args, context), signal);
     if (run !== undefined) disks.push(diskResult(each.diskModel, run));
   }
   if (disks.length === 0) signal.throwIfAborted();
@@ -67,11 +67,11 @@ function planFor(results: readonly DiskResult[]): Plan | undefined {
   const left = results.filter(({ verdict, run }) => verdict !== 'fail' && !run.partial);
   const run = left[0]?.run;
   if (!run?.facts?.objects?.kinds.length || !run.facts.expectedDbBytes) return undefined;
-  const disks = left.map(({ model }) => candidateOf(model));
-  return makePlan({ ...describedRun(run), ...USUAL_HORIZON, disks, nowMs: Date.parse(run.startedAt) });
+  const disks = left.map(({ model }) => parseCandidateDisk(model));
+  return makePlan({ ...describeRunCluster(run), ...DEFAULT_HORIZON, disks, nowMs: Date.parse(run.startedAt) });
 }
 
 export function diskResult(model: string, run: Run): DiskResult {
-  const { verdict, doubt } = judgeRunOnModel(run, candidateOf(model));
+  const { verdict, doubt } = judgeRunOnModel(run, parseCandidateDisk(model));
   return { model, run, verdict, note: doubt && slowerDiskText(doubt) };
 }

@@ -9,13 +9,20 @@ import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { parseYaml, readUserText } from '../../common/platform/user-file.ts';
 import { withLines } from '../../common/platform/yaml-lines.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
-import { checkTarget, freeBytesOf, type TargetSpec } from '../cluster/index.ts';
+import { checkTarget, readFreeBytes, type TargetSpec } from '../cluster/index.ts';
 import { SideFailure } from '../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
 import { acceptRegressions, assertRulesApply, parseRules, type AcceptedRules } from '../gate/rules.ts';
-import { DEFAULT_DATABASE_BYTES, isOfGate, planGate, STAGE, STAGE_MEMBERS, type GatePlan } from '../gate/scenarios.ts';
+import {
+  DEFAULT_DATABASE_BYTES,
+  isBuiltInScenario,
+  planGate,
+  CLUSTER_PROFILE,
+  CLUSTER_STAGE_MEMBERS,
+  type GatePlan,
+} from '../gate/scenarios.ts';
 import { changesBetween, parseSide } from '../gate/side.ts';
-import { environmentOf } from '../host/environment.ts';
+import { collectEnvironment } from '../host/environment.ts';
 import { pinningLauncher } from '../host/pinning.ts';
 import { selfTestVerdict } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type Side } from '../results/gate.ts';
@@ -25,23 +32,23 @@ import { UPGRADE_PRESET, upgradeRules } from '../judge/gate/upgrade.ts';
 import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { assertEndpointsSafe, generatorsFor, preloadedBytes, withRoomFor } from '../runner/index.ts';
+import { assertEndpointsSafe, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
-import { wordedDecision } from '../assemble/gate.ts';
+import { describeDecision } from '../assemble/gate.ts';
 import { faultText } from '../wording/gate.ts';
 import { dryRun, type Profile } from '../workload/index.ts';
 import { asRepetition } from '../results/progress.ts';
 import { CandidateError } from './candidate-error.ts';
-import { commandText, type TaskContext } from './context.ts';
+import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
-import { assertOpenFilesSuffice, memberBytes } from './load-checks.ts';
+import { assertOpenFileLimit, memberDiskBytes } from './load-checks.ts';
 import { GENERATORS_OPTION } from './load-options.ts';
 import { option, measuredSeconds, seed, text, toggle, type Option, type Values } from './options.ts';
 import { RELEASES_OPTION, resolveEtcd } from './released-etcd.ts';
-import { assertStartable, forStartedMembers, withSnapshot, type WithBackup } from './started-members.ts';
+import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from './started-members.ts';
 import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
-import { profilesOf, statedCluster, withDefaults, without } from './your-cluster.ts';
+import { loadSelectedProfiles, statedCluster, withDefaults, dropUnusableOptions } from './your-cluster.ts';
 
 const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
 /** Like a toggle, but undefined if the flag is not given. */
@@ -119,33 +126,33 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
     `${flag} only applies to members that the gate starts: remove it, or use an etcd binary instead of host:port`;
   const unfilled = (): string => '--database-size would prefill a running cluster: add --allow-fill';
   const mayFill = started.length === typed.length || given.allowFill || !given.databaseBytes;
-  const described = mayFill ? given : without(given, ['databaseBytes'], context, unfilled);
-  const args = forStartedMembers(without(described, unusable, context, refusal), context);
+  const described = mayFill ? given : dropUnusableOptions(given, ['databaseBytes'], context, unfilled);
+  const args = resolveMemberArguments(dropUnusableOptions(described, unusable, context, refusal), context);
   const completed = (side: TargetSpec): TargetSpec =>
     side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) };
   protectLiveEtcd(typed, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
   return withSnapshot({ ...args, baseline, candidate }, started[0]?.dataRoot, context, (checked) =>
-    gateOf([completed(typed[0]), completed(typed[1])], checked, context),
+    runGate([completed(typed[0]), completed(typed[1])], checked, context),
   );
 }
 
-async function gateOf(
+async function runGate(
   parsed: readonly [TargetSpec, TargetSpec],
   args: GateArgs & WithBackup & Record<Side, string>,
   context: TaskContext,
 ): Promise<GateDocument> {
   const { clock, signal, progress } = context;
-  const own = [...new Set(args.profile)].filter((name) => !isOfGate(name));
-  const loads = profilesOf({ ...args, profile: own }, context);
+  const own = [...new Set(args.profile)].filter((name) => !isBuiltInScenario(name));
+  const loads = loadSelectedProfiles({ ...args, profile: own }, context);
   const plan = planGate({ ...args, loads, launcher: await pinningLauncher() }, parsed);
   // A rules file named `upgrade` takes precedence over the preset.
   const isUpgrade =
     args.rules === UPGRADE_PRESET && statSync(UPGRADE_PRESET, { throwIfNoEntry: false })?.isFile() !== true;
-  const { rulesFor, notes } = rulesOf(args, plan, isUpgrade, context);
+  const { rulesFor, notes } = loadRules(args, plan, isUpgrade, context);
   assertMeasurable(rulesFor(METRIC_NAMES), parsed);
   assertSpace(parsed, plan);
-  const generators = args.generators ?? generatorsFor(plan.scenarios.map(({ profile }) => profile));
-  assertOpenFilesSuffice(generators);
+  const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
+  assertOpenFileLimit(generators);
   const ready = async (typed: TargetSpec): Promise<TargetSpec> => {
     const side = await withBinary(withFlags(typed, plan), args, context);
     await checkTarget(side);
@@ -175,9 +182,9 @@ async function gateOf(
   }).catch((error: unknown) => {
     throw error instanceof SideFailure ? new OperationError(faultText(error.fault).replace(/^The/, 'the')) : error;
   });
-  const worded = wordedDecision(decision, measured.pairs.length);
+  const worded = describeDecision(decision, measured.pairs.length);
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
-  const sideOf = (side: Side): GateDocument[Side] => {
+  const describeSide = (side: Side): GateDocument[Side] => {
     const spec = parsed[SIDES.indexOf(side)]!;
     const { tls, linkRttMs } = spec.kind === 'endpoints' ? {} : spec;
     const own = definedOf({ tls, linkRttMs, snapshot: snapshots[side] });
@@ -189,16 +196,16 @@ async function gateOf(
     ...worded,
     ...measured,
     ...clusterField(statedCluster(args, loads)),
-    baseline: sideOf('baseline'),
-    candidate: sideOf('candidate'),
+    baseline: describeSide('baseline'),
+    candidate: describeSide('candidate'),
     ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     ...(isUpgrade && { preset: UPGRADE_PRESET }),
     startedAt,
     notes: [...notes, ...coverage, ...worded.notes, ...warnings, ...(stored?.notes ?? []), ...unusedThresholds(loads)],
     ...(coverage.length > 0 && { coverageNoteIndex: notes.length }),
     ...(stored && { explanation: stored.explanation }),
-    command: commandText(context.argv),
-    environment: environmentOf(context.version, args.label),
+    command: formatCommandLine(context.argv),
+    environment: collectEnvironment(context.version, args.label),
   };
 }
 
@@ -216,32 +223,35 @@ function contentBytes({ databaseBytes, scenarios }: GatePlan): number {
 function withFlags(side: TargetSpec, plan: GatePlan): TargetSpec {
   if (side.kind === 'endpoints') return side;
   const flags = [...plan.scenarios.flatMap(({ profile }) => profile.memberFlags), ...(side.flags ?? [])];
-  return { ...side, flags: withRoomFor(contentBytes(plan), flags, plan.backup && 'a smaller backup') };
+  return { ...side, flags: withQuotaFor(contentBytes(plan), flags, plan.backup && 'a smaller backup') };
 }
 
 /** Checks free space. During the pairs, each member needs room for its data and one copy. Both are deleted before the cluster stage. */
 function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
-  const ofStage =
+  const stageWrittenBytes =
     plan.stage && sum(dryRun({ profile: plan.stage.profile, seed: 1 }).sources, (one) => one.writtenBytes ?? 0);
   const devices = new Map<number, number>();
   for (const side of sides.filter((each) => each.kind !== 'endpoints')) {
     const folder = side.dataRoot ?? tmpdir();
     const { dev } = statSync(folder);
-    const stageBytes = ofStage === undefined ? 0 : Math.max(STAGE_MEMBERS, side.members) * memberBytes(ofStage);
-    const pairsBytes = side.members * memberBytes(2 * contentBytes(plan));
+    const stageBytes =
+      stageWrittenBytes === undefined
+        ? 0
+        : Math.max(CLUSTER_STAGE_MEMBERS, side.members) * memberDiskBytes(stageWrittenBytes);
+    const pairsBytes = side.members * memberDiskBytes(2 * contentBytes(plan));
     const neededBytes = (devices.get(dev) ?? 0) + Math.max(stageBytes, pairsBytes);
     devices.set(dev, neededBytes);
-    if (neededBytes <= freeBytesOf(folder)) continue;
+    if (neededBytes <= readFreeBytes(folder)) continue;
     throw new OperationError(
-      `${folder} has ${formatBytes(freeBytesOf(folder))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
-        `add data-root=DIRECTORY to --baseline and --candidate, or ${stageBytes > pairsBytes ? SMALLER_STAGE : smallerPairs(plan)}`,
+      `${folder} has ${formatBytes(readFreeBytes(folder))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
+        `add data-root=DIRECTORY to --baseline and --candidate, or ${stageBytes > pairsBytes ? SHORTER_STAGE_HINT : diskSpaceHint(plan)}`,
     );
   }
 }
 
-const SMALLER_STAGE = `use a shorter --time-budget, which shortens or skips ${STAGE}`;
+const SHORTER_STAGE_HINT = `use a shorter --time-budget, which shortens or skips ${CLUSTER_PROFILE}`;
 
-function smallerPairs({ backup, databaseBytes }: GatePlan): string {
+function diskSpaceHint({ backup, databaseBytes }: GatePlan): string {
   if (backup !== undefined) return 'use a smaller backup';
   return databaseBytes > 0 ? 'use a smaller --database-size' : 'free some space';
 }
@@ -279,7 +289,7 @@ export async function selfTest(
   return { schemaVersion: 1, kind: 'gate-self-test', verdict, gates: documents.length, ...counts, documents };
 }
 
-function rulesOf(
+function loadRules(
   args: GateArgs,
   plan: GatePlan,
   isUpgrade: boolean,

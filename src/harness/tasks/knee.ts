@@ -10,10 +10,10 @@ import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { type Outcome, searchState } from '../judge/knee-search.ts';
 import { type Miss, whyMissed } from '../judge/trial.ts';
 import { missText } from '../wording/load.ts';
-import { formatMs, formatRate, formatSeconds, wrongAnswers, type Knee, type Run } from '../results/run/index.ts';
+import { formatMs, formatRate, formatSeconds, listViolations, type Knee, type Run } from '../results/run/index.ts';
 import { fitScalabilityLaw } from '../results/stats/index.ts';
 import { fitProfile, measuredMs, type Profile } from '../workload/index.ts';
-import { type Slo, withObjective } from '../runner/objective.ts';
+import { type Slo, withSlo } from '../runner/objective.ts';
 import { compactHistory } from '../runner/safety.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 
@@ -51,13 +51,13 @@ export async function findKnee({ slo, seed, trial, onTrial }: KneeOptions): Prom
     history.push(last);
     search = searchState(history);
     const nextPerS = search.nextScale && (last.ratePerS * search.nextScale) / scale;
-    onTrial?.({ count: history.length, last: pointOf(last), nextPerS, trialsLeft: search.trialsLeft });
+    onTrial?.({ count: history.length, last: toKneePoint(last), nextPerS, trialsLeft: search.trialsLeft });
   }
   const { trials, met, missed } = search;
   // A trial without measurements at the lowest rate does not explain why the higher rates missed the SLO.
   const measuredMiss = trials.find(({ miss }) => miss && !miss.isUnmeasured)?.miss;
   const { limit = 'none', isLowerBound = true } = (met ? undefined : measuredMiss) ?? missed?.miss ?? {};
-  const points = trials.map(pointOf);
+  const points = trials.map(toKneePoint);
   return {
     slo: slo.text,
     limitMs: slo.limitMs,
@@ -65,11 +65,11 @@ export async function findKnee({ slo, seed, trial, onTrial }: KneeOptions): Prom
     maxRatePerS: met?.ratePerS ?? null,
     intervalPerS: met && missed ? [met.ratePerS, missed.ratePerS] : null,
     points,
-    ...scalability(points, seed),
+    ...fitUsl(points, seed),
   };
 }
 
-function pointOf({ ratePerS, total, miss }: Trial): Knee['points'][number] {
+function toKneePoint({ ratePerS, total, miss }: Trial): Knee['points'][number] {
   const { p50, p99 } = total.responseMs;
   return {
     ratePerS,
@@ -81,7 +81,7 @@ function pointOf({ ratePerS, total, miss }: Trial): Knee['points'][number] {
   };
 }
 
-function scalability(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
+function fitUsl(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
   const usable = points.filter((point) => point.ratePerS > 0 && point.achievedPerS > 0);
   if (new Set(usable.map((point) => point.ratePerS)).size < 3) return {};
   // The USL expects a load of 1 for a single client, so normalize by the lowest rate.
@@ -106,22 +106,22 @@ interface SearchKneeOptions extends MeasureRunOptions {
 /** Searches for a workload's knee on a target. Rejects with OperationError if a trial cannot be judged. */
 export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptions): Promise<Knee> {
   const { clock, durationS, seed, rateScale = 1 } = options;
-  const profile = withObjective(options.profile, slo);
+  const profile = withSlo(options.profile, slo);
   const startMs = clock.nowMs();
-  const longerS = lengthS(profile, durationS) - lengthS(profile, trialS);
+  const longerS = runDurationS(profile, durationS) - runDurationS(profile, trialS);
   return findKnee({
     slo,
     seed,
     onTrial: (progress) => {
       const meanTrialS = (clock.nowMs() - startMs) / progress.count / 1_000;
-      onTrial(trialText(progress, meanTrialS, longerS), progress.trialsLeft && progress.trialsLeft * meanTrialS);
+      onTrial(formatTrial(progress, meanTrialS, longerS), progress.trialsLeft && progress.trialsLeft * meanTrialS);
     },
     trial: (scale) => runTrial({ ...options, profile, rateScale: rateScale * scale, durationS: trialS }),
   });
 }
 
 /** The duration of a run, including the profile's warm-up. */
-export function lengthS(profile: Profile, durationS: number | undefined): number {
+export function runDurationS(profile: Profile, durationS: number | undefined): number {
   const fitted = fitProfile(profile, { durationS });
   return (fitted.warmup + measuredMs(fitted)) / 1_000;
 }
@@ -135,10 +135,10 @@ export async function runTrial(
   const { total, audit, partial, warnings = [] } = run;
   const isStartedHere = target.kind !== 'endpoints';
   const mayCompact = options.allowCompaction ?? isStartedHere;
-  const [wrong] = audit === undefined ? [] : wrongAnswers(audit);
-  if (wrong !== undefined) {
+  const [violation] = audit === undefined ? [] : listViolations(audit);
+  if (violation !== undefined) {
     throw new OperationError(
-      `the cluster failed the consistency check at ${rateScale} times the profile's request rate: ${wrong}`,
+      `the cluster failed the consistency check at ${rateScale} times the profile's request rate: ${violation}`,
     );
   }
   const ratePerS = run.schedule?.plannedPerS ?? total.scheduled / durationS;
@@ -175,7 +175,7 @@ async function isNearlyFull({ server, target }: Run, control: ControlClient): Pr
  * Formats a status line: `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s; about 2 min left`. The estimate
  * includes the full run after the search, which takes `longerS` more than a trial.
  */
-export function trialText(
+export function formatTrial(
   { count, last, nextPerS, trialsLeft }: KneeProgress,
   meanTrialS: number,
   longerS: number,

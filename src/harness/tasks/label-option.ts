@@ -1,8 +1,8 @@
 /** The --label option. */
 import { UsageError } from '../../common/base/errors.ts';
-import { listOption, type Kind } from './options.ts';
+import { listOption, type ValueKind } from './options.ts';
 
-export function pairs(example: string): Kind<readonly [string, string]> {
+export function pairs(example: string): ValueKind<readonly [string, string]> {
   return {
     placeholder: 'NAME=VALUE',
     parse: (value, flag) => {

@@ -21,7 +21,7 @@ export function protectLiveEtcd(
   { liveEtcdAtRisk }: { readonly liveEtcdAtRisk: boolean },
   instead = 'use --data-root on another disk',
 ): void {
-  const [live] = liveEtcdAtRisk ? [] : endangeredEtcds(targets);
+  const [live] = liveEtcdAtRisk ? [] : findAffectedEtcds(targets);
   if (live === undefined) return;
   const next = live.needsRoot ? 'run as root to see which disk it uses (in a container, with SYS_PTRACE)' : instead;
   throw new UsageError(
@@ -30,9 +30,9 @@ export function protectLiveEtcd(
 }
 
 /** Returns the running etcds on the targets' disks, except those started by another etcdmark or named as a target. */
-export function endangeredEtcds(targets: readonly PlacedTarget[]): (LiveEtcd & { readonly directory: string })[] {
+export function findAffectedEtcds(targets: readonly PlacedTarget[]): (LiveEtcd & { readonly directory: string })[] {
   const tree = hostTree();
-  const directories = targets.flatMap((target) => (target.kind === 'endpoints' ? [] : directoriesOf(target)));
+  const directories = targets.flatMap((target) => (target.kind === 'endpoints' ? [] : listDataDirectories(target)));
   const found = [...new Set(directories)].flatMap((directory) =>
     findLiveEtcds(tree, probedDirectory(directory)).map((live) => ({ ...live, directory })),
   );
@@ -44,6 +44,6 @@ export function endangeredEtcds(targets: readonly PlacedTarget[]): (LiveEtcd & {
   return found.filter((live) => live.isTemporary !== true && !isTarget(live));
 }
 
-function directoriesOf({ dataRoot = tmpdir(), flags = [] }: Place): string[] {
+function listDataDirectories({ dataRoot = tmpdir(), flags = [] }: Place): string[] {
   return [dataRoot, ...flags.flatMap((flag) => /^--?(?:wal|data)-dir=(.+)$/s.exec(flag)?.[1] ?? [])];
 }

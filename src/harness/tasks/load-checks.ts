@@ -3,13 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { OperationError } from '../../common/base/errors.ts';
-import { checkTarget, freeBytesOf, type TargetSpec } from '../cluster/index.ts';
-import { settingsOf } from '../cluster/spawned.ts';
+import { checkTarget, readFreeBytes, type TargetSpec } from '../cluster/index.ts';
+import { parseMemberSettings } from '../cluster/spawned.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { assertEndpointsSafe, assertWatchesFit, CONNECT_DEFAULTS, generatorsFor } from '../runner/index.ts';
+import { assertEndpointsSafe, assertWatchesFit, CONNECT_DEFAULTS, chooseGeneratorCount } from '../runner/index.ts';
 import { prepareRunRoot } from '../store/run-directory.ts';
 import { dryRun, fitProfile, type Profile } from '../workload/index.ts';
-import { specFor, type LoadArguments } from './load-options.ts';
+import { specForProfile, type LoadArguments } from './load-options.ts';
 import { checkNeighbour } from './neighbour.ts';
 import { assertStartable } from './started-members.ts';
 
@@ -19,7 +19,7 @@ const RESERVED_SEGMENTS = 2;
 const KEPT_SEGMENTS = 5;
 
 /** Remote load generators, whose memory is unknown here. */
-interface Places {
+interface RemoteGenerators {
   readonly hosts?: string | undefined;
   readonly kubernetes?: boolean;
 }
@@ -28,15 +28,15 @@ interface Places {
  * Throws if the watches do not fit in memory, the results cannot be stored, or the target is unusable, unsafe to load
  * or short of space.
  */
-export async function checkLoad(
+export async function runPreflightChecks(
   profiles: readonly Profile[],
   spec: TargetSpec,
-  load: LoadArguments & Places,
+  load: LoadArguments & RemoteGenerators,
 ): Promise<void> {
   const { databaseBytes = 0 } = load;
   if (load.hosts === undefined && load.kubernetes !== true) {
     for (const profile of profiles) assertWatchesFit(profile);
-    assertOpenFilesSuffice(load.generators ?? generatorsFor(profiles.map((one) => fitProfile(one, load))));
+    assertOpenFileLimit(load.generators ?? chooseGeneratorCount(profiles.map((one) => fitProfile(one, load))));
   }
   const neighbourBytes = checkNeighbour(spec, load);
   if (load.output !== undefined) await prepareRunRoot(load.output);
@@ -46,51 +46,51 @@ export async function checkLoad(
     return;
   }
   const directory = spec.dataRoot ?? tmpdir();
-  const freeBytes = freeBytesOf(directory);
+  const freeBytes = readFreeBytes(directory);
   // Reserve two copies per member: a fill can finish before etcd purges old WAL segments, and the bundled server
   // imports a backup from a copy. Real etcd needs a second copy of a backup only to defragment, which a single member
   // does on its own.
   const copies = load.backup && spec.kind === 'etcd' ? Math.max(2, spec.members) : 2 * spec.members;
-  const smaller = load.backup
+  const shrinkHint = load.backup
     ? 'a smaller backup'
     : databaseBytes > 0
       ? 'a smaller --database-size'
       : 'a shorter --duration';
   for (const profile of profiles) {
-    const own = specFor(profile, spec, load);
+    const own = specForProfile(profile, spec, load);
     await assertStartable(own, load, '--members 3');
     const plan = dryRun({ ...load, profile });
     const writtenBytes = plan.sources.reduce((sum, source) => sum + (source.writtenBytes ?? 0), plan.preloadedBytes);
-    const { quotaBackendBytes = 0 } = settingsOf(own.flags ?? [], '');
+    const { quotaBackendBytes = 0 } = parseMemberSettings(own.flags ?? [], '');
     // etcd stops accepting writes at its quota, however long the run is. A negative quota means no limit.
     const storedBytes = quotaBackendBytes > 0 ? Math.min(writtenBytes, quotaBackendBytes) : writtenBytes;
-    const neededBytes = copies * databaseBytes + neighbourBytes + spec.members * memberBytes(storedBytes);
+    const neededBytes = copies * databaseBytes + neighbourBytes + spec.members * memberDiskBytes(storedBytes);
     if (neededBytes <= freeBytes) continue;
     throw new OperationError(
       `${directory} has ${formatBytes(freeBytes)} free, but ${profile.name} needs about ${formatBytes(neededBytes)} ` +
-        `with ${spec.members === 1 ? '1 member' : `${spec.members} members`}: use another --data-root, fewer --members or ${smaller}`,
+        `with ${spec.members === 1 ? '1 member' : `${spec.members} members`}: use another --data-root, fewer --members or ${shrinkHint}`,
     );
   }
 }
 
 /** One member's disk usage: the WAL, including preallocated segments, and the database. */
-export function memberBytes(writtenBytes: number): number {
+export function memberDiskBytes(writtenBytes: number): number {
   const logBytes = Math.min(writtenBytes, KEPT_SEGMENTS * SEGMENT_BYTES);
   return RESERVED_SEGMENTS * SEGMENT_BYTES + logBytes + writtenBytes;
 }
 
 /** File descriptors that this process or a member needs without any clients. Source: assumed. */
-const OWN_FILES = 100;
+const BASE_OPEN_FILES = 100;
 
 /**
  * Checks the open file limit. Members inherit it, and a member that runs out of descriptors accepts connections but
  * never responds.
  */
-export function assertOpenFilesSuffice(generators: number): void {
+export function assertOpenFileLimit(generators: number): void {
   // Node.js has no getrlimit. `unlimited` parses as NaN, which passes the check below.
   const limit = parseInt(spawnSync('/bin/sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).stdout);
   // One extra process holds the watches.
-  const needed = OWN_FILES + (generators + 1) * CONNECT_DEFAULTS.connections;
+  const needed = BASE_OPEN_FILES + (generators + 1) * CONNECT_DEFAULTS.connections;
   if (!(limit < needed)) return;
   const fewer = generators > 1 ? ', or use fewer --generators' : '';
   throw new OperationError(

@@ -1,23 +1,23 @@
 /** Options and steps shared by all commands that run workloads. */
 import { realpathSync } from 'node:fs';
 import { OperationError } from '../../common/base/errors.ts';
-import { capacityFacts, objectsOf } from '../capacity/index.ts';
+import { capacityFacts, deriveObjects } from '../capacity/index.ts';
 
 import {
-  freeBytesOf,
+  readFreeBytes,
   fullVolume,
-  settingsOf,
+  parseMemberSettings,
   startTarget,
   type StartedSpec,
   type Target,
   type TargetSpec,
 } from '../cluster/index.ts';
-import { environmentOf } from '../host/environment.ts';
+import { collectEnvironment } from '../host/environment.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
 import { withSizing } from '../assemble/probe.ts';
-import { advised } from '../assemble/run.ts';
-import { volumeOf } from '../probe/index.ts';
-import { progressByShare } from '../results/progress.ts';
+import { withAdvice } from '../assemble/run.ts';
+import { describeVolume } from '../probe/index.ts';
+import { progressFromFraction } from '../results/progress.ts';
 import {
   clusterField,
   fullVolumeText,
@@ -30,30 +30,30 @@ import {
 } from '../results/run/index.ts';
 import {
   fillDatabase,
-  holdsKubernetes,
+  detectKubernetesData,
   profileNames,
   preloadedBytes,
   startRestored,
-  timeUpkeep,
+  timeMaintenance,
   timeWrites,
   warmUp,
   withCompaction,
-  withRoomFor,
+  withQuotaFor,
   type Progress,
   type RunProfileOptions,
-  type Upkeep,
+  type MaintenanceTimes,
 } from '../runner/index.ts';
 import { timeCpuSuite } from '../runner/cpu-suite.ts';
 import { partialRunWriter } from '../store/run-directory.ts';
-import { fitProfile, leastJobsDurationS, type Profile, silentSourcesText } from '../workload/index.ts';
-import { commandText, type TaskContext } from './context.ts';
+import { fitProfile, minJobsDurationS, type Profile, idleSourcesWarning } from '../workload/index.ts';
+import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { STRICT_OPTION } from './limit-option.ts';
 import { LIVE_ETCD_OPTION } from './live-etcd.ts';
 import type { LoadSteps } from './load-steps.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { METRICS_LISTEN_OPTION, withLiveMetrics } from './metrics-listen.ts';
-import { besideNeighbour, NEIGHBOUR_OPTIONS, neighbourFlags } from './neighbour.ts';
+import { startNeighbour, NEIGHBOUR_OPTIONS, neighbourFlags } from './neighbour.ts';
 import {
   oneOf,
   option,
@@ -67,9 +67,9 @@ import {
   type Values,
 } from './options.ts';
 import { resolveEtcd } from './released-etcd.ts';
-import { forStartedMembers, type WithBackup } from './started-members.ts';
+import { resolveMemberArguments, type WithBackup } from './started-members.ts';
 import { PEER_OPTIONS, TARGET_OPTIONS } from './target-options.ts';
-import { statedCluster, without, type YOUR_CLUSTER } from './your-cluster.ts';
+import { statedCluster, dropUnusableOptions, type YOUR_CLUSTER } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
 /** Workload options. `output` is optional because the API, unlike the commands, stores runs only on request. */
@@ -110,23 +110,26 @@ export const LOAD_OPTIONS = {
 };
 
 /** Drops or rejects options that do not apply to the target. A running cluster has its own database, certificates and network. */
-export function forTarget<Arguments extends LoadArguments>(given: Arguments, context: TaskContext): Arguments {
-  if (given.endpoints === undefined) return forStartedMembers(given, context);
-  const args = without(given, ['snapshot', 'tls', 'linkRttMs'], context, (flag) => {
+export function resolveTargetArguments<Arguments extends LoadArguments>(
+  given: Arguments,
+  context: TaskContext,
+): Arguments {
+  if (given.endpoints === undefined) return resolveMemberArguments(given, context);
+  const args = dropUnusableOptions(given, ['snapshot', 'tls', 'linkRttMs'], context, (flag) => {
     const instead =
       flag === '--tls' ? 'use --cacert, --cert and --key for a running cluster' : `remove ${flag} or --endpoints`;
     return `${flag} applies only to members that etcdmark starts: ${instead}`;
   });
   if (!args.databaseBytes) return args;
   const refusal = '--database-size applies only to members that etcdmark starts: remove --database-size or --endpoints';
-  return without(args, ['databaseBytes'], context, () => refusal);
+  return dropUnusableOptions(args, ['databaseBytes'], context, () => refusal);
 }
 
 /** Below this size, a preload and its workload fit in etcd's default 2 GiB quota, even if the preload doubles in size on disk. */
 const LARGE_PRELOAD_BYTES = 512 * 1024 ** 2;
 
 /** Adds the member flags that the profile needs. Throws UsageError if the flags set too small a quota. */
-export function specFor(
+export function specForProfile(
   profile: Profile,
   spec: StartedSpec,
   args: LoadArguments,
@@ -135,9 +138,10 @@ export function specFor(
   const own = [...profile.memberFlags, ...neighbourFlags(spec, args), ...(spec.flags ?? [])];
   const preloaded = preloadedBytes([profile]);
   const sizeBytes = databaseBytes + (preloaded >= LARGE_PRELOAD_BYTES ? preloaded : 0);
-  const smaller = backup ? 'a smaller backup' : databaseBytes > 0 ? undefined : 'fewer objects in the profile';
-  const flags = withRoomFor(sizeBytes, own, smaller);
-  const isQuotaRaised = settingsOf(flags, '').quotaBackendBytes !== settingsOf(own, '').quotaBackendBytes;
+  const shrinkHint = backup ? 'a smaller backup' : databaseBytes > 0 ? undefined : 'fewer objects in the profile';
+  const flags = withQuotaFor(sizeBytes, own, shrinkHint);
+  const isQuotaRaised =
+    parseMemberSettings(flags, '').quotaBackendBytes !== parseMemberSettings(own, '').quotaBackendBytes;
   return { ...spec, flags, isQuotaRaised };
 }
 
@@ -145,12 +149,12 @@ export function specFor(
 async function startTargetFor(
   profile: Profile,
   given: TargetSpec,
-  upkeep: Upkeep | undefined,
+  upkeep: MaintenanceTimes | undefined,
   args: LoadArguments,
   { clock, signal, log, progress, warmUpS }: TaskContext,
 ): Promise<Target> {
   const { databaseBytes: sizeBytes = 0, backup } = args;
-  const spec = given.kind === 'endpoints' ? given : specFor(profile, given, args);
+  const spec = given.kind === 'endpoints' ? given : specForProfile(profile, given, args);
   let target: Target;
   if (spec.kind !== 'endpoints' && backup && upkeep) {
     progress.update({ phase: 'restoring the backup', elapsedS: 0 });
@@ -169,24 +173,24 @@ async function startTargetFor(
   const directory = realpathSync(target.members[0]!.dataDir!);
   const { isQuotaRaised } = spec;
   const conditions = definedOf({
-    volume: volumeOf(volumeFacts(hostTree(), directory), freeBytesOf(directory)),
+    volume: describeVolume(volumeFacts(hostTree(), directory), readFreeBytes(directory)),
     fill: sizeBytes > 0 && backup === undefined ? { sizeBytes, isQuotaRaised } : undefined,
     isQuotaRaised: isQuotaRaised || undefined,
     links: target.links && { ...target.links, ...(await timeWrites(target, clock)) },
   });
-  return besideNeighbour({ ...target, ...conditions }, args);
+  return startNeighbour({ ...target, ...conditions }, args);
 }
 
 /** Times the restore, startup, compaction and defragmentation of the backup. Undefined without a backup. */
-async function upkeepFor(
+async function timeBackupMaintenance(
   profile: Profile,
   spec: TargetSpec,
   args: LoadArguments,
   context: TaskContext,
-): Promise<Upkeep | undefined> {
+): Promise<MaintenanceTimes | undefined> {
   if (args.backup === undefined || spec.kind === 'endpoints') return undefined;
   context.progress.update({ phase: 'timing the start, compaction and defragmentation of the backup', elapsedS: 0 });
-  return timeUpkeep(specFor(profile, spec, args), args.backup, context);
+  return timeMaintenance(specForProfile(profile, spec, args), args.backup, context);
 }
 
 async function fill(target: Target, sizeBytes: number, { clock, signal, progress, log }: TaskContext): Promise<void> {
@@ -194,7 +198,7 @@ async function fill(target: Target, sizeBytes: number, { clock, signal, progress
   const startMs = clock.nowMs();
   const elapsedS = (): number => (clock.nowMs() - startMs) / 1_000;
   const onProgress = (share: number): void =>
-    progress.update(progressByShare('filling the database', elapsedS(), share));
+    progress.update(progressFromFraction('filling the database', elapsedS(), share));
   await fillDatabase(target, { sizeBytes, prefix: '/etcdmark/content', clock, signal, onProgress });
   log.info('filled the database', { sizeBytes, tookS: elapsedS() });
 }
@@ -232,7 +236,7 @@ interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote'> 
   readonly planned?: Sizing | undefined;
   readonly disk?: Probe | undefined;
   /** Maintenance timings from an earlier workload on the same backup and disk. */
-  readonly upkeep?: Upkeep | undefined;
+  readonly upkeep?: MaintenanceTimes | undefined;
   readonly findKnee?: ((options: MeasureRunOptions) => Promise<Knee | undefined>) | undefined;
 }
 
@@ -240,18 +244,18 @@ interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote'> 
  * Measures one workload. The CPU suite runs before the members start and after they stop, so that a CPU-hungry etcd is
  * not mistaken for a slow host.
  */
-export async function measureLoad(load: Load, args: LoadArguments, context: TaskContext): Promise<Run> {
+export async function measureWorkload(load: Load, args: LoadArguments, context: TaskContext): Promise<Run> {
   const { timeCpu = timeCpuSuite, signal } = context;
   context.progress.begin(load.steps.start);
   const before = timeCpu();
-  const run = await loadNewTarget(load, args, context);
+  const run = await runOnFreshTarget(load, args, context);
   if (signal.aborted) return run;
   const after = timeCpu();
   return { ...run, cpuSuite: { p50Ms: (before.p50Ms + after.p50Ms) / 2, before, after } };
 }
 
 /** Starts a new cluster for each workload, so that the previous workload's keys, history and leader cannot affect it. */
-async function loadNewTarget(
+async function runOnFreshTarget(
   { spec, steps, facts, described, planned, disk, findKnee, upkeep: known, ...load }: Load,
   args: LoadArguments,
   context: TaskContext,
@@ -259,7 +263,7 @@ async function loadNewTarget(
   const { clock, signal, progress } = context;
   const isStartedHere = spec.kind !== 'endpoints';
   const { databaseBytes = 0 } = args;
-  const upkeep = known ?? (await upkeepFor(load.profile, spec, args, context));
+  const upkeep = known ?? (await timeBackupMaintenance(load.profile, spec, args, context));
   const start = (): Promise<Target> => startTargetFor(load.profile, spec, upkeep, args, context);
   let target = await start();
   const options: Omit<MeasureRunOptions, 'target'> = {
@@ -272,13 +276,15 @@ async function loadNewTarget(
     durationS: args.durationS,
     rateScale: args.rateScale,
     allowKubernetes: args.allowKubernetes,
-    command: commandText(context.argv),
-    environment: environmentOf(context.version, args.label),
+    command: formatCommandLine(context.argv),
+    environment: collectEnvironment(context.version, args.label),
     facts: {
       ...facts,
       ...definedOf({ plannedQuotaBytes: (planned ?? described)?.quotaBytes }),
       ...(args.strictCommits && { isStrict: true }),
-      ...(!isStartedHere && { hasKubernetesData: args.allowKubernetes && (await holdsKubernetes(target.connection)) }),
+      ...(!isStartedHere && {
+        hasKubernetesData: args.allowKubernetes && (await detectKubernetesData(target.connection)),
+      }),
       ...(!isStartedHere && args.allowCompaction && { mayCompact: true }),
     },
     allowCompaction: isStartedHere || args.allowCompaction,
@@ -310,15 +316,15 @@ async function loadNewTarget(
     const profile = fitProfile(load.profile, { rateScale: args.rateScale });
     const warnings = [
       ...(run.warnings ?? []),
-      ...fewerJobs(load.profile, args.durationS),
-      ...silentSources(load.profile, args),
+      ...shortRunWarnings(load.profile, args.durationS),
+      ...silentSourceWarnings(load.profile, args),
     ];
     const cluster = clusterField(statedCluster(args, [profile]), run.server.walFsyncMs.p50);
-    const objects = objectsOf(profile, { reachedPerS: run.total.ratePerS });
+    const objects = deriveObjects(profile, { reachedPerS: run.total.ratePerS });
     const capacity = capacityFacts({ ...run, ...cluster }, objects, planned ?? described);
     const sizing = planned && isStartedHere ? planned : capacity.sizing;
     const probed = disk && { disk: withSizing(disk, sizing) };
-    return advised({ ...run, ...cluster, ...probed, warnings }, { ...capacity, sizing });
+    return withAdvice({ ...run, ...cluster, ...probed, warnings }, { ...capacity, sizing });
   } catch (error) {
     throw (error instanceof OperationError ? fullVolume(target) : undefined) ?? error;
   } finally {
@@ -326,23 +332,23 @@ async function loadNewTarget(
   }
 }
 
-function fewerJobs(profile: Profile, durationS = Infinity): Warning[] {
-  const leastS = Math.ceil(leastJobsDurationS(profile));
-  const text = `The run was too short for ${profile.name} to reach its full number of concurrent jobs: use --duration ${leastS}s or more.`;
-  return durationS < leastS ? [{ code: 'fewer-jobs', text }] : [];
+function shortRunWarnings(profile: Profile, durationS = Infinity): Warning[] {
+  const minDurationS = Math.ceil(minJobsDurationS(profile));
+  const text = `The run was too short for ${profile.name} to reach its full number of concurrent jobs: use --duration ${minDurationS}s or more.`;
+  return durationS < minDurationS ? [{ code: 'fewer-jobs', text }] : [];
 }
 
 /**
  * Warns about sources that sent no requests. Built-in profiles are exempt, because their housekeeping is deliberately
  * rarer than a short run.
  */
-function silentSources(profile: Profile, args: LoadArguments): Warning[] {
-  const text = profileNames().includes(profile.name) ? undefined : silentSourcesText({ ...args, profile });
+function silentSourceWarnings(profile: Profile, args: LoadArguments): Warning[] {
+  const text = profileNames().includes(profile.name) ? undefined : idleSourcesWarning({ ...args, profile });
   return text === undefined ? [] : [{ code: 'silent-source', text }];
 }
 
 /** Throws if a volume filled up, because errors and latencies after that say nothing about the target. */
-export function assertSpaceLasted(runs: readonly Run[]): void {
+export function assertVolumeNotFull(runs: readonly Run[]): void {
   const [full] = runs.flatMap((run) => fullVolumeText(run) ?? []);
   if (full !== undefined) throw new OperationError(full);
 }

@@ -1,15 +1,15 @@
 /** The progress steps of a workload, with estimated durations. The estimates are assumed, based on runs on two CPUs. */
-import { backupPassS } from '../backup/pace.ts';
+import { estimateBackupPassS } from '../backup/time-estimate.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import type { Step } from '../results/progress.ts';
 import type { Profile } from '../workload/index.ts';
-import { lengthS } from './knee.ts';
+import { runDurationS } from './knee.ts';
 import type { WithBackup } from './started-members.ts';
 
 /** Cluster startup, including the warm-up. */
 const START_S = 7;
 /** Overhead of starting the load generators and running the final consistency check. */
-export const AROUND_LOAD_S = 2;
+export const WORKLOAD_OVERHEAD_S = 2;
 const FILL_BYTES_PER_S = 20 * 1024 ** 2;
 
 export interface LoadSteps {
@@ -28,7 +28,7 @@ interface LoadSize extends WithBackup {
 export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size: LoadSize): LoadSteps {
   const { durationS, databaseBytes = 0, backup } = size;
   const members = spec.kind === 'endpoints' ? 0 : spec.members;
-  const startS = START_S + (backup === undefined ? 0 : members * backupPassS(backup.bytes));
+  const startS = START_S + (backup === undefined ? 0 : members * estimateBackupPassS(backup.bytes));
   return {
     name,
     start:
@@ -39,11 +39,11 @@ export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size
       databaseBytes > 0 && backup === undefined
         ? { phase: 'filling the database', aboutS: databaseBytes / FILL_BYTES_PER_S }
         : undefined,
-    load: { phase: `${name}: sending the load`, aboutS: lengthS(profile, durationS) + AROUND_LOAD_S },
+    load: { phase: `${name}: sending the load`, aboutS: runDurationS(profile, durationS) + WORKLOAD_OVERHEAD_S },
   };
 }
 
 /** The steps in execution order. `search` is the optional max throughput search. */
-export function inOrder({ start, fill, load }: LoadSteps, search?: Step): Step[] {
+export function orderSteps({ start, fill, load }: LoadSteps, search?: Step): Step[] {
   return [start, fill, search, load].filter((step) => step !== undefined);
 }

@@ -4,7 +4,7 @@ import { runResult } from '../assemble/run.ts';
 import { fullVolume } from '../cluster/index.ts';
 import {
   type Facts,
-  faultOf,
+  schemaWarning,
   type Knee,
   type Probe,
   type Run,
@@ -33,11 +33,11 @@ export interface MeasureRunOptions extends RunProfileOptions {
 export async function measureRun(options: MeasureRunOptions): Promise<Run> {
   const { clock, onPartial } = options;
   const startedAt = new Date(clock.wallMs()).toISOString();
-  const whole = (parts: RunParts): Run => runOf(parts, startedAt, options);
-  return whole(await runProfile(options, onPartial && ((parts) => onPartial(whole(parts)))));
+  const toRun = (parts: RunParts): Run => buildRun(parts, startedAt, options);
+  return toRun(await runProfile(options, onPartial && ((parts) => onPartial(toRun(parts)))));
 }
 
-function runOf(parts: RunParts, startedAt: string, options: MeasureRunOptions): Run {
+function buildRun(parts: RunParts, startedAt: string, options: MeasureRunOptions): Run {
   const { command, environment, facts, disk, knee, profile, seed, target } = options;
   const { saturation, ...generator } = parts.generator;
   const hasFailed = parts.total.errors > 0 || target.failure() !== undefined;
@@ -56,6 +56,6 @@ function runOf(parts: RunParts, startedAt: string, options: MeasureRunOptions): 
     ...definedOf({ disk, knee }),
     ...(Object.keys(facts).length === 0 ? {} : { facts }),
   });
-  const fault = faultOf(judged);
+  const fault = schemaWarning(judged);
   return fault === undefined ? judged : { ...judged, warnings: [...(judged.warnings ?? []), fault] };
 }

@@ -4,7 +4,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { serveMetrics } from '../host/metrics-server.ts';
 import { LiveMetrics } from '../report/live-metrics.ts';
 import type { TaskContext } from './context.ts';
-import { option, type Kind } from './options.ts';
+import { option, type ValueKind } from './options.ts';
 
 /** The scrape interval in Prometheus' example configuration. With a longer interval, the end of a run is not scraped. */
 const MAX_FINAL_WAIT_MS = 15_000;
@@ -15,7 +15,7 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-const listenAddress: Kind<ListenAddress> = {
+const listenAddress: ValueKind<ListenAddress> = {
   placeholder: 'HOST:PORT',
   parse: (value, flag) => {
     const [, host, port] = /^(\[[\da-f:.]+\]|[\w.-]+):(\d{1,5})$/i.exec(value.trim()) ?? [];

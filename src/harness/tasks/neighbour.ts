@@ -40,7 +40,7 @@ export function neighbourFlags(spec: TargetSpec, { neighbour }: NeighbourArgumen
 }
 
 /** Runs the neighbour until the returned target is stopped. If the neighbour fails, so does the run. */
-export async function besideNeighbour(target: Target, { neighbour }: NeighbourArguments): Promise<Target> {
+export async function startNeighbour(target: Target, { neighbour }: NeighbourArguments): Promise<Target> {
   if (neighbour === undefined) return target;
   if (target.diskModel !== undefined) return { ...target, neighbour };
   try {

@@ -61,17 +61,17 @@ export type Values<Table extends OptionTable> = {
 };
 
 /** A value type. `parse` throws a UsageError that has the flag, the invalid text and a valid example. */
-export interface Kind<T> {
+export interface ValueKind<T> {
   readonly placeholder: string;
   readonly parse: (text: string, flag: string) => T;
 }
 
 /** Declares `--flag VALUE` or a positional argument. If it is omitted and has no default, its value is undefined. */
-export function option<T>(flag: string, kind: Kind<T>, help: string, defaultText: string): Option<T>;
-export function option<T>(flag: string, kind: Kind<T>, help: string): Option<T | undefined>;
+export function option<T>(flag: string, kind: ValueKind<T>, help: string, defaultText: string): Option<T>;
+export function option<T>(flag: string, kind: ValueKind<T>, help: string): Option<T | undefined>;
 export function option<T>(
   flag: string,
-  { placeholder, parse }: Kind<T>,
+  { placeholder, parse }: ValueKind<T>,
   help: string,
   defaultText?: string,
 ): Option<T | undefined> {
@@ -85,7 +85,7 @@ export function option<T>(
 }
 
 /** Declares a repeatable flag (`--flag A --flag B`) or a variadic positional argument. */
-export function listOption<T>(flag: string, { placeholder, parse }: Kind<T>, help: string): Option<readonly T[]> {
+export function listOption<T>(flag: string, { placeholder, parse }: ValueKind<T>, help: string): Option<readonly T[]> {
   return { flag, placeholder, help, isList: true, read: (texts) => texts.map((text) => parse(text, flag)) };
 }
 
@@ -117,19 +117,19 @@ export function grouped<Table extends OptionTable>(group: string, table: Table):
   return Object.fromEntries(Object.entries(table).map(([name, one]) => [name, { ...one, group }])) as unknown as Table;
 }
 
-export function text(placeholder: string): Kind<string> {
+export function text(placeholder: string): ValueKind<string> {
   return { placeholder, parse: (value) => value };
 }
 
 export function oneOf<const Choice extends string>(
   choices: readonly Choice[],
   placeholder = choices.join('|'),
-): Kind<Choice> {
+): ValueKind<Choice> {
   return {
     placeholder,
     parse: (value, flag) => {
       const found = choices.find((choice) => choice.toLowerCase() === value.trim().toLowerCase());
-      if (found === undefined) throw new UsageError(`${flag}: '${value}' is unknown: use ${oneOfText(choices)}`);
+      if (found === undefined) throw new UsageError(`${flag}: '${value}' is unknown: use ${formatChoices(choices)}`);
       return found;
     },
   };
@@ -141,7 +141,7 @@ function quantity(
   read: (text: string, flag: string) => number | undefined,
   isAllowed: (value: number) => boolean,
   expected: string,
-): Kind<number> {
+): ValueKind<number> {
   return {
     placeholder,
     parse: (value, flag) => {
@@ -153,14 +153,14 @@ function quantity(
 }
 
 /** A parser for a dimension. If `bareUnit` is set, it is both the default unit and the unit of the result. */
-function of(dimension: Dimension, bareUnit?: string): (text: string, flag: string) => number | undefined {
+function quantityParser(dimension: Dimension, bareUnit?: string): (text: string, flag: string) => number | undefined {
   return (value, flag) =>
     bareUnit === undefined ? parseQuantity(value, dimension, flag) : parseInUnit(value, dimension, bareUnit, flag);
 }
 
-export function wholeNumber(least: number, most: number): Kind<number> {
-  const isAllowed = (value: number): boolean => Number.isInteger(value) && value >= least && value <= most;
-  return quantity('N', of(COUNT), isAllowed, `a whole number from ${least} to ${most}`);
+export function wholeNumber(min: number, max: number): ValueKind<number> {
+  const isAllowed = (value: number): boolean => Number.isInteger(value) && value >= min && value <= max;
+  return quantity('N', quantityParser(COUNT), isAllowed, `a whole number from ${min} to ${max}`);
 }
 
 /** `seededRandom` takes 32 bits. */
@@ -169,22 +169,32 @@ export const seed = wholeNumber(0, 2 ** 32 - 1);
 const isPositive = (value: number): boolean => value > 0;
 const isAny = (): boolean => true;
 
-export const positiveNumber = quantity('NUMBER', of(SHARE, ''), isPositive, 'a number above 0');
-export const perSecond = quantity('NUMBER', of(RATE_PER_S, '/s'), isPositive, 'a number above 0');
-export const mibPerSecond = quantity('NUMBER', of(BYTES_PER_S, 'MiB/s'), isPositive, 'a number above 0');
-export const milliseconds = quantity('NUMBER', of(DURATION_MS, 'ms'), isAny, 'a number of milliseconds, 0 or more');
-export const bytes = quantity('SIZE', of(SIZE_BYTES), isAny, 'a size: write a number with a unit, such as 2.9kB');
-export const percent = quantity('N%', of(SHARE), (share) => share <= 1, 'a percentage from 0% to 100%');
+export const positiveNumber = quantity('NUMBER', quantityParser(SHARE, ''), isPositive, 'a number above 0');
+export const perSecond = quantity('NUMBER', quantityParser(RATE_PER_S, '/s'), isPositive, 'a number above 0');
+export const mibPerSecond = quantity('NUMBER', quantityParser(BYTES_PER_S, 'MiB/s'), isPositive, 'a number above 0');
+export const milliseconds = quantity(
+  'NUMBER',
+  quantityParser(DURATION_MS, 'ms'),
+  isAny,
+  'a number of milliseconds, 0 or more',
+);
+export const bytes = quantity(
+  'SIZE',
+  quantityParser(SIZE_BYTES),
+  isAny,
+  'a size: write a number with a unit, such as 2.9kB',
+);
+export const percent = quantity('N%', quantityParser(SHARE), (share) => share <= 1, 'a percentage from 0% to 100%');
 export const confidence = quantity(
   'NUMBER',
-  of(SHARE, ''),
+  quantityParser(SHARE, ''),
   (share) => share >= 0.5 && share < 1,
   'at least 0.5 and below 1, such as 0.99',
 );
 /** A rate such as `10/min`, converted to a rate per second. */
 export const rate = quantity(
   'N/min',
-  of(RATE_PER_S),
+  quantityParser(RATE_PER_S),
   isAny,
   'a rate: write a number and /s, /min, /h or /day, such as 10/min',
 );
@@ -197,7 +207,7 @@ export const seconds = quantity(
 );
 
 /** A measurement duration, checked against the input limit. */
-export const measuredSeconds: Kind<number> = {
+export const measuredSeconds: ValueKind<number> = {
   ...seconds,
   parse: (value, flag) => {
     const parsed = seconds.parse(value, flag);
@@ -206,7 +216,7 @@ export const measuredSeconds: Kind<number> = {
   },
 };
 
-export const existingDirectory: Kind<string> = {
+export const existingDirectory: ValueKind<string> = {
   placeholder: 'DIRECTORY',
   parse: (path, flag) => {
     const stats = statSync(path, { throwIfNoEntry: false });
@@ -231,6 +241,6 @@ export function isPositional({ flag }: Option): boolean {
 }
 
 /** Formats choices as `a, b or c`. */
-export function oneOfText(choices: readonly string[]): string {
+export function formatChoices(choices: readonly string[]): string {
   return choices.length < 2 ? choices.join('') : `${choices.slice(0, -1).join(', ')} or ${choices.at(-1)}`;
 }

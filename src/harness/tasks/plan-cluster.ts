@@ -4,46 +4,56 @@ import { COUNT, parseQuantity } from '../../common/base/units.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { modelFromProbe } from '../assemble/disk-model.ts';
-import { filePassS } from '../backup/pace.ts';
+import { estimateFilePassS } from '../backup/time-estimate.ts';
 import { withUnpacked } from '../backup/unpack.ts';
 import {
-  clusterOfRun,
+  clusterFromRun,
   COMPACT_EVERY_S,
-  compactionOf,
+  resolveCompaction,
   EVENT_TTL_S,
   findStore,
   NO_COMPACTION,
-  objectsOf,
+  deriveObjects,
   observeApiserver,
   observeBackup,
   observedCluster,
   observeEtcd,
   observeProfile,
   PODS_PER_NODE,
-  presentDatabase,
-  trendOf,
-  usualCluster,
+  readCurrentDatabase,
+  computeTrend,
+  typicalCluster,
   withTrend,
   type Cluster,
   type Observed,
   type PlanOptions,
 } from '../capacity/index.ts';
 import { controlOptions, withControl } from '../cluster/control/index.ts';
-import { findProxies, withoutCache } from '../cluster/stand-in.ts';
+import { findProxies, withoutCache } from '../cluster/non-members.ts';
 import type { LoadObjects, Run, StatedCluster } from '../results/run/index.ts';
 import { loadProfile, loadProfiles, profileNames } from '../profiles/load.ts';
 import { loadRun } from '../store/read-result.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
-import { progressByShare } from '../results/progress.ts';
+import { progressFromFraction } from '../results/progress.ts';
 import type { TaskContext } from './context.ts';
 import { givenFlags } from './options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './plan-options.ts';
-import { historyOf } from './prometheus-options.ts';
+import { readPrometheusHistory } from './prometheus-options.ts';
 import { connectionSettings, DEFAULT_MEMBERS } from './target-options.ts';
-import { type ClusterArguments, heaviestOf, OF_LOAD, profileNamesOf, profilesOf, without } from './your-cluster.ts';
+import {
+  type ClusterArguments,
+  findHeaviestProfile,
+  WORKLOAD_OPTION_NAMES,
+  selectProfileNames,
+  loadSelectedProfiles,
+  dropUnusableOptions,
+} from './your-cluster.ts';
 
 /** The cluster model, and any other measurements from its source. */
-interface Described extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom' | 'testedQuotaBytes'> {
+interface ClusterDescription extends Pick<
+  PlanOptions,
+  'cluster' | 'source' | 'peerRttMs' | 'headroom' | 'testedQuotaBytes'
+> {
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
   readonly growthPerMonth?: number | undefined;
@@ -53,33 +63,35 @@ interface Described extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs'
 const HISTORY_S = 30 * 86_400;
 
 /** Rejects conflicting input sources. An observed cluster takes precedence over a description in `etcdmark.yaml`. */
-export function withOneSource(args: PlanArguments, context: TaskContext): PlanArguments {
-  const flagsOf = (...names: (keyof PlanArguments)[]): string[] => givenFlags(PLAN_OPTIONS, args, ...names);
+export function resolveInputSource(args: PlanArguments, context: TaskContext): PlanArguments {
+  const givenFlagsFor = (...names: (keyof PlanArguments)[]): string[] => givenFlags(PLAN_OPTIONS, args, ...names);
   // --prometheus can be combined with any of these sources.
-  const real = flagsOf('apiserver', 'snapshot', 'endpoints');
-  const [first, second] = [...(real.length > 0 ? real : flagsOf('prometheus')), ...flagsOf('run')];
+  const real = givenFlagsFor('apiserver', 'snapshot', 'endpoints');
+  const [first, second] = [...(real.length > 0 ? real : givenFlagsFor('prometheus')), ...givenFlagsFor('run')];
   if (second !== undefined) throw new UsageError(`${first} and ${second} cannot be combined: remove one of them`);
-  const hasOnlyObjects = args.object.length > 0 && flagsOf('pods', 'churn', 'eventTtl').length === 0;
+  const hasOnlyObjects = args.object.length > 0 && givenFlagsFor('pods', 'churn', 'eventTtl').length === 0;
   const described = args.nodes !== undefined ? '--nodes' : hasOnlyObjects ? '--object' : undefined;
   const source = first ?? (hasProfile(args) ? '--profile' : described);
   if (source === undefined) {
     throw new UsageError('no cluster specified: add --apiserver URL, --endpoints HOST:PORT, or --nodes N --pods N');
   }
-  const knownText = (flag: string): string =>
+  const conflictText = (flag: string): string =>
     `${flag} cannot be combined with ${source}, which provides this value: remove ${flag}, or use --what-if to plan for another size`;
-  const [unused] = first === undefined ? [] : flagsOf('churn', 'eventTtl');
-  if (unused !== undefined) throw new UsageError(knownText(unused));
+  const [unused] = first === undefined ? [] : givenFlagsFor('churn', 'eventTtl');
+  if (unused !== undefined) throw new UsageError(conflictText(unused));
   if (args.churn !== undefined && hasProfile(args))
     throw new UsageError(
       '--churn cannot be combined with a profile, which sets its own pod creation rate: remove --churn',
     );
-  const [period] = flagsOf('sinceS', 'untilMs');
+  const [period] = givenFlagsFor('sinceS', 'untilMs');
   if (period !== undefined && args.prometheus === undefined) throw new UsageError(`${period} needs --prometheus URL`);
   if (first === undefined) return args;
   // A --database-size on the command line is a what-if question, so it is kept.
-  const names = context.presetFlags?.includes('--database-size') ? [...OF_LOAD, 'databaseBytes' as const] : OF_LOAD;
-  return without(args, names, context, (flag) =>
-    flag === '--pods' ? knownText(flag) : `${first} and ${flag} cannot be combined: remove ${flag}`,
+  const names = context.presetFlags?.includes('--database-size')
+    ? [...WORKLOAD_OPTION_NAMES, 'databaseBytes' as const]
+    : WORKLOAD_OPTION_NAMES;
+  return dropUnusableOptions(args, names, context, (flag) =>
+    flag === '--pods' ? conflictText(flag) : `${first} and ${flag} cannot be combined: remove ${flag}`,
   );
 }
 
@@ -88,48 +100,54 @@ function hasProfile({ profile, set }: PlanArguments): boolean {
 }
 
 /** The profile to plan for, if any. `name` is a valid --profile value. */
-export function plannedLoad(args: PlanArguments, context: TaskContext): { name: string; profile: Profile } | undefined {
+export function selectPlannedProfile(
+  args: PlanArguments,
+  context: TaskContext,
+): { name: string; profile: Profile } | undefined {
   if (!hasProfile(args)) return undefined;
-  const profiles = profilesOf(args, context);
-  const profile = (profiles.length > 1 ? heaviestOf(profiles) : undefined) ?? profiles[0]!;
+  const profiles = loadSelectedProfiles(args, context);
+  const profile = (profiles.length > 1 ? findHeaviestProfile(profiles) : undefined) ?? profiles[0]!;
   if (profiles.length > 1) context.progress.note(`Planning for ${profile.name}, the most write-heavy profile.`);
-  return { name: profileNamesOf(args, context)[profiles.indexOf(profile)]!, profile };
+  return { name: selectProfileNames(args, context)[profiles.indexOf(profile)]!, profile };
 }
 
-export async function describedCluster(
+export async function describeCluster(
   args: PlanArguments,
   profile: Profile | undefined,
   context: TaskContext,
-): Promise<Described> {
-  const history = await historyOf(args, context, HISTORY_S);
-  const trend = history && trendOf(history);
-  if (args.run !== undefined) return describedRun(await loadRun(args.run), args.compactionInterval);
+): Promise<ClusterDescription> {
+  const history = await readPrometheusHistory(args, context, HISTORY_S);
+  const trend = history && computeTrend(history);
+  if (args.run !== undefined) return describeRunCluster(await loadRun(args.run), args.compactionInterval);
   if (args.nodes !== undefined && profile === undefined) return assumedCluster(args, args.nodes);
-  const seen: Seen | undefined =
+  const seen: ObservedEtcd | undefined =
     profile === undefined
       ? await observe(args, context)
       : observeProfile(profile, { compactEveryS: args.compactionInterval, eventTtlS: args.eventTtl });
-  if (seen === undefined && trend === undefined) return onlyObjects(args);
+  if (seen === undefined && trend === undefined) return clusterFromObjects(args);
   const observed = trend === undefined ? seen! : withTrend(seen, trend);
   const { version, members = trend?.members ?? DEFAULT_MEMBERS } = seen ?? {};
   return {
     source: `From ${observed.source}`,
-    cluster: { ...observedCluster(observed, { members, ...compactionOf(observed, args.compactionInterval) }), version },
+    cluster: {
+      ...observedCluster(observed, { members, ...resolveCompaction(observed, args.compactionInterval) }),
+      version,
+    },
     version,
     growthPerMonth: trend?.growthPerMonth,
   };
 }
 
 /** The cluster model that `plan` assumes for these node and pod counts. */
-export function clusterOfSize({ nodes, pods, databaseBytes }: ClusterArguments): Cluster {
+export function clusterFromSize({ nodes, pods, databaseBytes }: ClusterArguments): Cluster {
   const { cluster } = assumedCluster({ pods }, nodes ?? Math.ceil(pods! / PODS_PER_NODE));
   return withGivenSize(cluster, databaseBytes);
 }
 
 /** The cluster model that `plan` assumes for this profile. */
-export function clusterOfProfile(profile: Profile, databaseBytes: number | undefined): Cluster {
+export function clusterFromProfile(profile: Profile, databaseBytes: number | undefined): Cluster {
   const observed = observeProfile(profile);
-  const settings = { members: DEFAULT_MEMBERS, ...compactionOf(observed) };
+  const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(observed) };
   return withGivenSize(observedCluster(observed, settings), databaseBytes);
 }
 
@@ -140,11 +158,11 @@ export function withGivenSize(cluster: Cluster, fileBytes: number | undefined): 
 function assumedCluster(
   { pods, churn, eventTtl = EVENT_TTL_S, compactionInterval = COMPACT_EVERY_S }: Partial<PlanArguments>,
   nodes: number,
-): Described {
+): ClusterDescription {
   return {
     source: 'Assumes typical object sizes and write rates',
     cluster: {
-      ...usualCluster({ nodes, pods: pods ?? PODS_PER_NODE * nodes, podsPerS: churn, eventTtlS: eventTtl }),
+      ...typicalCluster({ nodes, pods: pods ?? PODS_PER_NODE * nodes, podsPerS: churn, eventTtlS: eventTtl }),
       members: DEFAULT_MEMBERS,
       compactEveryS: compactionInterval,
       leftOut: 'operators',
@@ -159,29 +177,32 @@ function assumedCluster(
 }
 
 /** Models an etcd without Kubernetes. `makePlan` adds the objects later; here they only determine the page overhead. */
-function onlyObjects({ object, compactionInterval }: PlanArguments): Described {
+function clusterFromObjects({ object, compactionInterval }: PlanArguments): ClusterDescription {
   const kinds = object.map(({ updatesPerS = 0, ...kind }) => ({ ...kind, updatesPerS, createsPerS: 0 }));
   const warnings = ['The plan includes only the objects given with --object. For a Kubernetes cluster, add --nodes.'];
   const source = 'From --object';
   const exact = { origin: 'given', sizeSpread: 1, rateSpread: 1 } as const;
   const ratesOrigin = object.every(({ updatesPerS }) => updatesPerS !== undefined) ? 'given' : 'assumed';
   const given: Observed = { kinds, source, ratesOrigin, warnings, retention: NO_COMPACTION, ...exact };
-  const settings = { members: DEFAULT_MEMBERS, ...compactionOf(given, compactionInterval) };
+  const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(given, compactionInterval) };
   return { source, cluster: observedCluster(given, settings) };
 }
 
-type Seen = Observed & { readonly members?: number; readonly version?: string | undefined };
+type ObservedEtcd = Observed & { readonly members?: number; readonly version?: string | undefined };
 
-async function observe(args: PlanArguments, { clock, env, progress, signal }: TaskContext): Promise<Seen | undefined> {
+async function observe(
+  args: PlanArguments,
+  { clock, env, progress, signal }: TaskContext,
+): Promise<ObservedEtcd | undefined> {
   const { apiserver, snapshot, context, compactionInterval: compactEveryS } = args;
   if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context, signal });
   if (snapshot !== undefined) {
     const phase = 'reading the backup';
-    progress.update({ phase, elapsedS: 0, leftS: filePassS(snapshot) });
+    progress.update({ phase, elapsedS: 0, leftS: estimateFilePassS(snapshot) });
     const read = (path: string): Observed => {
       const startMs = clock.nowMs();
       const onRead = (share: number): void =>
-        progress.update(progressByShare(phase, (clock.nowMs() - startMs) / 1_000, share));
+        progress.update(progressFromFraction(phase, (clock.nowMs() - startMs) / 1_000, share));
       const file = nodeDisk().open(path, 'read');
       try {
         return observeBackup(file, connectionSettings(args, {}).keyPrefix, compactEveryS, onRead);
@@ -204,7 +225,7 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
       progress.note(`${proxy} is an etcd grpc-proxy, which hides the member count: add --members N`);
     const reader = proxy === undefined ? control : withoutCache(control);
     const { version, dbSize = 0, dbSizeInUse = 0 } = (await control.status({}).catch(() => undefined)) ?? {};
-    const present = await presentDatabase(control, connection, clock);
+    const present = await readCurrentDatabase(control, connection, clock);
     const store = await findStore(reader, connection.keyPrefix);
     const file = dbSizeInUse > 0 ? { fileBytes: dbSize, inUseBytes: dbSizeInUse } : undefined;
     return {
@@ -217,13 +238,13 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
 }
 
 /** Builds the cluster model from a stored run, including its probed disk and its headroom. */
-export function describedRun(run: Run, compactEveryS?: number): Described {
+export function describeRunCluster(run: Run, compactEveryS?: number): ClusterDescription {
   const { profile, target, knee, disk, facts } = run;
   return {
     source: `From the ${profile.name} run on ${run.startedAt.slice(0, 10)}`,
     stated: run.cluster,
     cluster: withGivenSize(
-      clusterOfRun(run, storedObjects(run), compactEveryS),
+      clusterFromRun(run, storedObjects(run), compactEveryS),
       target.snapshot ? undefined : (run.cluster?.databaseBytes ?? target.fill?.sizeBytes),
     ),
     version: target.kind === 'bundled' ? undefined : target.version,
@@ -256,5 +277,5 @@ function storedObjects({ profile: { name, scale }, command, total, facts, cluste
   const profile = fitProfile(loadProfiles([name], { ...size, parameters: cluster?.parameters ?? {} })[0]!, {
     rateScale,
   });
-  return objectsOf(profile, { reachedPerS: total.ratePerS });
+  return deriveObjects(profile, { reachedPerS: total.ratePerS });
 }

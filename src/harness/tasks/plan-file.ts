@@ -14,7 +14,7 @@ export const ACCEPTANCE_OPTIONS = {
 };
 
 export function readPlan(name: string, { results }: TaskContext): Plan {
-  const result = results?.get(name) ?? resultIn(name);
+  const result = results?.get(name) ?? readPlanFile(name);
   if (result.kind !== 'plan') {
     throw new UsageError(
       `--plan ${name} contains a result of kind ${result.kind}, not a plan: use the output of etcdmark plan --json`,
@@ -33,7 +33,7 @@ export function readPlan(name: string, { results }: TaskContext): Plan {
   return result;
 }
 
-function resultIn(name: string): Result {
+function readPlanFile(name: string): Result {
   const json = readUserText(name, '--plan');
   if (/^\s*\{/.test(json) && /"kind"\s*:/.test(json)) return parseResult(json, name);
   const what = json.trim() === '' ? 'is empty' : 'is not a JSON plan';
@@ -41,7 +41,7 @@ function resultIn(name: string): Result {
 }
 
 /** The plan's profile as a --profile value. A plan stores only the path, which may not exist in this directory or on this host. */
-export function profileOfPlan({ profile }: Plan): string[] {
+export function profilesFromPlan({ profile }: Plan): string[] {
   if (profile === undefined) return [];
   try {
     profileText(profile);

@@ -2,7 +2,7 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { parseQuantity, SHARE, splitList } from '../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
-import { USUAL_HORIZON, type GivenObjects, type Size } from '../capacity/index.ts';
+import { DEFAULT_HORIZON, type GivenObjects, type Size } from '../capacity/index.ts';
 import { MANAGED_PROVIDERS } from '../results/plan.ts';
 import { label } from './label-option.ts';
 import {
@@ -17,7 +17,7 @@ import {
   text,
   toggle,
   wholeNumber,
-  type Kind,
+  type ValueKind,
   type Values,
 } from './options.ts';
 import { PROMETHEUS_OPTIONS } from './prometheus-options.ts';
@@ -25,7 +25,7 @@ import { CONNECTION_OPTIONS, memberCount } from './target-options.ts';
 import { objectCount, YOUR_CLUSTER } from './your-cluster.ts';
 
 /** `secrets=2600:2.9kB:10/min` */
-const objects: Kind<GivenObjects> = {
+const objects: ValueKind<GivenObjects> = {
   placeholder: 'KIND=COUNT:SIZE[:WRITES]',
   parse: (value, flag) => {
     const [, name, count = '', valueSize = '', writes] =
@@ -46,7 +46,7 @@ const objects: Kind<GivenObjects> = {
 };
 
 /** `nodes=5000,pods=150000` */
-const target: Kind<Size> = {
+const target: ValueKind<Size> = {
   placeholder: 'nodes=N,pods=N,jobs=N',
   parse: (value, flag) => {
     const parts = splitList(value).map((part) => /^(nodes|pods|jobs)\s*=(.+)$/i.exec(part));
@@ -57,7 +57,7 @@ const target: Kind<Size> = {
   },
 };
 
-const version: Kind<string> = {
+const version: ValueKind<string> = {
   placeholder: 'VERSION',
   parse: (value, flag) => {
     const [, found] = /^v?(3\.\d+(\.\d+\S*)?)$/i.exec(value.trim()) ?? [];
@@ -67,7 +67,7 @@ const version: Kind<string> = {
 };
 
 /** `2%`, `2%/month` or `30%/year` */
-const growth: Kind<{ readonly perMonth: number; readonly perYear?: number }> = {
+const growth: ValueKind<{ readonly perMonth: number; readonly perYear?: number }> = {
   placeholder: 'N%[/year]',
   parse: (value, flag) => {
     const [share = '', period = 'month', ...rest] = value.split(/\/|\bper\b/i).map((part) => part.trim());
@@ -116,9 +116,9 @@ export const PLAN_OPTIONS = {
   growth: option(
     '--growth',
     growth,
-    `Growth per month, or per year such as 30%/year (default: measured with --prometheus, otherwise ${100 * USUAL_HORIZON.growthPerMonth}%)`,
+    `Growth per month, or per year such as 30%/year (default: measured with --prometheus, otherwise ${100 * DEFAULT_HORIZON.growthPerMonth}%)`,
   ),
-  months: option('--months', wholeNumber(0, 120), 'Planning horizon in months', `${USUAL_HORIZON.months}`),
+  months: option('--months', wholeNumber(0, 120), 'Planning horizon in months', `${DEFAULT_HORIZON.months}`),
   etcdVersion: option(
     '--etcd-version',
     version,

@@ -3,54 +3,60 @@ import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
-import { DISK_MODELS, productOf, providerOf, PROVIDERS, type ProviderName } from '../../common/disk-models/index.ts';
+import {
+  DISK_MODELS,
+  parseVolumeName,
+  findProvider,
+  PROVIDERS,
+  type ProviderName,
+} from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { modelFromProbe } from '../assemble/disk-model.ts';
 import {
   PODS_PER_NODE,
-  USUAL_HORIZON,
-  isOnlyLoad,
-  onUsualCluster,
+  DEFAULT_HORIZON,
+  isWorkloadOnly,
+  addToTypicalCluster,
   type Candidate,
   type Cluster,
   type Input,
   type Size,
 } from '../capacity/index.ts';
 import { readModel } from '../cluster/index.ts';
-import { chosenIn, plannedSize } from '../judge/plan/chosen.ts';
+import { recommendedDisk, plannedSize } from '../judge/plan/chosen.ts';
 import { isManagedProvider, MANAGED_SERVICES } from '../judge/plan/managed.ts';
 import type { ResultOf } from '../report/index.ts';
 import type { ManagedProvider } from '../results/plan.ts';
 import { clusterField, formatBytes, type StatedCluster } from '../results/run/index.ts';
 import { growthText } from '../wording/sizing.ts';
-import { paceOf } from '../workload/index.ts';
-import { commandText, type TaskContext } from './context.ts';
+import { computePace } from '../workload/index.ts';
+import { formatCommandLine, type TaskContext } from './context.ts';
 import { makePlan } from './make-plan.ts';
-import { describedCluster, plannedLoad, withGivenSize, withOneSource } from './plan-cluster.ts';
+import { describeCluster, selectPlannedProfile, withGivenSize, resolveInputSource } from './plan-cluster.ts';
 import type { PlanArguments } from './plan-options.ts';
-import { readPrices, unusedPrices } from './price-file.ts';
+import { readPrices, unusedPriceWarnings } from './price-file.ts';
 import { statedCluster } from './your-cluster.ts';
 
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<ResultOf<'plan'>> {
-  const args = withOneSource(given, context);
+  const args = resolveInputSource(given, context);
   const managed = isManagedProvider(args.provider) ? args.provider : undefined;
   const provider = isManagedProvider(args.provider) ? undefined : args.provider;
-  const named = managed ? [] : namedDisks(args.disk, provider, context);
+  const named = managed ? [] : selectCandidateDisks(args.disk, provider, context);
   const prices = args.prices === undefined || managed ? undefined : readPrices(args.prices);
-  const load = plannedLoad(args, context);
-  const { disk, ...known } = await describedCluster(args, load?.profile, context);
+  const load = selectPlannedProfile(args, context);
+  const { disk, ...known } = await describeCluster(args, load?.profile, context);
   const cluster = withNodes(known.cluster, args);
   const stated = { ...known.stated, ...definedOf(statedCluster(args, load ? [load.profile] : [])) };
-  const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? USUAL_HORIZON.growthPerMonth;
+  const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
   const growthPerYear = args.growth?.perYear;
   const version = args.etcdVersion ?? known.version ?? '3.6 (the recommended memory also covers 3.5)';
   const inputs: Input[] = [
     ...(cluster.inputs ?? []),
     {
       name: `growth of ${growthText({ growthPerMonth, growthPerYear })}`,
-      origin: originOf(args.growth, known.growthPerMonth),
+      origin: inputOrigin(args.growth, known.growthPerMonth),
     },
-    ...(managed ? [] : [{ name: `etcd ${version}`, origin: originOf(args.etcdVersion, known.version) }]),
+    ...(managed ? [] : [{ name: `etcd ${version}`, origin: inputOrigin(args.etcdVersion, known.version) }]),
   ];
   const plan = makePlan({
     ...known,
@@ -72,7 +78,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     isStrict: args.strictCommits,
     peerRttMs: args.peerRttMs ?? known.peerRttMs,
     nowMs: context.clock.wallMs(),
-    target: targetOf(cluster, args.whatIf, stated),
+    target: resolveWhatIf(cluster, args.whatIf, stated),
     isCompactionGiven: args.compactionInterval !== undefined,
     isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
   });
@@ -82,15 +88,15 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...(args.label.length > 0 && { labels: Object.fromEntries(args.label) }),
     ...definedOf({ growthPerYear }),
     warnings: [
-      ...oversizedObjects(args),
+      ...oversizedObjectWarnings(args),
       ...plan.warnings,
-      ...(prices ? unusedPrices(prices, planned) : []),
+      ...(prices ? unusedPriceWarnings(prices, planned) : []),
       ...(prices?.warnings ?? []),
     ],
-    ...clusterField(stated, chosenIn(plan)?.syncP50Ms),
+    ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name }),
-    ...(load && paceOf(load.profile)),
-    command: commandText(context.argv),
+    ...(load && computePace(load.profile)),
+    command: formatCommandLine(context.argv),
   };
 }
 
@@ -101,7 +107,7 @@ function managedDatabase({ present }: Cluster, provider: ManagedProvider, givenB
 }
 
 /** The disks selected by --disk or --provider. Returns undefined if neither is set. */
-function namedDisks(
+function selectCandidateDisks(
   disk: string | undefined,
   provider: ProviderName | undefined,
   { results }: TaskContext,
@@ -112,18 +118,18 @@ function namedDisks(
     if (result?.kind === 'probe') return modelFromProbe(result, name);
     if (result !== undefined)
       throw new UsageError(`--disk expects a probe result, but got a result of kind ${result.kind}`);
-    const candidate = candidateOf(name);
-    const own = candidate.confidence === 'measured' ? undefined : providerOf([candidate.name]);
-    if (provider !== undefined && own !== undefined && own !== provider) {
+    const candidate = parseCandidateDisk(name);
+    const diskProvider = candidate.confidence === 'measured' ? undefined : findProvider([candidate.name]);
+    if (provider !== undefined && diskProvider !== undefined && diskProvider !== provider) {
       throw new UsageError(
-        `${name} is only available on ${PROVIDERS[own].title}: remove it from --disk, or remove --provider ${provider}`,
+        `${name} is only available on ${PROVIDERS[diskProvider].title}: remove it from --disk, or remove --provider ${provider}`,
       );
     }
     return candidate;
   });
 }
 
-function oversizedObjects({ object }: PlanArguments): string[] {
+function oversizedObjectWarnings({ object }: PlanArguments): string[] {
   return object
     .filter(({ valueBytes }) => valueBytes > DEFAULT_MAX_REQUEST_BYTES)
     .map(
@@ -134,17 +140,17 @@ function oversizedObjects({ object }: PlanArguments): string[] {
 
 /** A workload alone has no nodes to scale, so --what-if nodes or pods adds a typical cluster to it. */
 function withNodes(cluster: Cluster, { whatIf }: PlanArguments): Cluster {
-  if (!isOnlyLoad(cluster) || (whatIf?.nodes ?? whatIf?.pods) === undefined) return cluster;
+  if (!isWorkloadOnly(cluster) || (whatIf?.nodes ?? whatIf?.pods) === undefined) return cluster;
   const nodes = cluster.nodes || 1;
-  return onUsualCluster(cluster, { nodes, pods: PODS_PER_NODE * nodes });
+  return addToTypicalCluster(cluster, { nodes, pods: PODS_PER_NODE * nodes });
 }
 
-function originOf(given: unknown, measured: unknown): Input['origin'] {
+function inputOrigin(given: unknown, measured: unknown): Input['origin'] {
   return given !== undefined ? 'given' : measured !== undefined ? 'measured' : 'assumed';
 }
 
 /** Validates --what-if. Scaling is proportional, so each scaled count must start above zero. */
-function targetOf(cluster: Cluster, whatIf: Size | undefined, stated: StatedCluster): Size | undefined {
+function resolveWhatIf(cluster: Cluster, whatIf: Size | undefined, stated: StatedCluster): Size | undefined {
   if (whatIf === undefined) return undefined;
   for (const name of ['nodes', 'pods'] as const) {
     if (whatIf[name] !== undefined && cluster[name] === 0) {
@@ -161,13 +167,13 @@ function targetOf(cluster: Cluster, whatIf: Size | undefined, stated: StatedClus
 }
 
 /** Short aliases for local drive classes. */
-const USUAL_NAMES = new Map([
+const DISK_ALIASES = new Map([
   ['nvme', 'nvme-plp'],
   ['ssd', 'sata-ssd'],
 ]);
 
-export function candidateOf(typed: string): Candidate {
+export function parseCandidateDisk(typed: string): Candidate {
   if (isModelFile(typed)) return readModel(typed);
-  const name = typed.replace(/^[^:]*/, (product) => USUAL_NAMES.get(product.trim().toLowerCase()) ?? product);
-  return { ...readModel(name), given: productOf(name).given };
+  const name = typed.replace(/^[^:]*/, (product) => DISK_ALIASES.get(product.trim().toLowerCase()) ?? product);
+  return { ...readModel(name), given: parseVolumeName(name).given };
 }

@@ -1,11 +1,11 @@
 /** Reads --prices. The file replaces all list prices, so that different currencies or regions are never compared. */
 import { z } from 'zod';
-import { nearest, UsageError } from '../../common/base/errors.ts';
+import { closestMatch, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DISK_MODELS, isUnlisted, type PriceList } from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { readUserYaml } from '../../common/platform/user-file.ts';
-import { countOf } from '../results/run/index.ts';
+import { pluralize } from '../results/run/index.ts';
 
 const AMOUNT_HINT = 'write a number such as 0.08';
 
@@ -28,7 +28,7 @@ const PriceFileSchema = z.strictObject({
 });
 
 /** Normalizes a disk name. Product names are case-insensitive, as in --disk, but file names are not. */
-function plannedName(name: string): string {
+function normalizeDiskName(name: string): string {
   if (isModelFile(name)) return name;
   return name.trim().toLowerCase().replace('gib', 'GiB').replace('mib/s', 'MiB/s').replace('mb/s', 'MB/s');
 }
@@ -36,7 +36,7 @@ function plannedName(name: string): string {
 export function readPrices(path: string): PriceList & { readonly warnings: readonly string[] } {
   const parsed = PriceFileSchema.safeParse(readUserYaml(path, '--prices'), { error: mistakeText });
   if (parsed.success) {
-    const disks = Object.entries(parsed.data.disks).map(([name, price]) => [plannedName(name), price] as const);
+    const disks = Object.entries(parsed.data.disks).map(([name, price]) => [normalizeDiskName(name), price] as const);
     const { currency, region, asOf } = parsed.data;
     const empty = Object.entries({ region, asOf }).filter(([, value]) => value === null);
     const warnings = empty.map(([key]) => `${path}: ${key} has no value and is ignored.`);
@@ -56,18 +56,18 @@ export function readPrices(path: string): PriceList & { readonly warnings: reado
 }
 
 /** Limits the warnings about unknown disks, because each spelling suggestion is slow to find. */
-const MAX_NAMED_PRICES = 20;
+const MAX_PRICE_WARNINGS = 20;
 
 /** Warns about prices for unknown disks, because a misspelled name leaves its disk without a price. */
-export function unusedPrices({ disks }: PriceList, planned: readonly string[]): string[] {
+export function unusedPriceWarnings({ disks }: PriceList, planned: readonly string[]): string[] {
   const known = [...planned, ...DISK_MODELS.map(({ name }) => name)].flatMap((name) => [name, name.split(':')[0]!]);
   const unused = Object.keys(disks).filter((name) => !known.includes(name) && !isUnlisted(name));
-  const named = unused.slice(0, MAX_NAMED_PRICES).map((name) => {
-    const meant = nearest(name, known);
-    return meant === undefined
+  const named = unused.slice(0, MAX_PRICE_WARNINGS).map((name) => {
+    const suggestion = closestMatch(name, known);
+    return suggestion === undefined
       ? `Ignoring the price of unknown disk ${name}. See etcdmark disks for valid names.`
-      : `Ignoring the price of unknown disk ${name}. Did you mean ${meant}?`;
+      : `Ignoring the price of unknown disk ${name}. Did you mean ${suggestion}?`;
   });
   const more = unused.length - named.length;
-  return more === 0 ? named : [...named, `Ignoring the prices of ${countOf(more, 'more unknown disk')}.`];
+  return more === 0 ? named : [...named, `Ignoring the prices of ${pluralize(more, 'more unknown disk')}.`];
 }

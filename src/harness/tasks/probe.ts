@@ -5,7 +5,7 @@ import { readUserText } from '../../common/platform/user-file.ts';
 import { readStandardInput } from '../../common/platform/standard-input.ts';
 import { withPeers } from '../assemble/advice.ts';
 import { fioResults } from '../assemble/fio.ts';
-import { environmentOf } from '../host/environment.ts';
+import { collectEnvironment } from '../host/environment.ts';
 import {
   compareWithFio,
   DEFAULT_PROFILE,
@@ -17,15 +17,15 @@ import {
   parseFioOutput,
   probePeers,
   RECIPES,
-  usualProbeS,
+  expectedProbeS,
   WAL_BUDGETS,
   type ProbeProgress,
   type RecipeOptions,
 } from '../probe/index.ts';
 import { answered } from '../report/index.ts';
 import type { ProgressReporter, Step } from '../results/progress.ts';
-import { faultOf, type Probe } from '../results/run/index.ts';
-import { commandText, type TaskContext } from './context.ts';
+import { schemaWarning, type Probe } from '../results/run/index.ts';
+import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { STRICT_OPTION } from './limit-option.ts';
 import {
@@ -47,7 +47,7 @@ import { ACCEPTANCE_OPTIONS } from './plan-file.ts';
 import { describedLoad } from './probed-load.ts';
 import { runProbes } from './run-probe.ts';
 import { PEER_OPTIONS } from './target-options.ts';
-import { OF_LOAD, withDefaults, without } from './your-cluster.ts';
+import { WORKLOAD_OPTION_NAMES, withDefaults, dropUnusableOptions } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
 const BUDGET_NAMES = Object.values(WAL_BUDGETS)
@@ -129,10 +129,10 @@ export async function probeTask(
   assertCombination(args);
   const peers = await probePeers(args.peer, context.clock, context.signal);
   const completed = (result: Probe): Probe => {
-    const command = commandText(context.argv);
-    const environment = environmentOf(context.version, args.label);
+    const command = formatCommandLine(context.argv);
+    const environment = collectEnvironment(context.version, args.label);
     const probe = answered(withPeers({ ...result, command, environment }, peers));
-    const fault = faultOf(probe);
+    const fault = schemaWarning(probe);
     if (fault === undefined) return probe;
     return { ...probe, warnings: [...probe.warnings, fault] };
   };
@@ -145,13 +145,20 @@ export async function probeTask(
 
 function withUsableCluster(args: ProbeArguments, context: TaskContext): ProbeArguments {
   if (args.fromFio !== undefined) {
-    return without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, notWithFioText);
+    return dropUnusableOptions(args, [...WORKLOAD_OPTION_NAMES, 'databaseBytes', 'peerRttMs'], context, notWithFioText);
   }
   if (!findRecipe(args.recipe)!.options.includes('profile')) {
-    return without(args, OF_LOAD, context, (flag) => noEffectText(flag, args.recipe, 'profile'));
+    return dropUnusableOptions(args, WORKLOAD_OPTION_NAMES, context, (flag) =>
+      noEffectText(flag, args.recipe, 'profile'),
+    );
   }
   if (args.ratePerS === undefined) return args;
-  return without(args, OF_LOAD, context, (flag) => `${flag} and --rate both set the workload: remove one`);
+  return dropUnusableOptions(
+    args,
+    WORKLOAD_OPTION_NAMES,
+    context,
+    (flag) => `${flag} and --rate both set the workload: remove one`,
+  );
 }
 
 function noEffectText(flag: string, recipe: string, option: keyof RecipeOptions): string {
@@ -163,14 +170,21 @@ function notWithFioText(flag: string): string {
   return `--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`;
 }
 
-const OF_RECIPES = ['plan', 'ratePerS', 'recordSizes', 'projectedRatePerS', 'neighbours', 'enduranceBytes'] as const;
-const OF_MEASURING = ['requireMount', 'durationS', 'withFio', 'strictCommits', 'liveEtcdAtRisk'] as const;
+const RECIPE_OPTION_KEYS = [
+  'plan',
+  'ratePerS',
+  'recordSizes',
+  'projectedRatePerS',
+  'neighbours',
+  'enduranceBytes',
+] as const;
+const MEASUREMENT_OPTION_KEYS = ['requireMount', 'durationS', 'withFio', 'strictCommits', 'liveEtcdAtRisk'] as const;
 
 /** Throws UsageError for an option that has no effect with this recipe. */
 function assertCombination(args: ProbeArguments): void {
   const { ratePerS, recordSizes, withFio, fromFio } = args;
   const recipe = findRecipe(args.recipe)!;
-  for (const option of OF_RECIPES.filter((one) => !recipe.options.includes(one))) {
+  for (const option of RECIPE_OPTION_KEYS.filter((one) => !recipe.options.includes(one))) {
     const [flag] = givenFlags(PROBE_OPTIONS, args, option);
     if (flag !== undefined) throw new UsageError(noEffectText(flag, recipe.name, option));
   }
@@ -185,7 +199,7 @@ function assertCombination(args: ProbeArguments): void {
   }
   if (fromFio === undefined) return;
   if (args.path.length > 0) throw new UsageError(notWithFioText('a path'));
-  const [flag] = givenFlags(PROBE_OPTIONS, args, ...OF_RECIPES, ...OF_MEASURING);
+  const [flag] = givenFlags(PROBE_OPTIONS, args, ...RECIPE_OPTION_KEYS, ...MEASUREMENT_OPTION_KEYS);
   if (flag !== undefined) throw new UsageError(notWithFioText(flag));
 }
 
@@ -199,7 +213,7 @@ async function measure(
   const { recipe, budget, durationS, ratePerS, projectedRatePerS, recordSizes, liveEtcdAtRisk } = args;
   const neighbours = args.neighbours.length === 0 ? undefined : args.neighbours;
   const paths = probedPaths(args);
-  const aboutS = usualProbeS(definedOf({ recipe, durationS }));
+  const aboutS = expectedProbeS(definedOf({ recipe, durationS }));
   const steps = paths.map((path) => ({ phase: `probing ${path}`, aboutS }));
   const fioSteps = args.withFio ? paths.map(() => ({ phase: 'comparing with fio', aboutS: FIO_PAIRS_S })) : [];
   progress.plan([...steps, ...fioSteps]);
@@ -228,7 +242,7 @@ async function measure(
       signal,
       onPartial,
       onSync: context.liveMetrics?.addSync,
-      onProgress: (state, pathIndex) => tellProbe(progress, steps[pathIndex]!, state.path, state),
+      onProgress: (state, pathIndex) => reportProbeProgress(progress, steps[pathIndex]!, state.path, state),
     },
     onFailure,
   );
@@ -256,7 +270,12 @@ async function judgeFio(path: string, args: ProbeArguments, { signal }: TaskCont
   return fioResults(parseFioOutput(output, name), name, args.budget ?? WAL_BUDGETS.etcd, args.confidence);
 }
 
-export function tellProbe(progress: ProgressReporter, step: Step, diskName: string, state: ProbeProgress): void {
+export function reportProbeProgress(
+  progress: ProgressReporter,
+  step: Step,
+  diskName: string,
+  state: ProbeProgress,
+): void {
   const { phase, elapsedS, leftS, p99Ms, maxMs, notice } = state;
   progress.begin(step);
   if (notice !== undefined) progress.note(notice);

@@ -1,21 +1,28 @@
 /** Derives a probe's workload and space requirement, so that the same cluster description gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
-import { hasKnownRates, plannedNeeds, todaysLoad, usualSizing } from '../capacity/index.ts';
+import { hasKnownRates, plannedNeeds, currentDiskLoad, defaultSizing } from '../capacity/index.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
-import { writesOf } from '../judge/plan/index.ts';
-import { quotaFor, sizeDatabase } from '../judge/sizing.ts';
+import { writeRatesWithBursts } from '../judge/plan/index.ts';
+import { minQuotaFor, sizeDatabase } from '../judge/sizing.ts';
 import type { ProbeOptions } from '../probe/index.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { type Profile, writeChains } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
-import { clusterOfProfile, clusterOfSize } from './plan-cluster.ts';
+import { clusterFromProfile, clusterFromSize } from './plan-cluster.ts';
 import { readPlan } from './plan-file.ts';
-import { type ClusterArguments, heaviestOf, OF_LOAD, profilesOf, statedCluster, without } from './your-cluster.ts';
+import {
+  type ClusterArguments,
+  findHeaviestProfile,
+  WORKLOAD_OPTION_NAMES,
+  loadSelectedProfiles,
+  statedCluster,
+  dropUnusableOptions,
+} from './your-cluster.ts';
 
 type ProbedLoad = Pick<ProbeOptions, 'profile' | 'plan' | 'cluster' | 'database' | 'sizing'>;
 
-export function loadOfPlan(plan: Plan): ProbedLoad {
+export function workloadFromPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
   const { quotaBytes, order } = plannedSize(plan);
   return {
@@ -33,35 +40,37 @@ export function loadOfPlan(plan: Plan): ProbedLoad {
 export function describedSizing(args: ClusterArguments, profiles: readonly Profile[]): Sizing | undefined {
   const { profile, set, databaseBytes } = args;
   const hasSize = (args.nodes ?? args.pods) !== undefined;
-  const lasting = set.length > 0 || (hasSize && profile.length > 0) ? heaviestOf(profiles) : undefined;
-  if (lasting !== undefined) return usualSizing(clusterOfProfile(lasting, databaseBytes));
-  if (hasSize) return usualSizing(clusterOfSize(args));
+  const lasting = set.length > 0 || (hasSize && profile.length > 0) ? findHeaviestProfile(profiles) : undefined;
+  if (lasting !== undefined) return defaultSizing(clusterFromProfile(lasting, databaseBytes));
+  if (hasSize) return defaultSizing(clusterFromSize(args));
   return databaseBytes ? sizeDatabase(databaseBytes, true) : undefined;
 }
 
 export function probedLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
-  const load = writtenLoad(args, profiles);
-  const ofProfile = (): Sizing | undefined =>
-    load.profile && hasKnownRates(load.profile) ? usualSizing(clusterOfProfile(load.profile, undefined)) : undefined;
-  return { ...load, ...definedOf({ sizing: describedSizing(args, profiles) ?? ofProfile() }) };
+  const load = selectWorkload(args, profiles);
+  const profileSizing = (): Sizing | undefined =>
+    load.profile && hasKnownRates(load.profile)
+      ? defaultSizing(clusterFromProfile(load.profile, undefined))
+      : undefined;
+  return { ...load, ...definedOf({ sizing: describedSizing(args, profiles) ?? profileSizing() }) };
 }
 
 /** A cluster described only by its size gets the workload and space requirement of its plan. Otherwise the heaviest profile applies. */
-function writtenLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
+function selectWorkload(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
   if ((args.nodes ?? args.pods) !== undefined && args.profile.length + args.set.length === 0) {
-    const load = todaysLoad(clusterOfSize(args));
+    const load = currentDiskLoad(clusterFromSize(args));
     const { databaseBytes } = load;
-    const quotaBytes = quotaFor(load.sizing.peakBytes);
+    const quotaBytes = minQuotaFor(load.sizing.peakBytes);
     return {
       // Omit the minimum, because measured latencies under this workload are better evidence than modeled IOPS.
-      plan: { ...writesOf(load), databaseBytes },
+      plan: { ...writeRatesWithBursts(load), databaseBytes },
       database: { sizeBytes: databaseBytes, quotaBytes, isGiven: true },
       cluster: statedCluster(args, []),
     };
   }
   const { databaseBytes: sizeBytes } = args;
-  const database = sizeBytes ? { sizeBytes, quotaBytes: quotaFor(sizeBytes), isGiven: true } : undefined;
-  const profile = heaviestOf(profiles);
+  const database = sizeBytes ? { sizeBytes, quotaBytes: minQuotaFor(sizeBytes), isGiven: true } : undefined;
+  const profile = findHeaviestProfile(profiles);
   if (profile !== undefined) return { profile, database, cluster: statedCluster(args, [profile]) };
   // No profile has a known write rate, so the probe uses its default workload, which is unrelated to the node count.
   return { database, cluster: statedCluster({ ...args, nodes: undefined, pods: undefined }, []) };
@@ -74,11 +83,11 @@ export function describedLoad(
 ): ProbedLoad {
   if (args.plan !== undefined) {
     const refusal = (flag: string): string => `--plan already describes the cluster: remove ${flag}`;
-    without(args, [...OF_LOAD, 'databaseBytes'], context, refusal);
-    const load = loadOfPlan(readPlan(args.plan, context));
+    dropUnusableOptions(args, [...WORKLOAD_OPTION_NAMES, 'databaseBytes'], context, refusal);
+    const load = workloadFromPlan(readPlan(args.plan, context));
     return { ...load, cluster: { ...load.cluster, ...definedOf({ peerRttMs: args.peerRttMs }) } };
   }
-  const profiles = profilesOf(args, context);
+  const profiles = loadSelectedProfiles(args, context);
   const load = probedLoad(args, profiles);
   const [unusable] = (load.profile ?? load.plan) || context.presetFlags?.includes('--profile') ? [] : profiles;
   if (unusable !== undefined) assertKnownWrites(unusable);

@@ -4,9 +4,9 @@ import { UsageError } from '../../common/base/errors.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
 import { readHistory, type History, type Period } from '../cluster/metrics/history.ts';
 import type { TaskContext } from './context.ts';
-import { grouped, listOption, option, seconds, secret, text, type Kind, type Values } from './options.ts';
+import { grouped, listOption, option, seconds, secret, text, type ValueKind, type Values } from './options.ts';
 
-const address: Kind<URL> = {
+const address: ValueKind<URL> = {
   placeholder: 'URL',
   parse: (typed, flag) => {
     const url = typed.includes('://') ? typed.trim() : `http://${typed.trim()}`;
@@ -16,7 +16,7 @@ const address: Kind<URL> = {
 };
 
 /** Parses a time into Unix time in ms. */
-const instant: Kind<number> = {
+const instant: ValueKind<number> = {
   placeholder: 'TIME',
   parse: (typed, flag) => {
     const form = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(?:Z|UTC|([+-]\d\d:?\d\d))?)?$/i;
@@ -31,7 +31,7 @@ const instant: Kind<number> = {
  * Rebuilds the selector from its parsed parts, so that it cannot alter the enclosing query. Quotes are optional,
  * because shells often strip them.
  */
-const labelSelector: Kind<string> = {
+const labelSelector: ValueKind<string> = {
   placeholder: 'LABELS',
   parse: (typed, flag) => {
     const inner = typed.trim().replace(/^\{(.*)\}$/, '$1');
@@ -45,7 +45,7 @@ const labelSelector: Kind<string> = {
 };
 
 /** Also accepts curl's `NAME: VALUE`. The error does not echo the input, which may be a secret. */
-const header: Kind<readonly [name: string, value: string]> = {
+const header: ValueKind<readonly [name: string, value: string]> = {
   placeholder: 'NAME=VALUE',
   parse: (typed, flag) => {
     const [, name, value] = /^([\w.-]+) *[:=] *([!-~][ -~]*)$/.exec(typed.trim()) ?? [];
@@ -70,7 +70,7 @@ export const PROMETHEUS_OPTIONS = grouped('Prometheus', {
 type PrometheusArguments = Values<typeof PROMETHEUS_OPTIONS>;
 
 /** Returns undefined without --prometheus. */
-export async function historyOf(
+export async function readPrometheusHistory(
   args: PrometheusArguments,
   { clock, signal, progress }: TaskContext,
   defaultSinceS: number,
@@ -91,7 +91,7 @@ export async function historyOf(
   const server = {
     // Strip UI and API paths, because users copy the URL from their browser.
     url: prometheus.origin + prometheus.pathname.replace(/(\/(graph|query|vmui|api\/v1(\/\w+)?))?\/?$/, ''),
-    headers: headersOf(args, prometheus),
+    headers: buildHeaders(args, prometheus),
     tls: ca === undefined ? undefined : { ca: Buffer.from(readUserText(ca, '--prometheus-cacert')) },
     signal,
     warnings: new Set<string>(),
@@ -102,11 +102,11 @@ export async function historyOf(
   return readHistory(server, selector, period);
 }
 
-function headersOf(args: PrometheusArguments, url: URL): Record<string, string> {
+function buildHeaders(args: PrometheusArguments, url: URL): Record<string, string> {
   const headers = new Map(args.prometheusHeader);
   if (headers.size < args.prometheusHeader.length)
     throw new UsageError('--prometheus-header sets the same header twice: remove one of them');
-  const authorization = authorizationOf(args, url);
+  const authorization = buildAuthorization(args, url);
   if (authorization === undefined) return Object.fromEntries(headers);
   if (headers.has('authorization'))
     throw new UsageError(
@@ -115,7 +115,7 @@ function headersOf(args: PrometheusArguments, url: URL): Record<string, string> 
   return { ...Object.fromEntries(headers), authorization };
 }
 
-function authorizationOf(args: PrometheusArguments, { username, password }: URL): string | undefined {
+function buildAuthorization(args: PrometheusArguments, { username, password }: URL): string | undefined {
   const inUrl = username === '' ? undefined : unescape(`${username}:${password}`);
   const { prometheusTokenFile: file, prometheusUser: user = inUrl } = args;
   if (user !== undefined) {

@@ -1,12 +1,12 @@
 /** Options and agent startup for the commands that run on remote hosts, over ssh or in Kubernetes. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { startOverSsh, type Agent, type KubernetesOptions, type StartedAgents } from '../fleet/index.ts';
-import { spaceFor, USABLE_SHARE } from '../judge/sizing.ts';
+import { minVolumeFor, USABLE_SHARE } from '../judge/sizing.ts';
 import { WAL_BUDGETS, type ProbeOptions } from '../probe/index.ts';
 import { profileNames } from '../profiles/load.ts';
 import type { TaskContext } from './context.ts';
-import { hostProgram } from './host-program.ts';
-import { bytes, givenFlags, listOption, option, text, type Values, type Kind } from './options.ts';
+import { hostExecutable } from './host-executable.ts';
+import { bytes, givenFlags, listOption, option, text, type Values, type ValueKind } from './options.ts';
 import type { ClusterArguments } from './your-cluster.ts';
 
 export const EXECUTABLE_OPTION = option(
@@ -16,7 +16,7 @@ export const EXECUTABLE_OPTION = option(
 );
 
 /** Source: Kubernetes, "Object Names and IDs": a label of RFC 1123. */
-const namespaceName: Kind<string> = {
+const namespaceName: ValueKind<string> = {
   placeholder: 'NAME',
   parse: (value, flag) => {
     if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value)) return value;
@@ -47,7 +47,7 @@ interface HostArguments {
  * Throws UsageError if --hosts is combined with --kubernetes, or if a Kubernetes option (including `others`) is given
  * without it.
  */
-export function assertPlace(
+export function assertRemoteOptions(
   args: Values<typeof KUBERNETES_OPTIONS> & { readonly hosts: string | undefined; readonly kubernetes: boolean },
   others: readonly string[] = [],
 ): void {
@@ -79,8 +79,8 @@ export async function startOnHosts(
   context: TaskContext,
 ): Promise<StartedAgents> {
   const { clock, signal, progress } = context;
-  const hosts = hostsOf(list);
-  const program = await hostProgram(executable, context);
+  const hosts = parseHosts(list);
+  const program = await hostExecutable(executable, context);
   progress.update({ phase: `connecting to ${hosts.join(', ')}`, elapsedS: 0 });
   const agents: Agent[] = [];
   const failed: { host: string; error: string }[] = [];
@@ -107,7 +107,7 @@ function splitNames(list: string): string[] {
     .split(/\s*,\s*|\s+/);
 }
 
-function hostsOf(list: string | undefined): string[] {
+function parseHosts(list: string | undefined): string[] {
   if (list === undefined) throw new UsageError('no hosts given: add --hosts node-1,node-2,node-3 or --kubernetes');
   const hosts = splitNames(list);
   if (hosts.includes(''))
@@ -119,7 +119,7 @@ function hostsOf(list: string | undefined): string[] {
 
 const GIB = 2 ** 30;
 /** Source: HyperShift's API, the default volume size for a hosted etcd. */
-const USUAL_VOLUME_GIB = 8;
+const DEFAULT_VOLUME_GIB = 8;
 
 /** Source: Kubernetes, "Object Names and IDs": a DNS subdomain. */
 const CLASS_NAME = /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/;
@@ -137,7 +137,7 @@ function classNames(texts: readonly string[]): readonly string[] {
   return names;
 }
 
-const volumeSize: Kind<number> = {
+const volumeSize: ValueKind<number> = {
   ...bytes,
   parse: (value, flag) => {
     const sizeBytes = bytes.parse(value, flag);
@@ -159,13 +159,13 @@ export const CLASS_OPTIONS = {
   volumeBytes: option(
     '--volume-size',
     volumeSize,
-    `PVC size for --storage-class; performance often depends on it (default: from --plan, otherwise ${USUAL_VOLUME_GIB}Gi or more if the cluster needs it)`,
+    `PVC size for --storage-class; performance often depends on it (default: from --plan, otherwise ${DEFAULT_VOLUME_GIB}Gi or more if the cluster needs it)`,
   ),
 };
 
 /** The default PVC size, large enough that no class fails because of a size that the user did not choose. */
-export function usualVolumeBytes(quotaBytes: number = 0): number {
-  return Math.max(USUAL_VOLUME_GIB, Math.ceil(spaceFor(quotaBytes) / USABLE_SHARE / GIB)) * GIB;
+export function defaultVolumeBytes(quotaBytes: number = 0): number {
+  return Math.max(DEFAULT_VOLUME_GIB, Math.ceil(minVolumeFor(quotaBytes) / USABLE_SHARE / GIB)) * GIB;
 }
 
 interface ProbeArguments extends ClusterArguments {

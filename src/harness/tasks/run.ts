@@ -2,40 +2,46 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { generatorsOn, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
+import { placeGenerators, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
 import { MAX_TRIALS } from '../judge/knee-search.ts';
 import type { Step } from '../results/progress.ts';
 import type { Knee, Run, Sizing } from '../results/run/index.ts';
-import { assertActionsAllowed, objectiveOf, parseSlo, withObjective } from '../runner/index.ts';
+import { assertActionsAllowed, findLatencySlo, parseSlo, withSlo } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
-import { lengthS, searchKnee } from './knee.ts';
+import { runDurationS, searchKnee } from './knee.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
-import { checkLoad } from './load-checks.ts';
+import { runPreflightChecks } from './load-checks.ts';
 import {
-  forTarget,
+  resolveTargetArguments,
   LOAD_OPTIONS,
-  measureLoad,
+  measureWorkload,
   publishRequests,
   withLoadSetup,
   type LoadArguments,
 } from './load-options.ts';
-import { AROUND_LOAD_S, inOrder, loadSteps } from './load-steps.ts';
+import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
-import { grouped, option, text, toggle, type Kind } from './options.ts';
+import { grouped, option, text, toggle, type ValueKind } from './options.ts';
 import { describedSizing } from './probed-load.ts';
-import { assertPlace, EXECUTABLE_OPTION, KUBERNETES_OPTIONS, kubernetesOptions, startOnHosts } from './remote-hosts.ts';
+import {
+  assertRemoteOptions,
+  EXECUTABLE_OPTION,
+  KUBERNETES_OPTIONS,
+  kubernetesOptions,
+  startOnHosts,
+} from './remote-hosts.ts';
 import { withSnapshot } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
 import { STEADY_PROFILE } from '../profiles/load.ts';
-import { profilesOf, YOUR_CLUSTER } from './your-cluster.ts';
+import { loadSelectedProfiles, YOUR_CLUSTER } from './your-cluster.ts';
 
 /** The SLO for --find-knee if the profile has no latency threshold. */
 const DEFAULT_SLO = 'p99<50ms';
 /** The default measured time of each --find-knee trial. */
 const KNEE_TRIAL_S = 10;
 
-const keyPrefix: Kind<string> = {
+const keyPrefix: ValueKind<string> = {
   placeholder: 'PREFIX',
   parse: (value, flag) => {
     if (value !== '' && !value.endsWith('/')) return value;
@@ -75,23 +81,23 @@ export const RUN_OPTIONS = {
 export type RunArguments = LoadArguments<typeof RUN_OPTIONS>;
 
 /** Resolves the workload and the target. Throws UsageError if the options conflict. */
-export function loadOf(
+export function resolveWorkload(
   args: RunArguments,
   context: TaskContext,
 ): { profile: Profile; spec: TargetSpec; isRemote: boolean } {
-  const [loaded, other] = profilesOf(args, context);
+  const [loaded, other] = loadSelectedProfiles(args, context);
   if (loaded === undefined) {
     throw new UsageError('missing argument: etcdmark run <profile>; see etcdmark profiles, or add --nodes N');
   }
   if (other !== undefined)
     throw new UsageError(`run takes one workload: choose ${loaded.name} or ${other.name}, or use assess`);
-  const profile = args.slo === undefined ? loaded : withObjective(loaded, args.slo);
+  const profile = args.slo === undefined ? loaded : withSlo(loaded, args.slo);
   if (args.onlyThresholds && profile.thresholds.length === 0) {
     throw new UsageError(`--only-thresholds: ${profile.name} has no thresholds: add one, such as --slo 'p95<20ms'`);
   }
   const spec = targetSpec(args, context);
   const isStartedHere = spec.kind !== 'endpoints';
-  assertPlace(args);
+  assertRemoteOptions(args);
   const isRemote = args.hosts !== undefined || args.kubernetes;
   if (isRemote && isStartedHere) {
     throw new UsageError(
@@ -107,14 +113,14 @@ export function runTask(args: RunArguments, context: TaskContext): Promise<Run> 
 }
 
 async function runOnTarget(given: RunArguments, context: TaskContext): Promise<Run> {
-  const args = forTarget(given, context);
-  const load = loadOf(args, context);
+  const args = resolveTargetArguments(given, context);
+  const load = resolveWorkload(args, context);
   protectLiveEtcd([load.spec], args);
-  return withSnapshot(args, args.dataRoot, context, (checked) => runLoad(load, checked, context));
+  return withSnapshot(args, args.dataRoot, context, (checked) => runWorkload(load, checked, context));
 }
 
-async function runLoad(
-  { profile, spec, isRemote }: ReturnType<typeof loadOf>,
+async function runWorkload(
+  { profile, spec, isRemote }: ReturnType<typeof resolveWorkload>,
   args: RunArguments,
   context: TaskContext,
 ): Promise<Run> {
@@ -123,16 +129,16 @@ async function runLoad(
     ...(await peerFacts(args, context)),
     ...(args.onlyThresholds && { onlyThresholds: true }),
   };
-  const described = sizingOfCluster(profile, args, context);
-  await checkLoad([profile], spec, args);
+  const described = clusterSizing(profile, args, context);
+  await runPreflightChecks([profile], spec, args);
   const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
   const steps = loadSteps(profile.name, profile, spec, args);
-  progress.plan(inOrder(steps, search?.step));
+  progress.plan(orderSteps(steps, search?.step));
   const agents = isRemote ? await startGeneratorHosts(args, context) : undefined;
   try {
-    const remote = agents && (await generatorsOn(agents.agents, args.generators ?? agents.agents.length, clock));
+    const remote = agents && (await placeGenerators(agents.agents, args.generators ?? agents.agents.length, clock));
     const load = { profile, spec, steps, facts, described, prefix: args.prefix, remote };
-    return await measureLoad({ ...load, findKnee: search?.find }, args, context);
+    return await measureWorkload({ ...load, findKnee: search?.find }, args, context);
   } finally {
     await agents?.close();
   }
@@ -140,11 +146,11 @@ async function runLoad(
 
 function kneeSearch(
   profile: Profile,
-  { slo = objectiveOf(profile) ?? parseSlo(DEFAULT_SLO), durationS: trialS = KNEE_TRIAL_S }: RunArguments,
+  { slo = findLatencySlo(profile) ?? parseSlo(DEFAULT_SLO), durationS: trialS = KNEE_TRIAL_S }: RunArguments,
   context: TaskContext,
 ): { step: Step; find: (options: MeasureRunOptions) => Promise<Knee> } {
   const { progress } = context;
-  const aboutS = MAX_TRIALS * (lengthS(profile, trialS) + AROUND_LOAD_S);
+  const aboutS = MAX_TRIALS * (runDurationS(profile, trialS) + WORKLOAD_OVERHEAD_S);
   const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true };
   const find = (options: MeasureRunOptions): Promise<Knee> => {
     progress.begin(step);
@@ -167,7 +173,7 @@ function kneeSearch(
  * The sizing of the user's cluster. A profile on the command line is only the test workload; a profile from the
  * settings describes the cluster.
  */
-function sizingOfCluster(profile: Profile, args: RunArguments, { presetFlags = [] }: TaskContext): Sizing | undefined {
+function clusterSizing(profile: Profile, args: RunArguments, { presetFlags = [] }: TaskContext): Sizing | undefined {
   const databaseBytes = args.backup?.bytes ?? args.databaseBytes;
   const described = { ...args, databaseBytes, profile: presetFlags.includes('--profile') ? args.profile : [] };
   return describedSizing(described, [profile]);

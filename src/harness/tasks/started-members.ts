@@ -1,13 +1,13 @@
 /** Validation and setup for --snapshot, --tls and --link-rtt-ms, shared by `run`, `assess` and `gate`. */
 import { UsageError } from '../../common/base/errors.ts';
-import { assertRestorable, withBackup, type Backup } from '../backup/for-load.ts';
-import { filePassS } from '../backup/pace.ts';
-import { settingsOf, type StartedSpec } from '../cluster/index.ts';
+import { assertRestorable, withBackup, type Backup } from '../backup/for-workload.ts';
+import { estimateFilePassS } from '../backup/time-estimate.ts';
+import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
 import { formatMs } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
 import type { Values } from './options.ts';
 import type { MEMBER_OPTIONS } from './target-options.ts';
-import { without, type ClusterArguments } from './your-cluster.ts';
+import { dropUnusableOptions, type ClusterArguments } from './your-cluster.ts';
 
 type MemberArguments = Values<typeof MEMBER_OPTIONS> & ClusterArguments;
 
@@ -17,23 +17,23 @@ export interface WithBackup {
 }
 
 /** Resolves conflicting options: a backup determines the database size, and simulated links determine the peer RTT. */
-export function forStartedMembers<Arguments extends MemberArguments>(
+export function resolveMemberArguments<Arguments extends MemberArguments>(
   given: Arguments,
   context: TaskContext,
 ): Arguments {
   const { presetFlags = [] } = context;
-  const isSizeTyped = given.databaseBytes !== undefined && !presetFlags.includes('--database-size');
-  let args = isSizeTyped && presetFlags.includes('--snapshot') ? { ...given, snapshot: undefined } : given;
+  const isSizeExplicit = given.databaseBytes !== undefined && !presetFlags.includes('--database-size');
+  let args = isSizeExplicit && presetFlags.includes('--snapshot') ? { ...given, snapshot: undefined } : given;
   if (args.snapshot !== undefined) {
-    const refusal =
+    const conflictMessage =
       '--database-size and --snapshot cannot be combined: remove --database-size, because the backup sets the database size';
-    args = without(args, ['databaseBytes'], context, () => refusal);
+    args = dropUnusableOptions(args, ['databaseBytes'], context, () => conflictMessage);
   }
   if (!args.linkRttMs) return args;
   if (args.peerRttMs === args.linkRttMs) return { ...args, peerRttMs: undefined };
-  const refusal =
+  const conflictMessage =
     '--peer-rtt-ms and --link-rtt-ms differ: remove --peer-rtt-ms, because --link-rtt-ms sets the peer RTT';
-  return without(args, ['peerRttMs'], context, () => refusal);
+  return dropUnusableOptions(args, ['peerRttMs'], context, () => conflictMessage);
 }
 
 /** Verifies the backup, if any, and calls `use`. A compressed backup stays unpacked in `dataRoot` until `use` settles. */
@@ -44,7 +44,7 @@ export function withSnapshot<Arguments extends MemberArguments, Outcome>(
   use: (args: Arguments & WithBackup) => Promise<Outcome>,
 ): Promise<Outcome> {
   if (args.snapshot === undefined) return use(args);
-  progress.update({ phase: 'checking the backup', elapsedS: 0, leftS: filePassS(args.snapshot) });
+  progress.update({ phase: 'checking the backup', elapsedS: 0, leftS: estimateFilePassS(args.snapshot) });
   return withBackup(args.snapshot, { signal, dataRoot }, (backup) =>
     use({ ...args, backup, databaseBytes: backup.bytes }),
   );
@@ -59,7 +59,7 @@ export async function assertStartable(spec: StartedSpec, { backup }: WithBackup,
   if (linkRttMs > 0 && members === 1) {
     throw new UsageError(`--link-rtt-ms needs more than one member: use ${moreMembers}`);
   }
-  const { electionTimeoutMs = 0 } = settingsOf(flags, '');
+  const { electionTimeoutMs = 0 } = parseMemberSettings(flags, '');
   if (linkRttMs > 0 && linkRttMs >= electionTimeoutMs) {
     // Source: etcd documentation, "Tuning".
     throw new UsageError(

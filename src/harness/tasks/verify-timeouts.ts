@@ -10,7 +10,7 @@ import { tryTimeouts } from '../runner/index.ts';
 import { WATCH_S } from '../runner/try-timeouts.ts';
 import type { TriedTimeouts } from '../results/documents.ts';
 import type { TaskContext } from './context.ts';
-import { makeOwnFolder } from '../host/own-folder.ts';
+import { makeTempDirectory } from '../host/temp-directory.ts';
 
 /** Both clusters simulate the run's peer RTT and its measured disk. */
 export async function verifyTimeouts(
@@ -23,23 +23,23 @@ export async function verifyTimeouts(
     throw new UsageError('--verify needs the peer RTT: add --peer-rtt-ms MS or --peer HOST:PORT');
   }
   const { heartbeatIntervalMs = 100, electionTimeoutMs = 1000 } = run.target.settings ?? {};
-  const recommended = (setting: string, present: number): number =>
-    Number(recommendations.find((one) => one.setting === setting)?.recommended ?? present);
-  const present = { heartbeatMs: heartbeatIntervalMs, electionMs: electionTimeoutMs };
+  const recommended = (setting: string, current: number): number =>
+    Number(recommendations.find((one) => one.setting === setting)?.recommended ?? current);
+  const current = { heartbeatMs: heartbeatIntervalMs, electionMs: electionTimeoutMs };
   const proposed = {
     heartbeatMs: recommended('heartbeat-interval', heartbeatIntervalMs),
     electionMs: recommended('election-timeout', electionTimeoutMs),
   };
-  const isKept = present.heartbeatMs === proposed.heartbeatMs && present.electionMs === proposed.electionMs;
-  const folder = makeOwnFolder(tmpdir());
+  const isUnchanged = current.heartbeatMs === proposed.heartbeatMs && current.electionMs === proposed.electionMs;
+  const tempDirectory = makeTempDirectory(tmpdir());
   try {
     let diskModel: string | undefined;
     if (run.disk !== undefined) {
-      diskModel = join(folder.directory, 'disk.json');
+      diskModel = join(tempDirectory.directory, 'disk.json');
       writeFileSync(diskModel, serializeModel(modelFromProbe(run.disk, 'measured-disk')));
     }
     const tried: TriedTimeouts[] = [];
-    const trials = (isKept ? [present] : [present, proposed]).map((timeouts) => ({
+    const trials = (isUnchanged ? [current] : [current, proposed]).map((timeouts) => ({
       timeouts,
       phase: `trying a heartbeat of ${timeouts.heartbeatMs} ms`,
       // One election starts the cluster, and one replaces its leader.
@@ -56,6 +56,6 @@ export async function verifyTimeouts(
     }
     return tried;
   } finally {
-    folder.remove();
+    tempDirectory.remove();
   }
 }

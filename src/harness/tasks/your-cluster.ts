@@ -1,7 +1,7 @@
 /** The options that describe the user's cluster, shared by all commands. */
 import { UsageError } from '../../common/base/errors.ts';
 import { PODS_PER_NODE } from '../capacity/index.ts';
-import { loadProfiles, parameterNames, profilesWith, STEADY_PROFILE } from '../profiles/load.ts';
+import { loadProfiles, parameterNames, findProfilesForParameters, STEADY_PROFILE } from '../profiles/load.ts';
 import type { StatedCluster } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { type Profile, writeChains } from '../workload/index.ts';
@@ -39,13 +39,13 @@ type Context = Pick<TaskContext, 'presetFlags' | 'progress'>;
 const SHARED = { ...YOUR_CLUSTER, ...MEMBER_OPTIONS };
 
 /** The options that define the workload. */
-export const OF_LOAD: readonly Name[] = ['profile', 'set', 'nodes', 'pods'];
+export const WORKLOAD_OPTION_NAMES: readonly Name[] = ['profile', 'set', 'nodes', 'pods'];
 
 /** Returns the cluster options with a command's own defaults added to their help texts. */
 export function withDefaults(defaults: Partial<Record<Name, string>>): typeof YOUR_CLUSTER {
   const entries = Object.entries(YOUR_CLUSTER).map(([name, one]) => {
-    const usual = defaults[name as Name];
-    return [name, usual === undefined ? one : { ...one, help: `${one.help} (default: ${usual})` }];
+    const fallback = defaults[name as Name];
+    return [name, fallback === undefined ? one : { ...one, help: `${one.help} (default: ${fallback})` }];
   });
   return Object.fromEntries(entries) as typeof YOUR_CLUSTER;
 }
@@ -54,7 +54,7 @@ export function withDefaults(defaults: Partial<Record<Name, string>>): typeof YO
  * Removes options that this command cannot use. Values from `etcdmark.yaml` or environment variables apply to all commands, so they are
  * dropped silently. An option on the command line throws a UsageError with the message from `refusal`.
  */
-export function without<Arguments extends Partial<Values<typeof SHARED>>>(
+export function dropUnusableOptions<Arguments extends Partial<Values<typeof SHARED>>>(
   args: Arguments,
   names: readonly (keyof typeof SHARED)[],
   { presetFlags = [] }: Context,
@@ -69,18 +69,29 @@ export function without<Arguments extends Partial<Values<typeof SHARED>>>(
  * Picks the profiles: those in --profile, else the shipped ones that have the --set parameters, else the steady-state profile if a cluster
  * size was given. Returns an empty list otherwise.
  */
-export function profileNamesOf({ profile, set, nodes, pods }: ClusterArguments, context: Context): readonly string[] {
+export function selectProfileNames(
+  { profile, set, nodes, pods }: ClusterArguments,
+  context: Context,
+): readonly string[] {
   if (profile.length > 0) return profile;
   const typed = set.filter(([name]) => !isPreset(name, context));
-  if (set.length > 0) return profilesWith((typed.length > 0 ? typed : set).map(([name]) => name));
+  if (set.length > 0) return findProfilesForParameters((typed.length > 0 ? typed : set).map(([name]) => name));
   return (nodes ?? pods) === undefined ? [] : [STEADY_PROFILE];
 }
 
 /** Loads the selected profiles, or else the command's defaults, and adds the nodes' steady-state traffic to each. */
-export function profilesOf(args: ClusterArguments, context: Context, usual: readonly string[] = []): Profile[] {
+export function loadSelectedProfiles(
+  args: ClusterArguments,
+  context: Context,
+  fallback: readonly string[] = [],
+): Profile[] {
   const isChosen = args.profile.length + args.set.length > 0;
-  const names = isChosen || usual.length === 0 ? profileNamesOf(args, context) : usual;
-  return loadProfiles(names, { nodes: args.nodes, pods: args.pods, parameters: parametersFor(names, args, context) });
+  const names = isChosen || fallback.length === 0 ? selectProfileNames(args, context) : fallback;
+  return loadProfiles(names, {
+    nodes: args.nodes,
+    pods: args.pods,
+    parameters: applicableParameters(names, args, context),
+  });
 }
 
 function isPreset(parameter: string, { presetFlags = [] }: Context): boolean {
@@ -88,7 +99,11 @@ function isPreset(parameter: string, { presetFlags = [] }: Context): boolean {
 }
 
 /** Drops parameters from `etcdmark.yaml` that a profile selected on the command line does not have. */
-function parametersFor(names: readonly string[], { set }: ClusterArguments, context: Context): Record<string, string> {
+function applicableParameters(
+  names: readonly string[],
+  { set }: ClusterArguments,
+  context: Context,
+): Record<string, string> {
   const { presetFlags = [], progress } = context;
   const twice = set.find(([name], i) => set.findIndex(([other]) => other === name) !== i);
   if (twice !== undefined) throw new UsageError(`--set ${twice[0]} is given twice: remove one of them`);
@@ -114,8 +129,8 @@ export function statedCluster(args: ClusterArguments, profiles: readonly Profile
 }
 
 /** Picks the profile that writes the most bytes. Returns undefined if no profile writes at a known rate. */
-export function heaviestOf(profiles: readonly Profile[]): Profile | undefined {
-  const bytesOf = (profile: Profile): number => {
+export function findHeaviestProfile(profiles: readonly Profile[]): Profile | undefined {
+  const writtenBytes = (profile: Profile): number => {
     try {
       return sum(writeChains(profile, 60_000, 1).flatMap((chain) => chain.bytes));
     } catch (error) {
@@ -123,6 +138,6 @@ export function heaviestOf(profiles: readonly Profile[]): Profile | undefined {
       throw error;
     }
   };
-  const loads = profiles.map((profile) => ({ profile, written: bytesOf(profile) }));
+  const loads = profiles.map((profile) => ({ profile, written: writtenBytes(profile) }));
   return loads.sort((a, b) => b.written - a.written).find(({ written }) => written > 0)?.profile;
 }

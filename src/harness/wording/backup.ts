@@ -1,7 +1,14 @@
 /** Messages for backup verdicts. */
 import type { BackupRuling } from '../judge/backup.ts';
-import { countOf, formatBytes, formatCount, formatSeconds, formatShare, type Verdict } from '../results/run/index.ts';
-import { worded, type Wording } from './wording.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatCount,
+  formatSeconds,
+  formatPercent,
+  type Verdict,
+} from '../results/run/index.ts';
+import { lookUpWording, type Wording } from './wording.ts';
 
 const BACKUP: Wording<BackupRuling, string> = {
   damaged: ({ why }) => `The backup cannot be restored: ${why}.`,
@@ -9,15 +16,15 @@ const BACKUP: Wording<BackupRuling, string> = {
   empty: () => 'The backup is empty: it contains no keys.',
   differs: ({ why }) => `The restored data does not match the backup: ${why}.`,
   'few-keys': ({ keys, mostKeys, minShare }) =>
-    `The backup has only ${countOf(keys, 'key')}, but another backup has ${formatCount(mostKeys)}. If this is expected, lower --min-share (currently ${formatShare(minShare)}).`,
+    `The backup has only ${pluralize(keys, 'key')}, but another backup has ${formatCount(mostKeys)}. If this is expected, lower --min-share (currently ${formatPercent(minShare)}).`,
   locked: ({ restoreS }) =>
     `Backup restored in ${formatSeconds(restoreS)}, but the keys were not verified because authentication is enabled. Add --user root:PASSWORD.`,
   'previous-unread': ({ restoreS, file, why }) =>
     `Backup restored in ${formatSeconds(restoreS)}, but --previous ${file} could not be read: ${why}.`,
   restores: ({ restoreS, keys, bytes }) =>
-    `Backup restored in ${formatSeconds(restoreS)}: ${countOf(keys, 'key')}, ${formatBytes(bytes)}.`,
+    `Backup restored in ${formatSeconds(restoreS)}: ${pluralize(keys, 'key')}, ${formatBytes(bytes)}.`,
 };
 
-export function wordedBackup(ruling: BackupRuling): { verdict: Verdict; text: string } {
-  return { verdict: ruling.verdict, text: worded(BACKUP, ruling, undefined) };
+export function describeBackupRuling(ruling: BackupRuling): { verdict: Verdict; text: string } {
+  return { verdict: ruling.verdict, text: lookUpWording(BACKUP, ruling, undefined) };
 }

@@ -1,19 +1,19 @@
 /** Messages for `compare`, both for pairs of runs and for the latest run against its history. */
 import type { PairNote, PairReason } from '../judge/gate/compare.ts';
-import type { Noise } from '../judge/gate/machine-speed.ts';
+import type { Noise } from '../judge/gate/host-speed.ts';
 import type { NightNote, NightReason } from '../judge/gate/newest.ts';
-import { countOf, formatBytes, formatCount, formatMs, formatSeconds, formatShare } from '../results/run/figures.ts';
+import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../results/run/figures.ts';
 import {
-  clusterText,
+  formatCluster,
   formatInstant,
   targetText,
-  wrongAnswers,
+  listViolations,
   type Run,
   type Snapshot,
   type StatedCluster,
 } from '../results/run/index.ts';
 import { FORMATS, ratioText } from './gate.ts';
-import { wordedReason } from './run/reasons.ts';
+import { describeReason } from './run/reasons.ts';
 import type { Wording } from './wording.ts';
 
 export type AnyReason = PairReason | NightReason;
@@ -26,7 +26,7 @@ export function runText(run: Run): string {
 /** Formatters for the conditions whose values are not plain strings or numbers. */
 const CONDITIONS: Readonly<Partial<Record<string, (value: never) => string>>> = {
   disk: ({ model, place }: Record<string, string | null>) => `${model ?? 'a disk'} at ${place}`,
-  cluster: (cluster: StatedCluster) => clusterText(cluster) ?? 'default',
+  cluster: (cluster: StatedCluster) => formatCluster(cluster) ?? 'default',
   TLS: (hasTls: boolean) => (hasTls ? 'on' : 'off'),
   'peer RTT': (rttMs: number | null) => (rttMs === null ? 'none' : formatMs(rttMs)),
   backup: (one: Snapshot | null) =>
@@ -35,23 +35,23 @@ const CONDITIONS: Readonly<Partial<Record<string, (value: never) => string>>> = 
   duration: formatSeconds,
 };
 
-const MACHINE_HINT = 'If the host is the change under test, add --machine-changed.';
+const HOST_HINT = 'If the host is the change under test, add --machine-changed.';
 
-export const WORDS: Wording<AnyReason | AnyNote, string> = {
+export const COMPARISON_MESSAGES: Wording<AnyReason | AnyNote, string> = {
   differs({ condition, values }) {
     const shown = CONDITIONS[condition] ?? ((value: string | number | null): string => String(value ?? 'unknown'));
     return `The runs differ in ${condition}: ${(values as never[]).map((value) => shown(value)).join(' vs. ')}.`;
   },
-  'wrong-answer': ({ audit }) => `The candidate failed the consistency check: ${wrongAnswers(audit)[0]}`,
+  'wrong-answer': ({ audit }) => `The candidate failed the consistency check: ${listViolations(audit)[0]}`,
   'failed-requests': ({ measured, usualBefore, mostBefore }) =>
     mostBefore === 0
-      ? `The error rate reached ${formatShare(measured)} in a candidate run. The baseline had no errors.`
-      : `The error rate reached ${formatShare(measured)} in a candidate run (baseline: median ${formatShare(usualBefore)}, max ${formatShare(mostBefore)}).`,
+      ? `The error rate reached ${formatPercent(measured)} in a candidate run. The baseline had no errors.`
+      : `The error rate reached ${formatPercent(measured)} in a candidate run (baseline: median ${formatPercent(usualBefore)}, max ${formatPercent(mostBefore)}).`,
   'lost-measurement': ({ metric }) => `A candidate run is missing ${metric}, which the baseline measured.`,
   'missed-check': ({ verdict, worst: reason, baseline, candidate, wasMs }) =>
     [
       ...(verdict === 'pass' ? ['Not counted as a regression:'] : []),
-      wordedReason(reason, reason.run).text,
+      describeReason(reason, reason.run).text,
       ...(wasMs === undefined ? [] : [`The baseline had ${formatMs(wasMs)}.`]),
       `Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,
     ].join(' '),
@@ -61,24 +61,24 @@ export const WORDS: Wording<AnyReason | AnyNote, string> = {
   'saturated-runs': ({ count, runs }) => `The load generator was the bottleneck in ${count} of ${runs} runs.`,
   'partial-runs': ({ count, runs }) => `${count} of ${runs} runs did not complete.`,
   'few-pairs': ({ metric, measured, needed }) =>
-    `${metric.name} was measured in ${countOf(measured, 'pair')}; at least ${needed} pairs are needed.`,
+    `${metric.name} was measured in ${pluralize(measured, 'pair')}; at least ${needed} pairs are needed.`,
   ratio: (found) => ratioText(found.metric, found, 'Measure more pairs.'),
   'error-rates': ({ pairs, falseAlarms, missed }) =>
-    `With ${pairs} pairs, the latency and throughput tests have a false alarm rate of at most ${formatShare(falseAlarms)} and a false pass rate of at most ${formatShare(missed)}.`,
+    `With ${pairs} pairs, the latency and throughput tests have a false alarm rate of at most ${formatPercent(falseAlarms)} and a false pass rate of at most ${formatPercent(missed)}.`,
 
   'short-history': ({ measured, needed }) =>
-    `The history has ${countOf(measured, 'earlier run')} with the same workload and host; at least ${needed} are needed.`,
+    `The history has ${pluralize(measured, 'earlier run')} with the same workload and host; at least ${needed} are needed.`,
   'cut-short': () => 'The latest run did not complete.',
   overloaded: ({ metric }) =>
     `${metric.name} is inconclusive, because the load generator was overloaded in the latest run.`,
   unmeasured: ({ metric }) => `${metric.name} was not measured in the latest run.`,
   'few-runs': ({ metric }) =>
-    `${metric.name} has usable values in only ${countOf(metric.earlier.length, 'earlier run')}.`,
+    `${metric.name} has usable values in only ${pluralize(metric.earlier.length, 'earlier run')}.`,
   spread({ verdict, doubt, measured, metric: { name, unit, step, earlier, isCorrected } }) {
     const conclusion = {
       fail: 'The regression is larger than the run-to-run variation.',
-      pass: `Any regression is under ${formatShare(step)}.`,
-      inconclusive: `A ${formatShare(step)} regression can be neither confirmed nor ruled out.`,
+      pass: `Any regression is under ${formatPercent(step)}.`,
+      inconclusive: `A ${formatPercent(step)} regression can be neither confirmed nor ruled out.`,
       'machine-speed': 'A change in host speed could explain this result. Repeat the run.',
       hiccup: 'A single latency spike could explain this result. Repeat the run, or set an SLO with --slo.',
     }[doubt ?? verdict];
@@ -87,10 +87,10 @@ export const WORDS: Wording<AnyReason | AnyNote, string> = {
     return `${name} was ${value} (${earlier.length} earlier runs: ${min} to ${max}${adjusted}). ${conclusion}`;
   },
 
-  'machine-hint': () => MACHINE_HINT,
-  'other-machines': () => `Runs from other hosts were excluded. ${MACHINE_HINT}`,
+  'machine-hint': () => HOST_HINT,
+  'other-machines': () => `Runs from other hosts were excluded. ${HOST_HINT}`,
   'left-out': ({ count }) =>
-    `Excluded ${countOf(count, 'run')} that did not complete or had a different rate, duration or target.`,
+    `Excluded ${pluralize(count, 'run')} that did not complete or had a different rate, duration or target.`,
   'other-speed': ({ slowdown }) =>
     slowdown > 1
       ? `The host was ${slowdown.toFixed(2)}× slower for the candidate, according to a fixed CPU benchmark.`

@@ -1,17 +1,17 @@
 /** Messages for disk checks: their names, the reasons for inconclusive results, and remedies. */
 import { definedOf } from '../../common/base/defined.ts';
-import type { Shortage } from '../judge/cpu-waits.ts';
-import type { CheckId, DiskCheck, Unsafe, DiskRemedy, DoubtCode } from '../judge/disk/shapes.ts';
+import type { CpuShortage } from '../judge/cpu-waits.ts';
+import type { CheckId, DiskCheck, DurabilityProblem, DiskRemedy, DoubtCode } from '../judge/disk/types.ts';
 import { WINDOW_S } from '../judge/disk/windows.ts';
 import {
-  besideLimit,
-  clauseOf,
+  formatNearLimit,
+  uncapitalize,
   formatCheck,
   formatCount,
   formatNumber,
   type Check,
   formatSeconds,
-  formatShare,
+  formatPercent,
   type Reason,
 } from '../results/run/index.ts';
 import { smallVolumeText } from './sizing.ts';
@@ -49,7 +49,7 @@ const NO_CACHE = 'Find the storage layer that acknowledges fsync from a cache, a
 const DEDICATED_CPUS = 'Repeat the test on a host with dedicated CPUs.';
 const DIAGNOSE = 'To check whether this still happens, run etcdmark diagnose.';
 export const MORE_CPUS = 'Stop other processes on this host, or use a host with more CPUs.';
-export const NO_RESERVE = 'The disk has no headroom for this workload.';
+export const NO_HEADROOM = 'The disk has no headroom for this workload.';
 
 /** Why a check is inconclusive, and the next step if the reason is external to the disk. */
 const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: string]>> = {
@@ -134,14 +134,14 @@ export function remedyText(code: string, { durationFlag = '--duration', hasLinks
 }
 
 /** Describes a CPU shortage. `because` and `detail` are lower-case clauses. */
-export function shortageWords({
+export function describeCpuShortage({
   id,
   member,
   share,
   otherCpus,
-}: Shortage): Record<'because' | 'detail' | 'next', string> {
+}: CpuShortage): Record<'because' | 'detail' | 'next', string> {
   const named = member.startsWith('member') ? member : `member ${member}`;
-  const lost = `${formatShare(share)} of the time`;
+  const lost = `${formatPercent(share)} of the time`;
   const [because, detail, next] = {
     'cpu-limit': [
       `${member} is CPU-throttled`,
@@ -176,7 +176,7 @@ export function sharedDiskText(members: number): string {
 const RISK = 'Unsafe: a power failure can lose acknowledged writes';
 
 /** Describes a durability problem. `text` has no final period. */
-export function unsafeWords(unsafe: Unsafe): { text: string; next: string } {
+export function describeDurabilityProblem(unsafe: DurabilityProblem): { text: string; next: string } {
   if (unsafe.id === 'no-barrier') {
     return {
       text: `${RISK}, because the mount option ${unsafe.option} prevents fsync from flushing the disk’s write cache`,
@@ -203,7 +203,7 @@ function isShareOfTime({ id, measured, slowShare }: CheckFigures): boolean {
  * Explains a stall warning, which can occur far below the limit. Other warnings need no explanation, because their value misses the
  * target.
  */
-export function whyItWarns({ id, isWarning }: Pick<Check, 'id' | 'isWarning'>): string {
+export function warningSuffix({ id, isWarning }: Pick<Check, 'id' | 'isWarning'>): string {
   return id === 'stall' && isWarning ? '; can delay a heartbeat' : '';
 }
 
@@ -214,14 +214,14 @@ export function checkRow(check: CheckFigures, name = NAMES[check.id].name): NonN
     (member ? ` of ${member}` : '') +
     (fromS === undefined ? '' : ` from ${formatSeconds(fromS)} to ${formatSeconds(toS)}`);
   if (isShareOfTime(check)) {
-    const value = `${bound ? `${bound} ` : ''}${formatShare(slowShare!)} of the time`;
+    const value = `${bound ? `${bound} ` : ''}${formatPercent(slowShare!)} of the time`;
     return { name: `Write latency over ${format(needed)}${where}`, value, limit: 'must be at most 1%' };
   }
-  const figure = measured === undefined ? 'not measured' : besideLimit(measured, needed, format);
+  const figure = measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format);
   return {
     name: name + where,
     value: id === 'stall' && bound ? `${bound} ${figure}` : figure,
-    limit: `${isTarget ? 'should' : 'must'} be ${unit === 'ms' ? 'below' : 'at least'} ${format(needed)}${whyItWarns(check)}`,
+    limit: `${isTarget ? 'should' : 'must'} be ${unit === 'ms' ? 'below' : 'at least'} ${format(needed)}${warningSuffix(check)}`,
   };
 }
 
@@ -232,18 +232,18 @@ export function rowText({ name, value, limit }: NonNullable<Reason['row']>): str
 /** Formats a check, such as `WAL fsync p99 of etcd-1 from 5 min to 10 min: 15 ms (must be below 10 ms)`. */
 export function checkText(check: DiskCheck): string {
   if (check.id !== 'safety') return rowText(checkRow(check));
-  if (check.unsafe) return unsafeWords(check.unsafe).text;
+  if (check.unsafe) return describeDurabilityProblem(check.unsafe).text;
   return check.verdict === 'pass' ? 'No sign that fsync is ignored' : 'Synced data may not be durable';
 }
 
 function because(check: DiskCheck): string | undefined {
   const { doubt, outside, slowShare, bound, measured } = check;
-  if (outside?.shortage) return shortageWords(outside.shortage).detail;
+  if (outside?.shortage) return describeCpuShortage(outside.shortage).detail;
   if (outside?.members) return sharedDiskText(outside.members);
   if (doubt === 'bucket' && isShareOfTime(check)) return 'etcd’s histogram does not show queueing time';
   // Give the share of slow samples, because the p99 itself can be far from the limit.
   if (doubt === 'near-limit' && slowShare !== undefined && measured !== undefined)
-    return `${bound ? `${bound} ` : ''}${formatShare(slowShare)} of samples exceeded the limit, too close to the allowed 1%`;
+    return `${bound ? `${bound} ` : ''}${formatPercent(slowShare)} of samples exceeded the limit, too close to the allowed 1%`;
   return doubt && doubtText(doubt);
 }
 
@@ -251,17 +251,17 @@ function next(
   { remedy, outside, unsafe, isWarning, id, hasNoReserve, sizing, measured = 0 }: DiskCheck,
   command: Command,
 ): string | undefined {
-  if (unsafe) return unsafeWords(unsafe).next;
+  if (unsafe) return describeDurabilityProblem(unsafe).next;
   if (sizing) return smallVolumeText(measured, sizing);
-  if (outside?.shortage) return shortageWords(outside.shortage).next;
+  if (outside?.shortage) return describeCpuShortage(outside.shortage).next;
   const text = remedy && remedyText(remedy, command);
   if (text && isWarning && id === 'backend-commit' && remedy !== 'faster-commits')
-    return `For faster commits, ${clauseOf(text)}`;
-  return hasNoReserve ? `${NO_RESERVE} ${text}` : text;
+    return `For faster commits, ${uncapitalize(text)}`;
+  return hasNoReserve ? `${NO_HEADROOM} ${text}` : text;
 }
 
 /** Converts a check into its stored form, with messages. */
-export function wordedCheck(check: DiskCheck, command: Command = {}): Check {
+export function toStoredCheck(check: DiskCheck, command: Command = {}): Check {
   const { id, verdict, source, measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy } = check;
   const figures = definedOf({ measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy });
   return {

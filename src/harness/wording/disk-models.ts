@@ -3,7 +3,7 @@ import type { SlowerDisk } from '../judge/disk-models.ts';
 import type { FitRuling } from '../judge/plan/fit.ts';
 import { formatCheck, formatMs } from '../results/run/index.ts';
 import { checkText } from './disk-checks.ts';
-import { worded, type Wording } from './wording.ts';
+import { lookUpWording, type Wording } from './wording.ts';
 
 const FIT: Wording<FitRuling, string> = {
   assumed: ({ measured, needed }) =>
@@ -23,7 +23,7 @@ const FIT: Wording<FitRuling, string> = {
 };
 
 export function fitText(ruling: FitRuling): string {
-  return worded(FIT, ruling, undefined);
+  return lookUpWording(FIT, ruling, undefined);
 }
 
 export function slowerDiskText({ model, measured, needed }: SlowerDisk): string {

@@ -5,25 +5,25 @@ import type { DiskRuling } from '../judge/gate/disk-noise.ts';
 import type { Fault, FaultRuling, SideFault } from '../judge/gate/faults.ts';
 import type { Metric, Unit } from '../judge/gate/metrics.ts';
 import type { NextStep } from '../judge/gate/next-step.ts';
-import type { PairedMetric } from '../judge/gate/worse.ts';
+import type { PairedMetric } from '../judge/gate/regression-test.ts';
 import type { MetricResult, Side } from '../results/gate.ts';
 import {
-  countOf,
+  pluralize,
   formatBytes,
   formatMs,
   formatNumber,
   formatRate,
   formatSeconds,
-  formatShare,
+  formatPercent,
 } from '../results/run/index.ts';
-import { worded, type Wording } from './wording.ts';
+import { lookUpWording, type Wording } from './wording.ts';
 
 export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   ms: formatMs,
   us: (us) => formatMs(us / 1_000),
   bytes: formatBytes,
   perS: formatRate,
-  share: formatShare,
+  share: formatPercent,
   count: formatNumber,
 };
 
@@ -38,7 +38,7 @@ type Ratio = Pick<MetricResult, 'verdict' | 'ratio' | 'interval' | 'worseIn' | '
 export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, advice: string): string {
   const { name, smallestEffect, limitMs } = metric;
   if (found.worseIn !== undefined) {
-    const outliers = `${name} was up to ${formatNumber(found.worstRatio!)}× worse than the baseline in ${countOf(found.worseIn, 'pair')}.`;
+    const outliers = `${name} was up to ${formatNumber(found.worstRatio!)}× worse than the baseline in ${pluralize(found.worseIn, 'pair')}.`;
     return {
       fail: outliers,
       inconclusive: `${outliers} More pairs are needed to confirm a regression.`,
@@ -46,7 +46,7 @@ export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, adv
     }[found.verdict];
   }
   const change = `${changeText(found.ratio!)} (${found.interval!.map(changeText).join(' to ')})`;
-  const threshold = formatShare(smallestEffect);
+  const threshold = formatPercent(smallestEffect);
   if (found.verdict === 'inconclusive') return `${name} is inconclusive: ${change}. ${advice}`;
   if (limitMs === undefined) {
     return found.verdict === 'fail'
@@ -58,7 +58,7 @@ export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, adv
     : `${name} is under ${formatMs(limitMs)} or did not regress by more than ${threshold}: ${change}.`;
 }
 
-const METRIC: Wording<MetricRuling, string, Metric> = {
+const METRIC_MESSAGES: Wording<MetricRuling, string, Metric> = {
   'no-ratio'({ baseline, candidate }, { name, unit }) {
     const shown = (value: number | undefined): string => (value === undefined ? 'not measured' : FORMATS[unit](value));
     return `${name}: baseline ${shown(baseline)}, candidate ${shown(candidate)}.`;
@@ -66,12 +66,12 @@ const METRIC: Wording<MetricRuling, string, Metric> = {
   generator: (_, { name }) => `${name} is inconclusive, because the load generator was the bottleneck.`,
   rounds({ baseline, candidate, worseIn, pairs }, { name, unit }) {
     const format = FORMATS[unit];
-    return `${name}: baseline ${format(baseline!)}, candidate ${format(candidate!)}. The candidate exceeded the threshold in ${worseIn} of ${countOf(pairs, 'round')}.`;
+    return `${name}: baseline ${format(baseline!)}, candidate ${format(candidate!)}. The candidate exceeded the threshold in ${worseIn} of ${pluralize(pairs, 'round')}.`;
   },
   ratio(result, metric) {
     const { pairs, doubt, noise = 0, ruledOut, smallestEffect } = result;
     const advice = {
-      noise: `The ratio varied by ${formatShare(noise)} over ${pairs} pairs.`,
+      noise: `The ratio varied by ${formatPercent(noise)} over ${pairs} pairs.`,
       'few-pairs': `Too few pairs were measured (${pairs}).`,
     }[doubt];
     return ratioText({ ...metric, smallestEffect: ruledOut ?? smallestEffect! }, result, advice);
@@ -79,7 +79,7 @@ const METRIC: Wording<MetricRuling, string, Metric> = {
 };
 
 export function metricText(ruling: MetricRuling, metric: Metric): string {
-  return worded(METRIC, ruling, metric);
+  return lookUpWording(METRIC_MESSAGES, ruling, metric);
 }
 
 export function diskText(disk: DiskRuling): string {
@@ -94,7 +94,7 @@ export function diskText(disk: DiskRuling): string {
   }[disk.id];
 }
 
-const FAULT: Wording<Fault, string, Side> = {
+const FAULT_MESSAGES: Wording<Fault, string, Side> = {
   'bad-backup': ({ message }, side) => `The ${side} could not use the backup: ${message}`,
   'no-start': ({ message }, side) => `The ${side} failed to start: ${message}`,
   'no-service': ({ message }, side) => `The ${side} failed to serve the workload: ${message}`,
@@ -106,15 +106,15 @@ const FAULT: Wording<Fault, string, Side> = {
   stall: ({ member, measured }, side) =>
     `The ${side} stalled: a WAL fsync or backend commit on ${member} took over ${formatMs(measured)}`,
   unsafe: ({ writes, syncs }, side) =>
-    `The ${side} is unsafe: it acknowledged ${countOf(writes, 'write')} with ${countOf(syncs, 'WAL fsync')}, so a power failure can lose data`,
+    `The ${side} is unsafe: it acknowledged ${pluralize(writes, 'write')} with ${pluralize(syncs, 'WAL fsync')}, so a power failure can lose data`,
   election: (_, side) => `The ${side} had a leader election under load`,
 };
 
 export function faultText(fault: SideFault): string {
-  return worded<Fault, string, Side>(FAULT, fault, fault.side);
+  return lookUpWording<Fault, string, Side>(FAULT_MESSAGES, fault, fault.side);
 }
 
-export function wordedFault(ruling: FaultRuling): Pick<MetricResult, 'verdict' | 'text'> {
+export function describeFault(ruling: FaultRuling): Pick<MetricResult, 'verdict' | 'text'> {
   const { verdict } = ruling;
   if (ruling.id === 'cut-short') return { verdict, text: 'The gate was interrupted.' };
   if (ruling.id === 'not-run') {
@@ -126,7 +126,7 @@ export function wordedFault(ruling: FaultRuling): Pick<MetricResult, 'verdict' |
   return { verdict, text: faultText(last) + counts };
 }
 
-const STEP: Wording<NextStep, string> = {
+const STEP_MESSAGES: Wording<NextStep, string> = {
   'run-again': () => 'Run the gate again',
   look: () => 'Review the warnings, which do not fail the gate',
   bisect: ({ profile }) =>
@@ -139,18 +139,20 @@ const STEP: Wording<NextStep, string> = {
   'more-rounds': ({ minutes, profile }) =>
     `More rounds are needed. Rerun with ${profile === undefined ? '' : `--profile ${profile} `}--time-budget ${minutes}m`,
   'more-pairs': ({ minutes, morePairs, moreS }) =>
-    `A verdict needs about ${countOf(morePairs, 'more pair')} (${formatSeconds(Math.ceil(moreS))}). Rerun with --time-budget ${minutes}m`,
+    `A verdict needs about ${pluralize(morePairs, 'more pair')} (${formatSeconds(Math.ceil(moreS))}). Rerun with --time-budget ${minutes}m`,
 };
 
 const MAX_KEYS = 4;
 
 function ruleKeys(metrics: readonly string[]): string {
-  return metrics.length > MAX_KEYS ? countOf(metrics.length, 'metric') : metrics.join(', ');
+  return metrics.length > MAX_KEYS ? pluralize(metrics.length, 'metric') : metrics.join(', ');
 }
 
 /** `changes` lists the differences between two sides that run the same program. In that case, there is no commit to bisect. */
 export function nextStepText(step: NextStep, changes?: readonly string[]): string {
-  return step.id === 'bisect' && changes ? sameProgramText(changes, step.metrics) : worded(STEP, step, undefined);
+  return step.id === 'bisect' && changes
+    ? sameProgramText(changes, step.metrics)
+    : lookUpWording(STEP_MESSAGES, step, undefined);
 }
 
 function sameProgramText(changes: readonly string[], metrics: readonly string[]): string {

@@ -1,15 +1,15 @@
 /** Messages for the headroom search and for load generator saturation. */
 import type { Saturation } from '../judge/saturation.ts';
 import type { Miss } from '../judge/trial.ts';
-import { clauseOf, formatNumber, type Evidence, type Headroom, type Run } from '../results/run/index.ts';
+import { uncapitalize, formatNumber, type Evidence, type Headroom, type Run } from '../results/run/index.ts';
 import { rowText } from './disk-checks.ts';
 
 export function missText({ reason, limit }: Miss): string {
   if (limit === 'generator') return 'the load generator was saturated';
-  return reason.row ? rowText(reason.row) : clauseOf(reason.text).replace(/\.$/, '');
+  return reason.row ? rowText(reason.row) : uncapitalize(reason.text).replace(/\.$/, '');
 }
 
-const LIMITS: Readonly<Partial<Record<string, string>>> = {
+const BOTTLENECK_SENTENCES: Readonly<Partial<Record<string, string>>> = {
   none: 'No higher rate was tested.',
   generator: 'The load generator could not send a higher rate.',
   machine: 'This host could not test a higher rate.',
@@ -21,7 +21,7 @@ const LIMITS: Readonly<Partial<Record<string, string>>> = {
 };
 
 /** Rounds down to two significant digits, so that the headroom is never overstated. */
-function roundedDown(value: number): number {
+function roundDown(value: number): number {
   const step = 10 ** (Math.floor(Math.log10(value)) - 1);
   return step * Math.floor(value / step + 1e-9);
 }
@@ -30,7 +30,7 @@ function roundedDown(value: number): number {
 export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' | 'isLowerBound'>): string {
   if (factor === 0) return 'none of the tested rates';
   const bound = isLowerBound ? 'at least ' : factor < 1 ? 'only ' : '';
-  return `${bound}${formatNumber(roundedDown(factor))}× the request rate`;
+  return `${bound}${formatNumber(roundDown(factor))}× the request rate`;
 }
 
 /** Returns undefined unless the run included a headroom search. */
@@ -43,7 +43,7 @@ export function headroomSentence({ knee, target }: Run): string | undefined {
       : `No tested rate met ${knee.slo}.`;
   }
   const condition = (target.fill ?? target.snapshot) ? ' between compactions' : '';
-  return `The target sustains ${headroomText(knee.headroom)}${condition}. ${LIMITS[limit] ?? 'A higher rate did not meet the SLO.'}`;
+  return `The target sustains ${headroomText(knee.headroom)}${condition}. ${BOTTLENECK_SENTENCES[limit] ?? 'A higher rate did not meet the SLO.'}`;
 }
 
 const DELAYS = {

@@ -1,22 +1,22 @@
 /** Messages for a probe's causes, warnings and next steps. */
 import { shellWord } from '../../common/base/shell.ts';
 import type { DiskCause } from '../judge/disk/cause.ts';
-import { type JudgedProbe, type MeasuredProbe, THOROUGH_S } from '../judge/disk/probe.ts';
-import type { Unsafe } from '../judge/disk/shapes.ts';
+import { type JudgedProbe, type MeasuredProbe, LONG_PROBE_S } from '../judge/disk/probe.ts';
+import type { DurabilityProblem } from '../judge/disk/types.ts';
 import type { Observations, ProbeWarning } from '../judge/disk/warnings.ts';
 import {
-  countOf,
+  pluralize,
   formatBytes,
   formatCount,
   formatMs,
   formatNumber,
   formatSeconds,
   type Check,
-  formatShare,
+  formatPercent,
   type Warning,
 } from '../results/run/index.ts';
-import { flushesText, unsafeWords } from './disk-checks.ts';
-import { worded, type Wording } from './wording.ts';
+import { flushesText, describeDurabilityProblem } from './disk-checks.ts';
+import { lookUpWording, type Wording } from './wording.ts';
 
 export function untestedText(directory: string): string {
   return `Backend commits and rare stalls were not tested. To test them, run: etcdmark probe ${directory}`;
@@ -35,7 +35,7 @@ export function nextAfterPass(
   const afterWarnings = checks.flatMap(({ next }) => next ?? []);
   if (unseen === 'commits') return [...afterWarnings, untestedText(shellWord(measured.document.path))].join(' ');
   if (afterWarnings.length > 0) return afterWarnings.join(' ');
-  return unseen && `To catch rare stalls, probe for longer: ${measured.duration.flag} ${THOROUGH_S / 60}m`;
+  return unseen && `To catch rare stalls, probe for longer: ${measured.duration.flag} ${LONG_PROBE_S / 60}m`;
 }
 
 const CAUSES: Wording<DiskCause, string> = {
@@ -50,7 +50,7 @@ const CAUSES: Wording<DiskCause, string> = {
 
 const median = ({ medianUs }: Observations): string => formatMs(medianUs / 1000);
 const waited = ({ cpuWaitShare }: Observations): string =>
-  `The probe was waiting for CPU ${formatShare(cpuWaitShare)} of the time`;
+  `The probe was waiting for CPU ${formatPercent(cpuWaitShare)} of the time`;
 
 const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning: ProbeWarning) => string | string[]>> =
   {
@@ -81,15 +81,15 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
     'not-linux': ({ platform }) =>
       `This host does not run Linux. The results apply only to etcd on this operating system, and the probe cannot detect the disk type or a running etcd.${platform === 'darwin' ? ' On macOS, both etcd and the probe flush the whole drive (F_FULLFSYNC).' : ''}`,
     'busy-device': ({ before }) =>
-      `Before the probe, the disk was already ${formatShare(before!.busyShare)} busy with ${formatNumber(before!.writesPerS)} writes/s. The result includes that load.`,
+      `Before the probe, the disk was already ${formatPercent(before!.busyShare)} busy with ${formatNumber(before!.writesPerS)} writes/s. The result includes that load.`,
     unfinished: ({ unfinishedStep }) =>
       `This result was saved while the probe was still running, and covers only this step: ${unfinishedStep}.`,
     interrupted: () => 'The results cover only the time before the interruption.',
     'cpu-saturated': ({ cpuUse }) =>
-      `The host’s CPUs were saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${countOf(cpuUse!.allCpus, 'CPU')}. CPU contention can inflate fsync latency, so confirm a bad result on an idle host.`,
+      `The host’s CPUs were saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${pluralize(cpuUse!.allCpus, 'CPU')}. CPU contention can inflate fsync latency, so confirm a bad result on an idle host.`,
     'cpu-wait': (seen) => `${waited(seen)}, so the disk is faster than measured.`,
     'some-cpu-wait': (seen) => `${waited(seen)}, which is too little to explain the high latency.`,
-    'steal-time': ({ stolenShare }) => `CPU steal time was ${formatShare(stolenShare)}.`,
+    'steal-time': ({ stolenShare }) => `CPU steal time was ${formatPercent(stolenShare)}.`,
     'cgroup-limit': ({ facts }) =>
       facts.limits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
         const caps = [writesPerS && `${writesPerS} writes/s`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];
@@ -105,19 +105,19 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
     'live-etcd-differs': () => 'The running etcd has recorded too many slow fsyncs or commits since it started.',
   };
 
-const AFTER_WARNING: Partial<Record<ProbeWarning['id'], string>> = {
+const WARNING_REMEDIES: Partial<Record<ProbeWarning['id'], string>> = {
   'huge-pages': 'Set them to madvise.',
   'cpu-governor': 'Set it to performance.',
 };
 
 export function causeText(cause: DiskCause): string {
-  return worded(CAUSES, cause, undefined);
+  return lookUpWording(CAUSES, cause, undefined);
 }
 
-export function wordedWarnings(warning: ProbeWarning, seen: Observations, unsafe?: Unsafe): Warning[] {
+export function toStoredWarnings(warning: ProbeWarning, seen: Observations, unsafe?: DurabilityProblem): Warning[] {
   const code = warning.id;
-  const words = unsafe?.id === code ? unsafeWords(unsafe) : undefined;
-  const next = words?.next ?? AFTER_WARNING[code];
+  const words = unsafe?.id === code ? describeDurabilityProblem(unsafe) : undefined;
+  const next = words?.next ?? WARNING_REMEDIES[code];
   return [words ? `${words.text}.` : WARNINGS[code](seen, warning)].flat().map((text) => ({
     code,
     ...(words && { isUnsafe: true }),

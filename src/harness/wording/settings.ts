@@ -1,12 +1,12 @@
 /** Messages for the recommended etcd settings. */
 import { definedOf } from '../../common/base/defined.ts';
-import type { CapacityAdvice, CapacityGround, LimitNeed, QuotaNeed } from '../judge/capacity.ts';
-import type { Timed } from '../judge/evidence.ts';
+import type { CapacityAdvice, CapacityReason, LimitNeed, QuotaNeed } from '../judge/capacity.ts';
+import type { TimedEvidence } from '../judge/evidence.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import type { Distance, TimeoutAdvice, TimeoutGround, TimeoutNeed } from '../judge/timeouts.ts';
+import type { Topology, TimeoutAdvice, TimeoutEvidence, TimeoutNeed } from '../judge/timeouts.ts';
 import {
-  clauseOf,
-  countOf,
+  uncapitalize,
+  pluralize,
   formatBytes,
   formatMs,
   formatNumber,
@@ -14,19 +14,19 @@ import {
   type Evidence,
   type Recommendation,
 } from '../results/run/index.ts';
-import { QUOTA_REASONS, quotaCost, uncompactedText, walText } from './sizing.ts';
-import { worded, type Wording } from './wording.ts';
+import { QUOTA_REASONS, quotaCostText, uncompactedText, walText } from './sizing.ts';
+import { lookUpWording, type Wording } from './wording.ts';
 
 const { apiserverCompaction, quotaMax, retentionDefault, snapshotCount } = DEFAULT_THRESHOLDS;
 const { electionPerHeartbeat, electionPerRtt, heartbeatPerRttMin } = DEFAULT_THRESHOLDS;
 
 type Advice = TimeoutAdvice | CapacityAdvice;
-type Ground = TimeoutGround | CapacityGround;
+type SettingEvidence = TimeoutEvidence | CapacityReason;
 
 export function recommendation(advice: Advice): Recommendation {
   const { id, answer, current, recommended, because } = advice;
-  const { cost, ...own } = worded(SETTINGS, advice, undefined);
-  const need = advice.need && { value: advice.need.needed, because: worded(NEEDS, advice.need, undefined) };
+  const { cost, ...own } = lookUpWording(SETTINGS, advice, undefined);
+  const need = advice.need && { value: advice.need.needed, because: lookUpWording(NEEDS, advice.need, undefined) };
   return {
     setting: id,
     flag: `--${id}`,
@@ -35,8 +35,8 @@ export function recommendation(advice: Advice): Recommendation {
     ...(need && { need }),
     answer,
     recommended,
-    because: because.map(wordedEvidence),
-    ...definedOf({ settle: recommended === null ? settleText(because[0]!) : undefined, cost }),
+    because: because.map(describeEvidence),
+    ...definedOf({ settle: recommended === null ? howToMeasureText(because[0]!) : undefined, cost }),
   };
 }
 
@@ -45,13 +45,13 @@ const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' 
   'election-timeout': (advice) => ({
     ...timeout(advice, failoverText),
     ...(advice.recommended !== null && {
-      cost: leaderLossText(Number(advice.recommended)),
+      cost: failoverImpactText(Number(advice.recommended)),
     }),
   }),
   'quota-backend-bytes': ({ need, cases }) => ({
     unit: 'bytes',
     source: quotaMax.source,
-    cost: quotaCost(need.sizing),
+    cost: quotaCostText(need.sizing),
     ...(cases && {
       cases: cases.map(({ belowBytes, recommended }) => ({
         when: `the database is measured and stays below ${formatBytes(belowBytes)}`,
@@ -72,14 +72,14 @@ function timeout(
   cost?: (ms: number) => string,
 ): Pick<Recommendation, 'unit' | 'source' | 'cases'> {
   const cases = advice.cases?.map(({ distance, recommended }) => ({
-    when: DISTANCES[distance](formatMs(DEFAULT_THRESHOLDS[distance].value)),
+    when: TOPOLOGY_LABELS[distance](formatMs(DEFAULT_THRESHOLDS[distance].value)),
     recommended,
     ...(cost && { cost: cost(recommended) }),
   }));
   return { unit: 'ms', source: heartbeatPerRttMin.source, ...definedOf({ cases }) };
 }
 
-const DISTANCES: Readonly<Record<Distance, (rtt: string) => string>> = {
+const TOPOLOGY_LABELS: Readonly<Record<Topology, (rtt: string) => string>> = {
   rttInOneZone: (rtt) => `single zone (under ${rtt})`,
   rttAcrossZones: (rtt) => `multi-zone (up to ${rtt})`,
   rttAcrossRegions: (rtt) => `multi-region (${rtt})`,
@@ -93,12 +93,12 @@ export function failoverText(electionMs: number): string {
 /** Source: etcd's ReqTimeout in server/config/config.go, which is this plus two election timeouts. */
 const REQUEST_TIMEOUT_MS = 5_000;
 
-export function leaderLossText(electionMs: number): string {
+export function failoverImpactText(electionMs: number): string {
   const hangMs = REQUEST_TIMEOUT_MS + 2 * electionMs;
   return `A failover usually takes ${failoverText(electionMs)}. In-flight writes can hang for up to ${formatMs(hangMs)}`;
 }
 
-function settleText(unknown: Ground): string {
+function howToMeasureText(unknown: SettingEvidence): string {
   switch (unknown.id) {
     case 'no-count':
       return 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before';
@@ -122,13 +122,13 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
     `the election timeout must be at least ${electionPerHeartbeat.value}× the heartbeat interval of ${formatMs(measured)}`,
   stall: ({ measured }) =>
     `the election timeout must cover an fsync stall of ${formatMs(measured)}; fix the disk first`,
-  quota: ({ sizing }) => clauseOf(QUOTA_REASONS[sizing.quotaReason]),
+  quota: ({ sizing }) => uncapitalize(QUOTA_REASONS[sizing.quotaReason]),
   uncompacted: () => 'no compaction was observed',
   wal: () => 'etcd keeps the whole WAL since its last snapshot',
 };
 
 /** Evidence types whose numeric value is stored alongside the text. */
-const FIGURES: Readonly<Partial<Record<Ground['id'], Pick<Evidence, 'metric' | 'unit'>>>> = {
+const EVIDENCE_METRICS: Readonly<Partial<Record<SettingEvidence['id'], Pick<Evidence, 'metric' | 'unit'>>>> = {
   'probed-p99': { metric: 'disk.walFsyncMs.p99', unit: 'ms' },
   'members-p99': { metric: 'server.walFsyncMs.p99', unit: 'ms' },
   'probed-longest': { metric: 'disk.walFsyncMs.max', unit: 'ms' },
@@ -141,13 +141,16 @@ const FIGURES: Readonly<Partial<Record<Ground['id'], Pick<Evidence, 'metric' | '
   'request-rate': { metric: 'total.ratePerS', unit: '/s' },
 };
 
-export function wordedEvidence(ground: Ground): Evidence {
-  const { metric, unit } = FIGURES[ground.id] ?? {};
+export function describeEvidence(ground: SettingEvidence): Evidence {
+  const { metric, unit } = EVIDENCE_METRICS[ground.id] ?? {};
   const { measured: value } = ground;
-  return { text: worded(GROUNDS, ground, undefined), ...(unit !== undefined && definedOf({ metric, value, unit })) };
+  return {
+    text: lookUpWording(EVIDENCE_TEXTS, ground, undefined),
+    ...(unit !== undefined && definedOf({ metric, value, unit })),
+  };
 }
 
-const ORIGINS: Readonly<Record<(Timed & { id: 'rtt' })['origin'], string>> = {
+const ORIGINS: Readonly<Record<(TimedEvidence & { id: 'rtt' })['origin'], string>> = {
   links: 'from --link-rtt-ms',
   flag: 'from --peer-rtt-ms',
   probe: 'measured from this host',
@@ -156,9 +159,9 @@ const ORIGINS: Readonly<Record<(Timed & { id: 'rtt' })['origin'], string>> = {
 };
 const INTERPOLATED = ' (interpolated between histogram buckets)';
 
-const GROUNDS: Wording<Ground, string> = {
+const EVIDENCE_TEXTS: Wording<SettingEvidence, string> = {
   'probed-p99': ({ measured, samples, path }) =>
-    `WAL fsync p99 ${formatMs(measured)} over ${countOf(samples, 'sample')} on ${path}`,
+    `WAL fsync p99 ${formatMs(measured)} over ${pluralize(samples, 'sample')} on ${path}`,
   'members-p99': ({ measured, diskModel, isInterpolated }) =>
     `WAL fsync p99 ${formatMs(measured)}, ${diskModel === undefined ? ORIGINS.metric : `on the simulated disk ${diskModel}`}${isInterpolated ? INTERPOLATED : ''}`,
   'probed-longest': ({ measured, path }) => `An fsync on ${path} took ${formatMs(measured)}`,
@@ -167,7 +170,7 @@ const GROUNDS: Wording<Ground, string> = {
   rtt: ({ measured, origin, isInterpolated }) =>
     `Mean peer RTT ${formatMs(measured)}, ${ORIGINS[origin]}${isInterpolated ? INTERPOLATED : ''}`,
   'probed-rtt': ({ address, rtt, peers }) =>
-    `Mean peer RTT ${formatMs(rtt.meanMs)}, p99 ${formatMs(rtt.p99Ms ?? rtt.meanMs)} over ${countOf(rtt.samples ?? 0, 'sample')} to ${address}${peers === 1 ? '' : `, the farthest of ${peers} peers`}`,
+    `Mean peer RTT ${formatMs(rtt.meanMs)}, p99 ${formatMs(rtt.p99Ms ?? rtt.meanMs)} over ${pluralize(rtt.samples ?? 0, 'sample')} to ${address}${peers === 1 ? '' : `, the farthest of ${peers} peers`}`,
   'one-member': () => 'A single-member cluster has no peer RTT',
   'one-machine': () => 'All members run on this host, so their RTT does not reflect a real network',
   'local-peers': () => 'All peers are on this host, so their RTT does not reflect a real network',

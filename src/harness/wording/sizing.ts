@@ -2,7 +2,7 @@
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { SNAPSHOT_COUNT_BEFORE_3_6 } from '../judge/wal.ts';
 import type { Plan } from '../results/plan.ts';
-import { formatBytes, formatCount, formatSeconds, formatShare, type Sizing } from '../results/run/index.ts';
+import { formatBytes, formatCount, formatSeconds, formatPercent, type Sizing } from '../results/run/index.ts';
 
 const { quotaMax } = DEFAULT_THRESHOLDS;
 
@@ -18,7 +18,7 @@ export const QUOTA_REASONS: Readonly<Record<Sizing['quotaReason'], string>> = {
 };
 
 /** The disk space and memory that a full quota needs. etcd maps its whole database into memory. */
-export function quotaCost({ quotaBytes, minVolumeBytes }: Sizing): string {
+export function quotaCostText({ quotaBytes, minVolumeBytes }: Sizing): string {
   return `A full quota needs ${formatBytes(minVolumeBytes)} of disk space and more than ${formatBytes(quotaBytes)} of memory`;
 }
 
@@ -34,8 +34,8 @@ export function resizeFirstText({ volumeBytes }: Sizing): string {
 /** Formats the growth rate per month or per year, whichever the user specified. */
 export function growthText({ growthPerMonth, growthPerYear }: Pick<Plan, 'growthPerMonth' | 'growthPerYear'>): string {
   return growthPerYear === undefined
-    ? `${formatShare(growthPerMonth)} per month`
-    : `${formatShare(growthPerYear)} per year`;
+    ? `${formatPercent(growthPerMonth)} per month`
+    : `${formatPercent(growthPerYear)} per year`;
 }
 
 const DAY_S = 86_400;

@@ -5,7 +5,7 @@ export type Wording<Of extends Ruling, Words, Context = void> = {
   readonly [Id in Of['id']]: (ruling: Of & { readonly id: Id }, context: Context) => Words;
 };
 
-export function worded<Of extends Ruling, Words, Context>(
+export function lookUpWording<Of extends Ruling, Words, Context>(
   table: Wording<Of, Words, Context>,
   ruling: Of,
   context: Context,

@@ -8,14 +8,14 @@ import { grantCall } from './lease-model.ts';
 import {
   type Call,
   clusterModel,
-  EACH_OBJECT_IN_TURN,
+  ROUND_ROBIN_OBJECT,
   type LeaseSlot,
   type ModelContext,
   objectModel,
   once,
   type Script,
   sequence,
-  type Subject,
+  type TargetObject,
   scripted,
   send,
   onObject,
@@ -27,7 +27,7 @@ export const masterleaseModel = objectModel({
   name: 'masterlease',
   summary: 'Renews a kube-apiserver masterlease and compares the masterleases with the published endpoints.',
   fields: {},
-  picks: () => EACH_OBJECT_IN_TURN,
+  picks: () => ROUND_ROBIN_OBJECT,
   start: (source, context) => onObject(source, context, (subject) => renewMasterlease(context, subject)),
 });
 
@@ -35,7 +35,7 @@ export const masterleaseModel = objectModel({
 const MASTERLEASE_TTL_S = 15;
 
 /** Sends the requests of a masterlease renewal, in the order recorded from kube-apiserver 1.34.4. */
-function renewMasterlease({ keyspace }: ModelContext, subject: Subject): Script {
+function renewMasterlease({ keyspace }: ModelContext, subject: TargetObject): Script {
   const { space, key } = subject;
   const slot: LeaseSlot = { id: undefined, failed: false };
   const get = (path: string): Script => once(getCall(space.classes.get, path));

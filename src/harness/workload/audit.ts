@@ -3,7 +3,7 @@
  * response may or may not have been applied, so both outcomes are accepted.
  */
 import type { ByteString } from '../../common/base/bytes.ts';
-import { type LedgerEntry, type LedgerReport, PAGE_OBJECTS, entriesOf, entryOf } from './ledger.ts';
+import { type LedgerEntry, type LedgerReport, PAGE_OBJECTS, iterateEntries, entryOf } from './ledger.ts';
 
 /** A key that the cluster holds after the workload. */
 export interface FoundKey {
@@ -29,7 +29,7 @@ interface AuditResult {
 }
 
 /** An audit describes at most this many violations. */
-export const MOST_VIOLATION_LINES = 20;
+export const MAX_VIOLATION_LINES = 20;
 
 /** Pass every key of the cluster to `found`, in any order. `finish` then looks for missing keys. */
 export class KeyAudit {
@@ -66,12 +66,12 @@ export class KeyAudit {
     for (const ledger of this.ledgers) {
       ledger.shelves.forEach(({ gone }, space) => {
         result.acknowledgedWrites += gone.acknowledged;
-        for (const { object, acknowledged, revision, maybeGone, lease } of entriesOf(ledger, space)) {
+        for (const { object, acknowledged, revision, maybeGone, lease } of iterateEntries(ledger, space)) {
           result.acknowledgedWrites += acknowledged;
           if (revision === 0 || maybeGone || seen.has(space, object)) continue;
           const isExpired = lease !== 0n && atMs >= (ledger.leases.get(lease) ?? 0);
           if (!isExpired)
-            lost(result, `${this.keyOf(space, object)}: acknowledged at revision ${revision}, but missing`);
+            reportLostWrite(result, `${this.keyOf(space, object)}: acknowledged at revision ${revision}, but missing`);
         }
       });
     }
@@ -114,42 +114,48 @@ class SeenObjects {
 function compareWithLedger(result: AuditResult, entry: LedgerEntry | undefined, found: FoundKey): void {
   if (!found.intact) {
     result.damagedValues++;
-    note(result, `${found.key}: the value is not the one that was written`);
+    addViolation(result, `${found.key}: the value is not the one that was written`);
   }
   const uncertain = entry?.uncertain ?? 0;
   const revision = entry?.revision ?? 0;
   if (found.modRevision < revision) {
-    lost(
+    reportLostWrite(
       result,
       `${found.key}: acknowledged at revision ${revision}, but the cluster has revision ${found.modRevision}`,
     );
   } else if (found.modRevision > revision && uncertain === 0) {
     const known = revision === 0 ? 'deleted or never written' : `last acknowledged at revision ${revision}`;
-    doubled(result, `${found.key}: ${known}, but the cluster has revision ${found.modRevision}`);
+    reportDuplicateWrite(result, `${found.key}: ${known}, but the cluster has revision ${found.modRevision}`);
   } else if (entry !== undefined) {
-    const most = entry.version + uncertain;
+    const maxVersion = entry.version + uncertain;
     // If an unanswered deletion happened, the version started again at 1.
     if (found.version < entry.version && !entry.maybeGone) {
-      lost(result, `${found.key}: ${entry.version} writes were acknowledged, but the version is ${found.version}`);
-    } else if (found.version > most) {
-      doubled(result, `${found.key}: at most ${most} writes were sent, but the version is ${found.version}`);
+      reportLostWrite(
+        result,
+        `${found.key}: ${entry.version} writes were acknowledged, but the version is ${found.version}`,
+      );
+    } else if (found.version > maxVersion) {
+      reportDuplicateWrite(
+        result,
+        `${found.key}: at most ${maxVersion} writes were sent, but the version is ${found.version}`,
+      );
     } else if (found.modRevision === revision && found.lease !== entry.lease) {
       result.wrongLeases++;
-      note(result, `${found.key}: written with lease ${entry.lease}, but bound to lease ${found.lease}`);
+      addViolation(result, `${found.key}: written with lease ${entry.lease}, but bound to lease ${found.lease}`);
     }
   }
 }
 
-function lost(result: AuditResult, line: string): void {
+function reportLostWrite(result: AuditResult, line: string): void {
   result.lostWrites++;
-  note(result, `lost write: ${line}`);
+  addViolation(result, `lost write: ${line}`);
 }
 
-function doubled(result: AuditResult, line: string): void {
+function reportDuplicateWrite(result: AuditResult, line: string): void {
   result.doubledWrites++;
-  note(result, `write applied twice: ${line}`);
+  addViolation(result, `write applied twice: ${line}`);
 }
 
-function note(result: AuditResult, line: string): void {
-  if (result.violations.length < MOST_VIOLATION_LINES) result.violations.push(line);
+function addViolation(result: AuditResult, line: string): void {
+  if (result.violations.length < MAX_VIOLATION_LINES) result.violations.push(line);
 }

@@ -2,17 +2,17 @@
  * Turns a parsed profile into a runnable one: resolves includes, applies the cluster size, stretches, scales and
  * validates it.
  */
-import { MistakeError, UsageError } from '../../common/base/errors.ts';
+import { ValidationError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { PODS_PER_NODE } from './kubernetes.ts';
-import { hasRounds, type Source, recordOf } from './models.ts';
+import { hasRounds, type Source, modelDefinitionOf } from './models.ts';
 import { withPipelines } from './pipelines.ts';
 import type { Profile, WatchGroup } from './profile.ts';
-import { type Arrivals, endsOf, type ObjectKind, type Phase } from './schema.ts';
+import { type Arrivals, phaseLevelRange, type ObjectKind, type Phase } from './schema.ts';
 import { shortenJobs } from './shorten-jobs.ts';
 import { mapDefined } from '../../common/base/defined.ts';
 
-const DEEPEST_INCLUDE = 8;
+const MAX_INCLUDE_DEPTH = 8;
 
 type ProfileLookup = (name: string) => Profile | undefined;
 
@@ -29,22 +29,25 @@ export function composeProfile(profile: Profile, lookup: ProfileLookup, size: Cl
   return composed;
 }
 
-function compose(written: Profile, lookup: ProfileLookup, trail: readonly string[], size: ClusterSize): Profile {
-  if (trail.length > DEEPEST_INCLUDE) {
-    throw new MistakeError(
+function compose(written: Profile, lookup: ProfileLookup, includeChain: readonly string[], size: ClusterSize): Profile {
+  if (includeChain.length > MAX_INCLUDE_DEPTH) {
+    throw new ValidationError(
       ['include'],
-      `${trail[0]}: includes are nested more than ${DEEPEST_INCLUDE} levels deep: ${trail.join(' > ')}`,
+      `${includeChain[0]}: includes are nested more than ${MAX_INCLUDE_DEPTH} levels deep: ${includeChain.join(' > ')}`,
     );
   }
-  const profile = withRounds(withSystem(applyClusterSize(written, size)));
+  const profile = withRounds(expandPipelines(applyClusterSize(written, size)));
   let result = profile;
   for (const { profile: name, scale } of profile.include) {
-    if (trail.includes(name))
-      throw new MistakeError(['include'], `${trail[0]} includes itself: ${[...trail, name].join(' > ')}`);
+    if (includeChain.includes(name))
+      throw new ValidationError(
+        ['include'],
+        `${includeChain[0]} includes itself: ${[...includeChain, name].join(' > ')}`,
+      );
     const found = lookup(name);
     if (found === undefined)
-      throw new MistakeError(['include'], `${profile.name} includes the unknown profile "${name}"`);
-    const part = scaleProfile(compose(found, lookup, [...trail, name], size), scale);
+      throw new ValidationError(['include'], `${profile.name} includes the unknown profile "${name}"`);
+    const part = scaleProfile(compose(found, lookup, [...includeChain, name], size), scale);
     result = merge(result, part);
   }
   return { ...result, include: [] };
@@ -69,27 +72,27 @@ function applyClusterSize(profile: Profile, size: ClusterSize): Profile {
   const { nodes, pods } = profile.cluster;
   // A profile without a node count has no pods-per-node ratio of its own.
   const podsPerNode = nodes > 1 ? pods / nodes : PODS_PER_NODE;
-  const podsOfNodes = size.nodes === undefined ? pods : scaleCount(size.nodes, podsPerNode);
-  const cluster = { nodes: size.nodes ?? nodes, pods: size.pods ?? podsOfNodes };
-  const timesOf = (per: 'node' | 'pod'): number => (per === 'node' ? cluster.nodes : cluster.pods);
+  const podsForNodes = size.nodes === undefined ? pods : scaleCount(size.nodes, podsPerNode);
+  const cluster = { nodes: size.nodes ?? nodes, pods: size.pods ?? podsForNodes };
+  const multiplierFor = (per: 'node' | 'pod'): number => (per === 'node' ? cluster.nodes : cluster.pods);
   return {
     ...profile,
     cluster,
     objects: mapDefined(profile.objects, ({ per, ...object }) =>
-      per === undefined ? object : scaleObject(object, timesOf(per)),
+      per === undefined ? object : scaleObject(object, multiplierFor(per)),
     ),
     sources: profile.sources.map(({ per, ...source }) =>
-      per === undefined ? (source as Source) : scaleSource(source as Source, timesOf(per)),
+      per === undefined ? (source as Source) : scaleSource(source as Source, multiplierFor(per)),
     ),
   };
 }
 
-function withSystem(profile: Profile): Profile {
+function expandPipelines(profile: Profile): Profile {
   return profile.sources.reduce((whole, source) => {
     if (source.model !== 'jobs' || source.system === undefined || source.system === 'pods') return whole;
     checkSource(profile, source, kindLookup(profile));
     if (whole.pipelines === undefined) return withPipelines(whole, source, source.system);
-    throw new MistakeError(
+    throw new ValidationError(
       ['sources', profile.sources.indexOf(source), 'system'],
       `${profile.name}: only one source can use system tekton or argo: merge the jobs of "${source.name}" into the first one`,
     );
@@ -103,11 +106,11 @@ function withRounds(profile: Profile): Profile {
   const sources = profile.sources.map((source): Source => {
     if (!hasRounds(source)) return source;
     checkSource(profile, source, kindLookup(profile));
-    const round = recordOf(source).round!(source);
+    const round = modelDefinitionOf(source).round!(source);
     for (const [name, numbers] of Object.entries(round.objects)) {
       const kind = objects[name]!;
       if (kind.count > 0 || kind.preload > 0) {
-        throw new MistakeError(
+        throw new ValidationError(
           ['objects', name],
           `${profile.name}: source "${source.name}" computes count and preload for object "${name}": remove both keys, or give the source its own object`,
         );
@@ -119,7 +122,7 @@ function withRounds(profile: Profile): Profile {
   });
   if (profile.phases.length > 0) return { ...profile, objects, sources };
   if (roundMs === 0) {
-    throw new MistakeError(
+    throw new ValidationError(
       ['phases'],
       `${profile.name} has no phases: add one, or add a source with model rollout or jobs`,
     );
@@ -133,7 +136,7 @@ function merge(including: Profile, part: Profile): Profile {
   for (const [name, object] of Object.entries(including.objects)) {
     const other = objects[name];
     if (other !== undefined && JSON.stringify(other) !== JSON.stringify(object)) {
-      throw new MistakeError(
+      throw new ValidationError(
         ['objects', name],
         `${including.name}: object "${name}" is defined differently in the included profile "${part.name}"`,
       );
@@ -155,7 +158,7 @@ function merge(including: Profile, part: Profile): Profile {
 function concatUnique<Key extends 'sources' | 'watches'>(including: Profile, part: Profile, key: Key): Profile[Key] {
   const clash = including[key].find((mine) => part[key].some((other) => other.name === mine.name));
   if (clash !== undefined) {
-    throw new MistakeError(
+    throw new ValidationError(
       [key],
       `${including.name}: the included profile "${part.name}" also has "${clash.name}" under ${key}`,
     );
@@ -288,7 +291,7 @@ function kindLookup(profile: Profile): KindLookup {
   return (user, object, path) => {
     const found = profile.objects[object];
     if (found === undefined) {
-      throw new MistakeError(
+      throw new ValidationError(
         path,
         `${profile.name}: ${user} uses the unknown object "${object}": add it to objects` +
           (known.length === 0 ? '' : `, or use ${known.join(', ')}`),
@@ -302,7 +305,7 @@ function kindLookup(profile: Profile): KindLookup {
 function checkProfile(profile: Profile): void {
   const kindOf = kindLookup(profile);
   if (profile.sources.length === 0)
-    throw new MistakeError(
+    throw new ValidationError(
       ['sources'],
       `${profile.name} has no sources: add sources, or include a profile that has them`,
     );
@@ -310,7 +313,7 @@ function checkProfile(profile: Profile): void {
   checkActions(profile);
   for (const [name, object] of Object.entries(profile.objects)) {
     if (object.preload > object.count) {
-      throw new MistakeError(
+      throw new ValidationError(
         ['objects', name, 'preload'],
         `${profile.name}: objects.${name}: preload ${object.preload} must not exceed count ${object.count}`,
       );
@@ -321,7 +324,7 @@ function checkProfile(profile: Profile): void {
     const path = ['watches', profile.watches.indexOf(watch), 'object'];
     const object = kindOf(`watch "${watch.name}"`, watch.object, path);
     if (watch.scope === 'one' && object.count === 0) {
-      throw new MistakeError(
+      throw new ValidationError(
         path,
         `${profile.name}: watch "${watch.name}" with scope one needs a count above 0 for object "${watch.object}"`,
       );
@@ -329,7 +332,7 @@ function checkProfile(profile: Profile): void {
     // Revisions before the preload may be compacted, or belong to another client.
     const preloaded = preloadedObjects(profile);
     if ((watch.behind ?? 0) > preloaded) {
-      throw new MistakeError(
+      throw new ValidationError(
         path.with(-1, 'behind'),
         `${profile.name}: watch "${watch.name}" starts ${watch.behind} revisions behind, but the preload writes only ${preloaded}: preload more objects`,
       );
@@ -337,17 +340,17 @@ function checkProfile(profile: Profile): void {
   }
 }
 
-const MOST_PER_S = INPUT_LIMITS.rate.most;
+const MAX_RATE_PER_S = INPUT_LIMITS.rate.most;
 
 /** Throws UsageError for rates that no generator can send. Even planning such a workload would take too long. */
 function checkRates(profile: Profile): void {
-  const highest = Math.max(...profile.phases.map(endsOf).flatMap(({ from, to }) => [from, to]));
+  const highest = Math.max(...profile.phases.map(phaseLevelRange).flatMap(({ from, to }) => [from, to]));
   for (const { name, arrivals, pace } of profile.sources) {
     if (!('rate' in arrivals) || arrivals.rate === undefined) continue;
     const perS = arrivals.rate * (pace === 'steady' ? 1 : highest);
-    if (perS <= MOST_PER_S) continue;
+    if (perS <= MAX_RATE_PER_S) continue;
     throw new UsageError(
-      `${profile.name}: source "${name}" has a rate of ${perS.toLocaleString('en', { maximumFractionDigits: 0 })}/s; the maximum is ${MOST_PER_S.toLocaleString('en')}/s`,
+      `${profile.name}: source "${name}" has a rate of ${perS.toLocaleString('en', { maximumFractionDigits: 0 })}/s; the maximum is ${MAX_RATE_PER_S.toLocaleString('en')}/s`,
     );
   }
 }
@@ -357,7 +360,7 @@ function checkNames(profile: Profile, key: 'phases' | 'sources' | 'watches'): vo
   const names = profile[key].map(({ name }) => name);
   const twice = names.find((name, i) => names.indexOf(name) < i);
   if (twice !== undefined)
-    throw new MistakeError(
+    throw new ValidationError(
       [key, names.lastIndexOf(twice)],
       `${profile.name}: the name "${twice}" is used twice under ${key}`,
     );
@@ -368,7 +371,7 @@ function checkActions(profile: Profile): void {
   const endMs = measuredMs(profile);
   const late = profile.actions.find(({ at }) => at >= endMs);
   if (late === undefined) return;
-  throw new MistakeError(
+  throw new ValidationError(
     ['actions', profile.actions.indexOf(late)],
     `${profile.name}: action "${late.do}" at ${late.at / 1_000} s must start before the phases end at ${endMs / 1_000} s`,
   );
@@ -377,10 +380,10 @@ function checkActions(profile: Profile): void {
 function checkSource(profile: Profile, source: Source, kindOf: KindLookup): void {
   const path = ['sources', profile.sources.indexOf(source), 'object'];
   const user = `source "${source.name}"`;
-  const model = recordOf(source);
+  const model = modelDefinitionOf(source);
   if ('object' in source && kindOf(user, source.object, path).count === 0 && model.picks(source).isAmongCount) {
-    throw new MistakeError(path, `${profile.name}: ${user} needs a count above 0 for object "${source.object}"`);
+    throw new ValidationError(path, `${profile.name}: ${user} needs a count above 0 for object "${source.object}"`);
   }
   const wrong = model.check?.(source, (object) => void kindOf(user, object, path));
-  if (wrong !== undefined) throw new MistakeError(path, `${profile.name}: ${user}: ${wrong}`);
+  if (wrong !== undefined) throw new ValidationError(path, `${profile.name}: ${user}: ${wrong}`);
 }

@@ -3,7 +3,7 @@ import type { ByteString } from '../../common/base/bytes.ts';
 import type { Call } from './model.ts';
 
 /** Each checker keeps the text of only this many violations. */
-const MOST_LINES = 5;
+const MAX_VIOLATION_LINES = 5;
 
 /**
  * Checks that revisions are linearizable: a request sent after a response must not see an older revision than that
@@ -21,7 +21,7 @@ export class RevisionChecker {
     if (method !== 'put' && method !== 'txn' && method !== 'range') return;
     if (revision < highestAtSend || (wrote && revision === highestAtSend)) {
       this.regressions++;
-      if (this.violations.length < MOST_LINES) {
+      if (this.violations.length < MAX_VIOLATION_LINES) {
         const what = wrote ? 'a write' : 'a request';
         this.violations.push(`${what} sent after revision ${highestAtSend} returned revision ${revision}`);
       }
@@ -42,9 +42,9 @@ export interface WatchedEvent {
 }
 
 /** How many deleted keys are remembered, to detect missing and late events if they are recreated. Source: assumed. */
-const MOST_DELETED = 10_000;
+const MAX_DELETED_KEYS = 10_000;
 /** Caps the per-key state at about 50 MB. Beyond this, the state is reset. The final event count still detects every gap. */
-const MOST_KEYS = 250_000;
+const MAX_TRACKED_KEYS = 250_000;
 
 /**
  * Checks the events of a watch: ordered by revision, none missing, none twice, none from before the start, and none at or
@@ -111,7 +111,7 @@ export class WatchChecker {
     } else if (event.kind === 'put' && before !== undefined && event.version !== before.version + 1) {
       this.gap(`${event.key}: version ${event.version} after version ${before.version}`);
     }
-    if (this.keys.size > MOST_KEYS) this.keys.clear();
+    if (this.keys.size > MAX_TRACKED_KEYS) this.keys.clear();
     // A deleted key starts again at version 1.
     this.keys.set(event.key, { modRevision: event.modRevision, version: event.kind === 'put' ? event.version : 0 });
     if (event.kind === 'delete') this.remember(event.key, this.keys);
@@ -122,16 +122,16 @@ export class WatchChecker {
     const oldest = this.deleted[this.nextDeleted];
     if (oldest !== undefined && keys.get(oldest)?.version === 0) keys.delete(oldest);
     this.deleted[this.nextDeleted] = deleted;
-    this.nextDeleted = (this.nextDeleted + 1) % MOST_DELETED;
+    this.nextDeleted = (this.nextDeleted + 1) % MAX_DELETED_KEYS;
   }
 
   private gap(line: string): void {
     this.gaps++;
-    if (this.violations.length < MOST_LINES) this.violations.push(`${this.name}: missing event: ${line}`);
+    if (this.violations.length < MAX_VIOLATION_LINES) this.violations.push(`${this.name}: missing event: ${line}`);
   }
 
   private disorder(line: string): void {
     this.disorders++;
-    if (this.violations.length < MOST_LINES) this.violations.push(`${this.name}: event out of order: ${line}`);
+    if (this.violations.length < MAX_VIOLATION_LINES) this.violations.push(`${this.name}: event out of order: ${line}`);
   }
 }

@@ -38,7 +38,7 @@ export class SimulatedTime {
 export type Client = () => number;
 
 /** Creates a client with a token bucket rate limiter. Requests get tokens in FIFO order. */
-export function limitedClient(time: SimulatedTime, qps: number, burst: number, requestMs: number): Client {
+export function rateLimitedClient(time: SimulatedTime, qps: number, burst: number, requestMs: number): Client {
   let fullAtMs = 0;
   return () => {
     fullAtMs = Math.max(fullAtMs, time.nowMs) + 1_000 / qps;
@@ -57,14 +57,14 @@ export function workQueue<Item>(
 ): (item: Item) => void {
   const waiting = new Fifo<Item>();
   const dirty = new Set<Item>();
-  const inWork = new Set<Item>();
+  const processing = new Set<Item>();
   let busy = 0;
   function* work(): Task {
     for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) {
       dirty.delete(item);
-      inWork.add(item);
+      processing.add(item);
       yield* sync(item);
-      inWork.delete(item);
+      processing.delete(item);
       if (dirty.has(item)) waiting.push(item);
     }
     busy--;
@@ -72,7 +72,7 @@ export function workQueue<Item>(
   return (item) => {
     if (dirty.has(item)) return;
     dirty.add(item);
-    if (inWork.has(item)) return;
+    if (processing.has(item)) return;
     waiting.push(item);
     if (busy === workers) return;
     busy++;
@@ -81,7 +81,7 @@ export function workQueue<Item>(
 }
 
 /** An event recorder drops events when this many are queued. Source: maxQueuedEvents. */
-const MOST_QUEUED_EVENTS = 1_000;
+const MAX_QUEUED_EVENTS = 1_000;
 /** The spam filter allows this many events per object, then one per period. Source: defaultSpamBurst and defaultSpamQPS. */
 const SPAM_BURST_EVENTS = 25;
 const SPAM_PERIOD_MS = 300_000;
@@ -103,7 +103,7 @@ export function eventRecorder(time: SimulatedTime, client: Client, write: () => 
     isSending = false;
   }
   return (about) => {
-    if (waiting.length >= MOST_QUEUED_EVENTS) return;
+    if (waiting.length >= MAX_QUEUED_EVENTS) return;
     waiting.push(about);
     if (isSending) return;
     isSending = true;
@@ -113,20 +113,20 @@ export function eventRecorder(time: SimulatedTime, client: Client, write: () => 
 
 /** A FIFO queue that avoids Array.shift, which moves every element of a long array. */
 class Fifo<Item> {
-  private leaving: Item[] = [];
-  private coming: Item[] = [];
+  private outbox: Item[] = [];
+  private inbox: Item[] = [];
 
   get length(): number {
-    return this.leaving.length + this.coming.length;
+    return this.outbox.length + this.inbox.length;
   }
 
   push(item: Item): void {
-    this.coming.push(item);
+    this.inbox.push(item);
   }
 
   shift(): Item | undefined {
-    if (this.leaving.length === 0) [this.leaving, this.coming] = [this.coming.reverse(), this.leaving];
-    return this.leaving.pop();
+    if (this.outbox.length === 0) [this.outbox, this.inbox] = [this.inbox.reverse(), this.outbox];
+    return this.outbox.pop();
   }
 }
 

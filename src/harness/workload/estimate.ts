@@ -1,13 +1,13 @@
 /** Estimates what a run would send, for --dry-run. */
 import { z } from 'zod';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
-import { asPods } from './jobs-model.ts';
-import { type Keyspace, keyspaceOf } from './keyspace.ts';
-import { recordOf, type Source } from './models.ts';
-import { paceOf, PaceSchema } from './pace.ts';
+import { toPodSource } from './jobs-model.ts';
+import { type Keyspace, buildKeyspace } from './keyspace.ts';
+import { modelDefinitionOf, type Source } from './models.ts';
+import { computePace, PaceSchema } from './pace.ts';
 import { planOperations, expectedOperations } from './plan.ts';
 import type { Profile } from './profile.ts';
-import { rehearsal, valueBytes } from './rehearsal.ts';
+import { createSimulator, valueBytes } from './simulate.ts';
 
 const number = z.number();
 
@@ -45,7 +45,7 @@ interface DryRunOptions {
 }
 
 /** Sample size. A longer workload is extrapolated from its first requests, and a larger preload from its first objects. */
-const MOST_SAMPLED = 60_000;
+const MAX_SAMPLES = 60_000;
 
 /**
  * A closed loop has no schedule, so it is simulated only to find its request classes. Assumed: enough to find a class
@@ -55,10 +55,10 @@ const CLOSED_LOOP_OPERATIONS = 500;
 
 export function dryRun(options: DryRunOptions): DryRun {
   const profile = fitProfile(options.profile, options);
-  const keyspace = keyspaceOf(profile, '/dry-run', options.seed);
+  const keyspace = buildKeyspace(profile, '/dry-run', options.seed);
   let preloadedBytes = 0;
   for (const { kind, values } of keyspace.objects) {
-    const sampled = Math.min(kind.preload, MOST_SAMPLED);
+    const sampled = Math.min(kind.preload, MAX_SAMPLES);
     let bytes = 0;
     for (let object = 0; object < sampled; object++) bytes += values.sizeOf(object, 0);
     if (sampled > 0) preloadedBytes += Math.round((bytes * kind.preload) / sampled);
@@ -75,12 +75,12 @@ export function dryRun(options: DryRunOptions): DryRun {
     sources,
     actions: profile.actions.map((action) => ({ atS: action.at / 1_000, do: action.do, forS: action.for / 1_000 })),
     ...(profile.leavesOut !== undefined && { leavesOut: profile.leavesOut }),
-    ...paceOf(profile),
+    ...computePace(profile),
   };
 }
 
 /** Returns a warning about sources that start no operation in the measurement period, or undefined if there are none. */
-export function silentSourcesText(options: DryRunOptions): string | undefined {
+export function idleSourcesWarning(options: DryRunOptions): string | undefined {
   const profile = fitProfile(options.profile, options);
   const names = profile.sources.flatMap((source) => {
     const plan = planOperations({ ...profile, sources: [source] }, options.seed);
@@ -104,24 +104,24 @@ function simulate(
   keyspace: Keyspace,
   seed: number,
   classes: Set<string>,
-  mostRequests: number,
+  maxRequests: number,
   operationsPerRound = 1,
 ): { sums: Sums[]; isWhole: boolean } {
-  const stepsOf = rehearsal(profile, keyspace);
+  const simulateSteps = createSimulator(profile, keyspace);
   const sums = profile.sources.map(() => ({ operations: 0, requests: 0, writtenBytes: 0 }));
   const plan = planOperations(profile, seed);
   for (const loop of plan.closed) {
     for (let i = 0; i < CLOSED_LOOP_OPERATIONS; i++) {
       const operation = loop.next((i * plan.durationMs) / CLOSED_LOOP_OPERATIONS);
-      for (const step of stepsOf(operation)) if (step.kind === 'send') classes.add(step.call.class);
+      for (const step of simulateSteps(operation)) if (step.kind === 'send') classes.add(step.call.class);
     }
   }
   let requests = 0;
   for (let operation = plan.next(); operation !== undefined; operation = plan.next()) {
     const sum = sums[operation.source]!;
-    if (requests >= mostRequests && sum.operations % operationsPerRound === 0) return { sums, isWhole: false };
+    if (requests >= maxRequests && sum.operations % operationsPerRound === 0) return { sums, isWhole: false };
     sum.operations++;
-    for (const step of stepsOf(operation)) {
+    for (const step of simulateSteps(operation)) {
       if (step.kind !== 'send') continue;
       requests++;
       sum.requests++;
@@ -133,14 +133,14 @@ function simulate(
 }
 
 function estimateLoad(profile: Profile, keyspace: Keyspace, seed: number, classes: Set<string>): DryRun['sources'] {
-  const { sums, isWhole } = simulate(profile, keyspace, seed, classes, MOST_SAMPLED);
+  const { sums, isWhole } = simulate(profile, keyspace, seed, classes, MAX_SAMPLES);
   // Simulate each source separately, because a low-rate source may not appear among the first requests overall.
   const extrapolated = (given: Source): Sums => {
     // The first operations of jobs and rollouts are not representative of the later ones.
-    const source = given.model === 'jobs' ? asPods(given) : given;
-    const round = recordOf(source).starts?.(source).perArrival;
-    const mostRequests = MOST_SAMPLED / profile.sources.length;
-    const alone = simulate({ ...profile, sources: [source] }, keyspace, seed, classes, mostRequests, round);
+    const source = given.model === 'jobs' ? toPodSource(given) : given;
+    const round = modelDefinitionOf(source).starts?.(source).perArrival;
+    const maxRequests = MAX_SAMPLES / profile.sources.length;
+    const alone = simulate({ ...profile, sources: [source] }, keyspace, seed, classes, maxRequests, round);
     const { operations, requests, writtenBytes } = alone.sums[0]!;
     const factor = alone.isWhole ? 1 : expectedOperations(profile, source) / operations;
     const scaled = (count: number): number => Math.round(count * factor);

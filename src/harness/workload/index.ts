@@ -3,22 +3,22 @@
  * script of the exact requests that kube-apiserver sends. Nothing here sends a request or reads a clock.
  *
  * Typical use: call `parseProfile`, then `composeProfile` to resolve includes, then `planOperations`. For each
- * operation, `modelOf` creates a script: send the requests that it returns, and pass the responses back. `newLedger`
+ * operation, `startModel` creates a script: send the requests that it returns, and pass the responses back. `newLedger`
  * records acknowledged writes. `KeyAudit`, `WatchChecker` and `RevisionChecker` verify that the cluster kept them.
  */
-export { KeyAudit, MOST_VIOLATION_LINES } from './audit.ts';
+export { KeyAudit, MAX_VIOLATION_LINES } from './audit.ts';
 export type { FoundKey } from './audit.ts';
 export { composeProfile, fitProfile, measuredMs, preloadedObjects, scalesBy, timedPhases } from './compose.ts';
 export type { ClusterSize } from './compose.ts';
 export { RevisionChecker, WatchChecker } from './consistency.ts';
 export type { WatchedEvent } from './consistency.ts';
-export { dryRun, DryRunSchema, silentSourcesText } from './estimate.ts';
-export { keyspaceOf } from './keyspace.ts';
+export { dryRun, DryRunSchema, idleSourcesWarning } from './estimate.ts';
+export { buildKeyspace } from './keyspace.ts';
 export type { Keyspace, ObjectSpace } from './keyspace.ts';
-export { sharedLeaseTerms } from './lease-model.ts';
-export { entriesOf, entryOf, newLedger } from './ledger.ts';
+export { splitGrantedTtl } from './lease-model.ts';
+export { iterateEntries, entryOf, newLedger } from './ledger.ts';
 export type { Ledger, LedgerEntry, LedgerReport, Write } from './ledger.ts';
-export { subjectOf } from './model.ts';
+export { createTargetObject } from './model.ts';
 export type {
   Call,
   LeaseSlot,
@@ -30,26 +30,26 @@ export type {
   Reply,
   Script,
 } from './model.ts';
-export { asPods } from './jobs-model.ts';
+export { toPodSource } from './jobs-model.ts';
 export { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE } from './kubernetes.ts';
-export { modelOf } from './models.ts';
+export { startModel } from './models.ts';
 export type { Source } from './models.ts';
-export { type JobsPace, type Pace, paceOf, PaceSchema, type RolloutPace } from './pace.ts';
+export { type JobsPace, type Pace, computePace, PaceSchema, type RolloutPace } from './pace.ts';
 export { ParametersSchema } from './parameters.ts';
 export { withPlainSources } from './plain-sources.ts';
-export { MORE_WRITES_OF_POD } from './pod-model.ts';
-export { levelsOf, oversampledClasses, peakLevel, planOperations } from './plan.ts';
-export { shardOfPlan, writingShards } from './shards.ts';
+export { EXTRA_POD_WRITES } from './pod-model.ts';
+export { buildLevels, oversampledClasses, peakLevel, planOperations } from './plan.ts';
+export { selectShard, writingShards } from './shards.ts';
 export type { ClosedLoop, Levels, OperationPlan } from './plan.ts';
-export { ThresholdSchema, parseProfile, pathWhenSet, profileJsonSchema, profileMistakes } from './profile.ts';
+export { ThresholdSchema, parseProfile, resolveWhenSetPath, profileJsonSchema, validateProfile } from './profile.ts';
 export type { Action, Profile } from './profile.ts';
 export { watchRequest } from './read-models.ts';
-export { kindsOf, rolloutOf, roundMsOf } from './rollout-model.ts';
+export { rolloutObjectNames, getCachedRollout, roundDurationMs } from './rollout-model.ts';
 export { ROLLOUT_RESOURCES } from './rollout.ts';
 export { withSteadyLoad } from './steady-load.ts';
 export { readStamp } from './value.ts';
 export type { Stamp, Values } from './value.ts';
 export { createObject } from './write-models.ts';
 export { PercentSchema } from './quantities.ts';
-export { leastJobsDurationS } from './shorten-jobs.ts';
-export { MOST_CHAINS, writeChains, type WriteChain } from './write-chains.ts';
+export { minJobsDurationS } from './shorten-jobs.ts';
+export { MAX_CHAINS, writeChains, type WriteChain } from './write-chains.ts';

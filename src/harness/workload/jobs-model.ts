@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { countUpTo, KUBELET_WRITES, KubeletSchema, QpsSchema } from './kubernetes.ts';
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import { roundModel, type RoundSource, sequence } from './model.ts';
-import { podParts, type PodSource, withLifeMs } from './pod-model.ts';
+import { podParts, type PodSource, withLifetimeMs } from './pod-model.ts';
 import { DurationSchema } from './quantities.ts';
 import { NameSchema, valueSize } from './schema.ts';
 
@@ -18,9 +18,9 @@ export const REQUESTS_PER_JOB = 7;
 /** The events SuccessfulCreate, Scheduled and Completed. Source: as above. */
 const CONTROL_PLANE_EVENTS = 3;
 /** Source: the maximum number of pods that Kubernetes supports. */
-const MOST_JOBS = 150_000;
+const MAX_JOBS = 150_000;
 /** Source: assumed. A run with more tasks would not fit in one object. */
-const MOST_TASKS = 10_000;
+const MAX_TASKS = 10_000;
 /** Source: assumed; a pod with more containers would hardly fit into one object. */
 const MAX_STEPS = 200;
 
@@ -30,7 +30,7 @@ const fields = {
   eventObject: NameSchema,
   eventLease: SharedLeaseSchema,
   /** Number of concurrent jobs. */
-  jobs: countUpTo(MOST_JOBS),
+  jobs: countUpTo(MAX_JOBS),
   /** Time from a Job's creation to its deletion. */
   jobDuration: DurationSchema.refine((ms) => ms >= 1_000, { error: 'the job duration must be at least 1s' }),
   /** The Job controller's rate limit. If unset, jobs never wait for the controller. */
@@ -43,7 +43,7 @@ const fields = {
    * sources.
    */
   system: z.enum(['pods', 'tekton', 'argo']).optional(),
-  tasks: countUpTo(MOST_TASKS).optional(),
+  tasks: countUpTo(MAX_TASKS).optional(),
   /** Steps of each Tekton task. Unless `podSize` is set, they also replace the size of `object`. */
   steps: countUpTo(MAX_STEPS).optional(),
   /** Size of a PipelineRun or Workflow. */
@@ -53,7 +53,7 @@ const fields = {
   /** Size of a finished pipeline pod. Overrides the size of `object`. */
   podSize: valueSize.optional(),
   /** How long a finished run is kept before it is deleted. */
-  keepFinished: z.preprocess(keptTime, DurationSchema).optional(),
+  keepFinished: z.preprocess(normalizeKeepFinished, DurationSchema).optional(),
 };
 
 export type JobsSource = RoundSource<'jobs', typeof fields>;
@@ -67,7 +67,7 @@ export const jobsModel = roundModel({
     kinds.forEach(assertKind);
     return new Set(kinds).size < kinds.length
       ? 'pods, Jobs and events must each use a separate object'
-      : systemMistake(source);
+      : validateSystem(source);
   },
   round: (source) => {
     const { object, ownerObject, jobs } = source;
@@ -81,7 +81,7 @@ export const jobsModel = roundModel({
   },
   picks: () => ({ isAmongCount: false, start: () => (n) => n }),
   start: (source, context) => {
-    const pods = asPods(source);
+    const pods = toPodSource(source);
     const leases = new SharedLeases(source.eventLease);
     const lifeMs = (1_000 * source.jobs) / source.arrivals.rate;
     return (operation) => {
@@ -96,7 +96,7 @@ export const jobsModel = roundModel({
   },
 });
 
-function systemMistake(source: JobsSource): string | undefined {
+function validateSystem(source: JobsSource): string | undefined {
   const { system = 'pods', tasks, steps, runSize, taskSize, podSize, keepFinished, controllerQps, kubelet } = source;
   if (steps !== undefined && system !== 'tekton') return 'only Tekton tasks have steps: set system=tekton';
   if (system === 'pods') {
@@ -119,17 +119,17 @@ export function jobLifeMs({ jobs, jobDuration, controllerQps = Infinity }: JobsS
  * Converts the source to a `pod` source with the same rate and no preloaded jobs. If the rate was scaled, the job
  * duration is adjusted to keep the concurrency.
  */
-export function asPods(source: JobsSource): PodSource {
+export function toPodSource(source: JobsSource): PodSource {
   const { name, object, arrivals, pace, ownerObject, eventObject, eventLease, bindAfter, statusEvery } = source;
   const { startStatuses, startEvents } = KUBELET_WRITES[source.kubelet];
   const writes = { statusWrites: 1 + startStatuses, events: CONTROL_PLANE_EVENTS + startEvents };
   const kinds = { object, ownerObject, eventObject, eventLease };
   const pods = { model: 'pod', name, arrivals, pace, ...kinds, ...writes, bindAfter, statusEvery, runFor: 0 } as const;
-  return withLifeMs(pods, (1_000 * source.jobs) / arrivals.rate);
+  return withLifetimeMs(pods, (1_000 * source.jobs) / arrivals.rate);
 }
 
 /** Accepts 0 without a unit, and rejects "forever", because runs that are never deleted have no steady state to plan for. */
-function keptTime(typed: unknown, context: z.RefinementCtx): unknown {
+function normalizeKeepFinished(typed: unknown, context: z.RefinementCtx): unknown {
   if (typeof typed === 'string' && /^(never|forever|always)$/i.test(typed)) {
     context.addIssue({
       code: 'custom',

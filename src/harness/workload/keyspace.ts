@@ -2,7 +2,7 @@
 import { type ByteSource, type ByteString, byteStringFrom, bytesFrom } from '../../common/base/bytes.ts';
 import { assert } from '../../common/base/errors.ts';
 import type { ObjectKind } from './schema.ts';
-import { type Values, mix, valuesOf } from './value.ts';
+import { type Values, mix, createValues } from './value.ts';
 
 /**
  * Verbs as in kube-apiserver's metrics. `revision` reads only the current revision, and `list-keys` is a list without
@@ -51,10 +51,10 @@ interface KeyspaceProfile {
 }
 
 /** Caps the key cache at about 20 MB of strings. */
-const MOST_KEPT_KEYS = 200_000;
+const MAX_CACHED_KEYS = 200_000;
 
 /** Builds a profile's keyspace. `prefix` has no trailing slash, such as `/etcdmark/registry`. */
-export function keyspaceOf(profile: KeyspaceProfile, prefix: ByteString, seed: number): Keyspace {
+export function buildKeyspace(profile: KeyspaceProfile, prefix: ByteString, seed: number): Keyspace {
   const objects = Object.entries(profile.objects).map(([name, kind], number) =>
     objectSpace(number, name, kind, prefix, seed),
   );
@@ -87,18 +87,19 @@ function objectSpace(number: number, name: string, kind: ObjectKind, prefix: Byt
   const own = mix(seed, hashText(name));
   const resourcePrefix = `${prefix}/${kind.resource}/`;
   // The key prefix of each namespace. It includes the object name, to separate objects that share a resource type.
-  const openings = new Map<number, Uint8Array>();
-  const openingIn = (namespace: number): Uint8Array => {
-    const known = openings.get(namespace);
+  const namespacePrefixes = new Map<number, Uint8Array>();
+  const namespacePrefix = (namespace: number): Uint8Array => {
+    const known = namespacePrefixes.get(namespace);
     if (known !== undefined) return known;
     const opening = bytesFrom(`${resourcePrefix}namespace-${namespace}/${name}-`);
-    openings.set(namespace, opening);
+    namespacePrefixes.set(namespace, opening);
     return opening;
   };
   const withoutNamespace = bytesFrom(`${resourcePrefix}${name}-`);
   const format: KeyFormat = {
-    openingOf: (object) => (kind.namespaces === 0 ? withoutNamespace : openingIn(mix(own, object) % kind.namespaces)),
-    leastDigits: 1,
+    prefixOf: (object) =>
+      kind.namespaces === 0 ? withoutNamespace : namespacePrefix(mix(own, object) % kind.namespaces),
+    minDigits: 1,
     // The suffix is similar in length to that of a pod created by a ReplicaSet.
     suffixOf: (object) => mix(own ^ 0x2545f491, object),
   };
@@ -106,18 +107,18 @@ function objectSpace(number: number, name: string, kind: ObjectKind, prefix: Byt
   // Cache the keys of objects that are used repeatedly.
   const keys: ByteString[] = [];
   const keyOf = (object: number): ByteString =>
-    object < kind.count && object < MOST_KEPT_KEYS ? (keys[object] ??= makeKey(object)) : makeKey(object);
+    object < kind.count && object < MAX_CACHED_KEYS ? (keys[object] ??= makeKey(object)) : makeKey(object);
   return {
     number,
     name,
     kind,
-    values: valuesOf(kind, own),
+    values: createValues(kind, own),
     resourcePrefix,
     // Build these once, because a string built per request would also be hashed per request.
     classes: Object.fromEntries(VERBS.map((verb) => [verb, `${verb} ${kind.resource}`])) as Record<Verb, string>,
     keyOf,
     newKey: () => new ObjectKey(format),
-    objectOf: (key) => objectIn(key, /-(\d+)-[^-]*$/, keyOf),
+    objectOf: (key) => parseObjectNumber(key, /-(\d+)-[^-]*$/, keyOf),
   };
 }
 
@@ -138,14 +139,14 @@ function paddedKeys(
   keyBytes: number,
 ): Pick<ObjectSpace, 'keyOf' | 'newKey' | 'objectOf'> {
   const opening = bytesFrom(`${resourcePrefix}${name}-`);
-  const leastDigits = Math.max(1, keyBytes - opening.length);
-  const format: KeyFormat = { openingOf: () => opening, leastDigits, suffixOf: undefined };
+  const minDigits = Math.max(1, keyBytes - opening.length);
+  const format: KeyFormat = { prefixOf: () => opening, minDigits, suffixOf: undefined };
   const keyOf = keyText(format);
-  return { keyOf, newKey: () => new ObjectKey(format), objectOf: (key) => objectIn(key, /-(\d+)$/, keyOf) };
+  return { keyOf, newKey: () => new ObjectKey(format), objectOf: (key) => parseObjectNumber(key, /-(\d+)$/, keyOf) };
 }
 
 /** Parses the object number from a key. Returns undefined unless that object has exactly this key. */
-function objectIn(key: ByteString, number: RegExp, keyOf: (object: number) => ByteString): number | undefined {
+function parseObjectNumber(key: ByteString, number: RegExp, keyOf: (object: number) => ByteString): number | undefined {
   const digits = number.exec(key)?.[1];
   const object = Number(digits);
   return digits !== undefined && keyOf(object) === key ? object : undefined;
@@ -160,9 +161,9 @@ export function hashText(text: string): number {
 
 /** A key consists of a prefix, the object number, and optionally a hyphen and a seven-character suffix. */
 interface KeyFormat {
-  openingOf(object: number): Uint8Array;
+  prefixOf(object: number): Uint8Array;
   /** The object number is padded with zeros to this length. */
-  readonly leastDigits: number;
+  readonly minDigits: number;
   /** Returns the suffix as a 32-bit number, which is written in base 36. */
   readonly suffixOf: ((object: number) => number) | undefined;
 }
@@ -171,7 +172,7 @@ interface KeyFormat {
 const SUFFIX_DIGITS = 7;
 const DIGITS = bytesFrom('0123456789abcdefghijklmnopqrstuvwxyz');
 const HYPHEN = 0x2d;
-const MOST_INT32 = 0x7fffffff;
+const MAX_INT32 = 0x7fffffff;
 
 /**
  * Encodes keys directly into requests. Building a string and then copying it character by character would take longer
@@ -182,7 +183,7 @@ export class ObjectKey implements ByteSource {
   private readonly format: KeyFormat;
   private object = 0;
   private digits = 0;
-  private opening: Uint8Array = NO_BYTES;
+  private prefixBytes: Uint8Array = NO_BYTES;
 
   constructor(format: KeyFormat) {
     this.format = format;
@@ -192,15 +193,15 @@ export class ObjectKey implements ByteSource {
   of(object: number): void {
     const { format } = this;
     this.object = object;
-    this.opening = format.openingOf(object);
-    this.digits = Math.max(format.leastDigits, decimalDigits(object));
-    this.length = this.opening.length + this.digits + (format.suffixOf === undefined ? 0 : 1 + SUFFIX_DIGITS);
+    this.prefixBytes = format.prefixOf(object);
+    this.digits = Math.max(format.minDigits, decimalDigits(object));
+    this.length = this.prefixBytes.length + this.digits + (format.suffixOf === undefined ? 0 : 1 + SUFFIX_DIGITS);
   }
 
   writeTo(into: Uint8Array, offset: number): void {
     const { suffixOf } = this.format;
-    into.set(this.opening, offset);
-    const at = offset + this.opening.length;
+    into.set(this.prefixBytes, offset);
+    const at = offset + this.prefixBytes.length;
     writeDecimal(this.object, into, at, this.digits);
     if (suffixOf === undefined) return;
     into[at + this.digits] = HYPHEN;
@@ -220,7 +221,7 @@ function decimalDigits(value: number): number {
 
 function writeDecimal(value: number, into: Uint8Array, offset: number, digits: number): void {
   let at = offset + digits;
-  for (; value > MOST_INT32; value = Math.floor(value / 10)) into[--at] = DIGITS[value % 10]!;
+  for (; value > MAX_INT32; value = Math.floor(value / 10)) into[--at] = DIGITS[value % 10]!;
   let rest = value | 0;
   while (at > offset) {
     const tenth = (rest / 10) | 0;

@@ -22,10 +22,10 @@ export const KUBELET_WRITES = {
   kwok: { startStatuses: 0, startEvents: 0, stopStatuses: 0, stopEvents: 0 },
 } as const;
 
-/** A whole number from 1 to `most`. */
-export function countUpTo(most: number): z.ZodType<number, number | string> {
-  const error = `must be a whole number from 1 to ${most.toLocaleString('en')}`;
-  return numeric(z.int({ error }).min(1, { error }).max(most, { error }), COUNT);
+/** A whole number from 1 to `maxCount`. */
+export function countUpTo(maxCount: number): z.ZodType<number, number | string> {
+  const error = `must be a whole number from 1 to ${maxCount.toLocaleString('en')}`;
+  return numeric(z.int({ error }).min(1, { error }).max(maxCount, { error }), COUNT);
 }
 
 /** A controller rate limit. The maximum is far above what one controller can send. */

@@ -8,7 +8,7 @@ import {
   objectModel,
   type ObjectSource,
   type Script,
-  type Subject,
+  type TargetObject,
   scripted,
   send,
   onObject,
@@ -23,10 +23,10 @@ export const leaseModel = objectModel({
   summary: 'Grants a lease, attaches a key, keeps the lease alive and revokes it, as a lock holder does.',
   fields,
   picks: () => NEW_OBJECT,
-  start: (source, context) => onObject(source, context, (subject) => leaseLife(source, subject)),
+  start: (source, context) => onObject(source, context, (subject) => leaseLifecycle(source, subject)),
 });
 
-function leaseLife({ ttl, keepAlives, keepAliveEvery }: LeaseSource, subject: Subject): Script {
+function leaseLifecycle({ ttl, keepAlives, keepAliveEvery }: LeaseSource, subject: TargetObject): Script {
   const { key, space, object } = subject;
   const write = { space: space.number, object };
   return scripted(function* (now) {
@@ -52,16 +52,16 @@ export const SharedLeaseSchema = z.strictObject({
   reuseFor: DurationSchema,
   reuseObjects: PositiveSchema,
 });
-type SharedLeaseTerms = z.infer<typeof SharedLeaseSchema>;
+type SharedLeaseSettings = z.infer<typeof SharedLeaseSchema>;
 
 /** The leases that the objects of one source share. */
 export class SharedLeases {
-  private readonly terms: SharedLeaseTerms;
+  private readonly terms: SharedLeaseSettings;
   private slot: LeaseSlot | undefined;
   private sinceMs = 0;
   private objects = 0;
 
-  constructor(terms: SharedLeaseTerms) {
+  constructor(terms: SharedLeaseSettings) {
     this.terms = terms;
   }
 
@@ -96,7 +96,7 @@ export class SharedLeases {
 const REUSE = { share: 0.05, maxS: 60 };
 
 /** Splits the granted TTL of a shared lease into the objects' TTL and the reuse period. */
-export function sharedLeaseTerms(grantedS: number): Readonly<Record<'ttlS' | 'reuseForS', number>> {
+export function splitGrantedTtl(grantedS: number): Readonly<Record<'ttlS' | 'reuseForS', number>> {
   const reuseForS = Math.min(REUSE.maxS, Math.floor((grantedS * REUSE.share) / (1 + REUSE.share) + 1e-9));
   return { ttlS: grantedS - reuseForS, reuseForS };
 }

@@ -22,7 +22,7 @@ export interface Write {
 /** The ledger as plain data, which generators send to the runner. */
 export interface LedgerReport {
   /** One shelf per space, indexed by the space number. */
-  readonly shelves: readonly ShelfReport[];
+  readonly shelves: readonly SpaceReport[];
   /** The earliest time (CLOCK_MONOTONIC, ms) at which each lease can expire. Revoked and expired leases are missing. */
   readonly leases: ReadonlyMap<bigint, number>;
 }
@@ -47,17 +47,17 @@ export interface Ledger {
   report(): LedgerReport;
 }
 
-/** Creates a ledger. In each space, objects numbered below `lasting` are never dropped, because they are rewritten. */
-export function newLedger(lasting: readonly number[] = []): Ledger {
-  const shelves: LedgerShelf[] = [];
+/** Creates a ledger. In each space, objects numbered below `retained` are never dropped, because they are rewritten. */
+export function newLedger(retained: readonly number[] = []): Ledger {
+  const shelves: SpaceLedger[] = [];
   const leases = new Map<bigint, number>();
-  const shelfOf = (space: number): LedgerShelf => (shelves[space] ??= new LedgerShelf(lasting[space] ?? 0));
+  const getSpaceLedger = (space: number): SpaceLedger => (shelves[space] ??= new SpaceLedger(retained[space] ?? 0));
   return {
     revisionOf: (space, object) => shelves[space]?.revisionOf(object) ?? 0,
     writesOf: (space, object) => shelves[space]?.writesOf(object) ?? 0,
-    acknowledged: (write, revision) => shelfOf(write.space).acknowledged(write, revision),
-    preloaded: (write, revision) => shelfOf(write.space).preloaded(write, revision),
-    unanswered: (write) => shelfOf(write.space).unanswered(write),
+    acknowledged: (write, revision) => getSpaceLedger(write.space).acknowledged(write, revision),
+    preloaded: (write, revision) => getSpaceLedger(write.space).preloaded(write, revision),
+    unanswered: (write) => getSpaceLedger(write.space).unanswered(write),
     leased: (id, endsMs) => void leases.set(id, endsMs),
     revoking: (id) => void leases.delete(id),
     forgetExpired: (nowMs) => {
@@ -65,7 +65,7 @@ export function newLedger(lasting: readonly number[] = []): Ledger {
       for (const [id, endsMs] of leases) if (endsMs <= nowMs) leases.delete(id);
       if (leases.size < before) shelves.forEach((shelf) => shelf.dropExpired(leases));
     },
-    report: () => ({ shelves: Array.from(shelves, (shelf) => (shelf ?? new LedgerShelf(0)).report()), leases }),
+    report: () => ({ shelves: Array.from(shelves, (shelf) => (shelf ?? new SpaceLedger(0)).report()), leases }),
   };
 }
 
@@ -99,7 +99,7 @@ interface Uncertainty {
   unanswered: number;
 }
 
-interface ShelfReport {
+interface SpaceReport {
   readonly pages: ReadonlyMap<number, LedgerPage>;
   readonly uncertainties: ReadonlyMap<number, Uncertainty>;
   /** Totals of dropped pages, on which all objects were deleted or had expired. */
@@ -118,8 +118,8 @@ interface ShelfReport {
  * The objects of one space. Columns are paged, so that growth never copies data. Two clients can write an object
  * through different members, so responses can arrive out of order. Only the revisions show the true order.
  */
-class LedgerShelf {
-  private readonly lasting: number;
+class SpaceLedger {
+  private readonly retained: number;
   private readonly pages = new Map<number, LedgerPage>();
   private readonly uncertainties = new Map<number, Uncertainty>();
   private readonly gone = { acknowledged: 0, unanswered: 0 };
@@ -134,8 +134,8 @@ class LedgerShelf {
   private lastNumber = -1;
   private lastPage: LedgerPage | undefined;
 
-  constructor(lasting: number) {
-    this.lasting = lasting;
+  constructor(retained: number) {
+    this.retained = retained;
   }
 
   revisionOf(object: number): number {
@@ -215,7 +215,7 @@ class LedgerShelf {
     }
   }
 
-  report(): ShelfReport {
+  report(): SpaceReport {
     const { pages, uncertainties, gone, expiredBelow, hasLeases, deletions } = this;
     return { pages, uncertainties, gone, expiredBelow, hasLeases, deletions };
   }
@@ -260,7 +260,7 @@ class LedgerShelf {
   private drop(number: number, page: LedgerPage): void {
     const first = number * PAGE_OBJECTS;
     // The newest page will get more objects.
-    if (first < this.lasting || number === this.newestNumber) return;
+    if (first < this.retained || number === this.newestNumber) return;
     const onPage: [number, Uncertainty][] = [];
     for (const [object, uncertainty] of this.uncertainties) {
       if (pageNumber(object) !== number) continue;
@@ -300,7 +300,7 @@ export interface LedgerEntry {
 }
 
 /** Yields every written object in a space, except those on dropped pages. */
-export function* entriesOf(report: LedgerReport, space: number): Generator<LedgerEntry> {
+export function* iterateEntries(report: LedgerReport, space: number): Generator<LedgerEntry> {
   const shelf = report.shelves[space];
   if (shelf === undefined) return;
   for (const [number, { acknowledged }] of shelf.pages) {

@@ -49,12 +49,12 @@ export type LoadRequest =
 export type LoadMethod = LoadRequest['method'];
 
 /** A call that completes when the watch is created, and then closes the watch. */
-interface WatchOpening {
+interface WatchCreateCall {
   readonly method: 'watch';
   readonly request: MessageInput<'WatchCreateRequest'>;
 }
 
-export type Call = (LoadRequest | WatchOpening) & {
+export type Call = (LoadRequest | WatchCreateCall) & {
   /** The name under which reports show this request, such as `create pods`. */
   readonly class: string;
   /** The change that the request makes if it succeeds. */
@@ -129,7 +129,7 @@ export function scripted(steps: (now: { readonly intendedMs: number }) => Genera
   };
 }
 
-export interface Part {
+export interface SequencePart {
   /** The earliest start, counted from the intended start of the operation. */
   readonly afterMs: number;
   /** Creates the script when its turn comes, because it can depend on earlier writes. */
@@ -137,7 +137,7 @@ export interface Part {
 }
 
 /** Runs several scripts one after the other. It ends before the first that is due after `untilMs`. */
-export function sequence(parts: readonly Part[], untilMs = Infinity): Script {
+export function sequence(parts: readonly SequencePart[], untilMs = Infinity): Script {
   let at = 0;
   let waited = false;
   let current: Script | undefined;
@@ -175,7 +175,7 @@ export interface ModelContext {
 }
 
 /** An object that an operation works on. */
-export interface Subject {
+export interface TargetObject {
   readonly context: ModelContext;
   readonly space: ObjectSpace;
   readonly operation: Operation;
@@ -183,7 +183,12 @@ export interface Subject {
   readonly key: ByteString;
 }
 
-export function subjectOf(context: ModelContext, space: ObjectSpace, operation: Operation, object: number): Subject {
+export function createTargetObject(
+  context: ModelContext,
+  space: ObjectSpace,
+  operation: Operation,
+  object: number,
+): TargetObject {
   return { context, space, operation, object, key: space.keyOf(object) };
 }
 
@@ -191,14 +196,14 @@ export function subjectOf(context: ModelContext, space: ObjectSpace, operation: 
 export function onObject(
   source: { readonly object: string },
   context: ModelContext,
-  scriptOf: (subject: Subject) => Script,
+  createScript: (subject: TargetObject) => Script,
 ): Model {
   const space = context.keyspace.of(source.object);
-  return (operation) => scriptOf(subjectOf(context, space, operation, operation.object));
+  return (operation) => createScript(createTargetObject(context, space, operation, operation.object));
 }
 
 /** Creates the object's next value. `step` is the number of values that the operation has already written. */
-export function nextValue(subject: Subject, step: number, intendedMs: number): ByteSource {
+export function nextValue(subject: TargetObject, step: number, intendedMs: number): ByteSource {
   const { context, space, operation, object } = subject;
   return space.values.make({
     intendedMs,
@@ -221,7 +226,7 @@ export const RANDOM_OBJECT: ObjectPicker = {
   isAmongCount: true,
   start: (count, random) => () => random.below(count),
 };
-export const EACH_OBJECT_IN_TURN: ObjectPicker = {
+export const ROUND_ROBIN_OBJECT: ObjectPicker = {
   isAmongCount: true,
   start: (count) => (sequence) => sequence % count,
 };
@@ -233,7 +238,7 @@ export const NO_OBJECT: ObjectPicker = { isAmongCount: false, start: () => () =>
 export type Model = (operation: Operation) => Script;
 
 /** The definition of a model. `Source` is the type of a profile source that uses it. */
-export interface ModelRecord<Name extends string, Fields, Source> {
+export interface ModelDefinition<Name extends string, Fields, Source> {
   /** The value of `model` in a profile. */
   readonly name: Name;
   /** A short description for the profile JSON Schema, which editors display. */
@@ -279,7 +284,7 @@ export type ObjectSource<Name extends string, Fields extends Shape> = z.infer<
 
 /** Defines a model that works on a kind of object. `picks` says which object each operation gets. */
 export function objectModel<const Name extends string, Fields extends Shape>(
-  record: ModelRecord<Name, Fields, ObjectSource<Name, Fields>> & {
+  record: ModelDefinition<Name, Fields, ObjectSource<Name, Fields>> & {
     picks(source: ObjectSource<Name, Fields>): ObjectPicker;
   },
 ) {
@@ -296,7 +301,7 @@ export interface Round {
 }
 
 /** The start times of a model that schedules its own operations. */
-export interface Starts {
+export interface StartSchedule {
   /** Number of operations per arrival. */
   readonly perArrival: number;
   /** Returns an operation's start time, relative to the end of the warm-up. */
@@ -322,10 +327,10 @@ export type RoundSource<Name extends string, Fields extends Shape> = RoundKeys &
  * phases are longer.
  */
 export function roundModel<const Name extends string, Fields extends Shape>(
-  record: ModelRecord<Name, Fields, RoundSource<Name, Fields>> & {
+  record: ModelDefinition<Name, Fields, RoundSource<Name, Fields>> & {
     picks(source: RoundSource<Name, Fields>): ObjectPicker;
     round(source: RoundSource<Name, Fields>): Round;
-    starts?(source: RoundSource<Name, Fields>): Starts;
+    starts?(source: RoundSource<Name, Fields>): StartSchedule;
   },
 ) {
   const keys: RoundKeys = { arrivals: { kind: 'constant', rate: 0 }, pace: 'steady' };
@@ -334,7 +339,7 @@ export function roundModel<const Name extends string, Fields extends Shape>(
 }
 
 /** Defines a model whose requests concern the whole cluster. */
-export function clusterModel<const Name extends string>(record: Omit<ModelRecord<Name, never, unknown>, 'fields'>) {
+export function clusterModel<const Name extends string>(record: Omit<ModelDefinition<Name, never, unknown>, 'fields'>) {
   const schema = objectSourceSchema(record.name, record.summary, {}).omit({ object: true }).describe(record.summary);
   return { ...record, picks: (): ObjectPicker => NO_OBJECT, schema };
 }

@@ -4,7 +4,7 @@ import { compactModel, healthModel, masterleaseModel, statusModel } from './apis
 import { jobsModel } from './jobs-model.ts';
 import { leaseModel } from './lease-model.ts';
 import { mixedModel } from './mixed-model.ts';
-import type { Model, ModelContext, ObjectPicker, ModelRecord, Round, Starts } from './model.ts';
+import type { Model, ModelContext, ObjectPicker, ModelDefinition, Round, StartSchedule } from './model.ts';
 import { podModel } from './pod-model.ts';
 import { cachedListModel, countModel, getModel, listKeysModel, listModel, watchModel } from './read-models.ts';
 import { rolloutModel } from './rollout-model.ts';
@@ -41,22 +41,22 @@ export const SourceSchema = z.discriminatedUnion(
 export type Source = z.infer<typeof SourceSchema>;
 
 /** A type-erased model, for code that handles all models alike. */
-interface AnyModel extends Pick<ModelRecord<string, unknown, Source>, 'name' | 'check' | 'start'> {
+interface AnyModel extends Pick<ModelDefinition<string, unknown, Source>, 'name' | 'check' | 'start'> {
   picks(source: Source): ObjectPicker;
   round?(source: Source): Round;
-  starts?(source: Source): Starts;
+  starts?(source: Source): StartSchedule;
 }
 
 const BY_NAME = new Map<string, AnyModel>(MODELS.map((model) => [model.name, model]));
 
-export function recordOf(source: Source): AnyModel {
+export function modelDefinitionOf(source: Source): AnyModel {
   return BY_NAME.get(source.model)!;
 }
 
 export function hasRounds(source: Source): boolean {
-  return recordOf(source).round !== undefined;
+  return modelDefinitionOf(source).round !== undefined;
 }
 
-export function modelOf(source: Source, context: ModelContext): Model {
-  return recordOf(source).start(source, context);
+export function startModel(source: Source, context: ModelContext): Model {
+  return modelDefinitionOf(source).start(source, context);
 }

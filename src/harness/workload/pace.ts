@@ -4,7 +4,7 @@ import { measuredMs } from './compose.ts';
 import { jobLifeMs, type JobsSource, REQUESTS_PER_JOB } from './jobs-model.ts';
 import { KUBELET_WRITES } from './kubernetes.ts';
 import type { Pipelines, Profile } from './profile.ts';
-import { rolloutOf, type RolloutSource } from './rollout-model.ts';
+import { getCachedRollout, type RolloutSource } from './rollout-model.ts';
 import { ROLLOUT_RESOURCES, simulateRollout } from './rollout.ts';
 
 const amount = z.number().nonnegative();
@@ -66,7 +66,7 @@ export type Pace = z.infer<typeof PaceSchema>;
  * Computes rollout and job timing. Empty if the profile has neither. `etcdWriteMs` is the mean write latency, if a run
  * measured it.
  */
-export function paceOf(profile: Profile, etcdWriteMs?: number): Pace {
+export function computePace(profile: Profile, etcdWriteMs?: number): Pace {
   const rollout = profile.sources.find((source) => source.model === 'rollout');
   const jobs = profile.sources.find((source) => source.model === 'jobs');
   return {
@@ -78,8 +78,9 @@ export function paceOf(profile: Profile, etcdWriteMs?: number): Pace {
 
 function rolloutPace(source: RolloutSource, loadMs: number, etcdWriteMs: number | undefined): RolloutPace {
   const { deployments, replicas, change, controllerQps, arrivals } = source;
-  const { counts, readyMs: leastReadyMs } = rolloutOf(source);
-  const { endMs, readyMs } = etcdWriteMs === undefined ? rolloutOf(source) : simulateRollout(source, etcdWriteMs);
+  const { counts, readyMs: minReadyMs } = getCachedRollout(source);
+  const { endMs, readyMs } =
+    etcdWriteMs === undefined ? getCachedRollout(source) : simulateRollout(source, etcdWriteMs);
   const counted = (field: 'writes' | 'kubeletWrites'): Record<string, number> =>
     Object.fromEntries(ROLLOUT_RESOURCES.map((resource) => [resource, counts[resource][field]]));
   return {
@@ -89,8 +90,8 @@ function rolloutPace(source: RolloutSource, loadMs: number, etcdWriteMs: number 
     controllerQps,
     durationS: endMs / 1_000,
     readyS: readyMs / 1_000,
-    ...(etcdWriteMs !== undefined && { etcdWriteMs, decidedBy: decider(source, etcdWriteMs, readyMs) }),
-    leastReadyS: leastReadyMs / 1_000,
+    ...(etcdWriteMs !== undefined && { etcdWriteMs, decidedBy: findBottleneck(source, etcdWriteMs, readyMs) }),
+    leastReadyS: minReadyMs / 1_000,
     sentShare: (arrivals.rate * loadMs) / 1_000,
     writes: counted('writes'),
     kubeletWrites: counted('kubeletWrites'),
@@ -98,13 +99,17 @@ function rolloutPace(source: RolloutSource, loadMs: number, etcdWriteMs: number 
 }
 
 /** A smaller slowdown is within the model's error. Source: the 30% tolerance of `npm run bench -- control-plane`. */
-const LEAST_DELAY_FACTOR = 1.3;
+const MIN_SLOWDOWN_FACTOR = 1.3;
 
 /** Finds the bottleneck by simulating etcd's latency and the controller rate limit separately. */
-function decider(source: RolloutSource, etcdWriteMs: number, readyMs: number): NonNullable<RolloutPace['decidedBy']> {
+function findBottleneck(
+  source: RolloutSource,
+  etcdWriteMs: number,
+  readyMs: number,
+): NonNullable<RolloutPace['decidedBy']> {
   const unlimited = { ...source, controllerQps: Infinity };
-  if (readyMs < LEAST_DELAY_FACTOR * simulateRollout(unlimited, 0).readyMs) return 'neither';
-  return simulateRollout(unlimited, etcdWriteMs).readyMs > rolloutOf(source).readyMs ? 'etcd' : 'controllers';
+  if (readyMs < MIN_SLOWDOWN_FACTOR * simulateRollout(unlimited, 0).readyMs) return 'neither';
+  return simulateRollout(unlimited, etcdWriteMs).readyMs > getCachedRollout(source).readyMs ? 'etcd' : 'controllers';
 }
 
 function pipelinesPace({ system, jobs, jobMs, tasks, runBytes, taskBytes, podBytes, keptMs }: Pipelines): JobsPace {

@@ -21,26 +21,26 @@ export const ParametersSchema = z.record(
 type Path = readonly PropertyKey[];
 
 /** A validation error. `path` is its location in the YAML document. */
-export interface Mistake {
+export interface ProfileError {
   readonly path: Path;
   readonly text: string;
 }
 
 export const REFERENCE = /^\$(?:([\w-]+)|\{([\w-]+)\})$/;
 /** Free-text keys, in which parameters are not substituted. */
-const PROSE: readonly unknown[] = ['description', 'leavesOut', 'source'];
+const FREE_TEXT_KEYS: readonly unknown[] = ['description', 'leavesOut', 'source'];
 
-interface Filled {
+interface Substitution {
   readonly data: unknown;
-  readonly mistakes: readonly Mistake[];
+  readonly mistakes: readonly ProfileError[];
   /** The parameter that was substituted at each dot-separated path. */
   readonly names: ReadonlyMap<string, string>;
 }
 
 /** Replaces each `$NAME` by its value in `set`, or else by its default. */
-export function fillParameters(written: unknown, set: Readonly<Record<string, string>>): Filled {
+export function substituteParameters(written: unknown, set: Readonly<Record<string, string>>): Substitution {
   const names = new Map<string, string>();
-  const mistakes: Mistake[] = [];
+  const mistakes: ProfileError[] = [];
   if (!isRecord(written)) return { data: written, mistakes, names };
   const mistake = (path: Path, text: string): void => void mistakes.push({ path, text: `${path.join('.')}: ${text}` });
   const declared = new Map(Object.entries(isRecord(written['parameters']) ? written['parameters'] : {}));
@@ -50,8 +50,8 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
     if (name !== undefined && declared.has(name)) {
       names.set(path.join('.'), name);
       used.add(name);
-      const usual = defaultOf(declared.get(name), set);
-      return Object.hasOwn(set, name) ? typedValue(set[name]!, usual, path) : usual;
+      const defaultValue = resolveDefault(declared.get(name), set);
+      return Object.hasOwn(set, name) ? withImpliedUnit(set[name]!, defaultValue, path) : defaultValue;
     }
     const within = [...declared.keys()].find((known) => text.includes(`$${known}`) || text.includes(`\${${known}}`));
     if (name !== undefined) {
@@ -65,7 +65,7 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
   };
   const fill = (value: unknown, path: Path): unknown => {
     if (path[0] === 'parameters') return value;
-    if (typeof value === 'string') return PROSE.includes(path.at(-1)) ? value : fillText(value, path);
+    if (typeof value === 'string') return FREE_TEXT_KEYS.includes(path.at(-1)) ? value : fillText(value, path);
     if (Array.isArray(value)) return value.map((each, i) => fill(each, [...path, i]));
     if (!isRecord(value)) return value;
     return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, fill(each, [...path, key])]));
@@ -76,7 +76,7 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
   for (const name of unused)
     mistake(['parameters', name], `unused parameter: use $${name} as a value, or remove the parameter`);
   for (const [name, declaration] of declared) {
-    for (const condition of Object.keys(defaultsWith(declaration))) {
+    for (const condition of Object.keys(conditionalDefaults(declaration))) {
       if (declared.has(/^(.+?)=./.exec(condition)?.[1] ?? '')) continue;
       mistake(
         ['parameters', name, 'defaultWith', condition],
@@ -88,13 +88,15 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
   return { data, mistakes, names };
 }
 
-function defaultsWith(declaration: unknown): Record<string, unknown> {
+function conditionalDefaults(declaration: unknown): Record<string, unknown> {
   return isRecord(declaration) && isRecord(declaration['defaultWith']) ? declaration['defaultWith'] : {};
 }
 
-function defaultOf(declaration: unknown, set: Readonly<Record<string, string>>): unknown {
+function resolveDefault(declaration: unknown, set: Readonly<Record<string, string>>): unknown {
   const conditions = Object.entries(set).map(([name, value]) => `${name}=${value.trim()}`);
-  const special = Object.entries(defaultsWith(declaration)).find(([condition]) => conditions.includes(condition));
+  const special = Object.entries(conditionalDefaults(declaration)).find(([condition]) =>
+    conditions.includes(condition),
+  );
   return special?.[1] ?? (isRecord(declaration) ? declaration['default'] : undefined);
 }
 
@@ -102,8 +104,8 @@ function defaultOf(declaration: unknown, set: Readonly<Record<string, string>>):
  * Appends `/s` to a bare number that is used as a `rate`, or whose default is in `/s`. Durations and sizes need an
  * explicit unit.
  */
-function typedValue(typed: string, usual: unknown, path: Path): string {
-  const isRate = typeof usual === 'string' ? usual.endsWith('/s') : path.at(-1) === 'rate';
+function withImpliedUnit(typed: string, defaultValue: unknown, path: Path): string {
+  const isRate = typeof defaultValue === 'string' ? defaultValue.endsWith('/s') : path.at(-1) === 'rate';
   return isRate && /^[\d.,_ ]+k?$/i.test(typed) ? `${typed.trim()}/s` : typed.trim();
 }
 

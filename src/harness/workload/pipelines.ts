@@ -30,7 +30,7 @@ interface Shape {
   readonly definition?: { readonly resource: string; readonly bytes: number; readonly getsPerTask: number };
 }
 
-const RUN_WRITES_BESIDE_TASKS = 3;
+const BASE_RUN_WRITES = 3;
 /** Caps the default sizes. Source: runs reach 1 MB (tektoncd/pipeline#3140), above which Argo compresses them. */
 const MAX_DEFAULT_BYTES = 1_000_000;
 
@@ -38,7 +38,7 @@ const MAX_DEFAULT_BYTES = 1_000_000;
  * Source: 1 kB for each task (argoproj/argo-workflows#1186); the rest is assumed. A measured PipelineRun of ten tasks had 7 kB with
  * task references, and 44 kB with embedded specs.
  */
-function runBytesOf({ runSize, tasks = 1 }: JobsSource): number {
+function estimateRunBytes({ runSize, tasks = 1 }: JobsSource): number {
   return runSize ?? Math.min(MAX_DEFAULT_BYTES, 10_000 + tasks * 1_000);
 }
 
@@ -64,12 +64,12 @@ function tektonShape(source: JobsSource): Shape {
   const taskBytes = source.taskSize ?? shortTaskBytes;
   const scriptBytes = Math.max(0, taskBytes - shortTaskBytes);
   const podBytes = TEKTON.podBytes.base + steps * TEKTON.podBytes.perStep + TEKTON.podBytesPerTaskByte * scriptBytes;
-  const atMost = (bytes: number): number => Math.round(Math.min(MAX_DEFAULT_BYTES, bytes));
+  const capBytes = (bytes: number): number => Math.round(Math.min(MAX_DEFAULT_BYTES, bytes));
   return {
     run: {
       resource: 'tekton.dev/pipelineruns',
-      bytes: runBytesOf(source),
-      writes: RUN_WRITES_BESIDE_TASKS + tasks,
+      bytes: estimateRunBytes(source),
+      writes: BASE_RUN_WRITES + tasks,
       writeShare: 0.9,
       gets: 0,
     },
@@ -82,13 +82,17 @@ function tektonShape(source: JobsSource): Shape {
       isKept: true,
     },
     pod: {
-      bytes: source.podSize ?? (source.steps === undefined ? undefined : atMost(podBytes)),
+      bytes: source.podSize ?? (source.steps === undefined ? undefined : capBytes(podBytes)),
       writes: 9 + steps,
       writeShare: 0.95,
       gets: 4,
     },
     eventsPerTask: 12 + 3 * steps,
-    definition: { resource: 'tekton.dev/tasks', bytes: atMost(TEKTON.definitionBytes + scriptBytes), getsPerTask: 30 },
+    definition: {
+      resource: 'tekton.dev/tasks',
+      bytes: capBytes(TEKTON.definitionBytes + scriptBytes),
+      getsPerTask: 30,
+    },
   };
 }
 
@@ -105,10 +109,10 @@ const ARGO_BATCH_MS = 10_000;
  */
 function argoShape(source: JobsSource): Shape {
   const { tasks = 1, jobDuration, taskSize = 1_000, podSize } = source;
-  const runWrites = RUN_WRITES_BESIDE_TASKS + Math.min(3 * tasks, jobDuration / ARGO_BATCH_MS);
+  const runWrites = BASE_RUN_WRITES + Math.min(3 * tasks, jobDuration / ARGO_BATCH_MS);
   const unmeasured = { writeShare: 1, gets: 0 };
   return {
-    run: { resource: 'argoproj.io/workflows', bytes: runBytesOf(source), writes: runWrites, ...unmeasured },
+    run: { resource: 'argoproj.io/workflows', bytes: estimateRunBytes(source), writes: runWrites, ...unmeasured },
     task: { resource: 'argoproj.io/workflowtaskresults', bytes: taskSize, writes: 3, isKept: false, ...unmeasured },
     pod: { bytes: podSize, writes: 13, ...unmeasured },
     eventsPerTask: 12,
@@ -118,7 +122,7 @@ function argoShape(source: JobsSource): Shape {
 const SHAPES = { tekton: tektonShape, argo: argoShape } as const satisfies Record<Pipelines['system'], unknown>;
 
 /** Source: kube-controller-manager, --terminated-pod-gc-threshold. */
-const MOST_FINISHED_PODS = 12_500;
+const MAX_FINISHED_PODS = 12_500;
 
 /** The objects of one resource type. A job has `running` of them on average, and `perJob` when it finishes. */
 interface Part extends Omit<Traffic, 'bytes'> {
@@ -138,24 +142,24 @@ export function withPipelines(profile: Profile, source: JobsSource, system: Pipe
     growth: 0,
     ...(pod.bytes !== undefined && { size: pod.bytes }),
   };
-  const kindOf = ({ resource, bytes }: { resource: string; bytes: number }): ObjectKind => ({
+  const buildObjectKind = ({ resource, bytes }: { resource: string; bytes: number }): ObjectKind => ({
     ...podKind,
     resource,
     size: bytes,
   });
   // The tasks of a job start one after the other.
-  const ofTasks = { running: (tasks + 1) / 2, perJob: tasks };
+  const taskCounts = { running: (tasks + 1) / 2, perJob: tasks };
   const custom: Part[] = [
-    { ...run, name: `${name}-run`, kind: kindOf(run), running: 1, perJob: 1 },
-    { ...task, name: `${name}-task`, kind: kindOf(task), ...ofTasks, ...(!task.isKept && { most: 0 }) },
+    { ...run, name: `${name}-run`, kind: buildObjectKind(run), running: 1, perJob: 1 },
+    { ...task, name: `${name}-task`, kind: buildObjectKind(task), ...taskCounts, ...(!task.isKept && { most: 0 }) },
   ];
-  const parts = [...custom, { ...pod, name: source.object, kind: podKind, ...ofTasks, most: MOST_FINISHED_PODS }];
-  const everyJob = (times: number): Pick<Source, 'pace' | 'arrivals'> => ({
+  const parts = [...custom, { ...pod, name: source.object, kind: podKind, ...taskCounts, most: MAX_FINISHED_PODS }];
+  const perJobArrivals = (times: number): Pick<Source, 'pace' | 'arrivals'> => ({
     pace: 'phases',
     arrivals: { kind: 'poisson', rate: (1_000 * jobs * times) / jobMs },
   });
   const events = { name: `${name}-events`, object: eventObject, lease: eventLease, repeats: 0 };
-  const sources = [{ model: 'create', ...events, ...everyJob(tasks * eventsPerTask) } as Source];
+  const sources = [{ model: 'create', ...events, ...perJobArrivals(tasks * eventsPerTask) } as Source];
   const objects: Record<string, ObjectKind> = {};
   const finished = parts.flatMap(({ name: object, kind, running, perJob, writes, writeShare, gets, most }) => {
     const preloaded = (count: number): ObjectKind => ({ ...kind, count, preload: count });
@@ -166,17 +170,23 @@ export function withPipelines(profile: Profile, source: JobsSource, system: Pipe
     const size = typeof kind.size === 'number' ? Math.max(STAMP_BYTES, Math.round(writeShare * kind.size)) : kind.size;
     objects[object] = { ...preloaded(Math.ceil(jobs * running)), size };
     sources.push(
-      { model: 'update', name: `${object}-steps`, object, pick: 'round-robin', ...everyJob(perJob * (writes - 1)) },
-      { model: 'replace', name: `${object}-turnover`, object: oldest, ...everyJob(perJob) },
+      {
+        model: 'update',
+        name: `${object}-steps`,
+        object,
+        pick: 'round-robin',
+        ...perJobArrivals(perJob * (writes - 1)),
+      },
+      { model: 'replace', name: `${object}-turnover`, object: oldest, ...perJobArrivals(perJob) },
     );
-    if (gets > 0) sources.push({ model: 'get', name: `${object}-reads`, object, ...everyJob(perJob * gets) });
+    if (gets > 0) sources.push({ model: 'get', name: `${object}-reads`, object, ...perJobArrivals(perJob * gets) });
     return kept > 0 ? { object: oldest, count, ...(most !== undefined && { most }) } : [];
   });
   const jobObjects = [...Object.keys(objects), eventObject];
   if (definition !== undefined) {
     const object = `${name}-definition`;
-    objects[object] = { ...kindOf(definition), count: tasks, preload: tasks };
-    sources.push({ model: 'get', name: `${object}-reads`, object, ...everyJob(tasks * definition.getsPerTask) });
+    objects[object] = { ...buildObjectKind(definition), count: tasks, preload: tasks };
+    sources.push({ model: 'get', name: `${object}-reads`, object, ...perJobArrivals(tasks * definition.getsPerTask) });
   }
   // Each kube-apiserver caches the custom resources as it does the pods.
   const caches = profile.watches.filter(

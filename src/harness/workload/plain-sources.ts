@@ -2,16 +2,16 @@
  * Replaces self-scheduling sources with plain ones that have the same mean rates, and whose operations can start at any
  * time.
  */
-import { asPods } from './jobs-model.ts';
+import { toPodSource } from './jobs-model.ts';
 import type { Source } from './models.ts';
-import { MORE_WRITES_OF_POD } from './pod-model.ts';
+import { EXTRA_POD_WRITES } from './pod-model.ts';
 import type { Profile } from './profile.ts';
-import { kindsOf, rolloutOf, type RolloutSource } from './rollout-model.ts';
+import { rolloutObjectNames, getCachedRollout, type RolloutSource } from './rollout-model.ts';
 
 export function withPlainSources(profile: Profile): Profile {
   const objects = { ...profile.objects };
   const sources = profile.sources.flatMap((source): Source[] => {
-    if (source.model !== 'rollout') return [source.model === 'jobs' ? asPods(source) : source];
+    if (source.model !== 'rollout') return [source.model === 'jobs' ? toPodSource(source) : source];
     for (const name of [source.object, source.replicaSetObject]) {
       objects[name] = { ...objects[name]!, preload: objects[name]!.count };
     }
@@ -21,12 +21,12 @@ export function withPlainSources(profile: Profile): Profile {
 }
 
 function plainRollout(source: RolloutSource): Source[] {
-  const { counts } = rolloutOf(source);
+  const { counts } = getCachedRollout(source);
   const { pods, events } = counts;
   const common = (resource: keyof typeof counts, perRound: number) =>
     ({
       name: `${source.name}-${resource}`,
-      object: kindsOf(source)[resource],
+      object: rolloutObjectNames(source)[resource],
       pace: source.pace,
       arrivals: { kind: 'poisson', rate: perRound * source.arrivals.rate },
     }) as const;
@@ -37,7 +37,7 @@ function plainRollout(source: RolloutSource): Source[] {
       model: 'pod',
       ...common('pods', pods.created),
       // Subtract the pod's creation and deletion too.
-      statusWrites: Math.max(0, Math.round(pods.writes / pods.created) - MORE_WRITES_OF_POD - 2),
+      statusWrites: Math.max(0, Math.round(pods.writes / pods.created) - EXTRA_POD_WRITES - 2),
       events: Math.round(events.writes / pods.created),
       eventObject: source.eventObject,
       eventLease: source.eventLease,

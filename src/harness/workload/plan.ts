@@ -5,10 +5,10 @@
 import { type Random, seededRandom } from '../../common/base/random.ts';
 import { measuredMs } from './compose.ts';
 import { hashText } from './keyspace.ts';
-import type { Operation, Starts } from './model.ts';
-import { hasRounds, type Source, recordOf } from './models.ts';
+import type { Operation, StartSchedule } from './model.ts';
+import { hasRounds, type Source, modelDefinitionOf } from './models.ts';
 import type { Profile } from './profile.ts';
-import { type Arrivals, endsOf, type Phase } from './schema.ts';
+import { type Arrivals, phaseLevelRange, type Phase } from './schema.ts';
 import { mix } from './value.ts';
 
 /** A closed loop: each client starts its next operation when the previous one is done. */
@@ -36,14 +36,14 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
   const closed: ClosedLoop[] = [];
   profile.sources.forEach((source, index) => {
     // Every source needs its own instance, because `timeOf` keeps a cursor.
-    const levels = source.pace === 'steady' ? steadyLevels(durationMs) : levelsOf(profile.warmup, profile.phases);
+    const levels = source.pace === 'steady' ? steadyLevels(durationMs) : buildLevels(profile.warmup, profile.phases);
     const random = seededRandom(mix(seed, hashText(source.name)));
-    const starts = recordOf(source).starts?.(source);
+    const starts = modelDefinitionOf(source).starts?.(source);
     const arrivals =
       starts === undefined
         ? arrivalStream(source.arrivals, levels, random.fork(), firstGap(profile, source, levels))
-        : ownStarts(starts, profile.warmup, durationMs);
-    const draw = operationsOf(profile, source, index, random);
+        : scheduledArrivals(starts, profile.warmup, durationMs);
+    const draw = createOperationFactory(profile, source, index, random);
     if (source.arrivals.kind === 'closed') {
       const { clients } = source.arrivals;
       closed.push({ source: index, clients, limit: arrivals, idleUpTo: (client) => client / clients, next: draw });
@@ -51,7 +51,7 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
       open.push({ arrivals, draw, atMs: arrivals() });
     }
   });
-  return { durationMs, levels: levelsOf(profile.warmup, profile.phases), next: () => earliest(open), closed };
+  return { durationMs, levels: buildLevels(profile.warmup, profile.phases), next: () => takeEarliest(open), closed };
 }
 
 /**
@@ -59,7 +59,7 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
  * interval after the warm-up, or over the measured time if that is shorter.
  */
 function firstGap({ sources, warmup }: Profile, source: Source, levels: Levels): number {
-  if (!runsAtLeastOnce(source) || source.arrivals.kind !== 'constant') return EVENLY.first;
+  if (!runsAtLeastOnce(source) || source.arrivals.kind !== 'constant') return EVEN_GAPS.first;
   const peers = sources.filter(runsAtLeastOnce);
   const position = (peers.indexOf(source) + 0.5) / peers.length;
   const ratePerMs = source.arrivals.rate / 1_000;
@@ -93,9 +93,9 @@ export function expectedOperations(profile: Profile, source: Source): number {
     const rounds = (ms: number): number => (every === undefined ? 1 : Math.ceil((durationMs - ms) / every));
     return offsets.reduce((sum, ms) => sum + (ms < durationMs ? rounds(ms) : 0), 0);
   }
-  const starts = recordOf(source).starts?.(source);
+  const starts = modelDefinitionOf(source).starts?.(source);
   if (starts !== undefined) return ((arrivals.rate ?? 0) * measuredMs(profile) * starts.perArrival) / 1_000;
-  const load = pace === 'steady' ? durationMs : levelsOf(profile.warmup, profile.phases).load;
+  const load = pace === 'steady' ? durationMs : buildLevels(profile.warmup, profile.phases).load;
   return ((arrivals.rate ?? 0) * load) / 1_000;
 }
 
@@ -107,7 +107,7 @@ interface Stream {
 }
 
 /** Takes the earliest pending operation. There are few sources, so a linear scan is cheaper than a heap. */
-function earliest(streams: readonly Stream[]): Operation | undefined {
+function takeEarliest(streams: readonly Stream[]): Operation | undefined {
   let next: Stream | undefined;
   for (const stream of streams) {
     if (stream.atMs !== undefined && (next?.atMs === undefined || stream.atMs < next.atMs)) next = stream;
@@ -119,9 +119,14 @@ function earliest(streams: readonly Stream[]): Operation | undefined {
 }
 
 /** Creates the operations of a source, each with its object. */
-function operationsOf(profile: Profile, source: Source, index: number, random: Random): (atMs: number) => Operation {
+function createOperationFactory(
+  profile: Profile,
+  source: Source,
+  index: number,
+  random: Random,
+): (atMs: number) => Operation {
   const count = 'object' in source ? (profile.objects[source.object]?.count ?? 0) : 0;
-  const pickObject = recordOf(source).picks(source).start(count, random);
+  const pickObject = modelDefinitionOf(source).picks(source).start(count, random);
   let sequence = 0;
   const draw = (atMs: number): Operation => {
     const object = pickObject(sequence, atMs);
@@ -142,27 +147,30 @@ export function arrivalStream(
   arrivals: Arrivals,
   levels: Levels,
   random: Random,
-  first = EVENLY.first,
+  first = EVEN_GAPS.first,
 ): ArrivalStream | undefined {
   switch (arrivals.kind) {
     case 'constant':
-      return paced(levels, arrivals.rate, { ...EVENLY, first });
+      return pacedArrivals(levels, arrivals.rate, { ...EVEN_GAPS, first });
     case 'poisson':
-      return paced(levels, arrivals.rate, randomly(random));
+      return pacedArrivals(levels, arrivals.rate, exponentialGaps(random));
     case 'bursts':
-      return grouped(paced(levels, arrivals.rate / arrivals.burst, randomly(random)), arrivals.burst);
+      return burstArrivals(
+        pacedArrivals(levels, arrivals.rate / arrivals.burst, exponentialGaps(random)),
+        arrivals.burst,
+      );
     case 'recorded':
-      return recorded(
+      return recordedArrivals(
         arrivals.offsets.toSorted((a, b) => a - b),
         arrivals.every,
         levels.durationMs,
       );
     case 'closed':
-      return arrivals.rate === undefined ? undefined : paced(levels, arrivals.rate, EVENLY);
+      return arrivals.rate === undefined ? undefined : pacedArrivals(levels, arrivals.rate, EVEN_GAPS);
   }
 }
 
-function ownStarts(starts: Starts, fromMs: number, untilMs: number): ArrivalStream {
+function scheduledArrivals(starts: StartSchedule, fromMs: number, untilMs: number): ArrivalStream {
   let sequence = 0;
   return () => {
     const atMs = fromMs + starts.atMs(sequence++);
@@ -177,15 +185,15 @@ interface Gaps {
 }
 
 /** Even spacing that starts with half a gap, so that a source with one arrival per phase has it inside the phase. */
-const EVENLY: Gaps = { first: 0.5, next: () => 1 };
+const EVEN_GAPS: Gaps = { first: 0.5, next: () => 1 };
 
-function randomly(random: Random): Gaps {
+function exponentialGaps(random: Random): Gaps {
   const next = (): number => -Math.log(1 - random.float());
   return { first: next(), next };
 }
 
 /** Arrivals at `ratePerS` times the level of the phases. */
-function paced(levels: Levels, ratePerS: number, gaps: Gaps): ArrivalStream {
+function pacedArrivals(levels: Levels, ratePerS: number, gaps: Gaps): ArrivalStream {
   if (ratePerS === 0) return () => undefined;
   const loadPerArrival = 1_000 / ratePerS;
   let arrivals = gaps.first;
@@ -196,7 +204,7 @@ function paced(levels: Levels, ratePerS: number, gaps: Gaps): ArrivalStream {
   };
 }
 
-function grouped(groups: ArrivalStream, size: number): ArrivalStream {
+function burstArrivals(groups: ArrivalStream, size: number): ArrivalStream {
   let at: number | undefined;
   let left = 0;
   return () => {
@@ -210,7 +218,11 @@ function grouped(groups: ArrivalStream, size: number): ArrivalStream {
 }
 
 /** The recorded times, repeated every `everyMs` if it is set. */
-function recorded(offsetsMs: readonly number[], everyMs: number | undefined, durationMs: number): ArrivalStream {
+function recordedArrivals(
+  offsetsMs: readonly number[],
+  everyMs: number | undefined,
+  durationMs: number,
+): ArrivalStream {
   let next = 0;
   return () => {
     const round = Math.floor(next / offsetsMs.length);
@@ -251,17 +263,17 @@ export interface Levels {
 }
 
 /** The levels of the phases, after a warm-up at the level at which the first phase starts. */
-export function levelsOf(warmupMs: number, phases: readonly Phase[]): Levels {
+export function buildLevels(warmupMs: number, phases: readonly Phase[]): Levels {
   const first = phases[0];
-  const opening = first === undefined ? 1 : endsOf(first).from;
+  const opening = first === undefined ? 1 : phaseLevelRange(first).from;
   const spans = [{ durationMs: warmupMs, from: opening, to: opening }].concat(
-    phases.map((phase) => ({ durationMs: phase.duration, ...endsOf(phase) })),
+    phases.map((phase) => ({ durationMs: phase.duration, ...phaseLevelRange(phase) })),
   );
   return levelsFrom(spans.filter((span) => span.durationMs > 0));
 }
 
 export function peakLevel(phases: readonly Phase[]): number {
-  return Math.max(0, ...phases.flatMap((phase) => Object.values(endsOf(phase))));
+  return Math.max(0, ...phases.flatMap((phase) => Object.values(phaseLevelRange(phase))));
 }
 
 /** Creates a constant level of 1. */

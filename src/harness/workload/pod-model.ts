@@ -12,16 +12,16 @@ import {
   objectModel,
   type ObjectSource,
   type Operation,
-  type Part,
+  type SequencePart,
   sequence,
-  subjectOf,
+  createTargetObject,
 } from './model.ts';
 import { NameSchema } from './schema.ts';
 import { createObject, deleteObject, updateObject, updateUncached, writeLeased, writeObject } from './write-models.ts';
 import { CountSchema, DurationSchema } from './quantities.ts';
 
 /** Updates of a pod besides the kubelet's statuses: the binding, the terminal phase, the finalizer and the grace period. */
-export const MORE_WRITES_OF_POD = 4;
+export const EXTRA_POD_WRITES = 4;
 
 const fields = {
   /** The profile object for the Job that owns the pod. If unset, no Job is written. */
@@ -64,14 +64,14 @@ export const podModel = objectModel({
 export type PodSource = ObjectSource<'pod', typeof fields>;
 
 /** Returns the time from a pod's creation to its last startup status update. */
-export function startMs({ bindAfter, statusWrites, statusEvery }: PodSource): number {
+export function podStartupMs({ bindAfter, statusWrites, statusEvery }: PodSource): number {
   return bindAfter + statusWrites * statusEvery;
 }
 
 /** Fits a pod into a lifetime. The idle running time shrinks first, and the startup only if necessary. */
-export function withLifeMs(jobs: PodSource, lifeMs: number): PodSource {
-  if (lifeMs >= startMs(jobs)) return { ...jobs, runFor: lifeMs - startMs(jobs) };
-  const pace = lifeMs / startMs(jobs);
+export function withLifetimeMs(jobs: PodSource, lifeMs: number): PodSource {
+  if (lifeMs >= podStartupMs(jobs)) return { ...jobs, runFor: lifeMs - podStartupMs(jobs) };
+  const pace = lifeMs / podStartupMs(jobs);
   return { ...jobs, bindAfter: jobs.bindAfter * pace, statusEvery: jobs.statusEvery * pace, runFor: 0 };
 }
 
@@ -81,13 +81,13 @@ export function podParts(
   source: PodSource,
   leases: SharedLeases | undefined,
   operation: Operation,
-): { start: Part[]; end: Part[] } {
-  const pod = subjectOf(context, context.keyspace.of(source.object), operation, operation.object);
+): { start: SequencePart[]; end: SequencePart[] } {
+  const pod = createTargetObject(context, context.keyspace.of(source.object), operation, operation.object);
   const job =
     source.ownerObject === undefined
       ? undefined
-      : subjectOf(context, context.keyspace.of(source.ownerObject), operation, operation.object);
-  const parts: Part[] = [];
+      : createTargetObject(context, context.keyspace.of(source.ownerObject), operation, operation.object);
+  const parts: SequencePart[] = [];
   let jobWrites = 0;
   const writeJob = (afterMs: number): void => {
     const step = jobWrites++;
@@ -102,7 +102,7 @@ export function podParts(
   const writeEvent = (afterMs: number): void => {
     if (leases === undefined || source.eventObject === undefined || events >= source.events) return;
     const space = context.keyspace.of(source.eventObject);
-    const event = subjectOf(context, space, operation, operation.object * source.events + events++);
+    const event = createTargetObject(context, space, operation, operation.object * source.events + events++);
     parts.push({ afterMs, start: () => writeLeased(event, 0, leases, operation.atMs + afterMs) });
   };
 

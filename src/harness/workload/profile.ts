@@ -1,12 +1,12 @@
 /** The profile schema, and one-line validation errors. */
 import { z } from 'zod';
-import { MistakeError, UsageError } from '../../common/base/errors.ts';
+import { ValidationError, UsageError } from '../../common/base/errors.ts';
 import { isEmptyValue, mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DURATION_MS, NUMBER, parseInUnit, RATE_PER_S, SHARE, SIZE_BYTES } from '../../common/base/units.ts';
 import { SourceSchema } from './models.ts';
-import { fillParameters, isRecord, type Mistake, ParametersSchema, REFERENCE } from './parameters.ts';
+import { substituteParameters, isRecord, type ProfileError, ParametersSchema, REFERENCE } from './parameters.ts';
 import { NameSchema, ObjectSchema, PhaseSchema } from './schema.ts';
-import { DurationSchema, numeric, PositiveSchema, reader, SizeSchema } from './quantities.ts';
+import { DurationSchema, numeric, PositiveSchema, parseTransform, SizeSchema } from './quantities.ts';
 
 const PROFILE_SCHEMA_VERSION = 1;
 
@@ -75,7 +75,7 @@ const WrittenThresholdSchema = ThresholdSchema.extend({ value: z.union([z.number
     const { value: written, metric } = threshold;
     if (typeof written === 'number') return { ...threshold, value: written };
     const mistake = (): string => `"${written}" is not a valid value for ${metric}: use a value such as ${example}`;
-    const read = reader((text) => parseInUnit(text, dimension, unit), mistake, ['value']);
+    const read = parseTransform((text) => parseInUnit(text, dimension, unit), mistake, ['value']);
     return { ...threshold, value: read(written, context) };
   },
 );
@@ -196,16 +196,16 @@ export function parseProfile(data: unknown, where: string, set?: Readonly<Record
   }
   const version = data['schemaVersion'];
   if (typeof version === 'number' && version > PROFILE_SCHEMA_VERSION) {
-    throw new MistakeError(
+    throw new ValidationError(
       ['schemaVersion'],
       `${where}: schemaVersion ${version} is newer than ${PROFILE_SCHEMA_VERSION}, the latest that this version of etcdmark supports`,
     );
   }
-  const [first] = profileMistakes(data);
-  if (first !== undefined) throw new MistakeError(first.path, `${where}: ${first.text}`);
-  const filled = fillParameters(data, set ?? {});
+  const [first] = validateProfile(data);
+  if (first !== undefined) throw new ValidationError(first.path, `${where}: ${first.text}`);
+  const filled = substituteParameters(data, set ?? {});
   // The defaults are valid, so any error now comes from a --set value.
-  const [wrong] = set === undefined ? [] : schemaMistakes(filled.data);
+  const [wrong] = set === undefined ? [] : validateSchema(filled.data);
   if (wrong !== undefined) {
     const place = wrong.path.join('.');
     const name = filled.names.get(place);
@@ -214,10 +214,10 @@ export function parseProfile(data: unknown, where: string, set?: Readonly<Record
   }
   const { whenSet, ...profile } = ProfileSchema.parse(filled.data);
   if (set === undefined) return profile;
-  return { ...profile, ...(whenSet && changedBy(whenSet, profile)), set };
+  return { ...profile, ...(whenSet && applyWhenSet(whenSet, profile)), set };
 }
 
-function changedBy(whenSet: z.infer<typeof WhenSetSchema>, profile: Profile): Profile {
+function applyWhenSet(whenSet: z.infer<typeof WhenSetSchema>, profile: Profile): Profile {
   const { description = profile.description, leavesOut = profile.leavesOut, phases = profile.phases } = whenSet;
   const merged = <Part extends { name: string }>(own: readonly Part[], changed: readonly Part[]): Part[] => [
     ...changed,
@@ -235,7 +235,7 @@ function changedBy(whenSet: z.infer<typeof WhenSetSchema>, profile: Profile): Pr
 }
 
 /** Maps a path in the profile with `whenSet` applied back to its location in `data`. */
-export function pathWhenSet(data: unknown, path: readonly PropertyKey[]): readonly PropertyKey[] {
+export function resolveWhenSetPath(data: unknown, path: readonly PropertyKey[]): readonly PropertyKey[] {
   const [key = '', part = '', ...rest] = path;
   const changed = valueAt(['whenSet', key], data);
   if (changed === undefined) return path;
@@ -247,13 +247,13 @@ export function pathWhenSet(data: unknown, path: readonly PropertyKey[]): readon
 }
 
 /** Lists all parameter errors, and all schema errors with the parameters at their defaults. */
-export function profileMistakes(written: unknown): readonly Mistake[] {
-  const { data, mistakes } = fillParameters(written, {});
+export function validateProfile(written: unknown): readonly ProfileError[] {
+  const { data, mistakes } = substituteParameters(written, {});
   const places = mistakes.map(({ path }) => path.join('.'));
-  return [...mistakes, ...schemaMistakes(data).filter(({ path }) => !places.includes(path.join('.')))];
+  return [...mistakes, ...validateSchema(data).filter(({ path }) => !places.includes(path.join('.')))];
 }
 
-function schemaMistakes(data: unknown): readonly Mistake[] {
+function validateSchema(data: unknown): readonly ProfileError[] {
   const issues = (ProfileSchema.safeParse(data, { error: issueText }).error?.issues ?? []).map(mostRelevant);
   const unknown = issues.filter((issue) => issue.code === 'unrecognized_keys');
   // A misspelled key causes two errors: one unknown key and one missing key. The unknown key explains both.
@@ -295,11 +295,11 @@ function describeValue(value: unknown): string {
 function mostRelevant(issue: Issue): Issue {
   if (issue.code !== 'invalid_union' || issue.errors.length === 0) return issue;
   const inner = issue.errors.flat().map((each) => mostRelevant({ ...each, path: [...issue.path, ...each.path] }));
-  return inner.toSorted((a, b) => relevanceOf(b) - relevanceOf(a))[0] ?? issue;
+  return inner.toSorted((a, b) => scoreIssue(b) - scoreIssue(a))[0] ?? issue;
 }
 
 /** Ranks issues by depth. Type errors rank lower, because they often just mean that another branch was intended. */
-function relevanceOf(issue: Issue): number {
+function scoreIssue(issue: Issue): number {
   return issue.path.length * 2 + (issue.code === 'invalid_type' ? 0 : 1);
 }
 

@@ -19,9 +19,11 @@ export const RateSchema = withUnit('rate', RATE_PER_S, '/s, /min, /h', '200/s');
 /** A size, parsed to bytes. */
 export const SizeSchema = withUnit('size', SIZE_BYTES, 'B, kB, MB, GB, KiB, MiB, GiB', '4KiB');
 
-const IN_PERCENT = 'must be a percentage, such as "5%"';
+const PERCENT_ERROR = 'must be a percentage, such as "5%"';
 /** `5%`, parsed to 0.05. */
-export const PercentSchema = z.string({ error: IN_PERCENT }).transform(reader(parserOf(SHARE), () => IN_PERCENT));
+export const PercentSchema = z
+  .string({ error: PERCENT_ERROR })
+  .transform(parseTransform(quantityParser(SHARE), () => PERCENT_ERROR));
 
 export const ShareSchema = numeric(z.number().min(0).max(1), {
   factorOf: (unit) => (unit === '' ? 1 : SHARE.factorOf(unit)),
@@ -34,7 +36,9 @@ export const CountSchema = numeric(z.int().nonnegative(), COUNT);
  * `default`.
  */
 export function numeric(schema: z.ZodType<number, number>, dimension = NUMBER): z.ZodType<number, number | string> {
-  const written = z.string().transform(reader(parserOf(dimension), (text) => `"${text}" is not a number`));
+  const written = z
+    .string()
+    .transform(parseTransform(quantityParser(dimension), (text) => `"${text}" is not a number`));
   return z.union([schema, written.pipe(schema)]);
 }
 
@@ -51,11 +55,11 @@ function withUnit(name: string, dimension: Dimension, usual: string, example: st
       pattern: '^[\\d.].*\\D$',
       examples: [example],
     })
-    .transform(reader(parserOf(dimension), mistake));
+    .transform(parseTransform(quantityParser(dimension), mistake));
 }
 
 /** Creates a zod transform that reports an issue if `parse` cannot read the string. */
-export function reader(parse: Parse, mistake: (text: string) => string, path: string[] = []) {
+export function parseTransform(parse: Parse, mistake: (text: string) => string, path: string[] = []) {
   return (text: string, context: z.RefinementCtx): number => {
     try {
       const value = parse(text);
@@ -70,6 +74,6 @@ export function reader(parse: Parse, mistake: (text: string) => string, path: st
 
 type Parse = (text: string) => number | undefined;
 
-function parserOf(dimension: Dimension): Parse {
+function quantityParser(dimension: Dimension): Parse {
   return (text) => parseQuantity(text, dimension);
 }

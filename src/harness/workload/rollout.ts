@@ -6,10 +6,10 @@
  * Source: pkg/controller/deployment and pkg/controller/replicaset in Kubernetes 1.34, with the default RollingUpdate of
  * 25%. `npm run bench -- control-plane` compares the outcome with a real control plane.
  */
-import { type Client, eventRecorder, limitedClient, SimulatedTime, type Task, workQueue } from './control-loop.ts';
+import { type Client, eventRecorder, rateLimitedClient, SimulatedTime, type Task, workQueue } from './control-loop.ts';
 import { KUBELET_WRITES } from './kubernetes.ts';
 
-export interface RolloutTerms {
+export interface RolloutParams {
   readonly deployments: number;
   readonly replicas: number;
   readonly change: 'new' | 'image';
@@ -23,7 +23,7 @@ export const ROLLOUT_RESOURCES = ['deployments', 'replicasets', 'pods', 'events'
 export type RolloutResource = (typeof ROLLOUT_RESOURCES)[number];
 
 /** The writes of one object. */
-export interface Life {
+export interface ObjectLifecycle {
   readonly resource: RolloutResource;
   /** The object number. Objects that exist before the rollout have the lowest numbers. */
   readonly object: number;
@@ -38,7 +38,7 @@ type Counts = Record<'existing' | 'created' | 'writes' | 'kubeletWrites', number
 
 export interface Rollout {
   /** The objects, ordered by their first write. */
-  readonly lives: readonly Life[];
+  readonly lives: readonly ObjectLifecycle[];
   readonly counts: Readonly<Record<RolloutResource, Readonly<Counts>>>;
   /** When the last Deployment is complete. */
   readonly readyMs: number;
@@ -57,44 +57,44 @@ const WORKERS = 5;
 const SCHEDULER_QPS = 50;
 const SCHEDULER_BURST = 100;
 /** The pods that one sync of a ReplicaSet creates or deletes. Source: BurstReplicas. */
-const MOST_PODS_PER_SYNC = 500;
+const MAX_PODS_PER_SYNC = 500;
 /** maxSurge, rounded up, and maxUnavailable, rounded down. */
 const ROLLING_SHARE = 0.25;
 /** Request latency outside etcd. Source: assumed. */
 const APISERVER_MS = 5;
 
-interface Stored {
-  readonly life: Life;
+interface VersionedObject {
+  readonly life: ObjectLifecycle;
   /** An update fails if this has changed since its sync began. */
   version: number;
 }
 
-interface Deployment extends Stored {
+interface Deployment extends VersionedObject {
   status: string;
   old: ReplicaSet | undefined;
   fresh: ReplicaSet | undefined;
 }
 
-interface ReplicaSet extends Stored {
+interface ReplicaSet extends VersionedObject {
   readonly owner: Deployment;
   /** spec.replicas. */
   wanted: number;
   /** The ReplicaSet's status. `wanted` represents observedGeneration. */
   status: { readonly wanted: number | undefined; readonly replicas: number; readonly ready: number };
-  readonly pods: Life[];
+  readonly pods: ObjectLifecycle[];
   readyPods: number;
 }
 
 /** Simulates a rollout. `etcdMs` is etcd's write latency. */
-export function simulateRollout(terms: RolloutTerms, etcdMs: number): Rollout {
+export function simulateRollout(terms: RolloutParams, etcdMs: number): Rollout {
   return new Simulation(terms, APISERVER_MS + etcdMs).run();
 }
 
 class Simulation {
-  private readonly terms: RolloutTerms;
+  private readonly terms: RolloutParams;
   private readonly requestMs: number;
   private readonly time = new SimulatedTime();
-  private readonly lives: Life[] = [];
+  private readonly lives: ObjectLifecycle[] = [];
   private readonly counts = Object.fromEntries(
     ROLLOUT_RESOURCES.map((resource) => [resource, { existing: 0, created: 0, writes: 0, kubeletWrites: 0 }]),
   ) as Record<RolloutResource, Counts>;
@@ -106,15 +106,15 @@ class Simulation {
   private readonly queueDeployment = workQueue<Deployment>(this.time, WORKERS, (one) => this.syncDeployment(one));
   private readonly queueReplicaSet = workQueue<ReplicaSet>(this.time, WORKERS, (one) => this.syncReplicaSet(one));
 
-  constructor(terms: RolloutTerms, requestMs: number) {
+  constructor(terms: RolloutParams, requestMs: number) {
     this.terms = terms;
     this.requestMs = requestMs;
     const { controllerQps } = terms;
     // Keep the burst finite, so that a simulation without a rate limit does not divide Infinity by Infinity.
-    const burstOf = (usual: number): number => Math.max(usual, Math.min(controllerQps, Number.MAX_SAFE_INTEGER));
-    const controller = (): Client => limitedClient(this.time, controllerQps, burstOf(CONTROLLER_BURST), requestMs);
+    const burstFor = (usual: number): number => Math.max(usual, Math.min(controllerQps, Number.MAX_SAFE_INTEGER));
+    const controller = (): Client => rateLimitedClient(this.time, controllerQps, burstFor(CONTROLLER_BURST), requestMs);
     const scheduler = (): Client =>
-      limitedClient(this.time, Math.max(SCHEDULER_QPS, controllerQps), burstOf(SCHEDULER_BURST), requestMs);
+      rateLimitedClient(this.time, Math.max(SCHEDULER_QPS, controllerQps), burstFor(SCHEDULER_BURST), requestMs);
     this.clients = {
       deployments: controller(),
       replicaSets: controller(),
@@ -126,13 +126,13 @@ class Simulation {
   }
 
   run(): Rollout {
-    this.time.start(this.apply(Array.from({ length: this.terms.deployments }, () => this.deploymentBefore())));
+    this.time.start(this.apply(Array.from({ length: this.terms.deployments }, () => this.initialDeployment())));
     this.time.run();
     const { lives, counts, readyMs, endMs } = this;
     return { lives, counts, readyMs, endMs };
   }
 
-  private deploymentBefore(): Deployment {
+  private initialDeployment(): Deployment {
     const { change, replicas } = this.terms;
     const life = this.life('deployments', change === 'new');
     const owner: Deployment = { life, version: 0, status: '', old: undefined, fresh: undefined };
@@ -165,8 +165,8 @@ class Simulation {
     const { replicas } = this.terms;
     const { version } = deployment;
     const old = deployment.old && { ...deployment.old };
-    const mostPods = replicas + Math.ceil(replicas * ROLLING_SHARE);
-    const nextWanted = Math.min(replicas, mostPods - (old?.wanted ?? 0));
+    const maxPods = replicas + Math.ceil(replicas * ROLLING_SHARE);
+    const nextWanted = Math.min(replicas, maxPods - (old?.wanted ?? 0));
     const fresh = deployment.fresh ? { ...deployment.fresh } : yield* this.createReplicaSet(deployment, nextWanted);
     if (fresh.wanted < nextWanted) {
       if (!(yield* this.scale(deployment.fresh!, fresh.version, nextWanted))) return;
@@ -204,8 +204,8 @@ class Simulation {
     const { replicas } = this.terms;
     // The controller waits until the status shows the last scaling.
     if (old.status.ready > old.wanted) return 0;
-    const leastReady = replicas - Math.floor(replicas * ROLLING_SHARE);
-    return Math.min(old.wanted, old.status.ready + fresh.status.ready - leastReady);
+    const minReady = replicas - Math.floor(replicas * ROLLING_SHARE);
+    return Math.min(old.wanted, old.status.ready + fresh.status.ready - minReady);
   }
 
   /** Returns false after a conflict. */
@@ -222,12 +222,12 @@ class Simulation {
   private *syncReplicaSet(set: ReplicaSet): Task {
     const { version, wanted, status: before } = set;
     const status = { wanted, replicas: set.pods.length, ready: set.readyPods };
-    const changes = Math.min(MOST_PODS_PER_SYNC, Math.abs(wanted - status.replicas));
+    const changes = Math.min(MAX_PODS_PER_SYNC, Math.abs(wanted - status.replicas));
     if (wanted < status.replicas) {
-      yield this.atOnce(changes, () => this.deletePod(set));
+      yield this.sendInParallel(changes, () => this.deletePod(set));
     } else {
       for (let left = changes, batch = 1; left > 0; left -= batch, batch *= 2) {
-        yield this.atOnce(Math.min(left, batch), () => this.createPod(set));
+        yield this.sendInParallel(Math.min(left, batch), () => this.createPod(set));
       }
     }
     if (before.wanted === wanted && before.replicas === status.replicas && before.ready === status.ready) return;
@@ -244,7 +244,7 @@ class Simulation {
   }
 
   /** Sends ReplicaSet controller requests in parallel, and returns the time of the last response. */
-  private atOnce(requests: number, effect: () => void): number {
+  private sendInParallel(requests: number, effect: () => void): number {
     let lastMs = this.time.nowMs;
     for (let i = 0; i < requests; i++) this.time.at((lastMs = this.clients.replicaSets()), effect);
     return lastMs;
@@ -259,7 +259,7 @@ class Simulation {
     this.time.start(this.startPod(pod, set));
   }
 
-  private *startPod(pod: Life, set: ReplicaSet): Task {
+  private *startPod(pod: ObjectLifecycle, set: ReplicaSet): Task {
     const { time, terms } = this;
     yield this.clients.bindings();
     this.write(pod);
@@ -289,7 +289,7 @@ class Simulation {
   }
 
   /** Spreads the kubelet's writes evenly over `withinMs`. No controller waits for them. */
-  private writeAsKubelet(pod: Life, statuses: number, events: number, withinMs: number): void {
+  private writeAsKubelet(pod: ObjectLifecycle, statuses: number, events: number, withinMs: number): void {
     const spread = (count: number, write: () => void): void => {
       for (let i = 1; i <= count; i++) this.time.at(this.time.nowMs + (withinMs * i) / (count + 1), write);
     };
@@ -312,7 +312,7 @@ class Simulation {
     this.queueDeployment(set.owner);
   }
 
-  private life(resource: RolloutResource, isCreated: boolean): Life {
+  private life(resource: RolloutResource, isCreated: boolean): ObjectLifecycle {
     const counts = this.counts[resource];
     const object = counts.existing + counts.created;
     counts[isCreated ? 'created' : 'existing']++;
@@ -323,7 +323,7 @@ class Simulation {
     this.write(this.life('events', true));
   }
 
-  private write(life: Life): void {
+  private write(life: ObjectLifecycle): void {
     if (life.writesAtMs.length === 0) this.lives.push(life);
     life.writesAtMs.push((this.endMs = this.time.nowMs));
     this.counts[life.resource].writes++;

@@ -36,7 +36,7 @@ export const PhaseSchema = z.discriminatedUnion('kind', [
 ]);
 export type Phase = z.infer<typeof PhaseSchema>;
 
-export function endsOf(phase: Phase): { from: number; to: number } {
+export function phaseLevelRange(phase: Phase): { from: number; to: number } {
   switch (phase.kind) {
     case 'hold':
     case 'burst':
@@ -69,10 +69,10 @@ export type Arrivals = z.infer<typeof ArrivalsSchema>;
 export const PerSchema = z.enum(['node', 'pod']).optional();
 
 /** A request contains more than the value, so a value must be smaller than etcd's request size limit. */
-const MOST_VALUE_BYTES = DEFAULT_MAX_REQUEST_BYTES - 1024;
+const MAX_VALUE_BYTES = DEFAULT_MAX_REQUEST_BYTES - 1024;
 /** A value size. The minimum is the size of the stamp that every value starts with. */
-export const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= MOST_VALUE_BYTES, {
-  error: `the value size must be between ${STAMP_BYTES} B and ${MOST_VALUE_BYTES} B`,
+export const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= MAX_VALUE_BYTES, {
+  error: `the value size must be between ${STAMP_BYTES} B and ${MAX_VALUE_BYTES} B`,
 });
 
 const MeasuredSizeSchema = z

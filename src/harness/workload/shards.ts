@@ -1,20 +1,20 @@
 /** Divides a plan among generators, so that any number of them sends the same workload. */
 import { NO_OBJECT, type Operation } from './model.ts';
-import { recordOf, type Source } from './models.ts';
+import { modelDefinitionOf, type Source } from './models.ts';
 import type { ArrivalStream, OperationPlan } from './plan.ts';
 import type { Profile } from './profile.ts';
-import { endsOf } from './schema.ts';
+import { phaseLevelRange } from './schema.ts';
 
 /**
  * Returns the part of the plan for one of `shards` generators. All writes to an object go through one generator, so
  * that it knows the object's revision.
  */
-export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number, shards: number): OperationPlan {
+export function selectShard(plan: OperationPlan, profile: Profile, shard: number, shards: number): OperationPlan {
   if (shards === 1) return plan;
   const writers = writingShards(profile, shards);
   const owned = profile.sources.map((source) => ownedObjects(profile, source));
   const senders = profile.sources.map((source, i) =>
-    owned[i] === undefined ? Math.min(shards, steadyClients(profile, source)) : writers,
+    owned[i] === undefined ? Math.min(shards, minActiveClients(profile, source)) : writers,
   );
   const isMine = ({ source, sequence, object }: Operation): boolean =>
     (owned[source] === undefined ? sequence : object) % senders[source]! === shard;
@@ -50,16 +50,17 @@ export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number
  */
 export function writingShards(profile: Profile, shards: number): number {
   const writing = profile.sources.filter((source) => ownedObjects(profile, source) !== undefined);
-  return Math.min(shards, ...writing.map((source) => steadyClients(profile, source)));
+  return Math.min(shards, ...writing.map((source) => minActiveClients(profile, source)));
 }
 
 /**
  * Returns how many closed-loop clients are active in the quietest phase. A ramp counts at its peak, because it only
  * passes through lower levels.
  */
-function steadyClients({ phases }: Profile, { arrivals }: Source): number {
+function minActiveClients({ phases }: Profile, { arrivals }: Source): number {
   if (arrivals.kind !== 'closed') return Infinity;
-  const levels = arrivals.rate === undefined ? phases.map((phase) => Math.max(...Object.values(endsOf(phase)))) : [];
+  const levels =
+    arrivals.rate === undefined ? phases.map((phase) => Math.max(...Object.values(phaseLevelRange(phase)))) : [];
   return Math.max(1, Math.floor(arrivals.clients * Math.min(1, ...levels.filter((level) => level > 0))));
 }
 
@@ -69,7 +70,7 @@ function steadyClients({ phases }: Profile, { arrivals }: Source): number {
  */
 function ownedObjects({ objects }: Profile, source: Source): number | undefined {
   if (source.model === 'compact') return 1;
-  const picker = recordOf(source).picks(source);
+  const picker = modelDefinitionOf(source).picks(source);
   if (!('object' in source) || picker === NO_OBJECT || source.model === 'get') return undefined;
   return picker.isAmongCount ? objects[source.object]!.count : Infinity;
 }

@@ -4,7 +4,7 @@ import type { Profile, WatchGroup } from './profile.ts';
 
 const HEARTBEATS = 'update leases/kube-node-lease';
 /** Traffic that a cluster has only once, identified by model and resource. */
-const ONCE = new Set([
+const SINGLETON_ROLES = new Set([
   HEARTBEATS,
   'update minions',
   'update leases/kube-system',
@@ -21,11 +21,11 @@ export function withSteadyLoad(profile: Profile, steady: Profile): Profile {
     whole.sources.reduce((sum, source) => sum + (roleOf(whole, source) === role ? rateOf(source) : 0), 0);
   const own = profile.sources.filter((source) => {
     const role = roleOf(profile, source);
-    if (!ONCE.has(role) || rateIn(steady, role) === 0) return true;
+    if (!SINGLETON_ROLES.has(role) || rateIn(steady, role) === 0) return true;
     // A profile's background heartbeats are only a placeholder for an unknown node count.
     return !(role === HEARTBEATS && source.pace === 'steady') && rateIn(profile, role) >= rateIn(steady, role);
   });
-  const ownRoles = own.map((source) => roleOf(profile, source)).filter((role) => ONCE.has(role));
+  const ownRoles = own.map((source) => roleOf(profile, source)).filter((role) => SINGLETON_ROLES.has(role));
   const usedBy = (users: readonly (Source | WatchGroup)[]): unknown[] =>
     users.map((user) => ('object' in user ? user.object : undefined));
   const replaced = usedBy(profile.sources.filter((source) => source.model === 'update' && !own.includes(source)));
@@ -33,7 +33,7 @@ export function withSteadyLoad(profile: Profile, steady: Profile): Profile {
   const objects = Object.entries(profile.objects).filter(
     ([name]) => !replaced.includes(name) || stillUsed.includes(name),
   );
-  const objectName = (name: string): string => freeName(name, Object.keys(profile.objects));
+  const objectName = (name: string): string => uniqueName(name, Object.keys(profile.objects));
   const caches = profile.watches.flatMap(({ object, cached, scope }) =>
     cached && scope === 'all' ? profile.objects[object]!.resource : [],
   );
@@ -44,7 +44,7 @@ export function withSteadyLoad(profile: Profile, steady: Profile): Profile {
       ...('object' in source && { object: objectName(source.object) }),
       // A forced cache check would dominate the short run of another profile.
       ...(source.model === 'list' && { atLeastOnce: false }),
-      name: freeName(source.name, namesOf(own)),
+      name: uniqueName(source.name, namesOf(own)),
       pace: 'steady',
     }));
   const watches = steady.watches
@@ -52,7 +52,7 @@ export function withSteadyLoad(profile: Profile, steady: Profile): Profile {
     .map((watch) => ({
       ...watch,
       object: objectName(watch.object),
-      name: freeName(watch.name, namesOf(profile.watches)),
+      name: uniqueName(watch.name, namesOf(profile.watches)),
     }));
   return {
     ...profile,
@@ -80,6 +80,6 @@ function namesOf(parts: readonly { readonly name: string }[]): string[] {
   return parts.map(({ name }) => name);
 }
 
-function freeName(name: string, taken: readonly string[]): string {
-  return taken.includes(name) ? freeName(`cluster-${name}`, taken) : name;
+function uniqueName(name: string, taken: readonly string[]): string {
+  return taken.includes(name) ? uniqueName(`cluster-${name}`, taken) : name;
 }

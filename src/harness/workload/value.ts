@@ -18,14 +18,14 @@ import { STAMP_BYTES, type ObjectKind } from './schema.ts';
 
 const MAGIC = 0x0073386b;
 /** Minimum size of the filler text. For small values, it fits in the L1 cache. */
-const LEAST_TEXT_BYTES = 16 * 1024;
+const MIN_TEXT_BYTES = 16 * 1024;
 /** The number of positions in the text at which bodies start. */
 const BODY_STARTS = 64;
 /** Number of cached body views when value sizes vary. */
-const MOST_VIEWS = 1_024;
+const MAX_VIEWS = 1_024;
 /** The 0.99 quantile of the standard normal distribution. */
 const Z99 = 2.326;
-const MOST_WRITES = 0xffff;
+const MAX_WRITES = 0xffff;
 
 export interface Stamp {
   readonly intendedMs: number;
@@ -52,14 +52,14 @@ type MeasuredSize = Extract<ObjectKind['size'], { min: number }>;
 
 type ValueKind = Pick<ObjectKind, 'size' | 'entropy' | 'growth'>;
 
-export function valuesOf(kind: ValueKind, seed: number): Values {
+export function createValues(kind: ValueKind, seed: number): Values {
   const largest = largestSize(kind);
-  const text = repeatingText(Math.max(LEAST_TEXT_BYTES, 2 * largest), kind.entropy, seededRandom(seed));
+  const text = repeatingText(Math.max(MIN_TEXT_BYTES, 2 * largest), kind.entropy, seededRandom(seed));
   const isFixed = typeof kind.size === 'number' && kind.growth === 0;
   const sizeOf = (object: number, writes: number): number =>
     isFixed ? largest : Math.min(largest, Math.round(baseSize(kind, object, seed) + kind.growth * writes));
   // Cache the views, because creating one costs more than copying a small body.
-  const views = isFixed ? BODY_STARTS : MOST_VIEWS;
+  const views = isFixed ? BODY_STARTS : MAX_VIEWS;
   const bodies = new Array<Uint8Array | undefined>(views).fill(undefined);
   const bodyOf = (object: number, size: number): Uint8Array => {
     const known = bodies[object % views];
@@ -69,7 +69,7 @@ export function valuesOf(kind: ValueKind, seed: number): Values {
   };
   const renew = (value: StampedValue, stamp: Stamp): void => {
     const { object, writes } = stamp;
-    value.set(stamp, bodyOf(object, sizeOf(object, Math.min(MOST_WRITES, writes))));
+    value.set(stamp, bodyOf(object, sizeOf(object, Math.min(MAX_WRITES, writes))));
   };
   return {
     sizeOf,
@@ -116,7 +116,7 @@ export class StampedValue implements ByteSource {
     writeUint32(stamp.sequence, into, offset + 16);
     into[offset + 20] = stamp.source;
     into[offset + 21] = stamp.step;
-    const writes = Math.min(MOST_WRITES, stamp.writes);
+    const writes = Math.min(MAX_WRITES, stamp.writes);
     into[offset + 22] = writes;
     into[offset + 23] = writes >>> 8;
     into.set(this.body, offset + STAMP_BYTES);

@@ -1,9 +1,9 @@
 /** Converts a profile into the writes that a member's disk sees, with their times and sizes. */
 import { UsageError } from '../../common/base/errors.ts';
 import { measuredMs } from './compose.ts';
-import { asPods } from './jobs-model.ts';
-import { rehearsal, valueBytes } from './rehearsal.ts';
-import { keyspaceOf } from './keyspace.ts';
+import { toPodSource } from './jobs-model.ts';
+import { createSimulator, valueBytes } from './simulate.ts';
+import { buildKeyspace } from './keyspace.ts';
 import type { Call, Operation } from './model.ts';
 import { hasRounds } from './models.ts';
 import { planOperations } from './plan.ts';
@@ -19,7 +19,7 @@ const WRITES: readonly Call['method'][] = ['put', 'txn', 'compact', 'leaseGrant'
 /** Estimated WAL entry overhead besides the value: three copies of the key (compare, put, read on conflict) and headers. */
 const ENTRY_BYTES = 250;
 /** Bounds memory use. The heaviest `etcdctl check perf` workload has 900,000 chains per minute. */
-export const MOST_CHAINS = 1_000_000;
+export const MAX_CHAINS = 1_000_000;
 
 /**
  * Returns one cycle of the profile's writes at its own rates, in time order. Writes that fall after the end of the
@@ -27,8 +27,8 @@ export const MOST_CHAINS = 1_000_000;
  * profile has no writes, or no rate for them.
  */
 export function writeChains(given: Profile, cycleMs: number, seed: number): WriteChain[] {
-  const profile = fitToCycle(withoutLeadIn(given), cycleMs);
-  const stepsOf = rehearsal(profile, keyspaceOf(profile, '/probe', seed));
+  const profile = fitToCycle(withoutStartup(given), cycleMs);
+  const simulateSteps = createSimulator(profile, buildKeyspace(profile, '/probe', seed));
   const chains: { atMs: number; bytes: number[] }[] = [];
   const refuse = (problem: string): never => {
     throw new UsageError(`${problem}: use another --profile, or --rate`);
@@ -36,13 +36,13 @@ export function writeChains(given: Profile, cycleMs: number, seed: number): Writ
   const add = (operation: Operation): void => {
     let afterMs = 0;
     let bytes: number[] = [];
-    for (const step of stepsOf(operation)) {
+    for (const step of simulateSteps(operation)) {
       if (step.kind === 'wait' && step.afterMs > afterMs) [afterMs, bytes] = [step.afterMs, []];
       if (step.kind !== 'send' || !WRITES.includes(step.call.method)) continue;
       if (bytes.length === 0) chains.push({ atMs: (operation.atMs + afterMs) % cycleMs, bytes });
       bytes.push(ENTRY_BYTES + valueBytes(step.call));
     }
-    if (chains.length > MOST_CHAINS) refuse(`profile ${profile.name} has more writes than a probe can schedule`);
+    if (chains.length > MAX_CHAINS) refuse(`profile ${profile.name} has more writes than a probe can schedule`);
   };
   const plan = planOperations(profile, seed);
   for (let operation = plan.next(); operation !== undefined; operation = plan.next()) add(operation);
@@ -59,9 +59,9 @@ export function writeChains(given: Profile, cycleMs: number, seed: number): Writ
  * Removes startup effects, because a cycle repeats: jobs finish in a later cycle, and a rollout does not wait for a
  * warm-up.
  */
-function withoutLeadIn(profile: Profile): Profile {
+function withoutStartup(profile: Profile): Profile {
   if (!profile.sources.some(hasRounds)) return profile;
-  const sources = profile.sources.map((source) => (source.model === 'jobs' ? asPods(source) : source));
+  const sources = profile.sources.map((source) => (source.model === 'jobs' ? toPodSource(source) : source));
   return { ...profile, warmup: 0, sources };
 }
 

@@ -12,7 +12,7 @@ import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import {
   type Call,
   DONE,
-  EACH_OBJECT_IN_TURN,
+  ROUND_ROBIN_OBJECT,
   type LeaseSlot,
   nextValue,
   objectModel,
@@ -23,7 +23,7 @@ import {
   type Script,
   sequence,
   type Step,
-  type Subject,
+  type TargetObject,
   scripted,
   send,
   onObject,
@@ -44,7 +44,7 @@ export const updateModel = objectModel({
   name: 'update',
   summary: 'Updates an object with one Txn against its last known revision, and retries after a conflict.',
   fields: { pick: z.enum(['round-robin', 'uniform']).default('round-robin') },
-  picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : EACH_OBJECT_IN_TURN),
+  picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : ROUND_ROBIN_OBJECT),
   start: (source, context) => onObject(source, context, (subject) => writeObject(subject, 0)),
 });
 
@@ -68,7 +68,7 @@ export const replaceModel = objectModel({
   name: 'replace',
   summary: 'Deletes an object and creates it again, so that the number of objects stays the same.',
   fields: {},
-  picks: () => EACH_OBJECT_IN_TURN,
+  picks: () => ROUND_ROBIN_OBJECT,
   start: (source, context) =>
     onObject(source, context, (subject) =>
       sequence([
@@ -114,33 +114,33 @@ function newOrRepeated(repeats: number): ObjectPicker {
  * Retries after conflicts. Source: kubectl apply retries five times (maxPatchRetry). kube-apiserver retries its own updates
  * without a limit, which a load generator must not do.
  */
-const MOST_RETRIES = 5;
+const MAX_RETRIES = 5;
 
-function knownRevision({ context, space, object }: Subject): number {
+function knownRevision({ context, space, object }: TargetObject): number {
   return context.ledger.revisionOf(space.number, object);
 }
 
 /** Creates the object with one Txn. A conflict means that it already exists, and ends the script. */
-export function createObject(subject: Subject, step: number, lease?: LeaseSlot): Script {
+export function createObject(subject: TargetObject, step: number, lease?: LeaseSlot): Script {
   return new ConditionalWrite('create', subject, step, lease);
 }
 
 /** Updates the object from its last known revision, and after a conflict from the revision in the response. */
-export function updateObject(subject: Subject, step: number, lease?: LeaseSlot): Script {
+export function updateObject(subject: TargetObject, step: number, lease?: LeaseSlot): Script {
   return new ConditionalWrite('update', subject, step, lease);
 }
 
 /** Reads the object and deletes it, and after a conflict tries again from the revision in the response. */
-export function deleteObject(subject: Subject): Script {
+export function deleteObject(subject: TargetObject): Script {
   return afterGet(subject, new ConditionalWrite('delete', subject, 0));
 }
 
 /** Updates an object that kube-apiserver does not cache, such as an event, so that it has to read it first. */
-export function updateUncached(subject: Subject, step: number, lease?: LeaseSlot): Script {
+export function updateUncached(subject: TargetObject, step: number, lease?: LeaseSlot): Script {
   return afterGet(subject, updateObject(subject, step, lease));
 }
 
-export function afterGet(subject: Subject, script: Script): Script {
+export function afterGet(subject: TargetObject, script: Script): Script {
   return sequence([
     { afterMs: 0, start: () => once(getCall(subject.space.classes.get, subject.key)) },
     { afterMs: 0, start: () => script },
@@ -148,12 +148,12 @@ export function afterGet(subject: Subject, script: Script): Script {
 }
 
 /** Creates the object, or updates it if it is known to exist. */
-export function writeObject(subject: Subject, step: number): Script {
+export function writeObject(subject: TargetObject, step: number): Script {
   return knownRevision(subject) === 0 ? createObject(subject, step) : updateObject(subject, step);
 }
 
 /** Writes an uncached object under a shared lease. The first writer requests the lease, and the others wait for the grant. */
-export function writeLeased(subject: Subject, step: number, leases: SharedLeases, atMs: number): Script {
+export function writeLeased(subject: TargetObject, step: number, leases: SharedLeases, atMs: number): Script {
   const { slot, isNew } = leases.acquire(atMs);
   const write = knownRevision(subject) === 0 ? createObject(subject, step, slot) : updateUncached(subject, step, slot);
   let state: 'start' | 'granting' | 'writing' = 'start';
@@ -181,12 +181,12 @@ export function writeLeased(subject: Subject, step: number, leases: SharedLeases
  */
 class ConditionalWrite implements Script {
   private readonly verb: 'create' | 'update' | 'delete';
-  private readonly subject: Subject;
+  private readonly subject: TargetObject;
   private readonly step: number;
   private readonly lease: LeaseSlot | undefined;
   private retries = 0;
 
-  constructor(verb: ConditionalWrite['verb'], subject: Subject, step: number, lease?: LeaseSlot) {
+  constructor(verb: ConditionalWrite['verb'], subject: TargetObject, step: number, lease?: LeaseSlot) {
     this.verb = verb;
     this.subject = subject;
     this.step = step;
@@ -194,7 +194,7 @@ class ConditionalWrite implements Script {
   }
 
   next(reply: Reply | undefined, intendedMs: number): Step {
-    if (reply !== undefined && (reply.succeeded || reply.modRevision === 0 || this.retries++ >= MOST_RETRIES)) {
+    if (reply !== undefined && (reply.succeeded || reply.modRevision === 0 || this.retries++ >= MAX_RETRIES)) {
       return DONE;
     }
     const { verb, subject, step, lease } = this;
@@ -206,9 +206,9 @@ class ConditionalWrite implements Script {
 }
 
 /** kubectl apply: a Get, then a create, an update or, for an unchanged object, nothing. */
-function applyObject(subject: Subject, unchanged: boolean): Script {
+function applyObject(subject: TargetObject, unchanged: boolean): Script {
   return scripted(function* (now) {
-    for (let retries = 0, revision = 0; retries <= MOST_RETRIES; retries++) {
+    for (let retries = 0, revision = 0; retries <= MAX_RETRIES; retries++) {
       // The response to a failed update has the current revision; the response to a failed create does not.
       if (revision === 0) {
         const found = yield send(getCall(subject.space.classes.get, subject.key));
@@ -224,7 +224,7 @@ function applyObject(subject: Subject, unchanged: boolean): Script {
 }
 
 /** Txn: if ModRevision(key) = 0 then Put. */
-function createCall({ key, space, object }: Subject, value: ByteSource, lease?: bigint): Call {
+function createCall({ key, space, object }: TargetObject, value: ByteSource, lease?: bigint): Call {
   return {
     class: space.classes.create,
     method: 'txn',
@@ -237,7 +237,7 @@ function createCall({ key, space, object }: Subject, value: ByteSource, lease?: 
 }
 
 /** Txn: if ModRevision(key) = revision then Put else Range(key). Revision 0 creates the object. */
-function updateCall({ key, space, object }: Subject, revision: number, value: ByteSource, lease?: bigint): Call {
+function updateCall({ key, space, object }: TargetObject, revision: number, value: ByteSource, lease?: bigint): Call {
   return {
     class: space.classes.update,
     method: 'txn',
@@ -251,7 +251,7 @@ function updateCall({ key, space, object }: Subject, revision: number, value: By
 }
 
 /** Txn: if ModRevision(key) = revision then DeleteRange else Range(key). */
-function deleteCall({ key, space, object }: Subject, revision: number): Call {
+function deleteCall({ key, space, object }: TargetObject, revision: number): Call {
   return {
     class: space.classes.delete,
     method: 'txn',

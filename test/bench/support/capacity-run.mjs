@@ -7,7 +7,7 @@ import { normalQuantile } from '../../../dist/common/base/normal-quantile.js';
 import { CompareResult, CompareTarget } from '../../../dist/common/api/index.js';
 import { connectControl } from '../../../dist/harness/cluster/control/index.js';
 import { httpGet, startTarget } from '../../../dist/harness/cluster/index.js';
-import { parseMetrics, sumOf } from '../../../dist/harness/cluster/metrics/text.js';
+import { parseMetrics, sumMetric } from '../../../dist/harness/cluster/metrics/text.js';
 import { connectLoadClient } from '../../../dist/harness/runner/client/index.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 
@@ -47,7 +47,7 @@ export async function measureScenario(scenario, { binary, dataRoot, members = 1 
     });
   const metrics = async () => {
     const parsed = parseMetrics((await httpGet(`${target.members[0].metricsUrl}/metrics`, 10_000)).body);
-    const value = (name) => sumOf(parsed, name) ?? 0;
+    const value = (name) => sumMetric(parsed, name) ?? 0;
     return {
       syncs: value('etcd_disk_wal_fsync_duration_seconds_count'),
       syncS: value('etcd_disk_wal_fsync_duration_seconds_sum'),

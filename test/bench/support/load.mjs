@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import process from 'node:process';
 import { Generator } from '../../../dist/harness/runner/worker/generator.js';
-import { latencyOfCounts } from '../../../dist/harness/runner/collect.js';
+import { latencyFromCounts } from '../../../dist/harness/runner/collect.js';
 import { composeProfile, parseProfile } from '../../../dist/harness/workload/index.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 
@@ -61,7 +61,7 @@ export function warmGenerator(endpoint) {
       const { classes, cpuUs, requests, scheduleLag } = await load.report();
       const errors = classes.reduce((sum, each) => sum + each.errors, 0);
       if (errors > 0) throw new Error(`${errors} errors`);
-      return { cpuUsPerOp: cpuUs / requests, lag: latencyOfCounts(scheduleLag) };
+      return { cpuUsPerOp: cpuUs / requests, lag: latencyFromCounts(scheduleLag) };
     },
     stop: () => load.quit(),
   };
@@ -92,10 +92,10 @@ export async function drive(profile, endpoint, { client = 'lean', during, seed =
     const classes = report.classes.filter(({ phase }) => profile.warmup === 0 || phase > 0);
     return {
       told,
-      response: latencyOfCounts(classes.map((each) => each.response)),
-      service: latencyOfCounts(classes.map((each) => each.service)),
-      lag: latencyOfCounts(report.scheduleLag.slice(profile.warmup === 0 ? 0 : 1)),
-      loopDelay: latencyOfCounts([report.loopDelay]),
+      response: latencyFromCounts(classes.map((each) => each.response)),
+      service: latencyFromCounts(classes.map((each) => each.service)),
+      lag: latencyFromCounts(report.scheduleLag.slice(profile.warmup === 0 ? 0 : 1)),
+      loopDelay: latencyFromCounts([report.loopDelay]),
       errors: report.classes.reduce((sum, each) => sum + each.errors, 0),
       completed: classes.reduce((sum, each) => sum + each.completed, 0),
       requests: report.requests,

@@ -7,7 +7,7 @@ import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { connectControl } from '../../../dist/harness/cluster/control/index.js';
-import { readingOf } from '../../../dist/harness/cluster/metrics/readings.js';
+import { parseReading } from '../../../dist/harness/cluster/metrics/readings.js';
 import { freePorts } from '../../../dist/harness/cluster/ports.js';
 import { loadTranspiled } from '../../conformance/program-files.mjs';
 import { ETCD, scratch } from './etcdmark.mjs';
@@ -84,7 +84,7 @@ function clusterOn({ plane, client, control }, { pods, secrets }) {
     send,
     revision,
     compact: (to) => control.compact({ revision: to, physical: true }, { timeoutMs: 900_000 }),
-    read: async () => readingOf('etcd', Date.now(), await (await globalThis.fetch(`${client}/metrics`)).text()),
+    read: async () => parseReading('etcd', Date.now(), await (await globalThis.fetch(`${client}/metrics`)).text()),
     /** Until hardly more than the Leases of the nodes are written. */
     async rest(nodes) {
       for (let last = -Infinity, now = await revision(); now - last > nodes + 50; now = await revision()) {

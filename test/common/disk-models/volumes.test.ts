@@ -6,7 +6,7 @@ import {
   DISK_MODELS,
   findDiskModel,
   pricePerMonth,
-  productOf,
+  parseVolumeName,
   PROVIDERS,
   sizedVolume,
   smallestVolume,
@@ -101,7 +101,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
         name = /: use (\S+)$/.exec((error as Error).message)![1]!;
       }
       expect(() => findDiskModel(name)).not.toThrow();
-      expect(smallestVolume(type, productOf(name).given)).toMatchObject(productOf(name).given);
+      expect(smallestVolume(type, parseVolumeName(name).given)).toMatchObject(parseVolumeName(name).given);
     }
   });
 });

@@ -10,13 +10,13 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { AlarmAction, AlarmType } from '../../../src/common/api/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
-import { withBackup } from '../../../src/harness/backup/for-load.ts';
+import { withBackup } from '../../../src/harness/backup/for-workload.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { httpGet, type StartedSpec } from '../../../src/harness/cluster/index.ts';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { startRestored, type Upkeep } from '../../../src/harness/runner/index.ts';
+import { startRestored, type MaintenanceTimes } from '../../../src/harness/runner/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { startRealEtcd } from '../../support/real-etcd.ts';
@@ -79,7 +79,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'members that begin with a backup', () =>
     const spec: StartedSpec = { kind, binary: peerPath('etcd'), members: 2, linkRttMs: 1, dataRoot };
     await withBackup(PACKED, { signal, dataRoot }, async (backup) => {
       const target = await startRestored(spec, backup, {
-        upkeep: {} as Upkeep,
+        upkeep: {} as MaintenanceTimes,
         profiles: [],
         clock: realClock(),
         signal,

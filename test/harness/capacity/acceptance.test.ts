@@ -12,7 +12,7 @@ import { plan as planOf, probe as probeOf, render } from '../../../src/harness/i
 import { assertOwnMount } from '../../../src/harness/probe/own-mount.ts';
 import { plannedChains } from '../../../src/harness/probe/recipes/planned-load.ts';
 import { answered } from '../../../src/harness/report/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import type { Probe, Resources } from '../../../src/harness/results/run/index.ts';
 import { sum } from '../../../src/harness/results/stats/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -38,7 +38,7 @@ function probed(
   longestMs = 1,
   cpuWaitShare = 0,
 ): Probe {
-  const syncs = latencyOf([...Array<number>(6000).fill(1), longestMs]);
+  const syncs = latencyFromDurations([...Array<number>(6000).fill(1), longestMs]);
   const { path, volume, schemaVersion } = buildProbe();
   const document = {
     ...{

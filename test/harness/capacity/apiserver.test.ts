@@ -5,8 +5,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { observedInMetrics } from '../../../src/harness/capacity/apiserver.ts';
-import { resourceOfPath } from '../../../src/harness/cluster/resources.ts';
+import { observeMetrics } from '../../../src/harness/capacity/apiserver.ts';
+import { resourceFromPath } from '../../../src/harness/cluster/resources.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
@@ -65,16 +65,16 @@ it('does not plan a large cluster by the small file of a new one', async () => {
 
 it('warns if the apiserver is one of several', () => {
   const metrics = parseMetrics(caseOf('apiserver-1.25.txt').replace('39600', '12000'));
-  expect(observedInMetrics(metrics, 1000 * HOUR_LATER_S).rateWarnings!.join()).toMatch(/only 33.3%/);
+  expect(observeMetrics(metrics, 1000 * HOUR_LATER_S).rateWarnings!.join()).toMatch(/only 33.3%/);
 });
 
 it('gives a custom resource one name in labels and in keys', () => {
   const text = `process_start_time_seconds 1\netcd_requests_total{operation="update",type="*unstructured.Unstructured"} 10
 apiserver_resource_objects{group="longhorn.io",resource="nodes"} 3`;
-  expect(observedInMetrics(parseMetrics(text), 2000).kinds).toMatchObject([
+  expect(observeMetrics(parseMetrics(text), 2000).kinds).toMatchObject([
     { name: 'nodes.longhorn.io', updatesPerS: 10 },
   ]);
-  expect(resourceOfPath('longhorn.io/nodes')).toBe('nodes.longhorn.io');
+  expect(resourceFromPath('longhorn.io/nodes')).toBe('nodes.longhorn.io');
 });
 
 it('refuses more series than the limit', async () => {

@@ -1,6 +1,6 @@
 /** Growth and rates from the history of an etcd. */
 import { expect, it } from 'vitest';
-import { observedCluster, trendOf, withTrend } from '../../../src/harness/capacity/index.ts';
+import { observedCluster, computeTrend, withTrend } from '../../../src/harness/capacity/index.ts';
 import type { History } from '../../../src/harness/cluster/metrics/history.ts';
 import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 
@@ -26,7 +26,7 @@ function historyOf(days: number): History {
 }
 
 it('measures growth and the peak, whatever a single incident or restart does', () => {
-  const trend = trendOf(historyOf(30));
+  const trend = computeTrend(historyOf(30));
   expect(trend.growthPerMonth).toBeCloseTo(0.1, 3);
   const cluster = observedCluster(withTrend(undefined, trend), { members: 3, compactEveryS: 300 });
   const { order, databaseBytes } = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
@@ -35,15 +35,15 @@ it('measures growth and the peak, whatever a single incident or restart does', (
 });
 
 it('takes no growth from two days, and no plan from none', () => {
-  expect(trendOf(historyOf(2))).toMatchObject({
+  expect(computeTrend(historyOf(2))).toMatchObject({
     growthPerMonth: undefined,
     warnings: [expect.stringMatching(/7 days/)],
   });
-  expect(() => trendOf(historyOf(0))).toThrow(/needs at least two samples/);
+  expect(() => computeTrend(historyOf(0))).toThrow(/needs at least two samples/);
 });
 
 it('corrects the rates of an apiserver that sees a part of the writes', () => {
   const kinds = [{ name: 'pods', count: 10, updatesPerS: 30, createsPerS: 0 }];
-  const observed = withTrend({ kinds, source: '', sizeSpread: 1, rateSpread: 1 }, trendOf(historyOf(1)));
+  const observed = withTrend({ kinds, source: '', sizeSpread: 1, rateSpread: 1 }, computeTrend(historyOf(1)));
   expect(observed.kinds[0]!.updatesPerS).toBeCloseTo(100);
 });

@@ -4,10 +4,10 @@ import { apiError } from '../../../src/common/api/errors.ts';
 import { encodeKeyValue } from '../../../src/common/api/key-value.ts';
 import { encodeRevision, writeRevisionKey } from '../../../src/common/api/revision-key.ts';
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
-import { observedInMetrics } from '../../../src/harness/capacity/apiserver.ts';
+import { observeMetrics } from '../../../src/harness/capacity/apiserver.ts';
 import { measureCompactionS } from '../../../src/harness/capacity/compaction-interval.ts';
 import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
-import { sampledRateSpread, withSmallKindsAddedUp } from '../../../src/harness/capacity/observed.ts';
+import { sampledRateSpread, mergeSmallKinds } from '../../../src/harness/capacity/observed.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
 import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
@@ -29,7 +29,7 @@ etcd_requests_total{group="",operation="get",resource="nodes"} 99
 
 describe('the metrics of kube-apiserver', () => {
   it('have counts, sizes and rates', () => {
-    const { kinds, source } = observedInMetrics(parseMetrics(METRICS), 2_000_000);
+    const { kinds, source } = observeMetrics(parseMetrics(METRICS), 2_000_000);
     expect(source).toContain('covering 17 min of uptime');
     expect(kinds).toEqual([
       { name: 'pods', count: 200, valueBytes: 10_000, updatesPerS: 5, createsPerS: 1 },
@@ -39,7 +39,7 @@ describe('the metrics of kube-apiserver', () => {
   });
 
   it('give a plan with ranges below a factor of two, because they are measured', () => {
-    const observed = observedInMetrics(parseMetrics(METRICS), 5_000_000);
+    const observed = observeMetrics(parseMetrics(METRICS), 5_000_000);
     const cluster = observedCluster(observed, { members: 3, compactEveryS: 300 });
     expect(cluster).toMatchObject({ nodes: 10, pods: 200 });
     const needs = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
@@ -50,7 +50,7 @@ describe('the metrics of kube-apiserver', () => {
 
   it('give a plan with a warning if they count neither nodes nor pods', () => {
     const counts = 'apiserver_storage_objects{resource="ephemeralreports.reports.kyverno.io"} 640000';
-    const cluster = observedCluster(observedInMetrics(parseMetrics(counts), undefined), {
+    const cluster = observedCluster(observeMetrics(parseMetrics(counts), undefined), {
       members: 3,
       compactEveryS: 300,
     });
@@ -74,10 +74,7 @@ describe('the metrics of kube-apiserver', () => {
       updatesPerS: 0.001,
       createsPerS: 0,
     }));
-    const kinds = withSmallKindsAddedUp([
-      ...idle,
-      { name: 'busy.example.com', count: 1, updatesPerS: 7, createsPerS: 0 },
-    ]);
+    const kinds = mergeSmallKinds([...idle, { name: 'busy.example.com', count: 1, updatesPerS: 7, createsPerS: 0 }]);
     expect(kinds).toHaveLength(101);
     expect(kinds.slice(-2)).toMatchObject([
       { name: 'busy.example.com' },
@@ -86,7 +83,7 @@ describe('the metrics of kube-apiserver', () => {
   });
 
   it('are refused if they are those of another program', () => {
-    expect(() => observedInMetrics(parseMetrics('up 1'), 0)).toThrow(/not from kube-apiserver/);
+    expect(() => observeMetrics(parseMetrics('up 1'), 0)).toThrow(/not from kube-apiserver/);
   });
 });
 

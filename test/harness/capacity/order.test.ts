@@ -1,7 +1,7 @@
 /** What a plan orders, which disk it takes, and at what price. */
 import { expect, it } from 'vitest';
 import { DISK_MODELS, findDiskModel, serializeModel } from '../../../src/common/disk-models/index.ts';
-import { speedOf } from '../../../src/harness/judge/plan/index.ts';
+import { diskSpeed } from '../../../src/harness/judge/plan/index.ts';
 import type { KnownDisk } from '../../../src/harness/results/documents.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
@@ -75,7 +75,7 @@ it('gives each disk the verdict of `disks`, and none rests on an assumed latency
 
 it('lists only disks with links, and knows the baseline of pd-ssd', () => {
   for (const { sources } of DISK_MODELS) expect(sources.join('\n')).toMatch(/^(.*: https?:\S+\n?)+$/);
-  expect(speedOf(findDiskModel('pd-ssd'))).toEqual({ iops: 9000, mibPerS: 288 });
+  expect(diskSpeed(findDiskModel('pd-ssd'))).toEqual({ iops: 9000, mibPerS: 288 });
 });
 
 it('takes own prices in place of all list prices', async () => {

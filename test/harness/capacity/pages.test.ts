@@ -1,9 +1,9 @@
 /** The overhead of bbolt's pages, against files that etcd 3.6.16 wrote. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { usualCluster } from '../../../src/harness/capacity/cluster.ts';
-import { overheadOf } from '../../../src/harness/capacity/needs.ts';
-import { pageUse, type WrittenKind } from '../../../src/harness/capacity/pages.ts';
+import { typicalCluster } from '../../../src/harness/capacity/cluster.ts';
+import { computeOverhead } from '../../../src/harness/capacity/needs.ts';
+import { simulatePageUse, type WrittenKind } from '../../../src/harness/capacity/pages.ts';
 
 /** As test/bench/support/capacity-run.mjs writes it: the key has 24 bytes besides the name of the kind. */
 function kind(name: string, count: number, valueBytes: number, updatesPerS = 0, createsPerS = 0) {
@@ -12,9 +12,9 @@ function kind(name: string, count: number, valueBytes: number, updatesPerS = 0, 
 }
 
 const overhead = (kinds: readonly WrittenKind[], compactEveryS = 1, isPacked = true): number =>
-  pageUse(kinds, { compactEveryS, isPacked, random: seededRandom(1) }).used;
+  simulatePageUse(kinds, { compactEveryS, isPacked, random: seededRandom(1) }).used;
 
-describe('pageUse', () => {
+describe('simulatePageUse', () => {
   it.each([
     ['objects of 300 bytes', 200_000, 300, 91_869_184],
     ['objects of 1,000 bytes', 100_000, 1_000, 138_125_312],
@@ -35,7 +35,7 @@ describe('pageUse', () => {
 
   it('has no pages for objects that were deleted long ago', () => {
     const kinds = [kind('pods', 3000, 9600, 5), kind('secrets', 3000, 2900)];
-    const { used, file } = pageUse(kinds, { compactEveryS: 300, random: seededRandom(1) });
+    const { used, file } = simulatePageUse(kinds, { compactEveryS: 300, random: seededRandom(1) });
     expect(file / used).toBeLessThan(1.5);
   });
 
@@ -45,9 +45,9 @@ describe('pageUse', () => {
 });
 
 it('gives the overhead that plans take for a usual cluster without simulating it', () => {
-  const usual = { ...usualCluster({ nodes: 7, pods: 90, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
-  const stored = overheadOf(usual);
-  const simulated = overheadOf({ ...usual, mix: [...usual.mix!] });
+  const usual = { ...typicalCluster({ nodes: 7, pods: 90, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
+  const stored = computeOverhead(usual);
+  const simulated = computeOverhead({ ...usual, mix: [...usual.mix!] });
   expect(stored.pages).toEqual(simulated.pages);
   expect(stored.file.value).toBeCloseTo(simulated.file.value, 9);
 });

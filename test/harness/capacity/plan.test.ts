@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
-import { usualCluster, type Cluster, type ObjectKind } from '../../../src/harness/capacity/cluster.ts';
+import { typicalCluster, type Cluster, type ObjectKind } from '../../../src/harness/capacity/cluster.ts';
 import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate.ts';
-import { indexBytes, needsOf } from '../../../src/harness/capacity/needs.ts';
+import { indexBytes, estimateUsage } from '../../../src/harness/capacity/needs.ts';
 import { syncsPerS } from '../../../src/harness/judge/disk/writes.ts';
 import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 
 const BARE = { nodes: 1, pods: 1, members: 3, compactEveryS: 300 };
 
 function cluster(nodes: number, pods: number): Cluster {
-  return { ...usualCluster({ nodes, pods, eventTtlS: 3600 }), members: 3, compactEveryS: 300, version: '3.6' };
+  return { ...typicalCluster({ nodes, pods, eventTtlS: 3600 }), members: 3, compactEveryS: 300, version: '3.6' };
 }
 
 function plan(nodes: number, pods: number, target?: { nodes: number; pods: number }) {
@@ -110,7 +110,7 @@ describe('needsOf', () => {
     };
     const syncMs = measured('time of a WAL sync', 2.4, 'metrics');
     // An etcd 3.6.16 wrote as many bytes per second when 100 pods were created, and 100 deleted.
-    expect(needsOf({ ...BARE, kinds: [pods], syncMs }).walBytesPerS.value / 89_705).toBeCloseTo(1, 1);
+    expect(estimateUsage({ ...BARE, kinds: [pods], syncMs }).walBytesPerS.value / 89_705).toBeCloseTo(1, 1);
   });
 });
 
@@ -138,7 +138,7 @@ describe('published figures', () => {
       kind('pods', pods, podBytes, 42.1),
       kind('events', nodes, 993, 24.5),
     ];
-    return needsOf({ ...BARE, kinds }).databaseBytes;
+    return estimateUsage({ ...BARE, kinds }).databaseBytes;
   };
   const MEASURED = [0.6, 1, 1.6] as const;
   const FEWER = [0.05, 0.2, 0.6] as const;
@@ -171,7 +171,7 @@ describe('published figures', () => {
 
   it('reaches 10 GiB with 5.7 million revisions of about 1 KB (etcd-io/etcd#12951)', () => {
     const objects = { count: () => 5.7e6, valueBytes: () => 1000, updatesPerS: () => 0, createsPerS: () => 0 };
-    const { databaseBytes } = needsOf({
+    const { databaseBytes } = estimateUsage({
       ...BARE,
       kinds: [{ name: 'keys', growsWith: 'nothing', ...objects }],
     });
@@ -203,7 +203,7 @@ describe('the range of the planned WAL syncs', () => {
       updatesPerS: () => writes,
       createsPerS: () => 0,
     };
-    const { walSyncsPerS } = needsOf({
+    const { walSyncsPerS } = estimateUsage({
       ...BARE,
       kinds: [kind],
       compactEveryS: 5,

@@ -1,9 +1,9 @@
 /** The choice within one provider, and the machine that passes on the speed of the volume. */
 import { expect, it } from 'vitest';
-import { machinesFor, PROVIDERS } from '../../../src/common/disk-models/index.ts';
-import { cpusFor, machineOf } from '../../../src/harness/judge/plan/machine.ts';
+import { findInstanceTypes, PROVIDERS } from '../../../src/common/disk-models/index.ts';
+import { cpusFor, chooseInstance } from '../../../src/harness/judge/plan/instance.ts';
 import { render } from '../../../src/harness/index.ts';
-import { bestOf } from '../../../src/harness/judge/plan/index.ts';
+import { chooseBestDisks } from '../../../src/harness/judge/plan/index.ts';
 import { readPrices } from '../../../src/harness/tasks/price-file.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
@@ -20,7 +20,7 @@ it.each([
   ['azure', { mibPerS: 106 }, ['Standard_D4s_v6']],
   ['azure', { iops: 1e6 }, []],
 ] as const)('names machines of %s for %j', (provider, need, types) => {
-  expect(machinesFor(provider, { ...SMALL, ...need }).map(({ name }) => name)).toEqual(types);
+  expect(findInstanceTypes(provider, { ...SMALL, ...need }).map(({ name }) => name)).toEqual(types);
 });
 
 it.each([
@@ -30,7 +30,7 @@ it.each([
   ['gcp', 'pd-balanced', 25_000, 'n2-standard-32'],
 ] as const)('takes the limits of %s with %s', (provider, disk, iops, type) => {
   const deployment = { diskName: disk, writtenBytesPerYear: 0, members: 3, prices: PROVIDERS[provider].prices };
-  expect(machineOf(provider, { ...SMALL, iops }, deployment).types).toEqual([type]);
+  expect(chooseInstance(provider, { ...SMALL, iops }, deployment).types).toEqual([type]);
 });
 
 it('finds the price of a volume whose name has units', () => {
@@ -48,7 +48,7 @@ it('chooses on Google Cloud by price, whichever disk is typed first', async () =
     'pd-balanced',
     'Google Cloud us-central1',
   ]);
-  expect(bestOf(one.disks.toReversed())).toEqual(bestOf(one.disks));
+  expect(chooseBestDisks(one.disks.toReversed())).toEqual(chooseBestDisks(one.disks));
   // The latencies are only assumed.
   expect(one).toMatchObject({ verdict: 'inconclusive', reason: 'probe-first' });
 });

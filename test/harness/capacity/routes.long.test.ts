@@ -1,10 +1,10 @@
 /** The same cluster gets the same plan by any route, and a larger one never needs less. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { usualObjects } from '../../../src/harness/capacity/cluster.ts';
+import { typicalObjects } from '../../../src/harness/capacity/cluster.ts';
 import { readValue } from '../../../src/harness/capacity/estimate.ts';
-import { capacityFacts, objectsOf } from '../../../src/harness/capacity/index.ts';
-import { advised } from '../../../src/harness/assemble/run.ts';
+import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
+import { withAdvice } from '../../../src/harness/assemble/run.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
 import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
@@ -28,7 +28,7 @@ function expectAlike(plan: Plan, direct: Plan): void {
 
 /** What the apiserver of a usual cluster shows after 1,000 s. */
 function metricsOf(size: { nodes: number; pods: number }): string {
-  const lines = usualObjects({ ...size, eventTtlS: 3600 }).flatMap(
+  const lines = typicalObjects({ ...size, eventTtlS: 3600 }).flatMap(
     ({ name, count, valueBytes, updatesPerS, createsPerS }) => [
       `apiserver_resource_objects{resource="${name}"} ${Math.round(count(readValue))}`,
       `apiserver_resource_size_estimate_bytes{resource="${name}"} ${Math.round(count(readValue) * valueBytes(readValue))}`,
@@ -74,7 +74,7 @@ it('by --profile, and by its run', async () => {
     fc.asyncProperty(sizes, async (size) => {
       const direct = await planned('--profile=steady-state', ...flagsOf(size));
       const own = runOf('mine', 'etcdmark run mine.yaml');
-      const run = advised(own, capacityFacts(own, objectsOf(loadProfile('steady-state', size), {})));
+      const run = withAdvice(own, capacityFacts(own, deriveObjects(loadProfile('steady-state', size), {})));
       const earlier = runOf('steady-state', `etcdmark run steady-state ${flagsOf(size).join(' ')}`);
       for (const one of [run, earlier]) {
         const plan = await planned('--run', save('run.json', serializeRun(one)));

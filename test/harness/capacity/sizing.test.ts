@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { withSizing } from '../../../src/harness/assemble/probe.ts';
-import { advised } from '../../../src/harness/assemble/run.ts';
-import { capacityFacts, objectsOf } from '../../../src/harness/capacity/index.ts';
+import { withAdvice } from '../../../src/harness/assemble/run.ts';
+import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { render } from '../../../src/harness/index.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';
@@ -106,7 +106,7 @@ describe('a run', () => {
       server: { ...remote.server, dbSizeBytes: 27e6, dbSizeStartBytes: 20e6 },
       ...changes,
     };
-    return advised(run, capacityFacts(run, objectsOf(loadProfile(profile), {})));
+    return withAdvice(run, capacityFacts(run, deriveObjects(loadProfile(profile), {})));
   }
   const compaction = { t: 3, kind: 'compaction', member: 'm1', text: 'compacted to revision 9' } as const;
 

@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
-import { exitCodeOf } from '../../../src/harness/cli/command.ts';
+import { verdictExitCode } from '../../../src/harness/cli/command.ts';
 import { assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Run, Verdict } from '../../../src/harness/results/run/index.ts';
@@ -29,7 +29,7 @@ it.each([
   const runs = (['pass', load] as const).map((verdict) =>
     runResult(buildRun({ durationS: 2, changes: { disk: probe, ...LOADS[verdict] } })),
   );
-  expect(exitCodeOf(assessmentDecision(runs).verdict, false)).toBe(exitCode);
+  expect(verdictExitCode(assessmentDecision(runs).verdict, false)).toBe(exitCode);
 });
 
 it.each([

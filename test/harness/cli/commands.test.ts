@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { DISK_MODELS } from '../../../src/common/disk-models/index.ts';
 import { parseRun, serializeProbe, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { writeRunDirectory } from '../../../src/harness/store/run-directory.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
@@ -115,7 +115,7 @@ describe('report', () => {
   it('prints the Run as JSON', async () => {
     const { stdout } = await runCli(['report', stored, '--json']);
     expect(parseRun(stdout, 'stdout')).toEqual({
-      ...upgraded(buildRun()),
+      ...upgradeResult(buildRun()),
       reason: 'ok',
       text: expect.stringContaining('passed') as string,
     });

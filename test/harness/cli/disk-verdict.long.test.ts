@@ -11,7 +11,7 @@ import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
-import { measureLoad } from '../../../src/harness/tasks/load-options.ts';
+import { measureWorkload } from '../../../src/harness/tasks/load-options.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
@@ -35,7 +35,7 @@ function useDisk(disk: FormulaDisk, cpuWaitMs?: () => number): void {
 }
 
 function useMember(member: SimulatedMember, failingLoad?: string): void {
-  vi.mocked(measureLoad).mockImplementation(({ profile: { name }, disk }) => {
+  vi.mocked(measureWorkload).mockImplementation(({ profile: { name }, disk }) => {
     if (name === failingLoad) return Promise.reject(new OperationError('a member did not start'));
     const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members: [member], disk });
     const startedAt = new Date(Date.parse(run.startedAt) + 60_000 * LOADS.indexOf(name)).toISOString();

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { composeProfile, dryRun, parseProfile, silentSourcesText } from '../../../src/harness/workload/index.ts';
+import { composeProfile, dryRun, parseProfile, idleSourcesWarning } from '../../../src/harness/workload/index.ts';
 import { MODELS } from '../../../src/harness/workload/models.ts';
 import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
 import { COMMANDS } from '../../support/commands.ts';
@@ -75,6 +75,6 @@ it('shows a profile that is valid, and a source of each model that can be added 
     const written = { ...mine, objects: { ...mine!.objects, ...more!.objects }, sources: [...mine!.sources, source] };
     const profile = composeProfile(parseProfile(written, 'mine.yaml'), () => undefined);
     expect(dryRun({ profile, seed: 1, rateScale: 1 }).sources[1]!.requests, source.model).toBeGreaterThan(0);
-    expect(silentSourcesText({ profile, seed: 1 })).toBeUndefined();
+    expect(idleSourcesWarning({ profile, seed: 1 })).toBeUndefined();
   }
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
-import { type Run, wrongAnswers } from '../../../src/harness/results/run/index.ts';
+import { type Run, listViolations } from '../../../src/harness/results/run/index.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const MAIN = join(ROOT, 'dist/main.js');
@@ -24,7 +24,7 @@ async function result<Result>([program, ...before]: string[], args: string, env 
   return JSON.parse(stdout) as Result;
 }
 
-const summary = ({ generator, audit, total }: Run) => [generator.workers, wrongAnswers(audit!), total.completed > 0];
+const summary = ({ generator, audit, total }: Run) => [generator.workers, listViolations(audit!), total.completed > 0];
 
 it('assesses with one generator on 16 CPUs', async () => {
   const { runs } = await result<{ runs: Run[] }>(MANY_CPUS, `${SHORT_ASSESSMENT} --members 1 --output many`);

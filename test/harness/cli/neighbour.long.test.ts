@@ -5,7 +5,7 @@ import { afterAll, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { besideNeighbour } from '../../../src/harness/tasks/neighbour.ts';
+import { startNeighbour } from '../../../src/harness/tasks/neighbour.ts';
 import { runCli } from '../../support/cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-neighbour-'));
@@ -22,7 +22,7 @@ it('an image pull holds up the syncs of a member on a model', async () => {
 it('a real neighbour writes beside the members, and leaves nothing behind', async () => {
   const dataRoot = mkdtempSync(join(directory, 'data-'));
   const started = await startTarget({ kind: 'bundled', members: 1, dataRoot }, { clock: realClock() });
-  const target = await besideNeighbour(started, { neighbour: 'log-writer' });
+  const target = await startNeighbour(started, { neighbour: 'log-writer' });
   try {
     await vi.waitFor(() => {
       const log = readdirSync(dataRoot, { recursive: true, encoding: 'utf8' }).find((name) =>

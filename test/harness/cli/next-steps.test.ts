@@ -7,8 +7,8 @@ import { withOptions } from '../../../src/common/base/shell.ts';
 import { nextStep, STEPS } from '../../../src/harness/wording/run/next-steps.ts';
 import { renderText } from '../../../src/harness/report/index.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { commandText, type TaskContext } from '../../../src/harness/tasks/context.ts';
-import { loadOf, type RunArguments } from '../../../src/harness/tasks/run.ts';
+import { formatCommandLine, type TaskContext } from '../../../src/harness/tasks/context.ts';
+import { resolveWorkload, type RunArguments } from '../../../src/harness/tasks/run.ts';
 import { runCli } from '../../support/cli.ts';
 import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
 import { COMMANDS } from '../../support/commands.ts';
@@ -34,11 +34,11 @@ describe('a step that repeats the load', () => {
 
   it.each(typed)('is accepted after %s', (line) => {
     const kind = line.includes('--endpoints') ? 'endpoints' : 'bundled';
-    const run = { ...buildRun({ durationS: 2, kind }), command: commandText(line.split(' ')) };
+    const run = { ...buildRun({ durationS: 2, kind }), command: formatCommandLine(line.split(' ')) };
     for (const name of Object.keys(STEPS) as (keyof typeof STEPS)[]) {
       if (name === 'realEtcd' && kind === 'endpoints') continue;
       const args = parsed(nextStep(name, run).replace(/^.*?: /, '')) as RunArguments;
-      if (line.startsWith('run')) loadOf(args, { env: {} } as TaskContext);
+      if (line.startsWith('run')) resolveWorkload(args, { env: {} } as TaskContext);
     }
   });
 

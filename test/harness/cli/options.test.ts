@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { nearest } from '../../../src/common/base/errors.ts';
+import { closestMatch } from '../../../src/common/base/errors.ts';
 import { parseOptions } from '../../support/command-lines.ts';
-import { commandText } from '../../../src/harness/tasks/context.ts';
+import { formatCommandLine } from '../../../src/harness/tasks/context.ts';
 import { listOption, option, required, seconds, text, toggle } from '../../../src/harness/tasks/options.ts';
 import { runCli } from '../../support/cli.ts';
 
@@ -81,7 +81,7 @@ describe('parseOptions', () => {
     [['storm', '--user'], '--user needs a value: --user=NAME'],
     [['storm', '--user', '--dry-run'], '--user needs a value: --user=NAME'],
     [['storm', '--user', 'a', '--user=b'], '--user is given twice: remove one of them'],
-    // commandText knows only one spelling of the flag with the password.
+    // formatCommandLine knows only one spelling of the flag with the password.
     [['storm', '-user', 'a:secret'], /^unknown flag -user: did you mean --user\?$/],
     [['storm', '--User=a:secret'], /^unknown flag --User: did you mean --user\?$/],
     [['storm', '--user a:secret'], /^(?!.*secret)unknown flag/],
@@ -102,19 +102,19 @@ describe('nearest', () => {
     ['run', undefined],
     ['', undefined],
   ])('finds for %j the word %j', (typed, meant) => {
-    expect(nearest(typed, ['event-flood', 'probe', 'assess'])).toBe(meant);
+    expect(closestMatch(typed, ['event-flood', 'probe', 'assess'])).toBe(meant);
   });
 });
 
-describe('commandText', () => {
+describe('formatCommandLine', () => {
   it('quotes words for a shell', () => {
-    expect(commandText(['run', 'my load', "it's"])).toBe("etcdmark run 'my load' 'it'\\''s'");
+    expect(formatCommandLine(['run', 'my load', "it's"])).toBe("etcdmark run 'my load' 'it'\\''s'");
   });
 
   it('leaves out passwords', () => {
     const text = 'etcdmark run storm --user root:PASSWORD --json';
-    expect(commandText(['run', 'storm', '--user', 'root:se:cret', '--json'])).toBe(text);
-    expect(commandText(['run', '--user=root:secret'])).toBe('etcdmark run --user=root:PASSWORD');
+    expect(formatCommandLine(['run', 'storm', '--user', 'root:se:cret', '--json'])).toBe(text);
+    expect(formatCommandLine(['run', '--user=root:secret'])).toBe('etcdmark run --user=root:PASSWORD');
   });
 });
 

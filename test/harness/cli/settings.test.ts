@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
-import { settingsOf, withoutTyped } from '../../../src/harness/cli/settings.ts';
+import { resolveSettings, dropOverridden } from '../../../src/harness/cli/settings.ts';
 import { COMMANDS } from '../../support/commands.ts';
 
 function words(
@@ -15,8 +15,8 @@ function words(
 ): readonly string[] {
   const command = COMMANDS.find((one) => one.name === name)!;
   const { env = {}, fileText, argv = [] } = given;
-  const settings = settingsOf({ env, fileText, command, commands: COMMANDS, globalOptions: GLOBAL_OPTIONS });
-  return withoutTyped(settings, argv).settings.map(({ word }) => word);
+  const settings = resolveSettings({ env, fileText, command, commands: COMMANDS, globalOptions: GLOBAL_OPTIONS });
+  return dropOverridden(settings, argv).settings.map(({ word }) => word);
 }
 
 describe('settings', () => {

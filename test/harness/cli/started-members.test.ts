@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { withoutData } from '../../../src/harness/cluster/safe-log.ts';
+import { redactLogLine } from '../../../src/harness/cluster/safe-log.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
-import { loadDifferences } from '../../../src/harness/judge/gate/conditions.ts';
+import { workloadDifferences } from '../../../src/harness/judge/gate/conditions.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
-import { forTarget, specFor, type LoadArguments } from '../../../src/harness/tasks/load-options.ts';
+import { resolveTargetArguments, specForProfile, type LoadArguments } from '../../../src/harness/tasks/load-options.ts';
 import type { TaskContext } from '../../../src/harness/tasks/context.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
@@ -79,7 +79,7 @@ describe('before anything starts', () => {
 
 describe('what etcdmark.yaml sets', () => {
   const used = (args: Partial<LoadArguments>, ...presetFlags: string[]): LoadArguments =>
-    forTarget(args as LoadArguments, { presetFlags } as unknown as TaskContext);
+    resolveTargetArguments(args as LoadArguments, { presetFlags } as unknown as TaskContext);
 
   it('gives way to what was typed', () => {
     const both = { snapshot: 'a.db', databaseBytes: 1e9 };
@@ -95,7 +95,7 @@ describe('what etcdmark.yaml sets', () => {
 
 it('members get a larger quota only for a large preload', () => {
   const flagsFor = (nodes: number): readonly string[] | undefined =>
-    specFor(
+    specForProfile(
       loadProfile('steady-state', { nodes, pods: 30 * nodes }),
       { kind: 'bundled', members: 1 },
       {} as LoadArguments,
@@ -116,13 +116,13 @@ it('runs with other TLS, links or backup are not comparable', () => {
   const times = { restoreS: 1, startS: 1, compactS: 1, defragmentS: 1, defragmentedBytes: 1, listedObjects: 1 };
   const snapshot = { sizeBytes: 1024, revision: 7, hash: 'ab', ...times };
   const other = { ...run, target: { ...run.target, tls: true, links: { rttMs: 40 }, snapshot } };
-  expect(loadDifferences(run, other)).toMatchObject([
+  expect(workloadDifferences(run, other)).toMatchObject([
     { condition: 'use of TLS', values: [false, true] },
     { condition: 'round trip of the links', values: [null, 40] },
     { condition: 'backup', values: [null, { sizeBytes: 1024, revision: 7, hash: 'ab' }] },
   ]);
   const again = { ...other, target: { ...other.target, snapshot: { ...snapshot, startS: 2 } } };
-  expect(loadDifferences(other, again)).toEqual([]);
+  expect(workloadDifferences(other, again)).toEqual([]);
 });
 
 it.each([
@@ -138,5 +138,5 @@ it.each([
   ['panic: key /registry/secrets/a/b is out of order', 'panic'],
   ['flag provided but not defined: -no-such-flag', 'flag provided but not defined: -no-such-flag'],
 ])('an error quotes no key from the log line %s', (line, quoted) => {
-  expect(withoutData(line)).toBe(quoted);
+  expect(redactLogLine(line)).toBe(quoted);
 });

@@ -11,11 +11,11 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { defineCommand, type Command } from '../../../src/harness/cli/command.ts';
-import { typedTexts } from '../../../src/harness/cli/command-line.ts';
+import { parseRawValues } from '../../../src/harness/cli/command-line.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
-import { meantBy } from '../../../src/harness/cli/group.ts';
+import { resolveSubcommand } from '../../../src/harness/cli/group.ts';
 import { runProgram } from '../../../src/harness/cli/program.ts';
-import { unusedTexts } from '../../../src/harness/cli/unused.ts';
+import { unusedOptionWarnings } from '../../../src/harness/cli/unused.ts';
 import { isPositional, toggle, type Option } from '../../../src/harness/tasks/options.ts';
 import { TextStream } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
@@ -186,7 +186,7 @@ async function faultsOf(call: Call, commands = COMMANDS): Promise<string[]> {
   const argv = wordsOf(call.line);
   const command = commands.find((one) => one.name === argv[0])!;
   const { name, options } = command;
-  const own = command.subcommands && meantBy(command, argv.slice(1));
+  const own = command.subcommands && resolveSubcommand(command, argv.slice(1));
   const usual = await outcomeOf(argv, call, commands);
   expect(usual.isRefused, usual.seen).toBe(false);
   // Otherwise every option would seem to have an effect.
@@ -197,8 +197,8 @@ async function faultsOf(call: Call, commands = COMMANDS): Promise<string[]> {
     (one) => !isPositional(one) && !GENERAL.test(one.flag) && !left.includes(one.flag),
   );
   const listed = all.filter((one) =>
-    unusedTexts(own?.name ?? name, typedTexts(table, [...argv.slice(1), wordOf(name, one)], name)).some((text) =>
-      flagsIn(text).includes(one.flag),
+    unusedOptionWarnings(own?.name ?? name, parseRawValues(table, [...argv.slice(1), wordOf(name, one)], name)).some(
+      (text) => flagsIn(text).includes(one.flag),
     ),
   );
   const later = all.filter(({ flag }) => wordsOf(call.later ?? '').includes(flag));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findKubernetesPrefix, kubernetesPrefixOf } from '../../../src/harness/cluster/key-prefix.ts';
+import { findKubernetesPrefix, inferKubernetesPrefix } from '../../../src/harness/cluster/key-prefix.ts';
 
 it.each([
   ['/registry/anything', '/registry/'],
@@ -14,7 +14,7 @@ it.each([
   ['/my-load/0a1b2c3d/pods/default/web', undefined],
   ['/vault/secrets/team/password', undefined],
 ])('the key %s has the prefix %s', (key, prefix) => {
-  expect(kubernetesPrefixOf(key)).toBe(prefix);
+  expect(inferKubernetesPrefix(key)).toBe(prefix);
 });
 
 function store(keys: readonly string[]): Parameters<typeof findKubernetesPrefix>[0] {

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
-import { freePorts, portsFrom, type PortRange } from '../../../src/harness/cluster/ports.ts';
+import { freePorts, consecutivePorts, type PortRange } from '../../../src/harness/cluster/ports.ts';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 
 /** So few ports that every attempt can hit a used one. The range belongs to this process and is below that of other tests. */
@@ -32,9 +32,9 @@ it('never returns a port twice, also not in another process, nor a port in use',
 
 it('gives chosen ports in a row, and names one that is in use', async () => {
   const [first] = (await freePorts(1, { first: 9_000, last: 9_900 })) as [number];
-  expect(await portsFrom(first, 1)).toEqual([first]);
+  expect(await consecutivePorts(first, 1)).toEqual([first]);
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(first, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
-  await expect(portsFrom(first, 1)).rejects.toThrow(`port ${first} is not available`);
+  await expect(consecutivePorts(first, 1)).rejects.toThrow(`port ${first} is not available`);
 });

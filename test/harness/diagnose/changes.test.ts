@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { type Reading, readingOf } from '../../../src/harness/cluster/metrics/readings.ts';
-import { liveSamples } from '../../../src/harness/diagnose/changes.ts';
+import { type Reading, parseReading } from '../../../src/harness/cluster/metrics/readings.ts';
+import { createSampleConverter } from '../../../src/harness/diagnose/changes.ts';
 import type { KernelCounters } from '../../../src/harness/host/processes.ts';
 
 const AT_START: KernelCounters = {
@@ -15,7 +15,7 @@ const AT_START: KernelCounters = {
 function readingAt(t: number, kernel: Partial<KernelCounters>, more: Partial<Reading> = {}): Reading {
   const answers = { answerMs: 3, pingMs: 1, readMs: 2 };
   return {
-    ...readingOf('a', t * 1_000, 'etcd_server_has_leader 1\n'),
+    ...parseReading('a', t * 1_000, 'etcd_server_has_leader 1\n'),
     answers,
     kernel: { ...AT_START, ...kernel },
     ...more,
@@ -24,7 +24,7 @@ function readingAt(t: number, kernel: Partial<KernelCounters>, more: Partial<Rea
 
 it('tells a stop from steal time, and the CPU time of the member from that of other programs', () => {
   const reading = readingAt(1, { cpuMs: 5_250, waitedS: 1.5, stoppedS: 0.375, stolenS: 7.125, otherProgramsS: 91 });
-  expect(liveSamples('', AT_START)(reading, 1).process).toEqual({
+  expect(createSampleConverter('', AT_START)(reading, 1).process).toEqual({
     isStopped: false,
     ranS: 0.25,
     waitedS: 0.5,
@@ -35,11 +35,13 @@ it('tells a stop from steal time, and the CPU time of the member from that of ot
 });
 
 it('gives other programs no negative CPU time', () => {
-  expect(liveSamples('', AT_START)(readingAt(1, { otherProgramsS: 89.99 }), 1).process?.otherProgramsS).toBe(0);
+  expect(createSampleConverter('', AT_START)(readingAt(1, { otherProgramsS: 89.99 }), 1).process?.otherProgramsS).toBe(
+    0,
+  );
 });
 
 it('counts what happened while a member did not answer in its next answer', () => {
-  const toSample = liveSamples('', AT_START);
+  const toSample = createSampleConverter('', AT_START);
   toSample(readingAt(0, {}), 0);
   const silent = toSample(readingAt(10, { stoppedS: 10 }, { metricsError: 'timeout' }), 10);
   expect(silent).toEqual({ member: 'a', t: 10, seconds: 10, answerMs: null, error: 'timeout' });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
 import { readLogs } from '../../../src/harness/diagnose/log/read-logs.ts';
 import { Tally } from '../../../src/harness/diagnose/log/tally.ts';
-import { environmentOf } from '../../../src/harness/host/environment.ts';
+import { collectEnvironment } from '../../../src/harness/host/environment.ts';
 import { diagnose } from '../../../src/harness/assemble/diagnosis.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { draw } from '../../../src/harness/report/charts/draw.ts';
@@ -44,7 +44,7 @@ describe.each([
       onProgress: () => {},
     };
     const parts = [timeline(), (await readLogs([casePath(name)], options))!];
-    const about = { partial: false, command: '', environment: environmentOf('0') };
+    const about = { partial: false, command: '', environment: collectEnvironment('0') };
     expect(diagnose(parts, { atMs: 0, endpoints: [] }, about, DEFAULT_THRESHOLDS)).toMatchObject({
       ...expected,
       durationS: 60,

@@ -1,6 +1,6 @@
 /** Figures and log lines that look like a fault of the network or of a client, but need not be one. */
 import { describe, expect, it } from 'vitest';
-import { readingOf } from '../../../src/harness/cluster/metrics/readings.ts';
+import { parseReading } from '../../../src/harness/cluster/metrics/readings.ts';
 import { linkRttMs } from '../../../src/harness/judge/peer-rtt.ts';
 import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
 import { durations } from '../judge/diagnosis/support.ts';
@@ -89,5 +89,5 @@ it('counts a streamed list as one read, and a write as none', () => {
   const started = Object.entries({ Range: 2, RangeStream: 1, Txn: 50 }).map(
     ([method, count]) => `grpc_server_started_total{grpc_method="${method}"} ${count}`,
   );
-  expect(readingOf('m1', 0, ['etcd_mvcc_range_total 80', ...started].join('\n')).values.ranges).toBe(3);
+  expect(parseReading('m1', 0, ['etcd_mvcc_range_total 80', ...started].join('\n')).values.ranges).toBe(3);
 });

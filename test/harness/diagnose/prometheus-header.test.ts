@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, expect, it } from 'vitest';
-import { commandText } from '../../../src/harness/tasks/context.ts';
+import { formatCommandLine } from '../../../src/harness/tasks/context.ts';
 import { runCli } from '../../support/cli.ts';
 import { offline } from './support.ts';
 
@@ -41,5 +41,5 @@ it.each([
   ['--prometheus-header=X-Key=hunter2:x'],
   ['--prometheusHeader', 'X-Key:hunter2=='],
 ])('stores the command %s %s without the value', (...words) => {
-  expect(commandText(['plan', ...words])).toMatch(/[hH]eader[= ]X-Key=HIDDEN$/);
+  expect(formatCommandLine(['plan', ...words])).toMatch(/[hH]eader[= ]X-Key=HIDDEN$/);
 });

@@ -136,7 +136,7 @@ describe('equal lines', () => {
   it('are known in a copy that is longer than the table', () => {
     const seen = new SeenLines(4);
     const isNew = (atMs: number): boolean =>
-      seen.firstWriterOf({ message: 'a', fields: {} }, { atMs, kind: 'slow-sync', writer: 0 }, () => true) ===
+      seen.findFirstWriter({ message: 'a', fields: {} }, { atMs, kind: 'slow-sync', writer: 0 }, () => true) ===
       undefined;
     const times = [1, 2, 3, 4, 5, 6, 7];
     expect([...times, ...times, 8].filter(isNew)).toEqual([...times, 8]);

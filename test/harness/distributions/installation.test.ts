@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { findLocalCluster } from '../../../src/harness/diagnose/local-cluster.ts';
-import { settingsInFile } from '../../../src/harness/host/etcd-settings.ts';
+import { parseSettingsFile } from '../../../src/harness/host/etcd-settings.ts';
 import { installationAt, localInstallations } from '../../../src/harness/host/installation.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
 import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
@@ -39,7 +39,7 @@ it.runIf(process.platform === 'linux')('adds only --force-new-cluster to that po
   } as const;
   const text = runbookText(writeRunbook('lost-quorum', cluster, { add: [], token: 't', member: 'a' }));
   const edited = execFileSync('sed', [/sed '(.*?)'/.exec(text)![1]!], { input: POD, encoding: 'utf8' });
-  expect(settingsInFile(edited)).toEqual(new Map([...settingsInFile(POD), ['force-new-cluster', 'true']]));
+  expect(parseSettingsFile(edited)).toEqual(new Map([...parseSettingsFile(POD), ['force-new-cluster', 'true']]));
 });
 
 it.each([
@@ -47,7 +47,7 @@ it.each([
   '\ufeffelection-timeout: 5000\r\nwal-dir:\r\npeer-transport-security:\r\n  client-cert-auth: true\r\n',
   'spec: {containers: [{command: [etcd, --peer-client-cert-auth, --election-timeout, "5000"]}]}',
 ])('reads the settings in %j', (text) => {
-  expect(Object.fromEntries(settingsInFile(text))).toEqual({
+  expect(Object.fromEntries(parseSettingsFile(text))).toEqual({
     'election-timeout': '5000',
     'peer-client-cert-auth': 'true',
   });

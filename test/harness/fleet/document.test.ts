@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { fleetDocument } from '../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
 import { renderText } from '../../../src/harness/report/index.ts';
 import type { FleetMeasurement, MeasuredHost } from '../../../src/harness/results/fleet.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { emptyLatency, type Probe, type Verdict } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 
@@ -14,7 +14,7 @@ const host = (name: string, medianMs: number, verdict?: Verdict) => {
 };
 
 const fleetOf = (hosts: FleetMeasurement['hosts'], limits = LIMITS, roundTrips: FleetMeasurement['roundTrips'] = []) =>
-  fleetDocument({ hosts, roundTrips, sharedStorage: undefined }, limits);
+  buildFleetResult({ hosts, roundTrips, sharedStorage: undefined }, limits);
 
 describe('the verdict about a fleet', () => {
   it('is that of the worst member, which is ranked last', () => {
@@ -53,7 +53,7 @@ describe('the verdict about a fleet', () => {
     const trip = (from: string, to: string, ms: number) => ({
       from,
       to,
-      peer: { address: `10.0.0.1:2380`, connectMs: latencyOf([ms]), requestMs: emptyLatency() },
+      peer: { address: `10.0.0.1:2380`, connectMs: latencyFromDurations([ms]), requestMs: emptyLatency() },
     });
     const trips = [trip('a', 'b', 1), trip('b', 'a', 300)];
     const fleet = fleetOf([host('a', 1), host('b', 1)], LIMITS, trips);
@@ -72,7 +72,7 @@ describe('the answer about a fleet', () => {
   it('names a failed link, and has no time for a leader that reaches no majority', () => {
     const failedLinks = ['a', 'b'].map((to) => ({ from: 'c', to, error: 'refused' }));
     const hosts = ['a', 'b', 'c'].map((name) => host(name, 1));
-    const fleet = fleetDocument({ hosts, roundTrips: [], failedLinks, sharedStorage: undefined }, LIMITS);
+    const fleet = buildFleetResult({ hosts, roundTrips: [], failedLinks, sharedStorage: undefined }, LIMITS);
     expect(fleet).toMatchObject({ failedLinks, writeWaits: [{ leader: 'a' }, { leader: 'b' }] });
     expect(renderText(fleet)).toMatch(/Some hosts cannot reach each other.*c cannot reach a: refused\. Open the port/s);
     expect(fleetOf(hosts)).not.toHaveProperty('failedLinks');

@@ -7,7 +7,7 @@ import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import { connectAgent, type Agent } from '../../../src/harness/fleet/channel.ts';
-import { generatorsOn } from '../../../src/harness/fleet/index.ts';
+import { placeGenerators } from '../../../src/harness/fleet/index.ts';
 import { loadProfile, type RemoteGenerators } from '../../../src/harness/runner/index.ts';
 import { runProfile } from '../../../src/harness/runner/run-profile.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
@@ -40,7 +40,7 @@ describeWithPeers(['etcd'], 'load generators on other hosts', () => {
     };
     try {
       const one = await measure();
-      const eight = await measure(await generatorsOn(agents, 8, clock));
+      const eight = await measure(await placeGenerators(agents, 8, clock));
       expect(one.sent.keys.length).toBeGreaterThan(100);
       expect(eight.sent).toEqual(one.sent);
       const { generator, total, audit, watch } = eight.parts;
@@ -70,9 +70,9 @@ describe('the clocks of the hosts', () => {
 
   it('are compared, and a host that answers too slowly is refused', async () => {
     const near = clockAgent('near', 5_000, 4);
-    expect((await generatorsOn([near.agent], 1, near.clock)).startSkewMs).toBe(2);
+    expect((await placeGenerators([near.agent], 1, near.clock)).startSkewMs).toBe(2);
     const far = clockAgent('far', 0, 50);
-    await expect(generatorsOn([far.agent], 1, far.clock)).rejects.toThrow(
+    await expect(placeGenerators([far.agent], 1, far.clock)).rejects.toThrow(
       /25 ms apart \(limit 10 ms\) because the RTT to far is 50/,
     );
   });

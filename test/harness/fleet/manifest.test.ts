@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { podState, probeJob, standaloneJob, type KubernetesPod } from '../../../src/harness/fleet/manifest.ts';
-import { nodeDistribution, unusable } from '../../../src/harness/fleet/nodes.ts';
+import { nodeDistribution, unschedulableReason } from '../../../src/harness/fleet/nodes.ts';
 import { runCli } from '../../support/cli.ts';
 
 const node = (changes: object = {}) => ({
@@ -23,16 +23,18 @@ describe('a node', () => {
 
   it('can be used with the taint of control planes, and with taints that the user tolerates', () => {
     const taints = [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }];
-    expect(unusable(node({ spec: { taints } }), [])).toBeUndefined();
+    expect(unschedulableReason(node({ spec: { taints } }), [])).toBeUndefined();
     const own = { spec: { taints: [...taints, { key: 'example.com/gpu', effect: 'NoExecute' }] } };
-    expect(unusable(node(own), [])).toContain('--tolerate example.com/gpu');
-    expect(unusable(node(own), ['example.com/gpu'])).toBeUndefined();
+    expect(unschedulableReason(node(own), [])).toContain('--tolerate example.com/gpu');
+    expect(unschedulableReason(node(own), ['example.com/gpu'])).toBeUndefined();
   });
 
   it('cannot be used if it is not ready or cordoned', () => {
     const conditions = [{ type: 'Ready', status: 'Unknown', message: 'Kubelet stopped posting node status.' }];
-    expect(unusable(node({ status: { conditions } }), [])).toMatch(/not ready.*kubectl describe node node-1/);
-    expect(unusable(node({ spec: { unschedulable: true } }), [])).toContain('kubectl uncordon node-1');
+    expect(unschedulableReason(node({ status: { conditions } }), [])).toMatch(
+      /not ready.*kubectl describe node node-1/,
+    );
+    expect(unschedulableReason(node({ spec: { unschedulable: true } }), [])).toContain('kubectl uncordon node-1');
   });
 });
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { classesDocument } from '../../../src/harness/assemble/fleet.ts';
+import { buildStorageClassResult } from '../../../src/harness/assemble/fleet.ts';
 import type { Agent } from '../../../src/harness/fleet/channel.ts';
 import { pendingReason, volumeLeftover, type WaitingPod } from '../../../src/harness/fleet/claims.ts';
-import { classJob, quantityOf } from '../../../src/harness/fleet/class-manifest.ts';
+import { classJob, formatQuantity } from '../../../src/harness/fleet/class-manifest.ts';
 import { parseNodeSelector, probeClasses } from '../../../src/harness/fleet/index.ts';
 import type { Kubectl, KubernetesEvent } from '../../../src/harness/fleet/kubectl.ts';
 import { render } from '../../../src/harness/report/index.ts';
@@ -60,7 +60,7 @@ describe('the Job of a class', () => {
   });
 
   it('claims exactly the size', () => {
-    expect([8 * GIB, 20e9, 1.5 * GIB, 1e9 + 1].map(quantityOf)).toEqual(['8Gi', '20G', '1536Mi', '1000000001']);
+    expect([8 * GIB, 20e9, 1.5 * GIB, 1e9 + 1].map(formatQuantity)).toEqual(['8Gi', '20G', '1536Mi', '1000000001']);
   });
 
   it('takes a selector as kubectl does', () => {
@@ -233,7 +233,7 @@ describe('measuring classes', () => {
     const options = { ...CLAIMS, ...environment, classes, flags: [], namespace: undefined };
     const ticking = setInterval(() => clock.advance(5_000), 0);
     const measured = await probeClasses(options, {}, environment, kubectl).finally(() => clearInterval(ticking));
-    return { steps, fleet: classesDocument(measured, 8 * GIB, { warnAboveMs: 10, accepted: false }) };
+    return { steps, fleet: buildStorageClassResult(measured, 8 * GIB, { warnAboveMs: 10, accepted: false }) };
   }
 
   it('removes each claim before the next, goes on after a Pending one, and says which class to use', async () => {

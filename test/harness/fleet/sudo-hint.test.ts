@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { startOverSsh } from '../../../src/harness/fleet/index.ts';
-import { AS_OWNER } from '../../../src/harness/probe/index.ts';
+import { RUN_AS_OWNER_HINT } from '../../../src/harness/probe/index.ts';
 import { fileSaver } from '../capacity/planned.ts';
 
 const save = fileSaver();
@@ -11,7 +11,7 @@ const save = fileSaver();
 const SSH = `#!${process.execPath}
 require('node:readline').createInterface({ input: process.stdin }).on('line', (line) => {
   const { id, call } = JSON.parse(line);
-  console.log(JSON.stringify(call === 'ping' ? { id, answer: {} } : { id, error: 'not writable: ${AS_OWNER}' }));
+  console.log(JSON.stringify(call === 'ping' ? { id, answer: {} } : { id, error: 'not writable: ${RUN_AS_OWNER_HINT}' }));
 });
 `;
 
@@ -21,7 +21,7 @@ afterEach(() => {
 
 it.each([
   [false, 'not writable: add --sudo'],
-  [true, `not writable: ${AS_OWNER}`],
+  [true, `not writable: ${RUN_AS_OWNER_HINT}`],
 ])('a host that lacks rights, with sudo %s, says: %s', async (sudo, message) => {
   vi.stubEnv('PATH', dirname(save('ssh', SSH)));
   const program = { zipped: Buffer.alloc(0), sha256: '', machine: '' };

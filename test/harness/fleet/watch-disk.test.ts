@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
-import { bucketsOf, parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
+import { extractBuckets, parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { fsyncHistogram, watchDisk } from '../../../src/harness/fleet/watch-disk.ts';
 
 const NAME = 'etcdmark_disk_fsync_duration_seconds';
@@ -13,7 +13,7 @@ describe('watching a disk', () => {
   it('counts each sync in all ranges that include it', () => {
     const histogram = fsyncHistogram();
     [0.5, 1, 3, 20_000].forEach(histogram.add);
-    const { bounds, count, sumS } = bucketsOf(parseMetrics(histogram.text()), NAME)!;
+    const { bounds, count, sumS } = extractBuckets(parseMetrics(histogram.text()), NAME)!;
     expect(bounds.slice(0, 4).map((one) => one.count)).toEqual([2, 2, 3, 3]);
     expect(bounds.at(-1)).toEqual({ leS: Infinity, count: 4 });
     expect(count).toBe(4);
@@ -29,7 +29,7 @@ describe('watching a disk', () => {
     await expect.poll(() => port).toBeGreaterThan(0);
     const metrics = async (): Promise<number> => {
       const response = await fetch(`http://127.0.0.1:${port}/metrics`);
-      return bucketsOf(parseMetrics(await response.text()), NAME)!.count;
+      return extractBuckets(parseMetrics(await response.text()), NAME)!.count;
     };
     await expect.poll(metrics).toBeGreaterThan(1);
     expect((await fetch(`http://127.0.0.1:${port}/other`)).status).toBe(404);

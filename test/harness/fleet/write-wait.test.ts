@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { writeWaits } from '../../../src/harness/judge/fleet-write-wait.ts';
+import { writeWaits } from '../../../src/harness/judge/fleet-write-latency.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 
-const constant = (host: string, ms: number) => ({ host, syncMs: latencyOf(Array<number>(100).fill(ms)) });
+const constant = (host: string, ms: number) => ({ host, syncMs: latencyFromDurations(Array<number>(100).fill(ms)) });
 const near = (ms: number, digits = 1) => expect.closeTo(ms, digits) as number;
 const noRtt = (): number => 0;
 const p99 = (waits: ReturnType<typeof writeWaits>) => Object.fromEntries(waits.map((one) => [one.leader, one.p99Ms]));
@@ -36,7 +36,7 @@ describe('the wait of a write', () => {
     const draw = (median: number): number[] =>
       Array.from({ length: 20_000 }, () => median * Math.exp(2 * (random.float() + random.float() - 1)));
     const syncs = [draw(1), draw(3), draw(2), draw(8), draw(1.5)];
-    const members = syncs.map((values, i) => ({ host: `m${i}`, syncMs: latencyOf(values) }));
+    const members = syncs.map((values, i) => ({ host: `m${i}`, syncMs: latencyFromDurations(values) }));
     const waits = p99(writeWaits(members, 5, noRtt));
     for (const [leader, own] of syncs.entries()) {
       const simulated = own

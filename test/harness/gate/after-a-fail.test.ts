@@ -5,14 +5,14 @@ import { join, dirname } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { bisectCodeOf } from '../../../src/harness/cli/bisect.ts';
-import { fileOf, stacksOf } from '../../../src/harness/gate/pprof.ts';
+import { bisectExitCode } from '../../../src/harness/cli/bisect.ts';
+import { encodeProfile, decodeStacks } from '../../../src/harness/gate/pprof.ts';
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
-import { limitText } from '../../../src/harness/report/describe/gate-metric.ts';
-import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
+import { fullThresholdText } from '../../../src/harness/report/describe/gate-metric.ts';
+import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import { storeProfiles } from '../../../src/harness/store/profiles.ts';
 import { runCli } from '../../support/cli.ts';
 
@@ -24,18 +24,21 @@ const PAIRS = Array.from({ length: 20 }, (_, i) => {
   const noise = 1 + (i % 5) / 100;
   return { baseline: side(1, 900, 2, 2), candidate: side(1.3 * noise, 300 * noise, 9 * noise, 9 * noise) };
 });
-const FAILED = wordedDecision(decide({ pairs: PAIRS }, RULES), PAIRS.length);
+const FAILED = describeDecision(decide({ pairs: PAIRS }, RULES), PAIRS.length);
 
 it('passes with the entries that it printed, until their day', () => {
   const file = acceptedFile({ ...FAILED, startedAt: STARTED_AT, candidate: { target: './etcd --x="a: b" #1' } })!;
   const on = (day: string) =>
-    wordedDecision(decide({ pairs: PAIRS }, acceptRegressions(RULES, parse(file), 'a.yaml', day).rules), PAIRS.length);
+    describeDecision(
+      decide({ pairs: PAIRS }, acceptRegressions(RULES, parse(file), 'a.yaml', day).rules),
+      PAIRS.length,
+    );
   expect([FAILED.verdict, on('2027-03-31').verdict, on('2027-04-01').verdict]).toEqual(['fail', 'pass', 'fail']);
-  expect(limitText(on('2026-12-01').results[0]!)).toBe('+50% (accepted until 2027-03-31)');
+  expect(fullThresholdText(on('2026-12-01').results[0]!)).toBe('+50% (accepted until 2027-03-31)');
 });
 
 it('says in which direction each metric is worse, and why a large change passes', () => {
-  expect(FAILED.results.map((one) => limitText(one))).toEqual(['+2%', '-4.8%', '+25%', '+100% and over 25 ms']);
+  expect(FAILED.results.map((one) => fullThresholdText(one))).toEqual(['+2%', '-4.8%', '+25%', '+100% and over 25 ms']);
 });
 
 it('lets git bisect skip what says nothing about the regression', async () => {
@@ -46,7 +49,7 @@ it('lets git bisect skip what says nothing about the regression', async () => {
     { verdict: 'inconclusive', results: [] },
     { verdict: 'fail', results: [broken] },
   ] as const;
-  expect(gates.map(bisectCodeOf)).toEqual([0, 1, 125, 125]);
+  expect(gates.map(bisectExitCode)).toEqual([0, 1, 125, 125]);
 });
 
 const UNBUILT = ['--baseline=bundled', '--candidate=./not/built'];
@@ -65,7 +68,7 @@ it.each([
   expect((await runCli(['gate', '--live-etcd-at-risk', ...words], { env })).exitCode).toBe(code);
 });
 
-const PROFILE = fileOf([{ functions: ['main.run', 'time.Sleep'], cost: 5, samples: 5 }], 'blocked');
+const PROFILE = encodeProfile([{ functions: ['main.run', 'time.Sleep'], cost: 5, samples: 5 }], 'blocked');
 
 it.each([
   ['too large', gzipSync(Buffer.concat(new Array<Buffer>(100_000).fill(gunzipSync(PROFILE)))), 'blocked', '2 MiB'],
@@ -73,15 +76,15 @@ it.each([
   ['of another kind', PROFILE, 'cpu', 'has no "cpu"'],
   ['cut off', gzipSync(gunzipSync(PROFILE).subarray(0, 20)), 'blocked', '/debug/pprof'],
 ])('refuses a profile that is %s', (_, file, measured, reason) => {
-  expect(() => stacksOf(file, measured)).toThrow(reason);
+  expect(() => decodeStacks(file, measured)).toThrow(reason);
 });
 
 it('stores its profiles, and keeps its result if it cannot', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-profiles-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const stacks = [{ functions: ['main.run', 'time.Sleep'], cost: 5e9, samples: 5e9 }];
-  const file = fileOf(stacks, 'blocked');
-  expect(stacksOf(file, 'blocked')).toEqual(stacks);
+  const file = encodeProfile(stacks, 'blocked');
+  expect(decodeStacks(file, 'blocked')).toEqual(stacks);
   const explained = { explanation: { metric: 'writeP50Ms' }, files: { baseline: file, candidate: file } };
   const { explanation } = await storeProfiles(explained, join(folder, 'new'), STARTED_AT);
   expect(Object.values(explanation.files!).map((path) => existsSync(path))).toEqual([true, true]);

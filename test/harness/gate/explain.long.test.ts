@@ -6,8 +6,8 @@ import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import { SideLog } from '../../../src/harness/gate/both-sides.ts';
 import { explainPairs } from '../../../src/harness/gate/explain.ts';
-import { PairMeter } from '../../../src/harness/gate/pairs.ts';
-import { stacksOf } from '../../../src/harness/gate/pprof.ts';
+import { PairRunner } from '../../../src/harness/gate/pairs.ts';
+import { decodeStacks } from '../../../src/harness/gate/pprof.ts';
 import { planGate } from '../../../src/harness/gate/scenarios.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
@@ -27,7 +27,7 @@ function explained(metric: string, profile: string, sides: readonly string[], mo
     random: seededRandom(1),
     signal: new AbortController().signal,
   };
-  const meter = new PairMeter(options, new SideLog());
+  const meter = new PairRunner(options, new SideLog());
   return explainPairs(metric, plan.scenarios[0]!, meter, options).finally(() => meter.close());
 }
 
@@ -49,7 +49,7 @@ describeWithPeers(['etcd'], 'the explanation', () => {
     const { explanation, files } = await explained('peakMemoryBytes', 'gate/lagging-watches', sides);
     expect(explanation.skipped).toBeUndefined();
     expect(explanation.frames!.length).toBeGreaterThan(0);
-    expect(stacksOf(files!.candidate, 'inuse_space').length).toBeGreaterThan(0);
+    expect(decodeStacks(files!.candidate, 'inuse_space').length).toBeGreaterThan(0);
   });
 
   it('says why there is none', async () => {

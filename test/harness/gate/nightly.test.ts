@@ -7,7 +7,7 @@ import { parseSide } from '../../../src/harness/gate/side.ts';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { addToGateHistory, checkGateHistory, readHistory } from '../../../src/harness/store/history.ts';
-import { commandText } from '../../../src/harness/tasks/context.ts';
+import { formatCommandLine } from '../../../src/harness/tasks/context.ts';
 import { runCli } from '../../support/cli.ts';
 import { dateOf, night, NIGHTS, RUN } from '../judge/gate/runs.ts';
 
@@ -99,7 +99,7 @@ describe('a running cluster as a side', () => {
     expect(parseSide(text, '--baseline', { OWN: 'hunter2', ETCDCTL_PASSWORD: 'other' })).toMatchObject({
       connection: { user: { name: 'al', password: 'hunter2' }, tls: { insecureSkipVerify: true } },
     });
-    const logged = JSON.stringify({ command: commandText(['gate', '--baseline', text, `--candidate=${text}`]) });
+    const logged = JSON.stringify({ command: formatCommandLine(['gate', '--baseline', text, `--candidate=${text}`]) });
     expect(logged).not.toContain('hunter2');
     expect(withoutSecrets(logged)).toBe(logged);
   });

@@ -1,6 +1,6 @@
 /** The figures of a round, from made-up seconds: 100 requests a second, and three members. */
 import { expect, it } from 'vitest';
-import { roundOf, type Watched } from '../../../src/harness/gate/round-figures.ts';
+import { summarizeRound, type RoundRecording } from '../../../src/harness/gate/round-figures.ts';
 import { loadProfile, type Slice } from '../../../src/harness/runner/index.ts';
 
 const SECONDS = 30;
@@ -30,7 +30,7 @@ function side({
   p99Ms = 5,
   answerMs = 0,
   keptBytes = 1_000,
-}: Faults = {}): Watched {
+}: Faults = {}): RoundRecording {
   const times = { p50: 2, p99: p99Ms };
   const requests = (count: number) => ({ scheduled: count, completed: count, serviceMs: times });
   const operations = { 'update deployments': requests(1_000), 'get pods': requests(2_000) };
@@ -55,7 +55,7 @@ function side({
 }
 
 const round = (baseline: Faults, candidate: Faults) =>
-  roundOf({ baseline: side(baseline), candidate: side(candidate) }, PROFILE);
+  summarizeRound({ baseline: side(baseline), candidate: side(candidate) }, PROFILE);
 
 it.each<[string, Faults, Faults, number]>([
   ['no stall', {}, {}, 0],

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Backup } from '../../../src/harness/backup/for-load.ts';
+import type { Backup } from '../../../src/harness/backup/for-workload.ts';
 import { coverageNotes } from '../../../src/harness/gate/coverage.ts';
 import { planGate, type GatePlan } from '../../../src/harness/gate/scenarios.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
-import { condensed, inTurns } from '../../../src/harness/gate/turns.ts';
-import { loadProfile, withRoomFor } from '../../../src/harness/runner/index.ts';
+import { condenseProfile, splitIntoTurns } from '../../../src/harness/gate/turns.ts';
+import { loadProfile, withQuotaFor } from '../../../src/harness/runner/index.ts';
 import { planOperations, type Operation, type Profile } from '../../../src/harness/workload/index.ts';
 import { runCli } from '../../support/cli.ts';
 
@@ -138,8 +138,8 @@ function operationsOf(profile: Profile): Operation[] {
 
 describe('a slice of a profile', () => {
   it.each(['steady-state', 'ci-200-jobs'])('of %s sends every source to both sides, only in their turns', (name) => {
-    const profile = condensed(loadProfile(name));
-    const [first, second] = [operationsOf(inTurns(profile, true)), operationsOf(inTurns(profile, false))];
+    const profile = condenseProfile(loadProfile(name));
+    const [first, second] = [operationsOf(splitIntoTurns(profile, true)), operationsOf(splitIntoTurns(profile, false))];
     expect(new Set(first.map(({ source }) => source)).size).toBe(profile.sources.length);
     expect(second).toHaveLength(first.length);
     expect(first.filter(({ atMs }) => atMs % 200 > 50 && atMs % 200 < 150)).toEqual([]);
@@ -147,13 +147,15 @@ describe('a slice of a profile', () => {
   });
 
   it('keeps the rate of frequent requests', () => {
-    expect(condensed(loadProfile('steady-state', { nodes: 5_000 })).sources[0]!.arrivals).toMatchObject({ rate: 500 });
+    expect(condenseProfile(loadProfile('steady-state', { nodes: 5_000 })).sources[0]!.arrivals).toMatchObject({
+      rate: 500,
+    });
   });
 });
 
 it('members that are filled get a larger quota, unless they have their own', () => {
-  expect(withRoomFor(2 ** 31, [])).toEqual([`--quota-backend-bytes=${3 * 2 ** 31}`]);
-  expect(() => withRoomFor(2 ** 31, [`--quota-backend-bytes=${2 ** 31}`])).toThrow('smaller --database-size');
+  expect(withQuotaFor(2 ** 31, [])).toEqual([`--quota-backend-bytes=${3 * 2 ** 31}`]);
+  expect(() => withQuotaFor(2 ** 31, [`--quota-backend-bytes=${2 ** 31}`])).toThrow('smaller --database-size');
 });
 
 describe('a bad file is refused with its line, before a side starts', () => {

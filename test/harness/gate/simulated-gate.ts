@@ -9,7 +9,7 @@ import { decide, type Decision } from '../../../src/harness/judge/gate/decide.ts
 import type { Rule } from '../../../src/harness/judge/gate/metrics.ts';
 import { BUDGET_S } from '../../../src/harness/judge/gate/rounds.ts';
 import type { Pair } from '../../../src/harness/results/gate.ts';
-import { compacts } from '../../../src/harness/runner/index.ts';
+import { hasCompaction } from '../../../src/harness/runner/index.ts';
 import { measuredMs } from '../../../src/harness/workload/index.ts';
 
 /** Gates of etcd 3.6.16 against itself on two CPUs. */
@@ -100,7 +100,7 @@ export async function simulatePairs(
       const luck = random.float();
       for (const [i, scenario] of group.entries()) {
         const { profile, launcher } = scenario;
-        const loadS = compacts(profile) ? COMPACTION_S : measuredMs(profile) / 1_000;
+        const loadS = hasCompaction(profile) ? COMPACTION_S : measuredMs(profile) / 1_000;
         elapsedS += overheadS + (launcher === undefined ? 2 : 1) * loadS;
         const metrics = [...scenarioOf.keys()].filter((metric) => scenarioOf.get(metric) === scenario);
         add(metrics, factor({ luck, ran: group.slice(0, i).map(({ name }) => name) }));

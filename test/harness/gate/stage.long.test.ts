@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { STAGE_METRICS } from '../../../src/harness/judge/gate/metrics.ts';
+import { CLUSTER_METRICS } from '../../../src/harness/judge/gate/metrics.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
@@ -30,7 +30,7 @@ describeWithPeers(['etcd'], 'a round', () => {
     const result = await gate(peerPath('etcd'), peerPath('etcd'));
     const { verdict, rounds } = result;
     // On a busy machine the lease can expire after the round.
-    const sure = Object.keys(STAGE_METRICS).filter((metric) => metric !== 'expiryWaitMs');
+    const sure = Object.keys(CLUSTER_METRICS).filter((metric) => metric !== 'expiryWaitMs');
     expect(Object.keys(rounds![0]!.candidate)).toEqual(expect.arrayContaining(sure));
     expect([verdict, rounds!.length, rounds![0]!.series.baseline.longestMs.length]).toEqual(['inconclusive', 1, 12]);
     expect(await render(result, 'html')).toMatch(/Max request latency over time[^]*Resident memory over time/);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LABEL_OPTION } from '../../../src/harness/tasks/label-option.ts';
 import { cgroupLimits, throttledSeconds } from '../../../src/harness/host/cgroup-limits.ts';
 import { EnvironmentSchema } from '../../../src/harness/results/run/probe.ts';
-import { environmentOf, hostFacts } from '../../../src/harness/host/environment.ts';
+import { collectEnvironment, hostFacts } from '../../../src/harness/host/environment.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 
 const GIB = 2 ** 30;
@@ -37,7 +37,7 @@ describe('hostFacts', () => {
 
   it('include the labels', () => {
     const labels = LABEL_OPTION.read(['rack=3', 'note=a=b']);
-    expect(environmentOf('0.1.0', labels).labels).toEqual({ rack: '3', note: 'a=b' });
+    expect(collectEnvironment('0.1.0', labels).labels).toEqual({ rack: '3', note: 'a=b' });
     expect(() => LABEL_OPTION.read(['rack'])).toThrow("--label: 'rack' is not NAME=VALUE, such as rack=3");
   });
 });

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { isStopped, processFigures, processCounters, stolenSeconds } from '../../../src/harness/host/processes.ts';
+import { isStopped, processFigures, processCounters, stealSeconds } from '../../../src/harness/host/processes.ts';
 import { hostTree } from '../../../src/harness/host/tree.ts';
 import { itOnLinux } from '../../support/linux.ts';
 
@@ -25,8 +25,8 @@ itOnLinux('reports whether a process is stopped, and how long it waited for a CP
 
 it('takes the mean steal time of the CPUs, and none where the kernel does not report it', () => {
   const stat = ['cpu  9 9 9 9 9 9 9 400 0 0', 'cpu0 1 2 3 4 5 6 7 100 8 9', 'cpu1 1 2 3 4 5 6 7 300 8 9', 'intr 1 2'];
-  expect(stolenSeconds({ ...tree, text: () => stat.join('\n') })).toBe(2);
-  expect(stolenSeconds({ ...tree, text: () => undefined })).toBe(0);
+  expect(stealSeconds({ ...tree, text: () => stat.join('\n') })).toBe(2);
+  expect(stealSeconds({ ...tree, text: () => undefined })).toBe(0);
 });
 
 it('reports no waits for a process that does not exist', () => {

@@ -1,7 +1,7 @@
 /** Heartbeat interval and election timeout on both sides of each limit, and what becomes of stored advice. */
 import { describe, expect, it } from 'vitest';
-import { harmlessAdvice, runResult } from '../../../src/harness/assemble/run.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { safeRecommendations, runResult } from '../../../src/harness/assemble/run.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { plannedTimeouts, timeouts, timeoutsForPeers } from '../../../src/harness/judge/timeouts.ts';
 import type { Probe, Recommendation, Settings } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
@@ -53,18 +53,18 @@ describe('a stored run', () => {
     ['snapshot-count', 'entries', 2000, 1000, true],
   ])('with advice to change %s (%s) from %i to %s keeps it: %s', (name, unit, current, recommended, isKept) => {
     const stored: Recommendation = { ...run.recommendations[0]!, setting: name, unit, current, recommended };
-    const recommendations = harmlessAdvice({ ...run, findings: [], recommendations: [stored] });
+    const recommendations = safeRecommendations({ ...run, findings: [], recommendations: [stored] });
     expect(recommendations.includes(stored)).toBe(isKept);
   });
 
   it('gets advice only if it has none', () => {
     const { reasons: _reasons, ...early } = run;
-    expect(upgraded({ ...early, findings: [], recommendations: [] }).findings).toEqual(run.findings);
+    expect(upgradeResult({ ...early, findings: [], recommendations: [] }).findings).toEqual(run.findings);
     const own = { findings: run.findings.slice(0, 1), recommendations: run.recommendations.slice(0, 1) };
-    expect(upgraded({ ...run, ...own })).toMatchObject(own);
+    expect(upgradeResult({ ...run, ...own })).toMatchObject(own);
   });
 
   it('keeps a verdict that its reasons no longer give', () => {
-    expect(upgraded({ ...run, verdict: 'fail' }).verdict).toBe('fail');
+    expect(upgradeResult({ ...run, verdict: 'fail' }).verdict).toBe('fail');
   });
 });

@@ -1,5 +1,5 @@
 /** Runs to be advised on, and what advice says of them. */
-import { advised, runResult } from '../../../src/harness/assemble/run.ts';
+import { withAdvice, runResult } from '../../../src/harness/assemble/run.ts';
 import { sizeEtcd, type SizingInput } from '../../../src/harness/judge/sizing.ts';
 import type { Facts, Finding, Recommendation, Run, Sizing } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
@@ -16,7 +16,7 @@ export function sizingOf(input: Partial<SizingInput> = {}): Sizing {
   return sizeEtcd({ databaseBytes, peakBytes: databaseBytes, ...usual, ...input });
 }
 
-export const advise = (run: Run, facts?: Facts): Run => advised(runResult(run), facts);
+export const advise = (run: Run, facts?: Facts): Run => withAdvice(runResult(run), facts);
 
 export function setting(run: Run, name: string, facts: Facts = {}): Recommendation {
   const found = advise(run, facts).recommendations.find((one) => one.setting === name);

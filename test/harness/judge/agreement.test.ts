@@ -3,16 +3,16 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withPeers } from '../../../src/harness/assemble/advice.ts';
 import { observedCluster } from '../../../src/harness/capacity/index.ts';
-import { fleetDocument } from '../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
-import { verdictOf } from '../../../src/harness/judge/diagnosis/cause.ts';
+import { causeVerdict } from '../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
-import { adviceForAll } from '../../../src/harness/judge/index.ts';
-import { advised as readvised, assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { strictestRecommendations } from '../../../src/harness/judge/index.ts';
+import { withAdvice as readvised, assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { readLiveEtcd } from '../../../src/harness/probe/live-etcd.ts';
 import { render } from '../../../src/harness/report/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
 import {
   parseRun,
@@ -50,7 +50,7 @@ async function verdictsOn(quick: number, between: number, slow: number): Promise
     run: run.verdict,
     assess: assessmentDecision([run]).verdict,
     advise: severity === 'good' ? 'pass' : severity === 'unknown' ? 'inconclusive' : 'fail',
-    diagnose: verdictOf(findCause(watchedWith({ syncs })).cause),
+    diagnose: causeVerdict(findCause(watchedWith({ syncs })).cause),
     check: diagnosed('quick disk', { syncs }),
     probe: live.verdict,
   };
@@ -95,7 +95,11 @@ it.each([
   const [fileBytes, quotaBytes] = [file * GIB, quota * GIB];
   const server = { ...remote.server, dbSizeBytes: fileBytes, dbSizeStartBytes: fileBytes };
   const run = runResult({ ...withSettings(remote, { quotaBackendBytes: quotaBytes }), server });
-  for (const advice of [run.recommendations, readvised(run, {}).recommendations, adviceForAll([run.recommendations])]) {
+  for (const advice of [
+    run.recommendations,
+    readvised(run, {}).recommendations,
+    strictestRecommendations([run.recommendations]),
+  ]) {
     expect(advice.find(({ unit }) => unit === 'bytes')?.recommended).toBe(advised * GIB);
   }
   const kinds = [{ name: 'pods', count: 10, updatesPerS: 0, createsPerS: 0 }];
@@ -111,11 +115,15 @@ it.each([
 it.each([1, 130, 400])('one disk and a round trip of %d ms get the same verdict and timeouts everywhere', (ms) => {
   const timeouts = (advice: readonly Recommendation[]): unknown[] =>
     advice.filter(({ unit }) => unit === 'ms').map(({ answer, recommended }) => [answer, recommended]);
-  const peer = { address: '10.0.0.2:2380', connectMs: latencyOf([ms]), requestMs: latencyOf([ms]) };
+  const peer = {
+    address: '10.0.0.2:2380',
+    connectMs: latencyFromDurations([ms]),
+    requestMs: latencyFromDurations([ms]),
+  };
   for (const disk of [quickDisk!, slowDisk]) {
     const measured = { ...withSettings(remote, {}), disk };
     const run = runResult({ ...measured, facts: rtt(peer.requestMs.mean!) });
-    const fleet = fleetDocument(
+    const fleet = buildFleetResult(
       { hosts: [{ host: 'a', probe: disk }], roundTrips: [{ from: 'a', to: 'b', peer }], sharedStorage: [] },
       { warnAboveMs: 10, accepted: false },
     );
@@ -142,7 +150,7 @@ describe('a stored run', () => {
   });
 
   it('without reasons gets them, and keeps its verdict', () => {
-    const run = upgraded<Run>({ ...remote, verdict: 'fail' });
+    const run = upgradeResult<Run>({ ...remote, verdict: 'fail' });
     expect(run).toMatchObject({ verdict: 'fail', reasons: runResult(remote).reasons });
     expect(assessmentDecision([run]).verdict).toBe('fail');
   });

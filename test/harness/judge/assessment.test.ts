@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { loadVerdict } from '../../../src/harness/judge/assessment.ts';
+import { workloadVerdict } from '../../../src/harness/judge/assessment.ts';
 import { commonFindings } from '../../../src/harness/wording/run/findings.ts';
 import { assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
-import { latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
+import { latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts';
 import type { Finding, Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';
 import { judged, observed } from './disk/observations.ts';
@@ -39,7 +39,7 @@ describe('a probe that passed', () => {
     ['on a quiet machine', []],
     ['that waited for a CPU far less than that', cpuSamples('m1', [40, 30])],
   ])('is overruled by members with every sync at 15 ms %s', (_, samples) => {
-    const server = { walFsyncMs: latencyOfBuckets(bucketsOf(15, 1000)) };
+    const server = { walFsyncMs: latencyFromBuckets(bucketsOf(15, 1000)) };
     expect(assessmentDecision([run({ disk }), run({ disk, server, samples })])).toMatchObject({
       verdict: 'fail',
       metric: 'server.walFsyncMs.p99',
@@ -130,7 +130,7 @@ it.each<[string, string, Changes, Partial<Run>]>([
   ['that was stored as passed, but lost a write', 'fail', {}, { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }],
   ['with a clean audit', 'pass', { audit: CLEAN_AUDIT }, {}],
 ])('a load %s: %s', (_, verdict, measured, stored) => {
-  expect(loadVerdict({ ...run(measured), ...stored })).toBe(verdict);
+  expect(workloadVerdict({ ...run(measured), ...stored })).toBe(verdict);
 });
 
 describe('the findings of several runs', () => {

@@ -1,7 +1,7 @@
 /** The quota of a run, on both sides of each limit. */
 import { expect, it } from 'vitest';
-import { quotaForLoad } from '../../../src/harness/judge/capacity.ts';
-import { DEFAULT_THRESHOLDS, isNearQuota, quotaFor } from '../../../src/harness/judge/index.ts';
+import { quotaForRetry } from '../../../src/harness/judge/capacity.ts';
+import { DEFAULT_THRESHOLDS, isNearQuota, minQuotaFor } from '../../../src/harness/judge/index.ts';
 import { bundled, GIB, remote, setting } from './advised.ts';
 import { server } from './gate/runs.ts';
 
@@ -19,7 +19,7 @@ it.each([
   [7.9, 0, 8, 8],
   [8, 0, 8, 12],
 ])('%d GiB, a file of %d and a quota of %d need a quota of %d', (needed, file, quota, expected) => {
-  expect(quotaFor(needed * GIB, { fileBytes: file * GIB, quotaBytes: quota * GIB })).toBe(expected * GIB);
+  expect(minQuotaFor(needed * GIB, { fileBytes: file * GIB, quotaBytes: quota * GIB })).toBe(expected * GIB);
 });
 
 it('takes no database for nearly full whose quota is unknown', () => {
@@ -49,5 +49,5 @@ it.each([
   [undefined, 4],
   [5, 8],
 ])('members that a load of %s GiB has filled need more than their 2 GiB: %d', (expected, quota) => {
-  expect(quotaForLoad({ run: bundled, facts: { expectedDbBytes: expected && expected * GIB } })).toBe(quota * GIB);
+  expect(quotaForRetry({ run: bundled, facts: { expectedDbBytes: expected && expected * GIB } })).toBe(quota * GIB);
 });

@@ -1,13 +1,13 @@
 /** How long members were kept from a CPU, and by whom, on both sides of each limit. */
 import { expect, it } from 'vitest';
-import { cpuShortage, cpuWaits, longestWaitMs, type Wait, waitedMs } from '../../../src/harness/judge/cpu-waits.ts';
+import { cpuShortage, cpuWaits, longestWaitMs, type CpuWait, waitedMs } from '../../../src/harness/judge/cpu-waits.ts';
 import { runWaits } from '../../../src/harness/judge/run/timeline.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
 import { loaded } from './loaded.ts';
 
 type Process = Partial<NonNullable<MemberSample['process']>>;
 
-function waits(process: Process, t = 1, seconds = 1, member = 'm1'): Wait[] {
+function waits(process: Process, t = 1, seconds = 1, member = 'm1'): CpuWait[] {
   return cpuWaits([{ member, t, seconds, answerMs: 1, process: { isStopped: false, ...process } }]);
 }
 
@@ -54,7 +54,7 @@ it('names the member that waited most, and weighs its samples by their time', ()
   expect(cpuShortage(all.flat())).toEqual({ id: 'steal-time', member: 'm2', share: 0.5, otherCpus: 0.5 });
 });
 
-it.each<[string, number, Wait[][]]>([
+it.each<[string, number, CpuWait[][]]>([
   [
     'the longest second of a member that catches up',
     300,

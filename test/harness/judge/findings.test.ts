@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { isActionable } from '../../../src/harness/judge/index.ts';
 import { judgeFindings } from '../../../src/harness/judge/findings.ts';
-import { bandOf } from '../../../src/harness/judge/disk/percentile.ts';
+import { classifyBand } from '../../../src/harness/judge/disk/percentile.ts';
 import { emptyLatency, VOLUME_FULL } from '../../../src/harness/results/run/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';
 import { advise, GIB, bundled, finding, remote, slowDisk, waitingSamples } from './advised.ts';
 import { timed } from './loaded.ts';
@@ -23,7 +23,7 @@ describe('findings', () => {
     [50, 'critical'],
     [100, 'emergency'],
   ])('%d ms is %s', (p99, band) => {
-    expect(bandOf(p99)).toBe(band);
+    expect(classifyBand(p99)).toBe(band);
   });
 
   it('say that the bundled cluster is not etcd', () => {
@@ -45,8 +45,8 @@ describe('findings', () => {
     const one = (host: string, lateMs: number, serviceMs: number) => ({
       host,
       completed: 100,
-      serviceMs: latencyOf([serviceMs]),
-      scheduleLagMs: latencyOf([lateMs]),
+      serviceMs: latencyFromDurations([serviceMs]),
+      scheduleLagMs: latencyFromDurations([lateMs]),
     });
     const runWith = (...each: ReturnType<typeof one>[]): Run => ({
       ...remote,
@@ -108,7 +108,7 @@ describe('findings', () => {
   });
 
   it('name no healthy bottleneck beside a slow disk', () => {
-    const slowSyncs = { ...remote.server, walFsyncMs: latencyOf(Array(100).fill(30)) };
+    const slowSyncs = { ...remote.server, walFsyncMs: latencyFromDurations(Array(100).fill(30)) };
     const { disk: _disk, ...unprobed } = remote;
     const codes = advise({ ...unprobed, server: slowSyncs }).findings.map(({ code }) => code);
     expect(codes).toContain('disk-degraded');
@@ -120,7 +120,10 @@ describe('findings', () => {
     ['wrong-answers', { audit: { ...CLEAN_AUDIT, lostWrites: 2 } }],
     ['quota-near', { server: { ...remote.server, dbSizeBytes: 1.9 * GIB } }],
     ['fragmented', { server: { ...remote.server, dbSizeBytes: GIB, dbInUseBytes: GIB / 4 } }],
-    ['slow-backend-commit', { server: { ...remote.server, backendCommitMs: latencyOf(Array(100).fill(30)) } }],
+    [
+      'slow-backend-commit',
+      { server: { ...remote.server, backendCommitMs: latencyFromDurations(Array(100).fill(30)) } },
+    ],
     ['no-steady-state', { steadyState: { reached: false, fromS: null, text: 'The rate kept falling' } }],
   ])('include %s only if there is a reason', (code, changes: Partial<Run>) => {
     expect(finding(remote, code)).toBeUndefined();

@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { probeTimeouts } from '../../../src/harness/assemble/advice.ts';
-import { observedInMetrics } from '../../../src/harness/capacity/apiserver.ts';
-import { observedCluster, presentDatabase } from '../../../src/harness/capacity/index.ts';
+import { observeMetrics } from '../../../src/harness/capacity/apiserver.ts';
+import { observedCluster, readCurrentDatabase } from '../../../src/harness/capacity/index.ts';
 import { planSettingsText } from '../../../src/harness/report/index.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
-import { fleetDocument } from '../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
 import { findCause } from '../../../src/harness/assemble/diagnosis.ts';
-import { adviceForAll } from '../../../src/harness/judge/index.ts';
+import { strictestRecommendations } from '../../../src/harness/judge/index.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
 import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/settings-text.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
 import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
@@ -75,7 +75,7 @@ describe('advice does no harm', () => {
       fc.property(runs, fc.option(rttMs), fc.option(bytes), (run, ms, plannedQuotaBytes) => {
         const facts = { ...(ms !== null && rtt(ms)), ...(plannedQuotaBytes !== null && { plannedQuotaBytes }) };
         const each = [run, { ...run, disk: slowDisk }].map((one) => advise(one, facts).recommendations);
-        for (const advice of [...each, adviceForAll(each)]) {
+        for (const advice of [...each, strictestRecommendations(each)]) {
           const [heartbeat, election, quota] = advice;
           for (const one of [heartbeat!, election!, quota!]) {
             for (const { recommended } of one.cases ?? [one])
@@ -114,7 +114,7 @@ describe('advice does no harm', () => {
         const metrics = parseMetrics(
           `process_start_time_seconds 1\napiserver_storage_objects{resource="pods"} 9\netcd_requests_total 1\napiserver_storage_size_bytes ${fileBytes}\n`,
         );
-        const cluster = observedCluster(observedInMetrics(metrics, 1e6), { members: 3, compactEveryS: 300 });
+        const cluster = observedCluster(observeMetrics(metrics, 1e6), { members: 3, compactEveryS: 300 });
         const plan = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
         expect(plan.quotaBytes.low).toBeGreaterThan(fileBytes);
         expect(active(planSettingsText(plan, as))).toEqual([]);
@@ -126,8 +126,12 @@ describe('advice does no harm', () => {
   it('in probe and fleet, which do not know the timeouts', () => {
     fc.assert(
       fc.property(rttMs, format, (ms, as) => {
-        const peer = { address: '10.0.0.2:2380', connectMs: latencyOf([ms]), requestMs: latencyOf([ms]) };
-        const fleet = fleetDocument(
+        const peer = {
+          address: '10.0.0.2:2380',
+          connectMs: latencyFromDurations([ms]),
+          requestMs: latencyFromDurations([ms]),
+        };
+        const fleet = buildFleetResult(
           { hosts: [{ host: 'a', probe: slowDisk }], roundTrips: [{ from: 'a', to: 'b', peer }], sharedStorage: [] },
           { warnAboveMs: 10, accepted: false },
         );
@@ -166,7 +170,7 @@ describeWithPeers(['etcd'], 'a plan for a running etcd', () => {
     const connection = { endpoints: [etcd.endpoint] };
     const control = connectControl(connection);
     try {
-      const { quotaBytes, fileBytes } = await presentDatabase(control, connection, new ManualClock());
+      const { quotaBytes, fileBytes } = await readCurrentDatabase(control, connection, new ManualClock());
       expect(quotaBytes).toBe(16 * GIB);
       expect(fileBytes).toBeGreaterThan(0);
     } finally {

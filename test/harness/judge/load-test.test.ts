@@ -4,9 +4,9 @@ import { plan, render } from '../../../src/harness/index.ts';
 import { needsMoreTime } from '../../../src/harness/judge/assessment.ts';
 import { whyMissed } from '../../../src/harness/judge/trial.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
-import { addBuckets, latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
-import { figureAt, serializeRun, type Headroom, type Run } from '../../../src/harness/results/run/index.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
+import { addBuckets, latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts';
+import { metricAt, serializeRun, type Headroom, type Run } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { fileSaver } from '../capacity/planned.ts';
@@ -14,7 +14,7 @@ import { waitingSamples } from './advised.ts';
 import { bucketsOf, member, RUN, total } from './gate/runs.ts';
 
 const save = fileSaver();
-const oneToHundredMs = total({ responseMs: latencyOf(Array.from({ length: 100 }, (_, i) => i + 1)) });
+const oneToHundredMs = total({ responseMs: latencyFromDurations(Array.from({ length: 100 }, (_, i) => i + 1)) });
 const limited = (run: Run, value: number, metric = 'total.responseMs.p95'): Run => ({
   ...run,
   profile: { ...run.profile, thresholds: [{ metric, comparison: '<', value }] },
@@ -33,7 +33,7 @@ it.each([
   ['p995', 100],
   ['p5', 5],
 ])('finds %s in the histogram', (name, ms) => {
-  expect(figureAt(oneToHundredMs(RUN), `total.responseMs.${name}`)).toBeCloseTo(ms, 0);
+  expect(metricAt(oneToHundredMs(RUN), `total.responseMs.${name}`)).toBeCloseTo(ms, 0);
 });
 
 describe('with only own thresholds', () => {
@@ -147,10 +147,10 @@ describe('a search', () => {
 });
 
 describe('the commits of a load in an assessment', () => {
-  const commits = (slow: number) => latencyOfBuckets(addBuckets([bucketsOf(3, 98 - slow), bucketsOf(133, slow)]));
+  const commits = (slow: number) => latencyFromBuckets(addBuckets([bucketsOf(3, 98 - slow), bucketsOf(133, slow)]));
   const assessed = (slow: number, earlier: number[] = []): Run => {
     const members = member(1)(RUN).server.members!.map((one) => ({ ...one, backendCommitMs: commits(slow) }));
-    const disk = buildProbe({ changes: { backendCommitMs: latencyOf(Array<number>(600).fill(3)) } });
+    const disk = buildProbe({ changes: { backendCommitMs: latencyFromDurations(Array<number>(600).fill(3)) } });
     const target = { ...RUN.target, members: 1, volume: disk.volume };
     return runResult({
       ...RUN,

@@ -1,12 +1,12 @@
 /** A healthy run and its parts, in round figures that a test can put on either side of a limit. */
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
-import { latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
+import { latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts';
 import type { Latency, RunSample, Run } from '../../../src/harness/results/run/index.ts';
 import { RUN } from './gate/runs.ts';
 
 /** `count` timings of 1 ms, of which `slow` take `slowMs`. */
 export const timed = (count: number, slow: number, slowMs: number): Latency =>
-  latencyOf(Array.from({ length: count }, (_, i) => (i < slow ? slowMs : 1)));
+  latencyFromDurations(Array.from({ length: count }, (_, i) => (i < slow ? slowMs : 1)));
 
 /** etcd's histogram, from the number of syncs in each bucket by its upper bound: 1, 2, 4 … 8,192 ms, or another. It has no sum. */
 export function bucketed(counts: Readonly<Record<number, number>>): Latency {
@@ -18,10 +18,10 @@ export function bucketed(counts: Readonly<Record<number, number>>): Latency {
       leS: ms / 1000,
       count: (count += counts[ms] ?? 0),
     }));
-  return latencyOfBuckets({ bounds, count, sumS: 0 });
+  return latencyFromBuckets({ bounds, count, sumS: 0 });
 }
 
-const ONE = latencyOf([1]);
+const ONE = latencyFromDurations([1]);
 
 /** Every percentile is exactly this. */
 export const exactly = (ms: number): Latency => ({ ...ONE, p50: ms, p90: ms, p99: ms, p999: ms, max: ms, mean: ms });

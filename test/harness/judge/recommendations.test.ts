@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { adviceForAll, DEFAULT_THRESHOLDS } from '../../../src/harness/judge/index.ts';
-import { capacity } from '../../../src/harness/judge/capacity.ts';
+import { strictestRecommendations, DEFAULT_THRESHOLDS } from '../../../src/harness/judge/index.ts';
+import { adviseCapacity } from '../../../src/harness/judge/capacity.ts';
 import { timeouts } from '../../../src/harness/judge/timeouts.ts';
 import type { Facts, Run } from '../../../src/harness/results/run/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 import {
   advise,
@@ -19,7 +19,7 @@ import {
 } from './advised.ts';
 
 function grounds(run: Run, name: string, facts: Facts = {}): string[] {
-  const advice = [...timeouts({ run, facts }), ...capacity({ run, facts })].find(({ id }) => id === name)!;
+  const advice = [...timeouts({ run, facts }), ...adviseCapacity({ run, facts })].find(({ id }) => id === name)!;
   return advice.because.map(({ id }) => id);
 }
 
@@ -100,12 +100,12 @@ describe('heartbeat and election', () => {
   });
 
   it('ignore the round trip between members on one machine', () => {
-    const loopback = { ...bundled, server: { ...bundled.server, peerRttMs: latencyOf([0.1, 0.1]) } };
+    const loopback = { ...bundled, server: { ...bundled.server, peerRttMs: latencyFromDurations([0.1, 0.1]) } };
     expect(setting(loopback, 'heartbeat-interval').answer).toBe('cannot tell');
   });
 
   it('use the round trip from the metrics of remote members', () => {
-    const measured = { ...remote, server: { ...remote.server, peerRttMs: latencyOf([225, 225]) } };
+    const measured = { ...remote, server: { ...remote.server, peerRttMs: latencyFromDurations([225, 225]) } };
     expect(setting(measured, 'heartbeat-interval')).toMatchObject({ answer: 'change', recommended: 230 });
   });
 
@@ -200,7 +200,7 @@ describe('the advice for several loads', () => {
   it('has one recommendation for each setting, which fits all loads', () => {
     const grown = (bytes: number) => ({ ...remote, durationS: 60, server: { ...remote.server, dbSizeBytes: bytes } });
     const perRun = [grown(60_000_000), grown(2 * GIB), grown(1000)].map((run) => advise(run).recommendations);
-    const together = adviceForAll(perRun);
+    const together = strictestRecommendations(perRun);
     expect(together.map((one) => one.setting)).toEqual(perRun[0]!.map((one) => one.setting));
     expect(together.find((one) => one.setting === 'quota-backend-bytes')?.recommended).toBe(4 * GIB);
   });
@@ -220,7 +220,7 @@ describe('snapshot-count', () => {
     const perRun = [1_000, 300_000, 10_000].map(
       (walBytesPerS) => advise(remote, { sizing: sizingOf({ walBytesPerS }) }).recommendations,
     );
-    expect(adviceForAll(perRun).find((one) => one.setting === 'snapshot-count')?.recommended).toBe(1_000);
+    expect(strictestRecommendations(perRun).find((one) => one.setting === 'snapshot-count')?.recommended).toBe(1_000);
   });
 
   it('cannot tell if the present value is unknown', () => {

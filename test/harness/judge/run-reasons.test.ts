@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
+import { latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts';
 import { judgeRun } from '../../../src/harness/judge/run/reasons.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { VOLUME_FULL, type Latency, type Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT, emptyOperationStats } from '../../support/run-builder.ts';
 import { waitingSamples } from './advised.ts';
@@ -18,7 +18,7 @@ const threshold = (value: number) => ({
 const { disk: _disk, ...withoutDisk } = run;
 /** A server's histogram: cumulative counts by upper bound in ms. */
 const fromBuckets = (counts: readonly (readonly [leMs: number, count: number])[]): Latency =>
-  latencyOfBuckets({
+  latencyFromBuckets({
     bounds: counts.map(([leMs, count]) => ({ leS: leMs / 1_000, count })),
     sumS: 0,
     count: counts.at(-1)![1],
@@ -165,7 +165,7 @@ describe('judge', () => {
           ...run.generator,
           saturated: isSaturated,
           eventLoopDelayP99Ms: lateMs,
-          scheduleLagMs: latencyOf([lateMs]),
+          scheduleLagMs: latencyFromDurations([lateMs]),
         };
         return judge({ ...passed, generator }).verdict === 'pass';
       }),
@@ -177,7 +177,7 @@ describe('judge', () => {
     const late = (lateMs: number): Run => ({
       ...run,
       profile: threshold(p99 - 1),
-      generator: { ...run.generator, eventLoopDelayP99Ms: 0, scheduleLagMs: latencyOf([lateMs]) },
+      generator: { ...run.generator, eventLoopDelayP99Ms: 0, scheduleLagMs: latencyFromDurations([lateMs]) },
     });
     expect(judge(late(0.5)).verdict).toBe('fail');
     expect(judge(late(2))).toMatchObject({

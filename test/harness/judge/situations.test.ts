@@ -6,7 +6,7 @@ import { judgeRun } from '../../../src/harness/judge/run/reasons.ts';
 import { timeouts } from '../../../src/harness/judge/timeouts.ts';
 import { pasteText } from '../../../src/harness/report/settings-text.ts';
 import type { RunSample, Run } from '../../../src/harness/results/run/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { advise, finding, GIB, remote, rtt, setting, withSettings } from './advised.ts';
 
@@ -45,7 +45,7 @@ it('a round trip of 20 ms between members needs no other timeouts than the defau
 
 describe('syncs with a p99 of 60 ms', () => {
   const syncs = Array.from({ length: 1000 }, (_, i) => (i < 980 ? 2 : 60));
-  const run = { ...production, server: { ...production.server, walFsyncMs: latencyOf(syncs) } };
+  const run = { ...production, server: { ...production.server, walFsyncMs: latencyFromDurations(syncs) } };
 
   it('need a faster disk, not longer timeouts', () => {
     expect(advise(run).findings[0]).toMatchObject({ code: 'disk-critical', severity: 'critical' });

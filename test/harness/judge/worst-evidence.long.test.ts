@@ -9,7 +9,7 @@ import { runResult } from '../../../src/harness/assemble/run.ts';
 import { RECIPES } from '../../../src/harness/probe/index.ts';
 import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
-import { measureLoad } from '../../../src/harness/tasks/load-options.ts';
+import { measureWorkload } from '../../../src/harness/tasks/load-options.ts';
 import { agreedVerdict } from '../../support/agreed-verdict.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
@@ -57,7 +57,7 @@ describe.each([
       ...Array<SimulatedMember>(healthy).fill(HEALTHY_MEMBER),
     ];
     useDisk(3);
-    vi.mocked(measureLoad).mockImplementation(({ disk }, { strictCommits }) => {
+    vi.mocked(measureWorkload).mockImplementation(({ disk }, { strictCommits }) => {
       const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members, disk });
       return Promise.resolve(strictCommits ? runResult({ ...run, facts: { isStrict: true } }) : run);
     });

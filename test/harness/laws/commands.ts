@@ -2,7 +2,7 @@
 import { fioResults } from '../../../src/harness/assemble/fio.ts';
 import { probeResult } from '../../../src/harness/assemble/probe.ts';
 import { parseFioOutput } from '../../../src/harness/probe/fio-output.ts';
-import { type Reading, readingOf } from '../../../src/harness/cluster/metrics/readings.ts';
+import { type Reading, parseReading } from '../../../src/harness/cluster/metrics/readings.ts';
 import { sampleBetween } from '../../../src/harness/diagnose/changes.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/index.ts';
 import { WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
@@ -13,7 +13,7 @@ import type { MemberSample } from '../../../src/harness/results/diagnosis/timeli
 import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { serverStats } from '../../../src/harness/runner/metrics/changes.ts';
 import { MemberLog } from '../../../src/harness/runner/metrics/member-log.ts';
-import { assessmentOf } from '../../../src/harness/store/bundles.ts';
+import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { probeOf } from '../judge/disk/formula-disk.ts';
 import { observed } from '../judge/disk/observations.ts';
 import { loaded } from '../judge/loaded.ts';
@@ -81,7 +81,7 @@ function readingsOf(trace: Trace, circumstances: Circumstances): Reading[] {
   const seconds = Math.ceil(Math.max(trace.syncs.at(-1)!.endMs, trace.commits.at(-1)!.endMs) / 1000);
   const commits = histogramLines('backend_commit', trace.commits, seconds, circumstances);
   return histogramLines('wal_fsync', trace.syncs, seconds, circumstances).map((syncs, t) => ({
-    ...readingOf('m1', 1000 * t, syncs + commits[t]),
+    ...parseReading('m1', 1000 * t, syncs + commits[t]),
     kernel: {
       isStopped: false,
       stoppedS: 0,
@@ -174,7 +174,7 @@ export function resultsOn(trace: Trace, circumstances: Circumstances = {}) {
   return {
     probe,
     run: runOn(readings, circumstances),
-    assess: assessmentOf([runOn(readings, circumstances, probe)]),
+    assess: bundleAssessment([runOn(readings, circumstances, probe)]),
     diagnose: watched(readings, circumstances),
     metrics: saved(readings),
     fio: fromFio(trace),

@@ -1,13 +1,13 @@
 /** What must hold for every gate, whatever it has measured. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { bisectCodeOf } from '../../../src/harness/cli/bisect.ts';
-import { exitCodeOf } from '../../../src/harness/cli/command.ts';
+import { bisectExitCode } from '../../../src/harness/cli/bisect.ts';
+import { verdictExitCode } from '../../../src/harness/cli/command.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, metricOf } from '../../../src/harness/judge/gate/metrics.ts';
 import { answered } from '../../../src/harness/report/answer.ts';
 import { render } from '../../../src/harness/report/index.ts';
-import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
+import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import type { GateDocument, Pair } from '../../../src/harness/results/gate.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
@@ -131,14 +131,14 @@ it('names the same metric in its headline, its reason, its chart and its exit co
   const stall = { baseline: { stalledMsPerMin: 0 }, candidate: { stalledMsPerMin: 900 } };
   await fc.assert(
     fc.asyncProperty(gates, async ({ stage, measured }) => {
-      const decision = wordedDecision(decide({ [stage]: measured }, RULES), measured.length);
+      const decision = describeDecision(decide({ [stage]: measured }, RULES), measured.length);
       fc.pre(decision.verdict !== 'pass');
       const gate = answered<GateDocument>({ ...about, environment, startedAt, ...decision, pairs: [] });
       const { name } = metricOf(gate.reason!);
       const hasFailed = gate.results.find(({ metric }) => metric === gate.reason)!.verdict === 'fail';
       expect(gate.text).toContain(name);
       expect(/Change vs\. baseline[^]*?[✗?✓] ([^:<]+):/.exec(await render(gate, 'html'))?.[1]).toBe(name);
-      expect([exitCodeOf(gate.verdict, false), bisectCodeOf(gate)]).toEqual(hasFailed ? [99, 1] : [3, 125]);
+      expect([verdictExitCode(gate.verdict, false), bisectExitCode(gate)]).toEqual(hasFailed ? [99, 1] : [3, 125]);
     }),
     { numRuns: 12, examples: [[{ stage: 'rounds', measured: [stall, stall, stall], metric: '' }]] },
   );

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { exitCodeOf } from '../../../src/harness/cli/command.ts';
+import { verdictExitCode } from '../../../src/harness/cli/command.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
 import { answered, renderText, type Result } from '../../../src/harness/report/index.ts';
 import { describe } from '../../../src/harness/report/render.ts';
@@ -23,7 +23,7 @@ it('lets headline, rows, cause, first action and exit code agree', async () => {
     for (const [command, result] of Object.entries(results)) {
       const { verdict } = result;
       expect(renderText(result, { summary: true }).trim()[0], command).toBe(SIGNS[verdict]);
-      expect(exitCodeOf(verdict, false), command).toBe(EXIT_CODES[verdict]);
+      expect(verdictExitCode(verdict, false), command).toBe(EXIT_CODES[verdict]);
       if (result.kind === 'diagnosis') continue;
       expect(worstVerdict(rowVerdicts(result)), command).toBe(verdict);
       expect(answered(result).reason === 'ok', command).toBe(verdict === 'pass');

@@ -1,8 +1,8 @@
 /** The headline, tables, charts and snippets of a report name the same quota, volume and dates. Only rendered output is compared. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { advised } from '../../../src/harness/assemble/run.ts';
-import { capacityFacts, objectsOf } from '../../../src/harness/capacity/index.ts';
+import { withAdvice } from '../../../src/harness/assemble/run.ts';
+import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { plan, render } from '../../../src/harness/index.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { type Block, flat } from '../../../src/harness/report/blocks.ts';
@@ -10,7 +10,7 @@ import type { Chart } from '../../../src/harness/report/charts/draw.ts';
 import type { Result } from '../../../src/harness/report/index.ts';
 import { describe } from '../../../src/harness/report/render.ts';
 import { formatBytes } from '../../../src/harness/results/run/index.ts';
-import { assessmentOf } from '../../../src/harness/store/bundles.ts';
+import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const GIB = 2 ** 30;
@@ -116,8 +116,10 @@ it('an assessment names one quota, and a volume that holds it', async () => {
     const { disk: _disk, ...built } = buildRun({ durationS: 1, kind });
     const settings = { quotaBackendBytes: kind === 'endpoints' && dbSizeBytes > 2 * GIB ? quotaBackendBytes : 2 * GIB };
     const run = { ...built, target: { ...built.target, settings }, server: { ...built.server, dbSizeBytes } };
-    const runs = loadProfiles(names, {}).map((profile) => advised(run, capacityFacts(run, objectsOf(profile, {}))));
-    const text = await textOf(assessmentOf(runs));
+    const runs = loadProfiles(names, {}).map((profile) =>
+      withAdvice(run, capacityFacts(run, deriveObjects(profile, {}))),
+    );
+    const text = await textOf(bundleAssessment(runs));
     const quotas = quotasIn(text.replaceAll(/The database uses [^.]*\.(\d[^.]*\.)*/g, ''));
     expect(quotas).toHaveLength(1);
     const [volume, space] = all(text, `(?:Volume|full quota needs) ${SIZE}`).map(gibOf) as [number, number];

@@ -1,11 +1,11 @@
 /** What must hold for the plan of every cluster, through the public functions. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { capacityFacts, objectsOf } from '../../../src/harness/capacity/index.ts';
+import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { plan, type PlanOptions } from '../../../src/harness/index.ts';
 import { plannedSize } from '../../../src/harness/judge/plan/chosen.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
-import { advised } from '../../../src/harness/assemble/run.ts';
+import { withAdvice } from '../../../src/harness/assemble/run.ts';
 import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { fileSaver } from '../capacity/planned.ts';
@@ -58,7 +58,10 @@ function runOf(cluster: Cluster, rttMs = 2): Run {
   const { disk: _disk, ...built } = buildRun({ durationS: 1 });
   const target = { kind: 'etcd', version: '3.6.16', members: 3, endpoints: [] } as Run['target'];
   const run = { ...built, cluster: stated, target, server: { ...built.server, dbSizeBytes: 20_480 } };
-  return advised(run, { ...capacityFacts(run, objectsOf(profile!, {})), peerRtt: { meanMs: rttMs, source: 'flag' } });
+  return withAdvice(run, {
+    ...capacityFacts(run, deriveObjects(profile!, {})),
+    peerRtt: { meanMs: rttMs, source: 'flag' },
+  });
 }
 
 law('--what-if nodes gives the plan of --nodes', (cluster) =>

@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { type Observed, observeProfile } from '../../../src/harness/capacity/index.ts';
-import { type Learned, Learner } from '../../../src/harness/learn/learner.ts';
-import { learnProfile, type LearnOptions, readsBetween } from '../../../src/harness/learn/watch-cluster.ts';
-import { keyspaceOf, parseProfile, type Profile } from '../../../src/harness/workload/index.ts';
+import { type LearnerInput, Learner } from '../../../src/harness/learn/learner.ts';
+import { learnProfile, type LearnOptions, computeReadRates } from '../../../src/harness/learn/watch-cluster.ts';
+import { buildKeyspace, parseProfile, type Profile } from '../../../src/harness/workload/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 const SECRET = 'hunter2';
@@ -39,7 +39,7 @@ describe('a learned profile', () => {
       learned.profile({ name: 'a', durationS: 60, observed: observed({ configmaps: 200 }), reads: [], rangesPerS: 0 }),
       'a',
     );
-    const [space] = keyspaceOf(profile, '/x', 1).objects;
+    const [space] = buildKeyspace(profile, '/x', 1).objects;
     const drawn = Array.from({ length: 200 }, (_, object) => space!.values.sizeOf(object, 0)).sort((a, b) => a - b);
     lengths.sort((a, b) => a - b);
     for (const q of [0.1, 0.25, 0.5, 0.75, 0.9]) {
@@ -72,7 +72,7 @@ describe('a learned profile', () => {
     learned.add('invoices.payroll.example', 'update', 100, false, 0);
     const profile = learned.profile({ name: 'a', durationS: 1, observed: kinds, reads: [], rangesPerS: 0 });
     expect(JSON.stringify(profile)).not.toMatch(/payroll|invoices/);
-    expect(keyspaceOf(parseProfile(profile, 'a'), '/x', 1).objects).toHaveLength(32);
+    expect(buildKeyspace(parseProfile(profile, 'a'), '/x', 1).objects).toHaveLength(32);
   });
 
   it('has the rates of each kind, and tells clocks, independent writers and bursts apart', () => {
@@ -112,7 +112,7 @@ describe('a learned profile', () => {
 });
 
 describe('what a learned profile reproduces', () => {
-  function profileOf(learned: Learner, more: Partial<Learned>): Profile {
+  function profileOf(learned: Learner, more: Partial<LearnerInput>): Profile {
     const data = learned.profile({
       name: 'a',
       durationS: 90,
@@ -273,5 +273,7 @@ it('counts the streamed lists and the lists of keys of new Kubernetes', () => {
         ]),
       ],
     ]);
-  expect(readsBetween(counted(10), counted(70), 60)).toMatchObject([{ name: 'pods', listsPerS: 1, keyListsPerS: 2 }]);
+  expect(computeReadRates(counted(10), counted(70), 60)).toMatchObject([
+    { name: 'pods', listsPerS: 1, keyListsPerS: 2 },
+  ]);
 });

@@ -8,10 +8,10 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
-import { compactionOf } from '../../../src/harness/judge/disk/writes.ts';
+import { estimateCompaction } from '../../../src/harness/judge/disk/writes.ts';
 import { slowCount } from '../../../src/harness/judge/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
-import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
+import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { RECIPES } from '../../../src/harness/probe/recipes/index.ts';
 import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
@@ -30,7 +30,7 @@ function probe(disk: AgedDisk, options: Partial<ProbeOptions> = {}, more: Partia
 }
 
 it('writes a large commit for each batch of recent revisions, and a small one for each of the others', () => {
-  const compaction = { ...compactionOf(1.2e9, 100), firstAtMs: 1000, everyMs: 300_000 };
+  const compaction = { ...estimateCompaction(1.2e9, 100), firstAtMs: 1000, everyMs: 300_000 };
   const step = committing({ kind: 'commits', directory: '', backend: new Int32Array(3), compaction }, QUICK);
   const steps = Array.from({ length: 600 }, step);
   const compacting = steps.filter(({ sample }) => sample.isCompacting);
@@ -46,7 +46,12 @@ describe('a compaction', () => {
   it('counts by its share of five minutes, and has figures of its own', async () => {
     const result = await probe(QUICK, { enduranceBytes: 600e12 });
     const { count, durationS, share, backendCommitMs } = result.compaction!;
-    expect([result.verdict, Math.round(result.durationS!), count, faultOf(result)]).toEqual(['pass', 60, 1, undefined]);
+    expect([result.verdict, Math.round(result.durationS!), count, schemaWarning(result)]).toEqual([
+      'pass',
+      60,
+      1,
+      undefined,
+    ]);
     expect(share).toBeCloseTo(durationS / 300);
     const usual = (60 - durationS) * 9.8;
     expect(result.backendCommitMs!.count).toBeCloseTo(

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fioResults } from '../../../src/harness/assemble/fio.ts';
 import { parseFioOutput } from '../../../src/harness/probe/index.ts';
-import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
+import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 
 const pathOf = (name: string): string => join(import.meta.dirname, '../../golden/fio', `fio-${name}`);
@@ -13,7 +13,7 @@ const JSON_PART = /^\{[^]*^\}/m;
 
 function judged(text: string, p99Ms = 10): Probe {
   const [probe, other] = fioResults(parseFioOutput(text, 'f'), 'f', { name: 'etcd', p99Ms, source: 'etcd' });
-  expect([other, faultOf(probe!)]).toEqual([undefined, undefined]);
+  expect([other, schemaWarning(probe!)]).toEqual([undefined, undefined]);
   return probe!;
 }
 const outcome = (text: string): string[] => {

@@ -6,10 +6,10 @@ import { fioResults } from '../../../src/harness/assemble/fio.ts';
 import { fioText } from '../../../src/harness/report/describe/probe-recipes.ts';
 import { serializeProbe } from '../../../src/harness/results/run/index.ts';
 import { compareWithFio, findRecipe, parseFioOutput, WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
-import { comparedFigures, parseFio, runFio } from '../../../src/harness/probe/fio.ts';
+import { summarizePairs, parseFio, runFio } from '../../../src/harness/probe/fio.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 
@@ -75,7 +75,7 @@ describe('fio beside a probe', () => {
   const ofFio = (ms: number) => ({ version: 'fio-3.33', samples: 1000, p50Ms: ms, p99Ms: ms, p999Ms: ms });
   /** One pair for each latency of fio, with etcdmark's `factor` times as high. */
   const compared = (fioMs: readonly number[], factor: (i: number) => number) =>
-    comparedFigures(fioMs.map((ms, i) => ({ fio: ofFio(ms), own: latencyOf([ms * factor(i)]) })));
+    summarizePairs(fioMs.map((ms, i) => ({ fio: ofFio(ms), own: latencyFromDurations([ms * factor(i)]) })));
   const busyDisk = [1, 9, 2, 20, 4, 3];
 
   it('differs by chance if sometimes one and sometimes the other is slower', () => {

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 
 it('the history of a volume is in order of time and marks changes of the latency', () => {
   const series = Array.from({ length: 12 }, (_, day) => {
-    const walFsyncMs = latencyOf(new Array<number>(1000).fill((day < 7 ? 1 : 5) + day / 100));
+    const walFsyncMs = latencyFromDurations(new Array<number>(1000).fill((day < 7 ? 1 : 5) + day / 100));
     const startedAt = `2026-01-${String(day + 1).padStart(2, '0')}T00:00:00.000Z`;
     return buildProbe({ changes: { walFsyncMs, startedAt } });
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { liveEtcdTexts } from '../../../src/harness/results/run/describe.ts';
 
 describe('the text about a running etcd', () => {
@@ -8,7 +8,7 @@ describe('the text about a running etcd', () => {
     [99, 'etcd has made only 99 fsyncs since it started'],
     [100, "etcd's own WAL fsync p99 since it started is 4 ms (100 samples)"],
   ])('after %d syncs', (count, text) => {
-    const walFsyncMs = latencyOf(Array.from({ length: count }, () => 4));
+    const walFsyncMs = latencyFromDurations(Array.from({ length: count }, () => 4));
     expect(liveEtcdTexts({ liveEtcd: { pid: 9, evidence: 'etcd runs', walFsyncMs } })).toEqual([
       'an etcd process is running here (pid 9)',
       text,

@@ -10,7 +10,7 @@ import type { WorkerRunner } from '../../../src/harness/probe/load/worker-runner
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { probeHeadline, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
 import { probeSummary } from '../../../src/harness/report/describe/probe-summary.ts';
-import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
+import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
@@ -52,7 +52,7 @@ function probe(
 describe('the default probe', () => {
   it('takes its minute for a Yes, and names the load and one hiccup', async () => {
     const result = await probe(disk(stalling(100, 40)));
-    expect(faultOf(result)).toBeUndefined();
+    expect(schemaWarning(result)).toBeUndefined();
     expect(probeHeadline(result)).toMatch(
       /^99% .* Longest stall: 10\d ms.* Tested for 60 s with ci-200-jobs .*longer to appear/,
     );

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Disk } from '../../../src/common/base/disk.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { faultOf } from '../../../src/harness/results/run/index.ts';
+import { schemaWarning } from '../../../src/harness/results/run/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
@@ -46,7 +46,7 @@ const disk = (changes: Partial<Disk>): Disk => ({ ...nodeDisk(), ...changes });
 describe('a probe', () => {
   it('gives a valid document with verdict, interval, budget and source, and leaves no files', async () => {
     const result = await probe();
-    expect(faultOf(result)).toBeUndefined();
+    expect(schemaWarning(result)).toBeUndefined();
     expect(result).toMatchObject({ kind: 'probe', path: directory, verdict: 'pass', band: 'healthy', partial: false });
     expect(result.p99IntervalMs).toEqual([1, 1]);
     expect(result.budget).toMatchObject({ name: 'etcd', p99Ms: 10 });
@@ -340,7 +340,7 @@ describe('on the volume of a running etcd', () => {
     expect(result.liveEtcd).toMatchObject({ pid: 9, pacedToPerS: 30, walFsyncMs: { count } });
     expect(result.warnings.some(({ code }) => code === 'live-etcd-differs')).toBe(slow > count / 100);
     expect(result.durationS).toBeLessThanOrEqual(15);
-    expect(faultOf(result)).toBeUndefined();
+    expect(schemaWarning(result)).toBeUndefined();
     expect(probeVerdictLine(result)).toContain(
       'the probe is limited to 30 fsyncs/s because an etcd process is running here (pid 9)',
     );

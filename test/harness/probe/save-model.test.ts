@@ -2,18 +2,18 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
 import { nearestRank } from '../../../src/harness/results/stats/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { modelledVolume, modelQuantileMs } from '../../../src/common/disk-models/index.ts';
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { judgeModel } from '../../../src/harness/judge/disk-models.ts';
 import { fitText } from '../../../src/harness/wording/disk-models.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 function probe(valuesMs: readonly number[], more: Partial<Probe> = {}): Probe {
-  return upgraded<Probe>({
+  return upgradeResult<Probe>({
     schemaVersion: 1,
     kind: 'probe',
     path: '/data',
@@ -21,7 +21,7 @@ function probe(valuesMs: readonly number[], more: Partial<Probe> = {}): Probe {
     durationS: 10,
     verdict: 'pass',
     band: 'healthy',
-    walFsyncMs: latencyOf(valuesMs),
+    walFsyncMs: latencyFromDurations(valuesMs),
     p99IntervalMs: null,
     confidence: 0.95,
     volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
@@ -55,7 +55,12 @@ describe('a disk model from a probe', () => {
   it('has the stalls by their period, not in its table, and the throughput', () => {
     const longest = [12, 27, 42].map((atS) => ({ atS, durationMs: 2500 }));
     const stalls = { count: 3, totalMs: 7500, everyS: 15, longest };
-    const traits = { busySyncMs: latencyOf([1]), idleSyncMs: latencyOf([1]), idleMs: 50, bytesPerS: 1e7 };
+    const traits = {
+      busySyncMs: latencyFromDurations([1]),
+      idleSyncMs: latencyFromDurations([1]),
+      idleMs: 50,
+      bytesPerS: 1e7,
+    };
     const syncs = [...new Array<number>(5000).fill(1), 2500, 2500, 2500];
     const model = modelFromProbe(probe(syncs, { durationS: 50, stalls, traits }), 'stalls');
     expect(model).toMatchObject({
@@ -66,7 +71,7 @@ describe('a disk model from a probe', () => {
   });
 
   it('has the latencies before the credits ran out in a sustained probe', () => {
-    const before = latencyOf(new Array<number>(100).fill(0.5));
+    const before = latencyFromDurations(new Array<number>(100).fill(0.5));
     const burst = { endedAtS: 600, ratePerS: 1000, baselineRatePerS: 100, walFsyncMs: before };
     const values = [...new Array<number>(100).fill(0.5), ...new Array<number>(100).fill(10)];
     const model = modelFromProbe(probe(values, { sustained: { changes: [], burst, exhaustion: null } }), 'burst');
@@ -94,8 +99,8 @@ describe('a disk model from a probe', () => {
     ratePerS,
     achievedPerS,
     // Whoever queues waits for those before it; the volume itself is no slower for that.
-    responseMs: latencyOf(new Array<number>(50).fill(20 * ms)),
-    serviceMs: latencyOf(new Array<number>(50).fill(ms)),
+    responseMs: latencyFromDurations(new Array<number>(50).fill(20 * ms)),
+    serviceMs: latencyFromDurations(new Array<number>(50).fill(ms)),
     withinBudget,
   });
 
@@ -136,18 +141,23 @@ describe('the verdict of a probe in its model', () => {
   const saved = (more: Partial<Probe>) =>
     parseModel(serializeModel(modelFromProbe(probe(all(2), { load, p99IntervalMs: [1, 3], ...more }), 'mine')), 'mine');
   const busy = { code: 'cpu-wait', text: '', rulesOutVerdict: true } as const;
-  const slowCommits = { backendCommitMs: latencyOf(all(140)) };
+  const slowCommits = { backendCommitMs: latencyFromDurations(all(140)) };
 
   it.each<[string, Partial<Probe>, string, RegExp]>([
     ['a good disk', {}, 'pass', /as probed/],
     ['slow commits', slowCommits, 'fail', /Backend commit p99: 140 ms .* with the ci-200-jobs workload/],
-    ['commits that only warn', { backendCommitMs: latencyOf(all(40)) }, 'pass', /as probed/],
+    ['commits that only warn', { backendCommitMs: latencyFromDurations(all(40)) }, 'pass', /as probed/],
     ['slow commits within a looser budget', { ...slowCommits, budgetMs: 50 }, 'fail', /must be below 100 ms/],
     ['a miss of a stricter budget', { verdict: 'fail', budgetMs: 1 }, 'pass', /as probed/],
-    ['waiting writes', { writeWaitMs: latencyOf(all(300)) }, 'fail', /Write latency p99 \(with queueing\): 300 ms/],
+    [
+      'waiting writes',
+      { writeWaitMs: latencyFromDurations(all(300)) },
+      'fail',
+      /Write latency p99 \(with queueing\): 300 ms/,
+    ],
     [
       'slow syncs without a CPU',
-      { walFsyncMs: latencyOf(all(82)), verdict: 'inconclusive', band: 'critical', warnings: [busy] },
+      { walFsyncMs: latencyFromDurations(all(82)), verdict: 'inconclusive', band: 'critical', warnings: [busy] },
       'inconclusive',
       /^inconclusive when probed, because the probe was waiting for CPU$/,
     ],

@@ -6,8 +6,8 @@ import {
   loadProfile,
   loadProfiles,
   loadWhenSet,
-  mistakesIn,
-  profilesWith,
+  listProfileErrors,
+  findProfilesForParameters,
   profileText,
 } from '../../../src/harness/profiles/load.ts';
 import type { Profile } from '../../../src/harness/workload/index.ts';
@@ -49,7 +49,7 @@ describe('parameters', () => {
     const text = OWN.replace('default: 100,', 'default: 100, defaultWith: { writes=5/s: 7 },');
     const sets = [{ writes: '5/s' }, { writes: '6/s' }, { writes: '5/s', keys: '3' }];
     expect(sets.map((set) => load(saved(text), set).objects['key']!.count)).toEqual([7, 100, 3]);
-    expect(mistakesIn(saved(text.replace('writes=5/s', 'write=5/s')))).toMatchObject([{ line: 6 }]);
+    expect(listProfileErrors(saved(text.replace('writes=5/s', 'write=5/s')))).toMatchObject([{ line: 6 }]);
   });
 
   it('take their defaults, or what is set, in the units that people type', () => {
@@ -69,10 +69,10 @@ describe('parameters', () => {
   });
 
   it('name the shipped profile that they are meant for', () => {
-    expect(profilesWith(['controller-qps', 'deployments'])).toEqual(['kubectl-apply-storm']);
-    expect(profilesWith(['controller-qps'])).toEqual(['ci-200-jobs', 'kubectl-apply-storm']);
-    expect(profilesWith(['jobs', 'events-per-second'])).toEqual(['ci-200-jobs', 'event-flood']);
-    expect(() => profilesWith(['users'])).toThrow(
+    expect(findProfilesForParameters(['controller-qps', 'deployments'])).toEqual(['kubectl-apply-storm']);
+    expect(findProfilesForParameters(['controller-qps'])).toEqual(['ci-200-jobs', 'kubectl-apply-storm']);
+    expect(findProfilesForParameters(['jobs', 'events-per-second'])).toEqual(['ci-200-jobs', 'event-flood']);
+    expect(() => findProfilesForParameters(['users'])).toThrow(
       /--set users: unknown parameter; ci-200-jobs accepts jobs, .* accepts deployments/,
     );
   });
@@ -102,7 +102,9 @@ describe('parameters', () => {
     ['default: 20/s', 'default: fast', 12, '"fast" is not a rate'],
     [', description: Keys', '', 6, 'parameters.keys.description: missing'],
   ])('are checked with their lines: %s as %s', (from, to, line, text) => {
-    expect(mistakesIn(saved(OWN.replace(from, to)))).toEqual([{ line, text: expect.stringContaining(text) as string }]);
+    expect(listProfileErrors(saved(OWN.replace(from, to)))).toEqual([
+      { line, text: expect.stringContaining(text) as string },
+    ]);
   });
 
   it.each([

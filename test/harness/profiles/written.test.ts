@@ -1,6 +1,6 @@
 /** What people write in a profile of their own. */
 import { expect, it } from 'vitest';
-import { composeProfile, parseProfile, type Profile, silentSourcesText } from '../../../src/harness/workload/index.ts';
+import { composeProfile, parseProfile, type Profile, idleSourcesWarning } from '../../../src/harness/workload/index.ts';
 
 function profileWith(more: object): Profile {
   const phases = [{ name: 'usual', kind: 'hold', duration: '13s' }];
@@ -37,7 +37,7 @@ it.each([
   [{ kind: 'closed', clients: 1 }, false],
 ])('knows whether %j sends nothing after the warm-up: %s', (arrivals, isSilent) => {
   const profile = profileWith({ warmup: '2s', sources: [{ name: 'rare', model: 'health', arrivals }] });
-  expect(silentSourcesText({ profile, seed: 1 })).toEqual(
+  expect(idleSourcesWarning({ profile, seed: 1 })).toEqual(
     isSilent ? expect.stringMatching(/"rare" in the 13 s/) : undefined,
   );
 });

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { latencyOf, histogramFrom } from '../../../src/harness/results/histogram.ts';
-import { countsIn, fsyncChart, percentileChart } from '../../../src/harness/report/charts/distribution.ts';
+import { latencyFromDurations, histogramFrom } from '../../../src/harness/results/histogram.ts';
+import { countPerBin, fsyncChart, percentileChart } from '../../../src/harness/report/charts/distribution.ts';
 import { draw } from '../../../src/harness/report/charts/draw.ts';
 import { kneeChart } from '../../../src/harness/report/charts/latency-by-rate.ts';
 import { linearTop, logDomain, logTicks } from '../../../src/harness/report/charts/axes.ts';
-import { slicesOf } from '../../../src/harness/report/charts/run-over-time.ts';
+import { createSlicer } from '../../../src/harness/report/charts/run-over-time.ts';
 import { emptyLatency } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
@@ -44,7 +44,7 @@ describe('scales', () => {
   });
 });
 
-describe('countsIn', () => {
+describe('countPerBin', () => {
   it('counts every sample once', () => {
     const whole = fc.array(fc.integer({ min: 1, max: 1000 }), { maxLength: 300 });
     fc.assert(
@@ -55,17 +55,17 @@ describe('countsIn', () => {
           const range = bounds.slice(1, -1).findIndex((bound) => value <= bound);
           expected[range === -1 ? 3 : range]!++;
         }
-        expect(countsIn(histogramFrom(latencyOf(ms)), bounds)).toEqual(expected);
+        expect(countPerBin(histogramFrom(latencyFromDurations(ms)), bounds)).toEqual(expected);
       }),
     );
   });
 });
 
-describe('slicesOf', () => {
+describe('createSlicer', () => {
   it('includes all requests for any number of slices', () => {
     const run = buildRun({ durationS: 61, ratePerS: 20 });
     for (const most of [1, 7, 30, 61, 500]) {
-      const all = slicesOf(run)(most);
+      const all = createSlicer(run)(most);
       expect(all.length).toBeLessThanOrEqual(most);
       expect(all.reduce((sum, one) => sum + one.responseMs.count, 0)).toBe(run.total.completed);
       expect(Math.max(...all.map((one) => one.responseMs.max ?? 0))).toBe(run.total.responseMs.max);
@@ -73,7 +73,7 @@ describe('slicesOf', () => {
   });
 
   it('returns none for a run without a series', () => {
-    expect(slicesOf({ ...buildRun({ durationS: 1 }), series: [] })(10)).toEqual([]);
+    expect(createSlicer({ ...buildRun({ durationS: 1 }), series: [] })(10)).toEqual([]);
   });
 });
 
@@ -86,7 +86,7 @@ describe('charts', () => {
 
   it('show no percentile with too few samples', () => {
     const samples = Array.from({ length: 500 }, (_, i) => i + 1);
-    const chart = percentileChart('t', 'c', [{ label: 'l', latency: latencyOf(samples) }]);
+    const chart = percentileChart('t', 'c', [{ label: 'l', latency: latencyFromDurations(samples) }]);
     const rows = Object.fromEntries(chart!.table.rows.map(([name, value]) => [String(name), String(value)]));
     expect(rows['99%']).toMatch(/^49\d ms$/);
     expect(rows['99.9%']).toBe('too few samples');
@@ -94,7 +94,7 @@ describe('charts', () => {
   });
 
   it('count every sync in the table, within and over the budget', () => {
-    const chart = fsyncChart(latencyOf([1, 2, 9, 11, 30]), 10);
+    const chart = fsyncChart(latencyFromDurations([1, 2, 9, 11, 30]), 10);
     const rows = chart!.table.rows.map(([range, count]) => [String(range), Number(count)] as const);
     expect(rows.reduce((sum, [, count]) => sum + count, 0)).toBe(5);
     expect(rows.filter(([range]) => range.startsWith('10 ms')).map(([, count]) => count)).toEqual([1]);
@@ -119,7 +119,7 @@ describe('charts', () => {
   });
 
   it('have no script, no style attribute and no external reference', async () => {
-    const chart = fsyncChart(latencyOf([1, 2, 9, 11, 30]), 10);
+    const chart = fsyncChart(latencyFromDurations([1, 2, 9, 11, 30]), 10);
     for (const svg of [await draw(chart!, 'wide', 'x'), await draw(chart!, 'narrow', 'x')]) {
       expect(svg).not.toMatch(/<script|style=|xlink|url\(|<image|font-family|#0f00/);
       expect(svg).toMatch(/var\(--series-1\)/);

@@ -6,10 +6,10 @@ import { toPage } from '../../../src/harness/report/formats/page.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 
 async function rendered(description: blocks.Blocks, width = 100): Promise<Record<blocks.Format, string>> {
-  const page = await toPage(blocks.shownIn('html', description));
+  const page = await toPage(blocks.blocksForFormat('html', description));
   return {
-    text: toText(blocks.shownIn('text', description), { width }),
-    markdown: toMarkdown(blocks.shownIn('markdown', description)),
+    text: toText(blocks.blocksForFormat('text', description), { width }),
+    markdown: toMarkdown(blocks.blocksForFormat('markdown', description)),
     html: page.replace(/<style>.*<\/style>/s, ''),
   };
 }
@@ -37,7 +37,7 @@ describe('one description', () => {
   it('has no details on a terminal, and no heading without content', async () => {
     const { text, markdown, html } = await rendered([
       blocks.line('Yes.'),
-      blocks.section('Why', blocks.folded('More', blocks.paragraph('Because.'))),
+      blocks.section('Why', blocks.collapsed('More', blocks.paragraph('Because.'))),
       blocks.section('Empty', blocks.list([])),
     ]);
     expect(text).toBe('Yes.\n');
@@ -73,7 +73,7 @@ describe('hostile text', () => {
       blocks.table({ title: text, columns: [text, text], rows: [[item, text]], note: text }),
       blocks.cards([{ ...item, badge: text, more: [] }]),
       blocks.facts([[text, text]]),
-      blocks.folded(text, blocks.list([item], 'steps')),
+      blocks.collapsed(text, blocks.list([item], 'steps')),
     ];
   };
 

@@ -4,10 +4,10 @@ import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { flameChart } from '../../../src/harness/report/charts/flame.ts';
-import { growthOf, type Stack } from '../../../src/harness/judge/gate/growth.ts';
+import { diffProfiles, type Stack } from '../../../src/harness/judge/gate/growth.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderJUnit } from '../../../src/harness/report/index.ts';
-import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
+import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import { markdownOf } from '../../support/reports.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { buildRun } from '../../support/run-builder.ts';
@@ -21,7 +21,7 @@ function pairsOf(count: number, factor: number): Pair[] {
 }
 
 function documentOf(pairs: readonly Pair[], changes: Partial<GateDocument> = {}): GateDocument {
-  const decision = wordedDecision(decide({ pairs }, defaultRules()), pairs.length);
+  const decision = describeDecision(decide({ pairs }, defaultRules()), pairs.length);
   return {
     schemaVersion: 1,
     kind: 'gate',
@@ -167,7 +167,7 @@ describe('the flame graph', () => {
     samples,
   });
   function changesIn(baseline: Stack[], candidate: Stack[]): Record<string, unknown> {
-    const { frames, functions } = growthOf('allocations', { baseline, candidate });
+    const { frames, functions } = diffProfiles('allocations', { baseline, candidate });
     const { rows } = flameChart(frames, 'allocated bytes', functions)!.table;
     return Object.fromEntries(rows.map((row) => [row[0] as string, row[3]]));
   }
@@ -239,7 +239,7 @@ describe('the summary of a gate', () => {
     const figures = (value: number): Pair['baseline'] => Object.fromEntries(metrics.map((metric) => [metric, value]));
     const pairs = pairsWith(10, () => figures(2)).map((one) => ({ ...one, baseline: { ...USUAL, ...figures(1) } }));
     const rules = [...defaultRules(), ...defaultRules(metrics).map((rule) => ({ ...rule, action: 'warn' as const }))];
-    const text = await summaryOf(documentOf(pairs, wordedDecision(decide({ pairs }, rules), pairs.length)));
+    const text = await summaryOf(documentOf(pairs, describeDecision(decide({ pairs }, rules), pairs.length)));
     expect(metrics.filter((metric) => !text.includes(metric))).toEqual([]);
   });
 
@@ -260,7 +260,7 @@ describe('the result of a gate whose candidate stalls now and then', () => {
     candidate: { stalledMsPerMin, clusterP99Ms: 300 },
     series: { baseline: series, candidate: series },
   }));
-  const gate = documentOf([], { ...wordedDecision(decide({ rounds }, defaultRules()), 0), rounds });
+  const gate = documentOf([], { ...describeDecision(decide({ rounds }, defaultRules()), 0), rounds });
 
   it('names the stall, with its rounds and its limit, also as a line of a history', async () => {
     const line = JSON.parse(historyLine(gate)) as GateDocument;

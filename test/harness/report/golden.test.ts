@@ -5,14 +5,14 @@ import { render } from '../../../src/harness/report/index.ts';
 import { renderIntervalLog } from '../../../src/harness/report/interval-log.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { runsOf } from '../../support/reports.ts';
 import { expectGolden } from '../../support/golden.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
-const healthy = upgraded(buildRun({ durationS: 12 }));
-const slow = upgraded(
+const healthy = upgradeResult(buildRun({ durationS: 12 }));
+const slow = upgradeResult(
   buildRun({
     durationS: 12,
     seed: 7,

@@ -4,7 +4,7 @@ import { renderPrometheusText } from '../../../src/harness/report/prometheus-tex
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';
 
@@ -12,7 +12,7 @@ import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts'
 const HOSTILE = `"><script>alert(1)</script><img src=x onerror=alert(2)>' | **b** \`c\` ]]> \u2028\u001b[31m\u0000&amp;`;
 
 const base = buildRun({ durationS: 4 });
-const run = upgraded<Run>({
+const run = upgradeResult<Run>({
   ...base,
   id: HOSTILE,
   command: HOSTILE,
@@ -38,7 +38,7 @@ describe('strings from outside', () => {
   });
 
   it('may be names of object properties', async () => {
-    const odd = upgraded({ ...base, operations: { constructor: base.total, hasOwnProperty: base.total } });
+    const odd = upgradeResult({ ...base, operations: { constructor: base.total, hasOwnProperty: base.total } });
     expect(await pageOf(odd)).toContain('hasOwnProperty');
   });
 

@@ -1,11 +1,11 @@
 /** Interruptions and busy hosts, in every output of a probe. */
 import { describe, expect, it } from 'vitest';
-import { fleetDocument } from '../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
 import { markInterrupted } from '../../../src/harness/assemble/probe.ts';
-import { objection } from '../../../src/harness/judge/disk/stored.ts';
+import { findBlockingCheck } from '../../../src/harness/judge/disk/stored.ts';
 import { answered, render, renderJUnit, renderText } from '../../../src/harness/report/index.ts';
 import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
-import { probesOf } from '../../../src/harness/store/bundles.ts';
+import { bundleProbes } from '../../../src/harness/store/bundles.ts';
 import { diskComparison } from '../../../src/harness/tasks/disk-comparison.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { judged, observed } from '../judge/disk/observations.ts';
@@ -25,18 +25,18 @@ describe('an interruption', () => {
     for (const text of [answered(probe).text, summary(probe), await render(probe, 'markdown')])
       expect(text).toContain('the test was interrupted');
     expect(renderJUnit(probe)).toMatch(/name="verdict" time="0">\s+<skipped message="[^"]*interrupted/);
-    expect(objection(probe)?.verdict).toBe('inconclusive');
+    expect(findBlockingCheck(probe)?.verdict).toBe('inconclusive');
   });
 
   it('names what was not measured, and recommends no disk', () => {
     const last = markInterrupted(judged({ path: '/b', partial: true }), ['/c']);
-    const text = summary(probesOf([judged({ path: '/a' }), last]));
+    const text = summary(bundleProbes([judged({ path: '/a' }), last]));
     expect(text).toMatch(/^\? 1 of 2 disks passed.*Not measured: \/c\./);
   });
 
   it('keeps a failure, which --accept then does not cover', () => {
     const probe = judged({ ...SLOW, partial: true });
-    const fleet = fleetDocument(
+    const fleet = buildFleetResult(
       { hosts: [{ host: 'a', probe }], roundTrips: [], sharedStorage: undefined },
       { warnAboveMs: 10, accepted: true },
     );
@@ -74,7 +74,7 @@ describe('a saturated host', () => {
 
   it('is named in a comparison, where each disk has its own remedy', () => {
     const stalled = judged({ path: '/b', longestSync: { durationMs: 1500, step: 'wal' } });
-    const text = summary(probesOf([judged({ ...SLOW, path: '/a' }, on(0, 0.1)), stalled]));
+    const text = summary(bundleProbes([judged({ ...SLOW, path: '/a' }, on(0, 0.1)), stalled]));
     expect(text).toContain('/a: The host’s CPUs were saturated: other processes used 1.9 of 2 CPUs.');
     expect(text).toContain('/a: Use a faster disk.');
     expect(text).toContain('/b: Look for other I/O on this disk');

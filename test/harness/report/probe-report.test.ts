@@ -1,28 +1,28 @@
 import { describe, expect, it } from 'vitest';
 import { recipeView } from '../../../src/harness/report/describe/probe-recipes.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { pageOf, probesOf } from '../../support/reports.ts';
-import { stretchesOf, probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
-import { ranked } from '../../../src/harness/report/describe/probes.ts';
+import { downsampleSeconds, probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
+import { rankProbes } from '../../../src/harness/report/describe/probes.ts';
 import { probeReasons, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
 import { probeSentence } from '../../../src/harness/report/describe/probe-summary.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { ladder, second, sustained, together, wal } from '../../support/probes.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 import { judged } from '../judge/disk/observations.ts';
 import { timed } from '../judge/loaded.ts';
 
 function probe(path: string, ms: number, changes: Partial<Probe> = {}): Probe {
-  return upgraded<Probe>({
+  return upgradeResult<Probe>({
     schemaVersion: 1,
     kind: 'probe',
     path,
     startedAt: '2026-01-01T00:00:00.000Z',
     verdict: 'pass',
     band: 'healthy',
-    walFsyncMs: latencyOf(new Array<number>(1000).fill(ms)),
+    walFsyncMs: latencyFromDurations(new Array<number>(1000).fill(ms)),
     p99IntervalMs: [ms, ms],
     confidence: 0.95,
     budgetMs: 10,
@@ -169,10 +169,10 @@ describe('the answer of a probe beside other work', () => {
   });
 });
 
-describe('stretchesOf', () => {
+describe('downsampleSeconds', () => {
   it('keeps all samples, all segment switches and the worst p99', () => {
     const seconds = Array.from({ length: 1000 }, (_, t) => ({ ...second(t, 1 + (t % 7)), switches: 1 }));
-    const stretches = stretchesOf(seconds, 30);
+    const stretches = downsampleSeconds(seconds, 30);
     expect(stretches.length).toBeLessThanOrEqual(30);
     expect(stretches.reduce((sum, one) => sum + one.countPerS * one.spanS, 0)).toBeCloseTo(100_000);
     expect(stretches.reduce((sum, one) => sum + (one.switches ?? 0), 0)).toBe(1000);
@@ -192,7 +192,11 @@ describe('probeVerdictLine', () => {
   });
 
   it('is about commits for a backend probe', () => {
-    const backend = probe('/a', 1, { walFsyncMs: emptyLatency(), backendCommitMs: latencyOf([4]), recipe: 'backend' });
+    const backend = probe('/a', 1, {
+      walFsyncMs: emptyLatency(),
+      backendCommitMs: latencyFromDurations([4]),
+      recipe: 'backend',
+    });
     expect(probeVerdictLine(backend)).toContain('backend commit p99 4 ms');
   });
 });
@@ -215,7 +219,7 @@ describe('the ranking of several disks', () => {
   });
 
   it('is by verdict, then by p99', () => {
-    expect(ranked(probes).map((one) => one.path)).toEqual(['/best', '/good', '/?', '/slow']);
+    expect(rankProbes(probes).map((one) => one.path)).toEqual(['/best', '/good', '/?', '/slow']);
   });
 
   it('is an aligned table on a terminal, with one row each', async () => {

@@ -1,7 +1,7 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { showProgress } from '../../../src/harness/report/index.ts';
-import { asRepetition, progressByShare } from '../../../src/harness/results/progress.ts';
+import { asRepetition, progressFromFraction } from '../../../src/harness/results/progress.ts';
 
 const CLEAR = '\r\u001b[2K';
 const UP = '\u001b[1A\u001b[2K';
@@ -170,5 +170,5 @@ it.each([
   [10, 0, undefined],
   [10, Infinity, undefined],
 ])('after %d s with the share %d done, %s s are left', (elapsedS, share, leftS) => {
-  expect(progressByShare('reading', elapsedS, share).leftS).toBe(leftS);
+  expect(progressFromFraction('reading', elapsedS, share).leftS).toBe(leftS);
 });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { loadLine, render, renderJUnit } from '../../../src/harness/report/index.ts';
+import { workloadLine, render, renderJUnit } from '../../../src/harness/report/index.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { html, type Html } from '../../../src/harness/report/html.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
 const stored = buildRun({ durationS: 2 });
-const run = upgraded(stored);
+const run = upgradeResult(stored);
 
 describe('html', () => {
   it('escapes interpolated values only', () => {
@@ -31,7 +31,7 @@ describe('every report of a Run', () => {
 
   it('says that the bundled cluster is not etcd', async () => {
     for (const text of await texts(run)) expect(text).toMatch(/bundled cluster \(not etcd\)/);
-    for (const text of await texts(upgraded(buildRun({ durationS: 2, kind: 'etcd' }))))
+    for (const text of await texts(upgradeResult(buildRun({ durationS: 2, kind: 'etcd' }))))
       expect(text).not.toMatch(/not etcd/);
   });
 
@@ -53,7 +53,7 @@ describe('every report of a Run', () => {
   });
 
   it('shows the stored verdict and advice', async () => {
-    const kept = upgraded<Run>({
+    const kept = upgradeResult<Run>({
       ...stored,
       verdict: 'inconclusive',
       findings: [
@@ -88,14 +88,16 @@ describe('the page about runs', () => {
   });
 
   it('shows the worst verdict of several runs', async () => {
-    const slow = upgraded(buildRun({ durationS: 2, fsyncMedianMs: 30, changes: { verdict: 'fail' } }));
+    const slow = upgradeResult(buildRun({ durationS: 2, fsyncMedianMs: 30, changes: { verdict: 'fail' } }));
     expect(await pageOf(runsOf([run, run]))).toMatch(/<h1>All 2 runs passed\.<\/h1>/);
     expect(await pageOf(runsOf([run, slow]))).toMatch(/<h1>1 of 2 runs failed\.<\/h1>.*The disk at .* is too slow/s);
   });
 
   it('shows a run without load', async () => {
     const { scheduled: _scheduled, ...rest } = run.total;
-    const page = await pageOf(upgraded({ ...stored, operations: {}, series: [], total: { ...rest, scheduled: 0 } }));
+    const page = await pageOf(
+      upgradeResult({ ...stored, operations: {}, series: [], total: { ...rest, scheduled: 0 } }),
+    );
     expect(page).toContain('The disk is fast enough for etcd.');
     expect(page).not.toContain('Throughput over time');
   });
@@ -115,7 +117,9 @@ describe('the terminal', () => {
 
   it('gets one line for each load, which does not depend on the disk probe', () => {
     const disk = buildProbe({ changes: { verdict: 'inconclusive' } });
-    expect(loadLine(upgraded({ ...stored, disk, verdict: 'inconclusive' }))).toMatch(/^✓ \S+: p99 latency [\d.]+ ms$/);
+    expect(workloadLine(upgradeResult({ ...stored, disk, verdict: 'inconclusive' }))).toMatch(
+      /^✓ \S+: p99 latency [\d.]+ ms$/,
+    );
   });
 });
 

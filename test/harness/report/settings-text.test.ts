@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { advised } from '../../../src/harness/assemble/run.ts';
+import { withAdvice } from '../../../src/harness/assemble/run.ts';
 import { pasteText, type SettingFormat } from '../../../src/harness/report/settings-text.ts';
 import { GIB, remote, rtt, withSettings } from '../judge/advised.ts';
 import { defaultsOf, merged, MERGED_FORMATS } from '../judge/merged-settings.ts';
 
 const textFor = (format: SettingFormat, rttMs: number, heartbeatIntervalMs = 100): string => {
   const settings = { heartbeatIntervalMs, electionTimeoutMs: 10 * heartbeatIntervalMs, quotaBackendBytes: 64 * GIB };
-  return pasteText(advised(withSettings(remote, settings), rtt(rttMs)).recommendations, format);
+  return pasteText(withAdvice(withSettings(remote, settings), rtt(rttMs)).recommendations, format);
 };
 
 describe('settings to paste', () => {
@@ -25,7 +25,7 @@ describe('settings to paste', () => {
 
   it('have both timeouts if one changes, and none if one is unknown', () => {
     expect(textFor('flags', 170)).toBe('--heartbeat-interval=100\n--election-timeout=1700\n');
-    const { recommendations } = advised(withSettings(remote, { heartbeatIntervalMs: 100 }), rtt(600));
+    const { recommendations } = withAdvice(withSettings(remote, { heartbeatIntervalMs: 100 }), rtt(600));
     expect(pasteText(recommendations, 'flags')).not.toMatch(/^--/m);
   });
 
@@ -74,6 +74,6 @@ describe('a healthy cluster', () => {
       quotaBackendBytes: 2 * GIB,
       snapshotCount: 10_000,
     });
-    expect(pasteText(advised(run, rtt(rttMs)).recommendations, 'k3s')).toMatch(/^# No changes needed/);
+    expect(pasteText(withAdvice(run, rtt(rttMs)).recommendations, 'k3s')).toMatch(/^# No changes needed/);
   });
 });

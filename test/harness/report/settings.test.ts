@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
-import { adviceOf, settingsInShort } from '../../../src/harness/report/describe/settings.ts';
+import { combineAdvice, settingsSummary } from '../../../src/harness/report/describe/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';
-import { assessmentOf } from '../../../src/harness/store/bundles.ts';
+import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { bundled, GIB, remote, sizingOf } from '../judge/advised.ts';
 
@@ -23,7 +23,7 @@ function runWith(settings: Settings, facts: Facts = {}, changes: Partial<Run> = 
 }
 
 const words = (text: string): string => text.replaceAll(/\s+/g, ' ');
-const inShort = (run: Run): string => words(toText(flat(settingsInShort(adviceOf([run])))));
+const inShort = (run: Run): string => words(toText(flat(settingsSummary(combineAdvice([run])))));
 const started = (facts: Facts = {}, changes: Partial<Run> = {}): Run => runResult({ ...bundled, facts, ...changes });
 const timeouts = (heartbeatIntervalMs: number, electionTimeoutMs: number): Settings => ({
   heartbeatIntervalMs,
@@ -102,7 +102,7 @@ it('says keep exactly if the advice does', () => {
 
 it.each(['text', 'markdown', 'html'] as const)('has one block of settings as %s', async (format) => {
   const run = runWith(OWN);
-  for (const result of [run, assessmentOf([run])]) {
+  for (const result of [run, bundleAssessment([run])]) {
     const text = words((await render(result, format)).replaceAll(/<[^>]*>/g, ''));
     for (const once of ['Recommended etcd settings', 'Keep the current values', 'Keep 4'])
       expect(text.split(once), once).toHaveLength(2);

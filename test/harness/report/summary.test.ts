@@ -6,8 +6,8 @@ import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import type { Run, Threshold } from '../../../src/harness/results/run/index.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { render, type Result } from '../../../src/harness/report/index.ts';
-import { assessmentOf, probesOf } from '../../../src/harness/store/bundles.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { bundleAssessment, bundleProbes } from '../../../src/harness/store/bundles.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 import { planned } from '../capacity/planned.ts';
@@ -30,10 +30,10 @@ const slow = buildProbe({ medianMs: 30, changes: { path: '/mnt/a', verdict: 'fai
 const fast = buildProbe({ changes: { path: '/mnt/b' } });
 
 it('says which volume to use, without a cross', async () => {
-  expect(await summaryOf(probesOf([slow, fast]))).toMatch(
+  expect(await summaryOf(bundleProbes([slow, fast]))).toMatch(
     /^1 of 2 disks passed\. Recommended: \/mnt\/b\n\n {2}✓ \/mnt\/b .*\n {2}✗ \/mnt\/a /,
   );
-  expect(await summaryOf(probesOf([slow, { ...slow, path: '/mnt/c' }]))).toMatch(/^✗ 0 of 2 disks passed/);
+  expect(await summaryOf(bundleProbes([slow, { ...slow, path: '/mnt/c' }]))).toMatch(/^✗ 0 of 2 disks passed/);
 });
 
 it('keeps the line of a probe for scripts', async () => {
@@ -49,7 +49,7 @@ it.each([
 ])('says why %i syncs with %i slow ones are inconclusive, and once what to do', async (count, slow, why) => {
   const disk = judged({ walFsyncMs: timed(count, slow, 12) });
   // These members are on another disk, so they do not settle it.
-  const assessment = assessmentOf([runResult({ ...buildRun({ durationS: 2, kind: 'endpoints' }), disk })]);
+  const assessment = bundleAssessment([runResult({ ...buildRun({ durationS: 2, kind: 'endpoints' }), disk })]);
   const text = await summaryOf(assessment);
   expect(text).toContain(`is inconclusive: ${why}`);
   for (const one of [text, await render(assessment, 'markdown')])
@@ -58,7 +58,7 @@ it.each([
 
 it('shows a hiccup once, and not as something to do', async () => {
   const disk = judged({ longestSync: { durationMs: 321, step: 'a' } });
-  const text = await summaryOf(assessmentOf([upgraded(buildRun({ durationS: 2, changes: { disk } }))]));
+  const text = await summaryOf(bundleAssessment([upgradeResult(buildRun({ durationS: 2, changes: { disk } }))]));
   expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall .* can delay a heartbeat/)]);
   expect(text).not.toContain('Look for other');
 });
@@ -70,8 +70,8 @@ it('says what to do if a busy CPU left the probe without an answer', async () =>
 });
 
 it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', async (fsyncMedianMs) => {
-  const runs = ['a', 'b', 'c'].map((name) => upgraded(buildRun({ durationS: 2, name, fsyncMedianMs })));
-  const text = await summaryOf(assessmentOf(runs));
+  const runs = ['a', 'b', 'c'].map((name) => upgradeResult(buildRun({ durationS: 2, name, fsyncMedianMs })));
+  const text = await summaryOf(bundleAssessment(runs));
   expectOneScreen(text);
   expect(text).toMatch(/Timeouts .*100 ms heartbeat[^]*election[^]*Quota +8 GiB/);
 });

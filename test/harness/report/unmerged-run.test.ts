@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { linearTop, logDomain } from '../../../src/harness/report/charts/axes.ts';
-import { slicesOf } from '../../../src/harness/report/charts/run-over-time.ts';
+import { createSlicer } from '../../../src/harness/report/charts/run-over-time.ts';
 import { emptyLatency, parseRun } from '../../../src/harness/results/run/index.ts';
 import { sum } from '../../../src/harness/results/stats/index.ts';
 
@@ -26,7 +26,7 @@ it('loses no request and no stall in the slices of 20 hours', () => {
     errors: t % 2,
     responseMs: t % 10_000 === 0 ? responseMs : emptyLatency(),
   }));
-  const slices = slicesOf({ ...run, series })(30);
+  const slices = createSlicer({ ...run, series })(30);
   expect(slices.length).toBeLessThanOrEqual(30);
   expect(sum(slices, ({ spanS }) => spanS)).toBe(SECONDS);
   expect(slices.every(({ completedPerS, errorsPerS }) => completedPerS === 3 && errorsPerS === 0.5)).toBe(true);

@@ -5,7 +5,7 @@ import {
   combineLatencies,
   histogramFrom,
   latencyFrom,
-  latencyOf,
+  latencyFromDurations,
   newHistogram,
   recordMs,
 } from '../../../src/harness/results/histogram.ts';
@@ -22,7 +22,7 @@ describe('latencyFrom', () => {
     fc.assert(
       fc.property(durationsMs, (samples) => {
         const sorted = samples.map((ms) => Math.round(ms * 1000) / 1000).sort((a, b) => a - b);
-        const latency = latencyOf(samples);
+        const latency = latencyFromDurations(samples);
         const exact = sorted[Math.max(0, Math.ceil(0.9 * sorted.length) - 1)]!;
         expect(latency.count).toBe(samples.length);
         expect(Math.abs(latency.p90! - exact)).toBeLessThanOrEqual(exact / 1000 + 0.001);
@@ -35,7 +35,7 @@ describe('latencyFrom', () => {
   it('gives the mean and the deviation that the library gives', () => {
     fc.assert(
       fc.property(durationsMs, (samples) => {
-        const latency = latencyOf(samples);
+        const latency = latencyFromDurations(samples);
         const { mean, stdDeviation } = histogramFrom(latency);
         expect(latency.mean).toBeCloseTo(mean / 1000, 6);
         expect(latency.stdDev).toBeCloseTo(stdDeviation / 1000, 6);
@@ -46,7 +46,7 @@ describe('latencyFrom', () => {
   it('can be decoded from a Run without loss', () => {
     fc.assert(
       fc.property(durationsMs, (samples) => {
-        const latency = latencyOf(samples);
+        const latency = latencyFromDurations(samples);
         const again = latencyFrom(histogramFrom(latency));
         expect(again.count).toBe(latency.count);
         expect(again.p99! / Math.max(latency.p99!, 0.001)).toBeLessThan(1.002);
@@ -55,8 +55,11 @@ describe('latencyFrom', () => {
   });
 
   it('gives the standard deviation, also of combined distributions', () => {
-    expect(latencyOf([10, 20, 30, 400]).stdDev).toBeCloseTo(164.7, 1);
-    expect(combineLatencies([latencyOf([10, 20]), latencyOf([30, 400])]).stdDev).toBeCloseTo(164.7, 1);
+    expect(latencyFromDurations([10, 20, 30, 400]).stdDev).toBeCloseTo(164.7, 1);
+    expect(combineLatencies([latencyFromDurations([10, 20]), latencyFromDurations([30, 400])]).stdDev).toBeCloseTo(
+      164.7,
+      1,
+    );
   });
 
   it('records longer durations as one hour', () => {
@@ -70,25 +73,25 @@ describe('combineLatencies', () => {
   it('gives the same result as one histogram of all samples', () => {
     fc.assert(
       fc.property(durationsMs, durationsMs, (a, b) => {
-        const combined = combineLatencies([latencyOf(a), emptyLatency(), latencyOf(b)]);
-        const whole = latencyOf([...a, ...b]);
+        const combined = combineLatencies([latencyFromDurations(a), emptyLatency(), latencyFromDurations(b)]);
+        const whole = latencyFromDurations([...a, ...b]);
         expect(combined.count).toBe(whole.count);
         expect(combined.max).toBe(whole.max);
-        expect(combined.min).toBe(Math.min(latencyOf(a).min!, latencyOf(b).min!));
+        expect(combined.min).toBe(Math.min(latencyFromDurations(a).min!, latencyFromDurations(b).min!));
         expect(Math.abs(combined.p99! - whole.p99!)).toBeLessThanOrEqual(whole.p99! / 500 + 0.001);
       }),
     );
   });
 
   it('refuses a distribution that has only a server’s buckets', () => {
-    const { hdr: _hdr, ...figures } = latencyOf([1, 2]);
+    const { hdr: _hdr, ...figures } = latencyFromDurations([1, 2]);
     const bucketed = { ...figures, hdr: null, buckets: [{ leMs: 2, count: 2 }] };
-    expect(() => combineLatencies([latencyOf([1]), bucketed])).toThrow(/histogram/);
+    expect(() => combineLatencies([latencyFromDurations([1]), bucketed])).toThrow(/histogram/);
   });
 });
 
 describe('histogramFrom', () => {
   it('reports a histogram that cannot be decoded', () => {
-    expect(() => histogramFrom({ ...latencyOf([1]), hdr: 'AAAA' })).toThrow(/cannot decode a histogram/);
+    expect(() => histogramFrom({ ...latencyFromDurations([1]), hdr: 'AAAA' })).toThrow(/cannot decode a histogram/);
   });
 });

@@ -5,14 +5,18 @@ import { realClock } from '../../../src/common/platform/clock.ts';
 import { httpGet } from '../../../src/harness/cluster/index.ts';
 import { readCluster } from '../../../src/harness/runbook/cluster-state.ts';
 import { runSteps } from '../../../src/harness/runbook/run.ts';
-import { runbookToRun, type Details } from '../../../src/harness/runbook/runbooks.ts';
+import { runbookToRun, type RunbookInputs } from '../../../src/harness/runbook/runbooks.ts';
 import { WriteLoad } from '../../server/e2e/clusters/support/load.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { withOperator, type Operator } from './operator.ts';
 
 /** As `--run` does, and starts a new member where a person would. */
-async function run({ target, root, start }: Operator, name: string, details: Partial<Details> = {}): Promise<string[]> {
+async function run(
+  { target, root, start }: Operator,
+  name: string,
+  details: Partial<RunbookInputs> = {},
+): Promise<string[]> {
   const lines: string[] = [];
   const { connection } = target;
   const cluster = await readCluster(connection, {}, { dataDirectory: `${root}/new-{name}` });
@@ -34,7 +38,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
   it('done with --run under load loses no acknowledged write', ({ expect }) =>
     withOperator(3, [], async (operator) => {
       const { target, control, newPeerUrl } = operator;
-      const added = (...names: string[]): Promise<Details['add']> =>
+      const added = (...names: string[]): Promise<RunbookInputs['add']> =>
         Promise.all(names.map(async (name) => ({ name, peerUrl: await newPeerUrl() })));
       const load = new WriteLoad(() => target.endpoints, 4);
       try {

@@ -6,11 +6,11 @@ import { describe, expect, it } from 'vitest';
 import { DISTRIBUTION_IDS } from '../../../src/harness/host/distributions.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
 import type { ClusterMember, ClusterState } from '../../../src/harness/runbook/cluster-state.ts';
-import { RUNBOOKS, runbookToRun, writeRunbook, type Details } from '../../../src/harness/runbook/runbooks.ts';
+import { RUNBOOKS, runbookToRun, writeRunbook, type RunbookInputs } from '../../../src/harness/runbook/runbooks.ts';
 import { runCli } from '../../support/cli.ts';
 import { freePort } from '../../support/real-etcd.ts';
 
-const DETAILS: Details = { add: [], token: 'restored-1' };
+const DETAILS: RunbookInputs = { add: [], token: 'restored-1' };
 
 function member(i: number, changes: Partial<ClusterMember> = {}): ClusterMember {
   return {
@@ -48,7 +48,7 @@ const silent = (i: number): ClusterMember => {
   return rest;
 };
 
-const textOf = (name: string, details: Partial<Details> = {}, state = cluster()): string =>
+const textOf = (name: string, details: Partial<RunbookInputs> = {}, state = cluster()): string =>
   runbookText(writeRunbook(name, state, { ...DETAILS, ...details }));
 
 describe('a runbook', () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { codecs } from '../../../src/common/wire/messages/index.ts';
 import { withBackupLists } from '../../../src/harness/runner/client/backup-lists.ts';
 import type { LoadClient } from '../../../src/harness/runner/client/index.ts';
-import { digest, NO_REPLY } from '../../../src/harness/runner/client/messages.ts';
+import { decodeReply, NO_REPLY } from '../../../src/harness/runner/client/messages.ts';
 import { RangeSkimmer } from '../../../src/harness/runner/client/range-skimmer.ts';
 
 function framed(message: Uint8Array): Buffer {
@@ -28,7 +28,7 @@ describe('the answer to a list', () => {
         skimmer.push(bytes.subarray(at, at + step));
       }
       expect(skimmer.isComplete).toBe(true);
-      expect(skimmer.reply).toEqual(digest('range', page(objects)));
+      expect(skimmer.reply).toEqual(decodeReply('range', page(objects)));
     });
     fc.assert(property);
   });
@@ -70,7 +70,7 @@ describe('the chunks of a streamed list', () => {
         skimmer.push(bytes.subarray(at, at + step));
       }
       expect([skimmer.isComplete, skimmer.announcedBytes]).toEqual([true, bytes.length]);
-      expect(skimmer.reply).toEqual(digest('range', codecs.RangeResponse.encode({ kvs: parts.flat(), ...END })));
+      expect(skimmer.reply).toEqual(decodeReply('range', codecs.RangeResponse.encode({ kvs: parts.flat(), ...END })));
     });
     fc.assert(property);
   });

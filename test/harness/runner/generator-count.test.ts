@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { generatorsFor, type Machine } from '../../../src/harness/runner/generator-count.ts';
+import { chooseGeneratorCount, type HostResources } from '../../../src/harness/runner/generator-count.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
 import { PODS, profileOf } from '../workload/profiles.ts';
 
 const GIB = 2 ** 30;
-const LARGE: Machine = { cpuCount: 64, memoryBytes: 256 * GIB };
+const LARGE: HostResources = { cpuCount: 64, memoryBytes: 256 * GIB };
 
 const reads = (arrivals: object, phases?: object[]) =>
   profileOf({
@@ -16,10 +16,10 @@ const HEAVY = reads({ kind: 'constant', rate: '75000/s' });
 
 it.each(['kubectl-apply-storm', 'event-flood', 'ci-200-jobs', 'steady-state', 'gate/one-writer'])(
   '%s needs one generator',
-  (name) => expect(generatorsFor([loadProfile(name)], LARGE)).toBe(1),
+  (name) => expect(chooseGeneratorCount([loadProfile(name)], LARGE)).toBe(1),
 );
 
-it.each<[string, Partial<Machine>, number]>([
+it.each<[string, Partial<HostResources>, number]>([
   ['64 CPUs', {}, 8],
   ['8 CPUs', { cpuCount: 8 }, 4],
   ['one CPU', { cpuCount: 1 }, 1],
@@ -27,7 +27,7 @@ it.each<[string, Partial<Machine>, number]>([
   ['a cgroup of half a CPU', { cpuLimit: 0.5 }, 1],
   ['a cgroup of 1 GiB', { memoryLimitBytes: GIB }, 2],
 ])('a heavy load with %s gets as many as fit', (_, machine, count) => {
-  expect(generatorsFor([loadProfile('event-flood'), HEAVY], { ...LARGE, ...machine })).toBe(count);
+  expect(chooseGeneratorCount([loadProfile('event-flood'), HEAVY], { ...LARGE, ...machine })).toBe(count);
 });
 
 it('counts the rate of a burst, not the mean', () => {
@@ -35,7 +35,7 @@ it('counts the rate of a burst, not the mean', () => {
     { name: 'quiet', kind: 'hold', duration: '19s' },
     { name: 'burst', kind: 'burst', duration: '1s', level: 25 },
   ];
-  expect(generatorsFor([reads({ kind: 'constant', rate: '1000/s' }, phases)], LARGE)).toBe(3);
+  expect(chooseGeneratorCount([reads({ kind: 'constant', rate: '1000/s' }, phases)], LARGE)).toBe(3);
 });
 
 it.each([
@@ -44,11 +44,11 @@ it.each([
   [{ clients: 10_000, rate: '100/s' }, 1],
   [{ clients: 10_000, rate: '45000/s' }, 5],
 ])('a closed loop of %o gets %i', (loop, count) => {
-  expect(generatorsFor([reads({ kind: 'closed', ...loop })], LARGE)).toBe(count);
+  expect(chooseGeneratorCount([reads({ kind: 'closed', ...loop })], LARGE)).toBe(count);
 });
 
 it('counts the events that watches get', () => {
   const profile = loadProfile('watch-fanout');
   const withWatches = (count: number) => ({ ...profile, watches: [{ ...profile.watches[0]!, count }] });
-  expect([100, 4_000, 400_000].map((count) => generatorsFor([withWatches(count)], LARGE))).toEqual([1, 10, 32]);
+  expect([100, 4_000, 400_000].map((count) => chooseGeneratorCount([withWatches(count)], LARGE))).toEqual([1, 10, 32]);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
-import { findKnee, type Trial, trialText } from '../../../src/harness/tasks/knee.ts';
+import { findKnee, type Trial, formatTrial } from '../../../src/harness/tasks/knee.ts';
 import { parseSlo } from '../../../src/harness/runner/objective.ts';
 import { KneeSchema } from '../../../src/harness/results/run/run.ts';
 import { emptyOperationStats } from '../../support/run-builder.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 
 const BASE_PER_S = 100;
 
@@ -18,7 +18,7 @@ function server(capacityPerS: number) {
       scheduled: 1_000,
       completed: 1_000,
       ratePerS: Math.min(ratePerS, capacityPerS),
-      responseMs: latencyOf([latencyMs]),
+      responseMs: latencyFromDurations([latencyMs]),
     };
     const reason = { metric: 'total.responseMs.p99', verdict: 'fail', text: 'p99 must be below 50 ms.' } as const;
     return Promise.resolve({
@@ -94,8 +94,8 @@ describe('the progress of the search', () => {
   it('tells each trial, the next rate and the time left', async () => {
     const lines: string[] = [];
     let left = Infinity;
-    const onTrial = (progress: Parameters<typeof trialText>[0]): void => {
-      lines.push(trialText(progress, 12, 20));
+    const onTrial = (progress: Parameters<typeof formatTrial>[0]): void => {
+      lines.push(formatTrial(progress, 12, 20));
       if (progress.trialsLeft !== undefined) expect(progress.trialsLeft).toBeLessThan(left);
       left = progress.trialsLeft ?? left;
     };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { endOf, MergedSeries } from '../../../src/harness/results/merged-series.ts';
+import { spanEndS, MergedSeries } from '../../../src/harness/results/merged-series.ts';
 import { MemberLog } from '../../../src/harness/runner/metrics/member-log.ts';
 import { RunSeries } from '../../../src/harness/runner/run-series.ts';
 import { auditWatches } from '../../../src/harness/runner/watches.ts';
-import { dryRun, KeyAudit, keyspaceOf, type LedgerReport, newLedger } from '../../../src/harness/workload/index.ts';
+import { dryRun, KeyAudit, buildKeyspace, type LedgerReport, newLedger } from '../../../src/harness/workload/index.ts';
 
 const profile = loadProfile('event-flood');
 
@@ -12,8 +12,8 @@ it('merges the seconds of three days without gap or loss', () => {
   const series = new MergedSeries<{ t: number; n: number }>((a, b) => ({ t: a.t, n: a.n + b.n }));
   for (let t = 0; t < 259_200; t++) series.add({ t, n: 1 });
   expect(series.points).toHaveLength(720);
-  expect(series.points.map(endOf)).toEqual([...series.points.slice(1).map(({ t }) => t), 259_200]);
-  expect(series.points.filter((point) => point.n !== endOf(point) - point.t)).toEqual([]);
+  expect(series.points.map(spanEndS)).toEqual([...series.points.slice(1).map(({ t }) => t), 259_200]);
+  expect(series.points.filter((point) => point.n !== spanEndS(point) - point.t)).toEqual([]);
 });
 
 it('counts a second that one generator reports late', () => {
@@ -74,6 +74,9 @@ describe('keys whose lease has expired', () => {
     };
     const watches = [{ ...watch, events: 4_096 - gaps, deletions: 1_024 }];
     const report = { kind: 'watch', watches, delivery: new Uint32Array(0) } as const;
-    expect(auditWatches(report, [ledgerAt(1_500)], keyspaceOf(profile, '/p', 1))).toMatchObject({ gaps, disorders: 0 });
+    expect(auditWatches(report, [ledgerAt(1_500)], buildKeyspace(profile, '/p', 1))).toMatchObject({
+      gaps,
+      disorders: 0,
+    });
   });
 });

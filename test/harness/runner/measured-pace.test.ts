@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { coverageText, paceText } from '../../../src/harness/report/describe/pace.ts';
 import type { Facts, Run } from '../../../src/harness/results/run/index.ts';
-import { measuredPace, withoutJobs } from '../../../src/harness/runner/measured-pace.ts';
-import { fitProfile, paceOf } from '../../../src/harness/workload/index.ts';
+import { measuredPace, warnIfTooShortForJobs } from '../../../src/harness/runner/measured-pace.ts';
+import { fitProfile, computePace } from '../../../src/harness/workload/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const [storm, jobs] = loadProfiles(['kubectl-apply-storm', 'ci-200-jobs'], {
@@ -35,7 +35,7 @@ it.each([{ partial: true }, { total: { ...total, errors: 1 } }, { operations: {}
 );
 
 it('says which part of a rollout was sent', () => {
-  const texts = [undefined, 4, 60].map((durationS) => coverageText(paceOf(fitProfile(storm!, { durationS }))));
+  const texts = [undefined, 4, 60].map((durationS) => coverageText(computePace(fitProfile(storm!, { durationS }))));
   expect(texts).toEqual([
     '',
     expect.stringMatching(/the first 2\d% of/),
@@ -44,6 +44,6 @@ it('says which part of a rollout was sent', () => {
 });
 
 it('warns of a load that is too short for one job to start', () => {
-  expect(withoutJobs(fitProfile(jobs!, { durationS: 10 }))[0]?.text).toContain('Use --duration 360s or more');
-  expect(withoutJobs(fitProfile(jobs!, { durationS: 360 }))).toEqual([]);
+  expect(warnIfTooShortForJobs(fitProfile(jobs!, { durationS: 10 }))[0]?.text).toContain('Use --duration 360s or more');
+  expect(warnIfTooShortForJobs(fitProfile(jobs!, { durationS: 360 }))).toEqual([]);
 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import type { ControlClient } from '../../../src/harness/cluster/control/index.ts';
-import { readingOf } from '../../../src/harness/cluster/metrics/readings.ts';
+import { parseReading } from '../../../src/harness/cluster/metrics/readings.ts';
 import { cleanUp, ClusterMonitor, stopReason } from '../../../src/harness/runner/safety.ts';
 
 describe('stopReason', () => {
-  const at = (text: string) => [readingOf('m1', 0, text)];
+  const at = (text: string) => [parseReading('m1', 0, text)];
   const healthy = at('etcd_server_has_leader 1\netcd_server_leader_changes_seen_total 3\n');
 
   it.each([

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { emptyLatency, type SeriesPoint } from '../../../src/harness/results/run/index.ts';
 import { judgeSteadyState } from '../../../src/harness/runner/summarize.ts';
 import { simulatedRun } from '../../support/simulated-run.ts';
@@ -8,7 +8,7 @@ import { saturation } from '../../../src/harness/judge/index.ts';
 
 describe('saturation', () => {
   const judgeGenerator = (lagMs: number, responseMs: number, cpuShare = 0.1) =>
-    saturation(latencyOf([lagMs]), emptyLatency(), cpuShare, latencyOf([responseMs]));
+    saturation(latencyFromDurations([lagMs]), emptyLatency(), cpuShare, latencyFromDurations([responseMs]));
 
   it('is reported if requests are sent late by more than a tenth of the response time', () => {
     expect(judgeGenerator(20, 100)).toHaveLength(1);
@@ -38,7 +38,7 @@ const profile = profileOf({
 /** Ten answers per second, each with the response time of its second. */
 const series = (msAt: (second: number) => number): SeriesPoint[] =>
   Array.from({ length: 70 }, (_, t) => {
-    const latency = latencyOf(Array<number>(10).fill(msAt(t)));
+    const latency = latencyFromDurations(Array<number>(10).fill(msAt(t)));
     return {
       t,
       completed: { 'get pods': 10 },

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import type { Generator } from '../../../src/harness/runner/worker/generator.ts';
-import { auditWatches, caughtUpWatches, supportsProgress } from '../../../src/harness/runner/watches.ts';
-import { keyspaceOf, newLedger } from '../../../src/harness/workload/index.ts';
+import { auditWatches, waitForWatches, supportsProgress } from '../../../src/harness/runner/watches.ts';
+import { buildKeyspace, newLedger } from '../../../src/harness/workload/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 describe('supportsProgress', () => {
@@ -19,7 +19,7 @@ describe('supportsProgress', () => {
 });
 
 describe('a watch that is 60 events behind when the load ends', () => {
-  const keyspace = keyspaceOf(loadProfile('event-flood'), '/p', 1);
+  const keyspace = buildKeyspace(loadProfile('event-flood'), '/p', 1);
   const ledger = newLedger();
   for (let object = 0; object < 60; object++) ledger.acknowledged({ kind: 'create', space: 0, object }, object + 1);
   const ledgers = [ledger.report()];
@@ -32,7 +32,7 @@ describe('a watch that is 60 events behind when the load ends', () => {
       const events = (eventsPerS * clock.nowMs()) / 1_000;
       return Promise.resolve({ kind: 'watch', watches: [{ ...watch, events }], delivery: [] });
     };
-    const last = await caughtUpWatches([{ report } as unknown as Generator], ledgers, keyspace, clock);
+    const last = await waitForWatches([{ report } as unknown as Generator], ledgers, keyspace, clock);
     return auditWatches(last!, ledgers, keyspace).violations;
   }
 

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { render } from '../../../src/harness/report/index.ts';
 import { parseProbe } from '../../../src/harness/results/run/index.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 
 const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {
   const names = readdirSync(join(import.meta.dirname, folder), { recursive: true, encoding: 'utf8' });
@@ -13,7 +13,10 @@ const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {
     .filter((name) => /(^|\/)probe-.*\.json/.test(name))
     .map((name) => {
       const bytes = readFileSync(join(import.meta.dirname, folder, name));
-      return { name, probe: upgraded(parseProbe((name.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString(), name)) };
+      return {
+        name,
+        probe: upgradeResult(parseProbe((name.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString(), name)),
+      };
     });
 });
 

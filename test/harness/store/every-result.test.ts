@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readResult, render, startCluster, type LocalCluster } from '../../../src/harness/index.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { assessmentOf } from '../../../src/harness/store/bundles.ts';
+import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { writeAssessmentDirectory } from '../../../src/harness/store/run-directory.ts';
 import { runCli } from '../../support/cli.ts';
@@ -132,8 +132,8 @@ it('opens one line of diagnose --watch, and does not choose among several', asyn
 
 it('refuses an assessment that has lost a run.json', async () => {
   const runs = ['a', 'b'].map((name) => runResult(buildRun({ name, durationS: 3 })));
-  const directory = dirname(await writeAssessmentDirectory(assessmentOf(runs), folder));
-  expect(await readResult(directory)).toMatchObject(assessmentOf(runs));
+  const directory = dirname(await writeAssessmentDirectory(bundleAssessment(runs), folder));
+  expect(await readResult(directory)).toMatchObject(bundleAssessment(runs));
   const lost = join(directory, readdirSync(directory).sort()[0]!);
   rmSync(join(lost, 'run.json'));
   await expect(readResult(directory)).rejects.toThrow(`${lost} contains no results`);

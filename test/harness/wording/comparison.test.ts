@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { historyComparison, pairComparison } from '../../../src/harness/assemble/comparison.ts';
 import { compareStored } from '../../../src/harness/judge/gate/compare.ts';
 import { compareWithHistory } from '../../../src/harness/judge/gate/newest.ts';
-import { historyOf } from '../../../src/harness/report/history.ts';
+import { buildHistory } from '../../../src/harness/report/history.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { noiseText } from '../../../src/harness/wording/comparison.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
@@ -98,7 +98,7 @@ it('takes no side in an inconclusive comparison, and marks what is over a limit'
 });
 
 it('marks the limit and inconclusive runs in a trend, and says how many results it needs', async () => {
-  const history = historyOf([...NIGHTS.slice(0, 5), night(6, 100, { profile: LIMITED, verdict: 'inconclusive' })]);
+  const history = buildHistory([...NIGHTS.slice(0, 5), night(6, 100, { profile: LIMITED, verdict: 'inconclusive' })]);
   const page = await render(history, 'html');
   for (const text of ['at least 9 are needed', 'limit: <span', '<span>inconclusive</span></li>', '>?</text>'])
     expect(page).toContain(text);

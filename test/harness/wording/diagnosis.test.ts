@@ -1,7 +1,7 @@
 /** The sentences of a diagnosis. The tests of its rules know only codes and figures. */
 import { expect, it } from 'vitest';
 import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
-import { caseOf } from '../../../src/harness/judge/diagnosis/case.ts';
+import { buildDiagnosisContext } from '../../../src/harness/judge/diagnosis/context.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { causeWords } from '../../../src/harness/wording/diagnosis/answer.ts';
 import { wordCheck } from '../../../src/harness/wording/diagnosis/checks.ts';
@@ -130,7 +130,9 @@ it('gives each cause as a clause without figures or a full stop', () => {
   for (const timeline of Object.values(TIMELINES)) {
     const found = judge(timeline);
     if (isNoCause(found)) continue;
-    expect(causeWords(found, caseOf(timeline, DEFAULT_THRESHOLDS)).because).not.toMatch(/\.|\d (m?s|times)\b|%|^[A-Z]/);
+    expect(causeWords(found, buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS)).because).not.toMatch(
+      /\.|\d (m?s|times)\b|%|^[A-Z]/,
+    );
   }
 });
 
@@ -173,7 +175,7 @@ it('words each check', () => {
   ];
   const lines = clusters.flatMap(([timeline, known]) =>
     checksOf(timeline, known).map((check) => {
-      const { name, verdict, text } = wordCheck(check, caseOf(timeline, DEFAULT_THRESHOLDS));
+      const { name, verdict, text } = wordCheck(check, buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS));
       return `${name} (${verdict}): ${text}\n`;
     }),
   );

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import type { NextStep } from '../../../src/harness/judge/gate/next-step.ts';
-import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
+import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import { nextStepText } from '../../../src/harness/wording/gate.ts';
 
 function undecided(length: number) {
@@ -11,7 +11,7 @@ function undecided(length: number) {
     candidate: { writeP50Ms: i % 2 ? 1 : 5 },
     diskMs: i % 2 ? 2 : 3,
   }));
-  return wordedDecision(decide({ pairs }, defaultRules()), length);
+  return describeDecision(decide({ pairs }, defaultRules()), length);
 }
 
 it('names the noise of an undecided metric and of the disk, and stores no codes', () => {

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { probeTimeouts } from '../../../src/harness/assemble/advice.ts';
 import { farthestPeer } from '../../../src/harness/judge/index.ts';
 import { emptyLatency } from '../../../src/harness/results/run/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 
-const around = (ms: number) => latencyOf(new Array<number>(200).fill(ms));
+const around = (ms: number) => latencyFromDurations(new Array<number>(200).fill(ms));
 const peer = (address: string, connectMs: number, requestMs?: number) => ({
   address,
   connectMs: around(connectMs),

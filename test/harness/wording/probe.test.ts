@@ -5,12 +5,12 @@ import { worstProbe } from '../../../src/harness/assemble/probe.ts';
 import { judgeDisk } from '../../../src/harness/judge/disk/checks.ts';
 import { sizeDatabase } from '../../../src/harness/judge/sizing.ts';
 import type { Window } from '../../../src/harness/judge/disk/windows.ts';
-import { wordedCheck } from '../../../src/harness/wording/disk-checks.ts';
+import { toStoredCheck } from '../../../src/harness/wording/disk-checks.ts';
 import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
 import { facts, judged, observed, traitsOf } from '../judge/disk/observations.ts';
 import { bucketed, exactly, timed } from '../judge/loaded.ts';
 
-const worded = (window: Window) => wordedCheck(judgeDisk([window])[0]!);
+const worded = (window: Window) => toStoredCheck(judgeDisk([window])[0]!);
 const slow = (count: number): Partial<Probe> => ({ walFsyncMs: timed(1000, count, 30) });
 const fast = { ...traitsOf(1), backendCommitMs: timed(600, 0, 0) };
 const fewIops = { backendCommitMs: timed(600, 100, 40), ...traitsOf(1, 1, 1e8, 3000) };

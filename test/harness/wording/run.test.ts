@@ -4,7 +4,7 @@ import { runHeadline } from '../../../src/harness/report/describe/run-answer.ts'
 import { render, renderText } from '../../../src/harness/report/index.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { type Run, type Threshold, VOLUME_FULL } from '../../../src/harness/results/run/index.ts';
-import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { expectGolden } from '../../support/golden.ts';
 import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';
 import { recorded, without } from '../judge/diagnosis/recorded-runs.ts';
@@ -107,7 +107,7 @@ describe('the report', () => {
     const { cause: _cause, ...run } = without(recorded('leader-disk'), /^(ping|read|answer|idle)|LongestOver/);
     const finding = { code: 'bottleneck-unknown', severity: 'unknown', text: '', because: [], source: '' } as const;
     const text = renderText(
-      upgraded({ ...run, findings: [{ ...finding, because: [], title: 'The metrics are missing' }] }),
+      upgradeResult({ ...run, findings: [{ ...finding, because: [], title: 'The metrics are missing' }] }),
     );
     expect(text).toMatch(/failed:\s+the\s+disk\s[^]*?\son\s/);
     expect(text).not.toMatch(/metrics are missing/);

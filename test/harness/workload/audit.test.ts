@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  entriesOf,
+  iterateEntries,
   type FoundKey,
   KeyAudit,
   type Ledger,
@@ -212,7 +212,7 @@ describe('the audit of keys', () => {
     }
     const { shelves } = ledger.report();
     expect(shelves[0]!.pages.size).toBeLessThanOrEqual(3);
-    expect([...entriesOf(ledger.report(), 0)].slice(0, 1_500).map(({ object }) => object)).toEqual(
+    expect([...iterateEntries(ledger.report(), 0)].slice(0, 1_500).map(({ object }) => object)).toEqual(
       Array.from({ length: 1_500 }, (_, object) => object),
     );
     const result = audit(ledger, [foundKey(50_000, revision + 1, 1)]);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byteStringOf } from '../../../src/common/base/bytes.ts';
-import { keyspaceOf, type ObjectSpace } from '../../../src/harness/workload/index.ts';
+import { buildKeyspace, type ObjectSpace } from '../../../src/harness/workload/index.ts';
 import { PODS, constant, profileOf } from './profiles.ts';
 
 const source = { name: 's', model: 'mixed', object: 'pod', reads: 0, arrivals: constant('1/s') };
@@ -12,7 +12,7 @@ function pods(namespaces: number, keyBytes?: number): ObjectSpace {
     objects: { pod: { ...PODS, namespaces } },
     sources: [{ ...source, ...(keyBytes === undefined ? {} : { keyBytes }) }],
   });
-  return keyspaceOf(profile, '/p/registry', 1).of('pod', keyBytes);
+  return buildKeyspace(profile, '/p/registry', 1).of('pod', keyBytes);
 }
 
 describe('keys', () => {

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { type ByteSource, byteStringOf, bytesFrom } from '../../../src/common/base/bytes.ts';
 import {
   type Call,
-  keyspaceOf,
-  modelOf,
+  buildKeyspace,
+  startModel,
   newLedger,
   type Operation,
   readStamp,
@@ -38,8 +38,8 @@ function shape(call: Call): unknown {
 /** Runs operations of one source against an in-memory store. */
 function setUp(source: Record<string, unknown>) {
   const profile = profileOf({ objects: OBJECTS, sources: [{ name: 's', arrivals, ...source }] });
-  const context = { keyspace: keyspaceOf(profile, '/p/registry', 1), ledger: newLedger(), mayCompact: true };
-  const model = modelOf(profile.sources[0]!, context);
+  const context = { keyspace: buildKeyspace(profile, '/p/registry', 1), ledger: newLedger(), mayCompact: true };
+  const model = startModel(profile.sources[0]!, context);
   const store = new Store();
   let sequence = 0;
   const run = (change: Partial<Operation> = {}, before?: (call: Call, nth: number) => void) =>
@@ -146,8 +146,8 @@ describe('models that write send the requests of kube-apiserver', () => {
       objects: OBJECTS,
       sources: [{ name: 's', arrivals, model: 'create', object: 'event', lease: LEASE }],
     });
-    const context = { keyspace: keyspaceOf(profile, '/p', 1), ledger: newLedger(), mayCompact: true };
-    const model = modelOf(profile.sources[0]!, context);
+    const context = { keyspace: buildKeyspace(profile, '/p', 1), ledger: newLedger(), mayCompact: true };
+    const model = startModel(profile.sources[0]!, context);
     const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
     const [first, second, third] = [0, 1, 2].map((object) => model({ ...operation, object }));
     const store = new Store();
@@ -220,7 +220,7 @@ describe('models that write send the requests of kube-apiserver', () => {
 
   it('mixed: encodes a Put correctly again after other Puts', () => {
     const { context, space } = setUp({ model: 'mixed', object: 'pod', reads: 0 });
-    const model = modelOf({ model: 'mixed', object: 'pod', reads: 0, name: 's' } as unknown as Source, context);
+    const model = startModel({ model: 'mixed', object: 'pod', reads: 0, name: 's' } as unknown as Source, context);
     const operation = { atMs: 0, source: 3, chance: 0.5 };
     const start = (object: number, sequence: number) => {
       const script = model({ ...operation, object, sequence });

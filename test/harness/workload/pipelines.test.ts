@@ -1,6 +1,6 @@
 /** The jobs of Tekton and Argo send the same in a run, a probe and a gate. */
 import { expect, it } from 'vitest';
-import { condensed } from '../../../src/harness/gate/turns.ts';
+import { condenseProfile } from '../../../src/harness/gate/turns.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { fitProfile, measuredMs, type Profile, writeChains } from '../../../src/harness/workload/index.ts';
 import { countsOf } from './sent.ts';
@@ -35,7 +35,7 @@ it.each([
     0,
   );
   expect(writeChains(profile, 60_000, 1).flatMap(({ bytes }) => bytes).length / writes).toBeCloseTo(1, 1);
-  expect(countsOf(condensed(profile))[`update ${runs}`]).toBeGreaterThan(0);
+  expect(countsOf(condenseProfile(profile))[`update ${runs}`]).toBeGreaterThan(0);
 });
 
 it('writes and reads more for each step of a Tekton task', () => {

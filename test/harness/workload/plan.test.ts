@@ -5,9 +5,9 @@ import {
   type Operation,
   type OperationPlan,
   planOperations,
-  shardOfPlan,
+  selectShard,
 } from '../../../src/harness/workload/index.ts';
-import { arrivalStream, levelsOf, steadyLevels } from '../../../src/harness/workload/plan.ts';
+import { arrivalStream, buildLevels, steadyLevels } from '../../../src/harness/workload/plan.ts';
 import type { Arrivals, Phase } from '../../../src/harness/workload/schema.ts';
 import { constant, PODS, profileOf } from './profiles.ts';
 
@@ -76,10 +76,10 @@ describe('planOperations', () => {
   });
 });
 
-describe('shardOfPlan', () => {
+describe('selectShard', () => {
   it('gives every operation to one shard, and all writes of an object to the same', () => {
     const whole = all(planOperations(profile, 7));
-    const shards = [0, 1, 2].map((shard) => all(shardOfPlan(planOperations(profile, 7), profile, shard, 3)));
+    const shards = [0, 1, 2].map((shard) => all(selectShard(planOperations(profile, 7), profile, shard, 3)));
     const order = (a: Operation, b: Operation) => a.source - b.source || a.sequence - b.sequence;
     expect(shards.flat().toSorted(order)).toEqual(whole.toSorted(order));
     const writers = new Map<number, number>();
@@ -94,7 +94,7 @@ describe('shardOfPlan', () => {
 
   function shardsOf(source: object, count: number) {
     const one = profileOf({ objects: { pod: { ...PODS, count, preload: 0 } }, sources: [{ name: 's', ...source }] });
-    return [0, 1, 2].map((shard) => shardOfPlan(planOperations(one, 1), one, shard, 3));
+    return [0, 1, 2].map((shard) => selectShard(planOperations(one, 1), one, shard, 3));
   }
 
   it.each([
@@ -123,7 +123,7 @@ describe('shardOfPlan', () => {
       objects: { pod: PODS },
       sources: [{ name: 'c', model: 'get', object: 'pod', arrivals: { kind: 'closed', clients: 5, rate: '10/s' } }],
     });
-    const loops = [0, 1].map((shard) => shardOfPlan(planOperations(closed, 1), closed, shard, 2).closed[0]!);
+    const loops = [0, 1].map((shard) => selectShard(planOperations(closed, 1), closed, shard, 2).closed[0]!);
     expect(loops.map(({ clients }) => clients)).toEqual([3, 2]);
     expect([loops[0]!.limit!(), loops[1]!.limit!(), loops[0]!.limit!()]).toEqual([50, 150, 250]);
   });
@@ -161,7 +161,7 @@ describe('levels', () => {
         fc.array(phase, { minLength: 1, maxLength: 5 }),
         fc.array(fc.double({ min: 0, max: 1, noNaN: true })),
         (phases, parts) => {
-          const levels = levelsOf(0, phases);
+          const levels = buildLevels(0, phases);
           for (const part of parts.toSorted((a, b) => a - b)) {
             const load = part * loadAt(phases, Infinity);
             const at = levels.timeOf(load);
@@ -176,19 +176,19 @@ describe('levels', () => {
 
   it('end with the last phase, even if its load is tiny', () => {
     const phases: Phase[] = [{ kind: 'ramp', name: 'r', duration: 2, from: 5e-324, to: 1e-323 }];
-    expect(levelsOf(0, phases).timeOf(0.6250000000000001 * loadAt(phases, 2))).toBeLessThanOrEqual(2);
+    expect(buildLevels(0, phases).timeOf(0.6250000000000001 * loadAt(phases, 2))).toBeLessThanOrEqual(2);
   });
 
   it('start a ramp from 0 with a load that underflows', () => {
-    expect(levelsOf(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(5e-324)).toBe(0);
+    expect(buildLevels(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(5e-324)).toBe(0);
   });
 
   it('start a ramp from 0 without load', () => {
-    expect(levelsOf(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(0)).toBe(0);
+    expect(buildLevels(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(0)).toBe(0);
   });
 
   it('use the initial level of the first phase for the warm-up', () => {
-    const levels = levelsOf(2_000, [{ kind: 'ramp', name: 'r', duration: 4_000, from: 0.5, to: 1 }]);
+    const levels = buildLevels(2_000, [{ kind: 'ramp', name: 'r', duration: 4_000, from: 0.5, to: 1 }]);
     expect([levels.levelAt(0), levels.levelAt(2_000), levels.levelAt(4_000), levels.levelAt(6_000)]).toEqual([
       0.5, 0.5, 0.75, 1,
     ]);
@@ -201,7 +201,7 @@ describe('arrivals', () => {
   });
 
   it('constant on a ramp: ever closer, with the total given by the ramp', () => {
-    const levels = levelsOf(0, [{ kind: 'ramp', name: 'r', duration: 10_000, from: 0, to: 1 }]);
+    const levels = buildLevels(0, [{ kind: 'ramp', name: 'r', duration: 10_000, from: 0, to: 1 }]);
     const all = timesOf({ kind: 'constant', rate: 100 }, levels);
     expect(all).toHaveLength(500);
     const gaps = all.slice(1).map((at, i) => at - all[i]!);
@@ -209,7 +209,7 @@ describe('arrivals', () => {
   });
 
   it('poisson: exponential gaps at the requested rate, and nothing in a pause', () => {
-    const levels = levelsOf(0, [
+    const levels = buildLevels(0, [
       { kind: 'hold', name: 'h', duration: 50_000, level: 1 },
       { kind: 'pause', name: 'p', duration: 10_000 },
       { kind: 'burst', name: 'b', duration: 10_000, level: 4 },
@@ -253,7 +253,7 @@ describe('arrivals', () => {
     );
     fc.assert(
       fc.property(open, fc.array(phase, { minLength: 1, maxLength: 4 }), fc.integer(), (arrivals, phases, seed) => {
-        const levels = levelsOf(0, phases);
+        const levels = buildLevels(0, phases);
         const all = timesOf(arrivals, levels, seed);
         expect(all.every((at, i) => at >= (all[i - 1] ?? 0) && at <= levels.durationMs)).toBe(true);
       }),

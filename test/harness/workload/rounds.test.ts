@@ -1,20 +1,20 @@
 /** Jobs and rollouts: in a run of any length, in the probe, in the gate and in a plan. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { objectsOf } from '../../../src/harness/capacity/from-profile.ts';
-import { condensed } from '../../../src/harness/gate/turns.ts';
+import { deriveObjects } from '../../../src/harness/capacity/from-profile.ts';
+import { condenseProfile } from '../../../src/harness/gate/turns.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import {
   dryRun,
   fitProfile,
-  keyspaceOf,
+  buildKeyspace,
   measuredMs,
-  modelOf,
+  startModel,
   newLedger,
-  paceOf,
+  computePace,
   planOperations,
   type Profile,
-  shardOfPlan,
+  selectShard,
   writeChains,
 } from '../../../src/harness/workload/index.ts';
 import { simulateRollout } from '../../../src/harness/workload/rollout.ts';
@@ -29,7 +29,7 @@ const lastMs = (profile: Profile): number => sentBy(profile).reduce((last, { atM
 
 /** Runs the load as two generators do, each with the preload of its own objects. Returns the writes that did not find what they expected. */
 function strayWrites(profile: Profile): string[] {
-  const keyspace = keyspaceOf(profile, '/registry', 1);
+  const keyspace = buildKeyspace(profile, '/registry', 1);
   const store = new Store();
   const stray: string[] = [];
   for (const shard of [0, 1]) {
@@ -40,8 +40,8 @@ function strayWrites(profile: Profile): string[] {
         ledger.preloaded({ kind: 'create', space: space.number, object }, store.revision);
       }
     }
-    const model = modelOf(profile.sources[0]!, { keyspace, ledger, mayCompact: false });
-    const plan = shardOfPlan(planOperations(profile, 1), profile, shard, 2);
+    const model = startModel(profile.sources[0]!, { keyspace, ledger, mayCompact: false });
+    const plan = selectShard(planOperations(profile, 1), profile, shard, 2);
     for (let operation = plan.next(); operation !== undefined; operation = plan.next()) {
       if (operation.source !== 0) continue;
       walk(model(operation), store, ledger, ({ write, class: name }) => {
@@ -78,7 +78,7 @@ describe('500 jobs of 8 minutes', () => {
   });
 
   it('start and end within the slice of a gate', () => {
-    const slice = condensed(long);
+    const slice = condenseProfile(long);
     const counts = countsOf(slice);
     expect(counts['delete pods']).toBe(counts['create pods']);
     expect(counts['delete pods']).toBeGreaterThan(1);
@@ -86,10 +86,10 @@ describe('500 jobs of 8 minutes', () => {
   });
 
   it('are 500 pods in a plan, in one row with those of the cluster', () => {
-    const pods = objectsOf(long, {}).kinds.find(({ name }) => name === 'pods')!;
+    const pods = deriveObjects(long, {}).kinds.find(({ name }) => name === 'pods')!;
     expect([pods.count, pods.createsPerS]).toEqual([500, expect.closeTo(PER_S)]);
     const [beside] = loadProfiles(['ci-200-jobs'], { nodes: 10, parameters: long.set! });
-    const rows = objectsOf(beside!, {}).kinds.filter(({ name }) => name === 'pods');
+    const rows = deriveObjects(beside!, {}).kinds.filter(({ name }) => name === 'pods');
     expect(rows).toMatchObject([{ count: 800, createsPerS: pods.createsPerS }]);
   });
 });
@@ -103,8 +103,8 @@ describe('jobs', () => {
   });
 
   it('wait for the Job controller only if its limit is set', () => {
-    expect(paceOf(jobs({ jobs: '200' })).jobs).toMatchObject({ perS: 10, lifeS: 20, neededQps: 70 });
-    expect(paceOf(jobs({ jobs: '200', 'controller-qps': '20' })).jobs).toMatchObject({ jobS: 20, lifeS: 70 });
+    expect(computePace(jobs({ jobs: '200' })).jobs).toMatchObject({ perS: 10, lifeS: 20, neededQps: 70 });
+    expect(computePace(jobs({ jobs: '200', 'controller-qps': '20' })).jobs).toMatchObject({ jobS: 20, lifeS: 70 });
   });
 });
 
@@ -113,13 +113,13 @@ describe('a rollout', () => {
   const wholeS = measuredMs(image) / 1_000;
 
   it('sends the writes that its result names, and more with real kubelets', () => {
-    const { writes, kubeletWrites } = paceOf(image).rollout!;
+    const { writes, kubeletWrites } = computePace(image).rollout!;
     const counts = countsOf(image);
     expect(counts).toMatchObject({ 'create pods': 45, 'delete pods': 45, 'create replicasets': 15 });
     expect(counts['update pods']! + 90).toBe(writes['pods']);
     expect(counts['create events']).toBe(writes['events']);
     expect(kubeletWrites).toEqual({ deployments: 0, replicasets: 0, pods: 4 * 45, events: 4 * 45 });
-    const simulated = paceOf(storm({ deployments: '15', change: 'image', kubelet: 'kwok' })).rollout!;
+    const simulated = computePace(storm({ deployments: '15', change: 'image', kubelet: 'kwok' })).rollout!;
     expect(simulated.writes['pods']).toBe(writes['pods']! - kubeletWrites['pods']!);
   });
 
@@ -131,7 +131,7 @@ describe('a rollout', () => {
       );
     expect(writesOf(short)).toEqual(writesOf(image));
     expect(lastMs(short)).toBeLessThanOrEqual(5_000);
-    expect(paceOf(short).rollout).toMatchObject({
+    expect(computePace(short).rollout).toMatchObject({
       durationS: expect.closeTo(wholeS, 1) as number,
       sentShare: expect.closeTo(5 / wholeS) as number,
     });
@@ -169,14 +169,14 @@ describe('a rollout', () => {
   });
 
   it('has its mean rates in a probe, a gate and a plan', () => {
-    const { writes } = paceOf(image).rollout!;
+    const { writes } = computePace(image).rollout!;
     const perS = Object.values(writes).reduce((sum, count) => sum + count) / wholeS;
     const probed = writeChains(image, 60_000, 1).flatMap(({ bytes }) => bytes).length / 60;
     expect(probed / perS).toBeCloseTo(1, 0.5);
-    const rates = condensed(image).sources.map(({ arrivals }) => ('rate' in arrivals ? arrivals.rate : 0));
+    const rates = condenseProfile(image).sources.map(({ arrivals }) => ('rate' in arrivals ? arrivals.rate : 0));
     expect(rates[1]).toBeCloseTo(writes['replicasets']! / wholeS);
-    expect(countsOf(condensed(image))['delete pods']).toBeGreaterThan(0);
-    const pods = objectsOf(image, {}).kinds.find(({ name }) => name === 'pods')!;
+    expect(countsOf(condenseProfile(image))['delete pods']).toBeGreaterThan(0);
+    const pods = deriveObjects(image, {}).kinds.find(({ name }) => name === 'pods')!;
     expect([pods.count, (pods.updatesPerS + 2 * pods.createsPerS) * wholeS]).toEqual([
       45,
       expect.closeTo(writes['pods']!),
@@ -195,7 +195,10 @@ describe('a rollout', () => {
     ['etcd', { deployments: '50', 'controller-qps': '500' }, 40],
     ['neither', { deployments: '1' }, 5],
   ])('is decided by %s with %j and writes of %d ms', (decidedBy, parameters, writeMs) => {
-    const [least, measured] = [paceOf(storm(parameters)).rollout!, paceOf(storm(parameters), writeMs).rollout!];
+    const [least, measured] = [
+      computePace(storm(parameters)).rollout!,
+      computePace(storm(parameters), writeMs).rollout!,
+    ];
     expect([least.decidedBy, measured.decidedBy]).toEqual([undefined, decidedBy]);
     expect(measured.readyS > 1.3 * least.readyS).toBe(decidedBy === 'etcd');
   });

@@ -1,7 +1,7 @@
 /** The requests of a profile on a server that answers at once. */
-import { keyspaceOf, planOperations, type Profile } from '../../../src/harness/workload/index.ts';
+import { buildKeyspace, planOperations, type Profile } from '../../../src/harness/workload/index.ts';
 import type { Call } from '../../../src/harness/workload/index.ts';
-import { rehearsal } from '../../../src/harness/workload/rehearsal.ts';
+import { createSimulator } from '../../../src/harness/workload/simulate.ts';
 
 export interface Sent {
   /** When it is due, counted from the end of the warm-up. */
@@ -11,7 +11,7 @@ export interface Sent {
 
 /** In the order of their operations. A closed loop is left out. */
 export function sentBy(profile: Profile, mostOperations = Infinity): Sent[] {
-  const stepsOf = rehearsal(profile, keyspaceOf(profile, '/registry', 1));
+  const stepsOf = createSimulator(profile, buildKeyspace(profile, '/registry', 1));
   const plan = planOperations(profile, 1);
   const sent: Sent[] = [];
   for (let n = 0, operation = plan.next(); operation && n < mostOperations; n++, operation = plan.next()) {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type OperationPlan, planOperations, shardOfPlan, writingShards } from '../../../src/harness/workload/index.ts';
+import { type OperationPlan, planOperations, selectShard, writingShards } from '../../../src/harness/workload/index.ts';
 import { constant, PODS, profileOf } from './profiles.ts';
 
 const level = fc.integer({ min: 1, max: 100 }).map((percent) => percent / 100);
@@ -33,7 +33,7 @@ function divided({
       { name: 'open', model: 'update', object: 'pod', arrivals: constant('20/s') },
     ],
   });
-  const parts = Array.from({ length: shards }, (_, i) => shardOfPlan(planOperations(profile, 1), profile, i, shards));
+  const parts = Array.from({ length: shards }, (_, i) => selectShard(planOperations(profile, 1), profile, i, shards));
   return { whole: planOperations(profile, 1), parts, writers: writingShards(profile, shards) };
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { loadProfile, profileNames } from '../../../src/harness/profiles/load.ts';
 import { fitProfile, type Profile } from '../../../src/harness/workload/index.ts';
-import { valueBytes } from '../../../src/harness/workload/rehearsal.ts';
+import { valueBytes } from '../../../src/harness/workload/simulate.ts';
 import { sentBy } from './sent.ts';
 
 const FILE = join(import.meta.dirname, '../../golden/shipped-loads.json');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { fitProfile, leastJobsDurationS, measuredMs } from '../../../src/harness/workload/index.ts';
+import { fitProfile, minJobsDurationS, measuredMs } from '../../../src/harness/workload/index.ts';
 import { planOperations } from '../../../src/harness/workload/plan.ts';
 
 const full = loadProfile('ci-200-jobs');
@@ -19,7 +19,7 @@ function jobsIn(durationS: number): { atOnce: number; lastEndS: number } {
 }
 
 it.each([10, 12, 20, 45])('ci-200-jobs has 200 jobs at a time in %d s', (durationS) => {
-  expect(leastJobsDurationS(full)).toBeLessThan(durationS);
+  expect(minJobsDurationS(full)).toBeLessThan(durationS);
   expect(jobsIn(durationS).atOnce).toBeGreaterThanOrEqual(200);
 });
 
@@ -32,6 +32,6 @@ it.each([1, 5, 12, 45])('ci-200-jobs ends within %d s, at the rates of the profi
 
 it('knows the duration that is too short for all jobs', () => {
   expect(jobsIn(8).atOnce).toBeLessThan(200);
-  expect(leastJobsDurationS(full)).toBeGreaterThan(8);
-  expect(leastJobsDurationS(loadProfile('event-flood'))).toBe(0);
+  expect(minJobsDurationS(full)).toBeGreaterThan(8);
+  expect(minJobsDurationS(loadProfile('event-flood'))).toBe(0);
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readStamp, type Stamp, type Values } from '../../../src/harness/workload/index.ts';
 import { type ObjectKind, STAMP_BYTES } from '../../../src/harness/workload/schema.ts';
-import { valuesOf } from '../../../src/harness/workload/value.ts';
+import { createValues } from '../../../src/harness/workload/value.ts';
 
 const KIND: ObjectKind = {
   resource: 'pods',
@@ -28,7 +28,7 @@ const stamp = { intendedMs: 123_456.789, object: 5, sequence: 77, source: 2, ste
 
 describe('values', () => {
   it('start with a readable stamp', () => {
-    const value = written(valuesOf(KIND, 1), stamp);
+    const value = written(createValues(KIND, 1), stamp);
     expect(readStamp(value)).toEqual(stamp);
     expect(String.fromCharCode(...value.subarray(0, 4))).toBe('k8s\0');
   });
@@ -39,7 +39,7 @@ describe('values', () => {
   });
 
   it('are reported as damaged if any byte of the body differs', () => {
-    const values = valuesOf(KIND, 1);
+    const values = createValues(KIND, 1);
     fc.assert(
       fc.property(
         fc.nat({ max: 5_000 }),
@@ -61,7 +61,7 @@ describe('values', () => {
   });
 
   it('have the requested median, p99 and maximum size', () => {
-    const values = valuesOf(KIND, 1);
+    const values = createValues(KIND, 1);
     const sizes = Array.from({ length: 5_000 }, (_, object) => values.sizeOf(object, 0)).sort((a, b) => a - b);
     expect(sizes[2_500]! / 4096).toBeCloseTo(1, 1);
     expect(sizes[4_950]! / 20480).toBeGreaterThan(0.8);
@@ -70,13 +70,13 @@ describe('values', () => {
   });
 
   it('grow with each write of the object, up to a maximum', () => {
-    const fixed = valuesOf({ ...KIND, size: 1_000 }, 1);
+    const fixed = createValues({ ...KIND, size: 1_000 }, 1);
     expect([0, 1, 2, 100].map((writes) => fixed.sizeOf(9, writes))).toEqual([1_000, 1_100, 1_200, 2_000]);
   });
 
   it('compress according to their entropy', () => {
     const ratio = (entropy: number) => {
-      const values = valuesOf({ ...KIND, size: 10_000, entropy }, 1);
+      const values = createValues({ ...KIND, size: 10_000, entropy }, 1);
       const all = Array.from({ length: 20 }, (_, object) => gzipSync(written(values, { ...stamp, object })).length);
       return all.reduce((sum, size) => sum + size, 0) / (20 * 10_000);
     };
@@ -87,7 +87,7 @@ describe('values', () => {
   });
 
   it('are the same each time they are encoded, even after other values', () => {
-    const values = valuesOf(KIND, 1);
+    const values = createValues(KIND, 1);
     const value = values.make(stamp);
     const before = new Uint8Array(value.length);
     value.writeTo(before, 0);
@@ -98,7 +98,7 @@ describe('values', () => {
   });
 
   it('differ little between versions, as in updates of real objects', () => {
-    const values = valuesOf({ ...KIND, growth: 0 }, 1);
+    const values = createValues({ ...KIND, growth: 0 }, 1);
     const [first, second] = [written(values, stamp), written(values, { ...stamp, sequence: 78, writes: 2 })];
     const different = first.filter((byte, i) => byte !== second[i]).length;
     expect(first.length).toBe(second.length);

@@ -3,16 +3,16 @@ import type { KeyValue } from '../../../common/api/index.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Contents } from '../../results/plan.ts';
-import { resourceOfPath } from '../../cluster/resources.ts';
-import { placeOfKey, type Store } from '../store.ts';
-import { countIn, fullestNamespaces, namespacesIn } from './namespaces.ts';
-import { bytesOf, contentsOf, type KindUse, largest } from './summary.ts';
-import { noteValue, type Tally, useIn } from './tally.ts';
+import { resourceFromPath } from '../../cluster/resources.ts';
+import { parseKey, type Store } from '../store.ts';
+import { countInNamespaces, findLargestNamespaces, listNamespaces } from './namespaces.ts';
+import { totalBytes, summarizeContents, type KindUsage, largest } from './summary.ts';
+import { noteValue, type Tally, getOrAddUsage } from './tally.ts';
 import { isEncrypted } from './writer.ts';
 
 /** The number of resource types that are broken down by namespace. */
-const MOST_KINDS = 5;
-const MOST_WRITTEN_NAMESPACES = 2;
+const MAX_KINDS = 5;
+const MAX_WRITTEN_NAMESPACES = 2;
 /** Source: bbolt merges a page that is less than a quarter full, so unused space within pages cannot explain more. */
 const MIN_EXPLAINED_SHARE = 0.25;
 
@@ -30,13 +30,13 @@ export function addToSample(sample: Sample, { key, value }: KeyValue, store: Sto
   sample.lengths.push(value.length);
   sample.keyBytes += key.length;
   sample.encrypted += Number(isEncrypted(value));
-  sample.hasNamespaces ||= placeOfKey(key, store).namespace !== undefined;
+  sample.hasNamespaces ||= parseKey(key, store).namespace !== undefined;
   if (!store.isKubernetes) return;
   noteValue(tally.kindOf(kind), value);
   tally.kindOf(kind).writers.add(value, Number.EPSILON);
 }
 
-export interface Seen {
+export interface Observations {
   readonly store: Store;
   readonly samples: ReadonlyMap<string, Sample>;
   /** The writes seen by the watch. */
@@ -46,36 +46,36 @@ export interface Seen {
   readonly historyS: number | undefined;
 }
 
-export interface FileUse {
+export interface FileUsage {
   readonly fileBytes: number;
   readonly inUseBytes: number;
 }
 
-export async function runningContents(
+export async function estimateContents(
   control: Pick<ControlClient, 'range'>,
-  seen: Seen,
-  file: FileUse,
+  seen: Observations,
+  file: FileUsage,
 ): Promise<Contents> {
   const { store, samples, tally, watchedS, historyS } = seen;
   const sampled = (sample: Sample | undefined, total: (sample: Sample) => number): number =>
     sample?.lengths.length ? (sample.count * total(sample)) / sample.lengths.length : 0;
-  const liveOf = (sample: Sample | undefined): number =>
+  const estimateLiveBytes = (sample: Sample | undefined): number =>
     sampled(sample, ({ keyBytes, lengths }) => keyBytes + sum(lengths));
   // Both estimates are capped at the used size of the file.
-  const liveBytes = sum([...samples.values()], liveOf);
+  const liveBytes = sum([...samples.values()], estimateLiveBytes);
   const liveFactor = Math.min(1, file.inUseBytes / Math.max(1, liveBytes));
-  const writtenBytes = Math.max(1, sum([...tally.kinds.values()], bytesOf));
+  const writtenBytes = Math.max(1, sum([...tally.kinds.values()], totalBytes));
   const historyFactor = Math.min(
     (historyS ?? Infinity) / watchedS,
     Math.max(0, file.inUseBytes - liveBytes) / writtenBytes,
   );
-  const kinds = new Map<string, KindUse>();
+  const kinds = new Map<string, KindUsage>();
   for (const name of new Set([...samples.keys(), ...tally.kinds.keys()])) {
     const [sample, written] = [samples.get(name), tally.kindOf(name)];
     kinds.set(name, {
       count: sample?.count ?? 0,
-      liveBytes: liveFactor * liveOf(sample),
-      historyBytes: historyFactor * bytesOf(written),
+      liveBytes: liveFactor * estimateLiveBytes(sample),
+      historyBytes: historyFactor * totalBytes(written),
       encrypted: Math.round(sampled(sample, ({ encrypted }) => encrypted)),
       namespaces: new Map(),
       hasOnlyObjects: written.hasOnlyObjects,
@@ -83,10 +83,10 @@ export async function runningContents(
     });
   }
   await countByNamespace(control, seen, kinds, historyFactor);
-  const explainedBytes = sum([...kinds.values()], bytesOf);
-  const hasWrites = [...tally.kinds.values()].some((kind) => bytesOf(kind) > 0);
+  const explainedBytes = sum([...kinds.values()], totalBytes);
+  const hasWrites = [...tally.kinds.values()].some((kind) => totalBytes(kind) > 0);
   const isHistoryUnknown = !hasWrites || explainedBytes < MIN_EXPLAINED_SHARE * file.inUseBytes;
-  return contentsOf(kinds, {
+  return summarizeContents(kinds, {
     ...(isHistoryUnknown && { isHistoryUnknown }),
     fileBytes: file.fileBytes,
     freeBytes: file.fileBytes - file.inUseBytes,
@@ -100,30 +100,30 @@ export async function runningContents(
 /** Adds the namespaces that have the most objects or writes of the largest resource types. */
 async function countByNamespace(
   control: Pick<ControlClient, 'range'>,
-  { store, samples, tally }: Seen,
-  kinds: ReadonlyMap<string, KindUse>,
+  { store, samples, tally }: Observations,
+  kinds: ReadonlyMap<string, KindUsage>,
   historyFactor: number,
 ): Promise<void> {
-  const counted = largest(new Map([...kinds].filter(([name]) => samples.get(name)?.hasNamespaces)), MOST_KINDS).map(
+  const counted = largest(new Map([...kinds].filter(([name]) => samples.get(name)?.hasNamespaces)), MAX_KINDS).map(
     ([name, use]) => ({
       use,
       written: tally.kindOf(name).namespaces,
-      paths: store.kinds.filter((kind) => resourceOfPath(kind.name) === name),
+      paths: store.kinds.filter((kind) => resourceFromPath(kind.name) === name),
     }),
   );
-  const all = counted.length === 0 ? [] : await namespacesIn(control, store);
+  const all = counted.length === 0 ? [] : await listNamespaces(control, store);
   const names = new Set(
-    counted.flatMap(({ written }) => largest(written, MOST_WRITTEN_NAMESPACES).map(([name]) => name)),
+    counted.flatMap(({ written }) => largest(written, MAX_WRITTEN_NAMESPACES).map(([name]) => name)),
   );
   for (const path of counted.flatMap(({ paths }) => paths)) {
-    for (const name of await fullestNamespaces(control, path, all)) names.add(name);
+    for (const name of await findLargestNamespaces(control, path, all)) names.add(name);
   }
   for (const { use, written, paths } of counted) {
     for (const name of names) {
-      const part = useIn(use.namespaces, name);
-      for (const path of paths) part.count += await countIn(control, path, [name]);
+      const part = getOrAddUsage(use.namespaces, name);
+      for (const path of paths) part.count += await countInNamespaces(control, path, [name]);
       part.liveBytes = use.liveBytes * Math.min(1, part.count / use.count);
-      part.historyBytes = historyFactor * bytesOf(useIn(written, name));
+      part.historyBytes = historyFactor * totalBytes(getOrAddUsage(written, name));
     }
   }
 }

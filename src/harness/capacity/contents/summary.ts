@@ -2,27 +2,30 @@
 import { remediesForFile } from '../../judge/plan/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Contents } from '../../results/plan.ts';
-import { type KindTally, type Use, useIn } from './tally.ts';
+import { type KindTally, type Usage, getOrAddUsage } from './tally.ts';
 
 /** At most 20 entries can have 5% of the file each. */
-const MOST_ROWS = 20;
+const MAX_ROWS = 20;
 
-export type KindUse = Omit<KindTally, 'valueBytes'>;
+export type KindUsage = Omit<KindTally, 'valueBytes'>;
 
 interface File extends Pick<Contents, 'fileBytes' | 'freeBytes' | 'watchedS' | 'isHistoryUnknown' | 'rewritten'> {
   readonly isKubernetes: boolean;
   readonly isCompacted: boolean;
 }
 
-export function contentsOf(all: ReadonlyMap<string, KindUse>, { isKubernetes, isCompacted, ...file }: File): Contents {
-  const namespaces = new Map<string, Use>();
-  for (const [name, use] of [...all.values()].flatMap((kind) => [...namespacesOf(kind)])) {
-    const whole = useIn(namespaces, name);
+export function summarizeContents(
+  all: ReadonlyMap<string, KindUsage>,
+  { isKubernetes, isCompacted, ...file }: File,
+): Contents {
+  const namespaces = new Map<string, Usage>();
+  for (const [name, use] of [...all.values()].flatMap((kind) => [...visibleNamespaces(kind)])) {
+    const whole = getOrAddUsage(namespaces, name);
     for (const figure of ['count', 'liveBytes', 'historyBytes'] as const) whole[figure] += use[figure];
   }
   const kinds = largest(all).map(([name, { count, liveBytes, historyBytes, ...kind }]) => {
-    const [first] = largest(namespacesOf(kind));
-    const namespace = first && { name: first[0], bytes: bytesOf(first[1]) };
+    const [first] = largest(visibleNamespaces(kind));
+    const namespace = first && { name: first[0], bytes: totalBytes(first[1]) };
     return { name, count, liveBytes, historyBytes, namespace, writer: kind.writers.main() };
   });
   const total = (figure: 'liveBytes' | 'historyBytes' | 'encrypted'): number =>
@@ -40,18 +43,18 @@ export function contentsOf(all: ReadonlyMap<string, KindUse>, { isKubernetes, is
   };
 }
 
-function namespacesOf(kind: Pick<KindUse, 'hasOnlyObjects' | 'namespaces'>): ReadonlyMap<string, Use> {
+function visibleNamespaces(kind: Pick<KindUsage, 'hasOnlyObjects' | 'namespaces'>): ReadonlyMap<string, Usage> {
   return kind.hasOnlyObjects ? kind.namespaces : new Map();
 }
 
-export function bytesOf({ liveBytes, historyBytes }: Use): number {
+export function totalBytes({ liveBytes, historyBytes }: Usage): number {
   return liveBytes + historyBytes;
 }
 
 /** The largest entries with their names, in descending order. */
-export function largest<Of extends Use>(uses: ReadonlyMap<string, Of>, most = MOST_ROWS): [string, Of][] {
+export function largest<Entry extends Usage>(uses: ReadonlyMap<string, Entry>, maxCount = MAX_ROWS): [string, Entry][] {
   return [...uses]
-    .filter(([, use]) => bytesOf(use) > 0)
-    .sort((a, b) => bytesOf(b[1]) - bytesOf(a[1]))
-    .slice(0, most);
+    .filter(([, use]) => totalBytes(use) > 0)
+    .sort((a, b) => totalBytes(b[1]) - totalBytes(a[1]))
+    .slice(0, maxCount);
 }

@@ -1,38 +1,38 @@
 /** Tallies writes in revision order, by resource type and namespace: live data, history, and the most updated objects. */
 import type { ByteString } from '../../../common/base/bytes.ts';
-import { hasHarmlessNames } from '../../cluster/resources.ts';
+import { hasNonSensitiveNames } from '../../cluster/resources.ts';
 import type { Contents } from '../../results/plan.ts';
-import { placeOfKey, type Place, type Store } from '../store.ts';
+import { parseKey, type KeyParts, type Store } from '../store.ts';
 import { KeyTable } from './key-table.ts';
-import { isEncrypted, isObject, Writers } from './writer.ts';
+import { isEncrypted, isKubernetesObject, Writers } from './writer.ts';
 
 /** Sizes include keys and values. */
-export interface Use {
+export interface Usage {
   count: number;
   liveBytes: number;
   historyBytes: number;
 }
 
-export interface KindTally extends Use {
+export interface KindTally extends Usage {
   /** The total value size of the live objects. */
   valueBytes: number;
   encrypted: number;
   /** Whether all values seen are Kubernetes objects. Only then are the key segments namespaces and names. */
   hasOnlyObjects?: boolean | undefined;
-  readonly namespaces: Map<string, Use>;
+  readonly namespaces: Map<string, Usage>;
   readonly writers: Writers;
 }
 
 interface Rewritten {
-  readonly place: Place;
+  readonly place: KeyParts;
   readonly writers: Writers;
   writes: number;
   valueBytes: number;
 }
 
-const MOST_REWRITTEN = 10;
+const MAX_REWRITTEN = 10;
 /** Enough samples to distinguish an object's controller from one-time writers. */
-const MOST_VALUES_OF_OBJECT = 20;
+const MAX_VALUES_PER_OBJECT = 20;
 
 export class Tally {
   readonly kinds = new Map<string, KindTally>();
@@ -53,7 +53,7 @@ export class Tally {
   kindOf(name: string): KindTally {
     let kind = this.kinds.get(name);
     if (kind === undefined) {
-      kind = { ...noUse(), valueBytes: 0, encrypted: 0, namespaces: new Map(), writers: new Writers() };
+      kind = { ...emptyUsage(), valueBytes: 0, encrypted: 0, namespaces: new Map(), writers: new Writers() };
       this.kinds.set(name, kind);
     }
     return kind;
@@ -61,7 +61,7 @@ export class Tally {
 
   /** Records a write, or a deletion if `value` is undefined. Returns the resource type. */
   add(key: ByteString, value: Uint8Array | undefined): string {
-    const place = placeOfKey(key, this.#store);
+    const place = parseKey(key, this.#store);
     const kind = this.kindOf(place.kind);
     // A key's state is 0 if it does not exist. Otherwise it is the value length plus one, followed by one bit for encryption.
     const numbers = this.#keys.numbersOf(key);
@@ -69,7 +69,9 @@ export class Tally {
     const after = value === undefined ? 0 : 2 * (value.length + 1) + Number(isEncrypted(value));
     const [oldBytes, newBytes] = [storedBytes(key, before), storedBytes(key, after)];
     const added = Math.sign(after) - Math.sign(before);
-    for (const use of place.namespace === undefined ? [kind] : [kind, useIn(kind.namespaces, place.namespace)]) {
+    for (const use of place.namespace === undefined
+      ? [kind]
+      : [kind, getOrAddUsage(kind.namespaces, place.namespace)]) {
       use.count += added;
       use.liveBytes += newBytes - oldBytes;
       use.historyBytes += oldBytes + (value === undefined ? key.length : 0);
@@ -89,17 +91,17 @@ export class Tally {
     return place.kind;
   }
 
-  #rank(key: ByteString, place: Place, writes: number, value: Uint8Array): void {
+  #rank(key: ByteString, place: KeyParts, writes: number, value: Uint8Array): void {
     const all = this.#rewritten;
     const known = all.get(key);
     const one = known ?? { place, writes, valueBytes: value.length };
     if (known === undefined && rewrittenBytes(one) <= this.#leastBytes) return;
     const writers = known?.writers ?? new Writers();
-    if (writers.values < MOST_VALUES_OF_OBJECT) writers.add(value, 1);
+    if (writers.values < MAX_VALUES_PER_OBJECT) writers.add(value, 1);
     all.set(key, { place, writes, valueBytes: value.length, writers });
-    if (all.size <= MOST_REWRITTEN) return;
-    const [least, next] = [...all].sort((a, b) => rewrittenBytes(a[1]) - rewrittenBytes(b[1]));
-    all.delete(least![0]);
+    if (all.size <= MAX_REWRITTEN) return;
+    const [smallest, next] = [...all].sort((a, b) => rewrittenBytes(a[1]) - rewrittenBytes(b[1]));
+    all.delete(smallest![0]);
     this.#leastBytes = rewrittenBytes(next![1]);
   }
 
@@ -110,7 +112,7 @@ export class Tally {
       .sort((a, b) => rewrittenBytes(b) - rewrittenBytes(a))
       .map(({ place: { name, ...place }, writers, ...figures }) => ({
         ...place,
-        name: hasHarmlessNames(place.kind) ? name : undefined,
+        name: hasNonSensitiveNames(place.kind) ? name : undefined,
         ...figures,
         writer: writers.main(),
       }));
@@ -118,14 +120,14 @@ export class Tally {
 }
 
 export function noteValue(kind: KindTally, value: Uint8Array): void {
-  kind.hasOnlyObjects = kind.hasOnlyObjects !== false && isObject(value);
+  kind.hasOnlyObjects = kind.hasOnlyObjects !== false && isKubernetesObject(value);
 }
 
-export function useIn(uses: Map<string, Use>, name: string): Use {
-  return uses.get(name) ?? uses.set(name, noUse()).get(name)!;
+export function getOrAddUsage(uses: Map<string, Usage>, name: string): Usage {
+  return uses.get(name) ?? uses.set(name, emptyUsage()).get(name)!;
 }
 
-function noUse(): Use {
+function emptyUsage(): Usage {
   return { count: 0, liveBytes: 0, historyBytes: 0 };
 }
 

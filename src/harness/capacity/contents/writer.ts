@@ -33,7 +33,7 @@ export function isEncrypted(value: Uint8Array): boolean {
 }
 
 /** Whether kube-apiserver wrote this value. */
-export function isObject(value: Uint8Array): boolean {
+export function isKubernetesObject(value: Uint8Array): boolean {
   const head = byteStringFrom(value, 0, Math.min(value.length, JSON_HEAD.bytes));
   const { protobuf, encrypted, cbor } = PREFIXES;
   return [protobuf, encrypted, cbor].some((prefix) => head.startsWith(prefix)) || JSON_HEAD.pattern.test(head);
@@ -41,13 +41,13 @@ export function isObject(value: Uint8Array): boolean {
 
 /** The most recent managers. Timestamps have one-second resolution, so there can be several. Empty if unknown. */
 function lastWriters(value: Uint8Array): string[] {
-  const entries = entriesIn(value).filter(({ atS }) => atS > 0);
+  const entries = parseManagedFields(value).filter(({ atS }) => atS > 0);
   const newestS = entries.reduce((newest, { atS }) => Math.max(newest, atS), 0);
   const newest = entries.flatMap(({ manager, atS }) => (atS === newestS && MANAGER.test(manager) ? manager : []));
   return [...new Set(newest)];
 }
 
-function entriesIn(value: Uint8Array): Entry[] {
+function parseManagedFields(value: Uint8Array): Entry[] {
   try {
     if (startsWith(value, PREFIXES.protobuf)) return protobufEntries(value.subarray(PREFIXES.protobuf.length));
     if (!startsWith(value, PREFIXES.json)) return [];
@@ -61,18 +61,18 @@ function entriesIn(value: Uint8Array): Entry[] {
 
 function protobufEntries(envelope: Uint8Array): Entry[] {
   const entries = [FIELDS.raw, FIELDS.metadata, FIELDS.managedFields].reduce(
-    (messages, field) => messages.flatMap((message) => fieldsOf(message, field)),
+    (messages, field) => messages.flatMap((message) => readFields(message, field)),
     [envelope],
   );
   return entries.map((entry) => {
-    const [manager] = fieldsOf(entry, FIELDS.manager);
-    const time = new Reader(fieldsOf(entry, FIELDS.time)[0] ?? new Uint8Array(0));
+    const [manager] = readFields(entry, FIELDS.manager);
+    const time = new Reader(readFields(entry, FIELDS.time)[0] ?? new Uint8Array(0));
     const hasSeconds = time.pos < time.end && time.tag() === FIELDS.seconds << 3;
     return { manager: new TextDecoder().decode(manager), atS: hasSeconds ? time.int64() : 0 };
   });
 }
 
-function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
+function readFields(message: Uint8Array, field: number): Uint8Array[] {
   const found: Uint8Array[] = [];
   for (const reader = new Reader(message); reader.pos < reader.end;) {
     const tag = reader.tag();

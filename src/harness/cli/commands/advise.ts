@@ -2,20 +2,20 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { missingSizing } from '../../capacity/index.ts';
-import { adviceForAll, sizingForAll } from '../../judge/index.ts';
+import { strictestRecommendations, combineRunSizings } from '../../judge/index.ts';
 import { commonFindings } from '../../wording/run/findings.ts';
-import { advised } from '../../assemble/run.ts';
-import { adviceOf, snippetsOf, snippetText } from '../../report/index.ts';
+import { withAdvice } from '../../assemble/run.ts';
+import { combineAdvice, buildSnippets, snippetText } from '../../report/index.ts';
 import { SETTING_FORMATS } from '../../report/settings-text.ts';
 import { WATCH_S } from '../../runner/try-timeouts.ts';
-import { assessmentOf, runsIn } from '../../store/bundles.ts';
+import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/live-etcd.ts';
 import { oneOf, option, required, text, toggle } from '../../tasks/options.ts';
 import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
 import { verifyTimeouts } from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
-import { OWN_REPORT_OPTION, print, saveReports } from '../print.ts';
+import { UNSHARED_REPORT_OPTION, print, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const adviseCommand = defineCommand({
@@ -43,7 +43,7 @@ export const adviseCommand = defineCommand({
       oneOf(SETTING_FORMATS),
       'Print only a configuration snippet with the settings to change',
     ),
-    report: OWN_REPORT_OPTION,
+    report: UNSHARED_REPORT_OPTION,
   },
   run: async (args, context) => {
     const stored = await readResult(args.run);
@@ -52,10 +52,10 @@ export const adviseCommand = defineCommand({
       throw new UsageError(`${args.run} is a ${what}: advise needs a run`);
     }
     const facts = await peerFacts(args, context);
-    const runs = runsIn(stored).map((run) => advised(run, { ...facts, ...missingSizing(run) }));
+    const runs = runsIn(stored).map((run) => withAdvice(run, { ...facts, ...missingSizing(run) }));
     const findings = commonFindings(runs);
-    const recommendations = adviceForAll(runs.map((run) => run.recommendations));
-    const sizing = sizingForAll(runs);
+    const recommendations = strictestRecommendations(runs.map((run) => run.recommendations));
+    const sizing = combineRunSizings(runs);
     if (args.verify) {
       protectLiveEtcd([{ kind: 'bundled' }], args, 'set TMPDIR to a directory on another disk');
       const tried = await verifyTimeouts(runs[0]!, recommendations, context);
@@ -64,10 +64,10 @@ export const adviseCommand = defineCommand({
       await saveReports(advice, args, context);
       return EXIT.done;
     }
-    const whole = stored.kind === 'run' ? runs[0]! : assessmentOf(runs);
-    await saveReports(whole, args, context);
+    const updated = stored.kind === 'run' ? runs[0]! : bundleAssessment(runs);
+    await saveReports(updated, args, context);
     if (args.format !== undefined && !args.json) {
-      const snippets = snippetsOf(adviceOf(runs));
+      const snippets = buildSnippets(combineAdvice(runs));
       context.stdout.write(snippetText(snippets, args.format));
       if (args.format === 'flags' && snippets.warning) context.stderr.write(`etcdmark: ${snippets.warning}\n`);
       // No setting can fix a failing disk, so append the finding as a comment.
@@ -76,7 +76,7 @@ export const adviseCommand = defineCommand({
       return EXIT.done;
     }
     await print(
-      args.json ? { schemaVersion: 1, kind: 'advice', findings, recommendations, sizing } : whole,
+      args.json ? { schemaVersion: 1, kind: 'advice', findings, recommendations, sizing } : updated,
       args,
       context,
     );

@@ -8,11 +8,11 @@ import { answered } from '../../report/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { label } from '../../tasks/label-option.ts';
 import { limitOption } from '../../tasks/limit-option.ts';
-import { listOption, oneOf, option, type Kind } from '../../tasks/options.ts';
+import { listOption, oneOf, option, type ValueKind } from '../../tasks/options.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 /** Validates the pattern, because Prometheus rejects a whole rule file if one expression is invalid. */
-const pattern: Kind<string> = {
+const pattern: ValueKind<string> = {
   placeholder: 'REGEX',
   parse: (value, flag) => {
     try {

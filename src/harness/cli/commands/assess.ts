@@ -6,18 +6,18 @@ import { answered, type ResultOf } from '../../report/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
-import { assertSpaceLasted } from '../../tasks/load-options.ts';
-import { defineCommand, exitCodeOf } from '../command.ts';
+import { assertVolumeNotFull } from '../../tasks/load-options.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
 import {
   DETAILS_OPTION,
-  extentOf,
-  OWN_REPORT_OPTION,
+  detailOptions,
+  UNSHARED_REPORT_OPTION,
   print,
   printPath,
-  OWN_CI_OPTIONS,
+  UNSHARED_CI_OPTIONS,
   saveReports,
 } from '../print.ts';
-import { probeKeeper } from '../probe-keeper.ts';
+import { createProbeAutosaver } from '../probe-autosave.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const assessCommand = defineCommand({
@@ -32,17 +32,17 @@ export const assessCommand = defineCommand({
     ],
     ['assess --peer 10.0.0.2:2380', 'Also measure the RTT to another member, to recommend timeouts'],
   ],
-  options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION, report: OWN_REPORT_OPTION, ...OWN_CI_OPTIONS },
+  options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION, report: UNSHARED_REPORT_OPTION, ...UNSHARED_CI_OPTIONS },
   common: ['--etcd', '--endpoints', '--plan', '--require-mount', '--details', '--report', '--output'],
   run: async (args, context) => {
     const { signal, log } = context;
-    const keeper = probeKeeper(context);
+    const keeper = createProbeAutosaver(context);
     let disk: Probe | undefined;
-    let soFar: ResultOf<'assessment'> | undefined;
-    const keep = async (assessment: ResultOf<'assessment'>): Promise<void> => {
+    let partialAssessment: ResultOf<'assessment'> | undefined;
+    const saveAssessment = async (assessment: ResultOf<'assessment'>): Promise<void> => {
       await keeper.end(disk === undefined ? [] : [disk]);
       // Print before storing, because the disk may be full by now.
-      await print(assessment, args, context, extentOf(args));
+      await print(assessment, args, context, detailOptions(args));
       let directory: string | undefined;
       await context.tryOutput(async () => {
         const report = await writeAssessmentDirectory(assessment, args.output);
@@ -52,25 +52,25 @@ export const assessCommand = defineCommand({
       });
       await saveReports(assessment, args, context, directory);
     };
-    const keepProbe = async (measured: Probe): Promise<void> => {
+    const saveProbe = async (measured: Probe): Promise<void> => {
       const probe = signal.aborted ? answered(markInterrupted(measured, ['the workloads'])) : measured;
-      await print(probe, args, context, extentOf(args));
+      await print(probe, args, context, detailOptions(args));
       await keeper.end([probe], true);
       await saveReports(probe, args, context);
     };
     const listeners = {
       onPartial: keeper.soFar,
       onProbe: (probe: Probe) => (disk = probe),
-      onLoads: (some: ResultOf<'assessment'>) => (soFar = some),
+      onLoads: (some: ResultOf<'assessment'>) => (partialAssessment = some),
     };
     const assessment = await assessTask(args, context, listeners).catch(async (error: unknown) => {
-      await (soFar ? keep(soFar) : disk ? keepProbe(disk) : keeper.end([]));
+      await (partialAssessment ? saveAssessment(partialAssessment) : disk ? saveProbe(disk) : keeper.end([]));
       // If partial results exist, do not rethrow an interruption: its message says that nothing was measured.
-      if (!signal.aborted || error !== signal.reason || (soFar ?? disk) === undefined) throw error;
+      if (!signal.aborted || error !== signal.reason || (partialAssessment ?? disk) === undefined) throw error;
     });
     if (!assessment) return EXIT.interrupted;
-    await keep(assessment);
-    assertSpaceLasted(assessment.runs);
-    return exitCodeOf(assessment.verdict, signal.aborted);
+    await saveAssessment(assessment);
+    assertVolumeNotFull(assessment.runs);
+    return verdictExitCode(assessment.verdict, signal.aborted);
   },
 });

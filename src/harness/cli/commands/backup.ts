@@ -2,10 +2,10 @@
 import { isSea } from 'node:sea';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import { backupResult } from '../../assemble/backup.ts';
-import { tryBackups } from '../../backup/index.ts';
+import { buildBackupResult } from '../../assemble/backup.ts';
+import { checkBackups } from '../../backup/index.ts';
 import { controlOptions } from '../../cluster/control/index.ts';
-import { endangeredEtcds } from '../../tasks/live-etcd.ts';
+import { findAffectedEtcds } from '../../tasks/live-etcd.ts';
 import {
   existingDirectory,
   listOption,
@@ -17,8 +17,8 @@ import {
   text,
   toggle,
 } from '../../tasks/options.ts';
-import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
+import { DETAILS_OPTION, UNSHARED_REPORT_OPTION, print, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const backupCommand = defineCommand({
@@ -48,8 +48,8 @@ export const backupCommand = defineCommand({
       'Accept a database file that was copied from a data directory and has no checksum',
     ),
     details: { ...DETAILS_OPTION, help: 'List all resource types instead of the top 10' },
-    report: OWN_REPORT_OPTION,
-    ...OWN_CI_OPTIONS,
+    report: UNSHARED_REPORT_OPTION,
+    ...UNSHARED_CI_OPTIONS,
   },
   run: async (args, context) => {
     const { clock, signal, env, progress } = context;
@@ -61,13 +61,13 @@ export const backupCommand = defineCommand({
     }
     // Warn instead of failing, so that nightly checks on control-plane nodes keep working. The restore writes little
     // more than saving the backup did.
-    const [live] = endangeredEtcds([{ kind: 'bundled', ...definedOf({ dataRoot: args.dataRoot }) }]);
+    const [live] = findAffectedEtcds([{ kind: 'bundled', ...definedOf({ dataRoot: args.dataRoot }) }]);
     if (live)
       progress.note(
         `${live.directory}: ${live.evidence}. The restore may slow etcd down; use --data-root on another disk.`,
       );
     const user = args.user ?? env['ETCDCTL_USER'];
-    const found = await tryBackups(args.snapshots, {
+    const found = await checkBackups(args.snapshots, {
       previous: args.previous,
       skipHashCheck: args.skipHashCheck,
       etcd: args.etcd,
@@ -77,9 +77,9 @@ export const backupCommand = defineCommand({
       signal,
       progress,
     });
-    const document = backupResult(found, args.minShare);
+    const document = buildBackupResult(found, args.minShare);
     await print(document, args, context, { details: args.details });
     await saveReports(document, args, context);
-    return exitCodeOf(document.verdict, signal.aborted);
+    return verdictExitCode(document.verdict, signal.aborted);
   },
 });

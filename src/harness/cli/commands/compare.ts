@@ -8,9 +8,9 @@ import type { Run } from '../../results/run/index.ts';
 import { readHistory } from '../../store/history.ts';
 import { readResult } from '../../store/read-result.ts';
 import { listOption, oneOf, option, required, text, toggle } from '../../tasks/options.ts';
-import { defineCommand, exitCodeOf } from '../command.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { OWN_REPORT_OPTION, printOrSave, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { UNSHARED_REPORT_OPTION, printOrSave, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const compareCommand = defineCommand({
@@ -28,8 +28,8 @@ export const compareCommand = defineCommand({
     ),
     history: option('--history', text('DIRECTORY'), 'Compare one run with the earlier runs in this directory'),
     machineChanged: toggle('--machine-changed', 'Allow different hosts, when the host is the change under test'),
-    report: OWN_REPORT_OPTION,
-    ...OWN_CI_OPTIONS,
+    report: UNSHARED_REPORT_OPTION,
+    ...UNSHARED_CI_OPTIONS,
     format: option('--format', oneOf(['text', 'markdown', 'html']), 'Output format', 'text'),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
   },
@@ -46,8 +46,8 @@ export const compareCommand = defineCommand({
     }
     // Two copies of one run would count as two measurements.
     const ids = runs.map(({ id }) => id);
-    const twice = ids.find((id, i) => ids.indexOf(id) < i);
-    if (twice !== undefined) throw new UsageError(`run ${twice} is listed twice: pass each run only once`);
+    const duplicateId = ids.find((id, i) => ids.indexOf(id) < i);
+    if (duplicateId !== undefined) throw new UsageError(`run ${duplicateId} is listed twice: pass each run only once`);
     if (args.history === undefined && runs.length % 2 === 1) {
       throw new UsageError(
         'compare needs pairs of runs (BASELINE CANDIDATE ...): to show any number of runs, use etcdmark report',
@@ -56,14 +56,14 @@ export const compareCommand = defineCommand({
     const comparison =
       args.history === undefined
         ? pairComparison(compareStored(runs, args.machineChanged))
-        : await withHistory(args.history, runs, args.machineChanged);
+        : await compareLatestRun(args.history, runs, args.machineChanged);
     await printOrSave(comparison, args, context);
     await saveReports(comparison, args, context);
-    return exitCodeOf(comparison.verdict, false);
+    return verdictExitCode(comparison.verdict, false);
   },
 });
 
-async function withHistory(path: string, named: readonly Run[], isMachineChanged: boolean): Promise<Comparison> {
+async function compareLatestRun(path: string, named: readonly Run[], isMachineChanged: boolean): Promise<Comparison> {
   if (named.length > 1) throw new UsageError('--history takes one run: use etcdmark compare --history DIRECTORY RUN');
   const { results, warnings } = await readHistory(path);
   const runs = results.filter((one) => one.kind === 'run');

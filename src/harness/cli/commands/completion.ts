@@ -6,8 +6,8 @@ import { defineCommand, type Command } from '../command.ts';
 import { isPositional, oneOf, option, required, type Option } from '../../tasks/options.ts';
 import { newYargs } from '../command-line.ts';
 import { GLOBAL_OPTIONS } from '../global-options.ts';
-import { meantBy, wordOf } from '../group.ts';
-import { offeredIn, shownFlag } from '../help.ts';
+import { resolveSubcommand, subcommandName } from '../group.ts';
+import { visibleOptions, displayFlag } from '../help.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const completionCommand = defineCommand({
@@ -38,34 +38,37 @@ export const completionCommand = defineCommand({
 export function completions(words: readonly string[], commands: readonly Command[], env: CliContext['env']): string {
   // Only the zsh script exports this variable. zsh expects `word:description` lines.
   const isZsh = env['COMP_CWORD'] !== undefined;
-  return offers(isZsh ? words.slice(0, Number(env['COMP_CWORD'])) : words, commands)
+  return listCandidates(isZsh ? words.slice(0, Number(env['COMP_CWORD'])) : words, commands)
     .map(([word, ...help]) => (isZsh ? [word.replaceAll(':', '\\:'), ...help].join(':') : word))
     .join('\n');
 }
 
 /** Completion candidates for the last word. If there are none, the shell completes file names. */
-function offers(words: readonly string[], commands: readonly Command[]): [word: string, help?: string][] {
+function listCandidates(words: readonly string[], commands: readonly Command[]): [word: string, help?: string][] {
   const named = commands.find(({ name }) => name === words[0]);
   if (named === undefined || words.length === 1) return commands.map(({ name, summary }) => [name, summary]);
-  const command = meantBy(named, words.slice(1, -1));
-  const options = offeredIn({ ...command.options, ...GLOBAL_OPTIONS });
+  const command = resolveSubcommand(named, words.slice(1, -1));
+  const options = visibleOptions({ ...command.options, ...GLOBAL_OPTIONS });
   const flags = options.filter((one) => !isPositional(one));
   const current = words.at(-1)!;
   // `--flag=value` is one word in zsh and three in bash.
   const [prefix = '', flag = words.slice(0, -1).findLast((word) => word !== '=')] = /^(--.*?)=/.exec(current) ?? [];
-  const valued = flags.find((one) => one.flag === flag && one.placeholder !== undefined);
-  if (valued === undefined && current.startsWith('-')) return flags.map((one) => [shownFlag(one), one.help]);
-  if (valued === undefined && command.subcommands) {
-    return command.subcommands.flatMap((one) => (wordOf(one).startsWith(current) ? [[wordOf(one), one.summary]] : []));
+  const valueOption = flags.find((one) => one.flag === flag && one.placeholder !== undefined);
+  if (valueOption === undefined && current.startsWith('-')) return flags.map((one) => [displayFlag(one), one.help]);
+  if (valueOption === undefined && command.subcommands) {
+    return command.subcommands.flatMap((one) =>
+      subcommandName(one).startsWith(current) ? [[subcommandName(one), one.summary]] : [],
+    );
   }
-  const choices = valued === undefined ? options.filter(isPositional).flatMap(choicesOf) : choicesOf(valued);
+  const choices =
+    valueOption === undefined ? options.filter(isPositional).flatMap(listChoices) : listChoices(valueOption);
   return choices.flatMap((choice) =>
     `${prefix}${choice}`.startsWith(current.replace(/^=/, '')) ? [[prefix + choice]] : [],
   );
 }
 
 /** The known values of an option. Empty for files and free-form values. */
-function choicesOf({ placeholder = '' }: Option): readonly string[] {
+function listChoices({ placeholder = '' }: Option): readonly string[] {
   if (placeholder === 'PROFILE') return profileNames();
   if (placeholder.startsWith('MODEL')) return DISK_MODELS.map(({ name }) => name);
   return /^[a-z].*\|/.test(placeholder) ? placeholder.split('|') : [];

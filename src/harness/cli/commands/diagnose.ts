@@ -4,8 +4,8 @@ import { EXIT } from '../../../common/platform/process.ts';
 import { answered, renderText } from '../../report/index.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnose.ts';
 import { givenFlags, toggle } from '../../tasks/options.ts';
-import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
+import { DETAILS_OPTION, detailOptions, print, REPORT_OPTION, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const diagnoseCommand = defineCommand({
@@ -22,13 +22,22 @@ export const diagnoseCommand = defineCommand({
     ...DIAGNOSE_OPTIONS,
     details: DETAILS_OPTION,
     report: REPORT_OPTION,
-    ...OWN_CI_OPTIONS,
+    ...UNSHARED_CI_OPTIONS,
     watch: toggle('--watch', 'Run until Ctrl-C, and print a line whenever the diagnosis changes'),
   },
   common: ['--endpoints', '--for', '--offline', '--log', '--prometheus', '--details', '--report'],
   run: async (args, context) => {
-    const [ofPast] = givenFlags(DIAGNOSE_OPTIONS, args, 'log', 'metrics', 'prometheus', 'offline', 'sinceS', 'untilMs');
-    const flag = args.report === undefined ? ofPast : '--report';
+    const [historyFlag] = givenFlags(
+      DIAGNOSE_OPTIONS,
+      args,
+      'log',
+      'metrics',
+      'prometheus',
+      'offline',
+      'sinceS',
+      'untilMs',
+    );
+    const flag = args.report === undefined ? historyFlag : '--report';
     if (args.watch && flag) throw new UsageError(`--watch and ${flag} cannot be combined: remove one of them`);
     // Otherwise a member on this host would compete for CPU with the parsing of its own metrics.
     context.lowerPriority?.();
@@ -39,8 +48,8 @@ export const diagnoseCommand = defineCommand({
       return EXIT.interrupted;
     }
     const diagnosis = await diagnoseTask(args, context);
-    await print(diagnosis, args, context, extentOf(args));
+    await print(diagnosis, args, context, detailOptions(args));
     await saveReports(diagnosis, args, context);
-    return exitCodeOf(diagnosis.verdict, context.signal.aborted);
+    return verdictExitCode(diagnosis.verdict, context.signal.aborted);
   },
 });

@@ -22,13 +22,13 @@ export const disksCommand = defineCommand({
   },
   run: async ({ model: names, json, details }, context) => {
     const areNamed = names.length > 0;
-    const disks = (areNamed ? names.map(findDiskModel) : DISK_MODELS).map(diskOf);
+    const disks = (areNamed ? names.map(findDiskModel) : DISK_MODELS).map(summarizeModel);
     await print({ schemaVersion: 1, kind: 'disks', disks }, { json }, context, { details: details || areNamed });
     return EXIT.done;
   },
 });
 
-function diskOf(model: DiskModel): KnownDisk {
+function summarizeModel(model: DiskModel): KnownDisk {
   const { name, title, asOf, confidence, note, sources } = model;
   const writes = model.limits.find(({ unit }) => unit === 'writes');
   const p99Ms = modelQuantileMs(model, 0.99);

@@ -1,27 +1,27 @@
 /** `etcdmark fleet probe`: probes the disk on each host of a cluster. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { classesDocument, fleetDocument, type FleetLimits } from '../../assemble/fleet.ts';
+import { buildStorageClassResult, buildFleetResult, type FleetLimits } from '../../assemble/fleet.ts';
 import {
   admissionText,
   MOUNT,
   parseNodeSelector,
-  printedClassJobs,
+  renderClassJobs,
   probeClasses,
   probeFleet,
   standaloneJob,
   startOnNodes,
-  yamlOf,
+  renderManifests,
   type FleetEnvironment,
   type StartedAgents,
 } from '../../fleet/index.ts';
 import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
-import { chosenIn, plannedSize } from '../../judge/plan/chosen.ts';
+import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
 import type { Fleet } from '../../results/fleet.ts';
 import type { Plan } from '../../results/plan.ts';
-import { upgradedHost } from '../../store/upgrade.ts';
-import { commandText } from '../../tasks/context.ts';
+import { upgradeHost } from '../../store/upgrade.ts';
+import { formatCommandLine } from '../../tasks/context.ts';
 import {
   givenFlags,
   grouped,
@@ -39,21 +39,26 @@ import { ACCEPTANCE_OPTIONS, readPlan } from '../../tasks/plan-file.ts';
 import { STRICT_OPTION } from '../../tasks/limit-option.ts';
 import { PROBED_CLUSTER } from '../../tasks/probe.ts';
 import { describedLoad } from '../../tasks/probed-load.ts';
-import { type ClusterArguments, isCount, OF_LOAD, without } from '../../tasks/your-cluster.ts';
 import {
-  assertPlace,
+  type ClusterArguments,
+  isCount,
+  WORKLOAD_OPTION_NAMES,
+  dropUnusableOptions,
+} from '../../tasks/your-cluster.ts';
+import {
+  assertRemoteOptions,
   CLASS_OPTIONS,
   EXECUTABLE_OPTION,
   KUBERNETES_OPTIONS,
   kubernetesOptions,
   probeFlags,
   startOnHosts,
-  usualVolumeBytes,
+  defaultVolumeBytes,
 } from '../../tasks/remote-hosts.ts';
-import { defineCommand, exitCodeOf, type CommandContext } from '../command.ts';
+import { defineCommand, verdictExitCode, type CommandContext } from '../command.ts';
 import type { GLOBAL_OPTIONS } from '../global-options.ts';
-import { DETAILS_OPTION, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
-import { probeKeeper } from '../probe-keeper.ts';
+import { DETAILS_OPTION, print, REPORT_OPTION, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
+import { createProbeAutosaver } from '../probe-autosave.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -116,7 +121,7 @@ const OPTIONS = {
   }),
   details: { ...DETAILS_OPTION, help: 'Also show peer RTTs and the full result for each disk' },
   report: REPORT_OPTION,
-  ...OWN_CI_OPTIONS,
+  ...UNSHARED_CI_OPTIONS,
 };
 
 type FleetArguments = Omit<Values<typeof OPTIONS>, 'nodes'> & ClusterArguments & Values<typeof GLOBAL_OPTIONS>;
@@ -141,7 +146,7 @@ export const fleetProbeCommand = defineCommand({
   run: async ({ nodes, ...given }, context) => {
     const args = typeof nodes === 'string' ? { ...given, nodes: undefined, nodeSelector: nodes } : { ...given, nodes };
     const { clock, stdout } = context;
-    assertCombination(args, context);
+    assertCompatibleOptions(args, context);
     if (typeof nodes === 'string' && !args.kubernetes && !context.presetFlags?.includes('--nodes')) {
       context.stderr.write(
         `etcdmark: --nodes ${nodes} is not used without --kubernetes: to set the cluster size, pass a number\n`,
@@ -151,7 +156,11 @@ export const fleetProbeCommand = defineCommand({
     if (args.printYaml) {
       const refusal = (flag: string): string =>
         `${flag} has no effect on the printed Job, which probes at a low rate to protect a running etcd: remove the flag`;
-      stdout.write(printedJob(without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal)));
+      stdout.write(
+        renderJobManifest(
+          dropUnusableOptions(args, [...WORKLOAD_OPTION_NAMES, 'databaseBytes', 'peerRttMs'], context, refusal),
+        ),
+      );
       return EXIT.done;
     }
     const options = probeOptions(args, context);
@@ -165,7 +174,7 @@ export const fleetProbeCommand = defineCommand({
       return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
         const plan = { probe, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
         const measurement = await probeFleet(agents, plan, environment);
-        return fleetDocument({ ...measurement, hosts: [...measurement.hosts.map(upgradedHost), ...failed] }, limits);
+        return buildFleetResult({ ...measurement, hosts: [...measurement.hosts.map(upgradeHost), ...failed] }, limits);
       });
     } finally {
       await close();
@@ -179,31 +188,34 @@ function probeOptions(args: FleetArguments, context: CommandContext): Omit<Probe
 }
 
 async function qualifyClasses(given: FleetArguments, context: CommandContext): Promise<number> {
-  const args = without(given, ['peerRttMs'], context, (flag) => notForClasses(flag, ALTERNATIVES));
+  const args = dropUnusableOptions(given, ['peerRttMs'], context, (flag) =>
+    storageClassConflictText(flag, NOT_ONE_CLUSTER_REASON),
+  );
   // Validate the options even with --print-yaml, so that a bad profile fails here and not in a pod.
   const probe = probeOptions(args, context);
   const plan = args.plan === undefined ? undefined : readPlan(args.plan, context);
   const claims = {
     ...kubernetesOptions(args, context),
     classes: args.storageClasses,
-    volumeBytes: args.volumeBytes ?? (plan && orderedBytes(plan)) ?? usualVolumeBytes(probe.database?.quotaBytes),
+    volumeBytes:
+      args.volumeBytes ?? (plan && plannedVolumeBytes(plan)) ?? defaultVolumeBytes(probe.database?.quotaBytes),
     nodes: args.nodeSelector === undefined ? [] : parseNodeSelector(args.nodeSelector),
     tolerated: args.tolerate,
   };
   if (args.printYaml) {
-    context.stdout.write(printedClassJobs(claims, probeFlags(args), args.durationS));
+    context.stdout.write(renderClassJobs(claims, probeFlags(args), args.durationS));
     return EXIT.done;
   }
   const startedAt = new Date(context.clock.wallMs()).toISOString();
   return measureAndPrint(args, context, startedAt, async (environment, limits) => {
     const classes = await probeClasses(claims, probe, environment);
-    return classesDocument(classes.map(upgradedHost), claims.volumeBytes, limits);
+    return buildStorageClassResult(classes.map(upgradeHost), claims.volumeBytes, limits);
   });
 }
 
 /** Uses the size of the recommended disk, which may be larger than the data requires in order to reach its performance. */
-function orderedBytes(plan: Plan): number {
-  const chosen = chosenIn(plan);
+function plannedVolumeBytes(plan: Plan): number {
+  const chosen = recommendedDisk(plan);
   return chosen === undefined ? plannedSize(plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
 }
 
@@ -215,29 +227,29 @@ async function measureAndPrint(
   measure: (environment: FleetEnvironment, limits: FleetLimits) => Promise<Fleet>,
 ): Promise<number> {
   const { clock, signal, progress } = context;
-  const keeper = probeKeeper(context);
+  const keeper = createProbeAutosaver(context);
   const measured = await measure(
     { clock, signal, progress, onPartial: keeper.soFar },
     { warnAboveMs: args.warnAboveMs, accepted: args.accept },
   );
-  const fleet = { ...measured, startedAt, command: commandText(context.argv) };
+  const fleet = { ...measured, startedAt, command: formatCommandLine(context.argv) };
   await print(fleet, args, context, { details: args.details });
   await keeper.end(fleet.hosts.flatMap(({ probe }) => probe ?? []));
   await saveReports(fleet, args, context);
   if (fleet.hosts.every(({ probe }) => probe === undefined) && !signal.aborted) return EXIT.couldNot;
-  return exitCodeOf(fleet.accepted === true ? 'pass' : fleet.verdict, signal.aborted);
+  return verdictExitCode(fleet.accepted === true ? 'pass' : fleet.verdict, signal.aborted);
 }
 
 /** Throws UsageError for options that contradict each other. */
-function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandContext): void {
+function assertCompatibleOptions(args: FleetArguments, { presetFlags = [] }: CommandContext): void {
   const { kubernetes, printYaml, storageClasses } = args;
   if (storageClasses.length > 0) {
-    const found = againstClasses(args).find(([flag, isGiven]) => isGiven && !presetFlags.includes(flag));
-    if (found !== undefined) throw new UsageError(notForClasses(found[0], found[2]));
+    const found = storageClassConflicts(args).find(([flag, isGiven]) => isGiven && !presetFlags.includes(flag));
+    if (found !== undefined) throw new UsageError(storageClassConflictText(found[0], found[2]));
   } else if (args.volumeBytes !== undefined && !presetFlags.includes('--volume-size')) {
     throw new UsageError('--volume-size requires --storage-class: add --storage-class NAME, or remove --volume-size');
   }
-  assertPlace(args, givenFlags(OPTIONS, args, 'storageClasses', 'tolerate', 'printYaml'));
+  assertRemoteOptions(args, givenFlags(OPTIONS, args, 'storageClasses', 'tolerate', 'printYaml'));
   if (printYaml && args.plan !== undefined)
     throw new UsageError('a printed Job cannot read the --plan file: remove --print-yaml or --plan');
   if (kubernetes && args.requireMount)
@@ -247,21 +259,21 @@ function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandCo
   if (kubernetes && args.sudo) throw new UsageError('--sudo has no effect with --kubernetes: remove it');
 }
 
-const ALTERNATIVES = 'StorageClasses are probed separately, not as members of one cluster';
-const NEW_VOLUME = 'each StorageClass is probed on a new volume in a pod';
+const NOT_ONE_CLUSTER_REASON = 'StorageClasses are probed separately, not as members of one cluster';
+const NEW_VOLUME_REASON = 'each StorageClass is probed on a new volume in a pod';
 
-function againstClasses(args: FleetArguments): [flag: string, isGiven: boolean, because: string][] {
+function storageClassConflicts(args: FleetArguments): [flag: string, isGiven: boolean, because: string][] {
   return [
-    [`the path ${args.path}`, args.path !== undefined, NEW_VOLUME],
-    ['--hosts', args.hosts !== undefined, NEW_VOLUME],
-    ['--distribution', args.distribution !== undefined, NEW_VOLUME],
+    [`the path ${args.path}`, args.path !== undefined, NEW_VOLUME_REASON],
+    ['--hosts', args.hosts !== undefined, NEW_VOLUME_REASON],
+    ['--distribution', args.distribution !== undefined, NEW_VOLUME_REASON],
     ['--executable', args.executable !== undefined, 'the pods run the executable in --image'],
     ['--all-at-once', args.allAtOnce, 'StorageClasses that share a backend would slow each other down'],
-    ['--peer-port', args.peerPort !== OPTIONS.peerPort.read([]), ALTERNATIVES],
+    ['--peer-port', args.peerPort !== OPTIONS.peerPort.read([]), NOT_ONE_CLUSTER_REASON],
   ];
 }
 
-function notForClasses(flag: string, because: string): string {
+function storageClassConflictText(flag: string, because: string): string {
   return `--storage-class and ${flag} cannot be combined: remove ${flag}, because ${because}`;
 }
 
@@ -277,7 +289,7 @@ function startPods(args: FleetArguments, context: CommandContext): Promise<Start
   });
 }
 
-function printedJob(args: FleetArguments): string {
+function renderJobManifest(args: FleetArguments): string {
   const { image, path, distribution, tolerate, nodeSelector, namespace = 'NAMESPACE' } = args;
   const nodes = nodeSelector === undefined ? undefined : parseNodeSelector(nodeSelector);
   const job = standaloneJob(
@@ -291,5 +303,5 @@ function printedJob(args: FleetArguments): string {
     'If a node appears twice, another node was cordoned, tainted or down.',
     'Read the results: kubectl logs --selector app.kubernetes.io/instance=etcdmark-probe --container probe',
   ];
-  return yamlOf(notes, [job]);
+  return renderManifests(notes, [job]);
 }

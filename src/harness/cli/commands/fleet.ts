@@ -8,11 +8,11 @@ import { EXIT } from '../../../common/platform/process.ts';
 import { probeResult } from '../../assemble/probe.ts';
 import { serveAgent, watchDisk } from '../../fleet/index.ts';
 import { DISTRIBUTIONS } from '../../host/distributions.ts';
-import { environmentOf } from '../../host/environment.ts';
-import { sweep, vacate } from '../../host/own-folder.ts';
+import { collectEnvironment } from '../../host/environment.ts';
+import { removeStaleDirectories, removeIfUnused } from '../../host/temp-directory.ts';
 import { oneOf, option, required, text, wholeNumber } from '../../tasks/options.ts';
 import { defineCommand } from '../command.ts';
-import { defineGroup, wordOf } from '../group.ts';
+import { defineGroup, subcommandName } from '../group.ts';
 import { fleetProbeCommand } from './fleet-probe.ts';
 
 const watchCommand = defineCommand({
@@ -38,8 +38,8 @@ const agentCommand = defineCommand({
   options: {},
   run: async (_, { clock, signal, version }) => {
     // Remove executables left behind by killed agents.
-    sweep(tmpdir());
-    const environment = environmentOf(version);
+    removeStaleDirectories(tmpdir());
+    const environment = collectEnvironment(version);
     // PID 1 in a container cannot see the host's processes.
     const isContainer = process.pid === 1;
     await serveAgent({
@@ -69,7 +69,7 @@ const cleanCommand = defineCommand({
     progress.note(`waiting for SIGTERM or Ctrl-C before removing etcdmark's temporary directories from ${folder}`);
     // A signal handler alone does not keep the process alive.
     while (!signal.aborted) await pause(clock, 3_600_000, signal);
-    for (const path of vacate(folder)) progress.note(`kept ${path}: in use, or not created by etcdmark`);
+    for (const path of removeIfUnused(folder)) progress.note(`kept ${path}: in use, or not created by etcdmark`);
     return EXIT.done;
   },
 });
@@ -84,7 +84,7 @@ export const fleetCommand = defineGroup({
     action: required(
       option(
         'action',
-        oneOf(SUBCOMMANDS.map(wordOf)),
+        oneOf(SUBCOMMANDS.map(subcommandName)),
         'probe (test the disks of several hosts) or watch (export fsync metrics)',
       ),
     ),

@@ -4,10 +4,10 @@ import type { GateDocument } from '../../results/gate.ts';
 import { addToGateHistory, checkGateHistory } from '../../store/history.ts';
 import { GATE_OPTIONS, gateTask, selfTest } from '../../tasks/gate.ts';
 import { option, text, toggle, wholeNumber } from '../../tasks/options.ts';
-import { bisectCodeOf } from '../bisect.ts';
-import { defineCommand, exitCodeOf } from '../command.ts';
+import { bisectExitCode } from '../bisect.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
 import { writes } from '../outputs.ts';
-import { CI_OPTIONS, DETAILS_OPTION, extentOf, print, REPORT_OPTION, saveReports } from '../print.ts';
+import { CI_OPTIONS, DETAILS_OPTION, detailOptions, print, REPORT_OPTION, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const gateCommand = defineCommand({
@@ -46,13 +46,13 @@ export const gateCommand = defineCommand({
       const result = await selfTest(args.selfTest, args, context, record);
       await print(result, args, context);
       await saveReports(result, args, context);
-      return exitCodeOf(result.verdict, context.signal.aborted);
+      return verdictExitCode(result.verdict, context.signal.aborted);
     }
     const document = await gateTask(args.bisect ? { ...args, explain: args.explain ?? false } : args, context);
-    await print(document, args, context, extentOf(args));
+    await print(document, args, context, detailOptions(args));
     await record(document);
     await saveReports(document, args, context);
-    if (args.bisect && !document.partial) return bisectCodeOf(document);
-    return exitCodeOf(document.verdict, document.partial);
+    if (args.bisect && !document.partial) return bisectExitCode(document);
+    return verdictExitCode(document.verdict, document.partial);
   },
 });

@@ -4,7 +4,7 @@ import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
 import { shellWord } from '../../../common/base/shell.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { withoutCache } from '../../cluster/stand-in.ts';
+import { withoutCache } from '../../cluster/non-members.ts';
 import { startTarget } from '../../cluster/index.ts';
 import { controlOptions, withControl } from '../../cluster/control/index.ts';
 import { COUNTERS } from '../../cluster/metrics/names.ts';
@@ -57,7 +57,7 @@ export const learnCommand = defineCommand({
       );
     }
 
-    const rangesServed = async (): Promise<number | undefined> => {
+    const countRangeRequests = async (): Promise<number | undefined> => {
       if (proxy !== undefined) return undefined;
       const counts = await Promise.all(
         members.map(async ({ metricsUrl }) => {
@@ -87,11 +87,11 @@ export const learnCommand = defineCommand({
         clock,
         signal,
         random: seededRandom(1),
-        name: nameOf(output),
+        name: profileNameFromPath(output),
         durationS,
         apiserver,
         keyPrefix: connection.keyPrefix,
-        rangesServed,
+        rangesServed: countRangeRequests,
         onCost: (bytesPerS) => {
           const traffic = `${formatBytes(bytesPerS)}/s`;
           if (bytesPerS > maxRate * 2 ** 20) {
@@ -125,7 +125,7 @@ export const learnCommand = defineCommand({
 });
 
 /** Derives the profile name from the output path: `reports/monday.yaml` becomes `monday`. */
-function nameOf(path: string): string {
+function profileNameFromPath(path: string): string {
   const name = path
     .replace(/^.*\//, '')
     .replace(/\.\w+$/, '')

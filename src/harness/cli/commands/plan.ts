@@ -10,12 +10,12 @@ import { defineCommand } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import {
   DETAILS_OPTION,
-  extentOf,
-  OWN_REPORT_OPTION,
+  detailOptions,
+  UNSHARED_REPORT_OPTION,
   print,
   printOrSave,
   printPath,
-  OWN_CI_OPTIONS,
+  UNSHARED_CI_OPTIONS,
   saveReports,
 } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -52,8 +52,8 @@ export const planCommand = defineCommand({
       'Print the plan as Markdown, or only the etcd settings as a snippet',
     ),
     details: DETAILS_OPTION,
-    report: OWN_REPORT_OPTION,
-    ...OWN_CI_OPTIONS,
+    report: UNSHARED_REPORT_OPTION,
+    ...UNSHARED_CI_OPTIONS,
     output: outputFile('--output', 'Write --format markdown output to this new file; otherwise the same as --report'),
   },
   common: ['--provider', '--disk', '--apiserver', '--details', '--report', '--format'],
@@ -69,7 +69,7 @@ export const planCommand = defineCommand({
       await saveReports(plan, args, context);
       return EXIT.done;
     }
-    if (args.format === undefined || args.json) await print(plan, args, context, extentOf(args));
+    if (args.format === undefined || args.json) await print(plan, args, context, detailOptions(args));
     else stdout.write(planSettingsText(plan, args.format));
     const warning = args.format === 'flags' ? settingsWarning(plan) : undefined;
     if (warning !== undefined) context.stderr.write(`etcdmark: ${warning}\n`);

@@ -8,15 +8,15 @@ import { markInterrupted } from '../../assemble/probe.ts';
 import { attempt } from '../../host/tree.ts';
 import { hostTree, probedDirectory, recordFacts } from '../../probe/index.ts';
 import { answered } from '../../report/index.ts';
-import { faultOf, type Probe } from '../../results/run/index.ts';
-import { probesOf } from '../../store/bundles.ts';
+import { schemaWarning, type Probe } from '../../results/run/index.ts';
+import { bundleProbes } from '../../store/bundles.ts';
 import { addToHistory, historyWith } from '../../store/probe-history.ts';
 import { option, text, wholeNumber } from '../../tasks/options.ts';
 import { PROBE_OPTIONS, probedPaths, probeTask } from '../../tasks/probe.ts';
-import { defineCommand, exitCodeOf } from '../command.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
-import { probeKeeper } from '../probe-keeper.ts';
+import { DETAILS_OPTION, detailOptions, print, REPORT_OPTION, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
+import { createProbeAutosaver } from '../probe-autosave.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 /** The duration of a default probe plus its startup time. */
@@ -49,7 +49,7 @@ export const probeCommand = defineCommand({
       option('--history', text('DIRECTORY'), 'Save the result in this directory, and show the disk’s earlier results'),
     ),
     report: REPORT_OPTION,
-    ...OWN_CI_OPTIONS,
+    ...UNSHARED_CI_OPTIONS,
     saveModel: outputFile('--save-model', 'Write a disk model for --disk-model to this new file'),
     recordFacts: outputFile('--record-facts', 'Write the disk’s /proc and /sys data to this new file, without probing'),
   },
@@ -70,7 +70,7 @@ export const probeCommand = defineCommand({
     await pause(context.clock, waitS * 1_000, signal);
     signal.throwIfAborted();
     const failures: OperationError[] = [];
-    const keeper = probeKeeper(context, args.history);
+    const keeper = createProbeAutosaver(context, args.history);
     const measured = await probeTask(args, context, (error) => failures.push(error), keeper.soFar);
     const probes =
       signal.aborted && args.fromFio === undefined ? withInterruption(measured, paths, args.withFio) : measured;
@@ -78,14 +78,14 @@ export const probeCommand = defineCommand({
     for (const { message } of failures) warn(message);
     if (probes.length === 0) return signal.aborted ? EXIT.interrupted : EXIT.couldNot;
     for (const probe of probes) {
-      const fault = faultOf(probe);
+      const fault = schemaWarning(probe);
       if (fault !== undefined) warn(`${probe.path}: ${fault.text}`);
     }
-    const result = probesOf(probes);
+    const result = bundleProbes(probes);
     let history: Probe[] | undefined;
     if (historyDirectory !== undefined)
       await tryOutput(async () => (history = await historyWith(historyDirectory, probes, warn)));
-    const extent = args.quiet && !args.details ? { brief: true } : extentOf(args);
+    const extent = args.quiet && !args.details ? { brief: true } : detailOptions(args);
     // Print before saving, because the disk may be full by now.
     await print(args.json ? result : { ...result, history }, args, context, extent);
     await keeper.end(args.history === undefined ? probes : []);
@@ -98,7 +98,7 @@ export const probeCommand = defineCommand({
       });
     }
     if (failures.length > 0) return signal.aborted ? EXIT.interrupted : EXIT.couldNot;
-    return exitCodeOf(result.verdict, probes.some((probe) => probe.partial === true) || signal.aborted);
+    return verdictExitCode(result.verdict, probes.some((probe) => probe.partial === true) || signal.aborted);
   },
 });
 

@@ -6,12 +6,12 @@ import {
   gateProfileNames,
   loadProfile,
   loadWhenSet,
-  mistakesIn,
+  listProfileErrors,
   profileNames,
   profileText,
 } from '../../runner/index.ts';
-import { oneOf, oneOfText, option, text } from '../../tasks/options.ts';
-import { dryRun, measuredMs, type Profile, profileJsonSchema, silentSourcesText } from '../../workload/index.ts';
+import { oneOf, formatChoices, option, text } from '../../tasks/options.ts';
+import { dryRun, measuredMs, type Profile, profileJsonSchema, idleSourcesWarning } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { print } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -31,7 +31,7 @@ export const profilesCommand = defineCommand({
   },
   run: async ({ action, name, json }, context) => {
     const { stdout, stderr } = context;
-    if (action === 'list') await print(shippedProfiles(), { json }, context);
+    if (action === 'list') await print(listShippedProfiles(), { json }, context);
     else if (action === 'schema') stdout.write(jsonText(profileJsonSchema()));
     else if (name === undefined) throw new UsageError(`profiles ${action} requires a profile name or file`);
     else if (action === 'show') {
@@ -49,27 +49,27 @@ export const profilesCommand = defineCommand({
 
 function checkProfile(name: string): ResultOf<'profile-check'> {
   const about = { schemaVersion: 1, kind: 'profile-check', file: name } as const;
-  const mistakes = mistakesIn(name);
+  const mistakes = listProfileErrors(name);
   if (mistakes.length > 0) return { ...about, valid: false, mistakes };
   const profile = loadProfile(name);
-  const classes = checkedClasses(profile, name);
-  if (profile.parameters !== undefined) checkedClasses(loadWhenSet(name), name);
-  const warning = silentSourcesText({ profile, seed: 1 });
+  const classes = checkThresholdClasses(profile, name);
+  if (profile.parameters !== undefined) checkThresholdClasses(loadWhenSet(name), name);
+  const warning = idleSourcesWarning({ profile, seed: 1 });
   return { ...about, valid: true, name: profile.name, classes, ...(warning && { warnings: [warning] }) };
 }
 
 /** Returns the profile's request classes. Throws UsageError if a threshold refers to an unknown class. */
-function checkedClasses(profile: Profile, name: string): string[] {
+function checkThresholdClasses(profile: Profile, name: string): string[] {
   const { classes } = dryRun({ profile, seed: 1 });
   for (const { metric } of profile.thresholds) {
     const named = /^operations\.(.+?)\.(?:errorsByCode\.|responseMs\.|serviceMs\.)?\w+$/.exec(metric)?.[1];
     if (named === undefined || classes.includes(named)) continue;
-    throw new UsageError(`${name}: ${metric}: unknown request class '${named}'; use ${oneOfText(classes)}`);
+    throw new UsageError(`${name}: ${metric}: unknown request class '${named}'; use ${formatChoices(classes)}`);
   }
   return classes;
 }
 
-function shippedProfiles(): ResultOf<'profiles'> {
+function listShippedProfiles(): ResultOf<'profiles'> {
   const profiles = [...profileNames(), ...gateProfileNames()].map((name) => {
     const profile = loadProfile(name);
     return { name, durationS: measuredMs(profile) / 1_000, description: profile.description };

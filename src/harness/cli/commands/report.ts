@@ -1,16 +1,23 @@
 /** `etcdmark report`: renders stored results again, without measuring. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { historyOf } from '../../report/history.ts';
+import { buildHistory } from '../../report/history.ts';
 import type { Result } from '../../report/index.ts';
-import { combined } from '../../store/bundles.ts';
+import { combineResults } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../store/history.ts';
 import { resultJsonSchema, SCHEMA_KINDS } from '../../store/json-schema.ts';
 import { readResult } from '../../store/read-result.ts';
 import { listOption, oneOf, option, text } from '../../tasks/options.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, linksToRuns, OWN_REPORT_OPTION, printOrSave, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import {
+  DETAILS_OPTION,
+  linksToRuns,
+  UNSHARED_REPORT_OPTION,
+  printOrSave,
+  UNSHARED_CI_OPTIONS,
+  saveReports,
+} from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const reportCommand = defineCommand({
@@ -31,8 +38,8 @@ export const reportCommand = defineCommand({
       'Result directories from run, assess or probe --history, or saved --json output',
     ),
     details: DETAILS_OPTION,
-    report: OWN_REPORT_OPTION,
-    ...OWN_CI_OPTIONS,
+    report: UNSHARED_REPORT_OPTION,
+    ...UNSHARED_CI_OPTIONS,
     format: option(
       '--format',
       oneOf(['html', 'markdown', 'text']),
@@ -57,11 +64,11 @@ export const reportCommand = defineCommand({
     if (paths.length === 0)
       throw new UsageError('missing argument: etcdmark report <run...> (a result directory or JSON file)');
     const output = json ? undefined : args.output;
-    const result = await resultAt(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
+    const result = await loadResults(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
     // `details` in the settings applies to all commands, and must not switch `report RUN > page.html` to text.
     const details = args.details && !context.presetFlags?.includes('--details');
-    const isRead = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
-    const format = args.format ?? (output === undefined && isRead ? 'text' : 'html');
+    const prefersText = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
+    const format = args.format ?? (output === undefined && prefersText ? 'text' : 'html');
     const links = await linksToRuns(result, paths[0], output ?? '.');
     await printOrSave(result, { json, format, output }, context, { links, details: args.details });
     await saveReports(result, args, context, paths[0]);
@@ -69,9 +76,10 @@ export const reportCommand = defineCommand({
   },
 });
 
-async function resultAt(paths: readonly string[], warn: (text: string) => void): Promise<Result> {
-  if (paths.length > 1 || !(await isHistory(paths[0]!))) return combined(await Promise.all(paths.map(readResult)));
+async function loadResults(paths: readonly string[], warn: (text: string) => void): Promise<Result> {
+  if (paths.length > 1 || !(await isHistory(paths[0]!)))
+    return combineResults(await Promise.all(paths.map(readResult)));
   const { results, warnings } = await readHistory(paths[0]!);
   for (const warning of warnings) warn(warning);
-  return results.length === 1 && results[0]?.kind === 'run' ? results[0] : historyOf(results, warnings);
+  return results.length === 1 && results[0]?.kind === 'run' ? results[0] : buildHistory(results, warnings);
 }

@@ -5,20 +5,20 @@ import { fullVolumeText } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
 import { writeComparisonPage, writeRunDirectory } from '../../store/run-directory.ts';
 import { compareDisks } from '../../tasks/disk-comparison.ts';
-import { assertSpaceLasted, forTarget } from '../../tasks/load-options.ts';
+import { assertVolumeNotFull, resolveTargetArguments } from '../../tasks/load-options.ts';
 import { toggle } from '../../tasks/options.ts';
-import { loadOf, RUN_OPTIONS, runTask } from '../../tasks/run.ts';
+import { resolveWorkload, RUN_OPTIONS, runTask } from '../../tasks/run.ts';
 import { withSnapshot } from '../../tasks/started-members.ts';
 import { withCompaction } from '../../runner/index.ts';
 import { dryRun } from '../../workload/index.ts';
-import { defineCommand, exitCodeOf } from '../command.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
 import {
   DETAILS_OPTION,
-  extentOf,
-  OWN_REPORT_OPTION,
+  detailOptions,
+  UNSHARED_REPORT_OPTION,
   print,
   printPath,
-  OWN_CI_OPTIONS,
+  UNSHARED_CI_OPTIONS,
   saveReports,
 } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -38,16 +38,20 @@ export const runCommand = defineCommand({
     ...RUN_OPTIONS,
     dryRun: toggle('--dry-run', 'Show the planned requests without sending them'),
     details: DETAILS_OPTION,
-    report: OWN_REPORT_OPTION,
-    ...OWN_CI_OPTIONS,
+    report: UNSHARED_REPORT_OPTION,
+    ...UNSHARED_CI_OPTIONS,
   },
   common: ['--etcd', '--endpoints', '--duration', '--slo', '--dry-run', '--details', '--report', '--output'],
   run: async (args, context) => {
     const { stdout, signal, log } = context;
     if (args.dryRun) {
-      const { profile } = loadOf(args, context);
-      const plan = await withSnapshot(forTarget(args, context), args.dataRoot, context, ({ databaseBytes = 0 }) =>
-        Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
+      const { profile } = resolveWorkload(args, context);
+      const plan = await withSnapshot(
+        resolveTargetArguments(args, context),
+        args.dataRoot,
+        context,
+        ({ databaseBytes = 0 }) =>
+          Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
       );
       await print({ schemaVersion: 1, kind: 'dry-run', ...plan }, args, context);
       return EXIT.done;
@@ -57,7 +61,7 @@ export const runCommand = defineCommand({
     const runs = runsIn(result);
     // Print before storing, because the disk may be full by now.
     if (args.json || runs.every((run) => fullVolumeText(run) === undefined))
-      await print(result, args, context, extentOf(args));
+      await print(result, args, context, detailOptions(args));
     if (!args.json) stdout.write('\n');
     for (const run of runs) {
       await context.tryOutput(async () => {
@@ -69,7 +73,7 @@ export const runCommand = defineCommand({
       });
     }
     await saveReports(result, args, context);
-    assertSpaceLasted(runs);
-    return exitCodeOf(result.verdict, signal.aborted && (result.kind !== 'run' || result.partial));
+    assertVolumeNotFull(runs);
+    return verdictExitCode(result.verdict, signal.aborted && (result.kind !== 'run' || result.partial));
   },
 });

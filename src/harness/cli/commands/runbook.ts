@@ -14,14 +14,14 @@ import { pasteable } from '../../report/formats/characters.ts';
 import { readCluster, stoppedCluster } from '../../runbook/cluster-state.ts';
 import { runSteps } from '../../runbook/run.ts';
 import {
-  isLeftToVendor,
+  usesVendorProcedure,
   RUNBOOKS,
   runbookToRun,
   writeRunbook,
   type NewMember,
   type Snapshot,
 } from '../../runbook/runbooks.ts';
-import { listOption, oneOf, option, text, toggle, type Kind, type Values } from '../../tasks/options.ts';
+import { listOption, oneOf, option, text, toggle, type ValueKind, type Values } from '../../tasks/options.ts';
 import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts';
 import { answered } from '../../report/index.ts';
 import { defineCommand, jsonText, type CommandContext } from '../command.ts';
@@ -31,7 +31,7 @@ import { print } from '../print.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { SUMMARIES } from '../summaries.ts';
 
-const newMember: Kind<NewMember> = {
+const newMember: ValueKind<NewMember> = {
   placeholder: 'NAME=PEER-URL',
   parse: (value, flag) => {
     const [, name, peerUrl = ''] = /^([^=,]+)=(https?:\/\/[^/\s,]+:\d+)$/.exec(value) ?? [];
@@ -42,7 +42,7 @@ const newMember: Kind<NewMember> = {
 };
 
 /** The path may be on another host, so it does not have to exist locally. */
-const directory: Kind<string> = {
+const directory: ValueKind<string> = {
   placeholder: 'PATH',
   parse: (value, flag) => {
     if (!/^\/[^/]/.test(value))
@@ -51,7 +51,7 @@ const directory: Kind<string> = {
   },
 };
 
-const OF_ALL = {
+const COMMON_OPTIONS = {
   ...CLUSTER_OPTIONS,
   distribution: option(
     '--distribution',
@@ -67,7 +67,7 @@ const OF_ALL = {
   run: toggle('--run', 'Execute the steps, stopping at the first failed check'),
 };
 
-const OF_SOME = {
+const SPECIFIC_OPTIONS = {
   size: option('size', text('FROM-to-TO'), 'Current and target member count, such as 3-to-5'),
   member: option('--member', text('NAME'), 'Member to replace (default: all unreachable members)'),
   add: listOption('--add', newMember, 'Member to add'),
@@ -75,29 +75,39 @@ const OF_SOME = {
   to: option('--to', text('VERSION'), 'Target version (default: the next minor version)'),
 };
 
-type RunbookArguments = Values<typeof OF_ALL> & Partial<Values<typeof OF_SOME>> & Values<typeof GLOBAL_OPTIONS>;
+type RunbookArguments = Values<typeof COMMON_OPTIONS> &
+  Partial<Values<typeof SPECIFIC_OPTIONS>> &
+  Values<typeof GLOBAL_OPTIONS>;
 
 /** Runbook-specific options and example arguments. */
-const OWN: Readonly<Record<string, { readonly options: Partial<typeof OF_SOME>; readonly example: string }>> = {
-  'replace-member': { options: { member: OF_SOME.member, add: OF_SOME.add }, example: '--member etcd-2' },
+const OPTIONS_BY_RUNBOOK: Readonly<
+  Record<string, { readonly options: Partial<typeof SPECIFIC_OPTIONS>; readonly example: string }>
+> = {
+  'replace-member': {
+    options: { member: SPECIFIC_OPTIONS.member, add: SPECIFIC_OPTIONS.add },
+    example: '--member etcd-2',
+  },
   grow: {
-    options: { size: OF_SOME.size, add: OF_SOME.add },
+    options: { size: SPECIFIC_OPTIONS.size, add: SPECIFIC_OPTIONS.add },
     example: '3-to-5 --add e4=https://10.0.0.4:2380 --add e5=https://10.0.0.5:2380',
   },
   'lost-quorum': {
     options: {
-      member: { ...OF_SOME.member, help: 'Member to recover from (default: the most up-to-date member)' },
-      snapshot: OF_SOME.snapshot,
+      member: { ...SPECIFIC_OPTIONS.member, help: 'Member to recover from (default: the most up-to-date member)' },
+      snapshot: SPECIFIC_OPTIONS.snapshot,
     },
     example: '--member etcd-1',
   },
-  restore: { options: { snapshot: { ...OF_SOME.snapshot, help: 'The backup' } }, example: 'Backup file to restore' },
-  'renew-certificates': { options: { snapshot: OF_SOME.snapshot }, example: '' },
-  upgrade: { options: { to: OF_SOME.to }, example: '--to 3.6' },
+  restore: {
+    options: { snapshot: { ...SPECIFIC_OPTIONS.snapshot, help: 'The backup' } },
+    example: 'Backup file to restore',
+  },
+  'renew-certificates': { options: { snapshot: SPECIFIC_OPTIONS.snapshot }, example: '' },
+  upgrade: { options: { to: SPECIFIC_OPTIONS.to }, example: '--to 3.6' },
 };
 
 const SUBCOMMANDS = Object.entries(RUNBOOKS).map(([name, { summary, canRun }]) => {
-  const { options, example = '' } = OWN[name] ?? {};
+  const { options, example = '' } = OPTIONS_BY_RUNBOOK[name] ?? {};
   const call = `runbook ${name} ${example}`.trimEnd();
   return defineCommand({
     name: `runbook ${name}`,
@@ -107,8 +117,8 @@ const SUBCOMMANDS = Object.entries(RUNBOOKS).map(([name, { summary, canRun }]) =
       ...(canRun ? [[`${call} --run`, 'Execute the steps from a member host'] as const] : []),
     ],
     // An unsupported --run is hidden but still rejected, so that a script cannot mistake printed commands for a repair.
-    options: { ...options, ...OF_ALL, run: { ...OF_ALL.run, isHidden: !canRun } },
-    run: (args, context) => followRunbook(name, args as RunbookArguments, context),
+    options: { ...options, ...COMMON_OPTIONS, run: { ...COMMON_OPTIONS.run, isHidden: !canRun } },
+    run: (args, context) => handleRunbook(name, args as RunbookArguments, context),
   });
 });
 
@@ -137,7 +147,7 @@ export const runbookCommand = defineGroup({
   bare: listCommand,
 });
 
-async function followRunbook(name: string, args: RunbookArguments, context: CommandContext): Promise<number> {
+async function handleRunbook(name: string, args: RunbookArguments, context: CommandContext): Promise<number> {
   const { clock, signal, stdout, stderr, progress } = context;
   const { distribution, dataDirectory, walDirectory } = args;
   if (args.run && !RUNBOOKS[name]!.canRun)
@@ -149,10 +159,10 @@ async function followRunbook(name: string, args: RunbookArguments, context: Comm
     snapshot === undefined
       ? undefined
       : await withUnpacked(snapshot, (unpacked) => readBackup(snapshot, unpacked), { signal });
-  const typed = definedOf({ distribution, dataDirectory, walDirectory });
-  const cluster = await readCluster(connection, settings, typed).catch((error: unknown) => {
-    const stopped = stoppedCluster(settings, typed, backup?.members);
-    if (!args.run && isLeftToVendor(name, stopped)) {
+  const overrides = definedOf({ distribution, dataDirectory, walDirectory });
+  const cluster = await readCluster(connection, settings, overrides).catch((error: unknown) => {
+    const stopped = stoppedCluster(settings, overrides, backup?.members);
+    if (!args.run && usesVendorProcedure(name, stopped)) {
       progress.note(errorMessage(error));
       return stopped;
     }
@@ -201,8 +211,8 @@ async function readBackup(path: string, unpacked: string): Promise<Backup> {
     const file = nodeDisk().open(unpacked, 'read');
     try {
       const bolt = readBolt(file);
-      const isWhole = await checksumMatches(file, () => Promise.resolve());
-      if (isWhole === false) throw new Error('the checksum does not match');
+      const isChecksumValid = await checksumMatches(file, () => Promise.resolve());
+      if (isChecksumValid === false) throw new Error('the checksum does not match');
       let revision = 0;
       for (const { main } of storedRevisions(bolt)) revision = main;
       const version = [...bolt.entries('cluster')].find(
@@ -212,7 +222,7 @@ async function readBackup(path: string, unpacked: string): Promise<Backup> {
         path,
         revision,
         isPacked: unpacked !== path,
-        lacksChecksum: isWhole === undefined,
+        lacksChecksum: isChecksumValid === undefined,
         members: storedMembers(bolt),
         version: version && Buffer.from(version).toString(),
       };

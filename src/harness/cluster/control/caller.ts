@@ -10,7 +10,7 @@ import {
 } from '../../../common/api/index.ts';
 import { type Codec, codecs } from '../../../common/wire/messages/index.ts';
 import type { Channel } from './channel.ts';
-import { answeredError, EndpointError, isServiceError } from './endpoint-errors.ts';
+import { serverError, EndpointError, isServiceError } from './endpoint-errors.ts';
 import { type ControlOptions, DEFAULT_COMMAND_TIMEOUT_MS } from './settings.ts';
 
 export interface CallOptions {
@@ -23,7 +23,7 @@ type Request = MessageInput<MessageName>;
 type Response = Message<MessageName>;
 
 /** Read-only calls that are safe to retry. Source: etcd clientv3, retry.go, policy `repeatable`. */
-const REPEATABLE: ReadonlySet<Method> = new Set<Method>([
+const RETRYABLE_METHODS: ReadonlySet<Method> = new Set<Method>([
   METHODS.range,
   METHODS.leaseTimeToLive,
   METHODS.leaseLeases,
@@ -87,13 +87,13 @@ export class Caller {
   async unary(method: Method, request: Request, options: CallOptions = {}): Promise<Response> {
     const timeoutMs = options.timeoutMs ?? this.#timeoutMs;
     const remaining = countdown(timeoutMs);
-    return this.#atAnyEndpoint(remaining, REPEATABLE.has(method), async (channel, client) => {
+    return this.#atAnyEndpoint(remaining, RETRYABLE_METHODS.has(method), async (channel, client) => {
       for (let attempt = 0; ; attempt++) {
         try {
           const metadata = await this.#metadata(client, remaining());
           return await invoke(client, method, request, metadata, remaining(), options.signal);
         } catch (error) {
-          const failure = await failureOf(channel, method.path, error, timeoutMs, options.signal);
+          const failure = await translateError(channel, method.path, error, timeoutMs, options.signal);
           if (attempt === 0 && this.#session.renewable(failure)) continue;
           throw failure;
         }
@@ -115,12 +115,12 @@ export class Caller {
     return this.#atAnyEndpoint(remaining, false, async (channel, client) => {
       signal?.throwIfAborted();
       const translate = (error: unknown): Promise<Error> =>
-        failureOf(channel, method.path, error, timeoutMs ?? this.#timeoutMs, signal);
+        translateError(channel, method.path, error, timeoutMs ?? this.#timeoutMs, signal);
       const metadata = await this.#metadata(client, remaining()).catch(async (error: unknown) => {
         throw await translate(error);
       });
       const deadline = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs };
-      const call = client.makeBidiStreamRequest(...wireOf(method), metadata, deadline);
+      const call = client.makeBidiStreamRequest(...callArguments(method), metadata, deadline);
       const abort = (): void => call.cancel();
       signal?.addEventListener('abort', abort, { once: true });
       call.on('status', () => signal?.removeEventListener('abort', abort));
@@ -156,8 +156,8 @@ export class Caller {
         return result;
       } catch (error) {
         if (!(error instanceof EndpointError)) throw error;
-        const mayGoOn = error.unsent || (repeatable && LOST_CONNECTION.has(error.problem));
-        if (!mayGoOn) throw error;
+        const canRetry = error.unsent || (repeatable && LOST_CONNECTION.has(error.problem));
+        if (!canRetry) throw error;
         failures.push(error);
       }
     }
@@ -176,7 +176,7 @@ function countdown(timeoutMs: number): () => number {
 }
 
 /** The leading arguments of every grpc-js call: path, serializer and deserializer. */
-function wireOf(method: Method): [path: string, (request: Request) => Buffer, (bytes: Buffer) => Response] {
+function callArguments(method: Method): [path: string, (request: Request) => Buffer, (bytes: Buffer) => Response] {
   const requests = codecs[method.request] as unknown as Codec<MessageName>;
   const responses = codecs[method.response] as unknown as Codec<MessageName>;
   return [method.path, (request) => requests.encode(request), (bytes) => responses.decode(bytes)];
@@ -193,7 +193,7 @@ function invoke(
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
     const call = client.makeUnaryRequest(
-      ...wireOf(method),
+      ...callArguments(method),
       request,
       metadata,
       // gRPC deadlines are wall-clock times.
@@ -210,7 +210,7 @@ function invoke(
 }
 
 /** Converts a grpc-js error into an error that states the cause. */
-async function failureOf(
+async function translateError(
   channel: Channel,
   path: string,
   error: unknown,
@@ -220,7 +220,7 @@ async function failureOf(
   if (signal?.aborted && signal.reason instanceof Error) return signal.reason;
   if (!isServiceError(error)) return error instanceof Error ? error : new OperationError(String(error));
   const endpoint = channel.endpoint.text;
-  const answered = answeredError(endpoint, path, error);
+  const answered = serverError(endpoint, path, error);
   if (answered !== undefined) return answered;
   const unsent = error.code === status.UNAVAILABLE && error.details.startsWith('No connection established');
   const found = await channel.diagnosis();

@@ -2,7 +2,7 @@
 import { isIP, type Socket } from 'node:net';
 import { type ChannelCredentials, Client, connectivityState } from '@grpc/grpc-js';
 import { diagnose, EndpointError, type Diagnosis } from './endpoint-errors.ts';
-import { securityOf } from './grpc-tls.ts';
+import { createChannelSecurity } from './grpc-tls.ts';
 import type { Endpoint, TlsOptions } from './settings.ts';
 
 /** Shorter than the dial timeout, because the endpoint has already failed once. */
@@ -50,7 +50,7 @@ export class Channel {
 
   #create(): Client {
     const { address } = this.endpoint;
-    const { credentials, options } = securityOf(this.#tls, 'host' in address ? address.host : undefined);
+    const { credentials, options } = createChannelSecurity(this.#tls, 'host' in address ? address.host : undefined);
     return new Client(target(this.endpoint), this.#tls ? this.#withKnownHandshakes(credentials) : credentials, {
       ...options,
       'grpc.max_receive_message_length': -1,

@@ -52,12 +52,12 @@ export function connectControl(options: ControlOptions): ControlClient {
   const channels = endpoints.map((endpoint) => new Channel(endpoint, options.tls, dialTimeoutMs));
   const session = new Session(options.user);
   return {
-    ...callsOver(new Caller(channels, session, options.timeoutMs)),
+    ...createCalls(new Caller(channels, session, options.timeoutMs)),
     endpoints,
     at(endpoint) {
       const channel = channels.find((one) => one.endpoint.text === endpoint);
       if (channel === undefined) throw new UsageError(`${endpoint} is not one of the client's endpoints`);
-      return callsOver(new Caller([channel], session, options.timeoutMs));
+      return createCalls(new Caller([channel], session, options.timeoutMs));
     },
     close() {
       for (const channel of channels) channel.close();
@@ -71,7 +71,7 @@ export async function withControl<T>(options: ControlOptions, use: (control: Con
   return use(control).finally(() => control.close());
 }
 
-function callsOver(caller: Caller): ControlCalls {
+function createCalls(caller: Caller): ControlCalls {
   const calls: Record<string, unknown> = {};
   for (const [name, method] of Object.entries(METHODS)) {
     if (method.streaming === 'unary') {

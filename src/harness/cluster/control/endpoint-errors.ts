@@ -21,7 +21,7 @@ export interface Diagnosis {
 }
 
 /** HTTP/2's preface and an empty SETTINGS frame (RFC 9113, 3.4). */
-const OPENING = Buffer.concat([
+const HTTP2_PREFACE = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
   Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
 ]);
@@ -35,42 +35,42 @@ export async function diagnose(
   tls: TlsOptions | undefined,
   timeoutMs: number,
 ): Promise<Diagnosis | undefined> {
-  const plain = await listen(endpoint, timeoutMs, tls === undefined ? OPENING : undefined);
+  const plain = await probeRawConnection(endpoint, timeoutMs, tls === undefined ? HTTP2_PREFACE : undefined);
   if (plain.error !== undefined) return connectionError(plain.error);
   if (tls !== undefined) return diagnoseTls(endpoint, tls, timeoutMs);
   const { bytes } = plain;
   if (bytes.length >= 9 && bytes[3] === 4) return undefined;
   if (bytes[0] === TLS_ALERT || bytes[0] === TLS_HANDSHAKE || /HTTPS server/.test(bytes.toString('latin1')))
-    return WANTS_TLS;
+    return TLS_REQUIRED;
   if (bytes.toString('latin1').startsWith('HTTP/')) {
     return { problem: 'not-etcd', text: 'is not an etcd client port: it responded with HTTP/1 instead of gRPC' };
   }
   if (bytes.length > 0) return { problem: 'not-etcd', text: 'is not etcd: the response is not HTTP/2' };
   // Some TLS servers close a plaintext connection without responding.
-  if ((await handshake(endpoint, { insecureSkipVerify: true }, timeoutMs)).spoke) return WANTS_TLS;
+  if ((await handshake(endpoint, { insecureSkipVerify: true }, timeoutMs)).usedTls) return TLS_REQUIRED;
   return plain.closed
     ? { problem: 'lost', text: 'accepted the connection but closed it without responding' }
     : { problem: 'silent', text: `accepted the connection but did not respond within ${timeoutMs} ms` };
 }
 
-const WANTS_TLS: Diagnosis = {
+const TLS_REQUIRED: Diagnosis = {
   problem: 'wants-tls',
   text: 'requires TLS: use https:// and --cacert',
 };
 
-const WANTS_PLAIN: Diagnosis = {
+const TLS_UNSUPPORTED: Diagnosis = {
   problem: 'wants-plain',
   text: 'does not accept TLS: use http://',
 };
 
 /** OpenSSL alerts for a missing or rejected client certificate. */
-const CLIENT_REFUSED =
+const CLIENT_CERT_REJECTED =
   /ALERT_(?:CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|UNKNOWN_CA|CERTIFICATE_UNKNOWN)/;
 
 /** Describes a certificate or key error with its remedy. Returns undefined for other errors. */
 export function certificateProblem(error: unknown, tls: TlsOptions | undefined): string | undefined {
   const code = errorCode(error) ?? '';
-  if (CLIENT_REFUSED.test(code)) {
+  if (CLIENT_CERT_REJECTED.test(code)) {
     return tls?.cert === undefined
       ? 'requires a client certificate: add --cert and --key (on a kubeadm node: ' +
           '--cacert /etc/kubernetes/pki/etcd/ca.crt --cert /etc/kubernetes/pki/etcd/healthcheck-client.crt ' +
@@ -89,7 +89,7 @@ export function certificateProblem(error: unknown, tls: TlsOptions | undefined):
 }
 
 async function diagnoseTls(endpoint: Endpoint, tls: TlsOptions, timeoutMs: number): Promise<Diagnosis | undefined> {
-  const { error, http2, spoke } = await handshake(endpoint, tls, timeoutMs);
+  const { error, http2, usedTls: spoke } = await handshake(endpoint, tls, timeoutMs);
   if (error === undefined) {
     if (http2) return undefined;
     return { problem: 'not-etcd', text: 'is not an etcd client port: it accepts TLS but not HTTP/2' };
@@ -101,15 +101,15 @@ async function diagnoseTls(endpoint: Endpoint, tls: TlsOptions, timeoutMs: numbe
     }
     return { problem: 'certificate', text };
   }
-  const plain = await listen(endpoint, timeoutMs, OPENING);
-  if (plain.bytes.length > 0) return WANTS_PLAIN;
+  const plain = await probeRawConnection(endpoint, timeoutMs, HTTP2_PREFACE);
+  if (plain.bytes.length > 0) return TLS_UNSUPPORTED;
   return {
     problem: 'silent',
     text: 'accepted the connection but the TLS handshake timed out: to wait longer, set ETCDCTL_DIAL_TIMEOUT=5s',
   };
 }
 
-interface Heard {
+interface RawResponse {
   readonly bytes: Buffer;
   readonly closed: boolean;
   readonly error: Error | undefined;
@@ -118,7 +118,7 @@ interface Heard {
 const NO_CONNECTION = Object.assign(new Error('connection timed out'), { code: 'ETIMEDOUT' });
 
 /** Connects, sends `opening` if given, and collects the first bytes of the response. */
-function listen(endpoint: Endpoint, timeoutMs: number, opening: Buffer | undefined): Promise<Heard> {
+function probeRawConnection(endpoint: Endpoint, timeoutMs: number, opening: Buffer | undefined): Promise<RawResponse> {
   return new Promise((resolve) => {
     let bytes = Buffer.alloc(0);
     const socket = connectTcp(endpoint.address as NetConnectOpts);
@@ -147,7 +147,7 @@ interface Handshake {
   /** Whether the server negotiated HTTP/2 and responded. */
   readonly http2: boolean;
   /** Whether the server responded with TLS at all. */
-  readonly spoke: boolean;
+  readonly usedTls: boolean;
 }
 
 function handshake(endpoint: Endpoint, tls: TlsOptions, timeoutMs: number): Promise<Handshake> {
@@ -164,13 +164,13 @@ function handshake(endpoint: Endpoint, tls: TlsOptions, timeoutMs: number): Prom
     const done = (error?: Error): void => {
       const http2 = secure && socket.alpnProtocol === 'h2' && error === undefined;
       socket.destroy();
-      resolve({ error, http2, spoke: secure || (error !== undefined && isTlsError(error)) });
+      resolve({ error, http2, usedTls: secure || (error !== undefined && isTlsError(error)) });
     };
     socket.setTimeout(timeoutMs, () => done(new Error('handshake timed out')));
     socket.on('secureConnect', () => {
       secure = true;
       // Servers reject a missing client certificate only after the handshake, so wait for the first response.
-      if (socket.alpnProtocol === 'h2') socket.write(OPENING);
+      if (socket.alpnProtocol === 'h2') socket.write(HTTP2_PREFACE);
       else done();
     });
     socket.on('data', () => done());
@@ -231,11 +231,7 @@ export function isServiceError(error: unknown): error is ServiceError {
 }
 
 /** Converts an error response from the server. Returns undefined for connection errors. */
-export function answeredError(
-  endpoint: string,
-  path: string,
-  error: ServiceError,
-): ApiError | EndpointError | undefined {
+export function serverError(endpoint: string, path: string, error: ServiceError): ApiError | EndpointError | undefined {
   const known = apiErrorFrom(error.code, error.details);
   if (known.name !== 'other') return known;
   const http = /HTTP status code:? (\d+)/.exec(error.details);
@@ -268,6 +264,6 @@ export function answeredError(
  * Ignores the "already compacted" error, which occurs if nothing was written since the last compaction (as in a full
  * database).
  */
-export function unlessCompacted(error: unknown): void {
+export function ignoreCompacted(error: unknown): void {
   if (!(error instanceof ApiError && error.name === 'compacted')) throw error;
 }

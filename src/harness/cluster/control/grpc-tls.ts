@@ -5,7 +5,7 @@ import { type ChannelCredentials, type ChannelOptions, credentials } from '@grpc
 import type { TlsOptions } from './settings.ts';
 
 /** Without `tls` the channel is not encrypted. A Unix socket has no `host`. */
-export function securityOf(
+export function createChannelSecurity(
   tls: TlsOptions | undefined,
   host = '',
 ): { credentials: ChannelCredentials; options: ChannelOptions } {

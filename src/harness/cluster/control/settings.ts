@@ -5,7 +5,7 @@ import { splitAddresses } from '../../../common/base/units.ts';
 import { readUserBytes } from '../../../common/platform/user-file.ts';
 
 /** Cluster details that cannot be discovered over the connection. */
-interface Layout {
+interface ClusterHints {
   /** Base URLs, without /metrics. */
   readonly metricsEndpoints?: readonly string[] | undefined;
   /** The Kubernetes key prefix, with a trailing slash. */
@@ -13,7 +13,7 @@ interface Layout {
 }
 
 /** Raw connection settings. Missing values default as in etcdctl. */
-export interface ConnectionSettings extends Layout {
+export interface ConnectionSettings extends ClusterHints {
   readonly endpoints?: readonly string[] | undefined;
   /** Paths to PEM files. */
   readonly caCert?: string | undefined;
@@ -35,7 +35,7 @@ export interface TlsOptions {
   readonly insecureSkipVerify?: boolean | undefined;
 }
 
-export interface ControlOptions extends Layout {
+export interface ControlOptions extends ClusterHints {
   /** Endpoints are tried in order until one is reachable. */
   readonly endpoints: readonly (string | Endpoint)[];
   /** If set, endpoints without a scheme use TLS. */

@@ -2,9 +2,15 @@
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/shell.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID } from './names.ts';
-import { matchersOf, queryLabels, queryRange, type Labels, type Prometheus, type Steps } from './prometheus.ts';
-import { readingOf, type Reading } from './readings.ts';
-import { clustersOf, membersOf, nameOf, selectorOf, type ScrapeTarget } from './scrape-targets.ts';
+import { formatMatchers, queryLabels, queryRange, type Labels, type Prometheus, type Steps } from './prometheus.ts';
+import { parseReading, type Reading } from './readings.ts';
+import {
+  groupByCluster,
+  groupByMember,
+  scrapeTargetName,
+  buildClusterSelector,
+  type ScrapeTarget,
+} from './scrape-targets.ts';
 
 /** All times in a history are Unix milliseconds. */
 export interface Period {
@@ -35,10 +41,10 @@ export interface History extends Period {
 }
 
 /** One step per minute for a day. Prometheus allows 11,000, but counters lose nothing between steps. */
-const MOST_STEPS = 1_440;
+const MAX_STEPS = 1_440;
 
 /** Unlabeled metrics that every member exports. Several are listed because Prometheus may keep only some metrics. */
-const MARKERS = [GAUGES.hasLeader, `${HISTOGRAMS.walFsync}_count`, GAUGES.dbSizeBytes];
+const MARKER_METRICS = [GAUGES.hasLeader, `${HISTOGRAMS.walFsync}_count`, GAUGES.dbSizeBytes];
 
 const NAMES = [
   ...Object.values({ ...COUNTERS, ...GAUGES }),
@@ -50,10 +56,10 @@ const NAMES = [
 export async function readHistory(server: Prometheus, selector: string, period: Period): Promise<History> {
   const endS = Math.floor(period.toMs / 1_000);
   const spanS = Math.max(1, Math.round((period.toMs - period.fromMs) / 1_000));
-  const stepS = Math.ceil(spanS / MOST_STEPS);
+  const stepS = Math.ceil(spanS / MAX_STEPS);
   const steps = { startS: endS - Math.ceil(spanS / stepS) * stepS, endS, stepS };
   const targets = await findTargets(server, selector, steps);
-  const clusters = clustersOf(targets);
+  const clusters = groupByCluster(targets);
   if (clusters[0] === undefined) {
     const [from, to] = [period.fromMs, period.toMs].map((ms) => new Date(ms).toISOString());
     throw new OperationError(
@@ -65,12 +71,12 @@ export async function readHistory(server: Prometheus, selector: string, period: 
   }
   if (clusters.length > 1) {
     const choices = clusters.map(
-      (one) => `--selector ${shellWord(selectorOf(one, targets))} (${one.map(nameOf).join(', ')})`,
+      (one) => `--selector ${shellWord(buildClusterSelector(one, targets))} (${one.map(scrapeTargetName).join(', ')})`,
     );
     throw new UsageError(`Prometheus has ${clusters.length} etcd clusters: choose ${choices.join(' or ')}`);
   }
   const members: MemberHistory[] = [];
-  for (const member of membersOf(clusters[0])) members.push(await readMember(server, member, steps));
+  for (const member of groupByMember(clusters[0])) members.push(await readMember(server, member, steps));
   members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   return { ...period, stepS, members, warnings: [...server.warnings] };
 }
@@ -80,7 +86,7 @@ async function findTargets(server: Prometheus, selector: string, steps: Steps): 
     const query = names.map((name) => `count_over_time(${name}{${selector}}[${steps.endS - steps.startS}s])`);
     return queryLabels(server, query.join(' or '), steps.endS);
   };
-  const targets = await seen(...MARKERS);
+  const targets = await seen(...MARKER_METRICS);
   const byInstance = new Map<string | undefined, Labels[]>(targets.map(({ instance }) => [instance, []]));
   for (const one of await seen(SERVER_ID, COUNTERS.peerSentBytes, `${HISTOGRAMS.peerRtt}_bucket`))
     byInstance.get(one['instance'])?.push(one);
@@ -89,27 +95,29 @@ async function findTargets(server: Prometheus, selector: string, steps: Steps): 
     const own = byInstance
       .get(labels['instance'])!
       .filter((one) => pairs.every(([name, value]) => one[name] === value));
-    const valuesOf = (name: string): string[] => own.flatMap((one) => one[name] ?? []);
-    return { labels, id: valuesOf('server_id')[0], peerIds: [...new Set(valuesOf('To'))] };
+    const labelValues = (name: string): string[] => own.flatMap((one) => one[name] ?? []);
+    return { labels, id: labelValues('server_id')[0], peerIds: [...new Set(labelValues('To'))] };
   });
 }
 
 async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], steps: Steps): Promise<MemberHistory> {
-  const name = nameOf(targets[0]!);
+  const name = scrapeTargetName(targets[0]!);
   const readings = new Map<number, Reading>();
   const scrapes = new Map<number, Scrape>();
   const byStep = async (query: string): Promise<Map<number, number>> =>
     new Map((await queryRange(server, query, steps)).flatMap(({ points }) => points));
   for (const { labels } of targets) {
-    const matchers = matchersOf(labels);
+    const matchers = formatMatchers(labels);
     const found = await queryRange(server, `{__name__=~"${NAMES}",${matchers}}`, steps);
     const series = found.map(({ labels: { __name__: metric, ...all }, points }) => {
       const own = Object.fromEntries(Object.entries(all).filter(([label]) => !(label in labels)));
-      return { head: `${metric}{${matchersOf(own)}}`, values: new Map(points) };
+      return { head: `${metric}{${formatMatchers(own)}}`, values: new Map(points) };
     });
-    for (const [atS, scrapedS] of await byStep(MARKERS.map((one) => `timestamp(${one}{${matchers}})`).join(' or '))) {
+    for (const [atS, scrapedS] of await byStep(
+      MARKER_METRICS.map((one) => `timestamp(${one}{${matchers}})`).join(' or '),
+    )) {
       const lines = series.flatMap(({ head, values }) => (values.has(atS) ? `${head} ${values.get(atS)}` : []));
-      readings.set(atS, readingOf(name, scrapedS * 1_000, lines.join('\n')));
+      readings.set(atS, parseReading(name, scrapedS * 1_000, lines.join('\n')));
     }
     const tookS = await byStep(`max_over_time(scrape_duration_seconds{${matchers}}[${steps.stepS}s])`);
     for (const [atS, up] of await byStep(`min_over_time(up{${matchers}}[${steps.stepS}s])`)) {

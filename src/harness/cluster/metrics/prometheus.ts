@@ -32,7 +32,7 @@ export interface Series {
 /** Slightly above the default Prometheus query timeout of two minutes. */
 const TIMEOUT_MS = 130_000;
 
-const AnswerSchema = z.union([
+const QueryResponseSchema = z.union([
   z.object({ status: z.literal('error'), errorType: z.string().optional(), error: z.string() }),
   z.object({
     status: z.literal('success'),
@@ -50,11 +50,13 @@ const AnswerSchema = z.union([
   }),
 ]);
 
-type Answer = z.infer<typeof AnswerSchema>;
+type QueryResponse = z.infer<typeof QueryResponseSchema>;
 
 /** Returns the label sets of an instant query. A range query would miss the last 30 s in VictoriaMetrics. */
 export async function queryLabels(server: Prometheus, query: string, atS: number): Promise<Labels[]> {
-  return seriesIn(await ask(server, 'query', { query, time: String(atS) }), server).map(({ labels }) => labels);
+  return extractSeries(await sendQuery(server, 'query', { query, time: String(atS) }), server).map(
+    ({ labels }) => labels,
+  );
 }
 
 /** Splits a range that is too large for the server, so the same series can be returned in several parts. */
@@ -62,24 +64,24 @@ export async function queryRange(server: Prometheus, query: string, steps: Steps
   const { startS, endS, stepS } = steps;
   // Without `nocache`, VictoriaMetrics aligns both ends to multiples of the step. Other servers ignore the parameter.
   const range = { start: String(startS), end: String(endS), step: String(stepS), nocache: '1' };
-  const answer = await ask(server, 'query_range', { query, ...range });
+  const answer = await sendQuery(server, 'query_range', { query, ...range });
   if (answer.status === 'error' && /too many samples|maximum resolution/.test(answer.error) && endS > startS) {
     const middleS = startS + Math.floor((endS - startS) / stepS / 2) * stepS;
     const early = await queryRange(server, query, { ...steps, endS: middleS });
     return early.concat(await queryRange(server, query, { ...steps, startS: middleS + stepS }));
   }
-  return seriesIn(answer, server);
+  return extractSeries(answer, server);
 }
 
-function seriesIn(answer: Answer, server: Prometheus): Series[] {
+function extractSeries(answer: QueryResponse, server: Prometheus): Series[] {
   if (answer.status === 'error') {
-    const refusal = `Prometheus at ${server.url} rejected the query: ${firstLine(withoutHeaders(answer.error, server))}`;
+    const refusal = `Prometheus at ${server.url} rejected the query: ${firstLine(redactHeaders(answer.error, server))}`;
     // VictoriaMetrics uses the same type for all errors.
     if (answer.errorType === 'bad_data' || /cannot parse|invalid regexp/.test(answer.error))
       throw new UsageError(`${refusal}. Check --selector`);
     throw new OperationError(`${refusal}. Try a shorter --since`);
   }
-  for (const warning of answer.warnings ?? []) server.warnings.add(withoutHeaders(warning, server));
+  for (const warning of answer.warnings ?? []) server.warnings.add(redactHeaders(warning, server));
   if (answer.isPartial === true) server.warnings.add('the response is partial');
   return answer.data.result.map(({ metric, values }) => ({
     labels: metric,
@@ -88,14 +90,18 @@ function seriesIn(answer: Answer, server: Prometheus): Series[] {
 }
 
 /** Redacts header values that the server echoes, with or without a scheme such as `Bearer`. */
-function withoutHeaders(text: string, { headers }: Prometheus): string {
+function redactHeaders(text: string, { headers }: Prometheus): string {
   return Object.values(headers).reduce((rest, value) => {
     const secret = value.replace(/^\w+ +/, '').replace(/\W/g, '\\$&');
     return rest.replace(new RegExp(`(?<![a-z\\d])${secret}(?![a-z\\d])`, 'gi'), 'HIDDEN');
   }, text);
 }
 
-async function ask(server: Prometheus, path: 'query' | 'query_range', parameters: Labels): Promise<Answer> {
+async function sendQuery(
+  server: Prometheus,
+  path: 'query' | 'query_range',
+  parameters: Labels,
+): Promise<QueryResponse> {
   const { url, headers, tls, signal } = server;
   const address = `${url}/api/v1/${path}?${new URLSearchParams(parameters).toString()}`;
   const deadline = AbortSignal.timeout(TIMEOUT_MS);
@@ -120,7 +126,7 @@ async function ask(server: Prometheus, path: 'query' | 'query_range', parameters
     );
   }
   try {
-    return AnswerSchema.parse(JSON.parse(body));
+    return QueryResponseSchema.parse(JSON.parse(body));
   } catch {
     throw new OperationError(
       `${url} did not return a Prometheus API response (HTTP ${status}): set --prometheus to the base URL, without /api/v1`,
@@ -129,7 +135,7 @@ async function ask(server: Prometheus, path: 'query' | 'query_range', parameters
 }
 
 /** Formats labels as matchers, such as `job="etcd",instance="a:2379"`. */
-export function matchersOf(labels: Labels): string {
+export function formatMatchers(labels: Labels): string {
   const quoted = (name: string): string => (/^\w+$/.test(name) ? name : JSON.stringify(name));
   return Object.entries(labels)
     .map(([name, value]) => `${quoted(name)}=${JSON.stringify(value)}`)

@@ -2,7 +2,7 @@
 import type { Message } from '../../../common/api/index.ts';
 import { mapDefined } from '../../../common/base/defined.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, RANGE_METHODS, type HistogramName, type ValueName } from './names.ts';
-import { bucketsBetween, bucketsOf, byLabel, parseMetrics, sumOf, type Metrics } from './text.ts';
+import { bucketsBetween, extractBuckets, byLabel, parseMetrics, sumMetric, type Metrics } from './text.ts';
 import type { KernelCounters } from '../../host/processes.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -32,33 +32,39 @@ export interface Reading extends Figures {
   readonly answers?: Readonly<Partial<Record<'answerMs' | 'pingMs' | 'readMs', number>>>;
 }
 
-export function readingOf(member: string, atMs: number, text: string): Reading {
+export function parseReading(member: string, atMs: number, text: string): Reading {
   const metrics = parseMetrics(text);
-  const peers = [...byLabel(metrics, 'To', 'From')].map(([id, part]) => [id, figuresOf(part)] as const);
-  return { member, atMs, ...figuresOf(metrics), peers: Object.fromEntries(peers), ...callsOf(metrics) };
+  const peers = [...byLabel(metrics, 'To', 'From')].map(([id, part]) => [id, extractFigures(part)] as const);
+  return {
+    member,
+    atMs,
+    ...extractFigures(metrics),
+    peers: Object.fromEntries(peers),
+    ...extractCallLatencies(metrics),
+  };
 }
 
 /** Stream durations depend on the client, so streams are excluded. Pasted lines may lack the `grpc_type` label. */
 const STREAMS = /^(?:Watch|LeaseKeepAlive|Snapshot|Observe|\w+Stream)$/;
 
-function callsOf(metrics: Metrics): Pick<Figures, 'calls'> {
+function extractCallLatencies(metrics: Metrics): Pick<Figures, 'calls'> {
   const own = new Map([...metrics].filter(([name]) => name.startsWith(HISTOGRAMS.call)));
   const calls = [...byLabel(own, 'grpc_method')].flatMap(([method, part]) => {
     const isStream = STREAMS.test(method) || [...byLabel(part, 'grpc_type').keys()].some((type) => type !== 'unary');
-    const times = bucketsOf(part, HISTOGRAMS.call);
+    const times = extractBuckets(part, HISTOGRAMS.call);
     return isStream || !times?.count || !/^\w{1,64}$/.test(method) ? [] : [[method, times] as const];
   });
   return calls.length === 0 ? {} : { calls: Object.fromEntries(calls) };
 }
 
-function figuresOf(metrics: Metrics): Figures {
+function extractFigures(metrics: Metrics): Figures {
   const ranges = metrics
     .get(COUNTERS.ranges)
     ?.filter(({ labels }) => RANGE_METHODS.includes(labels['grpc_method'] ?? ''));
   return {
-    ...mapDefined(HISTOGRAMS, (metric) => bucketsOf(metrics, metric)),
+    ...mapDefined(HISTOGRAMS, (metric) => extractBuckets(metrics, metric)),
     values: mapDefined({ ...COUNTERS, ...GAUGES }, (metric, name) =>
-      name === 'ranges' ? ranges && sum(ranges, ({ value }) => value) : sumOf(metrics, metric),
+      name === 'ranges' ? ranges && sum(ranges, ({ value }) => value) : sumMetric(metrics, metric),
     ),
   };
 }
@@ -73,9 +79,11 @@ export interface Change extends Figures {
 export function changeBetween(before: Reading, after: Reading): Change {
   const isRestarted = hasRestarted(before.values, after.values);
   const earlier = isRestarted ? undefined : before;
-  const peers = Object.entries(after.peers ?? {}).map(([id, now]) => [id, growth(earlier?.peers?.[id], now)] as const);
+  const peers = Object.entries(after.peers ?? {}).map(
+    ([id, now]) => [id, increase(earlier?.peers?.[id], now)] as const,
+  );
   const seconds = (after.atMs - before.atMs) / 1_000;
-  const { values, ...histograms } = growth(earlier, after);
+  const { values, ...histograms } = increase(earlier, after);
   // A process counts the first leader that it sees as a leader change, even if no election occurred.
   const { leaderChanges = 0 } = values;
   const withoutFirst = leaderChanges > 0 &&
@@ -91,11 +99,11 @@ export function changeBetween(before: Reading, after: Reading): Change {
 
 /** A later start time alone is not proof of a restart, because it is derived from the host's adjustable clock. */
 function hasRestarted(then: Figures['values'], now: Figures['values']): boolean {
-  const hasFallen = (Object.keys(COUNTERS) as ValueName[]).some((name) => (now[name] ?? 0) < (then[name] ?? 0));
-  return hasFallen && (now.startedAtS ?? 0) > (then.startedAtS ?? Infinity);
+  const hasDecreased = (Object.keys(COUNTERS) as ValueName[]).some((name) => (now[name] ?? 0) < (then[name] ?? 0));
+  return hasDecreased && (now.startedAtS ?? 0) > (then.startedAtS ?? Infinity);
 }
 
-function growth(before: Figures | undefined, after: Figures): Figures {
+function increase(before: Figures | undefined, after: Figures): Figures {
   const counted = mapDefined(COUNTERS, (_, name) => {
     const [then = 0, now] = [before?.values[name], after.values[name]];
     // As in Prometheus, a counter that decreased was reset, so its whole value is the increase.

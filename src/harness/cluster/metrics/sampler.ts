@@ -10,7 +10,7 @@ import { pause } from '../../../common/platform/clock.ts';
 import { type CountedThreads, type KernelCounters, watchKernel } from '../../host/processes.ts';
 import type { ControlClient, TlsOptions } from '../control/index.ts';
 import type { Member } from '../target.ts';
-import { type Reading, readingOf } from './readings.ts';
+import { type Reading, parseReading } from './readings.ts';
 import { fetchMetrics } from './source.ts';
 
 export const INTERVAL_MS = 1_000;
@@ -99,7 +99,7 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
     const silentMs = aborted.signal.aborted ? clock.nowMs() - askedMs : undefined;
     if (silentMs !== undefined && (silentMs < INTERVAL_MS || (metrics.value ?? ping?.value) !== undefined)) return;
     const reading = {
-      ...readingOf(member.name, askedMs + metrics.ms, metrics.value ?? ''),
+      ...parseReading(member.name, askedMs + metrics.ms, metrics.value ?? ''),
       ...definedOf({ metricsError: metrics.error, status: ping?.value, kernel: kernel.read(member), silentMs }),
       answers: definedOf({ pingMs: ping?.ms, readMs: confirmed?.ms, answerMs: metrics.ms }),
     };

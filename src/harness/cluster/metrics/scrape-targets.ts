@@ -1,5 +1,5 @@
 /** Groups Prometheus targets into clusters and members. No etcd metric identifies the cluster. */
-import { matchersOf, type Labels } from './prometheus.ts';
+import { formatMatchers, type Labels } from './prometheus.ts';
 
 export interface ScrapeTarget {
   readonly labels: Labels;
@@ -8,12 +8,12 @@ export interface ScrapeTarget {
   readonly peerIds: readonly string[];
 }
 
-export function nameOf({ labels }: ScrapeTarget): string {
-  return labels['instance'] ?? labels['pod'] ?? matchersOf(labels);
+export function scrapeTargetName({ labels }: ScrapeTarget): string {
+  return labels['instance'] ?? labels['pod'] ?? formatMatchers(labels);
 }
 
-export function clustersOf(targets: readonly ScrapeTarget[]): ScrapeTarget[][] {
-  return groupsOf(targets, (a, b) => {
+export function groupByCluster(targets: readonly ScrapeTarget[]): ScrapeTarget[][] {
+  return connectedGroups(targets, (a, b) => {
     const agree = (pattern: RegExp): boolean =>
       Object.keys({ ...a.labels, ...b.labels }).every(
         (name) => !pattern.test(name) || a.labels[name] === b.labels[name],
@@ -22,29 +22,34 @@ export function clustersOf(targets: readonly ScrapeTarget[]): ScrapeTarget[][] {
     // Member IDs are derived from addresses, so identically configured clusters have the same IDs.
     if (!agree(/cluster/)) return false;
     const isSamePod = a.labels['pod'] !== undefined && agree(/^pod$|^namespace$/);
-    if (a.id === b.id) return nameOf(a) === nameOf(b) || isSamePod;
+    if (a.id === b.id) return scrapeTargetName(a) === scrapeTargetName(b) || isSamePod;
     return a.peerIds.includes(b.id) || b.peerIds.includes(a.id);
   });
 }
 
 /** A member has several targets if two jobs scrape it, or if its address changed. */
-export function membersOf(cluster: readonly ScrapeTarget[]): ScrapeTarget[][] {
-  return groupsOf(cluster, (a, b) => nameOf(a) === nameOf(b) || (a.id !== undefined && a.id === b.id));
+export function groupByMember(cluster: readonly ScrapeTarget[]): ScrapeTarget[][] {
+  return connectedGroups(
+    cluster,
+    (a, b) => scrapeTargetName(a) === scrapeTargetName(b) || (a.id !== undefined && a.id === b.id),
+  );
 }
 
 /** A selector that matches this cluster and no other. */
-export function selectorOf(cluster: readonly ScrapeTarget[], all: readonly ScrapeTarget[]): string {
+export function buildClusterSelector(cluster: readonly ScrapeTarget[], all: readonly ScrapeTarget[]): string {
   const others = all.filter((target) => !cluster.includes(target));
   const shared = Object.entries(cluster[0]!.labels).filter(([name, value]) =>
     cluster.every(({ labels }) => labels[name] === value),
   );
   const own = shared.find(([name, value]) => others.every(({ labels }) => labels[name] !== value));
-  if (own !== undefined) return matchersOf(Object.fromEntries([own]));
-  const instances = cluster.map((target) => nameOf(target).replace(/[[\]]/g, '\\$&')).join('|');
-  return [matchersOf(Object.fromEntries(shared)), `instance=~${JSON.stringify(instances)}`].filter(Boolean).join(',');
+  if (own !== undefined) return formatMatchers(Object.fromEntries([own]));
+  const instances = cluster.map((target) => scrapeTargetName(target).replace(/[[\]]/g, '\\$&')).join('|');
+  return [formatMatchers(Object.fromEntries(shared)), `instance=~${JSON.stringify(instances)}`]
+    .filter(Boolean)
+    .join(',');
 }
 
-function groupsOf<T>(items: readonly T[], areLinked: (a: T, b: T) => boolean): T[][] {
+function connectedGroups<T>(items: readonly T[], areLinked: (a: T, b: T) => boolean): T[][] {
   let groups: T[][] = [];
   for (const item of items) {
     const linked = groups.filter((group) => group.some((other) => areLinked(item, other)));

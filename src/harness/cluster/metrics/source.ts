@@ -16,7 +16,7 @@ export async function fetchMetrics(url: string, timeoutMs: number, tls?: TlsOpti
 }
 
 /** Extracts the hexadecimal member ID. */
-export function memberIdIn(metrics: string): string | undefined {
+export function parseMemberId(metrics: string): string | undefined {
   return /^etcd_server_id\{server_id="(\w+)"/m.exec(metrics)?.[1];
 }
 
@@ -37,7 +37,7 @@ export async function findMetricsUrl(
   const fits = await Promise.all(
     candidates.map((candidate) =>
       fetchMetrics(candidate, SEARCH_TIMEOUT_MS, tls).then(
-        (text) => (id !== undefined && memberIdIn(text) === id) || own.includes(candidate),
+        (text) => (id !== undefined && parseMemberId(text) === id) || own.includes(candidate),
         () => false,
       ),
     ),

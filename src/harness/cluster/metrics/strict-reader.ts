@@ -2,22 +2,22 @@
 import { stripVTControlCharacters } from 'node:util';
 import { excerptOf } from '../../../common/base/excerpt.ts';
 import { INPUT_LIMITS, limitText } from '../../../common/base/input-limits.ts';
-import { sampleIn, type NamedSample } from './text.ts';
+import { parseSample, type NamedSample } from './text.ts';
 
 /** Source: assumed; ten times the longest relevant line with all the labels of a federated Prometheus. */
-const MOST_LINE_CHARACTERS = 4_000;
+const MAX_LINE_CHARACTERS = 4_000;
 
 /** Line prefixes added by email quoting, lists, tables, grep, timestamps and multi-host tools. */
-const MARGIN = /^(?:[^\s#]+(?::|\]| \|))?(?:[^\p{L}#]|(?<=\d)[TZ])*$/u;
+const LINE_PREFIX = /^(?:[^\s#]+(?::|\]| \|))?(?:[^\p{L}#]|(?<=\d)[TZ])*$/u;
 /** Matches the end of the previous line, if the line break was lost. */
-const LINE_BEFORE = String.raw`^[\w:]+(?:\{.*\})? [-+.\de]+|# TYPE \w+ (?:counter|gauge|histogram)`;
+const PREVIOUS_LINE = String.raw`^[\w:]+(?:\{.*\})? [-+.\de]+|# TYPE \w+ (?:counter|gauge|histogram)`;
 /** Text after a metric name that marks the line as prose, a query or a wrapped `# TYPE`. */
 const PROSE =
   /^(?:\{[^{}]*\})?(?:\[\d+[a-z]+\]|[`'"*)]*(?:[:,.?!]$|[:,.?!]? (?:(?!NaN|Inf)\(?\p{L}+[,:']?\p{L}* \S|(?:[=!<>]=|[<>/*–—-]) |(?:counter|gauge)$)))/u;
 /** Integer-valued metrics. A fraction in their value means a thousands separator or a lost exponent. */
-const WHOLE = /(?:_bucket|_count|_bytes|_objects|(?<!seconds)_total)$/;
+const INTEGER_METRIC = /(?:_bucket|_count|_bytes|_objects|(?<!seconds)_total)$/;
 /** Values that cannot have been truncated. Source: Go writes exponents with two digits. */
-const COMPLETE = /(?: 0|e[+-]\d\d| \d{13}|_leader(?:\{.*\})? 1)$/;
+const COMPLETE_VALUE = /(?: 0|e[+-]\d\d| \d{13}|_leader(?:\{.*\})? 1)$/;
 
 export interface UsedSeries {
   /** The full names of the used series, with `_bucket`, `_sum` and `_count`. */
@@ -42,7 +42,7 @@ export class StrictReader {
   constructor(used: UsedSeries, errorOf: (why: string) => Error) {
     this.used = used;
     this.errorOf = errorOf;
-    this.joinedLines = new RegExp(`(?:${LINE_BEFORE}) ?(?:${used.names.join('|')})(?:\\{| -?\\d)`);
+    this.joinedLines = new RegExp(`(?:${PREVIOUS_LINE}) ?(?:${used.names.join('|')})(?:\\{| -?\\d)`);
     this.usedName = new RegExp(`(?<![a-zA-Z_])(?:${used.names.join('|')})(?!\\w)`);
   }
 
@@ -52,7 +52,7 @@ export class StrictReader {
    */
   read(raw: string): NamedSample | undefined {
     this.openLine = undefined;
-    const start = raw.slice(0, MOST_LINE_CHARACTERS);
+    const start = raw.slice(0, MAX_LINE_CHARACTERS);
     // grep --color inserts escape sequences into the names.
     const plain = start.includes('\x1b') ? stripVTControlCharacters(start) : start;
     if (!this.usedName.test(plain)) return undefined;
@@ -64,26 +64,26 @@ export class StrictReader {
       .trim();
     const { 0: name, index } = this.usedName.exec(line)!;
     const [margin, text] = [line.slice(0, index), line.slice(index).replace(/ ?(?:`{1,3}|\|)$| # .*/, '')];
-    if (this.joinedLines.test(line)) throw this.damaged('missing line break', line);
-    if (!MARGIN.test(margin)) return undefined;
-    const sample = sampleIn(text);
+    if (this.joinedLines.test(line)) throw this.malformedError('missing line break', line);
+    if (!LINE_PREFIX.test(margin)) return undefined;
+    const sample = parseSample(text);
     if (sample === undefined) {
       if (PROSE.test(line.slice(index + name.length))) return undefined;
-      throw this.damaged('expected a metric name and a value', line);
+      throw this.malformedError('expected a metric name and a value', line);
     }
-    const fault = this.faultOf(sample, text);
-    if (fault !== undefined) throw this.damaged(fault, line);
+    const fault = this.validateSample(sample, text);
+    if (fault !== undefined) throw this.malformedError(fault, line);
     if (++this.count > INPUT_LIMITS.metrics.most)
       throw this.errorOf(`exceeds the limit of ${limitText(INPUT_LIMITS.metrics)}: pass fewer scrapes`);
-    if (line.endsWith(text) && !COMPLETE.test(text)) this.openLine = text;
+    if (line.endsWith(text) && !COMPLETE_VALUE.test(text)) this.openLine = text;
     return sample;
   }
 
-  private faultOf({ name, series, labels, value }: NamedSample, text: string): string | undefined {
+  private validateSample({ name, series, labels, value }: NamedSample, text: string): string | undefined {
     // A timestamp has 13 digits. Any other digits after a space are a split-off part of the value.
     const written = /^ (\S+)(?: \d{13})?$/.exec(text.slice(series.length))?.[1];
     if (written === undefined || !Number.isFinite(value)) return 'expected a metric name and a value';
-    if (WHOLE.test(name) && (!Number.isInteger(value) || /^[1-9]\d{0,2}\.000$|e\+[01]$/.test(written)))
+    if (INTEGER_METRIC.test(name) && (!Number.isInteger(value) || /^[1-9]\d{0,2}\.000$|e\+[01]$/.test(written)))
       return 'count is truncated or not an integer';
     if (name.endsWith('_bucket') && !/^(?:\+?Inf|\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/.test(labels['le'] ?? ''))
       return 'bucket has no numeric le label';
@@ -91,16 +91,16 @@ export class StrictReader {
     return needed === undefined || needed in labels ? undefined : `missing label ${needed}`;
   }
 
-  private damaged(why: string, line: string): Error {
-    return this.errorOf(damagedText(`${why}: ${excerptOf(line)}`));
+  private malformedError(why: string, line: string): Error {
+    return this.errorOf(malformedText(`${why}: ${excerptOf(line)}`));
   }
 }
 
-export function damagedText(why: string): string {
+export function malformedText(why: string): string {
   return `is malformed (${why}): save the metrics again`;
 }
 
 /** `line` is the `openLine` at the end of `file`. */
-export function cutText(file: string, line: string): string {
+export function truncatedText(file: string, line: string): string {
   return `${file} does not end with a line break, so the last value may be truncated: ${excerptOf(line)}`;
 }

@@ -21,18 +21,18 @@ const LINE = new RegExp(String.raw`^(([a-zA-Z_:][\w:]*)(?: ?${LABELS})?)\s+(\S+)
 const LABEL = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g;
 
 /** Returns undefined unless the line is a series followed by a value. */
-export function sampleIn(line: string): NamedSample | undefined {
+export function parseSample(line: string): NamedSample | undefined {
   const [, series = '', name = '', labels = '', number = ''] = LINE.exec(line) ?? [];
   const value = toNumber(number);
-  return value === undefined ? undefined : { name, series, labels: labelsOf(labels), value };
+  return value === undefined ? undefined : { name, series, labels: parseLabels(labels), value };
 }
 
 /** Parses unmodified /metrics output, ignoring invalid lines. Use `StrictReader` for user-supplied text. */
 export function parseMetrics(text: string): Metrics {
-  return metricsOf(text.split('\n').flatMap((line) => sampleIn(line) ?? []));
+  return groupSamples(text.split('\n').flatMap((line) => parseSample(line) ?? []));
 }
 
-export function metricsOf(samples: readonly NamedSample[]): Metrics {
+export function groupSamples(samples: readonly NamedSample[]): Metrics {
   const metrics = new Map<string, Sample[]>();
   for (const { name, labels, value } of samples) add(metrics, name, { labels, value });
   return metrics;
@@ -44,7 +44,7 @@ function add(metrics: Map<string, Sample[]>, name: string, sample: Sample): void
   else known.push(sample);
 }
 
-function labelsOf(text: string): Record<string, string> {
+function parseLabels(text: string): Record<string, string> {
   const labels: Record<string, string> = {};
   for (const [, name, value] of text.matchAll(LABEL)) {
     labels[name!] = value!.replace(/\\(.)/g, (_, escaped: string) => (escaped === 'n' ? '\n' : escaped));
@@ -59,7 +59,7 @@ function toNumber(text: string): number | undefined {
 }
 
 /** The sum over all label sets of a metric; undefined if the member does not export it. */
-export function sumOf(metrics: Metrics, name: string): number | undefined {
+export function sumMetric(metrics: Metrics, name: string): number | undefined {
   return metrics.get(name)?.reduce((sum, sample) => sum + sample.value, 0);
 }
 
@@ -78,7 +78,7 @@ export function byLabel(metrics: Metrics, ...labels: readonly string[]): Map<str
   return parts;
 }
 
-export function bucketsOf(metrics: Metrics, name: string): Buckets | undefined {
+export function extractBuckets(metrics: Metrics, name: string): Buckets | undefined {
   const samples = metrics.get(`${name}_bucket`);
   if (samples === undefined) return undefined;
   const byBound = new Map<number, number>();
@@ -87,10 +87,10 @@ export function bucketsOf(metrics: Metrics, name: string): Buckets | undefined {
     if (le !== undefined) byBound.set(le, (byBound.get(le) ?? 0) + value);
   }
   // Users may paste only some lines, and OpenShift's `minimal` collection profile keeps only the buckets.
-  const total = sumOf(metrics, `${name}_count`) ?? byBound.get(Infinity);
+  const total = sumMetric(metrics, `${name}_count`) ?? byBound.get(Infinity);
   if (total !== undefined && !byBound.has(Infinity)) byBound.set(Infinity, total);
   const bounds = [...byBound].map(([leS, count]) => ({ leS, count })).sort((a, b) => a.leS - b.leS);
-  return { bounds, sumS: sumOf(metrics, `${name}_sum`) ?? 0, count: total ?? 0 };
+  return { bounds, sumS: sumMetric(metrics, `${name}_sum`) ?? 0, count: total ?? 0 };
 }
 
 /** The increase between two readings. A lower count means that the process restarted, so `after` is returned whole. */

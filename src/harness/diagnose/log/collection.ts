@@ -1,12 +1,12 @@
 /** Accumulates the events of all log files. */
 import type { Period } from '../../cluster/metrics/history.ts';
-import type { Happening } from '../../results/diagnosis/events.ts';
+import type { LogEvent } from '../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
-import { identityOf } from './messages.ts';
+import { extractIdentity } from './messages.ts';
 import { SeenLines } from './seen-lines.ts';
-import { Tally, type Counted } from './tally.ts';
-import { inYearOf } from './times.ts';
-import { Writers, type Whence, type Writer } from './writers.ts';
+import { Tally, type EventGroup } from './tally.ts';
+import { moveToNearestYear } from './times.ts';
+import { Writers, type LineLocation, type Writer } from './writers.ts';
 
 /** Placeholder time for lines that precede the first timestamp. */
 export const UNDATED_MS = 0;
@@ -14,8 +14,8 @@ export const UNDATED_MS = 0;
 /** A line written by etcd or about etcd. */
 export interface Line {
   readonly entry: Entry;
-  readonly happening: Happening | undefined;
-  readonly whence: Whence;
+  readonly happening: LogEvent | undefined;
+  readonly whence: LineLocation;
   readonly atMs: number;
   /** False if the line inherits the time of an earlier line. */
   readonly isStamped: boolean;
@@ -23,7 +23,7 @@ export interface Line {
 
 /** The source of another program's reports in one file. The member they refer to is resolved after all files are read. */
 interface Reporter {
-  readonly whence: Whence;
+  readonly whence: LineLocation;
   /** The timestamps have no year and no time zone. */
   readonly isRough: boolean;
 }
@@ -35,9 +35,9 @@ interface Span {
 }
 
 /** Additional reporters are merged into the last one, to keep memory bounded. */
-const MOST_REPORTERS = 500;
+const MAX_REPORTERS = 500;
 
-export class Collection {
+export class LogCollection {
   readonly writers = new Writers();
   /** The number of distinct etcd lines. */
   lines = 0;
@@ -63,10 +63,10 @@ export class Collection {
   addOwn(line: Line): { writer: Writer; isNew: boolean } | undefined {
     const { entry, happening, whence, atMs } = line;
     if (!this.#isInPeriod(atMs)) return undefined;
-    const writer = this.writers.of(whence, identityOf(entry));
+    const writer = this.writers.of(whence, extractIdentity(entry));
     writer.lines++;
     if (atMs !== UNDATED_MS) this.#extendSpan(writer, whence.file, atMs);
-    const first = firstWriterOf(this.#seen, line, writer.index, (other) => this.writers.canBeSame(writer, other));
+    const first = findDuplicateWriter(this.#seen, line, writer.index, (other) => this.writers.canBeSame(writer, other));
     if (first !== undefined) {
       writer.repeated.set(first, (writer.repeated.get(first) ?? 0) + 1);
       return { writer, isNew: false };
@@ -77,18 +77,18 @@ export class Collection {
     return { writer, isNew: true };
   }
 
-  addReport(line: Line & { readonly happening: Happening }, isRough: boolean): void {
+  addReport(line: Line & { readonly happening: LogEvent }, isRough: boolean): void {
     const { whence, atMs, happening } = line;
     const { wait } = happening;
     // Servers that start together log identical lines in the same second.
     const entry = wait
       ? { ...line.entry, message: `${wait.host} ${happening.kind} ${line.entry.message}` }
       : line.entry;
-    if (firstWriterOf(this.#seenReports, { ...line, entry }, 0, () => true) !== undefined) return;
+    if (findDuplicateWriter(this.#seenReports, { ...line, entry }, 0, () => true) !== undefined) return;
     if (wait !== undefined && wait.awaited !== 'kubernetes') this.#servers.add(wait.host);
     const key = JSON.stringify([whence.file, whence.origin ?? (wait && whence.place), isRough, whence.runBy]);
     const index = this.#reporters.size;
-    if (!this.#reporters.has(key) && index < MOST_REPORTERS) this.#reporters.set(key, { whence, isRough, index });
+    if (!this.#reporters.has(key) && index < MAX_REPORTERS) this.#reporters.set(key, { whence, isRough, index });
     const reporter =
       this.#reporters.get(key) ?? [...this.#reporters.values()].findLast((one) => one.isRough === isRough);
     this.#reports.add(reporter?.index ?? 0, atMs, happening);
@@ -106,16 +106,16 @@ export class Collection {
   }
 
   /** Call once, after the last line. */
-  finish(): Counted[] {
+  finish(): EventGroup[] {
     const [reporters, { toMs: nearMs }] = [[...this.#reporters.values()], this];
-    const reports = this.#reports.all().flatMap((counted): Counted[] => {
+    const reports = this.#reports.all().flatMap((counted): EventGroup[] => {
       const { whence, isRough } = reporters[counted.writer]!;
       // With an unknown time zone, a start or stop could be hours away from etcd's own record of it.
       if (isRough && ['stop', 'unit-start'].includes(counted.longest.kind)) return [];
       // A k3s or RKE2 agent also logs waits, but runs no etcd.
       const host = counted.longest.wait?.host;
       if (host !== undefined && !this.#servers.has(host) && !this.writers.has(host)) return [];
-      const placed = (ms: number): number => (isRough && nearMs > 0 ? inYearOf(ms, nearMs) : ms);
+      const placed = (ms: number): number => (isRough && nearMs > 0 ? moveToNearestYear(ms, nearMs) : ms);
       const [fromMs, toMs] = [placed(counted.fromMs), placed(counted.toMs)];
       if (!this.#isInPeriod(fromMs) && !this.#isInPeriod(toMs)) return [];
       this.#extendTo(fromMs);
@@ -149,12 +149,12 @@ export class Collection {
 }
 
 /** Finds the writer of an earlier duplicate. Without a timestamp or a duration, identical lines can be separate events. */
-function firstWriterOf(
+function findDuplicateWriter(
   seen: SeenLines,
   { entry, happening, atMs, isStamped }: Line,
   writer: number,
   canBeSame: (other: number) => boolean,
 ): number | undefined {
   if (!isStamped && happening?.ms === undefined) return undefined;
-  return seen.firstWriterOf(entry, { atMs: Math.floor(atMs), kind: happening?.kind, writer }, canBeSame);
+  return seen.findFirstWriter(entry, { atMs: Math.floor(atMs), kind: happening?.kind, writer }, canBeSame);
 }

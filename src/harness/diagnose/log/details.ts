@@ -1,5 +1,5 @@
 /** Extracts details from an event's text. Source: the messages of etcd 3.4 to 3.7, Go and systemd. */
-import type { Detail, Happening } from '../../results/diagnosis/events.ts';
+import type { Detail, LogEvent } from '../../results/diagnosis/events.ts';
 
 const PATTERNS: Readonly<Record<Detail, RegExp>> = {
   timeout: /timeout/,
@@ -14,7 +14,7 @@ const PATTERNS: Readonly<Record<Detail, RegExp>> = {
   'closed-itself': /^closing/,
 };
 
-export function detailsIn(text: string | undefined): Pick<Happening, 'details' | 'restarts'> {
+export function extractDetails(text: string | undefined): Pick<LogEvent, 'details' | 'restarts'> {
   if (text === undefined) return {};
   const details = (Object.keys(PATTERNS) as Detail[]).filter((detail) => PATTERNS[detail].test(text));
   const restarts = /counter is at (\d+)/.exec(text)?.[1];

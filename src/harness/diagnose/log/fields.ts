@@ -2,12 +2,12 @@
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export function textOf(value: unknown): string | undefined {
+export function asString(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
 /** Returns the first of the named fields that is a non-empty string. */
-export function firstText(fields: Fields, names: readonly string[]): string | undefined {
+export function firstString(fields: Fields, names: readonly string[]): string | undefined {
   for (const name of names) {
     const value = fields[name];
     if (typeof value === 'string' && value !== '') return value;
@@ -16,7 +16,7 @@ export function firstText(fields: Fields, names: readonly string[]): string | un
 }
 
 /** `json` must start with a brace. */
-export function objectOf(json: string): Fields | undefined {
+export function parseJsonObject(json: string): Fields | undefined {
   // A failed parse costs as much as 20 successful ones.
   if (!json.endsWith('}')) return undefined;
   try {
@@ -27,14 +27,14 @@ export function objectOf(json: string): Fields | undefined {
 }
 
 /** Recovers the fields of a line that a pager truncated. A truncated value is dropped, because `120ms` can become `120m`. */
-export function fieldsLeftIn(line: string): Fields {
+export function parseTruncatedJson(line: string): Fields {
   const pairs = [...line.slice(0, 4_000).matchAll(/"([\w -]{1,40})": ?"((?:[^"\\]|\\.)*)("?)/g)];
   const whole = pairs.filter(([, name, , end]) => end !== '' || name === 'msg' || name === 'error');
   return Object.fromEntries(whole.map(([, name, value]) => [name!, value]));
 }
 
 /** Unescapes a Go or JSON string, up to its closing quote if it has one. */
-export function unquoted(text: string): string {
+export function unquote(text: string): string {
   const escapes: Readonly<Record<string, string>> = { t: '\t', n: ' ', r: ' ' };
   let end = text.indexOf('"');
   while (end > 0 && isEscaped(text, end)) end = text.indexOf('"', end + 1);
@@ -48,16 +48,16 @@ function isEscaped(text: string, at: number): boolean {
 }
 
 /** k0s forwards at most 16 KiB at a time, and quoting can double that. */
-const LONGEST_PAIRS = 40_000;
+const MAX_LOGFMT_LENGTH = 40_000;
 
 /** Parses a logfmt line such as `time="…" level=info msg="…"`. */
-export function logfmtOf(line: string): Fields {
-  const pairs = line.slice(0, LONGEST_PAIRS).matchAll(/(?:^| )([\w.@-]{1,40})=(?:"((?:[^"\\]|\\.)*)"?|(\S*))/g);
-  return Object.fromEntries([...pairs].map(([, name, quoted, plain]) => [name!, plain ?? unquoted(quoted!)]));
+export function parseLogfmt(line: string): Fields {
+  const pairs = line.slice(0, MAX_LOGFMT_LENGTH).matchAll(/(?:^| )([\w.@-]{1,40})=(?:"((?:[^"\\]|\\.)*)"?|(\S*))/g);
+  return Object.fromEntries([...pairs].map(([, name, quoted, plain]) => [name!, plain ?? unquote(quoted!)]));
 }
 
 /** Splits a CSV row into cells. A cell that continues on the next line is cut off at the end of this one. */
-export function cellsOf(row: string, separator: string): string[] {
+export function parseCsvRow(row: string, separator: string): string[] {
   const cells: string[] = [];
   for (let at = 0; at <= row.length;) {
     let end = at;

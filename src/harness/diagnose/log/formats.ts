@@ -1,6 +1,6 @@
 /** Parses a log line as zap (JSON or console), capnslog or plain text. */
-import { fieldsLeftIn, objectOf, textOf, type Fields } from './fields.ts';
-import { timeOf } from './times.ts';
+import { parseTruncatedJson, parseJsonObject, asString, type Fields } from './fields.ts';
+import { parseTimestamp } from './times.ts';
 import type { Unwrapped } from './wrappers.ts';
 
 export interface Entry {
@@ -24,15 +24,15 @@ const CAPNSLOG = /(?:^|\d )([CEWNIDT]) \| (?:([\w/.-]+): )?|raft ?\d{4}\/\S+ \S+
 const FOREIGN = /^(?:[IWEF]\d{4} \d\d:|[A-Z]{4}\[\d|\[ *\+?\d+\.\d+\] |-- |```)/;
 const GRPC = /(?:^| )(?:(?:WARNING|INFO): [\d[]|\[WARNING\])/;
 
-export function entryOf({ text, fields, atMs, program }: Unwrapped): Entry {
+export function parseEntry({ text, fields, atMs, program }: Unwrapped): Entry {
   if (fields !== undefined && 'caller' in fields) return zapEntry(text, fields, atMs);
   const head = text.slice(0, 400);
   if (FOREIGN.test(head)) return { format: 'foreign', message: text, fields: {}, atMs };
   const jsonAt = text.search(ZAP_JSON);
   if (jsonAt !== -1) {
-    const whole = objectOf(text.slice(jsonAt, text.lastIndexOf('}') + 1));
-    const found = whole ?? fieldsLeftIn(text.slice(jsonAt));
-    const entry = zapEntry(textOf(found['msg']), found, atMs ?? timeOf(head.slice(0, jsonAt)));
+    const whole = parseJsonObject(text.slice(jsonAt, text.lastIndexOf('}') + 1));
+    const found = whole ?? parseTruncatedJson(text.slice(jsonAt));
+    const entry = zapEntry(asString(found['msg']), found, atMs ?? parseTimestamp(head.slice(0, jsonAt)));
     return whole === undefined ? { ...entry, isDamaged: true } : entry;
   }
   const zap = ZAP_CONSOLE.exec(head);
@@ -40,7 +40,7 @@ export function entryOf({ text, fields, atMs, program }: Unwrapped): Entry {
     const [found, level, logger, caller] = zap;
     const rest = text.slice(zap.index + found.length);
     const at = rest.search(/\s\{"|$/);
-    const more = objectOf(rest.slice(at).trim()) ?? fieldsLeftIn(rest);
+    const more = parseJsonObject(rest.slice(at).trim()) ?? parseTruncatedJson(rest);
     return zapEntry(
       rest.slice(0, at).trim(),
       { ...more, level, logger, caller, ts: head.slice(0, zap.index + 1) },
@@ -59,36 +59,36 @@ export function entryOf({ text, fields, atMs, program }: Unwrapped): Entry {
       source: raftLevel === undefined ? source : 'raft',
       level: (level ?? raftLevel)?.toLowerCase(),
       // capnslog's own timestamp is local time without a zone.
-      atMs: atMs ?? timeOf(head.slice(0, start)),
+      atMs: atMs ?? parseTimestamp(head.slice(0, start)),
       isDamaged: isGarbled(text),
     };
   }
   if (GRPC.test(head)) return { format: 'foreign', message: text, fields: {}, atMs };
   // k0s adds its own level to every line that it forwards.
-  const isPassedOn = fields !== undefined && 'stream' in fields;
-  if (fields !== undefined && !isPassedOn) return zapEntry(text, fields, atMs);
-  const left = /"(?:msg|caller|level)\\?":/.test(head) ? fieldsLeftIn(text) : undefined;
+  const isForwarded = fields !== undefined && 'stream' in fields;
+  if (fields !== undefined && !isForwarded) return zapEntry(text, fields, atMs);
+  const left = /"(?:msg|caller|level)\\?":/.test(head) ? parseTruncatedJson(text) : undefined;
   return {
     // capnslog omits its prefix when it writes to the journal.
-    format: program === 'etcd' && left === undefined && !isPassedOn ? 'capnslog' : 'bare',
-    message: textOf(left?.['msg']) ?? text,
+    format: program === 'etcd' && left === undefined && !isForwarded ? 'capnslog' : 'bare',
+    message: asString(left?.['msg']) ?? text,
     fields: left ?? {},
-    atMs: atMs ?? timeOf(head.slice(0, 60)),
-    isDamaged: (left !== undefined && objectOf(text) === undefined) || isGarbled(text),
+    atMs: atMs ?? parseTimestamp(head.slice(0, 60)),
+    isDamaged: (left !== undefined && parseJsonObject(text) === undefined) || isGarbled(text),
   };
 }
 
 function zapEntry(message: string | undefined, fields: Fields, collectedMs: number | undefined): Entry {
   // kube-apiserver and k3s log their own failed requests through etcd's client library.
   const isClient = fields['logger'] === 'etcd-client' || message === 'retrying of unary invoker failed';
-  const level = textOf(fields['level'])?.[0]?.toLowerCase();
+  const level = asString(fields['level'])?.[0]?.toLowerCase();
   return {
     format: isClient ? 'foreign' : 'zap',
     message: message ?? '',
     fields,
-    source: textOf(fields['caller']),
+    source: asString(fields['caller']),
     level,
-    atMs: timeOf(fields['ts']) ?? collectedMs,
+    atMs: parseTimestamp(fields['ts']) ?? collectedMs,
     // Other programs have JSON lines without a level.
     isDamaged: (level === undefined || message === undefined) && 'caller' in fields,
   };

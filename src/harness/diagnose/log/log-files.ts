@@ -8,8 +8,8 @@ import { assertWithin, INPUT_LIMITS } from '../../../common/base/input-limits.ts
 import { tarredFiles } from '../../host/tar.ts';
 import { attempt } from '../../host/tree.ts';
 import { openZip } from '../../host/zip.ts';
-import { filesAt, HIDDEN, type InputFile } from '../lines.ts';
-import { packedFormat, UNPACK, type Unread } from './packed.ts';
+import { listFiles, HIDDEN, type InputFile } from '../lines.ts';
+import { detectArchiveFormat, EXTRACT_STEP, type SkipReason } from './archive-formats.ts';
 
 export interface LogFile extends InputFile {
   /** The path that the user passed: this file, or a directory or archive that contains it. */
@@ -19,7 +19,7 @@ export interface LogFile extends InputFile {
   /** The Talos node that this file belongs to, in a support bundle. */
   readonly node?: string | undefined;
   /** Set for an archive that could not be opened. */
-  readonly unread?: Unread | undefined;
+  readonly unread?: SkipReason | undefined;
 }
 
 /** The functions that close the open archives. */
@@ -34,8 +34,8 @@ export async function withLogFiles<T>(
   const closers: Closers = [];
   try {
     const listed: LogFile[][] = [];
-    for (const file of distinct(paths.flatMap(filesOnDisk))) listed.push(await unpacked(file, closers, signal));
-    return await use(withNodes(listed.flat()));
+    for (const file of distinct(paths.flatMap(filesOnDisk))) listed.push(await expandArchive(file, closers, signal));
+    return await use(assignTalosNodes(listed.flat()));
   } finally {
     for (const close of closers) await close();
   }
@@ -46,11 +46,11 @@ function distinct(files: readonly LogFile[]): LogFile[] {
 }
 
 function filesOnDisk(given: string): LogFile[] {
-  return filesAt(given, '--log').map((path) => ({ path, given, sizeBytes: path === '-' ? 0 : statSync(path).size }));
+  return listFiles(given, '--log').map((path) => ({ path, given, sizeBytes: path === '-' ? 0 : statSync(path).size }));
 }
 
 /** Lists the files in an archive, or else the file itself. An unreadable archive is an error only if it is a zip that the user named. */
-async function unpacked(file: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
+async function expandArchive(file: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
   const format = archiveFormat(file.path);
   if (format === undefined) return [file];
   try {
@@ -58,7 +58,7 @@ async function unpacked(file: LogFile, closers: Closers, signal: AbortSignal): P
   } catch (error) {
     if (format === 'tar' || file.path !== file.given) {
       const why = `is a ${format} archive that could not be read (${errorMessage(error)})`;
-      return [{ ...file, unread: { why, next: UNPACK } }];
+      return [{ ...file, unread: { why, next: EXTRACT_STEP } }];
     }
     if (error instanceof UsageError) throw error;
     throw new UsageError(
@@ -77,10 +77,10 @@ function archiveFormat(path: string): 'zip' | 'tar' | undefined {
   const buffer = Buffer.alloc(HEAD_BYTES);
   const head = buffer.subarray(0, attempt(() => readSync(descriptor, buffer)) ?? 0);
   closeSync(descriptor);
-  const format = packedFormat(head);
+  const format = detectArchiveFormat(head);
   if (format === 'zip' || format === 'tar') return format;
   const inner = format === 'gzip' && attempt(() => gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH }));
-  return inner && packedFormat(inner) === 'tar' ? 'tar' : undefined;
+  return inner && detectArchiveFormat(inner) === 'tar' ? 'tar' : undefined;
 }
 
 function isHidden(name: string): boolean {
@@ -139,13 +139,13 @@ async function filesInTar({ path, given }: LogFile, closers: Closers, signal: Ab
 /** `talosctl support` writes `NODE/dmesg.log` and `NODE/service-logs/SERVICE.log`. */
 const SERVICE_LOGS = 'service-logs';
 
-function withNodes(files: readonly LogFile[]): LogFile[] {
-  const folderOf = ({ path }: LogFile): string => dirname(resolve(path));
-  const ofServices = files.map(folderOf).filter((folder) => basename(folder) === SERVICE_LOGS);
-  const nodeFolders = new Set(ofServices.map((folder) => dirname(folder)));
+function assignTalosNodes(files: readonly LogFile[]): LogFile[] {
+  const parentDirectory = ({ path }: LogFile): string => dirname(resolve(path));
+  const serviceDirectories = files.map(parentDirectory).filter((folder) => basename(folder) === SERVICE_LOGS);
+  const nodeDirectories = new Set(serviceDirectories.map((folder) => dirname(folder)));
   return files.map((file) => {
-    const folder = folderOf(file);
-    const nodeFolder = basename(folder) === SERVICE_LOGS ? dirname(folder) : folder;
-    return file.path !== '-' && nodeFolders.has(nodeFolder) ? { ...file, node: basename(nodeFolder) } : file;
+    const folder = parentDirectory(file);
+    const nodeDirectory = basename(folder) === SERVICE_LOGS ? dirname(folder) : folder;
+    return file.path !== '-' && nodeDirectories.has(nodeDirectory) ? { ...file, node: basename(nodeDirectory) } : file;
   });
 }

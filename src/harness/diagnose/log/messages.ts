@@ -1,13 +1,13 @@
 /** Classifies etcd's log messages. Source: etcd 3.4 to 3.7 (etcdserver, rafthttp, wal, mvcc, embed) and its Raft library. */
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
-import { describeKey } from '../../cluster/kinds.ts';
-import { distributionOf, type DistributionId } from '../../host/distributions.ts';
-import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
-import { textOf } from './fields.ts';
+import { describeKey } from '../../cluster/resource-counts.ts';
+import { detectDistribution, type DistributionId } from '../../host/distributions.ts';
+import type { EventKind, LogEvent } from '../../results/diagnosis/events.ts';
+import { asString } from './fields.ts';
 import type { Entry } from './formats.ts';
-import { refusalOf } from './refusals.ts';
+import { classifyStartFailure } from './start-failures.ts';
 
-type Meaning = EventKind | ((entry: Entry, found: RegExpExecArray) => Happening | undefined);
+type Classifier = EventKind | ((entry: Entry, found: RegExpExecArray) => LogEvent | undefined);
 
 /** Underlying errors. Many different messages wrap them, so they take precedence over the message. */
 const ERRORS: readonly (readonly [RegExp, EventKind])[] = [
@@ -27,26 +27,26 @@ const UNREADABLE =
 const NOT_OPENED = /permission denied|file already locked|too many open files|cannot allocate memory/;
 
 /** etcd exits after these messages, although it logs them below the `fatal` level. */
-const GIVES_UP =
+const STARTUP_FAILURE =
   /^(?:failed to verify flags|error verifying flags|discovery failed|bootstrap failed|failed to start(?: etcd)?(?::|$)|creating peer listener failed)/;
 /** These messages mean a failed start at any log level. */
-const REFUSED =
+const STARTUP_REJECTION =
   /has been permanently removed|data-dir used by this member|get cluster response|--initial-cluster|unsupported architecture without/;
 
 /** Crash output that the Go runtime prints without a logger. */
 const GO_CRASH = /^(?:panic: |fatal error: |SIG(?:SEGV|BUS|ILL|ABRT): |unexpected fault address)/;
 
 /** The first match wins. Most patterns have the zap wording, followed by the capnslog wording. */
-const MESSAGES: readonly (readonly [RegExp, Meaning])[] = [
+const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
   [/apply request took too long|took too long \((\S+)\) to execute|apply entries took too long \[(\S+)/, slowRequest],
   [/^request stats/, requestStats],
   [
     /slow fdatasync|sync duration of ([^\s,]+)/,
-    ({ fields }, [, took]) => ({ kind: 'slow-sync', ms: msOf(fields['took'] ?? took) }),
+    ({ fields }, [, took]) => ({ kind: 'slow-sync', ms: parseDurationMs(fields['took'] ?? took) }),
   ],
   [
     /failed to send out heartbeat on time(?: \(.{0,40} for ([^\s,)]+))?/,
-    ({ fields }, [, late]) => ({ kind: 'late-heartbeat', ms: msOf(fields['exceeded-duration'] ?? late) }),
+    ({ fields }, [, late]) => ({ kind: 'late-heartbeat', ms: parseDurationMs(fields['exceeded-duration'] ?? late) }),
   ],
   [
     /raft\.node: \w+ (?:elected leader|changed leader from \w+ to) (\w+) at term (\d+)|\b(\w{1,16}) became leader at term (\d+)/,
@@ -68,23 +68,26 @@ const MESSAGES: readonly (readonly [RegExp, Meaning])[] = [
   [/alarm (?:\w+ )?raised(?: by peer (\w+))?|due to an alarm/, alarm],
   [/message exceeded backend quota/, 'no-space'],
   [/hash mismatch|found different hash values|hashes must match|snap file is corrupt/, 'corrupt'],
-  [/^finished defragmenting directory/, ({ fields }) => ({ kind: 'defragment', ms: msOf(fields['took']) })],
+  [/^finished defragmenting directory/, ({ fields }) => ({ kind: 'defragment', ms: parseDurationMs(fields['took']) })],
   [
     /prober found high clock drift|clock difference against peer \w+ is too high \[(\S+)/,
     (entry, [, drift]) => ({
       kind: 'clock-drift',
-      peer: peerOf(entry),
-      ms: msOf(entry.fields['clock-drift'] ?? drift),
+      peer: extractPeerId(entry),
+      ms: parseDurationMs(entry.fields['clock-drift'] ?? drift),
     }),
   ],
-  [/peer (?:\w+ )?became active/, (entry) => ({ kind: 'peer-up', peer: peerOf(entry) })],
+  [/peer (?:\w+ )?became active/, (entry) => ({ kind: 'peer-up', peer: extractPeerId(entry) })],
   [
     /prober detected unhealthy|health check for peer|peer (?:\w+ )?became inactive|lost (?:the )?TCP streaming/,
     peerFailure,
   ],
   [/failed to reach the peer|^failed to get version|cannot get the version of member|cluster ID mismatch/, peerFailure],
   [/failed to (?:dial|read|write) \w+ on (?:stream|pipeline)/, peerFailure],
-  [/dropped .{0,100}(?:sending|receiving) buffer is full/, (entry) => ({ kind: 'dropped', peer: peerOf(entry) })],
+  [
+    /dropped .{0,100}(?:sending|receiving) buffer is full/,
+    (entry) => ({ kind: 'dropped', peer: extractPeerId(entry) }),
+  ],
   [
     /ReadIndex response took too long|timed out waiting for read index|out-of-date read index|sending read state/,
     'slow-answer',
@@ -103,24 +106,26 @@ const HARMLESS = [
 ];
 
 /** Returns undefined for an irrelevant line. Any warning that is not known to be harmless is relevant. */
-export function happeningOf(whole: Entry): Happening | undefined {
+export function classifyEntry(whole: Entry): LogEvent | undefined {
   const { format, fields, level } = whole;
-  if (whole.message.startsWith('trace[')) return { kind: 'slow-trace', ms: msOf(fields['duration']) };
+  if (whole.message.startsWith('trace[')) return { kind: 'slow-trace', ms: parseDurationMs(fields['duration']) };
   // capnslog puts the duration after the request, which can be long.
   const message =
     whole.message.length > 2_000 ? whole.message.slice(0, 1_000) + whole.message.slice(-1_000) : whole.message;
   const entry = message === whole.message ? whole : { ...whole, message };
   const isFatal = (level !== undefined && 'cfp'.includes(level)) || GO_CRASH.test(message);
   const variable = isFatal ? fields['environment-variable'] : undefined;
-  const error = textOf(fields['error'] ?? fields['output'] ?? variable)?.slice(0, 1_000);
+  const error = asString(fields['error'] ?? fields['output'] ?? variable)?.slice(0, 1_000);
   const text = error === undefined ? message : `${message}: ${error}`;
-  const below = ERRORS.find(([pattern]) => pattern.test(text))?.[1];
+  const rootError = ERRORS.find(([pattern]) => pattern.test(text))?.[1];
   // Any program can report a full disk.
-  const isOthers = below === 'disk-error' && format === 'bare' && !isFatal && !/member\/(?:wal|snap)/.test(text);
-  if (below !== undefined && !isOthers) return { kind: below, text };
-  const givesUp = GIVES_UP.test(message);
-  const canBeLast = isFatal || givesUp || level === undefined || (level !== 'i' && REFUSED.test(text));
-  const end = canBeLast ? endOf(text, givesUp) : undefined;
+  const isFromOtherProgram =
+    rootError === 'disk-error' && format === 'bare' && !isFatal && !/member\/(?:wal|snap)/.test(text);
+  if (rootError !== undefined && !isFromOtherProgram) return { kind: rootError, text };
+  const isStartupFailure = STARTUP_FAILURE.test(message);
+  const canBeLast =
+    isFatal || isStartupFailure || level === undefined || (level !== 'i' && STARTUP_REJECTION.test(text));
+  const end = canBeLast ? classifyExitError(text, isStartupFailure) : undefined;
   if (end !== undefined) return end;
   for (const [pattern, meaning] of MESSAGES) {
     const found = pattern.exec(message);
@@ -137,11 +142,11 @@ export function happeningOf(whole: Entry): Happening | undefined {
 }
 
 /** Classifies the error with which etcd exited, including as quoted by the program that runs etcd. */
-export function endOf(text: string, isAtStart: boolean): Happening | undefined {
-  const below = isAtStart ? ERRORS.find(([pattern]) => pattern.test(text))?.[1] : undefined;
-  if (below !== undefined) return { kind: below, text };
+export function classifyExitError(text: string, isAtStart: boolean): LogEvent | undefined {
+  const rootError = isAtStart ? ERRORS.find(([pattern]) => pattern.test(text))?.[1] : undefined;
+  if (rootError !== undefined) return { kind: rootError, text };
   if (UNREADABLE.test(text) && !NOT_OPENED.test(text)) return { kind: 'corrupt', text };
-  const refusal = refusalOf(text);
+  const refusal = classifyStartFailure(text);
   if (refusal === undefined && !isAtStart) return undefined;
   // etcd says "discovery failed" even without discovery, and the member list would push the reason out of the excerpt.
   return { kind: 'failed-start', refusal, text: text.replace(/^discovery failed: | \{ClusterID:.*\}/g, '') };
@@ -153,12 +158,12 @@ const LARGE_READ_BYTES = 10 * 2 ** 20;
 /** A truncated line can end inside a key. */
 const KEY = /\b(key|range_end):"((?:[^"\\]|\\.)*)"?/g;
 
-function slowRequest({ fields, message }: Entry, found: RegExpExecArray): Happening {
+function slowRequest({ fields, message }: Entry, found: RegExpExecArray): LogEvent {
   const bytes = Number(
-    /range_response_count:\d+ size:(\d{1,15})/.exec(textOf(fields['response']) ?? message)?.[1] ?? 0,
+    /range_response_count:\d+ size:(\d{1,15})/.exec(asString(fields['response']) ?? message)?.[1] ?? 0,
   );
   const request =
-    textOf(fields['request']) ?? /request "(.*?)" (?:with result|took)/.exec(message)?.[1]?.replaceAll('\\"', '"');
+    asString(fields['request']) ?? /request "(.*?)" (?:with result|took)/.exec(message)?.[1]?.replaceAll('\\"', '"');
   const resources: (string | undefined)[] = [];
   const text = request?.replace(KEY, (_, field: string, key: string) => {
     const { resource, shown } = describeKey(key);
@@ -168,10 +173,10 @@ function slowRequest({ fields, message }: Entry, found: RegExpExecArray): Happen
   const isLarge = bytes >= LARGE_READ_BYTES;
   return {
     kind: isLarge ? 'large-read' : 'slow-request',
-    ms: msOf(fields['took'] ?? found[1] ?? found[2]),
+    ms: parseDurationMs(fields['took'] ?? found[1] ?? found[2]),
     bytes,
     resource: resources[0],
-    cachePage: isLarge ? cachePageOf(request ?? '') : undefined,
+    cachePage: isLarge ? detectCachePage(request ?? '') : undefined,
     text,
   };
 }
@@ -179,7 +184,7 @@ function slowRequest({ fields, message }: Entry, found: RegExpExecArray): Happen
 /** A cache check reads a whole resource in pages of 10,000, at the revision of the cache. Source: recorded from kube-apiserver 1.34. */
 const CACHE_PAGE = /^key:"((?:[^"\\]|\\.)*)"\s+range_end:"([^"\\]*)0"\s+limit:10000\s+revision:[1-9]\d*\s*$/;
 
-function cachePageOf(request: string): Happening['cachePage'] {
+function detectCachePage(request: string): LogEvent['cachePage'] {
   const [, key, end] = CACHE_PAGE.exec(request) ?? [];
   const prefix = `${end}/`;
   if (!key?.startsWith(prefix) || !isResourcePrefix(prefix)) return undefined;
@@ -193,22 +198,27 @@ function isResourcePrefix(prefix: string): boolean {
 }
 
 /** At the `debug` level, etcd logs request stats for every request. */
-function requestStats({ fields, level }: Entry): Happening | undefined {
-  const [method, client] = [textOf(fields['response type']), textOf(fields['remote'])];
+function requestStats({ fields, level }: Entry): LogEvent | undefined {
+  const [method, client] = [asString(fields['response type']), asString(fields['remote'])];
   if (level === 'd' || method?.includes('Maintenance/Defragment') === true) return undefined;
   const bytes = typeof fields['response size'] === 'number' ? fields['response size'] : 0;
-  return { kind: 'slow-answer', ms: msOf(fields['time spent']), bytes, text: client && `${method} from ${client}` };
+  return {
+    kind: 'slow-answer',
+    ms: parseDurationMs(fields['time spent']),
+    bytes,
+    text: client && `${method} from ${client}`,
+  };
 }
 
-function alarm({ fields, message }: Entry, [, peer]: RegExpExecArray): Happening {
-  const text = `${message} ${textOf(fields['alarm']) ?? ''}`;
+function alarm({ fields, message }: Entry, [, peer]: RegExpExecArray): LogEvent {
+  const text = `${message} ${asString(fields['alarm']) ?? ''}`;
   const kind = text.includes('CORRUPT') ? 'corrupt' : text.includes('NOSPACE') ? 'no-space' : 'warning';
-  return { kind, peer: textOf(fields['from']) ?? peer, text };
+  return { kind, peer: asString(fields['from']) ?? peer, text };
 }
 
-function peerFailure(entry: Entry): Happening {
-  const text = textOf(entry.fields['error'])?.slice(0, 1_000) ?? entry.message;
-  const about = { peer: peerOf(entry), text };
+function peerFailure(entry: Entry): LogEvent {
+  const text = asString(entry.fields['error'])?.slice(0, 1_000) ?? entry.message;
+  const about = { peer: extractPeerId(entry), text };
   if (/x509|tls: |cluster ID mismatch/.test(text)) return { kind: 'peer-rejected', ...about };
   if (/dial tcp.{0,300}(?:timeout|timed out|lookup)|no route to host|is unreachable|no such host/.test(text)) {
     return { kind: 'peer-unreachable', ...about };
@@ -217,13 +227,13 @@ function peerFailure(entry: Entry): Happening {
   return { kind: text.includes('connection refused') ? 'peer-down' : 'peer-lost', ...about };
 }
 
-function peerOf({ fields, message }: Entry): string | undefined {
-  const named = textOf(fields['remote-peer-id'] ?? fields['peer-id'] ?? fields['remote-member-id']);
+function extractPeerId({ fields, message }: Entry): string | undefined {
+  const named = asString(fields['remote-peer-id'] ?? fields['peer-id'] ?? fields['remote-member-id']);
   return named ?? /\b[\da-f]{12,16}\b/.exec(message)?.[0];
 }
 
 /** zap writes a duration in Go syntax or as a number of seconds. */
-function msOf(value: unknown): number | undefined {
+function parseDurationMs(value: unknown): number | undefined {
   if (typeof value === 'number') return value >= 0 && value < 1e9 ? value * 1_000 : undefined;
   if (typeof value !== 'string' || value.length > 40) return undefined;
   // Fast path, because a large log has millions of durations.
@@ -243,37 +253,39 @@ export interface Identity {
   walDirectory?: string | undefined;
 }
 
-const ABOUT_ITSELF =
+const IDENTITY_MESSAGE =
   /^(?:(?:raft\.node: |(?:re)?starting member )?([\da-f]{12,16}) (?:became|is starting|elected|changed|lost|in cluster)|name = (\S+)|etcd Version: (\S+)|election = (\S+)|data dir = (.+)|dedicated WAL dir = (.+)|(?:peer|Client)TLS: (.+))/;
 
 /** Extracts what a line reveals about the member that wrote it. */
-export function identityOf({ message, fields }: Entry): Identity {
-  const found = ABOUT_ITSELF.exec(message);
-  const dataDirectory = directoryOf(
-    fields['data-dir'] ?? found?.[5] ?? textOf(fields['path'])?.split('/member/snap/db', 2).slice(0, -1)[0],
+export function extractIdentity({ message, fields }: Entry): Identity {
+  const found = IDENTITY_MESSAGE.exec(message);
+  const dataDirectory = parseDirectory(
+    fields['data-dir'] ?? found?.[5] ?? asString(fields['path'])?.split('/member/snap/db', 2).slice(0, -1)[0],
   );
-  const certificates = textOf(fields['tls-info']) ?? found?.[7];
+  const certificates = asString(fields['tls-info']) ?? found?.[7];
   return {
-    id: textOf(fields['local-member-id']) ?? found?.[1],
-    name: message === 'starting an etcd server' ? textOf(fields['name']) : found?.[2],
-    version: textOf(fields['etcd-version']) ?? found?.[3],
-    heartbeatMs: msOf(fields['heartbeat-interval']),
-    electionMs: msOf(fields['election-timeout'] ?? found?.[4]),
-    distribution: rancherOf(dataDirectory) ?? (certificates === undefined ? undefined : distributionOf(certificates)),
+    id: asString(fields['local-member-id']) ?? found?.[1],
+    name: message === 'starting an etcd server' ? asString(fields['name']) : found?.[2],
+    version: asString(fields['etcd-version']) ?? found?.[3],
+    heartbeatMs: parseDurationMs(fields['heartbeat-interval']),
+    electionMs: parseDurationMs(fields['election-timeout'] ?? found?.[4]),
+    distribution:
+      detectRancherDistribution(dataDirectory) ??
+      (certificates === undefined ? undefined : detectDistribution(certificates)),
     dataDirectory,
-    walDirectory: directoryOf(fields['wal-dir'] ?? found?.[6]),
+    walDirectory: parseDirectory(fields['wal-dir'] ?? found?.[6]),
   };
 }
 
 /** Accepts only plain absolute paths, because the path ends up in a suggested command. */
-function directoryOf(value: unknown): string | undefined {
+function parseDirectory(value: unknown): string | undefined {
   return typeof value === 'string' && /^\/[\w./@ -]{1,200}$/.test(value)
     ? value.replace(/(?<=\/db\/etcd)-tmp$/, '')
     : undefined;
 }
 
 /** Detects k3s or RKE2 from a program name or a data directory. */
-export function rancherOf(name: string | undefined): 'k3s' | 'rke2' | undefined {
+export function detectRancherDistribution(name: string | undefined): 'k3s' | 'rke2' | undefined {
   return name === undefined
     ? undefined
     : (['k3s', 'rke2'] as const).find((id) => name === id || name.includes(`/${id}/server/`));

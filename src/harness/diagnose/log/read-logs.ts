@@ -7,15 +7,21 @@ import type { Period } from '../../cluster/metrics/history.ts';
 import type { UsedLog } from '../../results/diagnosis/schema.ts';
 import type { Gap, Timeline } from '../../results/diagnosis/timeline.ts';
 import { otherToolText } from '../../probe/index.ts';
-import { countOf } from '../../results/run/index.ts';
+import { pluralize } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { linesOf } from '../lines.ts';
-import { Collection } from './collection.ts';
-import { detailsIn } from './details.ts';
+import { readLineBatches } from '../lines.ts';
+import { LogCollection } from './collection.ts';
+import { extractDetails } from './details.ts';
 import { type LogFile, withLogFiles } from './log-files.ts';
-import { PACKED_NAME, type PackedFormat, packedFormat, type Unread, unreadPacked } from './packed.ts';
-import { Part } from './part.ts';
-import { placeOf, podOf } from './writers.ts';
+import {
+  ARCHIVE_EXTENSION,
+  type ArchiveFormat,
+  detectArchiveFormat,
+  type SkipReason,
+  explainSkippedArchive,
+} from './archive-formats.ts';
+import { LogSection } from './log-section.ts';
+import { normalizeLogPath, extractPodName } from './writers.ts';
 
 interface LogOptions {
   /** Lines outside this time range are skipped. */
@@ -37,7 +43,7 @@ interface ReadFile extends LogFile {
   /** What to pass instead, if the file has no etcd lines. */
   hint?: string | undefined;
   /** Set if the file was not read because it is an archive, compressed or encrypted. */
-  format?: PackedFormat | undefined;
+  format?: ArchiveFormat | undefined;
 }
 
 /** Matches the section headings of `minikube logs`, `tail` and `kubectl cluster-info dump`. */
@@ -54,7 +60,7 @@ async function readFiles(
   options: LogOptions,
 ): Promise<Timeline | undefined> {
   const { period, nowMs, signal, onProgress, onEmpty } = options;
-  const found = new Collection(period);
+  const found = new LogCollection(period);
   const totalBytes = sum(files, ({ sizeBytes }) => sizeBytes);
   const read: ReadFile[] = [];
   let doneBytes = 0;
@@ -79,7 +85,7 @@ async function readFiles(
   if (signal.aborted) gaps.push({ text: 'the logs were only partly read', next: 'Run the command again.' });
   const isUndated = fromMs === Infinity;
   const startMs = Math.floor(isUndated ? nowMs : fromMs);
-  const secondOf = (ms: number): number => Math.max(0, ms - startMs) / 1_000;
+  const toSeconds = (ms: number): number => Math.max(0, ms - startMs) / 1_000;
   const members = found.writers.members(startMs);
   if (lines === 0 && isAllRead && !signal.aborted) {
     const where = ETCD_LOGS[members[0]?.distribution ?? ''] ?? `${POD_LOGS} (if etcd runs in a pod)`;
@@ -87,24 +93,24 @@ async function readFiles(
   }
   return {
     startedAt: new Date(startMs).toISOString(),
-    durationS: secondOf(toMs),
+    durationS: toSeconds(toMs),
     isUndated,
     members: [...new Set(members)],
     samples: [],
     machine: [],
     events: counted.map(({ writer, count, longest, ...times }) => ({
       ...longest,
-      ...detailsIn(longest.text),
+      ...extractDetails(longest.text),
       text: longest.text && excerptOf(longest.text),
       member: members[writer]!.name,
-      t: secondOf(times.fromMs),
-      endT: secondOf(times.toMs),
+      t: toSeconds(times.fromMs),
+      endT: toSeconds(times.toMs),
       count,
     })),
     seen: found.spans.map(({ writer, ...times }) => ({
       member: members[writer]!.name,
-      t: secondOf(times.fromMs),
-      endT: secondOf(times.toMs),
+      t: toSeconds(times.fromMs),
+      endT: toSeconds(times.toMs),
     })),
     logLines: lines,
     usedLogs: read.flatMap(({ used }) => used),
@@ -142,23 +148,28 @@ function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOp
   throw new UsageError(
     files[0]!.path === given
       ? `--log ${given} is not an etcd log: ${hint}. First line: ${excerptOf(first)}`
-      : `--log ${given} has no etcd log in its ${countOf(files.length, 'file')}: ${hint}`,
+      : `--log ${given} has no etcd log in its ${pluralize(files.length, 'file')}: ${hint}`,
   );
 }
 
 async function readLog(
   file: LogFile,
-  found: Collection,
+  found: LogCollection,
   { nowMs, signal }: LogOptions,
   onBytes: (readBytes: number) => void,
 ): Promise<ReadFile> {
   const { path, given, node } = file;
   const read: ReadFile = { ...file, first: undefined, used: [], gaps: [] };
-  if (file.unread !== undefined) return withUnread(read, file.unread);
+  if (file.unread !== undefined) return markSkipped(read, file.unread);
   let section: string | undefined;
-  let isOfEtcd = podOf(path) !== undefined || (node !== undefined && basename(path) === 'etcd.log');
-  const ofNode = node === undefined ? {} : ({ node, runBy: 'talos' } as const);
-  let part = new Part({ file: path, place: placeOf(path), ...ofNode }, path === given || isOfEtcd, found, nowMs);
+  let isEtcdLog = extractPodName(path) !== undefined || (node !== undefined && basename(path) === 'etcd.log');
+  const nodeLocation = node === undefined ? {} : ({ node, runBy: 'talos' } as const);
+  let part = new LogSection(
+    { file: path, place: normalizeLogPath(path), ...nodeLocation },
+    path === given || isEtcdLog,
+    found,
+    nowMs,
+  );
   let first: string | undefined;
   const endPart = (): void => {
     part.end();
@@ -167,7 +178,7 @@ async function readLog(
     else if (part.hasTalos || TALOS_SERVICES.test(read.first ?? '')) read.hint = TALOS_HINT;
     else if (part.hasTemporaryEtcd)
       read.hint = `it covers only the temporary etcd that runs at startup. On RKE2, use ${POD_LOGS}`;
-    if (isOfEtcd && lines === 0 && first !== undefined) {
+    if (isEtcdLog && lines === 0 && first !== undefined) {
       const text = `${section ?? path} has no recognizable etcd lines. First line: ${excerptOf(first)}`;
       read.gaps.push({ text, next: 'Check that log, because etcd may not have started.' });
     }
@@ -177,8 +188,8 @@ async function readLog(
     const text = `${path} has truncated or unrecognized lines, such as: ${excerptOf(damaged)}`;
     read.gaps.push({ text, next: 'Save the complete log again, without a pager.' });
   };
-  const accepts = (head: Buffer): boolean => (read.format = packedFormat(head)) === undefined;
-  for await (const lines of linesOf(file, '--log', signal, { onBytes, accepts })) {
+  const accepts = (head: Buffer): boolean => (read.format = detectArchiveFormat(head)) === undefined;
+  for await (const lines of readLineBatches(file, '--log', signal, { onBytes, accepts })) {
     if (read.first === undefined && path === given) read.hint = otherToolText(lines.join('\n'))?.replace(/^/, 'it ');
     for (const line of lines) {
       read.first ??= line.trim() || undefined;
@@ -192,23 +203,23 @@ async function readLog(
       section = excerptOf(heading);
       // minikube appends the container ID, which changes with each restart.
       const name = section.replace(/ \[.*\]$/, '');
-      const place = `${placeOf(path)}/${placeOf(name)}`;
-      [isOfEtcd, first] = [/^etcd(?: of pod|$)/.test(name), undefined];
-      part = new Part({ file: path, place }, isOfEtcd, found, nowMs);
+      const place = `${normalizeLogPath(path)}/${normalizeLogPath(name)}`;
+      [isEtcdLog, first] = [/^etcd(?: of pod|$)/.test(name), undefined];
+      part = new LogSection({ file: path, place }, isEtcdLog, found, nowMs);
     }
   }
   endPart();
   const isPacked =
-    read.format !== undefined || (read.used.length === 0 && read.first !== undefined && PACKED_NAME.test(path));
-  return isPacked ? withUnread(read, unreadPacked(read.format)) : read;
+    read.format !== undefined || (read.used.length === 0 && read.first !== undefined && ARCHIVE_EXTENSION.test(path));
+  return isPacked ? markSkipped(read, explainSkippedArchive(read.format)) : read;
 }
 
 /** Records an unread file as a gap, because it may be the log that shows the problem. */
-function withUnread(file: ReadFile, unread: Unread): ReadFile {
+function markSkipped(file: ReadFile, unread: SkipReason): ReadFile {
   return { ...file, unread, gaps: [{ text: `${file.path} ${unread.why}`, next: unread.next }] };
 }
 
-const SHOWN_PARTS = 2;
+const MAX_SHOWN_SECTIONS = 2;
 
 /** Describes where etcd lines were found, unless that is simply the files that the user named. */
 function sourceText(lines: number, read: readonly ReadFile[]): string {
@@ -221,12 +232,12 @@ function sourceText(lines: number, read: readonly ReadFile[]): string {
   const unused = read.filter(({ used, first, unread }) => used.length === 0 && first !== undefined && !unread).length;
   const repeated = sum(read.flatMap(({ used }) => used.map((one) => one.repeated)));
   const names = parts.toSorted((a, b) => b.own - a.own).map(({ name }) => name);
-  const more = names.length > SHOWN_PARTS ? [`${names.length - SHOWN_PARTS} more`] : [];
+  const more = names.length > MAX_SHOWN_SECTIONS ? [`${names.length - MAX_SHOWN_SECTIONS} more`] : [];
   const isPlain = unused === 0 && parts.every(({ section }) => section === undefined);
-  const where = isPlain ? countOf(parts.length, 'log') : [...names.slice(0, SHOWN_PARTS), ...more].join(', ');
+  const where = isPlain ? pluralize(parts.length, 'log') : [...names.slice(0, MAX_SHOWN_SECTIONS), ...more].join(', ');
   const left = [
-    ...(repeated > 0 ? [countOf(repeated, 'duplicate line')] : []),
-    ...(unused > 0 ? [countOf(unused, 'non-etcd file')] : []),
+    ...(repeated > 0 ? [pluralize(repeated, 'duplicate line')] : []),
+    ...(unused > 0 ? [pluralize(unused, 'non-etcd file')] : []),
   ];
-  return `${countOf(lines, 'line')} in ${where}${left.length > 0 ? ` (skipped: ${left.join(', ')})` : ''}`;
+  return `${pluralize(lines, 'line')} in ${where}${left.length > 0 ? ` (skipped: ${left.join(', ')})` : ''}`;
 }

@@ -1,8 +1,8 @@
 /** Classifies other programs' messages about etcd. Source: the logs and code of k3s, RKE2, k0s, systemd and Kubernetes. */
-import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
-import { textOf } from './fields.ts';
+import type { EventKind, LogEvent } from '../../results/diagnosis/events.ts';
+import { asString } from './fields.ts';
 import type { Entry } from './formats.ts';
-import { endOf } from './messages.ts';
+import { classifyExitError } from './messages.ts';
 
 /** The systemd units whose process is etcd or its parent. RKE2's unit is not one of them, because its etcd runs in a pod. */
 const UNIT = String.raw`(?:etcd|k3s|k0scontroller)(?:@[\w.-]+)?\.service`;
@@ -40,24 +40,25 @@ const REPORTS: readonly (readonly [RegExp, EventKind])[] = [
 const NOT_STARTED =
   /Failed to reconcile with temp|etcd (?:cluster )?join failed|\bstart (?:managed database|etcd):|^This node has been removed from the/i;
 
-const UNREACHED = 'Failed to check local etcd status';
+const ETCD_UNREACHABLE = 'Failed to check local etcd status';
 
 /** A fast prefilter: most journal lines contain none of these words. */
 const ABOUT_ETCD = /etcd|k3s|k0s|alarm|Lightweight K|database space/i;
 
-export function reportOf({ message, fields, level }: Entry, program: string | undefined): Happening | undefined {
-  const error = textOf(fields['error'] ?? fields['err']);
+export function classifyReport({ message, fields, level }: Entry, program: string | undefined): LogEvent | undefined {
+  const error = asString(fields['error'] ?? fields['err']);
   const text = (error === undefined ? message : `${message}: ${error}`).slice(0, 4_000);
   if (fields['component'] === 'etcd' && /^(?:Failed to wait for process|Process exited)/.test(text)) {
     return { kind: 'crash', text };
   }
   // A NUL byte suggests a database file, whose Kubernetes events can contain any text.
   if (text.includes('\0')) return undefined;
-  if (NOT_STARTED.test(text) && (level === 'f' || level === 'e' || text.startsWith('This'))) return endOf(text, true);
+  if (NOT_STARTED.test(text) && (level === 'f' || level === 'e' || text.startsWith('This')))
+    return classifyExitError(text, true);
   for (const [pattern, kind] of ABOUT_ETCD.test(text) ? REPORTS : []) {
     const at = text.search(pattern);
-    if (at !== -1 && kind === 'failed-start') return endOf(text, true);
-    if (at === 0 && text.startsWith(UNREACHED)) return { kind, text, isUnreached: true };
+    if (at !== -1 && kind === 'failed-start') return classifyExitError(text, true);
+    if (at === 0 && text.startsWith(ETCD_UNREACHABLE)) return { kind, text, isUnreached: true };
     // Only an excerpt is shown, so it must start near the match.
     if (at !== -1) return { kind, text: at < 100 ? text : `…${text.slice(text.lastIndexOf(' ', at) + 1)}` };
   }

@@ -18,16 +18,16 @@ export class SeenLines {
   #isInCopy = false;
 
   /** Each line takes 20 bytes, because the hash table is kept half empty. */
-  constructor(mostLines: number) {
-    this.#hashes = new Float64Array(2 * mostLines);
-    this.#writers = new Uint16Array(2 * mostLines);
+  constructor(maxLines: number) {
+    this.#hashes = new Float64Array(2 * maxLines);
+    this.#writers = new Uint16Array(2 * maxLines);
   }
 
   /**
    * Returns the writer that logged this line before, or undefined if the line is new. Two members can log the same line
    * in the same millisecond, so `canBeSame` must confirm the match.
    */
-  firstWriterOf(
+  findFirstWriter(
     line: Pick<Entry, 'message' | 'fields'>,
     about: { readonly atMs: number; readonly kind: EventKind | undefined; readonly writer: number },
     canBeSame: (writer: number) => boolean,
@@ -36,7 +36,7 @@ export class SeenLines {
     const slots = this.#hashes.length;
     const isFull = 2 * this.#count >= slots;
     if (!isFull || atMs <= this.#lastMs) {
-      const hash = hashOf(line, atMs);
+      const hash = hashLine(line, atMs);
       let slot = (hash >>> 0) % slots;
       for (; this.#hashes[slot] !== 0; slot = (slot + 1) % slots) {
         if (this.#hashes[slot] !== hash || !canBeSame(this.#writers[slot]!)) continue;
@@ -67,7 +67,7 @@ export class SeenLines {
 const HASHED_LENGTH = 16;
 
 /** Combines two multiplicative hashes into 52 bits. Never returns 0. */
-function hashOf({ message, fields }: Pick<Entry, 'message' | 'fields'>, atMs: number): number {
+function hashLine({ message, fields }: Pick<Entry, 'message' | 'fields'>, atMs: number): number {
   let low = atMs | 0;
   let high = (atMs / 2 ** 32) | 0;
   const values = Object.values(fields);

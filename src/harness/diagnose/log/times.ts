@@ -7,17 +7,17 @@ const KIBANA_TIME = /^(\w{3} \d\d?, \d{4}) @ ([\d:.]+)$/;
 
 const DAY_MS = 86_400_000;
 /** The year 2286. Larger numbers must be in a smaller unit than seconds. */
-const LATEST_S = 1e10;
+const MAX_UNIX_TIME_S = 1e10;
 
 /** Parses the first date in a string, or a Unix time in s, ms, µs or ns. A time without a zone is UTC. */
-export function timeOf(stamp: unknown): number | undefined {
+export function parseTimestamp(stamp: unknown): number | undefined {
   if (typeof stamp === 'number') {
-    const perS = [1, 1e3, 1e6, 1e9].find((unit) => stamp / unit < LATEST_S);
+    const perS = [1, 1e3, 1e6, 1e9].find((unit) => stamp / unit < MAX_UNIX_TIME_S);
     return perS === undefined || stamp <= 0 ? undefined : (stamp / perS) * 1_000;
   }
   if (typeof stamp !== 'string') return undefined;
-  if (UTC_TIME.test(stamp)) return utcTimeOf(stamp);
-  if (/^\d{10,19}(?:\.\d+)?$/.test(stamp)) return timeOf(Number(stamp));
+  if (UTC_TIME.test(stamp)) return parseUtcTimestamp(stamp);
+  if (/^\d{10,19}(?:\.\d+)?$/.test(stamp)) return parseTimestamp(Number(stamp));
   const [, day, time] = KIBANA_TIME.exec(stamp) ?? [];
   if (day !== undefined) return Date.parse(`${day} ${time} UTC`) || undefined;
   const found = TIME.exec(stamp);
@@ -29,7 +29,7 @@ export function timeOf(stamp: unknown): number | undefined {
 /** Caches the last minute, because Date.parse is slow and most lines share the previous line's minute. */
 const lastMinute = { stamp: '-', ms: NaN };
 
-function utcTimeOf(stamp: string): number | undefined {
+function parseUtcTimestamp(stamp: string): number | undefined {
   if (!stamp.startsWith(lastMinute.stamp)) {
     lastMinute.stamp = stamp.slice(0, 17);
     lastMinute.ms = Date.parse(`${lastMinute.stamp}00Z`);
@@ -41,7 +41,7 @@ function utcTimeOf(stamp: string): number | undefined {
 }
 
 /** Resolves a timestamp without year and zone, such as `Mar 4 10:00:00`, to its latest occurrence that has passed in some time zone. */
-export function lastTimeOf(stamp: string, nowMs: number): number | undefined {
+export function parsePartialTimestamp(stamp: string, nowMs: number): number | undefined {
   const latestMs = nowMs + DAY_MS;
   const year = new Date(latestMs).getUTCFullYear();
   const inYear = (one: number): number => Date.parse(`${stamp.replace(/ (?=\d\d:)/, ` ${one} `)} UTC`);
@@ -49,7 +49,7 @@ export function lastTimeOf(stamp: string, nowMs: number): number | undefined {
 }
 
 /** Moves a time to the year that brings it closest to `nearMs`. */
-export function inYearOf(ms: number, nearMs: number): number {
+export function moveToNearestYear(ms: number, nearMs: number): number {
   const date = new Date(ms);
   return date.setUTCFullYear(date.getUTCFullYear() + Math.round((nearMs - ms) / (365.25 * DAY_MS)));
 }

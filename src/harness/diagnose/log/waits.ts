@@ -3,17 +3,17 @@
  * logged at `info` level, and most waits never time out. Source: k3s pkg/cluster, pkg/etcd and pkg/daemons; RKE2
  * pkg/executor/staticpod; Talos machined/pkg/system.
  */
-import type { Goal, Obstacle, Wait } from '../../results/diagnosis/events.ts';
+import type { WaitTarget, Obstacle, Wait } from '../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
-import { rancherOf } from './messages.ts';
+import { detectRancherDistribution } from './messages.ts';
 
 export interface WaitLine extends Omit<Wait, 'host' | 'line'> {
   readonly kind: 'waiting' | 'ready' | 'launch';
   readonly text: string;
-  readonly isOfTalos: boolean;
+  readonly isTalos: boolean;
 }
 
-type Row = readonly [pattern: RegExp, kind: WaitLine['kind'], awaited: Goal];
+type Row = readonly [pattern: RegExp, kind: WaitLine['kind'], awaited: WaitTarget];
 
 /** Messages that only k3s and RKE2 log. The first match wins. */
 const RANCHER: readonly Row[] = [
@@ -60,30 +60,30 @@ const OBSTACLES: readonly (readonly [RegExp, Obstacle])[] = [
 /** The level prefix that logrus prints on a terminal. */
 const LEVEL_PREFIX = /^[A-Z]{4}\[[^\]]{1,40}\] +/;
 
-export function waitOf({ message, fields, format }: Entry, program: string | undefined): WaitLine | undefined {
+export function classifyWait({ message, fields, format }: Entry, program: string | undefined): WaitLine | undefined {
   const head = message.slice(0, 2_000);
   for (const [pattern, kind, awaited] of head.includes('etcd') ? TALOS : []) {
     const at = head.search(pattern);
-    if (at !== -1) return { ...reasonIn(head.slice(at)), kind, awaited, isOfTalos: true };
+    if (at !== -1) return { ...extractReason(head.slice(at)), kind, awaited, isTalos: true };
   }
   const text = head.replace(LEVEL_PREFIX, '');
   const [, kind, awaited] = RANCHER.find(([pattern]) => pattern.test(text)) ?? [];
-  if (kind !== undefined && awaited !== undefined) return { ...reasonIn(text), kind, awaited, isOfTalos: false };
+  if (kind !== undefined && awaited !== undefined) return { ...extractReason(text), kind, awaited, isTalos: false };
   if (!ANY_WAIT.test(text)) return undefined;
-  const isNamed = rancherOf(program) !== undefined;
+  const isNamed = detectRancherDistribution(program) !== undefined;
   // Other programs that use logrus add their own fields.
   const isPlainLogrus = text !== head || (format === 'zap' && Object.keys(fields).join() === 'time,level,msg');
   if (!isNamed && !(program === undefined && isPlainLogrus)) return undefined;
-  return { text, kind: 'waiting', awaited: isNamed && FOR_ETCD.test(text) ? 'etcd' : 'kubernetes', isOfTalos: false };
+  return { text, kind: 'waiting', awaited: isNamed && FOR_ETCD.test(text) ? 'etcd' : 'kubernetes', isTalos: false };
 }
 
-function reasonIn(text: string): Pick<WaitLine, 'text' | 'obstacle' | 'isReminder'> {
+function extractReason(text: string): Pick<WaitLine, 'text' | 'obstacle' | 'isReminder'> {
   const obstacle = OBSTACLES.find(([pattern]) => pattern.test(text))?.[1];
-  return obstacle === 'not-member' ? membershipIn(text) : { text, obstacle, isReminder: REMINDER.test(text) };
+  return obstacle === 'not-member' ? parseMembershipError(text) : { text, obstacle, isReminder: REMINDER.test(text) };
 }
 
 /** Drops the other members from the list, because they would push the two relevant addresses out of the excerpt. */
-function membershipIn(text: string): Pick<WaitLine, 'text' | 'obstacle'> {
+function parseMembershipError(text: string): Pick<WaitLine, 'text' | 'obstacle'> {
   const [, list, expected, name] = /Found \[(.*)\],? (expect\w*:? \[?([^\s=]+)=.*)/.exec(text) ?? [];
   const members = list?.split(' ') ?? [];
   const own = members.find((member) => member.startsWith(`${name}=`));

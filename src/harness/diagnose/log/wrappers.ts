@@ -1,8 +1,8 @@
 /** Strips the envelopes that log collectors add: the journal, CRI, Docker, kubectl, k0s and log store exports. */
 import { stripVTControlCharacters } from 'node:util';
-import { LONGEST_LINE } from '../lines.ts';
-import { cellsOf, firstText, logfmtOf, objectOf, textOf, unquoted, type Fields } from './fields.ts';
-import { timeOf } from './times.ts';
+import { MAX_LINE_LENGTH } from '../lines.ts';
+import { parseCsvRow, firstString, parseLogfmt, parseJsonObject, asString, unquote, type Fields } from './fields.ts';
+import { parseTimestamp } from './times.ts';
 
 export interface Unwrapped {
   /** What the program wrote. */
@@ -12,7 +12,7 @@ export interface Unwrapped {
   /** The Unix time that the collector recorded. */
   atMs?: number | undefined;
   /** A timestamp without year and zone, such as `Mar 4 10:00:00`. */
-  roughStamp?: string | undefined;
+  partialTimestamp?: string | undefined;
   /** The host or pod, in a log that may have several. */
   origin?: string | undefined;
   /** The program or container. */
@@ -37,7 +37,7 @@ const KLOG = /^[IWEF](\d\d)(\d\d) (\d\d:\d\d:\d\d\.\d+) /;
 const DOCKER_PART_LENGTH = 16_000;
 /** Assumed: a CSV header appears within this many lines of the start. */
 const HEADER_WITHIN_LINES = 10;
-const MOST_LAYERS = 6;
+const MAX_LAYERS = 6;
 
 /** The field names that log shippers and stores use for each value, most reliable first. */
 const NAMES = {
@@ -71,7 +71,7 @@ export class Unwrapper {
     if (line === '' || (this.#lines++ < HEADER_WITHIN_LINES && this.#isHeader(line))) return undefined;
     const found: Unwrapped = { text: line };
     if (this.#table !== undefined && !line.startsWith('{')) this.#openRow(found, this.#table);
-    for (let layers = 0; layers < MOST_LAYERS; layers++) if (!this.#peel(found)) break;
+    for (let layers = 0; layers < MAX_LAYERS; layers++) if (!this.#peel(found)) break;
     return found.text === '' && found.fields?.['caller'] === undefined ? undefined : found;
   }
 
@@ -81,7 +81,7 @@ export class Unwrapper {
     if (open === undefined && text !== '{') return line.endsWith(' ') && CRI.test(line) ? line : text;
     const depth = line.search(/\S/);
     if (open !== undefined && depth === -1) return '';
-    if (open !== undefined && depth > open.depth && open.json.length < LONGEST_LINE) {
+    if (open !== undefined && depth > open.depth && open.json.length < MAX_LINE_LENGTH) {
       open.json += text;
       return '';
     }
@@ -92,7 +92,7 @@ export class Unwrapper {
   #isHeader(line: string): boolean {
     const separator = /[,;\t]/.exec(line)?.[0];
     if (separator === undefined || line.length > 4_000 || line.includes('{')) return false;
-    const columns = cellsOf(line, separator);
+    const columns = parseCsvRow(line, separator);
     if (line.includes('":') || !columns.some((name) => NAMES.text.includes(name))) return false;
     if (!columns.every((name) => /^[\w@.() /-]{0,100}$/.test(name))) return false;
     this.#table = { separator, columns };
@@ -100,7 +100,7 @@ export class Unwrapper {
   }
 
   #openRow(found: Unwrapped, { separator, columns }: { separator: string; columns: readonly string[] }): void {
-    const cells = cellsOf(found.text, separator);
+    const cells = parseCsvRow(found.text, separator);
     // Such a row lacks quotes around its log line, which is still found by searching the whole row.
     if (cells.length > columns.length || (cells.length < columns.length && !found.text.includes('"'))) return;
     const filled = cells.flatMap((cell, i) => (cell === '' ? [] : [[columns[i]!, cell] as const]));
@@ -110,47 +110,52 @@ export class Unwrapper {
   /** Strips one envelope, and returns whether there was one. */
   #peel(found: Unwrapped): boolean {
     const { text } = found;
-    const json = text.startsWith('{') ? objectOf(text.endsWith(',') ? text.slice(0, -1) : text) : undefined;
+    const json = text.startsWith('{') ? parseJsonObject(text.endsWith(',') ? text.slice(0, -1) : text) : undefined;
     if (json !== undefined) return this.#open(found, json);
-    if (LOGFMT.test(text)) return this.#open(found, logfmtOf(text));
+    if (LOGFMT.test(text)) return this.#open(found, parseLogfmt(text));
     const head = text.slice(0, 400);
     const cut = (prefix: string, about: Omit<Unwrapped, 'text'>): true => {
       found.text = text.slice(prefix.length);
       found.fields = undefined;
       found.atMs ??= about.atMs;
-      found.roughStamp ??= about.roughStamp;
+      found.partialTimestamp ??= about.partialTimestamp;
       found.origin ??= about.origin;
       found.program ??= about.program;
       return true;
     };
     const cri = CRI.exec(head);
-    if (cri !== null) return cut(cri[0], { atMs: timeOf(cri[1]) }) && this.#joinSplit(found, cri[2] === 'F');
+    if (cri !== null) return cut(cri[0], { atMs: parseTimestamp(cri[1]) }) && this.#joinSplit(found, cri[2] === 'F');
     const log = SYSLOG.exec(head);
     if (log !== null)
-      return cut(log[0], { roughStamp: log[1], atMs: timeOf(log[2]), origin: log[3], program: log[4] ?? log[5] });
+      return cut(log[0], {
+        partialTimestamp: log[1],
+        atMs: parseTimestamp(log[2]),
+        origin: log[3],
+        program: log[4] ?? log[5],
+      });
     const dmesg = DMESG.exec(head);
-    if (dmesg !== null) return cut(dmesg[0], { origin: dmesg[1], atMs: timeOf(dmesg[2]), program: 'talos' });
+    if (dmesg !== null) return cut(dmesg[0], { origin: dmesg[1], atMs: parseTimestamp(dmesg[2]), program: 'talos' });
     const from = ORIGIN.exec(head);
     if (from !== null) return cut(from[0], { origin: from.slice(1, 5).find(Boolean), program: from[5] });
     const stamp = STAMP.exec(head);
-    if (stamp !== null) return cut(stamp[0], { atMs: timeOf(stamp[1]) });
+    if (stamp !== null) return cut(stamp[0], { atMs: parseTimestamp(stamp[1]) });
     // Old minikube versions prefix every line with "* ", and email quotes lines with "> ".
     if (/^[*>] /.test(head)) return cut('* ', {});
     const [, month, day, time] = KLOG.exec(head) ?? [];
-    if (month !== undefined) found.roughStamp ??= `${month}/${day} ${time}`;
+    if (month !== undefined) found.partialTimestamp ??= `${month}/${day} ${time}`;
     // Skip klog lines: where Kubernetes quotes etcd's output, the quote is truncated.
     const quoted = month === undefined && !head.includes('{"level"') ? QUOTED_ZAP.exec(head) : null;
     if (quoted === null) return false;
     const rest = text.slice(quoted.index);
     // A whole export on one line must not be mistaken for its first entry.
     if (quoted[1] !== '""' && QUOTED_ZAP.test(rest.slice(1))) return false;
-    found.text = (quoted[1] === '""' ? cellsOf(`"${rest}`, ',')[0]! : unquoted(rest)).trim();
+    found.text = (quoted[1] === '""' ? parseCsvRow(`"${rest}`, ',')[0]! : unquote(rest)).trim();
     return true;
   }
 
   /** Descends into the message of a structured line. */
   #open(found: Unwrapped, record: Fields): boolean {
-    const message = textOf(record['msg']);
+    const message = asString(record['msg']);
     if (message !== undefined && 'level' in record && 'ts' in record && !message.startsWith('{')) {
       // This is a zap line itself, so its `host` field does not name the writer.
       found.text = message;
@@ -162,36 +167,36 @@ export class Unwrapper {
         record['pod_name'] ??
         record['kubernetes.pod_name']
       )
-        found.origin ??= firstText(flattened(record), NAMES.pod);
+        found.origin ??= firstString(flattenRecord(record), NAMES.pod);
       return false;
     }
-    const all = flattened(record);
+    const all = flattenRecord(record);
     const bytes = all['MESSAGE'];
     // The journal writes a message with control characters as a list of bytes.
     const text = Array.isArray(bytes)
       ? stripVTControlCharacters(Buffer.from(bytes.filter((byte) => typeof byte === 'number')).toString())
-      : firstText(all, NAMES.text);
+      : firstString(all, NAMES.text);
     if (text === undefined) return false;
-    const level = firstText(all, NAMES.level);
+    const level = firstString(all, NAMES.level);
     found.text = text;
     found.fields = level === undefined && !('caller' in all) ? undefined : { ...all, level };
-    found.atMs = timeOf(all[NAMES.time.find((name) => name in all) ?? '']) ?? found.atMs;
-    found.origin ??= firstText(all, NAMES.pod) ?? firstText(all, NAMES.host);
-    found.program = firstText(all, NAMES.program) ?? found.program;
+    found.atMs = parseTimestamp(all[NAMES.time.find((name) => name in all) ?? '']) ?? found.atMs;
+    found.origin ??= firstString(all, NAMES.pod) ?? firstString(all, NAMES.host);
+    found.program = firstString(all, NAMES.program) ?? found.program;
     if ('caller' in all && !text.startsWith('{')) return false;
     return this.#joinSplit(found, !('log' in all) || text.length < DOCKER_PART_LENGTH || text.endsWith('\n'));
   }
 
   #joinSplit(found: Unwrapped, isWhole: boolean): boolean {
     const text = this.#split + found.text;
-    this.#split = isWhole || text.length > LONGEST_LINE ? '' : text;
+    this.#split = isWhole || text.length > MAX_LINE_LENGTH ? '' : text;
     found.text = this.#split === '' ? text.trim() : '';
     return found.text !== '';
   }
 }
 
 /** Flattens a record, because log stores nest etcd's fields and pod metadata one or two levels deep. */
-function flattened(record: Fields): Fields {
+function flattenRecord(record: Fields): Fields {
   let all = record;
   for (const name of NAMES.nested) {
     const inner = all[name];

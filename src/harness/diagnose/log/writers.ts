@@ -7,7 +7,7 @@ import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { Identity } from './messages.ts';
 
 /** Where a line was found. */
-export interface Whence {
+export interface LineLocation {
   readonly file: string;
   /** The file name without its rotation suffix, or the section name. */
   readonly place: string;
@@ -19,7 +19,7 @@ export interface Whence {
   readonly runBy?: DistributionId | undefined;
 }
 
-export interface Writer extends Identity, Whence {
+export interface Writer extends Identity, LineLocation {
   readonly index: number;
   firstMs: number;
   lines: number;
@@ -27,29 +27,29 @@ export interface Writer extends Identity, Whence {
   readonly repeated: Map<number, number>;
 }
 
-const MOST_WRITERS = 500;
+const MAX_WRITERS = 500;
 /** k3s and RKE2 name a member after its host, plus this suffix. */
-const AFTER_HOST = /-[\da-f]{8}$/;
+const RANCHER_NAME_SUFFIX = /-[\da-f]{8}$/;
 
 export class Writers {
   readonly #all: Writer[] = [];
   readonly #current = new Map<string, Writer>();
 
   /** Most lines do not name their author, so they are attributed to the last writer identified in the same place. */
-  of(whence: Whence, identity: Identity): Writer {
+  of(whence: LineLocation, identity: Identity): Writer {
     const { id, name, version, electionMs, heartbeatMs } = identity;
-    const key = keyOf(whence);
+    const key = locationKey(whence);
     const fits = (one: Writer): boolean => agree(one.id, id) && agree(one.name, name);
     let writer = this.#current.get(key);
     if (writer === undefined || !fits(writer)) {
-      writer = this.#all.find((one) => keyOf(one) === key && fits(one));
+      writer = this.#all.find((one) => locationKey(one) === key && fits(one));
       if (writer === undefined) {
         writer = { ...whence, index: this.#all.length, firstMs: Infinity, lines: 0, repeated: new Map() };
         this.#all.push(writer);
       }
-      if (writer.index >= MOST_WRITERS) {
+      if (writer.index >= MAX_WRITERS) {
         throw new UsageError(
-          `with --log ${whence.file}, the logs cover more than ${MOST_WRITERS} members: pass the logs of one cluster only`,
+          `with --log ${whence.file}, the logs cover more than ${MAX_WRITERS} members: pass the logs of one cluster only`,
         );
       }
       this.#current.set(key, writer);
@@ -77,21 +77,21 @@ export class Writers {
   }
 
   /** Finds the member that another program refers to: the one on the same host, or else the one with the closest file path. */
-  nearestTo(whence: Whence): Writer {
+  nearestTo(whence: LineLocation): Writer {
     if (whence.node !== undefined) return this.of(whence, {});
     const { file, origin, runBy } = whence;
     const shared = (path: string): number => [...`${file}\0`].findIndex((char, i) => char !== path[i]);
-    const hostsOf = (one: Writer): unknown[] => [
+    const hostAliases = (one: Writer): unknown[] => [
       one.origin,
       one.name,
-      one.name?.replace(AFTER_HOST, ''),
-      one.name?.replace(AFTER_HOST, '').split('.')[0],
+      one.name?.replace(RANCHER_NAME_SUFFIX, ''),
+      one.name?.replace(RANCHER_NAME_SUFFIX, '').split('.')[0],
       one.place.replace(/^etcd-/, ''),
     ];
-    const named = this.#all.find((one) => origin !== undefined && hostsOf(one).includes(origin));
+    const named = this.#all.find((one) => origin !== undefined && hostAliases(one).includes(origin));
     // A server never reports on another server's etcd.
     const isElsewhere = (one: Writer): boolean =>
-      one.runBy === undefined ? AFTER_HOST.test(one.name ?? '') : one.origin !== undefined;
+      one.runBy === undefined ? RANCHER_NAME_SUFFIX.test(one.name ?? '') : one.origin !== undefined;
     const near = this.#all.filter((one) => runBy === undefined || origin === undefined || !isElsewhere(one));
     const writer = named ?? near.toSorted((a, b) => shared(b.file) - shared(a.file))[0] ?? this.of(whence, {});
     writer.distribution ??= runBy;
@@ -113,11 +113,12 @@ export class Writers {
     }
     for (const writer of this.#all) {
       const same = this.#all.filter(({ index }) => firsts[index] === firsts[writer.index]);
-      const told = <Key extends keyof Identity>(key: Key): Identity[Key] => same.findLast((one) => one[key])?.[key];
-      const [id, place] = [told('id'), writer.origin ?? writer.place];
-      const names = [same.find(({ node }) => node)?.node, told('name'), basename(place), id, place];
-      const distribution = told('distribution');
-      const dataDirectory = told('dataDirectory') ?? (distribution && DISTRIBUTIONS[distribution].dataDirectory);
+      const lastKnown = <Key extends keyof Identity>(key: Key): Identity[Key] =>
+        same.findLast((one) => one[key])?.[key];
+      const [id, place] = [lastKnown('id'), writer.origin ?? writer.place];
+      const names = [same.find(({ node }) => node)?.node, lastKnown('name'), basename(place), id, place];
+      const distribution = lastKnown('distribution');
+      const dataDirectory = lastKnown('dataDirectory') ?? (distribution && DISTRIBUTIONS[distribution].dataDirectory);
       const firstMs = Math.min(...same.map((one) => one.firstMs));
       members.push(
         members[firsts[writer.index]!] ?? {
@@ -126,11 +127,11 @@ export class Writers {
           loggedFromT: firstMs === Infinity ? 0 : (firstMs - startMs) / 1_000,
           ...definedOf({
             id,
-            version: told('version'),
-            electionMs: told('electionMs'),
-            heartbeatMs: told('heartbeatMs'),
+            version: lastKnown('version'),
+            electionMs: lastKnown('electionMs'),
+            heartbeatMs: lastKnown('heartbeatMs'),
           }),
-          ...definedOf({ distribution, dataDirectory, walDirectory: told('walDirectory') }),
+          ...definedOf({ distribution, dataDirectory, walDirectory: lastKnown('walDirectory') }),
         },
       );
     }
@@ -145,7 +146,7 @@ export class Writers {
   }
 }
 
-function keyOf({ node, origin, place }: Whence): string {
+function locationKey({ node, origin, place }: LineLocation): string {
   return node ?? origin ?? place;
 }
 
@@ -154,19 +155,20 @@ function agree(a: string | undefined, b: string | undefined): boolean {
 }
 
 /** The kubelet writes pod logs to `NAMESPACE_POD_UID/etcd/N.log`, and symlinks them as `POD_NAMESPACE_etcd-ID.log`. */
-const OF_POD = /(?:^|\/)(?:[^/_]+_([^/_]+)_[\da-f-]+\/etcd\/\d+|([^/_]+)_[^/_]+_etcd-[\da-f]+)\.log[^/]*$/;
+const POD_LOG_PATH = /(?:^|\/)(?:[^/_]+_([^/_]+)_[\da-f-]+\/etcd\/\d+|([^/_]+)_[^/_]+_etcd-[\da-f]+)\.log[^/]*$/;
 /** The path of etcd's logs in an OpenShift must-gather. */
-const GATHERED = /\/pods\/([^/]+)\/etcd\/etcd\/logs\//;
+const MUST_GATHER_PATH = /\/pods\/([^/]+)\/etcd\/etcd\/logs\//;
 
 /** Extracts the name of the etcd pod from a log file's path. */
-export function podOf(file: string): string | undefined {
-  return (OF_POD.exec(file) ?? GATHERED.exec(file))?.slice(1).find(Boolean);
+export function extractPodName(file: string): string | undefined {
+  return (POD_LOG_PATH.exec(file) ?? MUST_GATHER_PATH.exec(file))?.slice(1).find(Boolean);
 }
 
 /** Strips the extension from a path, along with the number or date that logrotate appends. */
-export function placeOf(file: string): string {
+export function normalizeLogPath(file: string): string {
   if (file === '-') return 'the member';
   return (
-    podOf(file) ?? (file.replace(/(?:(?:\/etcd)?\/\d+)?\.(?:log|txt|json|csv)(?:[.-][\d-]+)?(?:\.gz)?$/, '') || file)
+    extractPodName(file) ??
+    (file.replace(/(?:(?:\/etcd)?\/\d+)?\.(?:log|txt|json|csv)(?:[.-][\d-]+)?(?:\.gz)?$/, '') || file)
   );
 }

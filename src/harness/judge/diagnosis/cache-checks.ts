@@ -1,5 +1,5 @@
 /** Distinguishes kube-apiserver's watch cache consistency checks from lists that clients request. */
-import { groupedBy, isNear, type MemberEvent, ofKind } from '../../results/diagnosis/events.ts';
+import { groupEvents, isNear, type MemberEvent, filterByKind } from '../../results/diagnosis/events.ts';
 
 /** Each apiserver waits 300 to 450 s between two checks of a resource. Source: kube-apiserver 1.34 to 1.37, storage/cacher. */
 export const MIN_CHECK_INTERVAL_S = 300;
@@ -16,9 +16,9 @@ const MAX_CHECK_S = 30;
 /** Finds the large reads that look like cache checks, for resources that are read no more often than all apiservers together would. */
 export function findCacheChecks(events: readonly MemberEvent[], memberCount: number): Set<MemberEvent> {
   const apiservers = Math.max(MIN_APISERVERS, memberCount);
-  const pages = ofKind(events, 'large-read').filter(({ cachePage }) => cachePage !== undefined);
-  const checks = groupedBy(pages, ({ resource }) => resource).filter((ofResource) => {
-    const starts = checkStarts(ofResource);
+  const pages = filterByKind(events, 'large-read').filter(({ cachePage }) => cachePage !== undefined);
+  const checks = groupEvents(pages, ({ resource }) => resource).filter((resourcePages) => {
+    const starts = checkStarts(resourcePages);
     return starts.slice(apiservers).every((t, i) => t - starts[i]! >= MIN_CHECK_INTERVAL_S);
   });
   return new Set(checks.flat());
@@ -37,14 +37,16 @@ function checkStarts(pages: readonly MemberEvent[]): number[] {
 }
 
 /** Every cluster has cache checks, so fast ones are not a problem. The traces and request stats logged with them are dropped too. */
-export function excuseCacheChecks(events: readonly MemberEvent[], memberCount: number): MemberEvent[] {
-  const quick = [...findCacheChecks(events, memberCount)].filter(({ ms = Infinity }) => ms < SLOW_LIST_MS);
-  const excused = new Set(quick);
-  const isOfCheck = (event: MemberEvent): boolean =>
+export function reclassifyCacheChecks(events: readonly MemberEvent[], memberCount: number): MemberEvent[] {
+  const fastChecks = [...findCacheChecks(events, memberCount)].filter(({ ms = Infinity }) => ms < SLOW_LIST_MS);
+  const excused = new Set(fastChecks);
+  const belongsToCheck = (event: MemberEvent): boolean =>
     (event.kind === 'slow-trace' || (event.kind === 'slow-answer' && Boolean(event.bytes))) &&
     (event.ms ?? Infinity) < SLOW_LIST_MS &&
-    quick.some((check) => check.member === event.member && event.count <= check.count && isNear(check, event.t, 0.5));
+    fastChecks.some(
+      (check) => check.member === event.member && event.count <= check.count && isNear(check, event.t, 0.5),
+    );
   return events
-    .filter((event) => !isOfCheck(event))
+    .filter((event) => !belongsToCheck(event))
     .map((event) => (excused.has(event) ? { ...event, kind: 'cache-check' } : event));
 }

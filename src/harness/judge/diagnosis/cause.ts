@@ -1,12 +1,12 @@
 /** Finds and ranks the causes of the problems in a timeline or a run. */
 import type { Verdict } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { caseOf, type Case, type CauseKind, type Place } from './case.ts';
-import { absentMember, endedMember, memberWasDown, restartedMember, stoppedMember } from './causes/absence.ts';
+import { buildDiagnosisContext, type DiagnosisContext, type CauseKind, type Place } from './context.ts';
+import { absentMember, exitedMember, memberWasDown, restartedMember, stoppedMember } from './causes/absence.ts';
 import { floodingClient, largeReads, slowLogins, slowWatcher } from './causes/clients.ts';
-import { busyMachine, crawlingMembers, limitedMember, shortOfCpu, starvedMember } from './causes/cpu.ts';
+import { busyHost, remotelyStarvedMembers, throttledMember, shortOfCpu, starvedMember } from './causes/cpu.ts';
 import { corruptData, failingDisk } from './causes/damage.ts';
-import { doubtfulDisk, longSyncs, slowDisk } from './causes/disk.ts';
+import { inconclusiveDisk, longSyncs, slowDisk } from './causes/disk.ts';
 import { addedLinks, distantGenerator, insideEtcd, lateGenerator, plannedFault } from './causes/load.ts';
 import { coldDatabases } from './causes/memory.ts';
 import { slowNetwork, slowRoundTrips, unreachablePeer } from './causes/network.ts';
@@ -15,8 +15,8 @@ import { nearQuota, noSpace, wasFull } from './causes/quota.ts';
 import { sloBelowFsync, unreachableSlo } from './causes/slo.ts';
 import { blockedStart, earlierFailedStart, failedStart, waitingStart } from './causes/start.ts';
 import { shortTimeouts } from './causes/timeouts.ts';
-import { episodesOf } from './episodes.ts';
-import { totalOf, TROUBLES } from '../../results/diagnosis/events.ts';
+import { splitIntoEpisodes } from './episodes.ts';
+import { countOccurrences, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
 import { allDisksPassed, memberDisks } from './member-disk.ts';
 import { slowHandshakes, unexplainedCounts, withoutCause, type NoCause } from './without-cause.ts';
 
@@ -35,14 +35,14 @@ const ORDER = [
   { rule: absentMember, isOutage: true },
   { rule: restartedMember },
   { rule: slowDisk, places: ['wal', 'apply'] },
-  { rule: limitedMember, places: ['cpu'], holdsUp: true },
+  { rule: throttledMember, places: ['cpu'], holdsUp: true },
   { rule: unreachableSlo },
   { rule: coldDatabases, places: ['apply', 'read'] },
   { rule: floodingClient, places: ['read', 'apply', 'cpu'] },
   { rule: largeReads },
   { rule: lateGenerator, places: ['generator'] },
   { rule: starvedMember, holdsUp: true },
-  { rule: crawlingMembers, holdsUp: true },
+  { rule: remotelyStarvedMembers, holdsUp: true },
   { rule: pausedMember, holdsUp: true },
   { rule: defragmentation },
   { rule: addedLinks, places: ['network'] },
@@ -51,12 +51,12 @@ const ORDER = [
   // A disk that failed a check is a cause even if it explains less of the latency.
   { rule: slowDisk },
   { rule: shortOfCpu, places: ['cpu'] },
-  { rule: busyMachine },
+  { rule: busyHost },
   { rule: sloBelowFsync },
   { rule: longSyncs, places: ['wal'] },
   { rule: shortTimeouts },
   { rule: earlierFailedStart },
-  { rule: endedMember },
+  { rule: exitedMember },
   { rule: stoppedMember },
   { rule: unreachablePeer },
   { rule: memberWasDown },
@@ -66,14 +66,14 @@ const ORDER = [
   { rule: slowLogins },
   { rule: nearQuota },
   { rule: insideEtcd },
-  { rule: doubtfulDisk, places: ['wal'] },
+  { rule: inconclusiveDisk, places: ['wal'] },
 ] as const;
 
 /** The union of all rules' findings. */
 export type CauseRuling = FlatArray<NonNullable<ReturnType<(typeof ORDER)[number]['rule']>>[], 1>;
 
 interface Row {
-  readonly rule: (context: Case) => CauseRuling | CauseRuling[] | undefined;
+  readonly rule: (context: DiagnosisContext) => CauseRuling | CauseRuling[] | undefined;
   readonly places?: readonly Place[];
   /** This cause ranks first, whatever else happened. */
   readonly isOutage?: true;
@@ -87,44 +87,49 @@ const ROWS: readonly Row[] = ORDER;
  * `episode` is the window of a long timeline in which the cause was found. It is set only if the whole timeline does
  * not show the cause.
  */
-export type Explanation = (CauseRuling | NoCause) & { readonly episode?: Case & { readonly fromS: number } };
+export type Explanation = (CauseRuling | NoCause) & {
+  readonly episode?: DiagnosisContext & { readonly fromS: number };
+};
 
 /** Returns the distinct causes, best explanation first. If there are none, returns one finding: healthy or inconclusive. */
-export function findCauses(context: Case): [Explanation, ...Explanation[]] {
-  const whole = rankedCauses(context);
+export function findCauses(context: DiagnosisContext): [Explanation, ...Explanation[]] {
+  const whole = rankCauses(context);
   const outages = ROWS.filter(({ isOutage }) => isOutage).flatMap(({ rule }) => rule(context) ?? []);
-  const episodes = worstEpisodes(context).map((one) => whole.find((all) => isSame(all, one)) ?? one);
+  const episodes = findEpisodeCauses(context).map((one) => whole.find((all) => isSame(all, one)) ?? one);
   const found = [...outages, ...episodes, ...whole];
   // An inconclusive finding from one rule must not hide a definite cause from a later rule.
   const [first = found[0] ?? withoutCause(context), ...others] = found.filter(
-    (one, i) => verdictOf(one.cause) === 'fail' && found.findIndex((other) => isSame(other, one)) === i,
+    (one, i) => causeVerdict(one.cause) === 'fail' && found.findIndex((other) => isSame(other, one)) === i,
   );
   return [first, ...others];
 }
 
 /** Applies all rules, and returns the distinct causes, best explanation first. */
-export function rankedCauses(context: Case): CauseRuling[] {
+export function rankCauses(context: DiagnosisContext): CauseRuling[] {
   const { miss, isEpisode } = context;
   // An inconclusive run first names the delay that made it inconclusive.
-  const isDoubted = ({ places }: Row): boolean => places !== undefined && places[0] === miss?.doubted;
+  const isInconclusivePlace = ({ places }: Row): boolean => places !== undefined && places[0] === miss?.doubted;
   const explains = ({ places }: Row): boolean => !miss || !places || places.some((one) => miss.explains(miss.ms[one]));
-  const rows = [...ROWS.filter(isDoubted), ...ROWS.filter((row) => explains(row) && !(row.isOutage && isEpisode))];
+  const rows = [
+    ...ROWS.filter(isInconclusivePlace),
+    ...ROWS.filter((row) => explains(row) && !(row.isOutage && isEpisode)),
+  ];
   const all = rows.flatMap(({ rule, holdsUp }) => [rule(context) ?? []].flat().map((found) => ({ found, holdsUp })));
   const found = all
     .map((one) => one.found)
     .filter((one, i, each) => each.findIndex((other) => isSame(other, one)) === i);
   const disk = found.find((one) => one.id === 'slow-disk');
-  const holdUps = all.flatMap((one) => (one.holdsUp ? one.found : []));
-  if (disk === undefined || !isConsequence(holdUps, context)) return found;
+  const delays = all.flatMap((one) => (one.holdsUp ? one.found : []));
+  if (disk === undefined || !isSideEffect(delays, context)) return found;
   return [...found.filter((one) => one !== disk), { ...disk, doubt: 'consequence' }];
 }
 
-export function verdictOf(cause: CauseKind): Verdict {
+export function causeVerdict(cause: CauseKind): Verdict {
   return cause === 'none' ? 'pass' : cause === 'unknown' ? 'inconclusive' : 'fail';
 }
 
 /** Whether the disk is the best explanation. Undefined if it is not, but the disks cannot be ruled out either. */
-export function wasItTheDisk(found: readonly Explanation[], context: Case): boolean | undefined {
+export function isDiskTheCause(found: readonly Explanation[], context: DiagnosisContext): boolean | undefined {
   const at = found.findIndex(({ cause }) => cause === 'disk' || cause === 'disk-neighbour');
   return at === 0 ? true : at === -1 && allDisksPassed(context) ? false : undefined;
 }
@@ -137,30 +142,28 @@ function isSame(a: Explanation, b: Explanation): boolean {
  * Whether every slow disk belongs to a member that was delayed for another reason. A stall explains a few slow fsyncs,
  * but not a high p99.
  */
-function isConsequence(holdUps: readonly CauseRuling[], context: Case): boolean {
+function isSideEffect(delays: readonly CauseRuling[], context: DiagnosisContext): boolean {
   return memberDisks(context).every(
     ({ member, isFault, deciding }) =>
       !isFault ||
-      holdUps.some(
-        (one) => one.member === member.info.name && (one.cause === 'cpu' || !deciding.includes('wal-fsync')),
-      ),
+      delays.some((one) => one.member === member.info.name && (one.cause === 'cpu' || !deciding.includes('wal-fsync'))),
   );
 }
 
 /** Finds the causes in the windows of a long timeline, ordered by most leader changes, then by most warnings. */
-function worstEpisodes({ timeline: whole, limits }: Case): Explanation[] {
-  return episodesOf(whole)
-    .map(({ fromT, timeline }) => ({ ...caseOf(timeline, limits), isEpisode: true, fromS: fromT }))
+function findEpisodeCauses({ timeline: whole, limits }: DiagnosisContext): Explanation[] {
+  return splitIntoEpisodes(whole)
+    .map(({ fromT, timeline }) => ({ ...buildDiagnosisContext(timeline, limits), isEpisode: true, fromS: fromT }))
     .map((episode) => ({ episode, warnings: warningCount(episode) }))
     .sort((a, b) => b.episode.changes.length - a.episode.changes.length || b.warnings - a.warnings)
     .flatMap(({ episode }) => {
-      const causes = rankedCauses(episode);
+      const causes = rankCauses(episode);
       const found = causes.length > 0 ? causes : [unexplainedCounts(episode) ?? slowHandshakes(episode) ?? []].flat();
       return found.map((one) => ({ ...one, episode }));
     });
 }
 
-function warningCount({ timeline, events }: Case): number {
+function warningCount({ timeline, events }: DiagnosisContext): number {
   const counted = timeline.samples.map(({ lateHeartbeats = 0, slowRequests = 0 }) => lateHeartbeats + slowRequests);
-  return sum(counted) + totalOf(events.filter(({ kind }) => kind in TROUBLES));
+  return sum(counted) + countOccurrences(events.filter(({ kind }) => kind in PROBLEM_LABELS));
 }

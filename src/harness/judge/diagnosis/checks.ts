@@ -1,9 +1,9 @@
 /** The cluster health checks, each with a verdict and a source. */
 import type { Ruling } from '../ruling.ts';
-import type { Case } from './case.ts';
+import type { DiagnosisContext } from './context.ts';
 import type { CheckRule, Outcome } from './checks/check.ts';
 import { compaction, equalQuotas, fragmentation, growth, objects, quota } from './checks/database.ts';
-import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/machines.ts';
+import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/hosts.ts';
 import { electionTimeout, followerLag, leaderChanges, memberCount, versions } from './checks/members.ts';
 import { certificates, encryption, openPort, plainHttp } from './checks/security.ts';
 import type { ClusterFacts } from '../../results/diagnosis/facts.ts';
@@ -31,10 +31,10 @@ const RULES = [
   schedulers,
 ];
 
-type RulingOf<Rule> = Rule extends CheckRule<infer Id, infer Figures> ? Ruling<Id, Outcome & Figures> : never;
-export type CheckRuling = RulingOf<(typeof RULES)[number]> & { readonly source: string };
+type RuleResult<Rule> = Rule extends CheckRule<infer Id, infer Figures> ? Ruling<Id, Outcome & Figures> : never;
+export type CheckRuling = RuleResult<(typeof RULES)[number]> & { readonly source: string };
 
-export function checkCluster(context: Case, facts: ClusterFacts): CheckRuling[] {
+export function checkCluster(context: DiagnosisContext, facts: ClusterFacts): CheckRuling[] {
   const last = context.members.flatMap(({ answered }) => answered.slice(-1));
   return RULES.flatMap((rule: CheckRule<string>) => {
     const limit = rule.limit && context.limits[rule.limit];

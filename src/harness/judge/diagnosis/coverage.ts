@@ -10,7 +10,7 @@ const MAX_SILENCE_S = 600;
 
 export interface Coverage {
   /** The shortest time covered for any member. Undefined if no etcd log or metrics have timestamps. */
-  readonly eachS: number | undefined;
+  readonly minCoveredS: number | undefined;
   /** Members that appear only in other programs' logs. */
   readonly unseen: readonly string[];
   /** Members that are covered for only part of the period, with their time range. */
@@ -29,11 +29,11 @@ export function seenTimes({
 }
 
 /** The time for which at least one member is covered. Any member shows the elections of the whole cluster. */
-export function anySeenS(timeline: Timeline): number {
+export function coveredS(timeline: Timeline): number {
   return lengthS(seenTimes(timeline));
 }
 
-export function coverageOf(timeline: Timeline): Coverage {
+export function computeCoverage(timeline: Timeline): Coverage {
   const times = seenTimes(timeline);
   const members = timeline.members.flatMap(({ name }) => {
     const own = times.filter(({ member }) => member === name);
@@ -45,7 +45,7 @@ export function coverageOf(timeline: Timeline): Coverage {
   const isSeen = (name: string): boolean =>
     [members, timeline.samples].some((all) => all.some(({ member }) => member === name));
   return {
-    eachS: members.length === 0 ? undefined : Math.min(...members.map(({ seenS }) => seenS)),
+    minCoveredS: members.length === 0 ? undefined : Math.min(...members.map(({ seenS }) => seenS)),
     unseen: times.length === 0 ? [] : timeline.members.flatMap(({ name }) => (isSeen(name) ? [] : name)),
     partlySeen: members.filter(({ seenS }) => timeline.durationS - seenS > MAX_SILENCE_S),
   };

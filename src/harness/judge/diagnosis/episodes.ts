@@ -3,7 +3,7 @@ import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** The rate window of etcd's published alerts. */
 const EPISODE_S = 300;
-const MOST_EPISODES = 144;
+const MAX_EPISODES = 144;
 /** A cause and its effects can be logged several seconds apart. */
 const MARGIN_S = 30;
 
@@ -13,13 +13,13 @@ export interface Episode {
 }
 
 /** Returns windows that overlap by half. A short timeline is not split. */
-export function episodesOf(timeline: Timeline): Episode[] {
+export function splitIntoEpisodes(timeline: Timeline): Episode[] {
   const { durationS, observedS = durationS, samples, machine, events = [] } = timeline;
   const whole = { ...timeline, gaps: [] };
   const again = samples.filter(({ source }) => source === 'saved-again');
   const between = again.length === 0 ? [] : [{ fromT: 0, timeline: { ...whole, samples: again } }];
   if (durationS <= 2 * EPISODE_S) return between;
-  const halfS = Math.max(EPISODE_S, observedS / MOST_EPISODES) / 2;
+  const halfS = Math.max(EPISODE_S, observedS / MAX_EPISODES) / 2;
   const dated = samples.filter(({ source }) => source === undefined || source === 'prometheus');
   const halves = new Set([...dated, ...events].map(({ t }) => Math.floor(t / halfS)));
   const episodes = [...halves]

@@ -1,9 +1,9 @@
 /** Builds the data for the incident chart: which problem each member had, and when. */
-import type { Case, Observed } from './case.ts';
+import type { DiagnosisContext, ObservedMember } from './context.ts';
 import { linkRttOverMs } from '../peer-rtt.ts';
-import { pausesOf } from './causes/pause.ts';
+import { findStalls } from './causes/pause.ts';
 import { longestMs } from '../../results/run/buckets.ts';
-import { ofKind, type EventKind } from '../../results/diagnosis/events.ts';
+import { filterByKind, type EventKind } from '../../results/diagnosis/events.ts';
 import { type Incident, MARK_KINDS, type Mark, type MarkKind } from '../../results/diagnosis/schema.ts';
 
 const EVENTS: Readonly<Record<MarkKind, readonly EventKind[]>> = {
@@ -18,10 +18,10 @@ const EVENTS: Readonly<Record<MarkKind, readonly EventKind[]>> = {
 /** Marks are merged if they are closer than this fraction of the charted period. */
 const RESOLUTION = 1 / 300;
 
-export function incidentOf(context: Case): Incident | undefined {
+export function buildIncident(context: DiagnosisContext): Incident | undefined {
   const { timeline, members, changes, events } = context;
   if (timeline.isUndated === true) return undefined;
-  const all = members.flatMap((member) => marksOf(member, context)).sort((a, b) => a.t - b.t);
+  const all = members.flatMap((member) => collectMarks(member, context)).sort((a, b) => a.t - b.t);
   const nearS = RESOLUTION * ((all.at(-1)?.endT ?? 0) - (all[0]?.t ?? 0));
   const marks: Mark[] = [];
   for (const mark of all) {
@@ -37,16 +37,16 @@ export function incidentOf(context: Case): Incident | undefined {
   }
   const elections = [
     ...changes.map((t) => ({ t, isPlanned: false })),
-    ...ofKind(events, 'planned-election').map(({ t }) => ({ t, isPlanned: true })),
+    ...filterByKind(events, 'planned-election').map(({ t }) => ({ t, isPlanned: true })),
   ];
   return { startedAt: timeline.startedAt, durationS: timeline.durationS, marks, elections };
 }
 
-function marksOf(observed: Observed, context: Case): Mark[] {
+function collectMarks(observed: ObservedMember, context: DiagnosisContext): Mark[] {
   const { limits } = context;
   const member = observed.info.name;
   const logged = MARK_KINDS.flatMap((kind) =>
-    ofKind(observed.events, ...EVENTS[kind]).map(({ t, endT, ms = 0 }) => {
+    filterByKind(observed.events, ...EVENTS[kind]).map(({ t, endT, ms = 0 }) => {
       // etcd logs a slow operation when it ends.
       const beforeS = kind === 'still' || kind === 'error' ? 0 : ms / 1_000;
       return { member, kind, t: t - beforeS, endT, longestMs: ms };
@@ -73,7 +73,7 @@ function marksOf(observed: Observed, context: Case): Mark[] {
       longestMs: kind === 'disk' ? syncMs : kind === 'peer' ? tripMs : 0,
     }));
   });
-  const paused = pausesOf(observed, context).map(({ t, ms }): Mark => ({
+  const paused = findStalls(observed, context).map(({ t, ms }): Mark => ({
     member,
     kind: 'still',
     t: t - ms / 1_000,

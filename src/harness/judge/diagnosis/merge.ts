@@ -1,7 +1,7 @@
 /** Merges the timelines of several sources. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { sum } from '../../results/stats/index.ts';
-import { excuseCacheChecks } from './cache-checks.ts';
+import { reclassifyCacheChecks } from './cache-checks.ts';
 import { seenTimes } from './coverage.ts';
 import { withoutPlanned } from './planned.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
@@ -43,7 +43,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
     sources: parts.flatMap(({ sources = [] }) => sources),
     gaps: parts.flatMap(({ gaps = [] }) => gaps),
   };
-  return { ...merged, events: excuseCacheChecks(withoutPlanned(merged), members.length) };
+  return { ...merged, events: reclassifyCacheChecks(withoutPlanned(merged), members.length) };
 }
 
 /** Merges `member` into `members`, and returns its name there. */

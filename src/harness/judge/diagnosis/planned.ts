@@ -1,8 +1,8 @@
 /** Filters out the events that accompany every startup, clean shutdown and leader transfer. */
 import {
-  groupedBy,
+  groupEvents,
   isNear,
-  ofKind,
+  filterByKind,
   type EventKind,
   type MemberEvent,
   hasDetail,
@@ -16,11 +16,11 @@ const HANDOVER_S = 7;
 /** A member probes its peers every 4 s and reports every 5 s, so warnings continue this long after a peer is back. */
 const PROBE_S = 10;
 
-const OF_PEERS: readonly EventKind[] = ['peer-down', 'peer-lost', 'peer-unreachable', 'dropped'];
-const OF_ABSENCE: readonly EventKind[] = ['down', 'no-answer', 'restart'];
-const OF_HANDOVER: readonly EventKind[] = ['no-leader', 'slow-request', 'slow-answer', 'slow-trace', 'warning'];
+const PEER_KINDS: readonly EventKind[] = ['peer-down', 'peer-lost', 'peer-unreachable', 'dropped'];
+const ABSENCE_KINDS: readonly EventKind[] = ['down', 'no-answer', 'restart'];
+const HANDOVER_KINDS: readonly EventKind[] = ['no-leader', 'slow-request', 'slow-answer', 'slow-trace', 'warning'];
 
-interface Excuse {
+interface ExpectedWindow {
   readonly fromT: number;
   readonly toT: number;
   readonly covers: (event: MemberEvent) => boolean;
@@ -31,13 +31,17 @@ export function withoutPlanned(timeline: Timeline): MemberEvent[] {
   const given = (timeline.events ?? []).toSorted((a, b) => a.t - b.t);
   const logged = [...unloggedStarts(given), ...given].sort((a, b) => a.t - b.t);
   const events = [...logged, ...unloggedTransfers(logged)];
-  const lives = groupedBy(ofKind(events, 'start', 'stop', 'election'), ({ member }) => member);
-  const restarts = lives.flatMap((life) => unplannedStarts(life, timeline));
-  const excuses = [...lives.flatMap((life) => excusesOf(life, timeline)), ...transfersOf(events), ...waitsOf(events)];
+  const lifecycles = groupEvents(filterByKind(events, 'start', 'stop', 'election'), ({ member }) => member);
+  const restarts = lifecycles.flatMap((lifecycle) => unplannedStarts(lifecycle, timeline));
+  const expectedWindows = [
+    ...lifecycles.flatMap((lifecycle) => restartWindows(lifecycle, timeline)),
+    ...transferWindows(events),
+    ...startupWindows(events),
+  ];
   const left = events.filter(
     (event) =>
       event.kind !== 'election' &&
-      !excuses.some(({ fromT, toT, covers }) => event.t >= fromT && event.endT <= toT && covers(event)),
+      !expectedWindows.some(({ fromT, toT, covers }) => event.t >= fromT && event.endT <= toT && covers(event)),
   );
   return [
     ...left,
@@ -45,16 +49,16 @@ export function withoutPlanned(timeline: Timeline): MemberEvent[] {
     ...unfinishedStarts(given, timeline),
     ...unplannedStops(logged),
     ...startWaits(given),
-    ...electionsOf(lives, events),
+    ...deduplicateElections(lifecycles, events),
   ].sort((a, b) => a.t - b.t);
 }
 
-function unplannedStarts(life: readonly MemberEvent[], { members }: Timeline): MemberEvent[] {
-  const loggedFromT = members.find(({ name }) => name === life[0]!.member)?.loggedFromT ?? 0;
-  const turns = ofKind(life, 'start', 'stop');
-  return turns.flatMap((start, i) => {
+function unplannedStarts(lifecycle: readonly MemberEvent[], { members }: Timeline): MemberEvent[] {
+  const loggedFromT = members.find(({ name }) => name === lifecycle[0]!.member)?.loggedFromT ?? 0;
+  const transitions = filterByKind(lifecycle, 'start', 'stop');
+  return transitions.flatMap((start, i) => {
     if (start.kind !== 'start') return [];
-    const before = turns[i - 1];
+    const before = transitions[i - 1];
     const wasKilled = before === undefined ? start.t - loggedFromT > HANDOVER_S : before.kind === 'start';
     return wasKilled
       ? [{ ...start, kind: 'restart' as const, text: 'started without a preceding clean shutdown' }]
@@ -62,21 +66,21 @@ function unplannedStarts(life: readonly MemberEvent[], { members }: Timeline): M
   });
 }
 
-function excusesOf(life: readonly MemberEvent[], { members }: Timeline): Excuse[] {
-  const { name, id } = members.find((one) => one.name === life[0]!.member)!;
+function restartWindows(lifecycle: readonly MemberEvent[], { members }: Timeline): ExpectedWindow[] {
+  const { name, id } = members.find((one) => one.name === lifecycle[0]!.member)!;
   const own = (kinds: readonly EventKind[]) => (one: MemberEvent) => one.member === name && kinds.includes(one.kind);
   const isAbsence = (one: MemberEvent): boolean =>
-    own(OF_ABSENCE)(one) || (OF_PEERS.includes(one.kind) && one.peer === id);
-  return life.flatMap(({ kind, t }, i): Excuse[] => {
+    own(ABSENCE_KINDS)(one) || (PEER_KINDS.includes(one.kind) && one.peer === id);
+  return lifecycle.flatMap(({ kind, t }, i): ExpectedWindow[] => {
     const nextT = (wanted: EventKind): number | undefined =>
-      life.slice(i).find((one) => one.kind === wanted && one.t - t < RESTART_S)?.t;
+      lifecycle.slice(i).find((one) => one.kind === wanted && one.t - t < RESTART_S)?.t;
     if (kind === 'stop') {
       const backT = nextT('start');
       return [
         {
           fromT: t - 1,
           toT: Math.min(backT ?? Infinity, t + 3 * HANDOVER_S),
-          covers: own([...OF_HANDOVER, ...OF_PEERS]),
+          covers: own([...HANDOVER_KINDS, ...PEER_KINDS]),
         },
         { fromT: t - 1, toT: t + HANDOVER_S, covers: (one) => one.kind === 'no-leader' },
         // Prometheus may need a minute to notice that the member is back.
@@ -86,18 +90,18 @@ function excusesOf(life: readonly MemberEvent[], { members }: Timeline): Excuse[
     const readyT = kind === 'start' ? nextT('election') : undefined;
     if (readyT === undefined) return [];
     return [
-      { fromT: t - 1, toT: readyT + 1, covers: own(OF_HANDOVER) },
+      { fromT: t - 1, toT: readyT + 1, covers: own(HANDOVER_KINDS) },
       { fromT: t, toT: t + HANDOVER_S, covers: own(['no-leader']) },
       // A new member tries its peers one by one, so some failures are normal.
       { fromT: t, toT: readyT, covers: (one) => one.member === name && one.refusal === 'join' },
-      { fromT: t, toT: readyT + PROBE_S, covers: own(OF_PEERS) },
+      { fromT: t, toT: readyT + PROBE_S, covers: own(PEER_KINDS) },
       { fromT: t - RESTART_S, toT: readyT + PROBE_S, covers: isAbsence },
     ];
   });
 }
 
 /** Until startup succeeds, k3s warns that it cannot reach its etcd. */
-function waitsOf(events: readonly MemberEvent[]): Excuse[] {
+function startupWindows(events: readonly MemberEvent[]): ExpectedWindow[] {
   return finishedWaits(events).map(({ member, t, endT }) => ({
     fromT: t - REPEAT_S,
     toT: endT,
@@ -107,9 +111,9 @@ function waitsOf(events: readonly MemberEvent[]): Excuse[] {
 
 /** Infers leader transfers from a bystander's log. A leader that hands over disconnects after the election; one that crashes, before it. */
 function unloggedTransfers(events: readonly MemberEvent[]): MemberEvent[] {
-  const failures = ofKind(events, ...OF_PEERS);
-  const returns = ofKind(events, 'peer-up');
-  return ofKind(events, 'election').flatMap((election) => {
+  const failures = filterByKind(events, ...PEER_KINDS);
+  const returns = filterByKind(events, 'peer-up');
+  return filterByKind(events, 'election').flatMap((election) => {
     const { t, member } = election;
     const first = failures.find((one) => one.member === member && one.endT > t - 5);
     if (first === undefined || first.t < t || first.t > t + 1.5 || hasDetail(first, 'timeout')) return [];
@@ -119,30 +123,32 @@ function unloggedTransfers(events: readonly MemberEvent[]): MemberEvent[] {
 }
 
 /** In the new leader's log, a planned restart appears as a transfer from a member that leaves and then returns. */
-function transfersOf(events: readonly MemberEvent[]): Excuse[] {
-  const returns = ofKind(events, 'peer-up');
-  return ofKind(events, 'transfer').flatMap(({ t, peer }): Excuse[] => {
+function transferWindows(events: readonly MemberEvent[]): ExpectedWindow[] {
+  const returns = filterByKind(events, 'peer-up');
+  return filterByKind(events, 'transfer').flatMap(({ t, peer }): ExpectedWindow[] => {
     const backT = returns.find((one) => one.peer === peer && one.t > t && one.t < t + RESTART_S)?.t ?? t;
     return [
-      { fromT: t - 1, toT: t + 1, covers: ({ kind }) => OF_HANDOVER.includes(kind) },
-      { fromT: t, toT: backT + PROBE_S, covers: (one) => OF_PEERS.includes(one.kind) && one.peer === peer },
+      { fromT: t - 1, toT: t + 1, covers: ({ kind }) => HANDOVER_KINDS.includes(kind) },
+      { fromT: t, toT: backT + PROBE_S, covers: (one) => PEER_KINDS.includes(one.kind) && one.peer === peer },
     ];
   });
 }
 
 /** Deduplicates elections. Every member logs each term's leader, even after merely starting or rediscovering the same leader. */
-function electionsOf(lives: readonly MemberEvent[][], events: readonly MemberEvent[]): MemberEvent[] {
-  const afterStart = new Set(lives.flatMap((life) => life.filter((_, i) => life[i - 1]?.kind === 'start')));
+function deduplicateElections(lifecycles: readonly MemberEvent[][], events: readonly MemberEvent[]): MemberEvent[] {
+  const afterStart = new Set(
+    lifecycles.flatMap((lifecycle) => lifecycle.filter((_, i) => lifecycle[i - 1]?.kind === 'start')),
+  );
   const keyOf = ({ peer, term }: MemberEvent): string => `${peer} ${term}`;
   const lostAt = new Map(
-    ofKind(events, 'no-leader')
+    filterByKind(events, 'no-leader')
       .map((one) => [keyOf(one), one.t] as const)
       .reverse(),
   );
-  const [starts, joined] = [ofKind(events, 'start'), new Set([...afterStart].map(keyOf))];
-  const handovers = new Set(ofKind(events, 'transfer', 'stop'));
+  const [starts, joined] = [filterByKind(events, 'start'), new Set([...afterStart].map(keyOf))];
+  const handovers = new Set(filterByKind(events, 'transfer', 'stop'));
   return (
-    groupedBy(ofKind(events, 'election'), keyOf)
+    groupEvents(filterByKind(events, 'election'), keyOf)
       .map(([first]) => first!)
       .sort((a, b) => a.t - b.t)
       // Only the first election may belong to a term that is not new.

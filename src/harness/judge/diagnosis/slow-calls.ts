@@ -1,6 +1,6 @@
 /** Finds slow gRPC calls in a member's metrics. */
 import { addBuckets, countOver, type Buckets } from '../../results/run/buckets.ts';
-import type { Observed } from './case.ts';
+import type { ObservedMember } from './context.ts';
 
 /**
  * The limits, highest first. 150 ms is the p99 threshold of etcd's etcdGRPCRequestsSlow alert. Assumed: 0.1% of calls
@@ -27,7 +27,7 @@ export interface SlowCalls {
 }
 
 /** Lists the slow methods, most slow calls first. */
-export function slowCalls({ info, answered }: Observed): SlowCalls[] {
+export function slowCalls({ info, answered }: ObservedMember): SlowCalls[] {
   // Without `--metrics extensive`, etcd times only its reads.
   const samples = answered.map(({ callTimes, rangeTimes }): Readonly<Record<string, Buckets | undefined>> => ({
     Range: rangeTimes,

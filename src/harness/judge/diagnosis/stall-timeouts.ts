@@ -1,15 +1,17 @@
 /** Computes timeouts that would survive a slow disk's stalls, with the same rule as probes and runs. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { longestOf } from '../../results/diagnosis/events.ts';
-import { latencyOfBuckets } from '../../results/run/buckets.ts';
+import { longestEvent } from '../../results/diagnosis/events.ts';
+import { latencyFromBuckets } from '../../results/run/buckets.ts';
 import { longestMs } from '../disk/bounds.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { plannedTimeouts } from '../timeouts.ts';
-import type { Case, Observed } from './case.ts';
+import type { DiagnosisContext, ObservedMember } from './context.ts';
 import { loggedSyncs, memberDisks } from './member-disk.ts';
 
 /** Returns undefined if the current timeouts suffice. Unknown timeouts are assumed to be etcd's defaults. */
-export function stallTimeouts(context: Case): Record<'stallMs' | 'heartbeatMs' | 'electionMs', number> | undefined {
+export function stallTimeouts(
+  context: DiagnosisContext,
+): Record<'stallMs' | 'heartbeatMs' | 'electionMs', number> | undefined {
   const faulty = memberDisks(context).filter(({ isFault }) => isFault);
   const stallMs = Math.max(0, ...faulty.map(({ member }) => longestSyncMs(member)));
   const { members } = context.timeline;
@@ -22,8 +24,8 @@ export function stallTimeouts(context: Case): Record<'stallMs' | 'heartbeatMs' |
 }
 
 /** A log gives the exact duration, and a histogram gives an upper bound. */
-function longestSyncMs(member: Observed): number {
-  const [leastMs = 0, mostMs = 0] =
-    longestMs(...member.answered.map(({ syncs }) => syncs && latencyOfBuckets(syncs))) ?? [];
-  return Math.max(longestOf(loggedSyncs(member))?.ms ?? 0, Number.isFinite(mostMs) ? mostMs : leastMs);
+function longestSyncMs(member: ObservedMember): number {
+  const [minMs = 0, maxMs = 0] =
+    longestMs(...member.answered.map(({ syncs }) => syncs && latencyFromBuckets(syncs))) ?? [];
+  return Math.max(longestEvent(loggedSyncs(member))?.ms ?? 0, Number.isFinite(maxMs) ? maxMs : minMs);
 }

@@ -1,13 +1,13 @@
 /** Computes the descriptive statistics of a diagnosis, which affect no verdict. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { longestOf, ofKind, totalOf } from '../../results/diagnosis/events.ts';
+import { longestEvent, filterByKind, countOccurrences } from '../../results/diagnosis/events.ts';
 import type { DiagnosisSeries, LogSummary, MemberFigures } from '../../results/diagnosis/schema.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
-import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { isWatched, quotaShare, type Case, type Observed } from './case.ts';
+import { longestMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
+import { isWatched, quotaShare, type DiagnosisContext, type ObservedMember } from './context.ts';
 
-export function summarizeMember({ info, syncs }: Observed, { samples }: Timeline): MemberFigures {
+export function summarizeMember({ info, syncs }: ObservedMember, { samples }: Timeline): MemberFigures {
   const { name, version } = info;
   const answered = samples.filter(({ member, answerMs }) => member === name && answerMs !== null);
   const last = answered.at(-1);
@@ -18,14 +18,14 @@ export function summarizeMember({ info, syncs }: Observed, { samples }: Timeline
     role: last.isLeader === undefined ? 'unknown' : last.isLeader ? 'leader' : 'follower',
     slowestAnswerMs: Math.max(...answered.map(({ answerMs }) => answerMs!)) || undefined,
     syncs: answered.some((sample) => sample.syncs) ? syncs.count : undefined,
-    syncP99UnderMs: quantileUnderMs(syncs, 0.99),
+    syncP99UnderMs: quantileUpperBoundMs(syncs, 0.99),
     longestSyncOverMs: syncs.count === 0 ? undefined : longestMs(syncs),
     databaseBytes: last.databaseBytes,
     quotaShare: last.quotaBytes === undefined ? undefined : quotaShare(last),
   };
 }
 
-export function summarizeSeries({ timeline: { samples }, changes }: Case, startT: number): DiagnosisSeries {
+export function summarizeSeries({ timeline: { samples }, changes }: DiagnosisContext, startT: number): DiagnosisSeries {
   return {
     longestSyncs: samples.flatMap(({ t, member, syncs, source }) =>
       syncs?.count && !source?.startsWith('saved')
@@ -37,10 +37,13 @@ export function summarizeSeries({ timeline: { samples }, changes }: Case, startT
 }
 
 /** `logs` is the timeline that came from log files. */
-export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {
+export function summarizeLogs(logs: Timeline, { events }: DiagnosisContext): LogSummary {
   const { startedAt, durationS, logLines = 0, usedLogs = [], isUndated } = logs;
-  const [syncs, requests] = [ofKind(events, 'slow-sync'), ofKind(events, 'slow-request', 'large-read', 'cache-check')];
-  const slowest = longestOf(requests);
+  const [syncs, requests] = [
+    filterByKind(events, 'slow-sync'),
+    filterByKind(events, 'slow-request', 'large-read', 'cache-check'),
+  ];
+  const slowest = longestEvent(requests);
   return {
     lines: logLines,
     ...(isUndated !== true && {
@@ -48,10 +51,14 @@ export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {
       to: instantText(instantMs(startedAt) + Math.round(durationS * 1_000)),
     }),
     used: [...usedLogs],
-    slowSyncs: { count: totalOf(syncs), longestMs: longestOf(syncs)?.ms ?? 0 },
-    lateHeartbeats: totalOf(ofKind(events, 'late-heartbeat')),
-    elections: ofKind(events, 'election').length,
-    slowRequests: { count: totalOf(requests), longestMs: slowest?.ms ?? 0, ...definedOf({ longest: slowest?.text }) },
-    clockDrifts: totalOf(ofKind(events, 'clock-drift')),
+    slowSyncs: { count: countOccurrences(syncs), longestMs: longestEvent(syncs)?.ms ?? 0 },
+    lateHeartbeats: countOccurrences(filterByKind(events, 'late-heartbeat')),
+    elections: filterByKind(events, 'election').length,
+    slowRequests: {
+      count: countOccurrences(requests),
+      longestMs: slowest?.ms ?? 0,
+      ...definedOf({ longest: slowest?.text }),
+    },
+    clockDrifts: countOccurrences(filterByKind(events, 'clock-drift')),
   };
 }

@@ -1,14 +1,14 @@
 /** Distinguishes a stuck k3s, RKE2 or Talos startup from one that is merely slow. */
-import { groupedBy, ofKind, totalOf } from '../../results/diagnosis/events.ts';
+import { groupEvents, filterByKind, countOccurrences } from '../../results/diagnosis/events.ts';
 import type { MemberEvent, Obstacle } from '../../results/diagnosis/events.ts';
 import { RESTART_S } from './stops.ts';
 
 /** k3s repeats a wait message at least every 35 s: its check takes up to 30 s, and is retried after 5 s. */
 export const REPEAT_S = 35;
 /** Assumed: after a gap this long, the next wait belongs to a new attempt. */
-const PAUSE_S = 120;
+const ATTEMPT_GAP_S = 120;
 /** Assumed: a running k3s also logs minor waits, but they are shorter than this. */
-const SMALL_WAIT_S = 10;
+const MIN_WAIT_S = 10;
 
 /** Errors that waiting cannot fix. Assumed: an error that occurs this many times is not a transient of startup. */
 const DECISIVE_COUNTS: Readonly<Partial<Record<Obstacle, number>>> = {
@@ -20,7 +20,7 @@ const DECISIVE_COUNTS: Readonly<Partial<Record<Obstacle, number>>> = {
 };
 
 /** Consecutive waits on one host, and the success that ended them. */
-interface Waiting {
+interface WaitSequence {
   readonly waits: readonly MemberEvent[];
   readonly ready: MemberEvent | undefined;
   /** etcd had been ready before these waits. */
@@ -35,46 +35,51 @@ export function isStuck({ t, endT, wait }: MemberEvent): boolean {
 /** Finds the waits that count as problems: those that never succeeded, and those that took longer than a planned restart. */
 export function startWaits(events: readonly MemberEvent[]): MemberEvent[] {
   return byHost(events).flatMap((own) => {
-    const all = waitingsIn(own);
+    const all = splitWaitSequences(own);
     const over = all
       .filter(({ ready }) => ready !== undefined)
-      .flatMap(({ waits }) => triesIn(forEtcd(waits)))
-      .map((waits) => ({ ...summaryOf(waits), isOver: true }))
+      .flatMap(({ waits }) => splitAttempts(filterEtcdWaits(waits)))
+      .map((waits) => ({ ...summarizeWaits(waits), isOver: true }))
       .filter(({ t, endT }) => endT - t >= RESTART_S);
-    return [...all.flatMap(breakdown), ...over, ...openWait(all.find(({ ready }) => !ready)?.waits ?? [], own)];
+    return [
+      ...all.flatMap(findRuntimeFailure),
+      ...over,
+      ...openWait(all.find(({ ready }) => !ready)?.waits ?? [], own),
+    ];
   });
 }
 
 /** Returns the span from the first wait for etcd to its success, for each start that logged both. */
 export function finishedWaits(events: readonly MemberEvent[]): MemberEvent[] {
   return byHost(events)
-    .flatMap(waitingsIn)
+    .flatMap(splitWaitSequences)
     .flatMap(({ waits, ready }) => {
-      const first = triesIn(forEtcd(waits)).at(-1)?.[0];
+      const first = splitAttempts(filterEtcdWaits(waits)).at(-1)?.[0];
       return first && ready ? { ...first, endT: ready.endT } : [];
     });
 }
 
 /** Returns the last successful start on each host, from its first wait until etcd was ready. */
-export function goodStarts(events: readonly MemberEvent[]): MemberEvent[] {
+export function successfulStarts(events: readonly MemberEvent[]): MemberEvent[] {
   return byHost(events).flatMap((own) => {
-    const starts = waitingsIn(own).filter(({ ready }) => ready?.wait?.awaited === 'etcd');
-    const { waits = [], ready } = starts.findLast((one) => forEtcd(one.waits).length > 0) ?? starts.at(-1) ?? {};
-    const first = triesIn(forEtcd(waits)).at(-1)?.[0];
+    const starts = splitWaitSequences(own).filter(({ ready }) => ready?.wait?.awaited === 'etcd');
+    const { waits = [], ready } =
+      starts.findLast((one) => filterEtcdWaits(one.waits).length > 0) ?? starts.at(-1) ?? {};
+    const first = splitAttempts(filterEtcdWaits(waits)).at(-1)?.[0];
     return ready ? { ...ready, t: first?.t ?? ready.endT } : [];
   });
 }
 
 /** Groups and sorts the events by host. Timestamps are coarse or missing, so line numbers break ties. */
 function byHost(events: readonly MemberEvent[]): MemberEvent[][] {
-  return groupedBy(ofKind(events, 'waiting', 'ready', 'launch', 'state-end'), ({ wait }) => wait?.host).map((own) =>
-    own.sort((a, b) => a.endT - b.endT || (a.wait?.line ?? 0) - (b.wait?.line ?? 0)),
+  return groupEvents(filterByKind(events, 'waiting', 'ready', 'launch', 'state-end'), ({ wait }) => wait?.host).map(
+    (own) => own.sort((a, b) => a.endT - b.endT || (a.wait?.line ?? 0) - (b.wait?.line ?? 0)),
   );
 }
 
 /** A ready etcd ends all waits. The etcd pod and the temporary etcd are intermediate steps, and end only their own waits. */
-function waitingsIn(own: readonly MemberEvent[]): Waiting[] {
-  const all: Waiting[] = [];
+function splitWaitSequences(own: readonly MemberEvent[]): WaitSequence[] {
+  const all: WaitSequence[] = [];
   let waits: MemberEvent[] = [];
   let [wasReady, isUp] = [false, false];
   for (const event of own) {
@@ -93,64 +98,71 @@ function waitingsIn(own: readonly MemberEvent[]): Waiting[] {
   return [...all, { waits, ready: undefined, wasReady }];
 }
 
-function forEtcd(waits: readonly MemberEvent[]): MemberEvent[] {
+function filterEtcdWaits(waits: readonly MemberEvent[]): MemberEvent[] {
   return waits.filter(({ wait }) => wait?.awaited !== 'kubernetes');
 }
 
 /** Splits waits into attempts, so that time in which the host was off does not count as waiting. */
-function triesIn(waits: readonly MemberEvent[]): MemberEvent[][] {
-  const tries: MemberEvent[][] = [];
+function splitAttempts(waits: readonly MemberEvent[]): MemberEvent[][] {
+  const attempts: MemberEvent[][] = [];
   for (const [i, wait] of waits.entries()) {
-    if (wait.t - (waits[i - 1]?.endT ?? -Infinity) > PAUSE_S) tries.push([]);
-    tries.at(-1)!.push(wait);
+    if (wait.t - (waits[i - 1]?.endT ?? -Infinity) > ATTEMPT_GAP_S) attempts.push([]);
+    attempts.at(-1)!.push(wait);
   }
-  return tries;
+  return attempts;
 }
 
 /** Talos logs the same messages for an etcd that fails after a successful start. */
-function breakdown({ waits: [first], wasReady }: Waiting): MemberEvent[] {
+function findRuntimeFailure({ waits: [first], wasReady }: WaitSequence): MemberEvent[] {
   const obstacle = first?.wait?.obstacle;
   return wasReady && (obstacle === 'unhealthy' || obstacle === 'exits') ? [{ ...first!, kind: 'warning' }] : [];
 }
 
 function openWait(waits: readonly MemberEvent[], own: readonly MemberEvent[]): MemberEvent[] {
-  const ofEtcd = forEtcd(waits);
-  if (ofEtcd.length > 0) {
+  const etcdWaits = filterEtcdWaits(waits);
+  if (etcdWaits.length > 0) {
     // A Talos state lasts until the next state is logged.
-    const stateEndT = ofKind(own, 'state-end').at(-1)?.endT;
-    const found = summaryOf(ofEtcd);
-    const tries = triesIn(ofEtcd);
-    const { t } = (tries.find(lasts) ?? tries.at(-1)!)[0]!;
+    const stateEndT = filterByKind(own, 'state-end').at(-1)?.endT;
+    const found = summarizeWaits(etcdWaits);
+    const attempts = splitAttempts(etcdWaits);
+    const { t } = (attempts.find(exceedsRestartTime) ?? attempts.at(-1)!)[0]!;
     return [{ ...found, t, endT: Math.max(found.endT, stateEndT ?? 0) }];
   }
-  const found = waits.length === 0 ? undefined : summaryOf(waits);
-  return found && found.endT - found.t >= SMALL_WAIT_S ? [found] : [];
+  const found = waits.length === 0 ? undefined : summarizeWaits(waits);
+  return found && found.endT - found.t >= MIN_WAIT_S ? [found] : [];
 }
 
-function lasts(waits: readonly MemberEvent[]): boolean {
+function exceedsRestartTime(waits: readonly MemberEvent[]): boolean {
   return waits.at(-1)!.endT - waits[0]!.t >= RESTART_S;
 }
 
 /** Merges the waits into one event, with the line that best explains how they ended. */
-function summaryOf(waits: readonly MemberEvent[]): MemberEvent {
-  const told = waits.filter(({ wait }) => wait?.isReminder !== true);
-  const last = told.at(-1) ?? waits.at(-1)!;
+function summarizeWaits(waits: readonly MemberEvent[]): MemberEvent {
+  const informative = waits.filter(({ wait }) => wait?.isReminder !== true);
+  const last = informative.at(-1) ?? waits.at(-1)!;
   const totals = new Map(
-    groupedBy(told, ({ wait }) => wait?.obstacle).map((all) => [all[0]!.wait?.obstacle, totalOf(all)]),
+    groupEvents(informative, ({ wait }) => wait?.obstacle).map((all) => [
+      all[0]!.wait?.obstacle,
+      countOccurrences(all),
+    ]),
   );
-  const countOf = ({ wait }: MemberEvent): number => totals.get(wait?.obstacle) ?? 0;
-  const neededOf = ({ wait }: MemberEvent): number | undefined => wait?.obstacle && DECISIVE_COUNTS[wait.obstacle];
+  const obstacleCount = ({ wait }: MemberEvent): number => totals.get(wait?.obstacle) ?? 0;
+  const decisiveCount = ({ wait }: MemberEvent): number | undefined => wait?.obstacle && DECISIVE_COUNTS[wait.obstacle];
   // Several retry loops log in turn, and a line that occurs only once is superseded by the next state.
-  const recent = told.filter((one) => one === last || (one.endT >= last.endT - REPEAT_S && countOf(one) > 1));
-  const lasting = recent.findLast((one) => neededOf(one) !== undefined && (one === last || neededOf(one)! > 1));
+  const recent = informative.filter(
+    (one) => one === last || (one.endT >= last.endT - REPEAT_S && obstacleCount(one) > 1),
+  );
+  const lasting = recent.findLast(
+    (one) => decisiveCount(one) !== undefined && (one === last || decisiveCount(one)! > 1),
+  );
   const shown = lasting ?? recent.findLast(({ wait }) => wait?.obstacle) ?? last;
-  const isDecisive = lasting !== undefined && countOf(lasting) >= neededOf(lasting)!;
+  const isDecisive = lasting !== undefined && obstacleCount(lasting) >= decisiveCount(lasting)!;
   return {
     ...shown,
     kind: 'start-wait',
     t: waits[0]!.t,
     endT: waits.at(-1)!.endT,
-    count: totalOf(waits),
+    count: countOccurrences(waits),
     wait: shown.wait && { ...shown.wait, isDecisive },
   };
 }

@@ -1,49 +1,49 @@
 /** Decides the result if no rule finds a cause. The cause is `none` only if the data could have revealed a problem and shows none. */
 import {
   hasDetail,
-  longestOf,
-  ofKind,
-  totalOf,
-  TROUBLES,
+  longestEvent,
+  filterByKind,
+  countOccurrences,
+  PROBLEM_LABELS,
   type MemberEvent,
-  type TroubleKind,
+  type ProblemKind,
 } from '../../results/diagnosis/events.ts';
-import type { DiskCheck } from '../disk/shapes.ts';
+import type { DiskCheck } from '../disk/types.ts';
 import { sum } from '../../results/stats/index.ts';
-import { earlierChanges, isWatched, median, names, type Case, type FoundInCluster } from './case.ts';
-import { isHeard, lastError, PAUSE_MS, silentS, type Silent } from './causes/absence.ts';
+import { earlierChanges, isWatched, median, names, type DiagnosisContext, type ClusterFinding } from './context.ts';
+import { hasPeerTraffic, lastError, STALL_MS, unresponsiveS, type UnresponsiveMember } from './causes/absence.ts';
 import { MAX_HANDSHAKE_ROUND_TRIPS } from '../peer-rtt.ts';
 import { MIN_READS, type SlowTail, slowTails } from './causes/network.ts';
-import { type Coverage, coverageOf } from './coverage.ts';
-import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
+import { type Coverage, computeCoverage } from './coverage.ts';
+import { longestMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
 import { commitWarning } from './member-disk.ts';
 import { slowCalls, type SlowCalls } from './slow-calls.ts';
 import { lastStop } from './stops.ts';
-import { goodStarts } from './waits.ts';
+import { successfulStarts } from './waits.ts';
 import type { Gap, MemberSample } from '../../results/diagnosis/timeline.ts';
 
 /** A step that would settle the question: following a hint from the log, or adding a missing source. */
 export type Remedy = (typeof HINTS)[number][1] | 'whole-log' | 'add-metrics' | 'add-logs' | 'watch-there';
-export type Counter = (typeof COUNTED)[number][0];
+export type Counter = (typeof HOURLY_LIMITS)[number][0];
 
-type Unexplained<Id extends string, Figures> = FoundInCluster<Id, Figures & { remedies: Remedy[] }>;
+type Unexplained<Id extends string, Figures> = ClusterFinding<Id, Figures & { remedies: Remedy[] }>;
 
 type MissingData =
-  | FoundInCluster<'gap', { gap: Gap; starts: readonly MemberEvent[] }>
-  | FoundInCluster<
+  | ClusterFinding<'gap', { gap: Gap; starts: readonly MemberEvent[] }>
+  | ClusterFinding<
       'no-disk-metrics',
       { on: string[]; failed: MemberSample[]; remedy: 'metrics-endpoints' | 'wal-metric' }
     >;
 
 /** An inconclusive finding. `on` is where the symptom appeared; no member is blamed. */
-export type Doubt =
+export type InconclusiveFinding =
   | MissingData
-  | FoundInCluster<'nothing-read' | 'hidden-members', { silent: Silent[] }>
-  | FoundInCluster<'silent-at-the-end', { on: string[]; silent: Silent[] }>
-  | FoundInCluster<'too-few-reads', { on: string; silent: Silent[] }>
-  | FoundInCluster<'slow-handshakes', { tail: SlowTail }>
+  | ClusterFinding<'nothing-read' | 'hidden-members', { silent: UnresponsiveMember[] }>
+  | ClusterFinding<'silent-at-the-end', { on: string[]; silent: UnresponsiveMember[] }>
+  | ClusterFinding<'too-few-reads', { on: string; silent: UnresponsiveMember[] }>
+  | ClusterFinding<'slow-handshakes', { tail: SlowTail }>
   | Unexplained<'unexplained-changes', { count: number; isSinceStart: boolean }>
-  | Unexplained<'unexplained-events', { kind: TroubleKind; count: number; on: string[]; worst: MemberEvent }>
+  | Unexplained<'unexplained-events', { kind: ProblemKind; count: number; on: string[]; worst: MemberEvent }>
   | Unexplained<'no-leader' | 'held-up-together', { on: string }>
   | Unexplained<'long-write', { on: string; measured: number }>
   | Unexplained<'high-count', { on: string; counter: Counter; measured: number }>
@@ -52,7 +52,7 @@ export type Doubt =
 export interface Healthy {
   readonly coverage: Coverage;
   /** Members with a few fsyncs that took at least a heartbeat interval. */
-  readonly withHiccups: readonly string[];
+  readonly withFsyncOutliers: readonly string[];
   /** An upper bound for the highest WAL fsync p99, if that is within the limit. */
   readonly syncUnderMs: number | undefined;
   readonly commitWarning: DiskCheck | undefined;
@@ -64,34 +64,36 @@ export interface Healthy {
 }
 
 /** `missing` is the data to supply first, whatever else is inconclusive. */
-export type NoCause = (Doubt | FoundInCluster<'healthy', Healthy>) & { readonly missing?: MissingData | undefined };
+export type NoCause = (InconclusiveFinding | ClusterFinding<'healthy', Healthy>) & {
+  readonly missing?: MissingData | undefined;
+};
 
-const DOUBTS: readonly ((context: Case) => Doubt | undefined)[] = [
+const INCONCLUSIVE_RULES: readonly ((context: DiagnosisContext) => InconclusiveFinding | undefined)[] = [
   nothingRead,
-  silentAtTheEnd,
+  unresponsiveAtEnd,
   unexplainedChanges,
   unexplainedEvents,
   unexplainedCounts,
   slowHandshakes,
   tooFewReads,
   missingData,
-  hiddenMembers,
+  unreachableMembers,
 ];
 
 const cause = 'unknown';
 
-export function withoutCause(context: Case): NoCause {
+export function withoutCause(context: DiagnosisContext): NoCause {
   const { members, timeline, limits } = context;
-  const doubt = DOUBTS.map((find) => find(context)).find(Boolean);
+  const doubt = INCONCLUSIVE_RULES.map((find) => find(context)).find(Boolean);
   if (doubt !== undefined) return { ...doubt, missing: missingData(context) };
-  const underMs = Math.max(0, ...members.map(({ syncs }) => quantileUnderMs(syncs, 0.99) ?? 0));
+  const underMs = Math.max(0, ...members.map(({ syncs }) => quantileUpperBoundMs(syncs, 0.99) ?? 0));
   return {
     id: 'healthy',
     cause: 'none',
     // One outlier among few fsyncs passes the checks, although it is their p99.
     syncUnderMs: underMs > 0 && underMs <= limits.walFsyncHealthyP99.value ? underMs : undefined,
-    coverage: coverageOf(timeline),
-    withHiccups: names(members.filter(({ syncs }) => longestMs(syncs) >= limits.heartbeatDefault.value)),
+    coverage: computeCoverage(timeline),
+    withFsyncOutliers: names(members.filter(({ syncs }) => longestMs(syncs) >= limits.heartbeatDefault.value)),
     commitWarning: commitWarning(context),
     unseenPeers: unseenPeers(timeline),
     withoutCommits: names(
@@ -110,7 +112,9 @@ export function unseenPeers({
   members,
   samples,
   events = [],
-}: Pick<Case['timeline'], 'samples' | 'events'> & { members: readonly { id?: string | undefined }[] }): string[] {
+}: Pick<DiagnosisContext['timeline'], 'samples' | 'events'> & {
+  members: readonly { id?: string | undefined }[];
+}): string[] {
   const ids = new Set([
     ...samples.flatMap(({ roundTrips, heardBytes }) => Object.keys({ ...roundTrips, ...heardBytes })),
     ...events.flatMap(({ peer }) => peer ?? []),
@@ -120,18 +124,18 @@ export function unseenPeers({
   return unseen.length > members.filter(({ id }) => id === undefined).length ? unseen : [];
 }
 
-function hiddenMembers(context: Case): Doubt | undefined {
+function unreachableMembers(context: DiagnosisContext): InconclusiveFinding | undefined {
   const silent = silentMembers(context);
   return silent.length === 0 ? undefined : { id: 'hidden-members', cause, silent };
 }
 
-function silentMembers({ members, timeline }: Case): Silent[] {
-  return members.filter((member) => silentS(member, timeline) > 0).map(lastError);
+function silentMembers({ members, timeline }: DiagnosisContext): UnresponsiveMember[] {
+  return members.filter((member) => unresponsiveS(member, timeline) > 0).map(lastError);
 }
 
-function missingSources({ events, timeline: { logLines = 0, samples, members } }: Case): Remedy[] {
+function missingSources({ events, timeline: { logLines = 0, samples, members } }: DiagnosisContext): Remedy[] {
   // etcd serves metrics only after startup, so only logs can help.
-  if (ofKind(events, 'unfinished-start').length > 0) return ['whole-log'];
+  if (filterByKind(events, 'unfinished-start').length > 0) return ['whole-log'];
   const hasAllLogs =
     logLines > 0 && members.length > 1 && members.every(({ loggedFromT }) => loggedFromT !== undefined);
   const needsMetrics = logLines > 0 && samples.every(({ source }) => source === undefined);
@@ -142,18 +146,21 @@ function missingSources({ events, timeline: { logLines = 0, samples, members } }
   ];
 }
 
-function nothingRead({ members, timeline: { logLines = 0, gaps = [] } }: Case): Doubt | undefined {
+function nothingRead({
+  members,
+  timeline: { logLines = 0, gaps = [] },
+}: DiagnosisContext): InconclusiveFinding | undefined {
   if (logLines > 0 || gaps.length > 0 || members.some(({ answered }) => answered.length > 0)) return undefined;
   return { id: 'nothing-read', cause, silent: members.filter(({ samples }) => samples.length > 0).map(lastError) };
 }
 
-function silentAtTheEnd(context: Case): Doubt | undefined {
+function unresponsiveAtEnd(context: DiagnosisContext): InconclusiveFinding | undefined {
   const { members, timeline } = context;
-  const on = names(members.filter((member) => silentS(member, timeline) > 0 && !isHeard(member, members)));
+  const on = names(members.filter((member) => unresponsiveS(member, timeline) > 0 && !hasPeerTraffic(member, members)));
   return on.length === 0 ? undefined : { id: 'silent-at-the-end', cause, on, silent: silentMembers(context) };
 }
 
-function unexplainedChanges(context: Case): Doubt | undefined {
+function unexplainedChanges(context: DiagnosisContext): InconclusiveFinding | undefined {
   const earlier = earlierChanges(context);
   const isSinceStart = context.changes.length === 0;
   if (isSinceStart && earlier?.isTooOften !== true) return undefined;
@@ -170,28 +177,38 @@ const HINTS = [
   ['open-files', 'open-files'],
 ] as const;
 
-function unexplainedEvents(context: Case): Extract<Doubt, { id: 'unexplained-events' }> | undefined {
+function unexplainedEvents(
+  context: DiagnosisContext,
+): Extract<InconclusiveFinding, { id: 'unexplained-events' }> | undefined {
   const { events } = context;
   const rare = [
     ...rareKinds(context, ['slow-request', 'slow-answer'], 1),
     ...rareKinds(context, ['slow-trace'], TRACES_PER_REQUEST),
   ];
-  const kinds = (Object.keys(TROUBLES) as TroubleKind[]).filter(
-    (one) => !rare.includes(one) && ofKind(events, one).length > 0,
+  const kinds = (Object.keys(PROBLEM_LABELS) as ProblemKind[]).filter(
+    (one) => !rare.includes(one) && filterByKind(events, one).length > 0,
   );
   if (kinds[0] === undefined) return undefined;
   // One slow request can be logged in three ways, and possibly only one of them has its full duration.
   const slow = kinds.filter((one) => ['slow-request', 'slow-answer', 'slow-trace'].includes(one));
-  const isShort = slow.includes(kinds[0]) && (longestOf(ofKind(events, kinds[0]))?.ms ?? 0) < RARE.longestMs;
-  const slowest = longestOf(ofKind(events, ...slow));
-  const kind = isShort && (slowest?.ms ?? 0) >= RARE.longestMs ? (slowest!.kind as TroubleKind) : kinds[0];
-  const found = ofKind(events, kind);
+  const isShort = slow.includes(kinds[0]) && (longestEvent(filterByKind(events, kinds[0]))?.ms ?? 0) < RARE.longestMs;
+  const slowest = longestEvent(filterByKind(events, ...slow));
+  const kind = isShort && (slowest?.ms ?? 0) >= RARE.longestMs ? (slowest!.kind as ProblemKind) : kinds[0];
+  const found = filterByKind(events, kind);
   const hint = HINTS.find(([code]) =>
     events.some((one) => (code === 'clock-drift' ? one.kind === code : hasDetail(one, code))),
   );
   const remedies = [...(hint ? [hint[1]] : []), ...missingSources(context)];
   const on = found.map(({ member }) => member);
-  return { id: 'unexplained-events', cause, kind, count: totalOf(found), on, worst: longestOf(found)!, remedies };
+  return {
+    id: 'unexplained-events',
+    cause,
+    kind,
+    count: countOccurrences(found),
+    on,
+    worst: longestEvent(found)!,
+    remedies,
+  };
 }
 
 /** Assumed: a healthy member's log has only a few slow requests, none of which is slow enough for etcd to retry it (500 ms). */
@@ -202,38 +219,41 @@ const TRACES_PER_REQUEST = 4;
 
 /** Returns `kinds` if their events together are rare, and an empty list otherwise. */
 function rareKinds(
-  { events, timeline: { logLines = 0 } }: Case,
-  kinds: TroubleKind[],
+  { events, timeline: { logLines = 0 } }: DiagnosisContext,
+  kinds: ProblemKind[],
   linesEach: number,
-): TroubleKind[] {
-  const slow = ofKind(events, ...kinds);
-  const most = RARE.inAMinute * linesEach;
-  const minuteFrom = (i: number): number => totalOf(slow.slice(i, i + most + 1).filter(({ t }) => t < slow[i]!.t + 60));
-  const areFew = totalOf(slow) <= RARE.shareOfLines * Math.min(2, linesEach) * logLines;
-  return areFew && slow.every(({ ms = Infinity }, i) => ms < RARE.longestMs && minuteFrom(i) <= most) ? kinds : [];
+): ProblemKind[] {
+  const slow = filterByKind(events, ...kinds);
+  const maxPerMinute = RARE.inAMinute * linesEach;
+  const minuteFrom = (i: number): number =>
+    countOccurrences(slow.slice(i, i + maxPerMinute + 1).filter(({ t }) => t < slow[i]!.t + 60));
+  const areFew = countOccurrences(slow) <= RARE.shareOfLines * Math.min(2, linesEach) * logLines;
+  return areFew && slow.every(({ ms = Infinity }, i) => ms < RARE.longestMs && minuteFrom(i) <= maxPerMinute)
+    ? kinds
+    : [];
 }
 
 /** Assumed: up to this many per hour can be chance. A leader counts a late heartbeat once per follower. */
-const COUNTED = [
+const HOURLY_LIMITS = [
   ['leaderless', 0, (one) => Number(one.hasLeader === false && (one.leadersSeen !== 0 || one.source !== 'prometheus'))],
   ['lateHeartbeats', 6, ({ lateHeartbeats }) => lateHeartbeats],
   ['failedProposals', 6, ({ failedProposals }) => failedProposals],
-  ['lateAnswers', 2, ({ answerMs, readMs = 0 }) => Number(Math.max(answerMs ?? 0, readMs) >= PAUSE_MS)],
+  ['lateAnswers', 2, ({ answerMs, readMs = 0 }) => Number(Math.max(answerMs ?? 0, readMs) >= STALL_MS)],
   ['slowRequests', 60, ({ slowRequests }) => slowRequests],
 ] as const satisfies readonly [counter: string, perHour: number, count: (sample: MemberSample) => number | undefined][];
 
-export function unexplainedCounts(context: Case): Doubt | undefined {
+export function unexplainedCounts(context: DiagnosisContext): InconclusiveFinding | undefined {
   const remedies = missingSources(context);
   for (const member of context.members) {
-    const { info, answered, longestDiskMs } = member;
+    const { info, answered, maxDiskMs: longestDiskMs } = member;
     const doubt = { cause, on: info.name, remedies } as const;
     if (answered.at(-1)?.hasLeader === false) return { ...doubt, id: 'no-leader' };
-    if (longestDiskMs >= PAUSE_MS) return { ...doubt, id: 'long-write', measured: longestDiskMs, needed: PAUSE_MS };
+    if (longestDiskMs >= STALL_MS) return { ...doubt, id: 'long-write', measured: longestDiskMs, needed: STALL_MS };
     const isLate = (t: number): boolean => answered.some((one) => one.lateHeartbeats && Math.abs(one.t - t) < 2);
-    if (context.timeline.machine.some(({ t, lagMs }) => lagMs >= PAUSE_MS && isLate(t)))
+    if (context.timeline.machine.some(({ t, lagMs }) => lagMs >= STALL_MS && isLate(t)))
       return { ...doubt, id: 'held-up-together' };
     const hours = Math.max(1, sum(answered.map(({ seconds }) => seconds)) / 3_600);
-    for (const [counter, perHour, count] of COUNTED) {
+    for (const [counter, perHour, count] of HOURLY_LIMITS) {
       const [measured, needed] = [sum(answered.map((sample) => count(sample) ?? 0)), perHour * hours];
       if (measured > needed) return { ...doubt, id: 'high-count', counter, measured, needed };
     }
@@ -244,13 +264,13 @@ export function unexplainedCounts(context: Case): Doubt | undefined {
 }
 
 /** The histogram cannot distinguish slow new connections from an intermittently slow link, so neither is named as the cause. */
-export function slowHandshakes(context: Case): Doubt | undefined {
+export function slowHandshakes(context: DiagnosisContext): InconclusiveFinding | undefined {
   const [tail] = slowTails(context);
   const limitMs = MAX_HANDSHAKE_ROUND_TRIPS * context.limits.peerRttP99.value;
   return tail !== undefined && tail.p99OverMs > limitMs ? { id: 'slow-handshakes', cause, tail } : undefined;
 }
 
-function tooFewReads(context: Case): Doubt | undefined {
+function tooFewReads(context: DiagnosisContext): InconclusiveFinding | undefined {
   const { members, timeline, limits } = context;
   const late = members.find(({ answered }) => {
     const reads = answered.flatMap(({ readMs }) => readMs ?? []);
@@ -260,15 +280,20 @@ function tooFewReads(context: Case): Doubt | undefined {
   return { id: 'too-few-reads', cause, on: late.info.name, silent: silentMembers(context) };
 }
 
-function missingData({ members, events, timeline: { gaps = [], logLines = 0 } }: Case): MissingData | undefined {
-  if (gaps[0] !== undefined) return { id: 'gap', cause, gap: gaps[0], starts: logLines > 0 ? [] : goodStarts(events) };
-  const blind = members.filter(({ answered, syncs }) => {
+function missingData({
+  members,
+  events,
+  timeline: { gaps = [], logLines = 0 },
+}: DiagnosisContext): MissingData | undefined {
+  if (gaps[0] !== undefined)
+    return { id: 'gap', cause, gap: gaps[0], starts: logLines > 0 ? [] : successfulStarts(events) };
+  const withoutDiskMetrics = members.filter(({ answered, syncs }) => {
     if (answered.at(-1)?.metricsError !== undefined) return true;
     // A member fsyncs at startup, so cumulative metrics always have some. Only a sampled interval can have none.
     return answered.length > 0 && syncs.count === 0 && answered.every((one) => !one.syncs || one.source === 'saved');
   });
-  if (blind.length === 0) return undefined;
-  const failed = blind.map(({ answered }) => answered.at(-1)!).filter(({ metricsError }) => metricsError);
+  if (withoutDiskMetrics.length === 0) return undefined;
+  const failed = withoutDiskMetrics.map(({ answered }) => answered.at(-1)!).filter(({ metricsError }) => metricsError);
   const remedy = failed.length > 0 ? 'metrics-endpoints' : 'wal-metric';
-  return { id: 'no-disk-metrics', cause, on: names(blind), failed, remedy };
+  return { id: 'no-disk-metrics', cause, on: names(withoutDiskMetrics), failed, remedy };
 }

@@ -1,28 +1,29 @@
 /** Bounds on the slow samples of a latency distribution. Individually timed samples give exact values; etcd's histograms give only bounds. */
-import { filledBuckets, histogramFrom } from '../../results/histogram.ts';
+import { nonEmptyBuckets, histogramFrom } from '../../results/histogram.ts';
 import type { Latency } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 
 export type Bounds = readonly [atLeast: number, atMost: number];
 
 /** A histogram bucket. For individually timed samples, `fromMs` equals `toMs`. */
-interface Step {
+interface LatencyBin {
   readonly fromMs: number;
   readonly toMs: number;
   readonly count: number;
 }
 
 /** Cached, because decoding a histogram is slower than evaluating it. */
-const decoded = new WeakMap<Latency, readonly Step[]>();
+const binCache = new WeakMap<Latency, readonly LatencyBin[]>();
 
 /** Returns the non-empty buckets in ascending order. */
-export function stepsOf(latency: Latency): readonly Step[] {
-  if (!decoded.has(latency)) decoded.set(latency, latency.buckets ? bucketSteps(latency) : timedSteps(latency));
-  return decoded.get(latency)!;
+export function listLatencyBins(latency: Latency): readonly LatencyBin[] {
+  if (!binCache.has(latency))
+    binCache.set(latency, latency.buckets ? binsFromBuckets(latency) : binsFromSamples(latency));
+  return binCache.get(latency)!;
 }
 
-function bucketSteps({ buckets = [], count }: Latency): Step[] {
-  const steps: Step[] = [];
+function binsFromBuckets({ buckets = [], count }: Latency): LatencyBin[] {
+  const steps: LatencyBin[] = [];
   let fromMs = 0;
   let quicker = 0;
   for (const { leMs, count: upTo } of buckets) {
@@ -36,45 +37,45 @@ function bucketSteps({ buckets = [], count }: Latency): Step[] {
   return steps;
 }
 
-function timedSteps(latency: Latency): Step[] {
-  const filled = filledBuckets(histogramFrom(latency));
+function binsFromSamples(latency: Latency): LatencyBin[] {
+  const filled = nonEmptyBuckets(histogramFrom(latency));
   return filled.map(({ highestUs, count }) => ({ fromMs: highestUs / 1000, toMs: highestUs / 1000, count }));
 }
 
 /** Bounds the total duration of all samples. Pasted metrics may lack a sum, or have one that contradicts their buckets. */
 export function totalMs(latency: Latency): Bounds {
-  let leastMs = 0;
-  let mostMs = 0;
-  for (const { fromMs, toMs, count } of stepsOf(latency)) {
-    leastMs += count * fromMs;
-    mostMs += count * toMs;
+  let minMs = 0;
+  let maxMs = 0;
+  for (const { fromMs, toMs, count } of listLatencyBins(latency)) {
+    minMs += count * fromMs;
+    maxMs += count * toMs;
   }
   const givenMs = (latency.mean ?? 0) * latency.count;
-  return givenMs > leastMs && givenMs <= mostMs ? [givenMs, givenMs] : [leastMs, mostMs];
+  return givenMs > minMs && givenMs <= maxMs ? [givenMs, givenMs] : [minMs, maxMs];
 }
 
 /** Bounds the total duration of one bucket's samples by subtracting the other buckets from the sum. */
-function shareOfTotalMs(latency: Latency, step: Step): Bounds {
+function binTotalMs(latency: Latency, step: LatencyBin): Bounds {
   // Individually timed samples have thousands of buckets, and each is exact.
   if (step.fromMs === step.toMs) return [step.count * step.fromMs, step.count * step.toMs];
-  const others = stepsOf(latency).filter((one) => one !== step);
-  const [leastMs, mostMs] = totalMs(latency);
+  const others = listLatencyBins(latency).filter((one) => one !== step);
+  const [minMs, maxMs] = totalMs(latency);
   return [
-    Math.max(step.count * step.fromMs, leastMs - sum(others, (one) => one.count * one.toMs)),
-    Math.min(step.count * step.toMs, mostMs - sum(others, (one) => one.count * one.fromMs)),
+    Math.max(step.count * step.fromMs, minMs - sum(others, (one) => one.count * one.toMs)),
+    Math.min(step.count * step.toMs, maxMs - sum(others, (one) => one.count * one.fromMs)),
   ];
 }
 
 /** Bounds the number of samples at or above the limit. */
 export function slowCount(latency: Latency, limitMs: number): Bounds {
-  const steps = stepsOf(latency);
+  const steps = listLatencyBins(latency);
   const slow = sum(steps, ({ fromMs, count }) => (fromMs >= limitMs ? count : 0));
   const around = steps.find(({ fromMs, toMs }) => fromMs < limitMs && limitMs < toMs);
   if (around === undefined) return [slow, slow];
   const { fromMs, toMs, count } = around;
-  const [leastMs, mostMs] = shareOfTotalMs(latency, around);
-  const proven = Math.floor(Math.max(0, leastMs - count * limitMs) / (toMs - limitMs));
-  return [slow + proven, slow + Math.min(count, Math.ceil((mostMs - count * fromMs) / (limitMs - fromMs)))];
+  const [minMs, maxMs] = binTotalMs(latency, around);
+  const proven = Math.floor(Math.max(0, minMs - count * limitMs) / (toMs - limitMs));
+  return [slow + proven, slow + Math.min(count, Math.ceil((maxMs - count * fromMs) / (limitMs - fromMs)))];
 }
 
 /** Bounds the longest sample in these distributions. Returns undefined if all are empty. */
@@ -82,33 +83,33 @@ export function longestMs(...latencies: readonly (Latency | undefined)[]): Bound
   const all = latencies.flatMap((latency): Bounds[] => {
     if (!latency?.count) return [];
     if (latency.buckets === undefined) return [[latency.max ?? 0, latency.max ?? Infinity]];
-    const top = stepsOf(latency).at(-1)!;
-    const [leastMs, mostMs] = shareOfTotalMs(latency, top);
-    return [[leastMs / top.count, Math.min(top.toMs, mostMs - (top.count - 1) * top.fromMs)]];
+    const top = listLatencyBins(latency).at(-1)!;
+    const [minMs, maxMs] = binTotalMs(latency, top);
+    return [[minMs / top.count, Math.min(top.toMs, maxMs - (top.count - 1) * top.fromMs)]];
   });
   if (all.length === 0) return undefined;
-  return [Math.max(...all.map(([leastMs]) => leastMs)), Math.max(...all.map(([, mostMs]) => mostMs))];
+  return [Math.max(...all.map(([minMs]) => minMs)), Math.max(...all.map(([, maxMs]) => maxMs))];
 }
 
 /**
  * Bounds the total time during which an arriving write would have taken at least `limitMs`, waiting first for the fsync in progress and
  * then for its own. The order of the fsyncs is unknown, so the worst case has the slow ones back to back.
  */
-export function heldUpMs(syncs: Latency, limitMs: number, spanMs: number): Bounds {
-  const steps = stepsOf(syncs);
+export function blockedTimeMs(syncs: Latency, limitMs: number, spanMs: number): Bounds {
+  const steps = listLatencyBins(syncs);
   const long = steps.filter(({ toMs }) => toMs >= limitMs / 2);
   if (long.length === 0) return [0, 0];
   const nextMs = sum(long, ({ count }) => count) > 1 ? longestMs(syncs)![1] : (steps.at(-2)?.toMs ?? 0);
   const each = long.map((step): Bounds => {
-    const [leastMs, mostMs] = shareOfTotalMs(syncs, step);
-    const duringMs = Math.max(0, mostMs - step.count * Math.max(0, limitMs - nextMs));
+    const [minMs, maxMs] = binTotalMs(syncs, step);
+    const duringMs = Math.max(0, maxMs - step.count * Math.max(0, limitMs - nextMs));
     // The writes in a slow fsync arrived after the previous fsync began.
     const beforeMs = step.toMs >= limitMs ? (step.count * spanMs) / syncs.count : 0;
-    return [Math.max(0, leastMs - step.count * limitMs), duringMs + beforeMs];
+    return [Math.max(0, minMs - step.count * limitMs), duringMs + beforeMs];
   });
   // The last slow fsync must be followed by a fast one.
   const shortMs = steps.at(-1 - long.length)?.toMs ?? 0;
   const savedMs = Math.max(0, Math.min(long[0]!.fromMs, limitMs - shortMs) - Math.max(0, limitMs - nextMs));
-  const atLeastMs = sum(each, ([leastMs]) => leastMs);
-  return [atLeastMs, Math.max(atLeastMs, sum(each, ([, mostMs]) => mostMs) - savedMs)];
+  const atLeastMs = sum(each, ([minMs]) => minMs);
+  return [atLeastMs, Math.max(atLeastMs, sum(each, ([, maxMs]) => maxMs) - savedMs)];
 }

@@ -1,7 +1,7 @@
 /** Finds the likely cause of a failed disk check, and its remedy. The cause never changes a verdict. */
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { DiskCheck, Measured, DiskRemedy } from './shapes.ts';
+import type { DiskCheck, UnjudgedProbe, DiskRemedy } from './types.ts';
 import { longestProbedMs } from './stored.ts';
 import { DEVICE_WRITES_PER_SYNC, LARGE_COMMIT_WRITES, PAGE_BYTES, RECENT_BATCH_SIZES } from './writes.ts';
 
@@ -15,7 +15,7 @@ const LARGE_COMMIT_BYTES = RECENT_BATCH_SIZES.at(-1)!.pages * PAGE_BYTES;
 
 /** Returns the first disk characteristic that explains a large part of the exceeded limit, or of the stall. */
 export function diskCause(
-  probe: Measured,
+  probe: UnjudgedProbe,
   check: Pick<DiskCheck, 'id' | 'measured' | 'needed'>,
 ): DiskCause | undefined {
   const { traits, load, stalls, compaction, backendCommitMs, deviceUse } = probe;

@@ -4,8 +4,8 @@ import { type Check, type HeldUp, type Latency, type Verdict, worstFirst } from 
 import { sum } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, totalMs } from './bounds.ts';
-import { excessTime, judgeCount, SLOW_SHARE } from './percentile.ts';
-import type { CheckId, DiskCheck, Doubt, Found, LostTime, DiskRemedy } from './shapes.ts';
+import { excessTime, judgeCount, ALLOWED_SLOW_SHARE } from './percentile.ts';
+import type { CheckId, DiskCheck, Doubt, RuleResult, LostTime, DiskRemedy } from './types.ts';
 import { isStall, stallLimitMs, type Timeouts } from './stalls.ts';
 import { DURABILITY, judgeSafety, judgeSize, judgeSpeed, type VolumeFigures } from './volume.ts';
 import type { Window } from './windows.ts';
@@ -32,19 +32,24 @@ interface DiskRule {
   readonly remedy: DiskRemedy | undefined;
   readonly warns?: true;
   /** Returns undefined if the subject does not have this metric. */
-  readonly judge: (subject: Subject, limits: Limits) => Found | undefined;
+  readonly judge: (subject: Subject, limits: Limits) => RuleResult | undefined;
 }
 
-const OF_PLAN = 'the plan’s minimum requirements';
-const MAINTENANCE = 'etcd documentation, "Maintenance"';
+const PLAN_SOURCE = 'the plan’s minimum requirements';
+const MAINTENANCE_SOURCE = 'etcd documentation, "Maintenance"';
 
 /** The order matters: if two checks have the same verdict, the earlier one may be the cause of the later one. */
 export const CHECKS: Readonly<Record<CheckId, DiskRule>> = {
   // The remedy depends on what makes the volume unsafe.
   safety: { source: DURABILITY, remedy: undefined, judge: judgeSafety },
-  size: { unit: 'bytes', source: MAINTENANCE, remedy: 'larger-volume', warns: true, judge: judgeSize },
-  throughput: { unit: 'MiB/s', source: OF_PLAN, remedy: 'more-throughput', judge: (one) => judgeSpeed(one, 'mibPerS') },
-  iops: { unit: 'IOPS', source: OF_PLAN, remedy: 'more-iops', judge: (one) => judgeSpeed(one, 'iops') },
+  size: { unit: 'bytes', source: MAINTENANCE_SOURCE, remedy: 'larger-volume', warns: true, judge: judgeSize },
+  throughput: {
+    unit: 'MiB/s',
+    source: PLAN_SOURCE,
+    remedy: 'more-throughput',
+    judge: (one) => judgeSpeed(one, 'mibPerS'),
+  },
+  iops: { unit: 'IOPS', source: PLAN_SOURCE, remedy: 'more-iops', judge: (one) => judgeSpeed(one, 'iops') },
   stall: { unit: 'ms', source: 'electionDefault', remedy: 'find-stalls', judge: judgeStall },
   'wal-fsync': { unit: 'ms', source: 'walFsyncHealthyP99', remedy: 'faster-disk', judge: judgeSyncs },
   'backend-commit': {
@@ -59,30 +64,30 @@ export const CHECKS: Readonly<Record<CheckId, DiskRule>> = {
 
 const RULES = Object.entries(CHECKS) as [CheckId, DiskRule][];
 
-function judgeStall({ longestMs }: Subject, { timeouts }: Limits): Found | undefined {
+function judgeStall({ longestMs }: Subject, { timeouts }: Limits): RuleResult | undefined {
   if (longestMs === undefined) return undefined;
-  const [[leastMs, mostMs], needed] = [longestMs, stallLimitMs(timeouts)];
-  const verdict = leastMs >= needed ? 'fail' : mostMs < needed ? 'pass' : 'inconclusive';
+  const [[minMs, maxMs], needed] = [longestMs, stallLimitMs(timeouts)];
+  const verdict = minMs >= needed ? 'fail' : maxMs < needed ? 'pass' : 'inconclusive';
   return {
     verdict,
-    measured: verdict === 'pass' ? mostMs : leastMs,
+    measured: verdict === 'pass' ? maxMs : minMs,
     needed,
     doubt: 'bucket',
-    excess: { totalMs: leastMs - needed },
-    ...(leastMs < mostMs && { bound: verdict === 'pass' ? 'up to' : 'over' }),
-    ...(isStall(leastMs) && { isWarning: true }),
+    excess: { totalMs: minMs - needed },
+    ...(minMs < maxMs && { bound: verdict === 'pass' ? 'up to' : 'over' }),
+    ...(isStall(minMs) && { isWarning: true }),
   };
 }
 
-function judgeSyncs({ walFsyncMs }: Subject, { thresholds, confidence, isForecast }: Limits): Found | undefined {
-  const found = walFsyncMs && byP99(walFsyncMs, thresholds.walFsyncHealthyP99.value, confidence);
+function judgeSyncs({ walFsyncMs }: Subject, { thresholds, confidence, isForecast }: Limits): RuleResult | undefined {
+  const found = walFsyncMs && checkP99(walFsyncMs, thresholds.walFsyncHealthyP99.value, confidence);
   return found?.verdict === 'pass' && isForecast && !found.isSure ? { ...found, verdict: 'inconclusive' } : found;
 }
 
 /** Commits that miss the target but are certainly too fast to delay applies only warn. A member without commits also only warns. */
-function judgeCommits({ backendCommitMs, otherCommitsMs = [] }: Subject, limits: Limits): Found | undefined {
+function judgeCommits({ backendCommitMs, otherCommitsMs = [] }: Subject, limits: Limits): RuleResult | undefined {
   if (backendCommitMs === undefined) return undefined;
-  const found = byP99Among(backendCommitMs, otherCommitsMs, commitLimitMs(limits), limits.confidence);
+  const found = checkPooledP99(backendCommitMs, otherCommitsMs, commitLimitMs(limits), limits.confidence);
   if (limits.isStrict || (found.verdict !== 'pass' && backendCommitMs.count > 0)) return found;
   const needed = limits.thresholds.backendCommitP99.value;
   return {
@@ -102,15 +107,17 @@ export function commitLimitMs({ thresholds = DEFAULT_THRESHOLDS, isStrict }: Dis
 /** The interval between the hypothetical writes that are used to measure write latency with queueing. */
 export const WAIT_TICK_MS = 10;
 
-function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): Found | undefined {
+function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): RuleResult | undefined {
   const { writeWaitMs: timed, heldUp } = subject;
   const needed = thresholds.writeWait.value;
   if (timed?.p99 === null) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
-  const ticks = timed ? { slow: slowCount(timed, needed), count: timed.count } : heldUp && ticksOf(heldUp, subject);
+  const ticks = timed
+    ? { slow: slowCount(timed, needed), count: timed.count }
+    : heldUp && countWaitTicks(heldUp, subject);
   if (ticks === undefined) return undefined;
   // Writes that arrive within one limit of each other hit the same stall, so they are not independent samples.
-  const found = byCount(ticks.slow, ticks.count, confidence, WAIT_TICK_MS / needed);
-  const excess = { totalMs: (ticks.slow[0] - SLOW_SHARE * ticks.count) * WAIT_TICK_MS };
+  const found = checkSlowCount(ticks.slow, ticks.count, confidence, WAIT_TICK_MS / needed);
+  const excess = { totalMs: (ticks.slow[0] - ALLOWED_SLOW_SHARE * ticks.count) * WAIT_TICK_MS };
   return { measured: timed?.p99, needed, excess, ...found };
 }
 
@@ -118,7 +125,7 @@ function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): F
  * Converts blocked time into sample counts. An unknown period lasted at least as long as the fsyncs, and as the commits, which etcd makes
  * on a timer. It has no upper bound, so the stalls may have been rare.
  */
-function ticksOf({ atLeastMs, atMostMs, spanS }: HeldUp, subject: Subject): { slow: Bounds; count: number } {
+function countWaitTicks({ atLeastMs, atMostMs, spanS }: HeldUp, subject: Subject): { slow: Bounds; count: number } {
   const { walFsyncMs: syncs, backendCommitMs: commits } = subject;
   const committingMs =
     spanS === undefined && commits ? (1000 * commits.count) / BACKEND_COMMITS_PER_S + totalMs(commits)[0] : 0;
@@ -130,15 +137,24 @@ function ticksOf({ atLeastMs, atMostMs, spanS }: HeldUp, subject: Subject): { sl
   return { slow, count: spanMs / WAIT_TICK_MS };
 }
 
-function byP99(latency: Latency, needed: number, confidence: number | undefined): Found {
+function checkP99(latency: Latency, needed: number, confidence: number | undefined): RuleResult {
   if (latency.p99 === null) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
-  const found = { measured: latency.p99, needed, ...byCount(slowCount(latency, needed), latency.count, confidence) };
+  const found = {
+    measured: latency.p99,
+    needed,
+    ...checkSlowCount(slowCount(latency, needed), latency.count, confidence),
+  };
   return found.verdict === 'pass' ? found : { excess: excessTime(latency, needed), ...found };
 }
 
 /** Pools samples with `others` if there are too few for a verdict. A certain failure stays a failure. */
-function byP99Among(own: Latency, others: readonly Latency[], needed: number, confidence: number | undefined): Found {
-  const found = byP99(own, needed, confidence);
+function checkPooledP99(
+  own: Latency,
+  others: readonly Latency[],
+  needed: number,
+  confidence: number | undefined,
+): RuleResult {
+  const found = checkP99(own, needed, confidence);
   if (found.verdict !== 'inconclusive' || !lacksSamples({ unit: 'ms', doubt: found.doubt })) return found;
   const all = [own, ...others];
   const slow = sum(all, (one) => slowCount(one, needed)[1]);
@@ -151,17 +167,26 @@ function byP99Among(own: Latency, others: readonly Latency[], needed: number, co
 }
 
 /** Assumes that a p99 with fewer than ten samples above it is unreliable. */
-const FEW_SAMPLES = 1000;
+const MIN_RELIABLE_SAMPLES = 1000;
 
-function byCount(slow: Bounds, count: number, confidence: number | undefined, weight = 1): Found {
+function checkSlowCount(slow: Bounds, count: number, confidence: number | undefined, weight = 1): RuleResult {
   const { verdict, isSure, isInBucket, surely, possibly } = judgeCount(slow, count, confidence, weight);
-  const doubt = isInBucket ? 'bucket' : count * weight < FEW_SAMPLES || possibly === 0 ? 'few-samples' : 'near-limit';
+  const doubt = isInBucket
+    ? 'bucket'
+    : count * weight < MIN_RELIABLE_SAMPLES || possibly === 0
+      ? 'few-samples'
+      : 'near-limit';
   const [share, bound] = verdict === 'fail' ? ([surely, 'over'] as const) : ([possibly, 'up to'] as const);
   return { verdict, isSure, doubt, slowShare: share / count, ...(surely < possibly && { bound }) };
 }
 
 /** Reasons for an inconclusive check that come from the measurement itself, not from the environment. */
-export const OWN_DOUBTS: readonly (string | undefined)[] = ['not-measured', 'few-samples', 'near-limit', 'bucket'];
+export const MEASUREMENT_DOUBTS: readonly (string | undefined)[] = [
+  'not-measured',
+  'few-samples',
+  'near-limit',
+  'bucket',
+];
 
 /** Whether more samples could make the check conclusive. */
 export function lacksSamples({ unit, doubt }: Pick<Check, 'unit' | 'doubt'>): boolean {
@@ -170,12 +195,12 @@ export function lacksSamples({ unit, doubt }: Pick<Check, 'unit' | 'doubt'>): bo
 
 /** Returns one check for each metric that any subject has, sorted worst first. */
 export function judgeDisk(subjects: readonly Subject[], limits: DiskLimits = {}): DiskCheck[] {
-  return worstFirst(worstOfEach(subjects, limits).map(({ check }) => check));
+  return worstFirst(findWorstPerCheck(subjects, limits).map(({ check }) => check));
 }
 
 /** Returns the windows that determine at least one check. The others can be discarded. */
 export function worstWindows<Of extends Window>(windows: readonly Of[], limits: DiskLimits = {}): Of[] {
-  const deciding = new Set(worstOfEach(windows, limits).map(({ subject }) => subject));
+  const deciding = new Set(findWorstPerCheck(windows, limits).map(({ subject }) => subject));
   return windows.filter((window) => deciding.has(window));
 }
 
@@ -191,26 +216,26 @@ export function isWithinLimits(window: Window, isStrict?: boolean): boolean {
   return RULES.every(([, rule]) => (rule.judge(window, limits)?.verdict ?? 'pass') === 'pass');
 }
 
-function worstOfEach(subjects: readonly Subject[], given: DiskLimits): { subject: Subject; check: DiskCheck }[] {
+function findWorstPerCheck(subjects: readonly Subject[], given: DiskLimits): { subject: Subject; check: DiskCheck }[] {
   const limits = { ...given, thresholds: given.thresholds ?? DEFAULT_THRESHOLDS };
   return RULES.flatMap(([id, rule]) => {
     const all = subjects.flatMap((subject) => {
       const found = rule.judge(subject, limits);
-      const check = found && withDoubts(id, subject, found, limits.thresholds);
+      const check = found && applyDoubts(id, subject, found, limits.thresholds);
       return check ? { subject, check, verdict: check.verdict } : [];
     });
     return worstFirst(all.sort((a, b) => slowestFirst(a.check, b.check)))[0] ?? [];
   });
 }
 
-export function slowestFirst(a: Found, b: Found): number {
+export function slowestFirst(a: RuleResult, b: RuleResult): number {
   return (b.measured ?? 0) - (a.measured ?? 0) || (b.slowShare ?? 0) - (a.slowShare ?? 0);
 }
 
-function withDoubts(id: CheckId, subject: Subject, found: Found, thresholds: Thresholds): DiskCheck {
+function applyDoubts(id: CheckId, subject: Subject, found: RuleResult, thresholds: Thresholds): DiskCheck {
   const { unit, source, remedy, warns } = CHECKS[id];
   const { member, fromS, toS, doubts = [] } = subject;
-  const outside = doubts.find((doubt) => isDoubtedBy(doubt, id, found));
+  const outside = doubts.find((doubt) => doubtApplies(doubt, id, found));
   const verdict = outside ? 'inconclusive' : found.verdict;
   const isWarning = (verdict === 'pass' && found.isWarning) || undefined;
   const needsRemedy = (verdict !== 'pass' || (isWarning && warns)) && found.doubt !== 'not-measured';
@@ -228,17 +253,17 @@ function withDoubts(id: CheckId, subject: Subject, found: Found, thresholds: Thr
   };
 }
 
-function isDoubtedBy({ checks, rulesOut, excuses }: Doubt, id: CheckId, found: Found): boolean {
+function doubtApplies({ checks, rulesOut, excuses }: Doubt, id: CheckId, found: RuleResult): boolean {
   const isExcused = ([name, lost]: [string, number]): boolean =>
     lost <= (excuses?.[name as keyof LostTime] ?? Infinity);
-  const isRuledOut = [found.verdict, leaning({ ...found, unit: CHECKS[id].unit })].some((one) =>
+  const isRuledOut = [found.verdict, likelyVerdict({ ...found, unit: CHECKS[id].unit })].some((one) =>
     rulesOut.includes(one),
   );
   return checks.includes(id) && isRuledOut && Object.entries(found.excess ?? {}).every(isExcused);
 }
 
 /** Returns the verdict or, for an inconclusive check, the verdict that the measured value suggests. */
-export function leaning(check: Pick<Check, 'verdict' | 'measured' | 'needed' | 'unit'>): Verdict {
+export function likelyVerdict(check: Pick<Check, 'verdict' | 'measured' | 'needed' | 'unit'>): Verdict {
   const { verdict, measured = Infinity, needed = 0, unit } = check;
   return verdict !== 'inconclusive' ? verdict : unit === 'ms' && measured < needed ? 'pass' : 'fail';
 }

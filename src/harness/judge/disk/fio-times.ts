@@ -21,12 +21,12 @@ export function percentileMs({ percentiles }: FioTimes, wanted: number): number 
 }
 
 /** Returns the median, or the closest reported value below it. */
-export function leastMedianMs({ percentiles, minMs }: FioTimes): number | undefined {
+export function medianLowerBoundMs({ percentiles, minMs }: FioTimes): number | undefined {
   return percentiles.findLast(({ level }) => level <= 50)?.ms ?? minMs;
 }
 
 /** Infers the minimum sample count. For example, a call slower than the p99.5 implies at least 200 samples. */
-export function leastSamples({ percentiles }: FioTimes): number {
+export function inferMinSamples({ percentiles }: FioTimes): number {
   const top = percentiles.at(-1)!;
   const level = percentiles.findLast((one) => one.ms < top.ms && one.level < top.level)?.level ?? 0;
   return Math.round(100 / (100 - level));
@@ -36,14 +36,14 @@ export function leastSamples({ percentiles }: FioTimes): number {
 const DEVIATIONS_TO_P99 = Math.sqrt(99);
 
 /** Returns an upper bound on the true p99, or Infinity if there are too few samples. */
-export function highestP99Ms(times: FioTimes, samples: number, confidence: number): number {
+export function p99UpperBoundMs(times: FioTimes, samples: number, confidence: number): number {
   const { maxMs = Infinity, meanMs = Infinity, stdDevMs = Infinity } = times;
   if (percentileMs(times, 99) === undefined) return Math.min(maxMs, meanMs + DEVIATIONS_TO_P99 * stdDevMs);
   return p99Bounds(times, samples, confidence)[1];
 }
 
 /** Returns an upper bound on the total time by which calls exceeded `ms`. Uses x - a <= x² / 4a for distances from the mean. */
-export function mostMsOver({ meanMs = Infinity, stdDevMs }: FioTimes, samples: number, ms: number): number {
+export function maxExcessMs({ meanMs = Infinity, stdDevMs }: FioTimes, samples: number, ms: number): number {
   return stdDevMs && meanMs < ms ? (samples * stdDevMs ** 2) / (4 * (ms - meanMs)) : Infinity;
 }
 
@@ -57,7 +57,7 @@ export function p99Bounds(times: FioTimes, samples: number, confidence: number):
 }
 
 /** fio's highest percentile is the p99.99, which resolves one sample in this many. */
-export const FINEST_SAMPLES = 10_000;
+export const MAX_RESOLVED_SAMPLES = 10_000;
 
 /**
  * Inserts the percentile that corresponds to `ms`, so that slower samples can be counted. Between two reported percentiles, the tail is
@@ -77,14 +77,14 @@ export function withPercentileAt(times: FioTimes, ms: number): FioTimes {
   const fromLevel = from?.level ?? 0;
   const share = from?.ms ? Math.log(ms / from.ms) / Math.log(to.ms / from.ms) : 1;
   const onCurve = 100 - (100 - fromLevel) ** (1 - share) * (100 - to.level) ** share;
-  const level = Math.max(fromLevel, Math.min(onCurve, to.level - 100 / FINEST_SAMPLES));
+  const level = Math.max(fromLevel, Math.min(onCurve, to.level - 100 / MAX_RESOLVED_SAMPLES));
   return { ...times, percentiles: known.toSpliced(above, 0, { level, ms }) };
 }
 
 /** Without `samples`, the count is the minimum that the percentiles imply. */
-export function latencyOfTimes(times: FioTimes, samples: number | undefined): Latency {
+export function fioTimesToLatency(times: FioTimes, samples: number | undefined): Latency {
   const { minMs = null, maxMs = null, meanMs = null, percentiles } = times;
-  const count = samples ?? leastSamples(times);
+  const count = samples ?? inferMinSamples(times);
   const at = (level: number): number | null => percentileMs(times, level) ?? null;
   const figures = { min: minMs, p50: at(50), p90: at(90), p99: at(99), p999: at(99.9), max: maxMs, mean: meanMs };
   return {

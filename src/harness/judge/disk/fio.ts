@@ -2,13 +2,20 @@
 import { type Latency, type Probe, VERDICTS, worstFirst } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { heldUpMs, totalMs } from './bounds.ts';
+import { blockedTimeMs, totalMs } from './bounds.ts';
 import { judgeDisk, type Limits, thresholdsFor } from './checks.ts';
-import { highestP99Ms, latencyOfTimes, leastMedianMs, leastSamples, p99Bounds, percentileMs } from './fio-times.ts';
-import { FINEST_SAMPLES, type FioTimes, mostMsOver, withPercentileAt } from './fio-times.ts';
+import {
+  p99UpperBoundMs,
+  fioTimesToLatency,
+  medianLowerBoundMs,
+  inferMinSamples,
+  p99Bounds,
+  percentileMs,
+} from './fio-times.ts';
+import { MAX_RESOLVED_SAMPLES, type FioTimes, maxExcessMs, withPercentileAt } from './fio-times.ts';
 import { findWalDifference, type FioWorkload } from './fio-workload.ts';
-import { SLOW_SHARE, sureVerdict } from './percentile.ts';
-import type { DiskCheck, Doubt } from './shapes.ts';
+import { ALLOWED_SLOW_SHARE, confidentVerdict } from './percentile.ts';
+import type { DiskCheck, Doubt } from './types.ts';
 import type { Window } from './windows.ts';
 
 export interface FioJob {
@@ -68,7 +75,7 @@ function isWalJob({ syncs, workload }: FioJob): boolean {
 /** Judges one job. Jobs that do not resemble the WAL are background load, so an error in one of them affects every job. */
 export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget, confidence: number): JudgedFio {
   const { writes, syncs = { percentiles: [] } } = job;
-  const samples = job.samples ?? leastSamples(syncs);
+  const samples = job.samples ?? inferMinSamples(syncs);
   const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.mostMs);
   const shown = showsWrites ? writes : syncs;
   const writesWaited = writes !== undefined && (showsWrites || (writes.minMs ?? 0) >= budget.p99Ms);
@@ -85,7 +92,7 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const isExcerpt = job.samples === undefined || syncs.maxMs === undefined;
   const [times, thresholds] = [writesWaited ? writes : syncs, thresholdsFor(budget.p99Ms, budget.source)];
   const windows: Window[] = [
-    { walFsyncMs: countable(times, isExcerpt ? FINEST_SAMPLES : samples, budget.p99Ms), doubts },
+    { walFsyncMs: toCountableLatency(times, isExcerpt ? MAX_RESOLVED_SAMPLES : samples, budget.p99Ms), doubts },
     ...(longestMs === 0 || difference ? [] : [{ longestMs: [longestMs, longestMs] as const }]),
   ];
   const limits = { thresholds, confidence: isExcerpt ? 0 : confidence, isForecast: true };
@@ -105,20 +112,20 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
  * enough job would also fail.
  */
 function judgeWriteWait(times: FioTimes, samples: number, { durationMs = 0 }: FioJob, limits: Limits): DiskCheck[] {
-  const syncs = latencyOfTimes(withPercentileAt(times, Infinity), samples);
+  const syncs = fioTimesToLatency(withPercentileAt(times, Infinity), samples);
   const limitMs = limits.thresholds.writeWait.value;
   // fio issues fsyncs back to back.
-  const [spanMs, enoughMs] = [Math.max(durationMs, totalMs(syncs)[0]), limitMs / SLOW_SHARE];
-  const [atLeastMs, byStepsMs] = heldUpMs(syncs, limitMs, spanMs);
+  const [spanMs, enoughMs] = [Math.max(durationMs, totalMs(syncs)[0]), limitMs / ALLOWED_SLOW_SHARE];
+  const [atLeastMs, byStepsMs] = blockedTimeMs(syncs, limitMs, spanMs);
   // A write waits for two syncs.
-  const atMostMs = Math.min(byStepsMs, Math.max(atLeastMs, 2 * mostMsOver(times, samples, limitMs / 2)));
+  const atMostMs = Math.min(byStepsMs, Math.max(atLeastMs, 2 * maxExcessMs(times, samples, limitMs / 2)));
   const checks = judgeDisk([{ heldUp: { atLeastMs, atMostMs, spanS: Math.max(spanMs, enoughMs) / 1000 } }], limits);
   return checks.filter(({ verdict }) => spanMs >= enoughMs || verdict === 'fail');
 }
 
 /** Converts fio's statistics into a latency whose slow samples can be counted. The minimum substitutes for a missing p99. */
-function countable(times: FioTimes, samples: number, limitMs: number): Latency {
-  const latency = latencyOfTimes(withPercentileAt(times, limitMs), samples);
+function toCountableLatency(times: FioTimes, samples: number, limitMs: number): Latency {
+  const latency = fioTimesToLatency(withPercentileAt(times, limitMs), samples);
   return { ...latency, mean: null, p99: latency.p99 ?? latency.min };
 }
 
@@ -132,16 +139,16 @@ function findObstacle(job: FioJob, syncs: FioTimes, budget: Budget, confidence: 
   if (samples === undefined) return { id: 'fio-no-count' };
   if (syncs.maxMs === undefined) return { id: 'fio-no-maximum' };
   const isWithin = (limitMs: number): boolean =>
-    limitMs > 0 && sureVerdict(countable(syncs, samples, limitMs), limitMs, confidence) === 'pass';
-  const writeMs = writes ? highestP99Ms(writes, samples, confidence) : isUnbuffered ? Infinity : 0;
+    limitMs > 0 && confidentVerdict(toCountableLatency(syncs, samples, limitMs), limitMs, confidence) === 'pass';
+  const writeMs = writes ? p99UpperBoundMs(writes, samples, confidence) : isUnbuffered ? Infinity : 0;
   if (isWithin(budget.p99Ms - writeMs)) return undefined;
-  if (highestP99Ms(syncs, samples, confidence) === Infinity) return { id: 'fio-few-samples' };
+  if (p99UpperBoundMs(syncs, samples, confidence) === Infinity) return { id: 'fio-few-samples' };
   return { id: isWithin(budget.p99Ms) ? 'fio-slow-writes' : 'fio-near-limit' };
 }
 
 /** Detects fsyncs that are too fast for a disk. After an O_SYNC write, fsync is nearly free even on a real disk. */
 function isInMemory({ writes, bytesPerWrite = Infinity }: FioJob, syncs: FioTimes): boolean {
-  const writeMs = (writes && leastMedianMs(writes)) ?? 0;
+  const writeMs = (writes && medianLowerBoundMs(writes)) ?? 0;
   if (bytesPerWrite <= CACHED_WRITE.mostBytes && writeMs > CACHED_WRITE.mostMs) return false;
-  return (leastMedianMs(syncs) ?? p99Of(syncs)) * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value;
+  return (medianLowerBoundMs(syncs) ?? p99Of(syncs)) * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value;
 }

@@ -1,13 +1,13 @@
 /** Applies the disk checks to the metrics that members report. Runs and diagnoses share this code. */
-import { addBuckets, type Buckets, latencyOfBuckets } from '../../results/run/buckets.ts';
+import { addBuckets, type Buckets, latencyFromBuckets } from '../../results/run/buckets.ts';
 import type { HeldUp, Latency } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { cpuShortage, longestWaitMs, type Wait, waitedMs } from '../cpu-waits.ts';
+import { cpuShortage, longestWaitMs, type CpuWait, waitedMs } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { type Bounds, heldUpMs, totalMs } from './bounds.ts';
+import { type Bounds, blockedTimeMs, totalMs } from './bounds.ts';
 import { type DiskLimits, judgeDisk, worstWindows } from './checks.ts';
-import type { DiskCheck, Doubt } from './shapes.ts';
-import { type Period, type Window, windowsOf } from './windows.ts';
+import type { DiskCheck, Doubt } from './types.ts';
+import { type Period, type Window, groupIntoWindows } from './windows.ts';
 
 /** A member's histograms between two scrapes. A zero-length slice covers an unknown period. */
 export interface DiskSlice extends Period {
@@ -31,13 +31,13 @@ export interface MemberDisk {
   /** The whole period, and its worst five-minute windows. */
   readonly windows: readonly Window[];
   readonly longCalls: readonly LongCall[];
-  readonly waits: readonly Wait[];
+  readonly waits: readonly CpuWait[];
 }
 
 /** Bounds the blocked time in one slice. A slice's own sum bounds its slow fsyncs more tightly than the overall sum does. */
-export function heldUpIn(syncs: Latency, spanS: number, limitMs = DEFAULT_THRESHOLDS.writeWait.value): HeldUp {
+export function boundBlockedTime(syncs: Latency, spanS: number, limitMs = DEFAULT_THRESHOLDS.writeWait.value): HeldUp {
   const spanMs = Math.max(1000 * spanS, totalMs(syncs)[0]);
-  const [atLeastMs, atMostMs] = heldUpMs(syncs, limitMs, spanMs);
+  const [atLeastMs, atMostMs] = blockedTimeMs(syncs, limitMs, spanMs);
   return { atLeastMs, atMostMs: Math.min(atMostMs, Number.MAX_SAFE_INTEGER), ...(spanS > 0 && { spanS }) };
 }
 
@@ -48,20 +48,20 @@ export function diskTimes(
 ): DiskTimes & { readonly windows: (DiskTimes & Period)[] } {
   const waitMs = limits[0]?.thresholds?.writeWait.value;
   const slices = given.map((slice) => {
-    const syncs = latencyOfBuckets(addBuckets([slice.syncs]));
+    const syncs = latencyFromBuckets(addBuckets([slice.syncs]));
     const spanS = slice.toS - slice.fromS;
-    return { isTimed: spanS > 0 || !syncs.count, ...slice, ...heldUpIn(syncs, spanS, waitMs) };
+    return { isTimed: spanS > 0 || !syncs.count, ...slice, ...boundBlockedTime(syncs, spanS, waitMs) };
   });
   const added = (some: typeof slices): DiskTimes => ({
-    walFsyncMs: latencyOfBuckets(addBuckets(some.map(({ syncs }) => syncs))),
-    backendCommitMs: latencyOfBuckets(addBuckets(some.map(({ commits }) => commits))),
+    walFsyncMs: latencyFromBuckets(addBuckets(some.map(({ syncs }) => syncs))),
+    backendCommitMs: latencyFromBuckets(addBuckets(some.map(({ commits }) => commits))),
     heldUp: {
       atLeastMs: sum(some, ({ atLeastMs }) => atLeastMs),
       atMostMs: sum(some, ({ atMostMs }) => atMostMs),
       ...(some.every(({ isTimed }) => isTimed) && { spanS: sum(some, ({ spanS = 0 }) => spanS) }),
     },
   });
-  const windows = windowsOf(slices)
+  const windows = groupIntoWindows(slices)
     .map(({ slices, fromS, toS }) => ({ fromS, toS, ...added(slices) }))
     .filter(({ walFsyncMs }) => walFsyncMs.count > 0);
   return { ...added(slices), windows: [...new Set(limits.flatMap((one) => worstWindows(windows, one)))] };
@@ -88,7 +88,7 @@ export function judgeMemberDisk(disk: MemberDisk, limits: DiskLimits, doubts: re
 }
 
 /** etcd measures fsync in wall-clock time, which includes time spent waiting for CPU. */
-function cpuDoubt(all: readonly Wait[], { fromS, toS }: Period, doubt: Pick<Doubt, 'code' | 'checks'>): Doubt[] {
+function cpuDoubt(all: readonly CpuWait[], { fromS, toS }: Period, doubt: Pick<Doubt, 'code' | 'checks'>): Doubt[] {
   const waits = all.filter((wait) => wait.toS > fromS && wait.fromS < toS);
   const [shortage, longestMs, totalMs] = [cpuShortage(waits), longestWaitMs(waits), waitedMs(waits, fromS, toS)];
   // A single stall cannot contain all the CPU waits of a long period.

@@ -2,12 +2,12 @@
 import type { Band, Latency, Verdict } from '../../results/run/index.ts';
 import { quantileRanks, shareConfidence, sum } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
-import { type Bounds, slowCount, stepsOf, totalMs } from './bounds.ts';
+import { type Bounds, slowCount, listLatencyBins, totalMs } from './bounds.ts';
 
-export const SLOW_SHARE = 0.01;
-export const USUAL_CONFIDENCE = 0.95;
+export const ALLOWED_SLOW_SHARE = 0.01;
+export const DEFAULT_CONFIDENCE = 0.95;
 
-export interface Counted {
+export interface SlowCountResult {
   /** The lower and upper bound on the number of slow samples. They differ if the limit lies inside a histogram bucket. */
   readonly surely: number;
   readonly possibly: number;
@@ -27,16 +27,16 @@ export interface Counted {
 export function judgeCount(
   [surely, possibly]: Bounds,
   count: number,
-  confidence = USUAL_CONFIDENCE,
+  confidence = DEFAULT_CONFIDENCE,
   weight = 1,
-): Counted {
+): SlowCountResult {
   if (count === 0)
     return { surely, possibly, verdict: 'inconclusive', isSure: false, isInBucket: false, passConfidence: 0 };
   const independent = Math.floor(count * weight);
   const odds = (samples: number): { below: number; above: number } =>
-    shareConfidence(Math.min(independent, Math.round(samples * weight)), independent, SLOW_SHARE);
+    shareConfidence(Math.min(independent, Math.round(samples * weight)), independent, ALLOWED_SLOW_SHARE);
   const passConfidence = odds(possibly).below;
-  const isWithin = possibly <= SLOW_SHARE * count;
+  const isWithin = possibly <= ALLOWED_SLOW_SHARE * count;
   const sure = (1 + confidence) / 2;
   const isSure = (isWithin ? passConfidence : odds(surely).above) >= sure;
   const verdict = isWithin ? 'pass' : isSure ? 'fail' : 'inconclusive';
@@ -44,45 +44,45 @@ export function judgeCount(
   return { surely, possibly, verdict, isSure, isInBucket, passConfidence };
 }
 
-export function judgeP99(latency: Latency, limitMs: number, confidence?: number): Counted {
+export function judgeP99(latency: Latency, limitMs: number, confidence?: number): SlowCountResult {
   return judgeCount(slowCount(latency, limitMs), latency.count, confidence);
 }
 
 /** Returns a verdict that also needs statistical confidence to pass, for results that predict beyond the measured period. */
-export function sureVerdict(latency: Latency, limitMs: number, confidence?: number): Verdict {
+export function confidentVerdict(latency: Latency, limitMs: number, confidence?: number): Verdict {
   const { verdict, isSure } = judgeP99(latency, limitMs, confidence);
   return isSure ? verdict : 'inconclusive';
 }
 
-function leastMsAt(latency: Latency, rank: number): number {
-  return stepsOf(latency).find(({ count }) => (rank -= count) <= 0)?.fromMs ?? 0;
+function minMsAtRank(latency: Latency, rank: number): number {
+  return listLatencyBins(latency).find(({ count }) => (rank -= count) <= 0)?.fromMs ?? 0;
 }
 
 /** Returns the confidence interval of the p99 of individually timed samples, or null if it has no upper bound. */
 export function p99IntervalMs(latency: Latency, confidence: number): [number, number] | null {
   if (latency.count === 0) return null;
-  const { lower, upper } = quantileRanks(latency.count, 1 - SLOW_SHARE, 1 - confidence);
-  return upper > latency.count ? null : [lower === 0 ? 0 : leastMsAt(latency, lower), leastMsAt(latency, upper)];
+  const { lower, upper } = quantileRanks(latency.count, 1 - ALLOWED_SLOW_SHARE, 1 - confidence);
+  return upper > latency.count ? null : [lower === 0 ? 0 : minMsAtRank(latency, lower), minMsAtRank(latency, upper)];
 }
 
 /** Returns the minimum time that would have to be removed to bring the p99 within the limit: in total, and from the sample at the p99. */
 export function excessTime(latency: Latency, limitMs: number): { totalMs: number; longestMs: number } {
-  const judged = Math.ceil((1 - SLOW_SHARE) * latency.count);
-  const p99Ms = leastMsAt(latency, judged);
+  const judged = Math.ceil((1 - ALLOWED_SLOW_SHARE) * latency.count);
+  const p99Ms = minMsAtRank(latency, judged);
   let left = judged;
-  const byStepsMs = sum(stepsOf(latency), ({ fromMs, count }) => {
+  const byStepsMs = sum(listLatencyBins(latency), ({ fromMs, count }) => {
     const taken = Math.min(left, count);
     left -= taken;
     return taken * Math.max(0, fromMs - limitMs);
   });
   // The histogram's sum can give a tighter bound than its buckets. The slowest 1% are allowed to stay slow.
-  const keptMs = (latency.count - judged) * (stepsOf(latency).at(-1)?.toMs ?? 0) || 0;
+  const keptMs = (latency.count - judged) * (listLatencyBins(latency).at(-1)?.toMs ?? 0) || 0;
   const bySumMs = totalMs(latency)[0] - keptMs - judged * limitMs;
   return { totalMs: Math.max(byStepsMs, bySumMs), longestMs: p99Ms - limitMs };
 }
 
 /** The band of a WAL fsync p99. A value equal to a limit belongs to the worse band. */
-export function bandOf(walFsyncP99Ms: number, thresholds: Thresholds = DEFAULT_THRESHOLDS): Band {
+export function classifyBand(walFsyncP99Ms: number, thresholds: Thresholds = DEFAULT_THRESHOLDS): Band {
   if (walFsyncP99Ms < thresholds.walFsyncHealthyP99.value) return 'healthy';
   if (walFsyncP99Ms < thresholds.walFsyncDegradedP99.value) return 'degraded';
   if (walFsyncP99Ms < thresholds.walFsyncCriticalP99.value) return 'critical';

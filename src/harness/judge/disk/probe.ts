@@ -1,19 +1,19 @@
 /** Applies the disk checks to a measured probe, and selects remedies. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Band, Latency, Probe, Verdict } from '../../results/run/index.ts';
-import { spaceFor } from '../sizing.ts';
+import { minVolumeFor } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type DiskCause, diskCause } from './cause.ts';
 import { type DiskLimits, judgeDisk, lacksSamples, thresholdsFor } from './checks.ts';
-import { bandOf, sureVerdict } from './percentile.ts';
-import type { DiskCheck, Doubt, Measured } from './shapes.ts';
+import { classifyBand, confidentVerdict } from './percentile.ts';
+import type { DiskCheck, Doubt, UnjudgedProbe } from './types.ts';
 import { longestProbedMs } from './stored.ts';
 import type { VolumeFigures } from './volume.ts';
-import { doubtsFor, knownUnsafe, type Observations, type ProbeWarning, probeWarnings } from './warnings.ts';
+import { doubtsFor, findDurabilityProblem, type Observations, type ProbeWarning, probeWarnings } from './warnings.ts';
 import { type Window, WINDOW_S } from './windows.ts';
 
 export interface MeasuredProbe {
-  readonly document: Measured;
+  readonly document: UnjudgedProbe;
   readonly observations: Observations;
   /** The windows to check. Their `walFsyncMs` holds the latency that the budget applies to. */
   readonly windows: readonly Window[];
@@ -39,10 +39,10 @@ export interface JudgedProbe {
 }
 
 /** Assumed to be long enough to exhaust the burst credits of small cloud volumes. */
-export const THOROUGH_S = 6 * WINDOW_S;
+export const LONG_PROBE_S = 6 * WINDOW_S;
 
-export function limitsOf(
-  probe: Pick<Measured, 'budgetMs' | 'budget' | 'confidence' | 'isStrict' | 'liveEtcd'>,
+export function buildProbeLimits(
+  probe: Pick<UnjudgedProbe, 'budgetMs' | 'budget' | 'confidence' | 'isStrict' | 'liveEtcd'>,
 ): DiskLimits & { readonly confidence: number } {
   const { budgetMs, budget, confidence, isStrict, liveEtcd } = probe;
   // A running etcd's own metrics already cover a long period.
@@ -54,7 +54,7 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const { document, observations, windows, hasOwnBudget, isLikeFio } = measured;
   const [warnings, unsafe, longestMs] = [
     probeWarnings({ ...observations, isInterrupted: document.partial }),
-    knownUnsafe(observations),
+    findDurabilityProblem(observations),
     longestProbedMs(document),
   ];
   const doubts = doubtsFor(warnings.map(({ id }) => id)).map((doubt) => withLostTime(doubt, measured));
@@ -65,7 +65,7 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   };
   const found = judgeDisk(
     [whole, ...windows].map((subject) => ({ ...subject, doubts })),
-    limitsOf(document),
+    buildProbeLimits(document),
   );
   const stall = isLikeFio ? found.find(({ id }) => id === 'stall') : undefined;
   const checks = found.filter((check) => check !== stall).map((check) => withRemedy(check, measured));
@@ -75,12 +75,12 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   return {
     checks: [worst, ...checks.slice(1)],
     warnings: warnings.map((one) => (one.id === 'cpu-wait' && isSlowAnyway ? { id: 'some-cpu-wait' } : one)),
-    band: bandOf(p99Ms, hasOwnBudget ? thresholdsFor(document.budgetMs) : DEFAULT_THRESHOLDS),
+    band: classifyBand(p99Ms, hasOwnBudget ? thresholdsFor(document.budgetMs) : DEFAULT_THRESHOLDS),
     // If an external factor makes the verdict inconclusive, the cause of a lesser check would be mistaken for its reason.
     cause: (worst.verdict === 'fail' || worst.outside ? [worst] : checks).find(({ cause }) => cause)?.cause,
-    secondsToDecide: lacksSamples(worst) ? (isWhole(measured) ? null : WINDOW_S) : undefined,
+    secondsToDecide: lacksSamples(worst) ? (coversFullWindow(measured) ? null : WINDOW_S) : undefined,
     uncounted: stall?.verdict === 'fail' ? stall : undefined,
-    unseen: unseenBy(document),
+    unseen: findUntested(document),
   };
 }
 
@@ -101,7 +101,7 @@ export function volumeFigures({
   sizing,
 }: Pick<Probe, 'plan' | 'database' | 'traits' | 'sizing'>): VolumeFigures {
   const { roomBytes: sizeBytes, quotaBytes, isGiven } = database ?? {};
-  const stated = isGiven && quotaBytes !== undefined ? { sizeBytes: spaceFor(quotaBytes) } : undefined;
+  const stated = isGiven && quotaBytes !== undefined ? { sizeBytes: minVolumeFor(quotaBytes) } : undefined;
   return {
     has: definedOf({ sizeBytes, iops: traits?.iops, mibPerS: traits && traits.bytesPerS / 2 ** 20 }),
     minimum: plan?.minimum ?? stated,
@@ -110,21 +110,21 @@ export function volumeFigures({
 }
 
 /** Whether the probe covered a full window, in which case a longer probe would not be more conclusive. */
-function isWhole({ document, duration }: MeasuredProbe): boolean {
+function coversFullWindow({ document, duration }: MeasuredProbe): boolean {
   const { partial, durationS = 0 } = document;
   return (partial ? durationS : Math.max(duration.givenS, durationS)) >= WINDOW_S - 1;
 }
 
 /** Returns what the probe did not test. Next to a running etcd it makes no commits, but reads that etcd's commit latency. */
-function unseenBy({ backendCommitMs, liveEtcd, load, durationS = 0 }: Measured): JudgedProbe['unseen'] {
+function findUntested({ backendCommitMs, liveEtcd, load, durationS = 0 }: UnjudgedProbe): JudgedProbe['unseen'] {
   if ((backendCommitMs ?? liveEtcd) === undefined) return 'commits';
-  return load !== undefined && durationS < THOROUGH_S - 1 ? 'rare-stalls' : undefined;
+  return load !== undefined && durationS < LONG_PROBE_S - 1 ? 'rare-stalls' : undefined;
 }
 
 /** Replaces the check's default remedy if the probe has a more specific one. */
 function withRemedy(check: DiskCheck, measured: MeasuredProbe): DiskCheck & { readonly cause?: DiskCause | undefined } {
   const { document, observations } = measured;
-  if (lacksSamples(check) && !isWhole(measured)) return { ...check, remedy: 'probe-longer' };
+  if (lacksSamples(check) && !coversFullWindow(measured)) return { ...check, remedy: 'probe-longer' };
   if (lacksSamples(check) && check.doubt === 'few-samples') return { ...check, remedy: 'higher-rate' };
   if (check.doubt === 'not-measured' && check.unit !== 'ms')
     return { ...check, remedy: document.liveEtcd ? 'disk-without-etcd' : 'measure-speed' };
@@ -138,8 +138,8 @@ function withRemedy(check: DiskCheck, measured: MeasuredProbe): DiskCheck & { re
 /** Judges a running etcd's latencies since startup. Slow commits can fail the disk, but a pass does not need many commit samples. */
 export function liveVerdict(
   timings: { readonly walFsyncMs: Latency; readonly backendCommitMs?: Latency },
-  probe: Pick<Probe, 'confidence' | 'isStrict'> & Pick<Measured, 'budgetMs'>,
+  probe: Pick<Probe, 'confidence' | 'isStrict'> & Pick<UnjudgedProbe, 'budgetMs'>,
 ): Verdict {
-  const [worst] = judgeDisk([timings], limitsOf(probe));
-  return worst!.verdict === 'fail' ? 'fail' : sureVerdict(timings.walFsyncMs, probe.budgetMs, probe.confidence);
+  const [worst] = judgeDisk([timings], buildProbeLimits(probe));
+  return worst!.verdict === 'fail' ? 'fail' : confidentVerdict(timings.walFsyncMs, probe.budgetMs, probe.confidence);
 }

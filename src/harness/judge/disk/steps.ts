@@ -1,5 +1,5 @@
 /** Selects the step that determines the verdict of a multi-step probe. */
-import { type Latency, type Probe, slowestOf, worstFirst } from '../../results/run/index.ts';
+import { type Latency, type Probe, slowestByP99, worstFirst } from '../../results/run/index.ts';
 
 type Rung = NonNullable<Probe['ladder']>[number];
 type Phase = NonNullable<Probe['phases']>[number];
@@ -7,7 +7,10 @@ type Phase = NonNullable<Probe['phases']>[number];
 /** A disk that completes this share of the scheduled fsyncs is assumed to sustain the rate. */
 const REACHED_SHARE = 0.98;
 
-export function isRateHeld(rung: Pick<Rung, 'ratePerS' | 'achievedPerS' | 'responseMs'>, budgetMs: number): boolean {
+export function isRateSustained(
+  rung: Pick<Rung, 'ratePerS' | 'achievedPerS' | 'responseMs'>,
+  budgetMs: number,
+): boolean {
   return (rung.responseMs.p99 ?? Infinity) < budgetMs && rung.achievedPerS >= REACHED_SHARE * rung.ratePerS;
 }
 
@@ -30,6 +33,6 @@ export function judgedPhase(
     .sort((a, b) => b.beside.length - a.beside.length || (b.walFsyncMs.p99 ?? 0) - (a.walFsyncMs.p99 ?? 0));
   return {
     phase: worstFirst(counted)[0]!,
-    backendCommitMs: slowestOf(counted.flatMap((one) => one.backendCommitMs ?? [])),
+    backendCommitMs: slowestByP99(counted.flatMap((one) => one.backendCommitMs ?? [])),
   };
 }

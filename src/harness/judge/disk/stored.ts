@@ -1,8 +1,8 @@
 /** Derives values from a stored probe, without changing its verdict. */
 import { type Check, checksOf, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { CHECKS, judgeDisk, OWN_DOUBTS } from './checks.ts';
-import type { CheckId, DiskCheck } from './shapes.ts';
+import { CHECKS, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
+import type { CheckId, DiskCheck } from './types.ts';
 import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
@@ -22,8 +22,8 @@ export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number 
  * was inconclusive. etcd's limit applies regardless of --budget. Size, IOPS and throughput are stored as values instead, because another
  * plan has other requirements.
  */
-export function objection(probe: Probe): Check | DiskCheck | undefined {
-  const checks = checksOf(probe).filter((check) => !isKeptAsFigure(check));
+export function findBlockingCheck(probe: Probe): Check | DiskCheck | undefined {
+  const checks = checksOf(probe).filter((check) => !isStoredAsValue(check));
   const isEtcdBudget = (probe.budgetMs ?? ETCD_BUDGET_MS) === ETCD_BUDGET_MS;
   const own = isEtcdBudget ? checks : checks.filter(({ id }) => CHECKS[id as CheckId]?.unit !== 'ms');
   // The fio recipes have no stall check.
@@ -33,8 +33,8 @@ export function objection(probe: Probe): Check | DiskCheck | undefined {
 }
 
 /** Whether the model stores this check's measured value instead of its verdict. An unreliable value does not qualify. */
-function isKeptAsFigure({ id, doubt }: Check): boolean {
-  return ['size', 'iops', 'throughput'].includes(id) && (doubt === undefined || OWN_DOUBTS.includes(doubt));
+function isStoredAsValue({ id, doubt }: Check): boolean {
+  return ['size', 'iops', 'throughput'].includes(id) && (doubt === undefined || MEASUREMENT_DOUBTS.includes(doubt));
 }
 
 function checksForEtcd(probe: Probe): DiskCheck[] {

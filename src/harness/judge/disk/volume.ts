@@ -1,12 +1,12 @@
 /** The checks that do not depend on latency: durability, free space, IOPS and throughput. */
 import type { MeasuredRun, Resources, Sizing } from '../../results/run/index.ts';
-import type { Found, Unsafe } from './shapes.ts';
+import type { RuleResult, DurabilityProblem } from './types.ts';
 import type { Window } from './windows.ts';
 import { PAGE_BYTES } from './writes.ts';
 
 export interface VolumeFigures {
   /** A known durability problem, or null if none was found. No test can prove durability. */
-  readonly unsafe?: Unsafe | null | undefined;
+  readonly unsafe?: DurabilityProblem | null | undefined;
   /** The measured resources. `sizeBytes` is the space available to etcd. Absent values were not measured. */
   readonly has?: Partial<Resources>;
   /** The volume fails if it has less than this. */
@@ -15,7 +15,7 @@ export interface VolumeFigures {
   readonly recommended?: Sizing | undefined;
 }
 
-export function judgeSize({ has, minimum, recommended: sizing }: VolumeFigures): Found | undefined {
+export function judgeSize({ has, minimum, recommended: sizing }: VolumeFigures): RuleResult | undefined {
   const [measured, minBytes] = [has?.sizeBytes, minimum?.sizeBytes];
   if ((minBytes ?? sizing) === undefined) return undefined;
   const needed = Math.max(minBytes ?? 0, sizing?.minVolumeBytes ?? 0);
@@ -26,13 +26,13 @@ export function judgeSize({ has, minimum, recommended: sizing }: VolumeFigures):
 }
 
 /** Source: on volumes with a known limit, the probe measured 78 to 90 % of it. */
-const MEASURED_SHARE = 0.75;
+const MIN_MEASURED_SHARE = 0.75;
 
-export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops' | 'mibPerS'): Found | undefined {
+export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops' | 'mibPerS'): RuleResult | undefined {
   const [measured, needed] = [has[key], minimum[key]];
   if (needed === undefined) return undefined;
   if (measured === undefined) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
-  const verdict = measured >= needed ? 'pass' : measured < MEASURED_SHARE * needed ? 'fail' : 'inconclusive';
+  const verdict = measured >= needed ? 'pass' : measured < MIN_MEASURED_SHARE * needed ? 'fail' : 'inconclusive';
   // Single-page writes are also throttled by a throughput limit, so a low one hides the volume's real IOPS.
   const { mibPerS = Infinity } = has;
   const isHidden = key === 'iops' && mibPerS < minimum.mibPerS! && measured * PAGE_BYTES >= (mibPerS * 2 ** 20) / 2;
@@ -40,14 +40,14 @@ export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops
     measured,
     needed,
     doubt: 'near-limit',
-    excess: { share: 1 - measured / (MEASURED_SHARE * needed) },
+    excess: { share: 1 - measured / (MIN_MEASURED_SHARE * needed) },
   } as const;
   return { ...found, verdict: verdict === 'fail' && isHidden ? 'inconclusive' : verdict };
 }
 
 export const DURABILITY = 'etcd documentation, "etcd API guarantees": durability';
 
-export function judgeSafety({ unsafe, doubts = [] }: VolumeFigures & Window): Found | undefined {
+export function judgeSafety({ unsafe, doubts = [] }: VolumeFigures & Window): RuleResult | undefined {
   if (unsafe) return { verdict: 'fail', unsafe, remedy: unsafe.id };
   return unsafe === null || doubts.some(({ checks }) => checks.includes('safety')) ? { verdict: 'pass' } : undefined;
 }
@@ -56,12 +56,12 @@ export function judgeSafety({ unsafe, doubts = [] }: VolumeFigures & Window): Fo
 const UNSAFE_OPTIONS = ['nobarrier', 'barrier=0', 'fsync_mode=nobarrier', 'volatile', 'fsync=volatile'];
 
 /** Returns the mount option that disables flushes, if there is one. */
-export function unsafeMount(options: readonly string[] = []): Unsafe | undefined {
+export function unsafeMount(options: readonly string[] = []): DurabilityProblem | undefined {
   const option = options.find((one) => UNSAFE_OPTIONS.includes(one));
   return option === undefined ? undefined : { id: 'no-barrier', option };
 }
 
 /** Checks the mount options of the volume on which a run started its members. */
-export function unsafeVolume({ target }: Pick<MeasuredRun, 'target'>): Unsafe | undefined {
+export function unsafeVolume({ target }: Pick<MeasuredRun, 'target'>): DurabilityProblem | undefined {
   return unsafeMount(target.volume?.mountOptions?.split(','));
 }

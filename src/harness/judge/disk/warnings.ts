@@ -3,7 +3,7 @@ import type { Probe, Volume } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { longestMs } from './bounds.ts';
-import type { Doubt, Unsafe } from './shapes.ts';
+import type { Doubt, DurabilityProblem } from './types.ts';
 import { stallLimitMs } from './stalls.ts';
 import { unsafeMount } from './volume.ts';
 
@@ -55,29 +55,29 @@ interface WarningRule {
 }
 
 const LIMITS = DEFAULT_THRESHOLDS;
-const NOT_DURABLE = { checks: ['safety'], rulesOut: ['pass'] } as const;
-const NOT_FAST = { checks: ['wal-fsync'], rulesOut: ['pass'] } as const;
-const OF_TIME = ['throughput', 'iops', 'wal-fsync', 'backend-commit', 'write-wait'] as const;
-const NOT_SLOW = { checks: OF_TIME, rulesOut: ['fail'] } as const;
+const DOUBTS_DURABILITY = { checks: ['safety'], rulesOut: ['pass'] } as const;
+const DOUBTS_PASS = { checks: ['wal-fsync'], rulesOut: ['pass'] } as const;
+const TIMING_CHECKS = ['throughput', 'iops', 'wal-fsync', 'backend-commit', 'write-wait'] as const;
+const DOUBTS_FAILURE = { checks: TIMING_CHECKS, rulesOut: ['fail'] } as const;
 const NETWORK_FILESYSTEM = /^(nfs|cifs|smb|9p|virtiofs|fuse|ceph|glusterfs|lustre|beegfs|gpfs|afs)/;
 const role = 'explanation';
 
 const WARNINGS = {
-  memory: { doubt: NOT_DURABLE, applies: ({ facts }) => facts.class.storage === 'memory' },
-  overlay: { doubt: NOT_DURABLE, applies: ({ facts }) => facts.class.name === 'overlay' },
+  memory: { doubt: DOUBTS_DURABILITY, applies: ({ facts }) => facts.class.storage === 'memory' },
+  overlay: { doubt: DOUBTS_DURABILITY, applies: ({ facts }) => facts.class.name === 'overlay' },
   'network-filesystem': {
-    doubt: NOT_DURABLE,
+    doubt: DOUBTS_DURABILITY,
     applies: ({ facts }) => NETWORK_FILESYSTEM.test(facts.mount?.filesystem ?? ''),
   },
   loop: { role, applies: ({ facts }) => facts.class.name === 'loop' },
   'no-barrier': { applies: ({ facts }) => unsafeMount(facts.mount?.options) },
   'parity-raid': { role, applies: ({ facts }) => facts.stack.some((layer) => /\(md raid[56]\)/.test(layer)) },
   implausible: {
-    doubt: NOT_DURABLE,
+    doubt: DOUBTS_DURABILITY,
     applies: ({ facts, medianUs }) => medianUs < LIMITS.implausibleSync.value && facts.class.storage !== 'memory',
   },
   'too-fast': {
-    doubt: NOT_DURABLE,
+    doubt: DOUBTS_DURABILITY,
     applies: ({ facts, medianUs }) => medianUs < LIMITS.networkSync.value && facts.class.storage === 'network',
   },
   'fast-cache': { role, applies: (seen) => seen.medianUs < LIMITS.cachedSync.value && hasWriteBackCache(seen) },
@@ -86,12 +86,12 @@ const WARNINGS = {
     applies: ({ facts, medianUs }) =>
       medianUs < LIMITS.rotationalSync.value && facts.disks.some((one) => one.rotational),
   },
-  'no-flush': { doubt: NOT_DURABLE, applies: lacksFlushes },
+  'no-flush': { doubt: DOUBTS_DURABILITY, applies: lacksFlushes },
   'virtual-disk': { role: 'remark', applies: ({ facts }) => facts.class.storage === 'virtual' },
   'too-few-samples': { role, applies: ({ bounded }) => !bounded },
   'coarse-clock': {
     role,
-    doubt: NOT_FAST,
+    doubt: DOUBTS_PASS,
     applies: (seen) => seen.clockStepUs > LIMITS.clockStep.value * seen.medianUs,
   },
   truncated: { role, applies: ({ truncated, platform }) => truncated && platform === 'linux' },
@@ -101,11 +101,15 @@ const WARNINGS = {
     applies: ({ before }) =>
       before && (before.busyShare > LIMITS.deviceBusy.value || before.writesPerS > LIMITS.deviceWrites.value),
   },
-  unfinished: { role, doubt: { checks: OF_TIME, rulesOut: ['pass', 'fail'] }, applies: (seen) => seen.unfinishedStep },
+  unfinished: {
+    role,
+    doubt: { checks: TIMING_CHECKS, rulesOut: ['pass', 'fail'] },
+    applies: (seen) => seen.unfinishedStep,
+  },
   // The unmeasured remainder could have failed any timing check. A failure that is already certain stands.
   interrupted: {
     role,
-    doubt: { checks: [...OF_TIME, 'stall'], rulesOut: ['pass', 'inconclusive'] },
+    doubt: { checks: [...TIMING_CHECKS, 'stall'], rulesOut: ['pass', 'inconclusive'] },
     applies: ({ isInterrupted, unfinishedStep }) => isInterrupted && unfinishedStep === undefined,
   },
   // Only the probe's own CPU waits can explain a failure. It is unknown whether the storage stack also waited for CPU.
@@ -113,10 +117,10 @@ const WARNINGS = {
     role,
     applies: ({ cpuUse }) => cpuUse && cpuUse.idleCpus < LIMITS.freeCpus.value && cpuUse.otherCpus > cpuUse.ownCpus,
   },
-  'cpu-wait': { role, doubt: NOT_SLOW, applies: ({ cpuWaitShare }) => cpuWaitShare > LIMITS.probeCpuWait.value },
+  'cpu-wait': { role, doubt: DOUBTS_FAILURE, applies: ({ cpuWaitShare }) => cpuWaitShare > LIMITS.probeCpuWait.value },
   // Replaces `cpu-wait` if the disk would fail even without the CPU waits.
   'some-cpu-wait': { role, applies: () => false },
-  'steal-time': { role, doubt: NOT_SLOW, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
+  'steal-time': { role, doubt: DOUBTS_FAILURE, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
   'cgroup-limit': { applies: ({ facts }) => facts.limits.length > 0 },
   'live-etcd': { role, applies: ({ live }) => live },
   'live-etcd-stalled': {
@@ -127,7 +131,7 @@ const WARNINGS = {
   swap: { applies: ({ facts }) => facts.host.swapBytes > 0 },
   'huge-pages': { applies: ({ facts }) => facts.host.transparentHugePages === 'always' },
   'cpu-governor': { applies: ({ facts }) => (facts.host.cpuGovernor ?? 'performance') !== 'performance' },
-  'live-etcd-differs': { doubt: NOT_FAST, applies: ({ live }) => live?.verdict === 'fail' },
+  'live-etcd-differs': { doubt: DOUBTS_PASS, applies: ({ live }) => live?.verdict === 'fail' },
 } satisfies Record<string, WarningRule>;
 
 /** A warning code. Its message takes the values from the observations. */
@@ -170,7 +174,7 @@ function lacksFlushes(seen: Observations): boolean {
 }
 
 /** Missing flushes are certain only on a disk whose flushes the kernel counts. */
-export function knownUnsafe(seen: Observations): Unsafe | undefined {
+export function findDurabilityProblem(seen: Observations): DurabilityProblem | undefined {
   const { facts, during, syncs, countsFlushes } = seen;
   if (countsFlushes && lacksFlushes(seen)) return { id: 'no-flush', flushes: during!.flushes!, syncs };
   return unsafeMount(facts.mount?.options);

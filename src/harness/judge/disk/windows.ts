@@ -2,7 +2,7 @@
 import type { HeldUp, Latency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { Bounds } from './bounds.ts';
-import type { Doubt } from './shapes.ts';
+import type { Doubt } from './types.ts';
 
 export const WINDOW_S = DEFAULT_THRESHOLDS.alertWindow.value;
 /** Windows overlap so that a bad period is not split in two. A step of 1/30 of a window is assumed to be fine enough. */
@@ -32,7 +32,9 @@ export interface Window extends Partial<Period> {
 }
 
 /** Groups chronologically ordered slices into overlapping five-minute windows. Returns none if all slices fit into one window. */
-export function windowsOf<Slice extends Period>(slices: readonly Slice[]): (Period & { readonly slices: Slice[] })[] {
+export function groupIntoWindows<Slice extends Period>(
+  slices: readonly Slice[],
+): (Period & { readonly slices: Slice[] })[] {
   const windows: (Period & { slices: Slice[] })[] = [];
   let first = 0;
   for (const [i, { toS }] of slices.entries()) {

@@ -16,7 +16,7 @@ const STORED_BYTES_PER_BYTE = 1.15;
 /** Write amplification, because a commit also rewrites the last leaf page. */
 const LEAF_BYTES_PER_BYTE = 1.4;
 /** Larger writes count as several I/Os. Source: AWS, "Amazon EBS I/O characteristics": 256 KiB. */
-export const MOST_WRITE_PAGES = 64;
+export const MAX_WRITE_PAGES = 64;
 /** Each commit rewrites the branch pages above the last leaf. */
 const REWRITTEN_PAGES = [1, 1, 1, 1];
 
@@ -33,7 +33,7 @@ const OLD_BATCH = [2, 1];
 /** A batch from the last two intervals removes most revisions, and rewrites the leaves that still hold some. */
 const RECENT_BATCH_WRITES = [35, 120, 50, 70, 90];
 export const LARGE_COMMIT_WRITES = Math.max(...RECENT_BATCH_WRITES);
-const MOST_LEAF_PAGES = 4;
+const MAX_LEAF_PAGES = 4;
 /** The number of recent batches per 1,000 writes in an interval. */
 const RECENT_BATCHES = 2;
 
@@ -51,12 +51,12 @@ export interface CompactionSize {
   readonly rewrites: number;
 }
 
-export function recentBatchesOf(writesPerS: number): number {
+export function countRecentBatches(writesPerS: number): number {
   return (RECENT_BATCHES * writesPerS * INTERVAL_S) / BATCH_REVISIONS;
 }
 
-export function compactionOf(databaseBytes: number, writesPerS: number): CompactionSize {
-  const rewrites = Math.ceil(recentBatchesOf(writesPerS));
+export function estimateCompaction(databaseBytes: number, writesPerS: number): CompactionSize {
+  const rewrites = Math.ceil(countRecentBatches(writesPerS));
   const all = Math.ceil(databaseBytes / DATABASE_BYTES_PER_REVISION / BATCH_REVISIONS);
   return { batches: Math.max(0, all - rewrites), rewrites };
 }
@@ -66,7 +66,7 @@ export function batchPages({ rewrites }: CompactionSize, i: number): readonly nu
   if (i >= rewrites) return OLD_BATCH;
   return Array.from(
     { length: RECENT_BATCH_WRITES[i % RECENT_BATCH_WRITES.length]! },
-    (_, write) => 1 + (write % MOST_LEAF_PAGES),
+    (_, write) => 1 + (write % MAX_LEAF_PAGES),
   );
 }
 
@@ -76,7 +76,7 @@ export function batchPages({ rewrites }: CompactionSize, i: number): readonly nu
  */
 export function commitPages(bytes: number): number[] {
   const pages = Math.ceil((bytes * LEAF_BYTES_PER_BYTE) / PAGE_BYTES);
-  const gapPages = Math.min(MOST_WRITE_PAGES, Math.ceil(Math.sqrt(pages)));
+  const gapPages = Math.min(MAX_WRITE_PAGES, Math.ceil(Math.sqrt(pages)));
   const length = Math.ceil(pages / Math.max(1, gapPages));
   return [...REWRITTEN_PAGES, ...Array.from({ length }, (_, i) => Math.min(gapPages, pages - i * gapPages))];
 }
@@ -90,15 +90,15 @@ export interface Size {
 /** The mean of `commitPages`. */
 export function commitSize(bytes: number): Size {
   const pages = (bytes * LEAF_BYTES_PER_BYTE) / PAGE_BYTES;
-  const writes = Math.max(Math.sqrt(pages), pages / MOST_WRITE_PAGES);
+  const writes = Math.max(Math.sqrt(pages), pages / MAX_WRITE_PAGES);
   return { writes: REWRITTEN_PAGES.length + writes, pages: REWRITTEN_PAGES.length + pages };
 }
 
 /** The recent batches of `batchPages`, spread evenly from the smallest to the largest. */
 export const RECENT_BATCH_SIZES: readonly Size[] = Array.from({ length: 18 }, (_, i) => {
-  const least = Math.min(...RECENT_BATCH_WRITES);
-  const writes = least + ((LARGE_COMMIT_WRITES - least) * i) / 17;
-  return { writes, pages: (writes * (1 + MOST_LEAF_PAGES)) / 2 };
+  const minWrites = Math.min(...RECENT_BATCH_WRITES);
+  const writes = minWrites + ((LARGE_COMMIT_WRITES - minWrites) * i) / 17;
+  return { writes, pages: (writes * (1 + MAX_LEAF_PAGES)) / 2 };
 });
 
 /** The time between two fsyncs, spent encoding and writing entries. */

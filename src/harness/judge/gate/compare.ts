@@ -1,11 +1,11 @@
 /** Compares pairs of stored runs: which metrics changed, and whether the change stands out from noise. */
-import { figureAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
+import { metricAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
-import { differences, loadDifferences, MACHINE, type Difference } from './conditions.ts';
-import { speedNotes, type SpeedNote } from './machine-speed.ts';
-import { newFaults, wrongAnswer, type RunFault } from './run-faults.ts';
-import { CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';
+import { differences, workloadDifferences, HOST_CONDITIONS, type Difference } from './conditions.ts';
+import { speedNotes, type SpeedNote } from './host-speed.ts';
+import { newFaults, findConsistencyFailure, type RunFault } from './run-faults.ts';
+import { CPU, listSecondaryMetrics, MEMORY, P50, P99, RATE, isWorthTesting, type RunMetric } from './run-figures.ts';
 import {
   ERROR_RATES,
   judgeMetric,
@@ -14,9 +14,9 @@ import {
   type ErrorRates,
   type Excesses,
   type PairedMetric,
-} from './worse.ts';
+} from './regression-test.ts';
 
-type ComparedMetric = PairedMetric & Pick<RunFigure, 'jsonName'>;
+type ComparedMetric = PairedMetric & Pick<RunMetric, 'jsonName'>;
 
 export type PairReason = { readonly verdict: Verdict } & (
   | RunFault
@@ -42,32 +42,33 @@ export interface ComparedRuns<Reason, Note> {
  * The metrics and thresholds that a pass must meet. No threshold is below 5%, because results on hosted CI runners have a
  * coefficient of variation of 2.66%.
  */
-const DECIDING = [
+const PRIMARY_METRICS = [
   { ...P50, step: 0.05 },
   { ...P99, step: 0.1 },
   { ...RATE, step: 0.05 },
 ];
 
 /** With four pairs, one comparison in five could be a false alarm. */
-const LEAST_PAIRS = 5;
+const MIN_COMPARED_PAIRS = 5;
 
 /** Compares `runs`, which alternate between baseline and candidate. With `isMachineChanged`, the two sides may be on different hosts. */
 export function compareStored(runs: readonly Run[], isMachineChanged = false): ComparedRuns<PairReason, PairNote> {
   const [baselines, candidates] = [runs.filter((_, i) => i % 2 === 0), runs.filter((_, i) => i % 2 === 1)];
   const pairs = baselines.length;
-  const machines = differences(runs, MACHINE);
-  const withinSides = [baselines, candidates].flatMap((side) => differences(side, MACHINE));
-  const loads = runs.map((run) => loadDifferences(runs[0]!, run)).find((found) => found.length > 0) ?? [];
-  const unlike = [...loads, ...(isMachineChanged ? withinSides : machines)];
+  const machines = differences(runs, HOST_CONDITIONS);
+  const withinSides = [baselines, candidates].flatMap((side) => differences(side, HOST_CONDITIONS));
+  const loads = runs.map((run) => workloadDifferences(runs[0]!, run)).find((found) => found.length > 0) ?? [];
+  const mismatches = [...loads, ...(isMachineChanged ? withinSides : machines)];
   // Use the default error rates, or the closest ones at which this few pairs can still fail.
-  const reachable = DECIDING.length * minPValue(Math.max(pairs, LEAST_PAIRS));
+  const reachable = PRIMARY_METRICS.length * minPValue(Math.max(pairs, MIN_COMPARED_PAIRS));
   const errorRates = { ...ERROR_RATES, falseAlarms: Math.max(ERROR_RATES.falseAlarms, reachable) };
   const reasons: PairReason[] = [
-    ...wrongAnswer(candidates),
-    ...(unlike.length > 0 ? unlike : judgePairs(baselines, candidates, errorRates)),
+    ...findConsistencyFailure(candidates),
+    ...(mismatches.length > 0 ? mismatches : judgePairs(baselines, candidates, errorRates)),
   ];
   const verdict = worstVerdict(reasons.map((reason) => reason.verdict));
-  if (unlike.length === 0 && pairs >= LEAST_PAIRS) reasons.push({ id: 'error-rates', verdict, pairs, ...errorRates });
+  if (mismatches.length === 0 && pairs >= MIN_COMPARED_PAIRS)
+    reasons.push({ id: 'error-rates', verdict, pairs, ...errorRates });
   const hint: PairNote[] = isMachineChanged ? machines : [{ id: 'machine-hint' }];
   const notes = [
     ...(machines.length > 0 && withinSides.length === 0 ? hint : []),
@@ -79,36 +80,38 @@ export function compareStored(runs: readonly Run[], isMachineChanged = false): C
 function judgePairs(baselines: readonly Run[], candidates: readonly Run[], errorRates: ErrorRates): PairReason[] {
   const faults = newFaults(baselines, candidates);
   if (baselines.length === 1) return [...faults, { id: 'one-pair', verdict: 'inconclusive' }];
-  const details = [CPU, MEMORY, ...detailsOf(baselines)].filter((one) => standsOut(one, baselines, candidates));
-  const paired = ({ step, path, ...figure }: RunFigure): ComparedMetric => ({
+  const details = [CPU, MEMORY, ...listSecondaryMetrics(baselines)].filter((one) =>
+    isWorthTesting(one, baselines, candidates),
+  );
+  const paired = ({ step, path, ...figure }: RunMetric): ComparedMetric => ({
     ...figure,
     smallestEffect: step,
     margin: step,
-    pairs: baselines.map((run, i) => ({ baseline: figureAt(run, path), candidate: figureAt(candidates[i]!, path) })),
+    pairs: baselines.map((run, i) => ({ baseline: metricAt(run, path), candidate: metricAt(candidates[i]!, path) })),
   });
   return [
     ...faults,
-    ...unusable([...baselines, ...candidates]),
-    ...judgeFigures(DECIDING.map(paired), errorRates),
+    ...findUnusableRuns([...baselines, ...candidates]),
+    ...judgeMetrics(PRIMARY_METRICS.map(paired), errorRates),
     // Test each secondary metric separately. With a multiple-testing correction, several regressions would mask each other.
-    ...details.flatMap((one) => judgeFigures([paired(one)], errorRates)),
+    ...details.flatMap((one) => judgeMetrics([paired(one)], errorRates)),
   ];
 }
 
-function judgeFigures(metrics: readonly ComparedMetric[], errorRates: ErrorRates): PairReason[] {
+function judgeMetrics(metrics: readonly ComparedMetric[], errorRates: ErrorRates): PairReason[] {
   // Apply the Bonferroni correction to fails. A pass needs no correction, because every metric must pass.
   const alpha = { fail: errorRates.falseAlarms / metrics.length, pass: errorRates.missed };
   return metrics.map((metric) => {
     const measured = logRatios(metric.pairs).length;
-    if (measured < LEAST_PAIRS)
-      return { id: 'few-pairs', verdict: 'inconclusive', metric, measured, needed: LEAST_PAIRS };
+    if (measured < MIN_COMPARED_PAIRS)
+      return { id: 'few-pairs', verdict: 'inconclusive', metric, measured, needed: MIN_COMPARED_PAIRS };
     const verdict = judgeMetric(metric, alpha);
     return { id: 'ratio', verdict, metric, ...ratioOf(metric.pairs), ...(verdict !== 'pass' && outliers(metric)) };
   });
 }
 
 /** Reports runs whose metrics do not reflect the target: incomplete runs, and runs limited by the load generator. */
-function unusable(runs: readonly Run[]): PairReason[] {
+function findUnusableRuns(runs: readonly Run[]): PairReason[] {
   const counts = [
     { id: 'saturated-runs', count: runs.filter((run) => run.generator.saturated).length },
     { id: 'partial-runs', count: runs.filter((run) => run.partial).length },

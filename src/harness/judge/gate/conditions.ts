@@ -12,14 +12,14 @@ export type Difference = Ruling<'differs', { verdict: 'inconclusive'; condition:
 /** A placeholder that matches any value. Earlier releases stored no volume, and histories must survive an upgrade. */
 const NOT_STORED = '';
 
-function ofVolume(read: (volume: Volume) => unknown): Conditions[string] {
+function volumeCondition(read: (volume: Volume) => unknown): Conditions[string] {
   return ({ target, disk }) => {
     const volume = target.volume ?? disk?.volume;
     return volume === undefined ? NOT_STORED : read(volume);
   };
 }
 
-export const MACHINE: Conditions = {
+export const HOST_CONDITIONS: Conditions = {
   'CPU model': (run) => run.environment.cpu,
   'instance type': (run) => run.environment.instanceType,
   'number of CPUs': (run) => run.environment.cpuCount,
@@ -27,11 +27,11 @@ export const MACHINE: Conditions = {
   kernel: (run) => run.environment.kernel,
   'disk model': (run) => run.target.diskModel,
   // Prefer the mount point, because device names can change on each boot.
-  disk: ofVolume((one) => ({ model: one.model ?? one.class, place: one.mountPoint ?? one.device })),
-  'file system': ofVolume(({ filesystem }) => filesystem),
+  disk: volumeCondition((one) => ({ model: one.model ?? one.class, place: one.mountPoint ?? one.device })),
+  'file system': volumeCondition(({ filesystem }) => filesystem),
 };
 
-const SETUP: Conditions = {
+const SETUP_CONDITIONS: Conditions = {
   profile: (run) => run.profile.name,
   'number of members': (run) => run.target.members,
   scale: (run) => JSON.stringify(run.profile.scale),
@@ -44,15 +44,15 @@ const SETUP: Conditions = {
 };
 
 /** Assumed: random arrivals change a profile's request count by less than this. */
-const SAME_LOAD_SHARE = 0.1;
+const WORKLOAD_TOLERANCE = 0.1;
 
 /** Lists the differences between the workloads of two runs. For an incomplete run, only the setup is compared. */
-export function loadDifferences(a: Run, b: Run): Difference[] {
-  const setup = differences([a, b], SETUP);
+export function workloadDifferences(a: Run, b: Run): Difference[] {
+  const setup = differences([a, b], SETUP_CONDITIONS);
   if (setup.length > 0 || a.partial || b.partial) return setup;
   const plannedS = (run: Run): number =>
     run.schedule?.plannedS ?? (sum(run.phases ?? [], ({ durationS }) => durationS) || run.durationS);
-  const isFar = (of: (run: Run) => number): boolean => Math.abs(of(a) - of(b)) > SAME_LOAD_SHARE * of(b);
+  const isFar = (of: (run: Run) => number): boolean => Math.abs(of(a) - of(b)) > WORKLOAD_TOLERANCE * of(b);
   // In a closed loop, the request count is an outcome, not a setting.
   const isOtherCount = b.profile.loop !== 'closed' && isFar(({ total }) => total.scheduled);
   return differences([a, b], {
@@ -69,6 +69,6 @@ export function differences(runs: readonly Run[], conditions: Conditions): Diffe
   });
 }
 
-export function isAlike(a: Run, b: Run, conditions: Conditions): boolean {
+export function haveSameConditions(a: Run, b: Run, conditions: Conditions): boolean {
   return differences([a, b], conditions).length === 0;
 }

@@ -5,28 +5,28 @@ import { worstVerdict, type Verdict } from '../../results/run/index.ts';
 import { logRatios, median, ratioOf, type PairedFigure } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { diskSteadiness, type DiskRuling } from './disk-noise.ts';
+import { judgeDiskStability, type DiskRuling } from './disk-noise.ts';
 import { judgeFaults, type FaultRuling, type SideFault } from './faults.ts';
 import { MIN_PAIRS, pairsAlpha, ROUNDS_ALPHA, SCREENING_PAIRS } from './levels.ts';
 import { metricOf, type Rule } from './metrics.ts';
 import type { MetricFigures } from './ranking.ts';
-import { LEAST_ROUNDS } from './rounds.ts';
+import { MIN_ROUNDS } from './rounds.ts';
 import {
   excesses,
-  floored,
+  applyFloor,
   judgeMetric,
   judgeOutliers,
   meanExcess,
-  mirrored,
+  swapSides,
   outliers,
   pWithin,
   pWorse,
   type Alpha,
   type PairedMetric,
-} from './worse.ts';
+} from './regression-test.ts';
 
 /** Returns how many standard errors a change must be from a bound for the test to have 90% power. */
-export function neededErrors(alpha: number): number {
+export function zForPower(alpha: number): number {
   return normalQuantile(0.9) - normalQuantile(alpha);
 }
 
@@ -62,10 +62,10 @@ export function decide(evidence: Evidence, rules: readonly Rule[]): Decision {
   const hasEndedEarly = evidence.isCutShort === true || gateVerdict(results, faults) === 'fail';
   if (stage !== undefined && !hasEndedEarly) faults.push({ id: 'not-run', verdict: 'inconclusive', stage });
   const verdict = gateVerdict(results, faults);
-  const disk = diskSteadiness(pairs, rules);
-  const isBlurredByDisk = (one: MetricRuling): boolean =>
-    isUndecided(one) && metricOf(one.metric).followsDisk && (disk.moved ?? 0) > one.margin!;
-  const blamesDisk = verdict === 'inconclusive' && results.some(isBlurredByDisk);
+  const disk = judgeDiskStability(pairs, rules);
+  const isMaskedByDiskNoise = (one: MetricRuling): boolean =>
+    isUndecided(one) && metricOf(one.metric).dependsOnDisk && (disk.moved ?? 0) > one.margin!;
+  const blamesDisk = verdict === 'inconclusive' && results.some(isMaskedByDiskNoise);
   return { verdict, results, faults, disk: { ...disk, verdict: blamesDisk ? 'inconclusive' : 'pass' } };
 }
 
@@ -75,19 +75,19 @@ export function isUndecided({ action, verdict, obstacle }: MetricFigures): boole
 }
 
 /** The test outcome for one metric. `count` is the number of pairs or rounds used. */
-export type Tested = Pick<MetricFigures, 'verdict' | 'ruledOut' | 'obstacle'> & { readonly count: number };
+export type TestOutcome = Pick<MetricFigures, 'verdict' | 'ruledOut' | 'obstacle'> & { readonly count: number };
 
 /** Computes only the verdict, without the descriptive statistics. */
-export function testPairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): Tested {
+export function testPairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): TestOutcome {
   const count = logRatios(flooredPairs(rule)).length;
   const alpha = pairsAlpha(count);
   const verdict = worstVerdict([judgeMetric(rule, alpha, SCREENING_PAIRS), judgeOutliers(rule)]);
   if (count === 0) {
     const hasVanished =
-      Boolean(medianOf(pairs, 'baseline', rule.metric)) && medianOf(pairs, 'candidate', rule.metric) === 0;
+      Boolean(sideMedian(pairs, 'baseline', rule.metric)) && sideMedian(pairs, 'candidate', rule.metric) === 0;
     if (!hasVanished) return { verdict, count, obstacle: 'one-sided' };
   }
-  if (rule.metric === 'maxRatePerS' && isRateOfGenerator(pairs, verdict)) {
+  if (rule.metric === 'maxRatePerS' && isGeneratorBound(pairs, verdict)) {
     return { verdict: 'inconclusive', count, obstacle: 'generator' };
   }
   return { verdict, count, ...(verdict === 'pass' && { ruledOut: narrowestRuledOut(rule, alpha) }) };
@@ -103,7 +103,7 @@ function judgePairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): MetricRu
   if (count < MIN_PAIRS.pass) return { id: 'ratio', ...result, doubt: 'few-pairs' };
   const alpha = pairsAlpha(count);
   const standardError = noise / Math.sqrt(count - SCREENING_PAIRS);
-  const couldHaveSeen = Math.expm1(Math.log1p(rule.smallestEffect) + neededErrors(alpha.fail) * standardError);
+  const couldHaveSeen = Math.expm1(Math.log1p(rule.smallestEffect) + zForPower(alpha.fail) * standardError);
   const described = { noise, couldHaveSeen, ...outliers(rule), ...improvement(rule, tested.verdict, alpha) };
   return { id: 'ratio', ...result, ...described, doubt: 'noise' };
 }
@@ -124,18 +124,18 @@ function judgeRounds(rule: Rule & PairedMetric, rounds: readonly Pair[]): Metric
   if (count === 0) return { id: 'no-ratio', ...figures, obstacle: 'one-sided' };
   const { ratio, noise } = logRatios(rule.pairs).length === count ? ratioOf(rule.pairs) : {};
   const described = { ...excesses(rule), ...improvement(rule, verdict, ROUNDS_ALPHA) };
-  return { id: 'rounds', ...figures, ratio, ...(count >= LEAST_ROUNDS && { noise }), ...described };
+  return { id: 'rounds', ...figures, ratio, ...(count >= MIN_ROUNDS && { noise }), ...described };
 }
 
 function ruleFigures(rule: Rule, pairs: readonly Pair[]): Omit<MetricFigures, 'pairs' | 'verdict'> {
   const { metric, action, smallestEffect, margin, acceptedUntil } = rule;
-  const baseline = medianOf(pairs, 'baseline', metric);
-  const candidate = medianOf(pairs, 'candidate', metric);
+  const baseline = sideMedian(pairs, 'baseline', metric);
+  const candidate = sideMedian(pairs, 'candidate', metric);
   return { metric, action, baseline, candidate, smallestEffect, margin, acceptedUntil };
 }
 
 function flooredPairs(metric: PairedMetric): PairedFigure[] {
-  return metric.pairs.map((pair) => floored(pair, metric));
+  return metric.pairs.map((pair) => applyFloor(pair, metric));
 }
 
 function narrowestRuledOut(metric: PairedMetric, alpha: Alpha): number {
@@ -143,7 +143,7 @@ function narrowestRuledOut(metric: PairedMetric, alpha: Alpha): number {
 }
 
 function improvement(metric: PairedMetric, verdict: Verdict, alpha: Alpha): Pick<MetricFigures, 'improved'> {
-  return verdict === 'pass' && pWorse(mirrored(metric)) <= alpha.pass ? { improved: true } : {};
+  return verdict === 'pass' && pWorse(swapSides(metric)) <= alpha.pass ? { improved: true } : {};
 }
 
 /**
@@ -165,7 +165,7 @@ export function measuredRules(pairs: readonly Pair[], rules: readonly Rule[]): (
   });
 }
 
-function medianOf(pairs: readonly Pair[], side: Side, figure: string): number | undefined {
+function sideMedian(pairs: readonly Pair[], side: Side, figure: string): number | undefined {
   const values = pairs.flatMap((pair) => pair[side][figure] ?? []);
   return values.length === 0 ? undefined : median(values);
 }
@@ -174,9 +174,9 @@ function medianOf(pairs: readonly Pair[], side: Side, figure: string): number | 
  * Whether the throughput verdict reflects the load generator instead of etcd. A candidate with a saturated generator could have
  * done more, so it can pass but not fail, and only if the baseline's generator was not saturated.
  */
-function isRateOfGenerator(pairs: readonly Pair[], verdict: Verdict): boolean {
+function isGeneratorBound(pairs: readonly Pair[], verdict: Verdict): boolean {
   const isLimited = (side: Side): boolean =>
-    (medianOf(pairs, side, 'generatorCpuShare') ?? 0) > DEFAULT_THRESHOLDS.generatorCpu.value;
+    (sideMedian(pairs, side, 'generatorCpuShare') ?? 0) > DEFAULT_THRESHOLDS.generatorCpu.value;
   return isLimited('candidate') && (isLimited('baseline') || verdict === 'fail');
 }
 

@@ -28,7 +28,7 @@ export type FaultRuling = { readonly verdict: Verdict } & (
   | Ruling<'not-run', { stage: 'pairs' | 'rounds' }>
 );
 
-interface Answers {
+interface SliceResponses {
   readonly total: { scheduled: number; completed: number; errorCodes: readonly string[] };
   readonly operations: Readonly<Record<string, { readonly completed: number }>>;
   readonly violations: readonly string[];
@@ -36,7 +36,12 @@ interface Answers {
 }
 
 /** Finds the most serious fault in the responses of one slice. */
-export function faultOfAnswers({ total, operations, violations, lateWatches = [] }: Answers): Fault | undefined {
+export function findResponseFault({
+  total,
+  operations,
+  violations,
+  lateWatches = [],
+}: SliceResponses): Fault | undefined {
   const { scheduled, errorCodes } = total;
   if (violations.length > 0) return { id: 'wrong-answer', kind: 'broken', message: violations[0]! };
   if (lateWatches.length > 0) return { id: 'late-watch', kind: 'broken', message: lateWatches[0]! };
@@ -58,20 +63,20 @@ export interface Syncs {
 }
 
 /** Assumed: allows for the write and fsync counters not being read at the same instant. */
-const LEAST_SYNCS_PER_SERIAL_WRITE = 0.9;
+const MIN_FSYNCS_PER_SERIAL_WRITE = 0.9;
 
 /**
  * Detects a candidate that skips WAL fsyncs, which would look like an improvement in every metric. If the baseline skips them
  * too, that is the user's choice.
  */
-export function faultOfSyncs(baseline: Syncs, candidate: Syncs): Fault | undefined {
-  const needed = ({ writes, isSerial }: Syncs): number => (isSerial ? LEAST_SYNCS_PER_SERIAL_WRITE * writes : 1);
+export function findSkippedFsyncs(baseline: Syncs, candidate: Syncs): Fault | undefined {
+  const needed = ({ writes, isSerial }: Syncs): number => (isSerial ? MIN_FSYNCS_PER_SERIAL_WRITE * writes : 1);
   const { writes, syncs = Infinity } = candidate;
   const isUnsafe = writes > 0 && syncs < needed(candidate) && (baseline.syncs ?? 0) >= Math.max(1, needed(baseline));
   return isUnsafe ? { id: 'unsafe', kind: 'broken', writes, syncs } : undefined;
 }
 
-export function faultsOfMember(member: string, syncsAndCommits: readonly Latency[], leaderChanges = 0): Fault[] {
+export function findMemberFaults(member: string, syncsAndCommits: readonly Latency[], leaderChanges = 0): Fault[] {
   const [stall] = judgeDisk([{ longestMs: longestMs(...syncsAndCommits) }]);
   const faults: Fault[] = leaderChanges > 0 ? [{ id: 'election', kind: 'election' }] : [];
   if (stall?.verdict !== 'fail') return faults;
@@ -82,12 +87,12 @@ export function faultsOfMember(member: string, syncsAndCommits: readonly Latency
  * The significance level for blaming one side. An overloaded host is equally likely to disturb either side, and nine faults
  * against none are less likely than this. The level is below 1% because faults are tested repeatedly.
  */
-const CHANCE_OF_ONE_SIDE = 0.002;
+const FAULT_ALPHA = 0.002;
 /** Assumed: up to this multiple of the baseline's faults, both sides have the same cause. */
 export const SAME_CAUSE_FACTOR = 2;
 
 /** Whether `faults` show that the side, rather than the host, caused this fault. */
-export function isToBlame({ side, kind }: SideFault, faults: readonly SideFault[]): boolean {
+export function isCausedBySide({ side, kind }: SideFault, faults: readonly SideFault[]): boolean {
   const alike = faults.filter((fault) => fault.kind === kind);
   const own = alike.filter((fault) => fault.side === side).length;
   return kind === 'broken' || isOneSided(own, alike.length - own);
@@ -95,7 +100,7 @@ export function isToBlame({ side, kind }: SideFault, faults: readonly SideFault[
 
 /** Whether one side has more faults than chance explains. */
 function isOneSided(own: number, others: number): boolean {
-  return binomialUpperTail(own + others, 0.5, own) < CHANCE_OF_ONE_SIDE;
+  return binomialUpperTail(own + others, 0.5, own) < FAULT_ALPHA;
 }
 
 /** Returns one verdict on the candidate for each type of fault that occurred. */
@@ -104,7 +109,7 @@ export function judgeFaults(faults: readonly SideFault[], isCutShort = false): F
     const of = (side: Side): SideFault[] => faults.filter((fault) => fault.kind === kind && fault.side === side);
     const [own, others] = [of('candidate'), of('baseline')];
     const last = own.at(-1) ?? others.at(-1)!;
-    const isOwn = own.length > 0 && isToBlame(last, faults);
+    const isOwn = own.length > 0 && isCausedBySide(last, faults);
     const verdict = isOwn ? 'fail' : own.length > SAME_CAUSE_FACTOR * others.length ? 'inconclusive' : 'pass';
     return { id: 'fault', verdict, last, own: own.length, others: others.length };
   });

@@ -1,6 +1,6 @@
 /** The significance levels of a gate. test/harness/gate/error-rates.long.test.ts checks the error rates that result from them. */
-import { LEAST_ROUNDS } from './rounds.ts';
-import { minPValue, type Alpha } from './worse.ts';
+import { MIN_ROUNDS } from './rounds.ts';
+import { minPValue, type Alpha } from './regression-test.ts';
 
 /**
  * The first pairs only select suspects, and are excluded from the fail test. Otherwise the same noise could both flag and fail a
@@ -30,4 +30,4 @@ export function pairsAlpha(count: number): Alpha {
 }
 
 /** The strictest levels that three rounds can reach. False alarms are rare only because the cluster metrics have wide thresholds. */
-export const ROUNDS_ALPHA: Alpha = { fail: minPValue(LEAST_ROUNDS), pass: minPValue(LEAST_ROUNDS) };
+export const ROUNDS_ALPHA: Alpha = { fail: minPValue(MIN_ROUNDS), pass: minPValue(MIN_ROUNDS) };

@@ -1,6 +1,6 @@
 /** The metrics that a gate compares, with their default thresholds and margins. */
 import { DEFAULT_THRESHOLDS, type Limit } from '../thresholds.ts';
-import type { Limits, PairedMetric } from './worse.ts';
+import type { Limits, PairedMetric } from './regression-test.ts';
 
 export type Unit = 'ms' | 'us' | 'bytes' | 'perS' | 'share' | 'count';
 
@@ -8,7 +8,7 @@ export interface Metric extends Omit<PairedMetric, 'pairs'> {
   /** `warn`: the metric is reported, but never affects the verdict. `off`: the metric is only measured if the rules enable it. */
   readonly action: 'fail' | 'warn' | 'off';
   /** Whether the metric depends on disk latency. */
-  readonly followsDisk: boolean;
+  readonly dependsOnDisk: boolean;
   readonly unit: Unit;
 }
 
@@ -17,7 +17,7 @@ export interface Metric extends Omit<PairedMetric, 'pairs'> {
  * as the cause. The thresholds are assumed from what users would notice, and must be wide because a gate has only three rounds
  * (rounds.ts).
  */
-export const STAGE_METRICS = {
+export const CLUSTER_METRICS = {
   replicatedWriteP50Ms: cost('Cluster write p50', 0.3),
   watchOpenP50Ms: cost('Watch creation p50', 0.5),
   largeWriteP50Ms: cost('300 KiB write p50', 0.5),
@@ -49,13 +49,13 @@ export const METRICS = {
   allocationsPerChange: allocations('change', 0.1),
   allocatedBytesPerChange: allocatedBytes('change'),
   cpuMsPerWrite: cost('CPU time per write', 0.02, { margin: 0.1 }),
-  writeP50Ms: cost('Write latency p50', 0.05, { margin: 0.2, followsDisk: true }),
-  writeP99Ms: cost('Write latency p99', 0.1, { followsDisk: true, action: 'warn' }),
-  slowWriteShare: tail('Slow writes', { followsDisk: true }),
-  maxRatePerS: cost('Max write throughput', 0.05, { margin: 0.2, better: 'higher', followsDisk: true, unit: 'perS' }),
-  failoverMs: cost('Failover time', 0.25, { followsDisk: true, action: 'off' }),
+  writeP50Ms: cost('Write latency p50', 0.05, { margin: 0.2, dependsOnDisk: true }),
+  writeP99Ms: cost('Write latency p99', 0.1, { dependsOnDisk: true, action: 'warn' }),
+  slowWriteShare: tail('Slow writes', { dependsOnDisk: true }),
+  maxRatePerS: cost('Max write throughput', 0.05, { margin: 0.2, better: 'higher', dependsOnDisk: true, unit: 'perS' }),
+  failoverMs: cost('Failover time', 0.25, { dependsOnDisk: true, action: 'off' }),
   // Even a single member waits for a random part of its election timeout of one second.
-  startMs: cost('Start time', 0.5, { followsDisk: true, floor: 1_000 }),
+  startMs: cost('Start time', 0.5, { dependsOnDisk: true, floor: 1_000 }),
   readP50Ms: cost('Read latency p50', 0.25),
   slowReadShare: tail('Slow reads'),
   serializableReadP50Ms: cost('Serializable read p50', 0.25),
@@ -65,28 +65,28 @@ export const METRICS = {
   countP50Ms: cost('Count-only list p50', 0.25),
   cpuMsPerPage: cost('CPU time per list page', 0.3),
   memoryBytes: cost('Memory', 0.15, { unit: 'bytes' }),
-  watchP50Ms: cost('Watch latency p50', 0.25, { followsDisk: true }),
+  watchP50Ms: cost('Watch latency p50', 0.25, { dependsOnDisk: true }),
   watchProgressMs: cost('Watch progress p50', 1, { floor: 5 }),
   cpuMsPerChange: cost('CPU per watched write', 0.2),
-  updateP50Ms: cost('Watched update p50', 0.25, { followsDisk: true }),
-  deleteP50Ms: cost('Delete latency p50', 0.25, { followsDisk: true }),
-  leasedWriteP50Ms: cost('Leased write p50', 0.25, { followsDisk: true }),
-  leaseGrantP50Ms: cost('Lease grant p50', 0.25, { followsDisk: true }),
+  updateP50Ms: cost('Watched update p50', 0.25, { dependsOnDisk: true }),
+  deleteP50Ms: cost('Delete latency p50', 0.25, { dependsOnDisk: true }),
+  leasedWriteP50Ms: cost('Leased write p50', 0.25, { dependsOnDisk: true }),
+  leaseGrantP50Ms: cost('Lease grant p50', 0.25, { dependsOnDisk: true }),
   leaseRenewalP50Ms: cost('Lease renewal p50', 0.25),
-  compactionMeanMs: cost('Mean during compaction', 0.3, { followsDisk: true }),
-  compactionP99Ms: cost('p99 during compaction', 0.5, { followsDisk: true }),
+  compactionMeanMs: cost('Mean during compaction', 0.3, { dependsOnDisk: true }),
+  compactionP99Ms: cost('p99 during compaction', 0.5, { dependsOnDisk: true }),
   // Warn only, because a compaction that yields more to requests takes longer.
-  compactionMs: cost('Compaction duration', 0.5, { followsDisk: true, action: 'warn' }),
+  compactionMs: cost('Compaction duration', 0.5, { dependsOnDisk: true, action: 'warn' }),
   dbInUseBytes: cost('Database size in use', 0.2, { unit: 'bytes' }),
   dbSizeBytes: cost('Database file size', 0.2, { unit: 'bytes' }),
   crowdedReadP50Ms: cost('Read p50, 1,000 clients', 0.5),
   cpuMsPerRead: cost('CPU time per read', 0.25),
   peakMemoryBytes: cost('Peak memory', 0.2, { unit: 'bytes' }),
-  laggingWriteMeanMs: cost('Write with slow watches', 1, { followsDisk: true }),
+  laggingWriteMeanMs: cost('Write with slow watches', 1, { dependsOnDisk: true }),
   // A slow follower does not delay responses and performs fewer fsyncs, so only these metrics reveal it.
   walFsyncP99Ms: diskCost('WAL fsync p99', DEFAULT_THRESHOLDS.walFsyncHealthyP99),
   backendCommitP99Ms: diskCost('Backend commit p99', DEFAULT_THRESHOLDS.backendCommitP99),
-  ...STAGE_METRICS,
+  ...CLUSTER_METRICS,
 } as const satisfies Readonly<Record<string, Metric>>;
 
 /** A key of METRICS, or a profile name followed by a dot and a metric: `mine.memoryBytes`, `mine.update pods.p50Ms`. */
@@ -98,8 +98,8 @@ const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
   ['allocationsPerRequest', allocations('request', 0.1)],
   ['allocatedBytesPerRequest', allocatedBytes('request')],
   ['memoryBytes', cost('Memory', 0.2, { unit: 'bytes' })],
-  ['watchP50Ms', cost('Watch latency p50', 0.25, { followsDisk: true })],
-  ['p99Ms', cost('Latency p99', 0.5, { followsDisk: true, action: 'warn' })],
+  ['watchP50Ms', cost('Watch latency p50', 0.25, { dependsOnDisk: true })],
+  ['p99Ms', cost('Latency p99', 0.5, { dependsOnDisk: true, action: 'warn' })],
 ]);
 
 /** Short requests that can be the first step of a rare operation, so a slice may contain only one. */
@@ -108,7 +108,7 @@ const RARE_REQUEST = /^(revision |grant lease)/;
 /** Defines a metric where lower is better. Assumed: the margin is twice the threshold. Noisier metrics override it. */
 function cost(name: string, smallestEffect: number, rest: Partial<Metric> = {}): Metric {
   const margin = 2 * smallestEffect;
-  return { name, better: 'lower', smallestEffect, margin, action: 'fail', followsDisk: false, unit: 'ms', ...rest };
+  return { name, better: 'lower', smallestEffect, margin, action: 'fail', dependsOnDisk: false, unit: 'ms', ...rest };
 }
 
 /**
@@ -133,7 +133,7 @@ function tail(name: string, rest: Partial<Metric> = {}): Metric {
 
 function diskCost(name: string, limit: Limit): Metric {
   const smallestEffect = DEFAULT_THRESHOLDS.slowerSyncs.value - 1;
-  return cost(`${name}, slowest member`, smallestEffect, { followsDisk: true, limitMs: limit.value });
+  return cost(`${name}, slowest member`, smallestEffect, { dependsOnDisk: true, limitMs: limit.value });
 }
 
 export function knownMetric(key: MetricName): Metric | undefined {
@@ -164,8 +164,8 @@ export function isCpuTime(key: MetricName): boolean {
   return /(^|\.)cpuMsPer\w+$/.test(key);
 }
 
-export function isOfStage(key: MetricName): boolean {
-  return Object.hasOwn(STAGE_METRICS, key);
+export function isClusterMetric(key: MetricName): boolean {
+  return Object.hasOwn(CLUSTER_METRICS, key);
 }
 
 /** How one metric is gated. */
@@ -180,12 +180,12 @@ export interface Rule extends Limits {
  * Restoring the backup for each pair leaves too few pairs to detect a timing change of a few percent. Source: with 22 pairs in
  * five minutes, the confidence intervals of these three metrics were 3% to 6% wide.
  */
-const ON_BACKUP = { metrics: ['cpuMsPerWrite', 'writeP50Ms', 'maxRatePerS'], smallestEffect: 0.1 };
+const BACKUP_THRESHOLDS = { metrics: ['cpuMsPerWrite', 'writeP50Ms', 'maxRatePerS'], smallestEffect: 0.1 };
 
 export function defaultLimits(metric: MetricName, hasBackup = false): Limits {
   const { smallestEffect, margin } = metricOf(metric);
-  const isRaised = hasBackup && ON_BACKUP.metrics.includes(metric);
-  return { smallestEffect: isRaised ? ON_BACKUP.smallestEffect : smallestEffect, margin };
+  const isRaised = hasBackup && BACKUP_THRESHOLDS.metrics.includes(metric);
+  return { smallestEffect: isRaised ? BACKUP_THRESHOLDS.smallestEffect : smallestEffect, margin };
 }
 
 export function defaultRules(metrics: readonly MetricName[] = METRIC_NAMES, hasBackup = false): Rule[] {

@@ -1,9 +1,9 @@
 /** Chooses what the next pair measures, so that time is spent where it can change the verdict. */
 import type { Pair } from '../../results/gate.ts';
-import { measuredRules, testPairs, type Tested } from './decide.ts';
+import { measuredRules, testPairs, type TestOutcome } from './decide.ts';
 import { MIN_PAIRS, SCREENING_PAIRS } from './levels.ts';
 import type { MetricName, Rule } from './metrics.ts';
-import { countOutliers, judgeOutliers, meanExcess, minPValue, pWorse } from './worse.ts';
+import { countOutliers, judgeOutliers, meanExcess, minPValue, pWorse } from './regression-test.ts';
 
 /** A metric is a suspect if all screening pairs exceeded its threshold, or if more pairs give equally strong evidence. */
 const SUSPECT_ALPHA = minPValue(SCREENING_PAIRS);
@@ -18,7 +18,7 @@ export interface NextPair {
 }
 
 /** The scheduler's view of one metric. The status only changes after a pair that measured the metric. */
-export interface MetricStatus extends Pick<Rule, 'metric' | 'action'>, Tested {
+export interface MetricStatus extends Pick<Rule, 'metric' | 'action'>, TestOutcome {
   readonly isSuspect: boolean;
   /** Whether more than one start of the candidate was far slower. */
   readonly isRecurring: boolean;

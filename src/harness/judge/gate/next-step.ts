@@ -2,14 +2,14 @@
 import type { GateDocument, MetricResult, Pair } from '../../results/gate.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
-import { isUndecided, neededErrors } from './decide.ts';
+import { isUndecided, zForPower } from './decide.ts';
 import { MIN_PAIRS, pairsAlpha, SCREENING_PAIRS } from './levels.ts';
-import { isOfStage, metricOf } from './metrics.ts';
-import { BUDGET_S, budgetOfRoundsS, DEFAULT_BUDGET_S, LEAST_ROUNDS } from './rounds.ts';
-import { OUTLIERS_TO_FAIL } from './worse.ts';
+import { isClusterMetric, metricOf } from './metrics.ts';
+import { BUDGET_S, budgetForRoundsS, DEFAULT_BUDGET_S, MIN_ROUNDS } from './rounds.ts';
+import { OUTLIERS_TO_FAIL } from './regression-test.ts';
 
 /** Longer time budgets are too impractical to suggest. */
-const LONGEST_ADVISED_S = 2 * 3_600;
+const MAX_SUGGESTED_BUDGET_S = 2 * 3_600;
 /** Assumed: the next gate sees different noise. A generous budget costs little, because the gate stops once it has a verdict. */
 const BUDGET_RESERVE = 1.25;
 
@@ -44,9 +44,13 @@ export function nextSteps(gate: Gate): NextStep[] {
   const undecided = gate.results.filter(
     (one) => gate.verdict !== 'fail' && one.metric !== 'candidate' && isUndecided(one),
   );
-  const ofRounds = undecided.findLast(({ metric }) => isOfStage(metric));
-  const estimates = undecided.filter(({ metric }) => !isOfStage(metric)).map((one) => estimate(one, gate));
-  return [...steps.values(), ...(ofRounds ? [moreRounds(ofRounds)] : []), ...morePairs(estimates, gate)];
+  const undecidedClusterMetric = undecided.findLast(({ metric }) => isClusterMetric(metric));
+  const estimates = undecided.filter(({ metric }) => !isClusterMetric(metric)).map((one) => estimate(one, gate));
+  return [
+    ...steps.values(),
+    ...(undecidedClusterMetric ? [moreRounds(undecidedClusterMetric)] : []),
+    ...morePairs(estimates, gate),
+  ];
 }
 
 function remedyFor({ metric, verdict, action, obstacle }: MetricResult, gate: Gate): Remedy | undefined {
@@ -57,27 +61,27 @@ function remedyFor({ metric, verdict, action, obstacle }: MetricResult, gate: Ga
 }
 
 function moreRounds({ pairs: rounds, profile }: MetricResult): NextStep {
-  const neededS = budgetOfRoundsS(rounds < LEAST_ROUNDS ? LEAST_ROUNDS : 2 * rounds);
-  return { id: 'more-rounds', minutes: Math.ceil(Math.min(neededS, LONGEST_ADVISED_S) / 60), profile };
+  const neededS = budgetForRoundsS(rounds < MIN_ROUNDS ? MIN_ROUNDS : 2 * rounds);
+  return { id: 'more-rounds', minutes: Math.ceil(Math.min(neededS, MAX_SUGGESTED_BUDGET_S) / 60), profile };
 }
 
 /** Suggests a time budget. One failed metric ends a gate, but a pass needs every metric to be decided. */
 function morePairs(estimates: readonly Estimate[], gate: Gate): NextStep[] {
   const byTime = estimates.toSorted((a, b) => a.moreS - b.moreS);
-  const feasible = byTime.filter(({ moreS }) => budgetS(moreS, gate) <= LONGEST_ADVISED_S);
+  const feasible = byTime.filter(({ moreS }) => budgetS(moreS, gate) <= MAX_SUGGESTED_BUDGET_S);
   const deciding = feasible.find(({ isLikelyFail }) => isLikelyFail) ?? feasible.at(-1);
-  const hopeless = deciding?.isLikelyFail ? [] : byTime.slice(feasible.length).map(({ metric }) => metric);
-  const steps: NextStep[] = hopeless.length === 0 ? [] : [{ id: 'quieter', metrics: hopeless, profile: undefined }];
+  const infeasible = deciding?.isLikelyFail ? [] : byTime.slice(feasible.length).map(({ metric }) => metric);
+  const steps: NextStep[] = infeasible.length === 0 ? [] : [{ id: 'quieter', metrics: infeasible, profile: undefined }];
   if (deciding === undefined) return steps;
   const minutes = Math.ceil(budgetS(deciding.moreS, gate) / 60);
   return [...steps, { id: 'more-pairs', minutes, morePairs: deciding.morePairs, moreS: deciding.moreS }];
 }
 
 function hasRounds({ results }: Gate): boolean {
-  return results.some(({ metric }) => isOfStage(metric));
+  return results.some(({ metric }) => isClusterMetric(metric));
 }
 
-function timeOfPairsS(gate: Gate): number {
+function pairsDurationS(gate: Gate): number {
   const storedS = sum(gate.pairs ?? [], ({ durationS = NaN }) => durationS);
   return storedS || gate.durationS * (hasRounds(gate) ? BUDGET_S.pairs / DEFAULT_BUDGET_S : 1);
 }
@@ -87,7 +91,7 @@ function timeOfPairsS(gate: Gate): number {
  * takes its share.
  */
 function budgetS(moreS: number, gate: Gate): number {
-  const pairsS = BUDGET_RESERVE * (timeOfPairsS(gate) + moreS);
+  const pairsS = BUDGET_RESERVE * (pairsDurationS(gate) + moreS);
   const getsRounds = hasRounds(gate) || 60 * Math.ceil(pairsS / 60) >= DEFAULT_BUDGET_S;
   return getsRounds ? DEFAULT_BUDGET_S * Math.max(1, pairsS / BUDGET_S.pairs) : pairsS;
 }
@@ -98,15 +102,18 @@ function estimate(result: MetricResult, gate: Gate): Estimate {
   const change = Math.log(metricOf(metric).better === 'lower' ? ratio : 1 / ratio);
   const pairsToClear = (distance: number, verdict: 'pass' | 'fail'): number => {
     if (distance <= 0) return Infinity;
-    const atLevelOf = (count: number): number => ((neededErrors(pairsAlpha(count)[verdict]) * noise) / distance) ** 2;
+    const pairsNeededAt = (count: number): number => ((zForPower(pairsAlpha(count)[verdict]) * noise) / distance) ** 2;
     // The significance level decays with the pair count, so a first estimate is needed to pick the level.
-    return Math.max(MIN_PAIRS[verdict], atLevelOf(atLevelOf(pairs)) + (verdict === 'fail' ? SCREENING_PAIRS : 0));
+    return Math.max(
+      MIN_PAIRS[verdict],
+      pairsNeededAt(pairsNeededAt(pairs)) + (verdict === 'fail' ? SCREENING_PAIRS : 0),
+    );
   };
   const toPass = worseIn > 1 ? Infinity : pairsToClear(Math.log1p(margin) - change, 'pass');
   const byOutliers = worseIn > 1 ? (pairs * OUTLIERS_TO_FAIL) / worseIn : Infinity;
   const toFail = Math.min(byOutliers, pairsToClear(change - Math.log1p(smallestEffect), 'fail'));
   const morePairs = Math.max(1, Math.ceil(Math.min(toPass, toFail)) - pairs);
   const last = gate.pairs?.findLast(({ candidate }) => metric in candidate);
-  const pairS = last?.durationS ?? timeOfPairsS(gate) / Math.max(1, pairs);
+  const pairS = last?.durationS ?? pairsDurationS(gate) / Math.max(1, pairs);
   return { metric, morePairs, moreS: morePairs * pairS, isLikelyFail: toFail < toPass && pairs > SCREENING_PAIRS };
 }

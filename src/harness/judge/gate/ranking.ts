@@ -1,12 +1,12 @@
 /** Ranks a gate's results for its headline, `reason`, table and chart. */
 import type { MetricResult } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
-import { isOfStage, METRIC_NAMES, metricOf } from './metrics.ts';
+import { isClusterMetric, METRIC_NAMES, metricOf } from './metrics.ts';
 
 export type MetricFigures = Omit<MetricResult, 'text'>;
 
 /** Returns the change relative to the threshold. A value above 1 exceeds the threshold. */
-export function shareOfLimit({
+export function changeOverThreshold({
   metric,
   ratio = 1,
   baseline = 0,
@@ -19,21 +19,21 @@ export function shareOfLimit({
 }
 
 /** Sorts the worst result first. Failed cluster metrics keep their declared order, because an earlier one can explain the later ones. */
-export function byBlame(a: MetricFigures, b: MetricFigures): number {
-  const areOfStage = [a, b].every(({ metric, verdict }) => isOfStage(metric) && verdict === 'fail');
+export function bySeverity(a: MetricFigures, b: MetricFigures): number {
+  const areClusterFailures = [a, b].every(({ metric, verdict }) => isClusterMetric(metric) && verdict === 'fail');
   const place = ({ metric }: MetricFigures): number => METRIC_NAMES.findIndex((name) => name === metric);
-  return areOfStage ? place(a) - place(b) : shareOfLimit(b) - shareOfLimit(a);
+  return areClusterFailures ? place(a) - place(b) : changeOverThreshold(b) - changeOverThreshold(a);
 }
 
 /** Returns the metrics that fail the gate, worst first. Candidate faults are not included. */
 export function failedMetrics<Result extends MetricFigures>(results: readonly Result[]): Result[] {
   return results
     .filter(({ verdict, action, metric }) => verdict === 'fail' && action === 'fail' && metric !== 'candidate')
-    .sort(byBlame);
+    .sort(bySeverity);
 }
 
 /** True for a fault or an incomparable metric, whose numbers do not show what is wrong. */
-export function isProblem({ metric, obstacle }: MetricFigures): boolean {
+export function isFaultOrIncomparable({ metric, obstacle }: MetricFigures): boolean {
   return metric === 'candidate' || obstacle !== undefined;
 }
 
@@ -44,5 +44,5 @@ export function decidingResult<Result extends MetricFigures>(gate: {
 }): Result | undefined {
   if (gate.verdict === 'pass') return undefined;
   const deciding = gate.results.filter(({ action, verdict }) => action === 'fail' && verdict === gate.verdict);
-  return deciding.find(isProblem) ?? deciding.sort(byBlame)[0];
+  return deciding.find(isFaultOrIncomparable) ?? deciding.sort(bySeverity)[0];
 }

@@ -1,5 +1,5 @@
 /** Finds faults that the candidate's stored runs have and the baseline's do not. The metrics of such runs can look healthy. */
-import { figureAt, worstFirst, wrongAnswers, type Run, type Verdict } from '../../results/run/index.ts';
+import { metricAt, worstFirst, listViolations, type Run, type Verdict } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { judgeRun, type RunRuling } from '../run/reasons.ts';
@@ -18,8 +18,8 @@ export type RunFault = { readonly verdict: Verdict } & (
 );
 
 /** A failed consistency check counts even if the runs are not comparable, because it does not depend on the host. */
-export function wrongAnswer(candidates: readonly Run[]): RunFault[] {
-  const audit = candidates.map((run) => run.audit).find((one) => one && wrongAnswers(one).length > 0);
+export function findConsistencyFailure(candidates: readonly Run[]): RunFault[] {
+  const audit = candidates.map((run) => run.audit).find((one) => one && listViolations(one).length > 0);
   return audit ? [{ id: 'wrong-answer', verdict: 'fail', audit }] : [];
 }
 
@@ -30,18 +30,18 @@ export function newFaults(baselines: readonly Run[], candidates: readonly Run[])
 
 /** Compares error rates. Failed requests are fast and cheap, so they do not show up as a regression elsewhere. */
 function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
-  const shareOf = (run: Run): number => figureAt(run, 'total.errorShare') ?? 0;
-  const [before, after] = [baselines.map(shareOf), candidates.map(shareOf)];
-  const [mostBefore, mostAfter] = [Math.max(...before), Math.max(...after)];
+  const errorRate = (run: Run): number => metricAt(run, 'total.errorShare') ?? 0;
+  const [before, after] = [baselines.map(errorRate), candidates.map(errorRate)];
+  const [mostBefore, maxAfter] = [Math.max(...before), Math.max(...after)];
   // One bad baseline run does not excuse more errors than a single run is allowed.
-  const excused = Math.max(
+  const tolerated = Math.max(
     Math.min(SAME_CAUSE_FACTOR * mostBefore, DEFAULT_THRESHOLDS.maxErrorShare.value),
     SAME_CAUSE_FACTOR * median(before),
   );
   const isUsuallyMore = median(after) > mostBefore;
-  if (!isUsuallyMore && mostAfter <= excused) return [];
+  if (!isUsuallyMore && maxAfter <= tolerated) return [];
   const verdict = isUsuallyMore && mostBefore === 0 ? 'fail' : 'inconclusive';
-  return [{ id: 'failed-requests', verdict, measured: mostAfter, usualBefore: median(before), mostBefore }];
+  return [{ id: 'failed-requests', verdict, measured: maxAfter, usualBefore: median(before), mostBefore }];
 }
 
 /** Compares the per-run checks: member disks, elections and SLOs. All runs are re-evaluated against the candidate's thresholds. */

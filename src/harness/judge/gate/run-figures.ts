@@ -1,12 +1,12 @@
 /** The metrics used to compare stored runs. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { figureAt, type Run } from '../../results/run/index.ts';
+import { metricAt, type Run } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import type { Comparison } from '../../results/gate.ts';
 import { METRICS, type Unit } from './metrics.ts';
-import type { PairedMetric } from './worse.ts';
+import type { PairedMetric } from './regression-test.ts';
 
-export interface RunFigure extends Pick<PairedMetric, 'name' | 'better' | 'limitMs'> {
+export interface RunMetric extends Pick<PairedMetric, 'name' | 'better' | 'limitMs'> {
   /** The name in a comparison's JSON, if it differs from the displayed `name`. Programs may match on it, so it must not change. */
   readonly jsonName?: string;
   readonly path: string;
@@ -18,13 +18,13 @@ export interface RunFigure extends Pick<PairedMetric, 'name' | 'better' | 'limit
   readonly unit: Unit;
 }
 
-function figure(name: string, path: string, step: number, unit: Unit = 'ms'): RunFigure {
+function figure(name: string, path: string, step: number, unit: Unit = 'ms'): RunMetric {
   return { name, path, step, unit, better: 'lower' };
 }
 
-export const P50: RunFigure = { ...figure('Latency p50', 'total.responseMs.p50', 0.5), jsonName: 'Response time p50' };
-export const P99: RunFigure = { ...figure('Latency p99', 'total.responseMs.p99', 2), jsonName: 'Response time p99' };
-export const RATE: RunFigure = {
+export const P50: RunMetric = { ...figure('Latency p50', 'total.responseMs.p50', 0.5), jsonName: 'Response time p50' };
+export const P99: RunMetric = { ...figure('Latency p99', 'total.responseMs.p99', 2), jsonName: 'Response time p99' };
+export const RATE: RunMetric = {
   ...figure('Throughput', 'total.ratePerS', 0.2, 'perS'),
   jsonName: 'Requests per second',
   better: 'higher',
@@ -33,7 +33,7 @@ export const CPU = figure('CPU time per request', 'server.cpuUsPerOp', 0.2, 'us'
 export const MEMORY = figure('Memory', 'server.rssBytes', 0.5, 'bytes');
 
 /** The metrics shown in tables and trend charts. */
-export const FIGURES: readonly RunFigure[] = [
+export const RUN_METRICS: readonly RunMetric[] = [
   P50,
   P99,
   RATE,
@@ -47,19 +47,19 @@ export const FIGURES: readonly RunFigure[] = [
 ];
 
 /** Returns the upper limit that applied to a metric in this run. */
-export function limitOf({ profile }: Run, path: string): number | undefined {
+export function runLimit({ profile }: Run, path: string): number | undefined {
   const own = profile.thresholds?.find(({ metric, comparison }) => metric === path && comparison.startsWith('<'));
   return own?.value ?? (path === 'server.walFsyncMs.p99' ? METRICS.walFsyncP99Ms.limitMs : undefined);
 }
 
 /** Assumed: with fewer requests, the median can move by a whole `step` between runs. */
-const LEAST_REQUESTS = 10;
+const MIN_REQUESTS = 10;
 
 /**
  * Lists the secondary metrics that the totals hide: each request type, watches, and the slowest member's disk. Includes only
  * metrics that most baseline runs measured.
  */
-export function detailsOf(baselines: readonly Run[]): RunFigure[] {
+export function listSecondaryMetrics(baselines: readonly Run[]): RunMetric[] {
   const { walFsyncP99Ms: wal, backendCommitP99Ms: commit } = METRICS;
   const kinds = Object.keys(baselines.at(-1)!.operations);
   return [
@@ -71,7 +71,7 @@ export function detailsOf(baselines: readonly Run[]): RunFigure[] {
     { ...wal, path: 'server.walFsyncMs.p99', step: wal.smallestEffect },
     { ...commit, path: 'server.backendCommitMs.p99', step: commit.smallestEffect },
   ].filter(
-    ({ path }) => median(baselines.map((run) => figureAt(run, path.replace(/\w+$/, 'count')) ?? 0)) >= LEAST_REQUESTS,
+    ({ path }) => median(baselines.map((run) => metricAt(run, path.replace(/\w+$/, 'count')) ?? 0)) >= MIN_REQUESTS,
   );
 }
 
@@ -79,7 +79,7 @@ export function detailsOf(baselines: readonly Run[]): RunFigure[] {
  * Whether a metric is missing from a candidate run, or its median regressed by `step`. Secondary metrics are too many and too
  * noisy to test them all.
  */
-export function standsOut(figure: RunFigure, baselines: readonly Run[], candidates: readonly Run[]): boolean {
+export function isWorthTesting(figure: RunMetric, baselines: readonly Run[], candidates: readonly Run[]): boolean {
   const { path, step, limitMs = 0 } = figure;
   const [before, after] = [valuesAt(baselines, path), valuesAt(candidates, path)];
   if (before.length === 0) return false;
@@ -87,17 +87,17 @@ export function standsOut(figure: RunFigure, baselines: readonly Run[], candidat
 }
 
 export function comparedFigures(baselines: readonly Run[], candidates: readonly Run[]): Comparison['figures'] {
-  return FIGURES.flatMap(({ name, jsonName = name, path }) => {
+  return RUN_METRICS.flatMap(({ name, jsonName = name, path }) => {
     const [before, after] = [valuesAt(baselines, path), valuesAt(candidates, path)];
     if (before.length === 0 || after.length === 0) return [];
     const [baseline, candidate] = [median(before), median(after)];
     const ratio = baseline > 0 ? candidate / baseline : undefined;
     return [
-      { name: jsonName, path, baseline, candidate, ...definedOf({ ratio, limit: limitOf(candidates[0]!, path) }) },
+      { name: jsonName, path, baseline, candidate, ...definedOf({ ratio, limit: runLimit(candidates[0]!, path) }) },
     ];
   });
 }
 
 function valuesAt(runs: readonly Run[], path: string): number[] {
-  return runs.flatMap((run) => figureAt(run, path) ?? []);
+  return runs.flatMap((run) => metricAt(run, path) ?? []);
 }

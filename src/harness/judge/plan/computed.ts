@@ -1,9 +1,9 @@
 /** A plan before its rulings are turned into messages. */
-import type { ClusterNeeds, Offer, Plan } from '../../results/plan.ts';
+import type { ClusterNeeds, DiskOption, Plan } from '../../results/plan.ts';
 import type { FitRuling } from './fit.ts';
 import type { Remedy } from './remedies.ts';
 
-export type JudgedOffer = Omit<Offer, 'text' | 'reason'> & { readonly ruling: FitRuling };
-export type ComputedNeeds = Omit<ClusterNeeds, 'disks'> & { readonly disks: readonly JudgedOffer[] };
+export type JudgedDiskOption = Omit<DiskOption, 'text' | 'reason'> & { readonly ruling: FitRuling };
+export type ComputedNeeds = Omit<ClusterNeeds, 'disks'> & { readonly disks: readonly JudgedDiskOption[] };
 export type ComputedPlan = Omit<Plan, 'disks' | 'target' | 'remedies'> &
   ComputedNeeds & { readonly target?: ComputedNeeds; readonly remedies: readonly Remedy[] };

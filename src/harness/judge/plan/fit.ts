@@ -6,37 +6,37 @@ import { type Resources, type Verdict, worstFirst } from '../../results/run/inde
 import { firstTrue } from '../../results/stats/index.ts';
 import { judgeModel, type ModelRuling } from '../disk-models.ts';
 import { judgeDisk } from '../disk/checks.ts';
-import type { Doubt } from '../disk/shapes.ts';
+import type { Doubt } from '../disk/types.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { feltOn } from './felt.ts';
-import { type DiskLoad, type WriteLoad, writesOf } from './load.ts';
-import { diskNeed, isEnough, keepsUp, MARGIN, MOST_SAVED_S } from './need.ts';
+import { predictLatency } from './predicted-latency.ts';
+import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
+import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S } from './need.ts';
 
 /** The disk's IOPS and throughput limits, by default without burst credits. A value is Infinity if no limit is known. */
-export function speedOf(
+export function diskSpeed(
   { limits, bytesPerS, volume }: DiskModel,
   rate: 'baselinePerS' | 'burstPerS' = 'baselinePerS',
 ): Speed {
-  const limitOf = (unit: string): number | undefined => limits.find((limit) => limit.unit === unit)?.[rate];
+  const limitPerS = (unit: string): number | undefined => limits.find((limit) => limit.unit === unit)?.[rate];
   return {
-    iops: Math.min(limitOf('writes') ?? Infinity, volume?.iops ?? Infinity),
-    mibPerS: (limitOf('bytes') ?? (bytesPerS < INSTANT_BYTES_PER_S ? bytesPerS : Infinity)) / 2 ** 20,
+    iops: Math.min(limitPerS('writes') ?? Infinity, volume?.iops ?? Infinity),
+    mibPerS: (limitPerS('bytes') ?? (bytesPerS < INSTANT_BYTES_PER_S ? bytesPerS : Infinity)) / 2 ** 20,
   };
 }
 
 /** The limits that apply under this load. Burst credits never run out while the average load, with its margin, stays within the baseline. */
-export function speedUnder(model: DiskModel, load: WriteLoad): Speed {
-  const baseline = speedOf(model);
-  const { usualShare } = feltOn({ ...baseline, savedS: 0 }, writesOf(load));
-  return MARGIN * usualShare <= 1 ? speedOf(model, 'burstPerS') : baseline;
+export function speedUnderLoad(model: DiskModel, load: WriteLoad): Speed {
+  const baseline = diskSpeed(model);
+  const { usualShare } = predictLatency({ ...baseline, savedS: 0 }, writeRatesWithBursts(load));
+  return SAFETY_FACTOR * usualShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
 }
 
 const UNITS = { sizeBytes: 'bytes', iops: 'IOPS', mibPerS: 'MiB/s' } as const;
 const RESOURCES = Object.keys(UNITS) as (keyof Resources)[];
 
 /** A resource of which the disk has less than recommended. */
-interface Lack {
+interface Shortfall {
   readonly resource: keyof Resources;
   readonly has: number;
   readonly needs: number;
@@ -67,7 +67,7 @@ export interface DiskJudgement {
 }
 
 /** `sizeBytes` applies to a product. A probed volume has its measured size. */
-function resourcesOf(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: number): Partial<Resources> {
+function knownResources(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: number): Partial<Resources> {
   if (model.confidence !== 'measured') return { sizeBytes, iops, mibPerS };
   // Earlier releases saved neither size nor IOPS.
   const known = (value: number): number | undefined => (Number.isFinite(value) ? value : undefined);
@@ -79,27 +79,27 @@ export function shortfalls(
   model: DiskModel,
   load: DiskLoad,
   sizeBytes: number,
-  speed = speedUnder(model, load),
-): Omit<Lack, 'needs'>[] {
-  const resources = resourcesOf(model, speed, sizeBytes);
+  speed = speedUnderLoad(model, load),
+): Omit<Shortfall, 'needs'>[] {
+  const resources = knownResources(model, speed, sizeBytes);
   const isProbed = model.confidence === 'measured';
-  const isShown = isProbed && wasProbedFor(model, load);
-  const { savedS: mostSavedS = MOST_SAVED_S } = model;
+  const isVerified = isProbed && wasProbedFor(model, load);
+  const { savedS: maxSavedS = MAX_BURST_BUCKET_S } = model;
   return RESOURCES.flatMap((resource) => {
     const has = resources[resource] ?? Infinity;
-    const hasMargin = !isShown && !(isProbed && resource === 'sizeBytes');
-    if (isEnough(resource, has, load, hasMargin ? (model.savedS ?? 0) : mostSavedS, hasMargin)) return [];
-    return { resource, has, isAssumed: isEnough(resource, has, load, mostSavedS, true) };
+    const hasMargin = !isVerified && !(isProbed && resource === 'sizeBytes');
+    if (isSufficient(resource, has, load, hasMargin ? (model.savedS ?? 0) : maxSavedS, hasMargin)) return [];
+    return { resource, has, isAssumed: isSufficient(resource, has, load, maxSavedS, true) };
   });
 }
 
-export function lacksOf(model: DiskModel, load: DiskLoad, sizeBytes: number, speed?: Speed): Lack[] {
+export function shortfallsWithNeeds(model: DiskModel, load: DiskLoad, sizeBytes: number, speed?: Speed): Shortfall[] {
   const need = diskNeed(load, model.savedS);
   return shortfalls(model, load, sizeBytes, speed).map((one) => ({ ...one, needs: need[one.resource] }));
 }
 
 /** The minimum for this disk. If its burst allowance is unknown, assumes the largest, so that an assumption never fails a disk. */
-function leastOf({ savedS = MOST_SAVED_S }: DiskModel, load: DiskLoad): Resources {
+function minResources({ savedS = MAX_BURST_BUCKET_S }: DiskModel, load: DiskLoad): Resources {
   return diskNeed(load, savedS).minimum;
 }
 
@@ -108,12 +108,12 @@ export function judgeFit(
   model: DiskModel,
   load: DiskLoad,
   sizeBytes = Infinity,
-  speed = speedUnder(model, load),
+  speed = speedUnderLoad(model, load),
 ): DiskJudgement & { readonly ruling: FitRuling } {
   const isProbed = model.confidence === 'measured';
-  const has = resourcesOf(model, speed, sizeBytes);
-  const checks = judgeDisk([{ has, minimum: leastOf(model, load), doubts: isProbed ? doubtsOf(model) : [] }]);
-  const lacks = lacksOf(model, load, sizeBytes, speed);
+  const has = knownResources(model, speed, sizeBytes);
+  const checks = judgeDisk([{ has, minimum: minResources(model, load), doubts: isProbed ? probeDoubts(model) : [] }]);
+  const lacks = shortfallsWithNeeds(model, load, sizeBytes, speed);
   const others: FitRuling[] = [];
   for (const check of checks) {
     const { verdict } = check;
@@ -130,13 +130,13 @@ export function judgeFit(
   return {
     verdict: ruling.verdict,
     ruling,
-    syncP99Ms: Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speedOf(model).iops),
+    syncP99Ms: Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / diskSpeed(model).iops),
     meetsOrder: isProbed ? checks.every((check) => check.verdict !== 'fail') : certain.length === 0,
   };
 }
 
 /** An inconclusive probe may also have underestimated IOPS and throughput. */
-function doubtsOf({ objection }: DiskModel): Doubt[] {
+function probeDoubts({ objection }: DiskModel): Doubt[] {
   if (objection?.verdict !== 'inconclusive') return [];
   return [{ code: 'probe', checks: ['iops', 'throughput'], rulesOut: ['fail'] }];
 }
@@ -144,33 +144,35 @@ function doubtsOf({ objection }: DiskModel): Doubt[] {
 /** Whether the disk was probed under a load at least as demanding as this one. */
 function wasProbedFor(model: DiskModel, load: DiskLoad): boolean {
   const { probedFor } = model.volume ?? {};
-  const { iops, mibPerS } = leastOf(model, load);
+  const { iops, mibPerS } = minResources(model, load);
   return probedFor !== undefined && probedFor.iops >= iops && probedFor.mibPerS >= mibPerS;
 }
 
 /** Whether the disk can be recommended: it meets the requirements, and did not fail. */
-export function mayCarry({ verdict, meetsOrder }: Pick<DiskJudgement, 'verdict' | 'meetsOrder'>): boolean {
+export function isRecommendable({ verdict, meetsOrder }: Pick<DiskJudgement, 'verdict' | 'meetsOrder'>): boolean {
   return meetsOrder && verdict !== 'fail';
 }
 
 /** The search range for growth factors. Each step is 0.5%. */
 const GROWTH = { least: 1e-3, most: 1e6, steps: 4096 };
 
-/** The largest growth factor for which `isCarried` is true. Returns 0 if there is none, and null if there is no upper limit. */
-export function mostGrowth(isCarried: (factor: number) => boolean): number | null {
-  if (isCarried(GROWTH.most)) return null;
-  if (!isCarried(GROWTH.least)) return 0;
+/** The largest growth factor for which `isSupported` is true. Returns 0 if there is none, and null if there is no upper limit. */
+export function maxGrowthFactor(isSupported: (factor: number) => boolean): number | null {
+  if (isSupported(GROWTH.most)) return null;
+  if (!isSupported(GROWTH.least)) return 0;
   const factorAt = (step: number): number => GROWTH.least * (GROWTH.most / GROWTH.least) ** (step / GROWTH.steps);
-  return factorAt(firstTrue(1, GROWTH.steps, (step) => !isCarried(factorAt(step))) - 1);
+  return factorAt(firstTrue(1, GROWTH.steps, (step) => !isSupported(factorAt(step))) - 1);
 }
 
 /** How much the cluster can grow before the disk is too slow. `loadAt` returns the load at a given growth factor. */
 export function growthFactor(model: DiskModel, loadAt: (factor: number) => WriteLoad): number | null {
   if (judgeModel(model).verdict === 'fail') return 0;
-  return mostGrowth((factor) => {
+  return maxGrowthFactor((factor) => {
     const load = loadAt(factor);
-    const terms = { savedS: model.savedS ?? MOST_SAVED_S, isStrict: load.isStrict };
-    const speed = speedUnder(model, load);
-    return (['iops', 'mibPerS'] as const).every((key) => keepsUp(key, speed[key], writesOf(load), terms));
+    const terms = { savedS: model.savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict };
+    const speed = speedUnderLoad(model, load);
+    return (['iops', 'mibPerS'] as const).every((key) =>
+      passesDiskChecks(key, speed[key], writeRatesWithBursts(load), terms),
+    );
   });
 }

@@ -2,36 +2,39 @@
 import type { Ruling } from '../ruling.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
 
-export const KUBERNETES_MOST = {
+export const KUBERNETES_LIMITS = {
   nodes: 5000,
   pods: 150_000,
   source: 'Kubernetes documentation, "Considerations for large clusters"',
 };
 
 /** The largest node count, database size and average write rate that were validated on real systems. Source: docs/validation.md. */
-const TRIED = { nodes: 1000, databaseBytes: 3 * 2 ** 30, writesPerS: 500 };
+const VALIDATED_SIZES = { nodes: 1000, databaseBytes: 3 * 2 ** 30, writesPerS: 500 };
 
 /** `measured` is the current value, and `needed` is its limit. */
 type Limit<Id extends string> = Ruling<Id, { measured: number; needed: number }>;
 export type SizeLimit = Limit<'nodes' | 'pods' | 'databaseBytes'>;
-export type TriedLimit = Limit<keyof typeof TRIED>;
+export type ValidatedLimit = Limit<keyof typeof VALIDATED_SIZES>;
 
 /** The Kubernetes or etcd limit that a growing cluster reaches first. */
 export function nearestLimit(
   today: Readonly<Record<SizeLimit['id'], number>>,
   databaseBytes = MAX_DATABASE_BYTES,
 ): SizeLimit {
-  const { nodes, pods } = KUBERNETES_MOST;
+  const { nodes, pods } = KUBERNETES_LIMITS;
   return nearest(today, { nodes, pods, databaseBytes });
 }
 
 /** The validated size that the cluster exceeds after growing by `growth`, if any. */
-export function untried(today: Readonly<Record<TriedLimit['id'], number>>, growth: number): TriedLimit | undefined {
-  const limit = nearest(today, TRIED);
-  return isBeyond(limit, growth) ? limit : undefined;
+export function exceededValidatedLimit(
+  today: Readonly<Record<ValidatedLimit['id'], number>>,
+  growth: number,
+): ValidatedLimit | undefined {
+  const limit = nearest(today, VALIDATED_SIZES);
+  return exceedsLimit(limit, growth) ? limit : undefined;
 }
 
-export function isBeyond({ measured, needed }: Limit<string>, growth: number): boolean {
+export function exceedsLimit({ measured, needed }: Limit<string>, growth: number): boolean {
   return growth * measured > needed;
 }
 

@@ -1,7 +1,7 @@
 /** The write load that a plan sizes for, including bursts. */
 import type { Sizing } from '../../results/run/index.ts';
 import { sizeDatabase } from '../sizing.ts';
-import type { Writes } from './felt.ts';
+import type { Writes } from './predicted-latency.ts';
 
 export interface DiskLoad {
   readonly writesPerS: number;
@@ -35,7 +35,7 @@ const ROLLOUT = { writesPerS: 120, walBytesPerS: 0.36e6 };
  */
 const STORM = { writesPerS: 420, walBytesPerS: 2.5e6, pods: 1500 };
 
-export function writesOf(load: WriteLoad): Writes {
+export function writeRatesWithBursts(load: WriteLoad): Writes {
   const inBurst = (figure: keyof typeof ROLLOUT): number => {
     const rollout = ROLLOUT[figure] + Math.min(1, load.pods / STORM.pods) * (STORM[figure] - ROLLOUT[figure]);
     return Math.max(load.burstFactor * load[figure], load[figure] + rollout);

@@ -3,8 +3,8 @@ import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
 import { firstTrue } from '../../results/stats/index.ts';
 import { isWithinLimits } from '../disk/checks.ts';
-import { type Felt, feltOn, type Writes } from './felt.ts';
-import { type DiskLoad, writesOf } from './load.ts';
+import { type PredictedLatency, predictLatency, type Writes } from './predicted-latency.ts';
+import { type DiskLoad, writeRatesWithBursts } from './load.ts';
 
 /** The inherited fields hold the recommended values. */
 export interface DiskNeed extends Resources {
@@ -15,16 +15,16 @@ export interface DiskNeed extends Resources {
 }
 
 /** Assumed. The plan's write rates are within a factor of two of published ones; see docs/validation.md. */
-export const MARGIN = 2;
+export const SAFETY_FACTOR = 2;
 /** The largest known burst allowance, in seconds of unused IOPS. Source: as for `savedS` of gp3. */
-export const MOST_SAVED_S = 1;
+export const MAX_BURST_BUCKET_S = 1;
 
 const MIB = 2 ** 20;
 /**
  * Targets for copying the database. Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is
  * assumed.
  */
-const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
+const COPY_TARGETS = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 
 /** The increments in which IOPS and throughput are recommended. */
 const STEPS = { iops: 50, mibPerS: 1 };
@@ -33,26 +33,29 @@ const MAX_STEPS = 1e8;
 /** Computes the requirements. An unknown burst allowance counts as zero. */
 export function diskNeed(load: DiskLoad, savedS = 0): DiskNeed {
   const { minVolumeBytes, volumeBytes } = load.sizing;
-  const writes = writesOf(load);
+  const writes = writeRatesWithBursts(load);
   const { burstWritesPerS, burstWalBytesPerS } = writes;
-  const minimum = leastSpeed(writes, { savedS, isStrict: load.isStrict });
+  const minimum = minSpeed(writes, { savedS, isStrict: load.isStrict });
   return {
     burstWritesPerS,
     burstBytesPerS: 2 * burstWalBytesPerS,
     sizeBytes: volumeBytes,
-    iops: MARGIN * minimum.iops,
-    mibPerS: Math.max(MARGIN * minimum.mibPerS, copyMiBPerS(load)),
+    iops: SAFETY_FACTOR * minimum.iops,
+    mibPerS: Math.max(SAFETY_FACTOR * minimum.mibPerS, copyMiBPerS(load)),
     minimum: { sizeBytes: minVolumeBytes, ...minimum },
   };
 }
 
 function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
-  const forCopy = Math.max(Math.min(databaseBytes / COPY.usualS, COPY.enoughBytesPerS), databaseBytes / COPY.longestS);
+  const forCopy = Math.max(
+    Math.min(databaseBytes / COPY_TARGETS.usualS, COPY_TARGETS.enoughBytesPerS),
+    databaseBytes / COPY_TARGETS.longestS,
+  );
   return roundUp((forCopy + 2 * walBytesPerS) / MIB, 5);
 }
 
 /** Whether `has` meets the minimum, or with `hasMargin` the recommendation. This check is much faster than the search in `diskNeed`. */
-export function isEnough(
+export function isSufficient(
   resource: keyof Resources,
   has: number,
   load: DiskLoad,
@@ -61,43 +64,47 @@ export function isEnough(
 ): boolean {
   if (resource === 'sizeBytes') return has >= load.sizing[hasMargin ? 'volumeBytes' : 'minVolumeBytes'];
   if (hasMargin && resource === 'mibPerS' && has < copyMiBPerS(load)) return false;
-  const steps = Math.floor(has / (hasMargin ? MARGIN : 1) / STEPS[resource]);
+  const steps = Math.floor(has / (hasMargin ? SAFETY_FACTOR : 1) / STEPS[resource]);
   return (
     steps === Infinity ||
-    (steps > 0 && keepsUp(resource, steps * STEPS[resource], writesOf(load), { savedS, isStrict: load.isStrict }))
+    (steps > 0 &&
+      passesDiskChecks(resource, steps * STEPS[resource], writeRatesWithBursts(load), {
+        savedS,
+        isStrict: load.isStrict,
+      }))
   );
 }
 
-interface Terms {
+interface CheckOptions {
   readonly savedS: number;
   readonly isStrict?: boolean | undefined;
 }
 
-export function leastSpeed(writes: Writes, terms: Terms): Speed {
-  const least = (key: keyof Speed): number => {
-    const passes = (steps: number): boolean => keepsUp(key, steps * STEPS[key], writes, terms);
+export function minSpeed(writes: Writes, terms: CheckOptions): Speed {
+  const findMinimum = (key: keyof Speed): number => {
+    const passes = (steps: number): boolean => passesDiskChecks(key, steps * STEPS[key], writes, terms);
     let enough = 1;
     while (enough < MAX_STEPS && !passes(enough)) enough *= 4;
     return STEPS[key] * firstTrue(Math.floor(enough / 4) + 1, enough, passes);
   };
-  return { iops: least('iops'), mibPerS: least('mibPerS') };
+  return { iops: findMinimum('iops'), mibPerS: findMinimum('mibPerS') };
 }
 
-/** `keepsUp` also checks higher write rates: the next powers of this ratio, up to about three times the rate. */
-const AHEAD = { ratio: 1.2, steps: 6 };
+/** `passesDiskChecks` also checks higher write rates: the next powers of this ratio, up to about three times the rate. */
+const LOOKAHEAD = { ratio: 1.2, steps: 6 };
 
-/** Caches `keepsUp`. A plan repeats the same few hundred checks for all of its disks. */
-const answers = new Map<string, boolean>();
-const MOST_ANSWERS = 20_000;
+/** Caches `passesDiskChecks`. A plan repeats the same few hundred checks for all of its disks. */
+const checkCache = new Map<string, boolean>();
+const MAX_CACHE_ENTRIES = 20_000;
 
 /** Whether etcd passes the disk checks with this much of one resource and an unlimited amount of the other. */
-export function keepsUp(...question: Parameters<typeof passesAhead>): boolean {
-  const [, value] = question;
+export function passesDiskChecks(...checkArgs: Parameters<typeof passesWithLookahead>): boolean {
+  const [, value] = checkArgs;
   if (value === Infinity) return true;
-  const id = JSON.stringify(question);
-  if (answers.size >= MOST_ANSWERS) answers.clear();
-  if (!answers.has(id)) answers.set(id, passesAhead(...question));
-  return answers.get(id)!;
+  const id = JSON.stringify(checkArgs);
+  if (checkCache.size >= MAX_CACHE_ENTRIES) checkCache.clear();
+  if (!checkCache.has(id)) checkCache.set(id, passesWithLookahead(...checkArgs));
+  return checkCache.get(id)!;
 }
 
 /**
@@ -105,20 +112,25 @@ export function keepsUp(...question: Parameters<typeof passesAhead>): boolean {
  * must therefore pass by itself. Slow samples also have no effect until they reach 1%, and then the p99 jumps; n times the writes must
  * therefore pass on n² times the limits, which raises the requirement gradually before that point.
  */
-function passesAhead(key: keyof Speed, value: number, writes: Writes, { savedS, isStrict }: Terms): boolean {
-  const felt = (n: number): Felt =>
-    feltOn({ iops: Infinity, mibPerS: Infinity, [key]: value * n ** 2, savedS }, timesWrites(writes, n), {
+function passesWithLookahead(
+  key: keyof Speed,
+  value: number,
+  writes: Writes,
+  { savedS, isStrict }: CheckOptions,
+): boolean {
+  const predict = (n: number): PredictedLatency =>
+    predictLatency({ iops: Infinity, mibPerS: Infinity, [key]: value * n ** 2, savedS }, scaleWrites(writes, n), {
       needsP99: false,
     });
   const rate = Math.max(1, writes.writesPerS);
-  const next = AHEAD.ratio ** Math.ceil(Math.log(rate) / Math.log(AHEAD.ratio)) / rate;
-  const factors = Array.from({ length: AHEAD.steps }, (_, i) => next * AHEAD.ratio ** i);
-  const now = felt(1);
+  const next = LOOKAHEAD.ratio ** Math.ceil(Math.log(rate) / Math.log(LOOKAHEAD.ratio)) / rate;
+  const factors = Array.from({ length: LOOKAHEAD.steps }, (_, i) => next * LOOKAHEAD.ratio ** i);
+  const now = predict(1);
   if (!isWithinLimits(now.burst(), isStrict) || !isWithinLimits(now.window(), isStrict)) return false;
-  return factors.every((n) => isWithinLimits(felt(n).window(), isStrict));
+  return factors.every((n) => isWithinLimits(predict(n).window(), isStrict));
 }
 
-function timesWrites(writes: Writes, factor: number): Writes {
+function scaleWrites(writes: Writes, factor: number): Writes {
   return {
     writesPerS: factor * writes.writesPerS,
     walBytesPerS: factor * writes.walBytesPerS,

@@ -3,12 +3,10 @@ import type { REMEDY_IDS } from '../../results/plan.ts';
 import type { Ruling } from '../ruling.ts';
 
 /** Assumed: savings below this share of the database, or below this size, are not worth reporting. */
-const LEAST_SAVING = { share: 0.05, bytes: 20e6 };
+const MIN_SAVING = { share: 0.05, bytes: 20e6 };
 
-export function worthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
-  return remedies.filter(
-    ({ savesBytes }) => savesBytes > Math.max(LEAST_SAVING.bytes, LEAST_SAVING.share * databaseBytes),
-  );
+export function filterWorthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
+  return remedies.filter(({ savesBytes }) => savesBytes > Math.max(MIN_SAVING.bytes, MIN_SAVING.share * databaseBytes));
 }
 
 /**
@@ -17,23 +15,23 @@ export function worthwhile(remedies: readonly Remedy[], databaseBytes: number): 
  */
 export type Remedy = Ruling<(typeof REMEDY_IDS)[number], { savesBytes: number; kind?: string | undefined }>;
 
-interface Kind {
+interface ResourceUsage {
   readonly name: string;
   readonly liveBytes: number;
   readonly historyBytes: number;
   readonly writer?: string | undefined;
 }
 
-interface File {
+interface DatabaseFile {
   readonly fileBytes: number;
   readonly freeBytes: number;
   readonly historyBytes: number;
-  readonly kinds: readonly Kind[];
+  readonly kinds: readonly ResourceUsage[];
   readonly isKubernetes: boolean;
   readonly isCompacted: boolean;
 }
 
-const BY_KIND = new Map<string, Remedy['id']>([
+const REMEDY_BY_RESOURCE = new Map<string, Remedy['id']>([
   ['events', 'move-events'],
   ['pipelineruns.tekton.dev', 'prune-tekton'],
   ['taskruns.tekton.dev', 'prune-tekton'],
@@ -46,15 +44,23 @@ const BY_KIND = new Map<string, Remedy['id']>([
 const SYSTEM_KINDS = new Set(['nodes', 'leases', 'kube-node-lease', 'masterleases']);
 
 /** The remedies that need no control plane flag, largest saving first. */
-export function remediesForManaged(kinds: readonly Kind[], databaseBytes: number, unexplainedBytes: number): Remedy[] {
+export function remediesForManaged(
+  kinds: readonly ResourceUsage[],
+  databaseBytes: number,
+  unexplainedBytes: number,
+): Remedy[] {
   const all = kinds
     .filter(({ name }) => !SYSTEM_KINDS.has(name))
     .flatMap(({ name: kind, liveBytes, historyBytes }): Remedy[] => [
-      { id: (kind === 'events' ? undefined : BY_KIND.get(kind)) ?? 'fewer-objects', kind, savesBytes: liveBytes },
+      {
+        id: (kind === 'events' ? undefined : REMEDY_BY_RESOURCE.get(kind)) ?? 'fewer-objects',
+        kind,
+        savesBytes: liveBytes,
+      },
       { id: 'fewer-writes', kind, savesBytes: historyBytes / 2 },
     ]);
   all.push({ id: 'free-unexplained', savesBytes: unexplainedBytes });
-  return worthwhile(all, databaseBytes).sort((a, b) => b.savesBytes - a.savesBytes);
+  return filterWorthwhile(all, databaseBytes).sort((a, b) => b.savesBytes - a.savesBytes);
 }
 
 /** The remedies for a database whose contents are known, largest saving first. */
@@ -65,10 +71,12 @@ export function remediesForFile({
   kinds,
   isKubernetes,
   isCompacted,
-}: File): Remedy[] {
-  const forObjects = ({ name, writer = '' }: Kind): Remedy['id'] => {
+}: DatabaseFile): Remedy[] {
+  const forObjects = ({ name, writer = '' }: ResourceUsage): Remedy['id'] => {
     if (!isKubernetes) return 'fewer-objects';
-    return name === 'secrets' && /^helm$/i.test(writer) ? 'fewer-releases' : (BY_KIND.get(name) ?? 'fewer-objects');
+    return name === 'secrets' && /^helm$/i.test(writer)
+      ? 'fewer-releases'
+      : (REMEDY_BY_RESOURCE.get(name) ?? 'fewer-objects');
   };
   const all: Remedy[] = [
     { id: 'defragment', savesBytes: freeBytes },
@@ -82,5 +90,5 @@ export function remediesForFile({
     );
     if (isKubernetes) all.push({ id: 'compact-sooner', savesBytes: historyBytes / 2 });
   }
-  return worthwhile(all, fileBytes).sort((a, b) => b.savesBytes - a.savesBytes);
+  return filterWorthwhile(all, fileBytes).sort((a, b) => b.savesBytes - a.savesBytes);
 }

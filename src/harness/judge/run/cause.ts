@@ -1,22 +1,28 @@
 /** Finds out why a run missed a limit, by applying the diagnosis rules to its slow seconds. */
-import { fullVolumeText, type MeasuredRun, percentileOf } from '../../results/run/index.ts';
+import { fullVolumeText, type MeasuredRun, parsePercentile } from '../../results/run/index.ts';
 import { cpuShortage } from '../cpu-waits.ts';
-import { type Case, caseOf, type MissedLimit, type MissedSlo, type Place } from '../diagnosis/case.ts';
-import { type CauseRuling, rankedCauses } from '../diagnosis/cause.ts';
+import {
+  type DiagnosisContext,
+  buildDiagnosisContext,
+  type MissedLimit,
+  type MissedSlo,
+  type Place,
+} from '../diagnosis/context.ts';
+import { type CauseRuling, rankCauses } from '../diagnosis/cause.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
-import { isMiss, type Judged } from './reasons.ts';
+import { isMiss, type JudgedMetric } from './reasons.ts';
 import { rangesPerS, watchBytesPerS, writeShare } from './request-mix.ts';
-import { LATENCY_METRIC, timeSpent } from './time-spent.ts';
+import { LATENCY_METRIC, estimateWaits } from './time-spent.ts';
 import { isAtQuota, runTimeline, runWaits } from './timeline.ts';
 
 export interface RunCauses {
   /** Causes, most likely first. Empty if no measurement explains the miss. */
   readonly causes: readonly CauseRuling[];
-  readonly context: Case & { readonly miss: MissedLimit };
+  readonly context: DiagnosisContext & { readonly miss: MissedLimit };
 }
 
-const DOUBTED_PLACES: Readonly<Record<string, Place>> = {
+const COMPONENT_BY_DOUBT: Readonly<Record<string, Place>> = {
   cpu: 'cpu',
   'cpu-stall': 'cpu',
   generator: 'generator',
@@ -24,12 +30,12 @@ const DOUBTED_PLACES: Readonly<Record<string, Place>> = {
 };
 
 /** Returns undefined unless the workload measurably missed a limit or stopped at the quota. */
-export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCauses | undefined {
+export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]): RunCauses | undefined {
   const isStoppedAtQuota = isAtQuota(run) && reasons.some(({ metric }) => metric === 'partial');
   const missed = reasons.filter(isMiss);
   if ((missed.length === 0 && !isStoppedAtQuota) || fullVolumeText(run) !== undefined) return undefined;
   const metrics = missed.map(({ metric }) => metric);
-  const spent = timeSpent(run, metrics);
+  const spent = estimateWaits(run, metrics);
   const { slowMs, isSlow, ms } = spent;
   const explains = (waitMs = 0): boolean => isSlow && waitMs >= slowMs * DEFAULT_THRESHOLDS.dominantShare.value;
   const slowSeconds = new Set(spent.samples.map(({ member, t }) => `${member} ${t}`));
@@ -39,7 +45,7 @@ export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCa
   // CPU starvation also slows down reads. CPU used by the reads themselves shows as `crowded` or `saturated`.
   const isStarved = explains(ms.cpu) && !['crowded', 'saturated'].includes(cpuShortage(waits)?.id ?? '');
   const eventBytesPerS = watchBytesPerS(run, spent.samples);
-  const limits = isSlow ? limitsFor(slowMs, explains(ms.read) && !isStarved, eventBytesPerS) : DEFAULT_THRESHOLDS;
+  const limits = isSlow ? scaleThresholds(slowMs, explains(ms.read) && !isStarved, eventBytesPerS) : DEFAULT_THRESHOLDS;
   const miss: MissedLimit = {
     ...spent,
     run,
@@ -48,13 +54,13 @@ export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCa
     watchBytesPerS: eventBytesPerS,
     explains,
     isStoppedAtQuota,
-    doubted: DOUBTED_PLACES[missed[0]?.doubt ?? ''],
+    doubted: COMPONENT_BY_DOUBT[missed[0]?.doubt ?? ''],
     diskChecks: checksByMember(run),
     waits,
-    whole: () => caseOf(runTimeline(run, run.samples ?? []), limits),
+    whole: () => buildDiagnosisContext(runTimeline(run, run.samples ?? []), limits),
   };
-  const context = { ...caseOf(runTimeline(run, spent.samples), limits), miss };
-  return { causes: rankedCauses(context), context };
+  const context = { ...buildDiagnosisContext(runTimeline(run, spent.samples), limits), miss };
+  return { causes: rankCauses(context), context };
 }
 
 /** The first missed limit on a latency percentile or maximum. */
@@ -63,7 +69,7 @@ function missedSlo(run: MeasuredRun, metrics: readonly string[]): MissedSlo | un
   const threshold = run.profile.thresholds?.find((one) => one.metric === metric && one.comparison.startsWith('<'));
   if (threshold === undefined) return undefined;
   const figure = LATENCY_METRIC.exec(threshold.metric)![2]!;
-  const percentile = figure === 'max' ? 100 : percentileOf(figure);
+  const percentile = figure === 'max' ? 100 : parsePercentile(figure);
   if (percentile === undefined) return undefined;
   return {
     limitMs: threshold.value,
@@ -73,7 +79,7 @@ function missedSlo(run: MeasuredRun, metrics: readonly string[]): MissedSlo | un
 }
 
 /** Scales the generic diagnosis thresholds to the latency that needs explaining. */
-function limitsFor(slowMs: number, areReadsSlow: boolean, eventBytesPerS: number): Thresholds {
+function scaleThresholds(slowMs: number, areReadsSlow: boolean, eventBytesPerS: number): Thresholds {
   const limits = DEFAULT_THRESHOLDS;
   const set = (name: keyof Thresholds, value: number): object => ({ [name]: { ...limits[name], value } });
   const halfMs = slowMs * limits.dominantShare.value;

@@ -1,11 +1,11 @@
 /** Applies the disk checks to the member metrics stored in a run. */
-import { sharingMembers } from '../../results/run/describe.ts';
+import { membersSharingDisk } from '../../results/run/describe.ts';
 import { isMeasured, type Latency, type MeasuredRun, type RunEvent, worstFirst } from '../../results/run/index.ts';
 import { waitedMs } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
-import { CHECKS, lacksSamples, OWN_DOUBTS, slowestFirst } from '../disk/checks.ts';
-import { heldUpIn, judgeMemberDisk, type LongCall, type MemberDisk } from '../disk/members.ts';
-import type { DiskCheck, Doubt } from '../disk/shapes.ts';
+import { CHECKS, lacksSamples, MEASUREMENT_DOUBTS, slowestFirst } from '../disk/checks.ts';
+import { boundBlockedTime, judgeMemberDisk, type LongCall, type MemberDisk } from '../disk/members.ts';
+import type { DiskCheck, Doubt } from '../disk/types.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { ALL_MEMBERS, runWaits } from './timeline.ts';
 
@@ -28,12 +28,13 @@ function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === 
     const hasCommits = countsCommits && (member !== undefined || isMeasured(server.backendCommitMs));
     // When the profile pauses a member, writes wait regardless of the disk.
     const hasWaits = !own.some(({ kind }) => kind === 'fault') && isMeasured(whole.walFsyncMs);
-    const heldUp = whole.heldUp ?? heldUpIn(whole.walFsyncMs, durationS * (member === undefined ? target.members : 1));
+    const heldUp =
+      whole.heldUp ?? boundBlockedTime(whole.walFsyncMs, durationS * (member === undefined ? target.members : 1));
     const timings = [{ ...whole, heldUp, fromS: undefined, toS: undefined }, ...windows].map((window) => ({
       ...(window.fromS !== undefined && { fromS: window.fromS, toS: window.toS }),
       walFsyncMs: window.walFsyncMs,
       backendCommitMs: hasCommits ? window.backendCommitMs : undefined,
-      otherCommitsMs: window.fromS === undefined ? commitsOfSameKind(run) : [],
+      otherCommitsMs: window.fromS === undefined ? comparableCommits(run) : [],
       heldUp: hasWaits ? window.heldUp : undefined,
     }));
     const longest = longestMs(whole.walFsyncMs, timings[0]!.backendCommitMs) ?? [0, 0];
@@ -43,7 +44,7 @@ function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === 
 }
 
 /** True if the members used the probed volume, without a neighbor or a disk model. */
-export function isAsProbed({ disk, target: { kind, neighbour, diskModel, volume } }: MeasuredRun): boolean {
+export function usesProbedVolume({ disk, target: { kind, neighbour, diskModel, volume } }: MeasuredRun): boolean {
   if (disk === undefined || kind === 'endpoints' || (neighbour ?? diskModel) !== undefined) return false;
   return volume === undefined || volume.device === disk.volume.device;
 }
@@ -52,9 +53,9 @@ export function isAsProbed({ disk, target: { kind, neighbour, diskModel, volume 
  * Returns comparable commit latencies from the probe and an assessment's earlier workloads. A prefilled database has larger commits,
  * so none are comparable then.
  */
-function commitsOfSameKind(run: MeasuredRun): Latency[] {
+function comparableCommits(run: MeasuredRun): Latency[] {
   const { disk, target, facts } = run;
-  if (!isAsProbed(run) || (target.fill ?? target.snapshot) !== undefined) return [];
+  if (!usesProbedVolume(run) || (target.fill ?? target.snapshot) !== undefined) return [];
   return [disk?.backendCommitMs ?? [], facts?.earlierCommitsMs ?? []].flat();
 }
 
@@ -63,9 +64,9 @@ function timedCalls(whole: LongCall, events: readonly RunEvent[], run: MeasuredR
   const calls = events.flatMap(({ kind, t, member, durationMs = 0, call }): LongCall[] => {
     if (kind !== 'slow-fsync' || (call === 'commit' && !hasCommits)) return [];
     const { metrics = {} } = run.samples?.find((sample) => sample.member === member && sample.t === t) ?? {};
-    const leastMs = metrics[`${call === 'commit' ? 'backendCommit' : 'walFsync'}LongestOverMs`] ?? whole.ms[0];
-    const mostMs = Math.min(durationMs, whole.ms[1]);
-    return [{ fromS: t - 1, toS: t, ms: [Math.min(leastMs, mostMs), mostMs] }];
+    const minMs = metrics[`${call === 'commit' ? 'backendCommit' : 'walFsync'}LongestOverMs`] ?? whole.ms[0];
+    const maxMs = Math.min(durationMs, whole.ms[1]);
+    return [{ fromS: t - 1, toS: t, ms: [Math.min(minMs, maxMs), maxMs] }];
   });
   const isPlanned = ({ fromS, toS, ms }: LongCall): boolean =>
     events.some(({ kind, t }) => kind === 'fault' && t >= fromS - ms[1] / 1000 && t <= toS);
@@ -76,7 +77,7 @@ function timedCalls(whole: LongCall, events: readonly RunEvent[], run: MeasuredR
 
 /** Returns the disk checks keyed by member name. They assume etcd's default timeouts, because writes wait even with longer ones. */
 export function checksByMember(run: MeasuredRun): Map<string, DiskCheck[]> {
-  const members = sharingMembers(run);
+  const members = membersSharingDisk(run);
   const checks = ['wal-fsync', 'backend-commit', 'write-wait'] as const;
   // Only a probe can suggest that the disk would be sufficient for a single member.
   const isInDoubt = members !== undefined && run.disk !== undefined && run.disk.verdict !== 'fail';
@@ -95,13 +96,13 @@ export function memberChecks(run: MeasuredRun): DiskCheck[] {
 }
 
 /** Assumed: a workload of this duration yields enough samples for a p99. */
-export const LONG_LOAD_S = 60;
+export const LONG_WORKLOAD_S = 60;
 
 function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun): DiskCheck {
-  if (!OWN_DOUBTS.includes(check.doubt) || check.doubt === 'not-measured') return check;
+  if (!MEASUREMENT_DOUBTS.includes(check.doubt) || check.doubt === 'not-measured') return check;
   const isUntimed = disk === undefined || (check.id === 'write-wait' && check.doubt === 'bucket');
   if (isUntimed && target.diskModel === undefined) return { ...check, remedy: 'time-each-sync' };
-  const isShort = lacksSamples(check) && durationS < LONG_LOAD_S - 1;
+  const isShort = lacksSamples(check) && durationS < LONG_WORKLOAD_S - 1;
   return isShort ? { ...check, remedy: 'longer-load' } : { ...check, hasNoReserve: true };
 }
 
@@ -114,14 +115,12 @@ export function overloadsSharedDisk(run: MeasuredRun): boolean {
  * Returns an upper bound for the longest fsync, ignoring fsyncs that were mostly CPU wait. Commits are excluded because they do not
  * delay heartbeats.
  */
-export function longestSyncMs(run: MeasuredRun): number {
-  const ofDisk = storedDisks(run, false).flatMap(({ longCalls, waits }) =>
-    longCalls.flatMap(({ fromS, toS, ms: [, mostMs] }) => {
-      const cpuMs = waitedMs(waits, fromS - mostMs / 1000, toS);
-      return cpuMs < DEFAULT_THRESHOLDS.dominantShare.value * mostMs
-        ? Math.min(mostMs, run.server.walFsyncMs.max!)
-        : [];
+export function longestFsyncMs(run: MeasuredRun): number {
+  const diskBoundMs = storedDisks(run, false).flatMap(({ longCalls, waits }) =>
+    longCalls.flatMap(({ fromS, toS, ms: [, maxMs] }) => {
+      const cpuMs = waitedMs(waits, fromS - maxMs / 1000, toS);
+      return cpuMs < DEFAULT_THRESHOLDS.dominantShare.value * maxMs ? Math.min(maxMs, run.server.walFsyncMs.max!) : [];
     }),
   );
-  return Math.max(0, ...ofDisk);
+  return Math.max(0, ...diskBoundMs);
 }

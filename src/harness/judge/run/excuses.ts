@@ -1,20 +1,20 @@
 /** Finds external factors that make a missed limit inconclusive. Each factor accounts only for the delay that was measured. */
 import type { MeasuredRun, Threshold } from '../../results/run/index.ts';
-import { cpuShortage, longestWaitMs, type Shortage, waitsByMember } from '../cpu-waits.ts';
+import { cpuShortage, longestWaitMs, type CpuShortage, waitsByMember } from '../cpu-waits.ts';
 import { stallLimitMs } from '../disk/stalls.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { memberChecks } from './disks.ts';
-import { LATENCY_METRIC, timeSpent } from './time-spent.ts';
+import { LATENCY_METRIC, estimateWaits } from './time-spent.ts';
 import { runWaits } from './timeline.ts';
 
-export type Excuse =
-  | Ruling<'short-of-cpu', { doubt: 'cpu'; shortage: Shortage }>
+export type Confounder =
+  | Ruling<'short-of-cpu', { doubt: 'cpu'; shortage: CpuShortage }>
   | Ruling<'shared-disk', { doubt: 'shared' }>
   | Ruling<'late-generator', { doubt: 'generator'; measured: number }>
   | Ruling<'only-generator-slow' | 'generator-at-limit', { doubt: 'generator' }>;
 
-export function meets(figure: number, { comparison, value }: Threshold): boolean {
+export function meetsThreshold(figure: number, { comparison, value }: Threshold): boolean {
   return {
     '<': figure < value,
     '<=': figure <= value,
@@ -24,7 +24,7 @@ export function meets(figure: number, { comparison, value }: Threshold): boolean
   }[comparison];
 }
 
-export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: number): Excuse | undefined {
+export function findMissConfounder(run: MeasuredRun, threshold: Threshold, measured: number): Confounder | undefined {
   const { generator, total } = run;
   const { metric } = threshold;
   const isLatency = /(responseMs|serviceMs)\.[\w.]+$/.test(metric);
@@ -38,25 +38,28 @@ export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: 
   if (!isDisk && isOnlyGeneratorSlow(run)) return { id: 'only-generator-slow', doubt: 'generator' };
   if (isTimeout) return undefined;
   if (!isDisk && disks.some(({ doubt }) => doubt === 'shared')) return { id: 'shared-disk', doubt: 'shared' };
-  const shortage = isDisk ? undefined : testMachineShortage(run);
-  const ofCpu = shortage && ({ id: 'short-of-cpu', doubt: 'cpu', shortage } as const);
+  const shortage = isDisk ? undefined : testHostShortage(run);
+  const cpuConfounder = shortage && ({ id: 'short-of-cpu', doubt: 'cpu', shortage } as const);
   if (isRate) {
-    const served = 1 - (shortage?.share ?? 0);
-    const without = metric.endsWith('skipped') ? measured - (1 - served) * total.scheduled : measured / served;
-    if (meets(threshold.comparison === '=' ? Math.max(0, without) : without, threshold)) return ofCpu;
+    const cpuAvailableShare = 1 - (shortage?.share ?? 0);
+    const adjusted = metric.endsWith('skipped')
+      ? measured - (1 - cpuAvailableShare) * total.scheduled
+      : measured / cpuAvailableShare;
+    if (meetsThreshold(threshold.comparison === '=' ? Math.max(0, adjusted) : adjusted, threshold))
+      return cpuConfounder;
     return generator.saturated ? { id: 'generator-at-limit', doubt: 'generator' } : undefined;
   }
   // Schedule lag is part of the response time, but not of the service time.
   const lateMs =
     (metric.includes('responseMs') ? (generator.scheduleLagMs?.p99 ?? 0) : 0) + (generator.eventLoopDelayP99Ms ?? 0);
-  const cpuMs = (ofCpu && timeSpent(run, LATENCY_METRIC.test(metric) ? [metric] : []).ms.cpu) ?? 0;
-  if (!meets(measured - lateMs - cpuMs, threshold)) return undefined;
-  return cpuMs > lateMs ? ofCpu : { id: 'late-generator', doubt: 'generator', measured: lateMs };
+  const cpuMs = (cpuConfounder && estimateWaits(run, LATENCY_METRIC.test(metric) ? [metric] : []).ms.cpu) ?? 0;
+  if (!meetsThreshold(measured - lateMs - cpuMs, threshold)) return undefined;
+  return cpuMs > lateMs ? cpuConfounder : { id: 'late-generator', doubt: 'generator', measured: lateMs };
 }
 
 /** A leader that gets no CPU for an election timeout loses leadership on any disk. */
-export function excuseForElections(run: MeasuredRun): Excuse | undefined {
-  const shortage = testMachineShortage(run);
+export function findElectionConfounder(run: MeasuredRun): Confounder | undefined {
+  const shortage = testHostShortage(run);
   const longestMs = Math.max(0, ...waitsByMember(runWaits(run)).map(longestWaitMs));
   return shortage && longestMs >= stallLimitMs(run.target.settings)
     ? { id: 'short-of-cpu', doubt: 'cpu', shortage }
@@ -64,16 +67,16 @@ export function excuseForElections(run: MeasuredRun): Excuse | undefined {
 }
 
 /** CPU shortages caused by other work on the test host, which also affect members that etcdmark did not start. */
-const OTHER_WORK: readonly Shortage['id'][] = ['other-programs', 'steal-time'];
+const EXTERNAL_SHORTAGES: readonly CpuShortage['id'][] = ['other-programs', 'steal-time'];
 
 /**
  * Returns a CPU shortage that is an artifact of the test host. These are part of the test instead: the CPU limit and usage of a user's
  * cluster, a pause that the profile plans, and single-thread saturation (unless a disk is being assessed).
  */
-function testMachineShortage(run: MeasuredRun): Shortage | undefined {
+function testHostShortage(run: MeasuredRun): CpuShortage | undefined {
   const shortage = cpuShortage(runWaits(run));
   if (shortage === undefined || run.events?.some(({ kind }) => kind === 'fault')) return undefined;
-  if (run.target.kind === 'endpoints') return OTHER_WORK.includes(shortage.id) ? shortage : undefined;
+  if (run.target.kind === 'endpoints') return EXTERNAL_SHORTAGES.includes(shortage.id) ? shortage : undefined;
   return shortage.id === 'saturated' && run.disk === undefined ? undefined : shortage;
 }
 

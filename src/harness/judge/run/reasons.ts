@@ -1,28 +1,28 @@
 /** Computes the verdict of a run, with one ruling per limit. */
-import { checksOf, figureAt, fullVolumeText, isMeasured, worstFirst, wrongAnswers } from '../../results/run/index.ts';
+import { checksOf, metricAt, fullVolumeText, isMeasured, worstFirst, listViolations } from '../../results/run/index.ts';
 import type { Check, MeasuredRun, Probe, Reason, Threshold, Verdict } from '../../results/run/index.ts';
-import type { DiskCheck, Unsafe } from '../disk/shapes.ts';
+import type { DiskCheck, DurabilityProblem } from '../disk/types.ts';
 import { unsafeVolume } from '../disk/volume.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, memberChecks } from './disks.ts';
-import { type Excuse, excuseForElections, excuseForMiss, meets } from './excuses.ts';
+import { type Confounder, findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
 
 /** The external factor that makes a missed limit inconclusive, and its code. */
-interface Excused {
-  readonly excuse?: Excuse | undefined;
-  readonly doubt?: Excuse['doubt'] | undefined;
+interface Confounded {
+  readonly excuse?: Confounder | undefined;
+  readonly doubt?: Confounder['doubt'] | undefined;
 }
 
 /** `metric` is the path of the value in the run result. */
 export type RunRuling = { readonly metric: string; readonly verdict: Verdict } & (
   | Ruling<'nothing-measured' | 'cut-short' | 'volume-full' | 'audit' | 'modelled-fault'>
   | Ruling<'probe', { doubt: Check['doubt'] }>
-  | Ruling<'unsafe-volume', { unsafe: Unsafe }>
+  | Ruling<'unsafe-volume', { unsafe: DurabilityProblem }>
   | Ruling<'member-disk', { check: DiskCheck; doubt: DiskCheck['doubt'] }>
-  | Ruling<'limit', Excused & { threshold: Threshold }>
-  | Ruling<'elections', Excused & { measured: number }>
+  | Ruling<'limit', Confounded & { threshold: Threshold }>
+  | Ruling<'elections', Confounded & { measured: number }>
   | Ruling<'metrics-end' | 'no-metrics', { members: readonly string[] }>
 );
 
@@ -38,13 +38,13 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !isFull;
   const all: (RunRuling | false | undefined)[] = [
     isFull && { id: 'volume-full', metric: 'total.errors', verdict: 'inconclusive' },
-    audit && { id: 'audit', metric: 'audit', verdict: wrongAnswers(audit).length > 0 ? 'fail' : 'pass' },
+    audit && { id: 'audit', metric: 'audit', verdict: listViolations(audit).length > 0 ? 'fail' : 'pass' },
     disk && probeRuling(disk),
     unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
     !isFull && partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive' },
     isEmpty && NOTHING_MEASURED,
-    ...(isFull || run.total.scheduled === 0 ? [] : loadAndDisks(run)),
-    !isFull && modelledFault(run),
+    ...(isFull || run.total.scheduled === 0 ? [] : workloadAndDiskRulings(run)),
+    !isFull && diskModelRuling(run),
   ];
   const [first, ...others] = worstFirst(all.filter((one) => typeof one === 'object'));
   return [first ?? NOTHING_MEASURED, ...others];
@@ -54,7 +54,7 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
 const ALWAYS_DECIDING: readonly RunRuling['id'][] = ['audit', 'nothing-measured', 'cut-short', 'volume-full'];
 
 /** Implements --only-thresholds: the user's thresholds decide, as measured. Other rulings that did not pass become notes. */
-export function byThresholds(run: MeasuredRun): Record<'deciding' | 'notes', RunRuling[]> {
+export function judgeByThresholds(run: MeasuredRun): Record<'deciding' | 'notes', RunRuling[]> {
   const all = judgeRun(run);
   const isOwn = (one: RunRuling): boolean =>
     one.id === 'limit' && (run.profile.thresholds ?? []).includes(one.threshold);
@@ -75,17 +75,23 @@ function probeRuling(probe: Probe): RunRuling {
 }
 
 /** Disk failures are listed before the slow responses that they cause. */
-function loadAndDisks(run: MeasuredRun): RunRuling[] {
+function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
   const disks = memberChecks(run).map((check): RunRuling => {
     const { id, verdict, doubt } = check;
     return { id: 'member-disk', metric: DISK_METRICS[id]!, verdict, doubt, check };
   });
   const faults = disks.filter(({ verdict }) => verdict === 'fail');
-  return [...faults, ...elections(run), ...unseenMembers(run), ...limits(run), ...disks.slice(faults.length)];
+  return [
+    ...faults,
+    ...electionRulings(run),
+    ...unseenMembers(run),
+    ...thresholdRulings(run),
+    ...disks.slice(faults.length),
+  ];
 }
 
 /** A met limit passes even with a busy load generator, because latency includes the generator's lag. */
-function limits(run: MeasuredRun): RunRuling[] {
+function thresholdRulings(run: MeasuredRun): RunRuling[] {
   const { minCompletedShare, maxErrorShare } = DEFAULT_THRESHOLDS;
   const own = run.profile.thresholds ?? [];
   const defaults: Threshold[] = [
@@ -93,14 +99,14 @@ function limits(run: MeasuredRun): RunRuling[] {
     { metric: 'total.errorShare', comparison: '<=', value: maxErrorShare.value },
   ];
   return [...own, ...defaults.filter(({ metric }) => !own.some((one) => one.metric === metric))].map((threshold) => {
-    const measured = figureAt(run, threshold.metric);
+    const measured = metricAt(run, threshold.metric);
     const found = { id: 'limit', metric: threshold.metric, measured, needed: threshold.value, threshold } as const;
     if (measured === undefined) return { ...found, verdict: 'inconclusive' };
     // If the run ended early, the remaining requests could have missed the limit.
-    if (meets(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
+    if (meetsThreshold(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
     // Limits apply to the whole workload, and the first seconds have too few requests to fail one.
     if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
-    const excuse = excuseForMiss(run, threshold, measured);
+    const excuse = findMissConfounder(run, threshold, measured);
     return { ...found, verdict: excuse ? 'inconclusive' : 'fail', doubt: excuse?.doubt, excuse };
   });
 }
@@ -110,18 +116,18 @@ export function unplannedElections({ server, events = [] }: MeasuredRun): number
   return Math.max(0, (server.leaderChanges ?? 0) - events.filter(({ kind }) => kind === 'fault').length);
 }
 
-function elections(run: MeasuredRun): RunRuling[] {
+function electionRulings(run: MeasuredRun): RunRuling[] {
   const [metric, measured] = [ELECTIONS_METRIC, unplannedElections(run)];
   // A profile with its own threshold for leader changes expects them.
   if (measured === 0 || run.profile.thresholds?.some((one) => one.metric === metric)) return [];
-  const excuse = excuseForElections(run);
+  const excuse = findElectionConfounder(run);
   return [
     { id: 'elections', metric, verdict: excuse ? 'inconclusive' : 'fail', measured, doubt: excuse?.doubt, excuse },
   ];
 }
 
 /** True for a read-only workload. `acknowledgedWrites` alone cannot tell, because it includes the preload before the first scrape. */
-function hasNoSyncsToShow({ operations, server, audit }: MeasuredRun): boolean {
+function isReadOnly({ operations, server, audit }: MeasuredRun): boolean {
   const sent = Object.entries(operations).filter(([, { scheduled }]) => scheduled > 0);
   const onlyReads = sent.length > 0 && sent.every(([name]) => isRead(name));
   return audit?.acknowledgedWrites === 0 || (onlyReads && (server.members?.length ?? 0) > 0);
@@ -130,9 +136,9 @@ function hasNoSyncsToShow({ operations, server, audit }: MeasuredRun): boolean {
 function unseenMembers(run: MeasuredRun): RunRuling[] {
   const { server } = run;
   const { unseenMembers: members = [] } = server;
-  const isBlind = !isMeasured(server.walFsyncMs) && !hasNoSyncsToShow(run);
-  if (members.length === 0 && !isBlind) return [];
-  const wereSeen = !isBlind && members.every((name) => server.members?.some((one) => one.name === name));
+  const lacksFsyncMetrics = !isMeasured(server.walFsyncMs) && !isReadOnly(run);
+  if (members.length === 0 && !lacksFsyncMetrics) return [];
+  const wereSeen = !lacksFsyncMetrics && members.every((name) => server.members?.some((one) => one.name === name));
   return [{ id: wereSeen ? 'metrics-end' : 'no-metrics', metric: UNSEEN_METRIC, verdict: 'inconclusive', members }];
 }
 
@@ -140,15 +146,17 @@ function unseenMembers(run: MeasuredRun): RunRuling[] {
  * Carries over the failure of the disk behind a saved model: the model slows only the WAL, and a short run can miss its stalls.
  * Another workload may be light enough for the real disk.
  */
-function modelledFault({ target: { diskModelFault: fault }, profile }: MeasuredRun): RunRuling | undefined {
+function diskModelRuling({ target: { diskModelFault: fault }, profile }: MeasuredRun): RunRuling | undefined {
   const verdict = fault?.profile === profile.name ? 'fail' : 'inconclusive';
   return fault && { id: 'modelled-fault', metric: 'target.diskModelFault', verdict };
 }
 
-export type Judged = Pick<Reason, 'metric' | 'verdict' | 'doubt'>;
+export type JudgedMetric = Pick<Reason, 'metric' | 'verdict' | 'doubt'>;
 
 /** True if a workload or member metric was measured and missed its limit. */
-export function isMiss({ metric, verdict, doubt = '' }: Judged): boolean {
-  const isOfLoad = /^(total|operations|server|watch)\./.test(metric) && metric !== UNSEEN_METRIC;
-  return isOfLoad && (verdict === 'fail' || (verdict === 'inconclusive' && /^(cpu|generator|shared)/.test(doubt)));
+export function isMiss({ metric, verdict, doubt = '' }: JudgedMetric): boolean {
+  const isWorkloadMetric = /^(total|operations|server|watch)\./.test(metric) && metric !== UNSEEN_METRIC;
+  return (
+    isWorkloadMetric && (verdict === 'fail' || (verdict === 'inconclusive' && /^(cpu|generator|shared)/.test(doubt)))
+  );
 }

@@ -1,8 +1,8 @@
 /** Estimates where a run's slow requests spent their time. Excuses, causes and the latency breakdown chart share these estimates. */
-import { endOf } from '../../results/merged-series.ts';
-import { figureAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
-import { longestWaitMs, type Wait, waitedMs, waitsByMember } from '../cpu-waits.ts';
-import { median, type Place, quantile, QUICKEST_SHARE, type TimeSpent } from '../diagnosis/case.ts';
+import { spanEndS } from '../../results/merged-series.ts';
+import { metricAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
+import { longestWaitMs, type CpuWait, waitedMs, waitsByMember } from '../cpu-waits.ts';
+import { median, type Place, quantile, FASTEST_QUANTILE, type TimeSpent } from '../diagnosis/context.ts';
 import { memberChecks } from './disks.ts';
 import { runWaits } from './timeline.ts';
 
@@ -10,9 +10,9 @@ export const LATENCY_METRIC = /(responseMs|serviceMs)\.(p[\d.]+|max|mean)$/;
 const RATE_METRIC = /\.(ratePerS|skipped|stdDev)$/;
 
 /** Explains the first latency metric in `missed`, or the p99 latency if there is none. */
-export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpent {
+export function estimateWaits(run: MeasuredRun, missed: readonly string[]): TimeSpent {
   const metric = missed.find((one) => LATENCY_METRIC.test(one)) ?? 'total.responseMs.p99';
-  const slowMs = figureAt(run, metric) ?? 0;
+  const slowMs = metricAt(run, metric) ?? 0;
   const figure = LATENCY_METRIC.exec(metric)![2] as 'p99';
   const measured = run.series.filter(({ warmup }) => warmup !== true);
   // Fall back to the max: a second's percentile can hide a few slow requests.
@@ -21,18 +21,20 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
     .filter((some) => some.length > 0);
   const { samples: all = [], generator, operations, profile } = run;
   const each = seconds.map((second) =>
-    all.filter(({ t, spanS = 1 }) => t > second.t - slowMs / 1_000 && t - spanS < endOf(second)),
+    all.filter(({ t, spanS = 1 }) => t > second.t - slowMs / 1_000 && t - spanS < spanEndS(second)),
   );
   /** Takes the worst member's value in each slow second, and returns the median. */
-  const usual = (of: (metrics: RunSample['metrics']) => number | undefined): number | undefined => {
-    const worst = each.flatMap((some) => highest(some.map(({ metrics }) => of(metrics))) ?? []);
+  const medianOfWorst = (of: (metrics: RunSample['metrics']) => number | undefined): number | undefined => {
+    const worst = each.flatMap((some) => maxKnown(some.map(({ metrics }) => of(metrics))) ?? []);
     return worst.length === 0 ? undefined : median(worst);
   };
   const longest = (...names: string[]): number | undefined =>
-    usual((metrics) => highest(names.map((name) => metrics[`${name}LongestOverMs`] ?? metrics[`${name}P99Ms`])));
-  const syncMs = usual((metrics) => metrics['walFsyncMeanMs']);
+    medianOfWorst((metrics) =>
+      maxKnown(names.map((name) => metrics[`${name}LongestOverMs`] ?? metrics[`${name}P99Ms`])),
+    );
+  const syncMs = medianOfWorst((metrics) => metrics['walFsyncMeanMs']);
   const lagMs = metric.includes('responseMs') ? generator.scheduleLagMs?.[figure] : undefined;
-  const confirmMs = run.target.links ? 2 * run.target.links.rttMs : highest(confirmTimesMs(run));
+  const confirmMs = run.target.links ? 2 * run.target.links.rttMs : maxKnown(confirmTimesMs(run));
   // etcd confirms reads in batches, so a read waits for the batch in progress, and then for its own.
   const network = run.target.members === 1 ? 0 : confirmMs && 2 * confirmMs;
   // Writes are batched into fsyncs in the same way, on the leader and on a follower.
@@ -47,22 +49,22 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
   const quick = measured.filter(
     (second) => (second.responseMs[figure] ?? Infinity) < limitMs && !seconds.includes(second),
   );
-  const cpuMs = highest(waitsByMember(runWaits(run)).map((waits) => cpuWaitMs(waits, seconds, quick, slowMs)));
+  const cpuMs = maxKnown(waitsByMember(runWaits(run)).map((waits) => cpuWaitMs(waits, seconds, quick, slowMs)));
   // A list cannot have delayed the requests of seconds in which it did not run.
   const ranIn = (name: string): number => seconds.filter(({ completed }) => completed[name]).length;
   const listsMs = Object.entries(operations).flatMap(([name, { serviceMs }]) =>
     name.startsWith('list') && ranIn(name) >= seconds.length / 2 ? serviceMs.p50 : [],
   );
   const ms = {
-    generator: highest([lagMs, generator.eventLoopDelayP99Ms]),
+    generator: maxKnown([lagMs, generator.eventLoopDelayP99Ms]),
     network,
     wal,
     // A member applies one entry at a time, so a request also waits for those before it.
-    apply: highest([
+    apply: maxKnown([
       longest('apply', 'backendCommit'),
-      usual(({ applyBusyPercent: busy }) => busy && (slowMs * busy) / 100),
+      medianOfWorst(({ applyBusyPercent: busy }) => busy && (slowMs * busy) / 100),
     ]),
-    read: highest([longest('range'), ...listsMs]),
+    read: maxKnown([longest('range'), ...listsMs]),
     cpu: cpuMs && Math.min(activeMs, cpuMs),
   };
   const wasLimited = (run.total.skipped > 0 && run.total.errors === 0) || missed.some((one) => RATE_METRIC.test(one));
@@ -71,7 +73,7 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
 }
 
 /** `measuredMs` is the longest a request can have waited in this component. `ms` is the part not attributed to another component. */
-export interface TimeShare {
+export interface LatencyComponent {
   readonly place: Place;
   readonly ms: number;
   readonly measuredMs: number;
@@ -81,7 +83,7 @@ export interface TimeShare {
  * Splits a slow request's latency among the measured components. Waits overlap, so each component gets only what is left: first the
  * one that caused the miss, then the others by descending wait.
  */
-export function splitTime({ slowMs, ms }: TimeSpent, first: Place | undefined): TimeShare[] {
+export function splitLatency({ slowMs, ms }: TimeSpent, first: Place | undefined): LatencyComponent[] {
   const measured = (Object.keys(ms) as Place[]).filter((place) => ms[place] !== undefined);
   let leftMs = slowMs;
   return measured
@@ -94,10 +96,10 @@ export function splitTime({ slowMs, ms }: TimeSpent, first: Place | undefined): 
 }
 
 /** CPU shortages that occur in many short slices, of which one request sees only a few. */
-const SCATTERED = ['steal-time', 'other-programs', 'crowded'] as const;
+const SCATTERED_SHORTAGES = ['steal-time', 'other-programs', 'crowded'] as const;
 
 /** Assumed: this many seconds around a slow second have a comparable load and background activity. */
-const NEIGHBOURS = 4;
+const NEARBY_SECONDS = 4;
 
 /**
  * Estimates how long a slow request waited for one member to get CPU, in its own second and while the backlog built up. Scattered
@@ -105,7 +107,7 @@ const NEIGHBOURS = 4;
  * caught up.
  */
 function cpuWaitMs(
-  waits: readonly Wait[],
+  waits: readonly CpuWait[],
   slow: readonly SeriesPoint[],
   quick: readonly SeriesPoint[],
   slowMs: number,
@@ -113,12 +115,15 @@ function cpuWaitMs(
   if (slow.length === 0) return longestWaitMs(waits);
   const each = slow.map((second) => {
     const next = quick.findLastIndex(({ t }) => t < second.t) + 1;
-    const around = quick.slice(Math.max(0, next - NEIGHBOURS / 2), next + NEIGHBOURS / 2);
-    const usualPerS = median(around.map((one) => waitedMs(waits, one.t, endOf(one), SCATTERED) / (one.spanS ?? 1)));
-    const [sentS, toS] = [second.t - slowMs / 1000, endOf(second)];
+    const around = quick.slice(Math.max(0, next - NEARBY_SECONDS / 2), next + NEARBY_SECONDS / 2);
+    const usualPerS = median(
+      around.map((one) => waitedMs(waits, one.t, spanEndS(one), SCATTERED_SHORTAGES) / (one.spanS ?? 1)),
+    );
+    const [sentS, toS] = [second.t - slowMs / 1000, spanEndS(second)];
     const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? 0;
     const fromS = Math.min(sentS, Math.max(caughtUpS, quick[next - 1]?.t ?? 0));
-    const usualMs = caughtUpS < sentS ? 0 : Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED));
+    const usualMs =
+      caughtUpS < sentS ? 0 : Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED_SHORTAGES));
     // In a long run, one point spans many seconds, and their waits did not all affect the same request.
     const ownMs = (waitedMs(waits, fromS, toS) - usualMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
     return ownMs + Math.min(usualMs, median(around.map(({ responseMs }) => responseMs.p99 ?? 0)));
@@ -126,7 +131,7 @@ function cpuWaitMs(
   return median(each);
 }
 
-function highest(values: readonly (number | null | undefined)[]): number | undefined {
+function maxKnown(values: readonly (number | null | undefined)[]): number | undefined {
   const known = values.filter((value) => typeof value === 'number');
   return known.length === 0 ? undefined : Math.max(...known);
 }
@@ -140,7 +145,7 @@ export function confirmTimesMs({ samples = [] }: MeasuredRun): number[] {
   return [...new Set(timed.map(({ member }) => member))].map((name) => {
     const own = timed.filter(({ member }) => member === name).map(({ metrics }) => metrics);
     const times = (call: string): number[] => own.map((metrics) => metrics[call]!);
-    const underLoadMs = quantile(times('readMs'), QUICKEST_SHARE) - quantile(times('pingMs'), QUICKEST_SHARE);
+    const underLoadMs = quantile(times('readMs'), FASTEST_QUANTILE) - quantile(times('pingMs'), FASTEST_QUANTILE);
     return Math.max(0, Math.min(own[0]!['idleConfirmMs'] ?? Infinity, underLoadMs));
   });
 }

@@ -3,15 +3,15 @@ import { definedOf } from '../../../common/base/defined.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
 import type { Latency, MeasuredRun, RunSample } from '../../results/run/index.ts';
-import { cpuWaits, type Wait } from '../cpu-waits.ts';
+import { cpuWaits, type CpuWait } from '../cpu-waits.ts';
 import { isNearQuota } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
 /** Placeholder member name for runs that store only cluster-wide metrics. */
 export const ALL_MEMBERS = 'the cluster';
 
-/** Builds a timeline from the samples in `some`. Database size, fsyncs and commits always cover the whole run. */
-export function runTimeline(run: MeasuredRun, some: readonly RunSample[]): Timeline {
+/** Builds a timeline from the samples in `selectedSamples`. Database size, fsyncs and commits always cover the whole run. */
+export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSample[]): Timeline {
   const { startedAt, durationS, server, target, total, events = [], samples: all = [] } = run;
   const disks = server.members ?? [{ ...server, name: ALL_MEMBERS }];
   const names = [...new Set([...all.map(({ member }) => member), ...disks.map(({ name }) => name)])];
@@ -19,10 +19,12 @@ export function runTimeline(run: MeasuredRun, some: readonly RunSample[]): Timel
   const isFull = isAtQuota(run) && total.errorsByCode?.['RESOURCE_EXHAUSTED'] !== undefined;
   const samples = (names.length === 0 ? [ALL_MEMBERS] : names).flatMap((member): MemberSample[] => {
     const disk = disks.find(({ name }) => name === member);
-    const taken = some.filter((sample) => sample.member === member).map((sample) => memberSample(sample, run));
+    const taken = selectedSamples
+      .filter((sample) => sample.member === member)
+      .map((sample) => memberSample(sample, run));
     const whole = definedOf({
-      syncs: disk && bucketsOf(disk.walFsyncMs),
-      commits: disk && bucketsOf(disk.backendCommitMs),
+      syncs: disk && toBuckets(disk.walFsyncMs),
+      commits: disk && toBuckets(disk.backendCommitMs),
       databaseBytes: server.dbSizeBytes ?? undefined,
       inUseBytes: server.dbInUseBytes ?? undefined,
       quotaBytes: target.settings?.quotaBackendBytes,
@@ -48,12 +50,12 @@ export function isAtQuota({ server, target }: MeasuredRun): boolean {
 }
 
 /** Caches CPU waits, which most rules need. */
-const decoded = new WeakMap<readonly RunSample[], Wait[]>();
+const waitsCache = new WeakMap<readonly RunSample[], CpuWait[]>();
 
-export function runWaits(run: MeasuredRun): Wait[] {
+export function runWaits(run: MeasuredRun): CpuWait[] {
   const { samples = [] } = run;
-  if (!decoded.has(samples)) decoded.set(samples, cpuWaits(samples.map((sample) => memberSample(sample, run))));
-  return decoded.get(samples)!;
+  if (!waitsCache.has(samples)) waitsCache.set(samples, cpuWaits(samples.map((sample) => memberSample(sample, run))));
+  return waitsCache.get(samples)!;
 }
 
 function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run: MeasuredRun): MemberSample {
@@ -65,7 +67,7 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
     seconds,
     // Metrics are scraped after the other calls.
     answerMs: answerMs + (pingMs ?? 0),
-    ...definedOf({ statusMs: pingMs, readMs, process: kernelFigures(metrics, seconds, run) }),
+    ...definedOf({ statusMs: pingMs, readMs, process: processStats(metrics, seconds, run) }),
     isLeader: isLeader === 1,
     lateHeartbeats: Math.round(counted('heartbeatFailures')),
     slowRequests: Math.round(counted('slowApplies')),
@@ -75,7 +77,7 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
 }
 
 /** Returns the kernel's process statistics, or undefined for a remote member. */
-function kernelFigures(
+function processStats(
   metrics: RunSample['metrics'],
   seconds: number,
   { target }: MeasuredRun,
@@ -101,7 +103,7 @@ function kernelFigures(
   };
 }
 
-export function bucketsOf({ buckets = [], count, mean }: Latency): Buckets {
+export function toBuckets({ buckets = [], count, mean }: Latency): Buckets {
   const bounds = buckets.map(({ leMs, count }) => ({ leS: (leMs ?? Infinity) / 1_000, count }));
   return { bounds, count, sumS: (count * (mean ?? 0)) / 1_000 };
 }

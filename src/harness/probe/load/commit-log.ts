@@ -1,19 +1,19 @@
 /** Records the latency of backend commits and the duration of compactions. */
 import { batchPages } from '../../judge/disk/writes.ts';
 import { sum } from '../../results/stats/index.ts';
-import { type WeighedLatency, weighedLatency } from './compaction-weight.ts';
+import { type WeightedLatency, createWeightedLatency } from './compaction-weight.ts';
 import type { Compaction, SampleBatch } from './load.ts';
 
 export interface CommitLog {
   add(batch: SampleBatch): void;
-  readonly latency: WeighedLatency;
+  readonly latency: WeightedLatency;
   compactions(): { count: number; totalMs: number };
   count(): number;
   bytes(weight: number): number;
 }
 
 export function commitLog(compaction: Compaction | undefined, onCommit: (ms: number) => void): CommitLog {
-  const latency = weighedLatency();
+  const latency = createWeightedLatency();
   const usual = { commits: 0, bytes: 0 };
   const compacting = { commits: 0, bytes: 0, totalMs: 0 };
   let compactedAtMs: number | undefined;
@@ -32,7 +32,7 @@ export function commitLog(compaction: Compaction | undefined, onCommit: (ms: num
     },
     latency,
     compactions: () => ({
-      count: compaction ? compactionsIn(compacting.commits, compaction) : 0,
+      count: compaction ? countCompactions(compacting.commits, compaction) : 0,
       totalMs: compacting.totalMs,
     }),
     count: () => usual.commits + compacting.commits,
@@ -41,7 +41,7 @@ export function commitLog(compaction: Compaction | undefined, onCommit: (ms: num
 }
 
 /** Counts compactions. An unfinished one counts by its share of writes, not of commits, because its large commits come first. */
-function compactionsIn(commits: number, compaction: Compaction): number {
+function countCompactions(commits: number, compaction: Compaction): number {
   const whole = compaction.batches + compaction.rewrites;
   const writesIn = (length: number): number => sum(Array.from({ length }, (_, i) => batchPages(compaction, i).length));
   return Math.floor(commits / whole) + writesIn(commits % whole) / writesIn(whole);

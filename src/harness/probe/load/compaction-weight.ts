@@ -3,14 +3,20 @@
  * separately, and weighted by the compaction's share of five minutes.
  */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
-import { combineLatencies, latencyFrom, latencyOf, newHistogram, recordMs } from '../../results/histogram.ts';
+import {
+  combineLatencies,
+  latencyFrom,
+  latencyFromDurations,
+  newHistogram,
+  recordMs,
+} from '../../results/histogram.ts';
 import type { Latency } from '../../results/run/index.ts';
 import { ascending } from '../../results/stats/index.ts';
 import { sampleStore } from './sample-store.ts';
 
 const INTERVAL_MS = 1000 * DEFAULT_THRESHOLDS.apiserverCompaction.value;
 /** Caps the compaction's share, so that the normal workload keeps some weight even if a compaction never ends. */
-const MOST_SHARE = 0.9;
+const MAX_COMPACTION_SHARE = 0.9;
 
 /**
  * Returns the compaction's share of time and the weight of each of its samples. `count` is fractional if the last compaction did not
@@ -21,20 +27,20 @@ export function compactionWeight(
   probedMs: number,
 ): { share: number; weight: number } {
   if (count === 0) return { share: 0, weight: 0 };
-  const share = Math.min(MOST_SHARE, totalMs / count / INTERVAL_MS);
+  const share = Math.min(MAX_COMPACTION_SHARE, totalMs / count / INTERVAL_MS);
   return { share, weight: (Math.max(0, probedMs - totalMs) * share) / (1 - share) / totalMs };
 }
 
-export interface WeighedLatency {
+export interface WeightedLatency {
   add(ms: number, isCompacting: boolean): void;
   weighed(weight: number): Latency;
   whileCompacting(): Latency;
 }
 
-export function weighedLatency(): WeighedLatency {
+export function createWeightedLatency(): WeightedLatency {
   const [usual, compacting, store] = [newHistogram(), newHistogram(), sampleStore()];
   /** Resamples the compaction's latencies to their weighted count, preserving the distribution. */
-  const picked = (weight: number): number[] => {
+  const resample = (weight: number): number[] => {
     const [sorted, length] = [ascending(store.values), Math.round(compacting.totalCount * weight)];
     return Array.from({ length }, (_, i) => sorted[Math.floor(((i + 0.5) * sorted.length) / length)]!);
   };
@@ -45,7 +51,7 @@ export function weighedLatency(): WeighedLatency {
     },
     weighed(weight) {
       if (compacting.totalCount === 0) return latencyFrom(usual);
-      return combineLatencies([latencyFrom(usual), latencyOf(picked(weight))]);
+      return combineLatencies([latencyFrom(usual), latencyFromDurations(resample(weight))]);
     },
     whileCompacting: () => latencyFrom(compacting),
   };

@@ -6,7 +6,7 @@ import {
   BATCH_SLEEP_MS,
   batchPages,
   commitPages,
-  MOST_WRITE_PAGES,
+  MAX_WRITE_PAGES,
   PAGE_BYTES,
 } from '../../judge/disk/writes.ts';
 import { COMMITTING, COMPACTING, UNCOMMITTED_BYTES } from './load.ts';
@@ -58,7 +58,7 @@ export function commitsLoad({ backend, compaction }: CommitsSpec, { nowMs, rando
 /** Returns a function that writes each run of pages at a random offset, or at `page`, and returns the bytes written. */
 function scatteredWriter(file: DiskFile, random: Random): (runs: readonly number[], page?: number) => number {
   const write = randomWriter(random);
-  const places = Math.max(1, Math.floor(file.sizeBytes() / PAGE_BYTES) - MOST_WRITE_PAGES);
+  const places = Math.max(1, Math.floor(file.sizeBytes() / PAGE_BYTES) - MAX_WRITE_PAGES);
   return (runs, page) => {
     for (const pages of runs) write(file, pages * PAGE_BYTES, (page ?? random.below(places)) * PAGE_BYTES);
     return runs.reduce((bytes, pages) => bytes + pages * PAGE_BYTES, 0);
@@ -69,14 +69,14 @@ export const PAGES_PER_SCATTERED_STEP = 256;
 
 /** Fills the database file, or runs a microbenchmark on it. */
 export function databaseLoad({ work, steps }: DatabaseSpec, context: LoadContext): Load {
-  const { file, step } = WORKS[work](context);
+  const { file, step } = DATABASE_OPERATIONS[work](context);
   let done = 0;
   return { step: () => (done < steps ? step(done++) : undefined), close: () => file.close() };
 }
 
-type Work = (context: LoadContext) => { readonly file: DiskFile; readonly step: (done: number) => Sample };
+type DatabaseOperation = (context: LoadContext) => { readonly file: DiskFile; readonly step: (done: number) => Sample };
 
-const WORKS: Readonly<Record<DatabaseSpec['work'], Work>> = {
+const DATABASE_OPERATIONS: Readonly<Record<DatabaseSpec['work'], DatabaseOperation>> = {
   fill({ files, random, nowMs }) {
     const [file, write] = [files.database('create'), randomWriter(random)];
     // Larger writes would make larger pages in the kernel's cache, which some filesystems then write back as a whole.
@@ -109,13 +109,13 @@ declare const WebAssembly: { Memory: new (size: { initial: number }) => { buffer
 function coldReads(
   { files, nowMs }: LoadContext,
   bytes: number,
-  placeOf: (done: number, places: number) => number,
-): ReturnType<Work> {
+  pickOffset: (done: number, places: number) => number,
+): ReturnType<DatabaseOperation> {
   // Direct I/O needs a page-aligned buffer, and only WebAssembly memory guarantees one.
   const into = new Uint8Array(new WebAssembly.Memory({ initial: MIB / 65_536 }).buffer, 0, bytes);
   const file = files.database('read-uncached');
   const places = Math.max(1, Math.floor(file.sizeBytes() / bytes));
-  return { file, step: (done) => timed(nowMs, () => file.read(into, placeOf(done, places) * bytes)) };
+  return { file, step: (done) => timed(nowMs, () => file.read(into, pickOffset(done, places) * bytes)) };
 }
 
 function timed(nowMs: () => number, act: () => number): Sample {

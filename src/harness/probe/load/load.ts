@@ -28,7 +28,7 @@ export interface Schedule {
 }
 
 /** Caps the size of a group commit, so that a probe that falls behind cannot fill the disk. */
-export const MOST_GROUP_BYTES = 16 << 20;
+export const MAX_GROUP_COMMIT_BYTES = 16 << 20;
 
 /** Commits the data that a concurrent WAL load has synced. */
 export interface CommitsSpec {

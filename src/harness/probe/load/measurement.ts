@@ -5,14 +5,14 @@
  */
 import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError } from '../../../common/base/errors.ts';
-import { isStall, p99IntervalMs, sureVerdict, type DiskLimits, type Window } from '../../judge/index.ts';
+import { isStall, p99IntervalMs, confidentVerdict, type DiskLimits, type Window } from '../../judge/index.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
-import { combineSyncs, MergedSeries, PARTIAL_EVERY_MS } from '../../results/merged-series.ts';
+import { mergeFsyncStats, MergedSeries, PARTIAL_EVERY_MS } from '../../results/merged-series.ts';
 import type { Latency, Probe, Verdict } from '../../results/run/index.ts';
 import { ascending, nearestRank } from '../../results/stats/index.ts';
 import { commitLog } from './commit-log.ts';
-import { compactionWeight, weighedLatency } from './compaction-weight.ts';
+import { compactionWeight, createWeightedLatency } from './compaction-weight.ts';
 import type { CommitsSpec, LoadRunner, LoadSpec, RunningLoad, SampleBatch } from './load.ts';
 import { sampleStore } from './sample-store.ts';
 import { stallLog } from './stall-log.ts';
@@ -81,18 +81,18 @@ export interface Measurement {
  * Repeated testing would eventually find a verdict by chance, so an early stop needs this factor between the p99 and the limit. The value
  * is assumed.
  */
-const CLEAR_FACTOR = 2;
+const EARLY_STOP_FACTOR = 2;
 /** The elapsed time grows by this factor between two tests for an early stop. */
-const LOOK_GROWTH = 1.2;
+const CHECK_INTERVAL_GROWTH = 1.2;
 /** Keeps one-second resolution for an hour, to pinpoint when burst credits run out. */
-const MOST_POINTS = 3_600;
+const MAX_SERIES_POINTS = 3_600;
 /** Storage that does not respond for this long is considered hung. */
 const HANG_AFTER_S = 60;
 
 export async function measure(options: MeasureOptions, context: MeasureContext): Promise<Measurement> {
   const { budgetMs, maxDurationS, minDurationS, judged, beside, limits } = options;
-  const judgedLatency = weighedLatency();
-  const syncs = judged === 'sync' ? judgedLatency : weighedLatency();
+  const judgedLatency = createWeightedLatency();
+  const syncs = judged === 'sync' ? judgedLatency : createWeightedLatency();
   const writes = newHistogram();
   const switches = newHistogram();
   const store = sampleStore();
@@ -110,13 +110,13 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   let durationMs = 0;
   let heardMs = context.clock.nowMs();
   let startedMs = Infinity;
-  let lookAtMs = minDurationS * 1000;
-  let isClear = false;
+  let nextCheckMs = minDurationS * 1000;
+  let canStopEarly = false;
 
   const take = (batch: SampleBatch): void => {
     heardMs = context.clock.nowMs();
     if (samples === 0) startedMs = heardMs - batch.at(-1)!.atMs;
-    for (const sample of isClear ? [] : batch) {
+    for (const sample of canStopEarly ? [] : batch) {
       const { atMs, isCompacting = false } = sample;
       if (samples > 0 && atMs >= endMs && askedAtMs < endMs) {
         askedAtMs = endMs;
@@ -146,16 +146,16 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       partialAtMs = durationMs + PARTIAL_EVERY_MS;
       context.onPartial?.(measured(true));
     }
-    if (!isClear && durationMs >= lookAtMs) {
-      lookAtMs = LOOK_GROWTH * durationMs;
-      isClear = isFarFromBudget(measured(true).judgedMs, options);
+    if (!canStopEarly && durationMs >= nextCheckMs) {
+      nextCheckMs = CHECK_INTERVAL_GROWTH * durationMs;
+      canStopEarly = isFarFromBudget(measured(true).judgedMs, options);
     }
-    if (isClear || batch.at(-1)!.atMs >= endMs) load.stop();
+    if (canStopEarly || batch.at(-1)!.atMs >= endMs) load.stop();
   };
 
   const start = (): RunningLoad => context.runner.start(options.spec, take);
   const load = beside
-    ? paired(
+    ? combineLoads(
         context.runner.start(beside, (batch) => commits.add(batch)),
         start,
       )
@@ -194,7 +194,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       stalls: log.stalls(),
       writeWaitMs: log.writeWaitMs(weight),
       p99IntervalMs: p99IntervalMs(judgedMs, limits.confidence),
-      verdict: sureVerdict(judgedMs, budgetMs, limits.confidence),
+      verdict: confidentVerdict(judgedMs, budgetMs, limits.confidence),
       samples,
       bytes,
       durationS: durationMs / 1000,
@@ -208,12 +208,12 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
 
 function isFarFromBudget(latency: Latency, { budgetMs, limits, isUneven }: MeasureOptions): boolean {
   const isAt = (factor: number, verdict: Verdict): boolean =>
-    sureVerdict(latency, factor * budgetMs, limits.confidence) === verdict;
-  return isAt(CLEAR_FACTOR, 'fail') || (!isUneven && isAt(1 / CLEAR_FACTOR, 'pass'));
+    confidentVerdict(latency, factor * budgetMs, limits.confidence) === verdict;
+  return isAt(EARLY_STOP_FACTOR, 'fail') || (!isUneven && isAt(1 / EARLY_STOP_FACTOR, 'pass'));
 }
 
 /** Combines two loads so that they stop together. */
-function paired(first: RunningLoad, startSecond: () => RunningLoad): RunningLoad {
+function combineLoads(first: RunningLoad, startSecond: () => RunningLoad): RunningLoad {
   const loads = [first];
   const stop = (): void => loads.forEach((load) => load.stop());
   const runSecond = async (): Promise<void> => {
@@ -268,7 +268,7 @@ interface SecondSeries {
 }
 
 function secondSeries(onSecond: (second: Second) => void): SecondSeries {
-  const merged = new MergedSeries<Second>((...both) => ({ t: both[0].t, ...combineSyncs(both) }), MOST_POINTS);
+  const merged = new MergedSeries<Second>((...both) => ({ t: both[0].t, ...mergeFsyncStats(both) }), MAX_SERIES_POINTS);
   let current = 0;
   let values: number[] = [];
   let switches = 0;

@@ -90,16 +90,16 @@ export function appendLoad(spec: AppendSpec, { nowMs, random, files }: LoadConte
   };
 }
 
-const LARGEST_WRITE_BYTES = 2 << 20;
+const MAX_WRITE_BYTES = 2 << 20;
 
 /** Writes random data, so that compression and deduplication on the device do not help. */
 export function randomWriter(random: Random): (file: DiskFile, bytes: number, offset: number) => void {
-  const words = new Uint32Array(LARGEST_WRITE_BYTES / 2);
+  const words = new Uint32Array(MAX_WRITE_BYTES / 2);
   for (let i = 0; i < words.length; i++) words[i] = random.uint32();
   const pool = new Uint8Array(words.buffer);
   return (file, bytes, offset) => {
-    for (let done = 0; done < bytes; done += LARGEST_WRITE_BYTES) {
-      const size = Math.min(bytes - done, LARGEST_WRITE_BYTES);
+    for (let done = 0; done < bytes; done += MAX_WRITE_BYTES) {
+      const size = Math.min(bytes - done, MAX_WRITE_BYTES);
       const start = random.below(pool.length - size);
       file.write(pool.subarray(start, start + size), offset + done);
     }

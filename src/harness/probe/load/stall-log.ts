@@ -1,12 +1,12 @@
 /** Records stalls, which fsync percentiles hide, and the latency of the writes that queue behind them. */
 import { isStall, WAIT_TICK_MS } from '../../judge/index.ts';
-import { combineLatencies, latencyOf } from '../../results/histogram.ts';
+import { combineLatencies, latencyFromDurations } from '../../results/histogram.ts';
 import type { Latency, Probe } from '../../results/run/index.ts';
-import { weighedLatency } from './compaction-weight.ts';
+import { createWeightedLatency } from './compaction-weight.ts';
 
 type Stalls = NonNullable<Probe['stalls']>;
 
-const KEPT_STALLS = 50;
+const MAX_STORED_STALLS = 50;
 
 export interface StallLog {
   /** Adds the next step in chronological order. A step that was delayed by a compaction does not count as a stall. */
@@ -17,7 +17,7 @@ export interface StallLog {
 }
 
 export function stallLog(onWait: (ms: number) => void): StallLog {
-  const waits = weighedLatency();
+  const waits = createWeightedLatency();
   const kept: Stalls['longest'] = [];
   let [count, totalMs, firstS, lastS, tickMs, lastEndMs] = [0, 0, 0, 0, 0, 0];
   return {
@@ -34,7 +34,7 @@ export function stallLog(onWait: (ms: number) => void): StallLog {
       if (count++ === 0) firstS = lastS;
       totalMs += durationMs;
       kept.push({ atS: lastS, durationMs });
-      kept.sort((a, b) => b.durationMs - a.durationMs).splice(KEPT_STALLS);
+      kept.sort((a, b) => b.durationMs - a.durationMs).splice(MAX_STORED_STALLS);
     },
     stalls: () => ({
       count,
@@ -45,7 +45,7 @@ export function stallLog(onWait: (ms: number) => void): StallLog {
     writeWaitMs(compactionWeight) {
       // These writes have waited for the last fsync, but their own has not started.
       const length = Math.max(0, Math.ceil((lastEndMs - tickMs) / WAIT_TICK_MS));
-      const waiting = latencyOf(Array.from({ length }, (_, i) => lastEndMs - tickMs - i * WAIT_TICK_MS));
+      const waiting = latencyFromDurations(Array.from({ length }, (_, i) => lastEndMs - tickMs - i * WAIT_TICK_MS));
       return combineLatencies([waits.weighed(compactionWeight), waiting]);
     },
   };

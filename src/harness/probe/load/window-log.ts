@@ -2,14 +2,14 @@
 import { type DiskLimits, type Window, WINDOW_S, WINDOW_STEP_S, worstWindows } from '../../judge/index.ts';
 import { type Histogram, latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
 
-const FIGURES = ['walFsyncMs', 'backendCommitMs', 'writeWaitMs'] as const;
-type Figure = (typeof FIGURES)[number];
-type Slice = Record<Figure, Histogram>;
+const METRICS = ['walFsyncMs', 'backendCommitMs', 'writeWaitMs'] as const;
+type Metric = (typeof METRICS)[number];
+type Slice = Record<Metric, Histogram>;
 
 const SLICES = WINDOW_S / WINDOW_STEP_S;
 
 export interface WindowLog {
-  add(figure: Figure, durationMs: number): void;
+  add(figure: Metric, durationMs: number): void;
   /** Advances the clock. Samples added afterward ended after `atS`. */
   reach(atS: number): void;
   /** Returns the worst windows, or none if the probe is no longer than one window. */
@@ -26,7 +26,7 @@ export function windowLog(limits: DiskLimits): WindowLog {
   const together = newSlice();
   let [ended, kept] = [0, [] as Window[]];
   const withNewest = (toS: number): Window[] => {
-    const measured = FIGURES.filter((figure) => together[figure].totalCount > 0);
+    const measured = METRICS.filter((figure) => together[figure].totalCount > 0);
     const latencies = Object.fromEntries(measured.map((figure) => [figure, latencyFrom(together[figure])]));
     const fromS = (ended + 1 - slices.length) * WINDOW_STEP_S;
     return worstWindows([...kept, { fromS, toS, ...latencies }], limits);
@@ -41,7 +41,7 @@ export function windowLog(limits: DiskLimits): WindowLog {
         if (slices.length === SLICES) {
           kept = withNewest((ended + 1) * WINDOW_STEP_S);
           const oldest = slices.shift()!;
-          for (const figure of FIGURES) together[figure].subtract(oldest[figure]);
+          for (const figure of METRICS) together[figure].subtract(oldest[figure]);
         }
         ended += 1;
         slices.push(newSlice());

@@ -92,7 +92,7 @@ function startWorker(
         if (message.kind === 'batch') record(message.batch);
         else if (message.kind === 'taken') settle(message.sequence);
         else if (message.kind === 'ended' && message.cpuWaitMs !== undefined) report.waited(message.cpuWaitMs);
-        else if (message.kind === 'failed') failure ??= errorOf(message);
+        else if (message.kind === 'failed') failure ??= toError(message);
       } catch (error) {
         // The next file could not be prepared, or the receiver of the batch failed: stop the load and keep the error.
         failure ??= asError(error);
@@ -101,7 +101,7 @@ function startWorker(
     });
     worker.on('error', (error) => (failure ??= error));
     worker.on('exit', () => {
-      if (!isDatabase) empty(disk, shape.directory);
+      if (!isDatabase) emptyDirectory(disk, shape.directory);
       if (failure === undefined) resolve();
       else reject(failure);
     });
@@ -109,7 +109,7 @@ function startWorker(
   return { stop, ended };
 }
 
-function errorOf({ message, disk }: LoadMessage & { kind: 'failed' }): Error {
+function toError({ message, disk }: LoadMessage & { kind: 'failed' }): Error {
   return disk === undefined ? new OperationError(message) : new DiskError(disk.operation, disk.path, disk.code);
 }
 
@@ -127,6 +127,6 @@ function prepareNeighbour(disk: Disk, { directory, neighbour }: NeighbourSpec): 
 }
 
 /** Frees the space for the next load. Files that cannot be removed now are removed with the scratch directory. */
-function empty(disk: Disk, directory: string): void {
+function emptyDirectory(disk: Disk, directory: string): void {
   attempt(() => disk.list(directory).forEach((name) => disk.remove(`${directory}/${name}`)));
 }

@@ -4,7 +4,7 @@
  *
  * Source: etcd 3.6, server/etcdserver/raft.go and server/storage/backend/batch_tx.go.
  */
-import { COMMITTING, MOST_GROUP_BYTES, type Schedule, UNCOMMITTED_BYTES } from './load.ts';
+import { COMMITTING, MAX_GROUP_COMMIT_BYTES, type Schedule, UNCOMMITTED_BYTES } from './load.ts';
 
 /** The time from the end of an fsync to the client's next write. Assumed to cover the apply and a round trip within one zone. */
 const TURNAROUND_MS = 0.5;
@@ -40,7 +40,7 @@ export function writeQueue({ chains, cycleMs, backend }: Schedule): WriteQueue {
     },
     take(nowMs) {
       takenBytes = 0;
-      while (takenBytes < MOST_GROUP_BYTES && (answered.length > 0 || nextChainMs() <= nowMs)) {
+      while (takenBytes < MAX_GROUP_COMMIT_BYTES && (answered.length > 0 || nextChainMs() <= nowMs)) {
         const bytes = answered.pop() ?? chains[started++ % chains.length]!.bytes;
         takenBytes += bytes[0]!;
         if (bytes.length > 1) justTaken.push(bytes.slice(1));

@@ -6,15 +6,15 @@ import type { Probe } from '../../results/run/index.ts';
 
 export type Budget = Readonly<NonNullable<Probe['budget']>>;
 
-function budgetOf(name: string, { value, source }: Limit): Budget {
+function limitToBudget(name: string, { value, source }: Limit): Budget {
   return { name, p99Ms: value, source };
 }
 
 /** The names for --budget. `degraded` and `critical` are the upper limits of these bands. */
 export const WAL_BUDGETS = {
-  etcd: budgetOf('etcd', DEFAULT_THRESHOLDS.walFsyncHealthyP99),
-  degraded: budgetOf('degraded', DEFAULT_THRESHOLDS.walFsyncDegradedP99),
-  critical: budgetOf('critical', DEFAULT_THRESHOLDS.walFsyncCriticalP99),
+  etcd: limitToBudget('etcd', DEFAULT_THRESHOLDS.walFsyncHealthyP99),
+  degraded: limitToBudget('degraded', DEFAULT_THRESHOLDS.walFsyncDegradedP99),
+  critical: limitToBudget('critical', DEFAULT_THRESHOLDS.walFsyncCriticalP99),
   openshift: {
     name: 'openshift',
     p99Ms: 10,
@@ -33,7 +33,7 @@ export const WAL_BUDGETS = {
   },
 } as const satisfies Record<string, Budget>;
 
-export const BACKEND_BUDGET: Budget = budgetOf('etcd-backend', DEFAULT_THRESHOLDS.backendCommitP99);
+export const BACKEND_BUDGET: Budget = limitToBudget('etcd-backend', DEFAULT_THRESHOLDS.backendCommitP99);
 
 /** Parses the name of a budget or a time such as `8ms`. Throws UsageError. */
 export function parseBudget(text: string): Budget {

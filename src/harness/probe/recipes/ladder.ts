@@ -5,13 +5,13 @@
  * is just below what the volume does at full speed. If that is too much, the recipe halves the gap between the highest rate that
  * passed and the lowest that did not, on a logarithmic scale.
  */
-import { isRateHeld, judgedRung } from '../../judge/index.ts';
+import { isRateSustained, judgedRung } from '../../judge/index.ts';
 import { formatRate, type Probe } from '../../results/run/index.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 
 /** etcd's hardware recommendations: at least 50 sequential IOPS. */
-const LOWEST_RATE_PER_S = 50;
+const MIN_RATE_PER_S = 50;
 /** The first rate is below full speed, to leave time to catch up after slow fsyncs. */
 const SHARE_OF_FULL_SPEED = 0.9;
 /** The search ends when the highest good and the lowest bad rate differ by less than this share. */
@@ -26,10 +26,10 @@ export const ladder: Recipe = {
   neededBytes: WAL_BYTES,
   durationS: 80,
   options: ['recordSizes'],
-  run: climb,
+  run: searchMaxRate,
 };
 
-async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
+async function searchMaxRate(context: RecipeContext): ReturnType<Recipe['run']> {
   const rungs: { rung: Rung; measurement: Measurement }[] = [];
   const maxDurationS = context.durationS / STEPS;
   const unpaced = loadSpec(context, walShape(context));
@@ -38,7 +38,7 @@ async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
     step: { number: 1, count: STEPS },
   });
   const fullRatePerS = fullSpeed.samples === 0 ? 0 : fullSpeed.samples / fullSpeed.durationS;
-  const firstRatePerS = Math.max(LOWEST_RATE_PER_S, Math.floor(SHARE_OF_FULL_SPEED * fullRatePerS));
+  const firstRatePerS = Math.max(MIN_RATE_PER_S, Math.floor(SHARE_OF_FULL_SPEED * fullRatePerS));
   let good = 0;
   let bad = Infinity;
   let isPartial = fullSpeed.partial;
@@ -46,15 +46,15 @@ async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
     const spec = loadSpec(context, walShape(context), ratePerS);
     const own = { maxDurationS, judged: 'response', step: { number: rungs.length + 2, count: STEPS } } as const;
     const measurement = await context.measure(`at ${formatRate(ratePerS)}`, spec, own);
-    const rung = rungOf(measurement, ratePerS, context.budget.p99Ms);
+    const rung = buildRung(measurement, ratePerS, context.budget.p99Ms);
     rungs.push({ rung, measurement });
     isPartial = measurement.partial;
     if (rung.withinBudget && rung.verdict === 'pass') good = ratePerS;
     else bad = ratePerS;
-    const low = Math.max(good, LOWEST_RATE_PER_S);
+    const low = Math.max(good, MIN_RATE_PER_S);
     if (bad / low <= 1 + PRECISION || bad === Infinity) break;
     // After two failures, try the lowest rate to find out quickly whether any rate passes.
-    ratePerS = good === 0 && rungs.length === 2 ? LOWEST_RATE_PER_S : Math.round(Math.sqrt(low * bad));
+    ratePerS = good === 0 && rungs.length === 2 ? MIN_RATE_PER_S : Math.round(Math.sqrt(low * bad));
   }
   const judged = judgedRung(rungs.map(({ rung }) => rung))!;
   const isNoneGood = good === 0 && judged.verdict === 'fail';
@@ -71,7 +71,7 @@ async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
   };
 }
 
-function rungOf(measurement: Measurement, ratePerS: number, budgetMs: number): Rung {
+function buildRung(measurement: Measurement, ratePerS: number, budgetMs: number): Rung {
   const { judgedMs, syncMs, samples, durationS, partial, verdict } = measurement;
   const achievedPerS = durationS === 0 ? 0 : samples / durationS;
 
@@ -80,7 +80,7 @@ function rungOf(measurement: Measurement, ratePerS: number, budgetMs: number): R
     achievedPerS,
     responseMs: judgedMs,
     serviceMs: syncMs,
-    withinBudget: !partial && isRateHeld({ ratePerS, achievedPerS, responseMs: judgedMs }, budgetMs),
+    withinBudget: !partial && isRateSustained({ ratePerS, achievedPerS, responseMs: judgedMs }, budgetMs),
     verdict,
   };
 }

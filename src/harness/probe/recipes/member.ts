@@ -1,12 +1,12 @@
 /** Reproduces the I/O of one member: WAL fsyncs on a workload's schedule, with concurrent backend commits. */
 import { seededRandom } from '../../../common/base/random.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { DEFAULT_THRESHOLDS, isSettled, type Limit, quotaFor, slowCount, WINDOW_S } from '../../judge/index.ts';
+import { DEFAULT_THRESHOLDS, isSettled, type Limit, minQuotaFor, slowCount, WINDOW_S } from '../../judge/index.ts';
 import { type Latency, type Probe } from '../../results/run/index.ts';
 import { writeChains, type WriteChain } from '../../workload/index.ts';
 import { loadProfile, STEADY_PROFILE } from '../../profiles/load.ts';
-import { compactionOf, historyBytes } from '../../judge/disk/writes.ts';
-import { type CommitsSpec, MOST_GROUP_BYTES, type Schedule } from '../load/load.ts';
+import { estimateCompaction, historyBytes } from '../../judge/disk/writes.ts';
+import { type CommitsSpec, MAX_GROUP_COMMIT_BYTES, type Schedule } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { KUBERNETES_RECORD_SIZES, sizeSampler } from '../load/record-sizes.ts';
 import { plannedChains } from './planned-load.ts';
@@ -20,62 +20,63 @@ export const LIVE_RATE_PER_S = 30;
 
 const MINUTE_S = 60;
 /** The earliest time for an early failure. Profiles often start with a burst, whose p99 alone would be far above what etcd reports. */
-const EARLIEST_NO_S = 30;
+const MIN_EARLY_FAIL_S = 30;
 /** Shorter probes skip the microbenchmarks and the compaction, which would dominate them. */
-const WHOLE_FROM_S = 10;
+const MIN_COMPLETE_PROBE_S = 10;
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
 const YEAR_S = 365.25 * 86_400;
 /** Longer gaps between writes could hide a stall, so they are filled with lease renewals. */
-const LONGEST_GAP_MS = 100;
+const MAX_GAP_MS = 100;
 const LEASE_BYTES = 1000;
 
 export const member: Recipe = {
   name: 'member',
-  neededBytes: WAL_BYTES + MOST_GROUP_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES,
+  neededBytes: WAL_BYTES + MAX_GROUP_COMMIT_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES,
   durationS: MINUTE_S,
   options: ['profile', 'plan', 'ratePerS', 'recordSizes', 'enduranceBytes'],
   run: async (context) => {
     const { options, limits, durationS } = context;
-    const { name, ...schedule } = scheduleOf(context);
+    const { name, ...schedule } = buildSchedule(context);
     const { plan, profile, ratePerS } = options;
     const load = {
-      ...ratesOf(schedule),
+      ...computeRates(schedule),
       ...definedOf({ name, burstWritesPerS: ratePerS === undefined ? plan?.burstWritesPerS : undefined }),
       ...((plan ?? profile ?? ratePerS) === undefined && { isDefault: true as const }),
     };
     const databaseBytes = options.database?.sizeBytes ?? historyBytes(load.bytesPerS);
     // A low rate implies that etcd may be running on the disk, even if it is not visible from a container.
-    const isGentle = (options.ratePerS ?? Infinity) <= LIVE_RATE_PER_S;
+    const isWalOnly = (options.ratePerS ?? Infinity) <= LIVE_RATE_PER_S;
     // A probe runs the plan's burst every minute, but real bursts are too rare to add to the revision history.
     const { writesPerS } = options.plan ?? load;
-    const commits = isGentle ? undefined : await commitsShape(context, databaseBytes, writesPerS);
+    const commits = isWalOnly ? undefined : await commitsShape(context, databaseBytes, writesPerS);
     const wal = { ...walShape(context), schedule: { ...schedule, backend: commits?.backend } };
-    const timingsOf = ({ syncMs, besideMs, writeWaitMs }: Measurement): Partial<Probe> => ({
+    const extractTimings = ({ syncMs, besideMs, writeWaitMs }: Measurement): Partial<Probe> => ({
       walFsyncMs: syncMs,
       writeWaitMs,
       ...(commits && { backendCommitMs: besideMs }),
     });
     const goesOn = (soFar: Measurement): boolean =>
-      soFar.durationS + durationS <= WINDOW_S && !isSettled(timingsOf(soFar), limits);
+      soFar.durationS + durationS <= WINDOW_S && !isSettled(extractTimings(soFar), limits);
     const main = await context.measure(name ?? 'wal', loadSpec(context, wal, ratePerS), {
-      minDurationS: EARLIEST_NO_S,
+      minDurationS: MIN_EARLY_FAIL_S,
       ...(commits && { beside: { ...loadSpec(context, commits), shape: commits, isBeside: true } }),
       ...(context.mayGoOn && { goesOn }),
       isUneven: true,
     });
-    const traits = commits && durationS >= WHOLE_FROM_S ? await measureTraits(context, commits.directory) : undefined;
+    const traits =
+      commits && durationS >= MIN_COMPLETE_PROBE_S ? await measureTraits(context, commits.directory) : undefined;
     const { probe } = appendResult(main, wal);
     return {
       main,
       syncs: main.samples + 2 * main.commits + (traits?.syncs ?? 0),
       probe: {
         ...probe,
-        ...timingsOf(main),
+        ...extractTimings(main),
         load,
         method: { ...probe.method, writeBytes: Math.ceil(main.bytes / main.samples) },
         ...(commits && {
-          database: { sizeBytes: databaseBytes, quotaBytes: quotaFor(databaseBytes), isGiven: false },
-          hiccups: hiccupsOf(main.besideMs),
+          database: { sizeBytes: databaseBytes, quotaBytes: minQuotaFor(databaseBytes), isGiven: false },
+          hiccups: countSlowCommits(main.besideMs),
           ...definedOf({ compaction: main.compaction }),
         }),
         ...(commits &&
@@ -91,7 +92,7 @@ export const member: Recipe = {
   },
 };
 
-function hiccupsOf(commitMs: Latency): NonNullable<Probe['hiccups']> {
+function countSlowCommits(commitMs: Latency): NonNullable<Probe['hiccups']> {
   const { heartbeatDefault, backendCommitP99 } = DEFAULT_THRESHOLDS;
   const from = ({ value }: Limit): number => slowCount(commitMs, value)[0];
   return { count: from(heartbeatDefault), slowedCommits: from(backendCommitP99) };
@@ -101,7 +102,7 @@ function hiccupsOf(commitMs: Latency): NonNullable<Probe['hiccups']> {
 async function commitsShape(context: RecipeContext, databaseBytes: number, writesPerS: number): Promise<CommitsSpec> {
   const { durationS } = context;
   const compaction = {
-    ...compactionOf(databaseBytes, writesPerS),
+    ...estimateCompaction(databaseBytes, writesPerS),
     firstAtMs: (1000 * Math.min(durationS, MINUTE_S)) / 2,
     everyMs: 1000 * (durationS > INTERVAL_S ? INTERVAL_S : MINUTE_S),
   };
@@ -109,11 +110,11 @@ async function commitsShape(context: RecipeContext, databaseBytes: number, write
     kind: 'commits',
     directory: await fillDatabaseFile(context),
     backend: new Int32Array(new SharedArrayBuffer(12)),
-    compaction: durationS >= WHOLE_FROM_S ? compaction : undefined,
+    compaction: durationS >= MIN_COMPLETE_PROBE_S ? compaction : undefined,
   };
 }
 
-function scheduleOf({ options, durationS, nextSeed }: RecipeContext): Schedule & { name?: string } {
+function buildSchedule({ options, durationS, nextSeed }: RecipeContext): Schedule & { name?: string } {
   const { ratePerS, recordSizes } = options;
   const nextSize = sizeSampler(recordSizes ?? KUBERNETES_RECORD_SIZES, seededRandom(nextSeed()));
   if (ratePerS !== undefined) {
@@ -122,25 +123,25 @@ function scheduleOf({ options, durationS, nextSeed }: RecipeContext): Schedule &
   }
   const cycleMs = Math.max(1, Math.min(durationS, MINUTE_S)) * 1000;
   if (options.plan !== undefined) {
-    const chains = withoutLongGaps(plannedChains(options.plan, cycleMs, seededRandom(nextSeed())), cycleMs);
+    const chains = fillLongGaps(plannedChains(options.plan, cycleMs, seededRandom(nextSeed())), cycleMs);
     return { name: options.plan.minimum ? 'the plan' : STEADY_PROFILE, cycleMs, chains };
   }
   const profile = options.profile ?? loadProfile(DEFAULT_PROFILE);
-  const chains = withoutLongGaps(writeChains(profile, cycleMs, nextSeed()), cycleMs);
+  const chains = fillLongGaps(writeChains(profile, cycleMs, nextSeed()), cycleMs);
   if (recordSizes === undefined) return { name: profile.name, cycleMs, chains };
   const resized = chains.map(({ atMs, bytes }) => ({ atMs, bytes: bytes.map(nextSize) }));
   return { name: `${profile.name} with other record sizes`, cycleMs, chains: resized };
 }
 
-function withoutLongGaps(chains: readonly WriteChain[], cycleMs: number): WriteChain[] {
+function fillLongGaps(chains: readonly WriteChain[], cycleMs: number): WriteChain[] {
   return [{ atMs: 0, bytes: [LEASE_BYTES] }, ...chains].flatMap((chain, i) => {
-    const length = Math.ceil(((chains[i]?.atMs ?? cycleMs) - chain.atMs) / LONGEST_GAP_MS) - 1;
-    const times = Array.from({ length }, (_, gap) => chain.atMs + (gap + 1) * LONGEST_GAP_MS);
+    const length = Math.ceil(((chains[i]?.atMs ?? cycleMs) - chain.atMs) / MAX_GAP_MS) - 1;
+    const times = Array.from({ length }, (_, gap) => chain.atMs + (gap + 1) * MAX_GAP_MS);
     return [chain, ...times.map((atMs) => ({ atMs, bytes: [LEASE_BYTES] }))];
   });
 }
 
-function ratesOf({ chains, cycleMs }: Schedule): NonNullable<Probe['load']> {
+function computeRates({ chains, cycleMs }: Schedule): NonNullable<Probe['load']> {
   const sizes = chains.flatMap(({ bytes }) => bytes);
   return {
     writesPerS: (sizes.length * 1000) / cycleMs,

@@ -3,7 +3,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import type { Random } from '../../../common/base/random.ts';
 import { BURST } from '../../judge/disk/writes.ts';
 import type { PlannedNeeds } from '../../results/run/index.ts';
-import { MOST_CHAINS, type WriteChain } from '../../workload/index.ts';
+import { MAX_CHAINS, type WriteChain } from '../../workload/index.ts';
 import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../load/record-sizes.ts';
 
 /** The start and end of the burst, as fractions of the cycle. */
@@ -22,7 +22,7 @@ export function plannedChains(needs: Omit<PlannedNeeds, 'minimum'>, cycleMs: num
     const scale = bytesPerS / writesPerS / meanBytes(KUBERNETES_RECORD_SIZES);
     const gapMs = (): number => (-1000 * Math.log(1 - random.float())) / writesPerS;
     for (let atMs = from * cycleMs + gapMs(); atMs < to * cycleMs; atMs += gapMs()) {
-      if (chains.push({ atMs, bytes: [Math.ceil(scale * nextSize())] }) > MOST_CHAINS) {
+      if (chains.push({ atMs, bytes: [Math.ceil(scale * nextSize())] }) > MAX_CHAINS) {
         throw new UsageError('the plan’s write rate is too high for a probe: plan for a smaller cluster');
       }
     }

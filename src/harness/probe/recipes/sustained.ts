@@ -6,7 +6,7 @@
  * this needs no knowledge of how many I/Os a sync takes.
  */
 import type { Window } from '../../judge/index.ts';
-import { latencyOf } from '../../results/histogram.ts';
+import { latencyFromDurations } from '../../results/histogram.ts';
 import type { Latency, Probe } from '../../results/run/index.ts';
 import { changePoints, type ChangePoint, sum } from '../../results/stats/index.ts';
 import type { Measurement, Second } from '../load/measurement.ts';
@@ -16,7 +16,7 @@ import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './reci
 const DEFAULT_DURATION_S = 2400;
 
 /** Burst credits count as used up if the rate falls below this share and stays there. */
-const BURST_FALL = 0.8;
+const BURST_END_RATIO = 0.8;
 
 type Sustained = NonNullable<Probe['sustained']>;
 
@@ -31,33 +31,35 @@ export const sustained: Recipe = {
     const spec = loadSpec(context, shape, options.ratePerS);
     const main = await context.measure('sustained', spec);
     const result = appendResult(main, shape);
-    const found = analyse(main.seconds, options.projectedRatePerS);
+    const found = analyzeSeries(main.seconds, options.projectedRatePerS);
     const probe = { ...result.probe, sustained: withBurstLatency(found, main) };
-    return { ...result, probe, windows: afterChanges(found, main) };
+    return { ...result, probe, windows: windowAfterLastChange(found, main) };
   },
 };
 
 /** Adds the latencies before the credits ran out. */
 function withBurstLatency(found: Sustained, main: Measurement): Sustained {
   const { burst } = found;
-  return burst === null ? found : { ...found, burst: { ...burst, walFsyncMs: between(main, 0, burst.endedAtS) } };
+  return burst === null
+    ? found
+    : { ...found, burst: { ...burst, walFsyncMs: latencyBetween(main, 0, burst.endedAtS) } };
 }
 
 /**
  * Checks the period after the last change separately. A disk that has slowed down completes few fsyncs, which the earlier fast ones would
  * outnumber in the same window.
  */
-function afterChanges({ changes }: Sustained, main: Measurement): Window[] {
+function windowAfterLastChange({ changes }: Sustained, main: Measurement): Window[] {
   return changes
     .slice(-1)
-    .map(({ atS: fromS }) => ({ fromS, toS: main.durationS, walFsyncMs: between(main, fromS, Infinity) }));
+    .map(({ atS: fromS }) => ({ fromS, toS: main.durationS, walFsyncMs: latencyBetween(main, fromS, Infinity) }));
 }
 
-function between({ valuesMs, valuesAtMs }: Measurement, fromS: number, toS: number): Latency {
-  return latencyOf(valuesMs.filter((_, i) => valuesAtMs[i]! >= 1000 * fromS && valuesAtMs[i]! < 1000 * toS));
+function latencyBetween({ valuesMs, valuesAtMs }: Measurement, fromS: number, toS: number): Latency {
+  return latencyFromDurations(valuesMs.filter((_, i) => valuesAtMs[i]! >= 1000 * fromS && valuesAtMs[i]! < 1000 * toS));
 }
 
-function analyse(seconds: readonly Second[], projectedRatePerS: number | undefined): Sustained {
+function analyzeSeries(seconds: readonly Second[], projectedRatePerS: number | undefined): Sustained {
   // The first and the last second are incomplete.
   const whole = seconds.slice(1, -1);
   const rates = changePoints(whole.map(({ count, spanS = 1 }) => count / spanS));
@@ -73,7 +75,8 @@ function analyse(seconds: readonly Second[], projectedRatePerS: number | undefin
     ...latencies.map((point) => change('latency', point)),
   ].sort((a, b) => a.atS - b.atS);
   const last = rates.at(-1);
-  if (last === undefined || last.after >= last.before * BURST_FALL) return { changes, burst: null, exhaustion: null };
+  if (last === undefined || last.after >= last.before * BURST_END_RATIO)
+    return { changes, burst: null, exhaustion: null };
   const endedAtS = whole[last.index]?.t ?? 0;
   const burst = { endedAtS, ratePerS: meanRate(whole, endedAtS), baselineRatePerS: last.after };
   return { changes, burst, exhaustion: exhaustionAt(burst, projectedRatePerS) };

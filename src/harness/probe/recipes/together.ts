@@ -5,7 +5,7 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { harmfulNeighbours } from '../../judge/disk/stored.ts';
 import { judgedPhase } from '../../judge/index.ts';
-import { latencyOf } from '../../results/histogram.ts';
+import { latencyFromDurations } from '../../results/histogram.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { NEIGHBOURS, type LoadSpec, type NeighbourName, type RunningLoad } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
@@ -90,7 +90,7 @@ async function runPhase(
     loads.forEach((load) => load.stop());
     await Promise.all(loads.map((load) => load.ended));
     const { judgedMs: walFsyncMs, p99IntervalMs, verdict } = measurement;
-    const commits = others.includes('backend') && { backendCommitMs: latencyOf(commitsMs) };
+    const commits = others.includes('backend') && { backendCommitMs: latencyFromDurations(commitsMs) };
     return { phase: { name, beside: [...others], walFsyncMs, ...commits, p99IntervalMs, verdict }, measurement };
   } finally {
     loads.forEach((load) => load.stop());

@@ -16,25 +16,30 @@ const MIB = 1 << 20;
 const SMALL_BYTES = 2300;
 const IDLE_MS = 50;
 /** The time limit of a microbenchmark: long enough to outlast a stall. A fast disk needs much less. */
-const LONGEST_TRIAL_S = 4;
+const MAX_TRIAL_S = 4;
 const LARGE_WRITES = 11;
 export const TRAITS_BYTES = LARGE_WRITES * MIB;
 /** This size represents any database, because the pages of one commit are almost never adjacent in it. */
 export const DATABASE_FILE_BYTES = 64 * MIB;
 
-function trialOf(maxDurationS: number): OwnOptions {
+function trialOptions(maxDurationS: number): OwnOptions {
   return { maxDurationS, judged: 'write-and-sync' };
 }
 
-function onDatabase(context: RecipeContext, directory: string, work: DatabaseSpec['work'], steps: number): LoadSpec {
+function databaseLoadSpec(
+  context: RecipeContext,
+  directory: string,
+  work: DatabaseSpec['work'],
+  steps: number,
+): LoadSpec {
   return loadSpec(context, { kind: 'database', directory, work, steps });
 }
 
 /** Fills the database file and returns its directory. A long-running member overwrites pages, which is cheaper than allocating new ones. */
 export async function fillDatabaseFile(context: RecipeContext): Promise<string> {
   const directory = context.nextDirectory();
-  const spec = onDatabase(context, directory, 'fill', DATABASE_FILE_BYTES / MIB);
-  await context.measure('preparing', spec, trialOf(Math.min(LONGEST_TRIAL_S, context.durationS)));
+  const spec = databaseLoadSpec(context, directory, 'fill', DATABASE_FILE_BYTES / MIB);
+  await context.measure('preparing', spec, trialOptions(Math.min(MAX_TRIAL_S, context.durationS)));
   return directory;
 }
 
@@ -53,10 +58,10 @@ export async function measureTraits(
     appending(SMALL_BYTES, 11, IDLE_MS),
     appending(MIB, LARGE_WRITES),
     // Enough writes to exceed the one-second burst allowance of common cloud volumes.
-    onDatabase(context, database, 'scattered writes', 60),
+    databaseLoadSpec(context, database, 'scattered writes', 60),
   ]) {
     if (context.measureContext.signal?.aborted) return undefined;
-    trials.push(await context.measure('single writes', spec, trialOf(LONGEST_TRIAL_S)));
+    trials.push(await context.measure('single writes', spec, trialOptions(MAX_TRIAL_S)));
   }
   if (trials.some(({ partial, samples }) => partial || samples === 0)) return undefined;
   const [busy, idle, large, scattered] = trials as [Measurement, Measurement, Measurement, Measurement];
@@ -79,7 +84,10 @@ export async function measureTraits(
 /** Measures uncached reads. Returns undefined if the filesystem rejects or ignores direct I/O. */
 async function measureColdRead(context: RecipeContext, database: string): Promise<Traits['coldRead']> {
   const read = (work: DatabaseSpec['work'], steps: number): Promise<Measurement> =>
-    measure(measureOptions(context, onDatabase(context, database, work, steps), trialOf(1)), context.measureContext);
+    measure(
+      measureOptions(context, databaseLoadSpec(context, database, work, steps), trialOptions(1)),
+      context.measureContext,
+    );
   try {
     const pages = await read('page reads', 2000);
     if (pages.samples === 0 || 1000 * pages.judgedMs.p50! < DEFAULT_THRESHOLDS.implausibleSync.value) return undefined;

@@ -1,28 +1,28 @@
 /** Axes, encodings and layers that several charts use. Domains and ticks are set here, so that both widths of a chart agree. */
 import { formatMs } from '../../results/run/index.ts';
 import { largest, smallest } from '../../results/stats/index.ts';
-import { COLOUR, type LegendEntry, SERIES, type WidthName } from './draw.ts';
+import { COLOR, type LegendEntry, SERIES, type WidthName } from './draw.ts';
 
 /** The smallest duration on a logarithmic axis. Histograms count whole microseconds. */
-export const LEAST_MS = 0.001;
+export const MIN_AXIS_MS = 0.001;
 
 /** Round bounds (1, 2 or 5 times a power of ten) around positive values. */
 export function logDomain(values: readonly number[]): [number, number] {
   const positive = values.filter((value) => value > 0);
-  const low = positive.length === 0 ? 1 : Math.max(LEAST_MS, smallest(positive));
+  const low = positive.length === 0 ? 1 : Math.max(MIN_AXIS_MS, smallest(positive));
   const high = positive.length === 0 ? 10 : largest(positive, low);
   const [from, to] = [roundDown(low), roundUp(high)];
   return [from, from === to ? to * 10 : to];
 }
 
-/** Ticks at 1, 2 and 5 times each power of ten, or only at the powers if that gives more than `most`. */
-export function logTicks([low, high]: readonly [number, number], most = 9): number[] {
+/** Ticks at 1, 2 and 5 times each power of ten, or only at the powers if that gives more than `maxTicks`. */
+export function logTicks([low, high]: readonly [number, number], maxTicks = 9): number[] {
   const all: number[] = [];
   for (let exponent = Math.floor(Math.log10(low) + 1e-9); exponent <= Math.log10(high) + 1e-9; exponent++) {
     for (const factor of [1, 2, 5]) all.push(rounded(factor * 10 ** exponent));
   }
   const within = all.filter((tick) => tick >= low * 0.999 && tick <= high * 1.001);
-  if (within.length <= most) return within;
+  if (within.length <= maxTicks) return within;
   return within.filter((tick) => Number.isInteger(rounded(Math.log10(tick))));
 }
 
@@ -69,16 +69,16 @@ interface Lines {
 
 /** One line for each label, on a logarithmic axis of milliseconds. */
 export function latencyLines({ labels, values, x, budgetMs, reachesMs = 0, points }: Lines): object[] {
-  const data = values.map((value) => ({ ...value, ms: Math.max(LEAST_MS, value.ms) }));
+  const data = values.map((value) => ({ ...value, ms: Math.max(MIN_AXIS_MS, value.ms) }));
   const domain = logDomain([...data.map(({ ms }) => ms), budgetMs ?? 0, reachesMs]);
   const y = logY('ms', domain);
   const bySeries = (range: readonly unknown[]): object => byValue('series', labels, range);
   const styles = SERIES.slice(0, labels.length);
-  const color = bySeries(styles.map(({ colour }) => COLOUR[colour]));
+  const color = bySeries(styles.map(({ colour }) => COLOR[colour]));
   const strokeDash = bySeries(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
   const point = { type: 'point', filled: true, size: 50, opacity: 1 };
   return [
-    ...horizontalLine(budgetMs, { color: COLOUR.fail }),
+    ...horizontalLine(budgetMs, { color: COLOR.fail }),
     layer(data, { type: 'line' }, { x, y, color, strokeDash }),
     ...(points === undefined ? [] : [layer(data, point, { x, y, color, ...points })]),
   ];
@@ -121,11 +121,11 @@ export function byValue(field: string, domain: readonly unknown[], range: readon
 }
 
 /** One color for values within the limit, another for values over it. */
-export const LATE_COLOUR = byValue('late', [false, true], [COLOUR.accent, COLOUR.fail]);
-export const OWN_COLOUR = { field: 'colour', type: 'nominal', scale: null };
+export const OVER_LIMIT_COLOR = byValue('late', [false, true], [COLOR.accent, COLOR.fail]);
+export const COLOR_FROM_DATA = { field: 'colour', type: 'nominal', scale: null };
 
-export const DOTTED = { type: 'rule', color: COLOUR.text, strokeDash: [2, 3] };
-export const LABEL = { type: 'text', color: COLOUR.text, fontSize: 12 };
+export const DOTTED = { type: 'rule', color: COLOR.text, strokeDash: [2, 3] };
+export const LABEL = { type: 'text', color: COLOR.text, fontSize: 12 };
 
 type Rates = readonly { t: number; perS: number }[];
 
@@ -133,9 +133,9 @@ type Rates = readonly { t: number; perS: number }[];
 export function rateArea(values: Rates, x: object, planned: Rates = []): object[] {
   const domain = [0, linearTop([...values, ...planned].map(({ perS }) => perS))];
   const axis = { tickCount: 4, labelExpr: "format(datum.value, ',')" };
-  const color = COLOUR.accent;
+  const color = COLOR.accent;
   const mark = { type: 'area', color, fillOpacity: 0.18, line: { color, strokeWidth: 2 } };
-  const dashed = { type: 'line', color: COLOUR.text, strokeWidth: 1.5, strokeDash: [5, 4] };
+  const dashed = { type: 'line', color: COLOR.text, strokeWidth: 1.5, strokeDash: [5, 4] };
   return [
     layer(values, mark, { x, y: scaled('perS', domain, axis) }),
     ...(planned.length === 0 ? [] : [layer(planned, dashed, { x, y: numeric('perS') })]),

@@ -1,6 +1,6 @@
 import type { Verdict } from '../../results/run/index.ts';
-import { LABEL, OWN_COLOUR, scaled } from './axes.ts';
-import { type Chart, COLOUR, type ColourName, type LegendEntry } from './draw.ts';
+import { LABEL, COLOR_FROM_DATA, scaled } from './axes.ts';
+import { type Chart, COLOR, type ColorName, type LegendEntry } from './draw.ts';
 
 export interface Change {
   readonly label: string;
@@ -11,7 +11,7 @@ export interface Change {
   readonly limit: number;
 }
 
-const STYLES: Readonly<Record<Verdict, { label: string; colour: ColourName }>> = {
+const STYLES: Readonly<Record<Verdict, { label: string; colour: ColorName }>> = {
   pass: { label: '✓ passed', colour: 'accent' },
   fail: { label: '✗ regressed', colour: 'fail' },
   inconclusive: { label: '? inconclusive', colour: 'text' },
@@ -25,13 +25,13 @@ const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2
 export function changesChart(changes: readonly Change[], table: Chart['table']): Chart | undefined {
   if (changes.length === 0) return undefined;
   const values = changes.map(({ label, verdict, ratio, interval: [low, high], limit }, row) => {
-    const colour = COLOUR[STYLES[verdict].colour];
+    const colour = COLOR[STYLES[verdict].colour];
     return { label, ratio, low, high, limit, same: 1, row, colour };
   });
   const bounds = changes.flatMap(({ interval, limit }) => [...interval, limit]);
   const domain = [Math.min(0.95, ...bounds), Math.max(1.05, ...bounds)] as const;
   const y = scaled('row', [changes.length - 0.6, -0.6], null, { nice: false });
-  const color = OWN_COLOUR;
+  const color = COLOR_FROM_DATA;
   return {
     title: 'Change vs. baseline, by metric (%)',
     caption:
@@ -44,17 +44,20 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
     height: 38 * changes.length,
     table,
     spec: (width) => {
-      const axis = { values: ticksIn(domain, width === 'wide' ? 14 : 5), labelExpr: "format(datum.value - 1, '+.0%')" };
+      const axis = {
+        values: chooseTicks(domain, width === 'wide' ? 14 : 5),
+        labelExpr: "format(datum.value - 1, '+.0%')",
+      };
       const x = (field: string): object => scaled(field, domain, axis, { type: 'log', nice: false });
       const layer = [
-        { mark: { type: 'rule', x: -48, x2: 'width', color: COLOUR.grid }, encoding: { y } },
+        { mark: { type: 'rule', x: -48, x2: 'width', color: COLOR.grid }, encoding: { y } },
         // Draw a tick in each row, because one continuous line would cross the labels.
         {
-          mark: { type: 'tick', size: 10, thickness: 1, color: COLOUR.text, orient: 'vertical' },
+          mark: { type: 'tick', size: 10, thickness: 1, color: COLOR.text, orient: 'vertical' },
           encoding: { x: x('same'), y },
         },
         {
-          mark: { type: 'point', shape: 'diamond', filled: true, size: 70, opacity: 1, color: COLOUR.fail },
+          mark: { type: 'point', shape: 'diamond', filled: true, size: 70, opacity: 1, color: COLOR.fail },
           encoding: { x: x('limit'), y },
         },
         { mark: { type: 'rule', strokeWidth: 3 }, encoding: { x: x('low'), x2: { field: 'high' }, y, color } },
@@ -66,10 +69,10 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
   };
 }
 
-function ticksIn([low, high]: readonly [number, number], most: number): number[] {
+function chooseTicks([low, high]: readonly [number, number], maxTicks: number): number[] {
   const kept = [1];
   for (const tick of TICKS.filter((one) => one >= low && one <= high)) {
-    if (kept.every((other) => Math.abs(Math.log(tick / other)) > Math.log(high / low) / most)) kept.push(tick);
+    if (kept.every((other) => Math.abs(Math.log(tick / other)) > Math.log(high / low) / maxTicks)) kept.push(tick);
   }
   return kept;
 }

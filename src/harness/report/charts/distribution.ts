@@ -1,8 +1,8 @@
-import { filledBuckets, type Histogram, histogramFrom } from '../../results/histogram.ts';
-import { formatCount, formatMs, formatShare, isMeasured, type Latency } from '../../results/run/index.ts';
+import { nonEmptyBuckets, type Histogram, histogramFrom } from '../../results/histogram.ts';
+import { formatCount, formatMs, formatPercent, isMeasured, type Latency } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { LABEL, LATE_COLOUR, latencyLines, layer, linesLegend, logDomain, logX, numeric, scaled } from './axes.ts';
-import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
+import { LABEL, OVER_LIMIT_COLOR, latencyLines, layer, linesLegend, logDomain, logX, numeric, scaled } from './axes.ts';
+import { type Chart, COLOR, SERIES, type WidthName } from './draw.ts';
 
 const RANGES_PER_DECADE = 10;
 /** Height of a row of labels above the plot. */
@@ -19,7 +19,7 @@ export function fsyncChart(
   if (!isMeasured(latency) || latency.hdr === null) return undefined;
   const bounds = rangeBounds(logDomain([Math.max(0.01, latency.min), latency.max, budgetMs / 2, budgetMs * 2]));
   const domain: [number, number] = [bounds[0]!, bounds.at(-1)!];
-  const counts = countsIn(histogramFrom(latency), bounds);
+  const counts = countPerBin(histogramFrom(latency), bounds);
   const cells = counts.map((count, i) => ({ low: bounds[i]!, high: bounds[i + 1]!, count, base: 0.5 }));
   const bars = cells.filter(({ count }) => count > 0).map((bar) => ({ ...bar, late: bar.low >= budgetMs * 0.999 }));
   const late = sum(bars, (bar) => (bar.late ? bar.count : 0));
@@ -27,9 +27,9 @@ export function fsyncChart(
   const ticks = Array.from({ length: decades + 1 }, (_, i) => 10 ** i);
   const axis = { values: ticks, labelExpr: "format(datum.value, ',')" };
   const y = scaled('count', [0.5, 10 ** decades], axis, { type: 'log' });
-  const dashed = { color: COLOUR.text, strokeDash: [5, 4], strokeWidth: 1.5 };
+  const dashed = { color: COLOR.text, strokeDash: [5, 4], strokeWidth: 1.5 };
   const lines = [
-    ...labelledLine(budgetMs, { color: COLOUR.fail, strokeWidth: 2 }, `${formatMs(budgetMs)} limit`, 2, domain),
+    ...labelledLine(budgetMs, { color: COLOR.fail, strokeWidth: 2 }, `${formatMs(budgetMs)} limit`, 2, domain),
     ...labelledLine(latency.p99, dashed, `p99 ${formatMs(latency.p99)}`, 1, domain),
   ];
   return {
@@ -40,20 +40,20 @@ export function fsyncChart(
       { label: 'over the limit', mark: 'area', colour: 'fail' },
       { label: 'p99', mark: 'line', colour: 'text', dash: [5, 4] },
     ],
-    description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(latency.max)}. ${formatShare(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
+    description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(latency.max)}. ${formatPercent(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
     height: 200,
     top: 2 * LABEL_ROW + 6,
     spec: (width) => {
       const x = logX('low', domain, width === 'wide' ? 14 : 6);
-      const encoding = { x, x2: { field: 'high' }, y, y2: { field: 'base' }, color: LATE_COLOUR };
-      return { layer: [layer(bars, { type: 'rect', stroke: COLOUR.surface, strokeWidth: 1 }, encoding), ...lines] };
+      const encoding = { x, x2: { field: 'high' }, y, y2: { field: 'base' }, color: OVER_LIMIT_COLOR };
+      return { layer: [layer(bars, { type: 'rect', stroke: COLOR.surface, strokeWidth: 1 }, encoding), ...lines] };
     },
     table: {
       columns: ['Latency', 'Count', 'Share'],
       rows: bars.map(({ low, high, count }) => [
         `${formatMs(low)} – ${formatMs(high)}`,
         formatCount(count),
-        formatShare(count / latency.count),
+        formatPercent(count / latency.count),
       ]),
     },
   };
@@ -158,9 +158,9 @@ function percentileTable(measured: readonly LabelledLatency[]): Chart['table'] {
  * Number of values in each range between two neighbouring `boundsMs`. The first range includes all values below it, the last
  * all values above it.
  */
-export function countsIn(histogram: Histogram, boundsMs: readonly number[]): number[] {
+export function countPerBin(histogram: Histogram, boundsMs: readonly number[]): number[] {
   const counts = boundsMs.slice(1).map(() => 0);
-  for (const { highestUs, count } of filledBuckets(histogram)) {
+  for (const { highestUs, count } of nonEmptyBuckets(histogram)) {
     const range = counts.findIndex((_, i) => i === counts.length - 1 || highestUs <= boundsMs[i + 1]! * 1000);
     counts[range]! += count;
   }

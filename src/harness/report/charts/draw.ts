@@ -20,13 +20,13 @@ export interface Chart {
 export interface LegendEntry {
   readonly label: string;
   readonly mark: 'line' | 'area' | 'dot' | 'letter';
-  readonly colour: ColourName;
+  readonly colour: ColorName;
   readonly dash?: readonly number[];
   readonly letter?: string;
 }
 
 /** CSS variables, so that one drawing fits the light, the dark and the printed page. */
-export const COLOUR = {
+export const COLOR = {
   text: 'var(--ink-soft)',
   grid: 'var(--line)',
   axis: 'var(--line-strong)',
@@ -42,10 +42,10 @@ export const COLOUR = {
   ink: 'var(--ink)',
 } as const;
 
-export type ColourName = keyof typeof COLOUR;
+export type ColorName = keyof typeof COLOR;
 
 /** Line styles. Dash patterns distinguish the lines without color. */
-export const SERIES: readonly { readonly colour: ColourName; readonly dash: readonly number[] }[] = [
+export const SERIES: readonly { readonly colour: ColorName; readonly dash: readonly number[] }[] = [
   { colour: 'accent', dash: [] },
   { colour: 'second', dash: [7, 4] },
   { colour: 'third', dash: [2, 3] },
@@ -67,13 +67,13 @@ const CONFIG: Config = {
   view: { stroke: null },
   axis: {
     title: null,
-    labelColor: COLOUR.text,
+    labelColor: COLOR.text,
     labelFontSize: 12,
     labelPadding: 6,
     labelOverlap: false,
-    gridColor: COLOUR.grid,
-    domainColor: COLOUR.axis,
-    tickColor: COLOUR.axis,
+    gridColor: COLOR.grid,
+    domainColor: COLOR.axis,
+    tickColor: COLOR.axis,
     tickSize: 4,
   },
   axisY: { domain: false, ticks: false },

@@ -1,7 +1,7 @@
 import type { Frame, Suspect } from '../../results/gate.ts';
-import { formatShare } from '../../results/run/index.ts';
-import { OWN_COLOUR } from './axes.ts';
-import { type Chart, COLOUR, MARGINS, WIDTHS } from './draw.ts';
+import { formatPercent } from '../../results/run/index.ts';
+import { COLOR_FROM_DATA } from './axes.ts';
+import { type Chart, COLOR, MARGINS, WIDTHS } from './draw.ts';
 
 const ROW_HEIGHT = 18;
 const FONT_SIZE = 11;
@@ -36,7 +36,7 @@ function discountRenames(frames: readonly Frame[], suspects: readonly Suspect[])
 function changeText({ change, mayBeRenamed }: ShownFrame): string {
   if (mayBeRenamed) return 'possibly renamed or moved';
   if (change === 0) return 'no clear change';
-  return change === 1 ? 'new' : change > 0 ? `+${formatShare(change / (1 - change))}` : `-${formatShare(-change)}`;
+  return change === 1 ? 'new' : change > 0 ? `+${formatPercent(change / (1 - change))}` : `-${formatPercent(-change)}`;
 }
 
 /** A differential flame graph, with callers on top. `what` names the profiled resource, such as `CPU time`. */
@@ -57,7 +57,7 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
     top: 4,
     table: {
       columns: ['Function', 'Depth', 'Share', 'Change'],
-      rows: frames.map((one) => [one.name, String(one.depth + 1), formatShare(one.share), changeText(one)]),
+      rows: frames.map((one) => [one.name, String(one.depth + 1), formatPercent(one.share), changeText(one)]),
     },
     spec: (width) => {
       // The chart has no axes, so it extends into their margins.
@@ -65,16 +65,16 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
       const values = frames.map((frame) => {
         const { start, share, depth, change } = frame;
         const [x, y] = [start * whole - MARGINS.left, depth * ROW_HEIGHT];
-        const colour = change === 0 ? COLOUR.grid : change > 0 ? COLOUR.fail : COLOUR.accent;
+        const colour = change === 0 ? COLOR.grid : change > 0 ? COLOR.fail : COLOR.accent;
         const opacity = change === 0 ? 1 : 0.15 + 0.35 * Math.abs(change);
-        const label = labelOf(frame, Math.floor((share * whole - 6) / CHARACTER_WIDTH));
+        const label = frameLabel(frame, Math.floor((share * whole - 6) / CHARACTER_WIDTH));
         return { x, y, x2: x + share * whole - 1, y2: y + ROW_HEIGHT - 1, colour, opacity, label };
       });
       const place = { x: pixels('x'), y: pixels('y') };
       const box = { ...place, x2: { field: 'x2' }, y2: { field: 'y2' } };
-      const text = { type: 'text', align: 'left', dx: 3, dy: ROW_HEIGHT / 2, fontSize: FONT_SIZE, color: COLOUR.ink };
+      const text = { type: 'text', align: 'left', dx: 3, dy: ROW_HEIGHT / 2, fontSize: FONT_SIZE, color: COLOR.ink };
       const layer = [
-        { mark: 'rect', encoding: { ...box, color: OWN_COLOUR, opacity: pixels('opacity') } },
+        { mark: 'rect', encoding: { ...box, color: COLOR_FROM_DATA, opacity: pixels('opacity') } },
         { mark: text, transform: [{ filter: 'datum.label' }], encoding: { ...place, text: { field: 'label' } } },
       ];
       return { data: { values }, layer };
@@ -83,7 +83,7 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
 }
 
 /** Returns the full name if it fits, or else the function name without its package and type. */
-function labelOf({ name, change }: Frame, characters: number): string {
+function frameLabel({ name, change }: Frame, characters: number): string {
   const sign = change === 0 ? '' : change > 0 ? '▲ ' : '▼ ';
   const [whole, short] = [sign + name, sign + name.replace(/^.*\./, '')];
   if (whole.length <= characters) return whole;

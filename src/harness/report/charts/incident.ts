@@ -1,11 +1,11 @@
 import { type Diagnosis, type Incident, MARK_KINDS, type MarkKind } from '../../results/diagnosis/schema.ts';
 import { clockText } from '../../wording/diagnosis/phrases.ts';
-import { countOf, formatMs } from '../../results/run/index.ts';
-import { type Chart, COLOUR, type ColourName, type WidthName } from './draw.ts';
+import { pluralize, formatMs } from '../../results/run/index.ts';
+import { type Chart, COLOR, type ColorName, type WidthName } from './draw.ts';
 import { EVENT_MARKS, TABLE_ROWS, withMarks } from './time.ts';
 import { LABEL, layer, scaled } from './axes.ts';
 
-const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly colour: ColourName }>> = {
+const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly colour: ColorName }>> = {
   still: { label: 'stalled or down', colour: 'fail' },
   disk: { label: 'slow disk', colour: 'accent' },
   heartbeat: { label: 'late heartbeats', colour: 'second' },
@@ -20,7 +20,7 @@ const [NAME_PX, ROW_PX] = [24, 12];
 export function incidentChart({ members, incident }: Diagnosis): Chart | undefined {
   if (incident === undefined || incident.marks.length + incident.elections.length === 0) return undefined;
   const { startedAt, marks } = incident;
-  const [fromT, toT] = shownTime(incident);
+  const [fromT, toT] = visibleRange(incident);
   const kinds = MARK_KINDS.filter((kind) => marks.some((mark) => mark.kind === kind));
   const lanePx = NAME_PX + Math.max(1, kinds.length) * ROW_PX;
   const lanes = members.map(({ name }, i) => ({
@@ -47,25 +47,25 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
   return withMarks(elections, toT - fromT, {
     title: 'Events per member over time',
     caption: `From ${clockText(startedAt, fromT)} to ${clockText(startedAt, toT)}. Each member has one row per event type, in legend order.`,
-    description: `${countOf(marks.length, 'problem period')} and ${countOf(elections.length, 'leader election')}.`,
+    description: `${pluralize(marks.length, 'problem period')} and ${pluralize(elections.length, 'leader election')}.`,
     legend: kinds.map((kind) => ({ ...STYLES[kind], mark: 'line' })),
     height,
     layers: (width) => {
       const x = clockX(startedAt, [fromT, toT], width);
-      const leastS = (toT - fromT) / (width === 'wide' ? 280 : 100);
+      const minWidthS = (toT - fromT) / (width === 'wide' ? 280 : 100);
       const bars = (values: readonly object[], color: string): object =>
         layer(values, { type: 'rect', color }, { x, x2: { field: 'endT' }, y, y2: { field: 'bottom' } });
-      const troubles = kinds.map((kind, row) => {
+      const eventLayers = kinds.map((kind, row) => {
         const values = marks
           .filter((mark) => mark.kind === kind)
           .map(({ member, t, endT }) => {
             const top = (lanes.find(({ name }) => name === member)?.top ?? 0) + row * ROW_PX + 1;
-            return { t, endT: Math.max(endT, t + leastS), top, bottom: top + ROW_PX - 2 };
+            return { t, endT: Math.max(endT, t + minWidthS), top, bottom: top + ROW_PX - 2 };
           });
-        return bars(values, COLOUR[STYLES[kind].colour]);
+        return bars(values, COLOR[STYLES[kind].colour]);
       });
       const mark = { ...LABEL, align: 'left', baseline: 'bottom', dy: -3 };
-      return [bars(lanes, COLOUR.shade), ...troubles, layer(lanes, mark, { x, y, text: { field: 'name' } })];
+      return [bars(lanes, COLOR.shade), ...eventLayers, layer(lanes, mark, { x, y, text: { field: 'name' } })];
     },
     table: {
       columns: ['Time', 'Member', 'Event', 'Max duration'],
@@ -82,7 +82,7 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
 }
 
 /** Zooms in on the incident, which may span minutes in a log that spans weeks. */
-function shownTime({ marks, elections, durationS }: Incident): [number, number] {
+function visibleRange({ marks, elections, durationS }: Incident): [number, number] {
   const times = [
     ...marks.flatMap(({ t, endT }) => [t, endT]),
     ...elections.flatMap(({ t, isPlanned }) => (isPlanned ? [] : t)),

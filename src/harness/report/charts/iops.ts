@@ -2,7 +2,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import type { Plan } from '../../results/plan.ts';
 import { formatCount, formatMs } from '../../results/run/index.ts';
 import { DOTTED, horizontalLine, latencyLines, layer, limitEntry, linesLegend, logX } from './axes.ts';
-import { type Chart, COLOUR } from './draw.ts';
+import { type Chart, COLOR } from './draw.ts';
 
 const { walFsyncHealthyP99, slowApply } = DEFAULT_THRESHOLDS;
 const LABELS = ['WAL fsync p99 (burst)', 'Max commit (compaction)'] as const;
@@ -32,10 +32,10 @@ export function iopsChart(
     spec: (width) => {
       const domain = [points[0]!.iops, points.at(-1)!.iops] as const;
       const x = logX('iops', domain, width === 'wide' ? 9 : 4, "format(datum.value, ',')");
-      const text = { type: 'text', color: COLOUR.text, fontWeight: 'bold', baseline: 'bottom', dy: -3 };
+      const text = { type: 'text', color: COLOR.text, fontWeight: 'bold', baseline: 'bottom', dy: -3 };
       return {
         layer: [
-          ...horizontalLine(commitMs, { color: COLOUR.fail, strokeDash: COMMIT_DASH }),
+          ...horizontalLine(commitMs, { color: COLOR.fail, strokeDash: COMMIT_DASH }),
           ...latencyLines({ labels: LABELS, values, x, budgetMs, reachesMs: commitMs }),
           layer(marks, DOTTED, { x }),
           layer(marks, text, { x, y: { value: 0 }, text: { field: 'name' } }),

@@ -4,7 +4,7 @@ import { LABEL, layer, limitEntry, numeric, verticalLines } from './axes.ts';
 import type { Chart, WidthName } from './draw.ts';
 
 /** A circle marks a rate that met the SLO, and a cross one that did not. */
-const HELD_SHAPE = byValue('held', [true, false], ['circle', 'cross']);
+const MET_SLO_SHAPE = byValue('held', [true, false], ['circle', 'cross']);
 
 /** Plots latency at each tested rate, and marks the highest rate that met the SLO. */
 export function kneeChart({ knee }: { readonly knee?: Knee | undefined }): Chart | undefined {
@@ -56,7 +56,7 @@ function kneeSpec(knee: Knee, width: WidthName): object {
     values,
     x,
     budgetMs: knee.limitMs,
-    points: { shape: HELD_SHAPE },
+    points: { shape: MET_SLO_SHAPE },
   });
   return { layer: knee.maxRatePerS === null ? lines : [...lines, verticalLines('rate', [knee.maxRatePerS])] };
 }
@@ -87,19 +87,19 @@ export function ladderChart(probe: Probe, table: Chart['table'], budgetMs: numbe
   };
 }
 
-function ladderSpec(rungs: readonly Rung[], heldPerS: number, budgetMs: number, width: WidthName): object {
+function ladderSpec(rungs: readonly Rung[], withinLimitPerS: number, budgetMs: number, width: WidthName): object {
   const values = rungs.flatMap(({ ratePerS, responseMs, serviceMs, withinBudget }) => [
     { rate: ratePerS, series: RESPONSE, ms: responseMs.p99 ?? 0, held: withinBudget },
     ...(isMeasured(serviceMs) ? [{ rate: ratePerS, series: SERVICE, ms: serviceMs.p99, held: withinBudget }] : []),
   ]);
   const rates = logDomain(values.map(({ rate }) => rate));
   const x = logX('rate', rates, width === 'wide' ? 12 : 5, "format(datum.value, ',') + '/s'");
-  const lines = latencyLines({ labels: [RESPONSE, SERVICE], values, x, budgetMs, points: { shape: HELD_SHAPE } });
-  if (heldPerS === 0) return { layer: lines };
-  const toTheRight = Math.log(heldPerS / rates[0]) > Math.log(rates[1] / rates[0]) / 2;
+  const lines = latencyLines({ labels: [RESPONSE, SERVICE], values, x, budgetMs, points: { shape: MET_SLO_SHAPE } });
+  if (withinLimitPerS === 0) return { layer: lines };
+  const toTheRight = Math.log(withinLimitPerS / rates[0]) > Math.log(rates[1] / rates[0]) / 2;
   const side = toTheRight ? { align: 'right', dx: -4 } : { align: 'left', dx: 4 };
   const mark = { ...LABEL, fontWeight: 'bold', baseline: 'bottom', dy: -4, ...side };
   const encoding = { x: numeric('rate'), y: { value: 0 }, text: { field: 'label' } };
-  const label = layer([{ rate: heldPerS, label: `up to ${formatRate(heldPerS)}` }], mark, encoding);
-  return { layer: [...lines, verticalLines('rate', [heldPerS]), label] };
+  const label = layer([{ rate: withinLimitPerS, label: `up to ${formatRate(withinLimitPerS)}` }], mark, encoding);
+  return { layer: [...lines, verticalLines('rate', [withinLimitPerS]), label] };
 }

@@ -4,7 +4,7 @@ import { formatMs } from '../../results/run/index.ts';
 import { latencyLines, linesLegend } from './axes.ts';
 import { type Chart, SERIES } from './draw.ts';
 import { clockX } from './incident.ts';
-import { EVENT_MARKS, MOST_POINTS, TABLE_ROWS, withMarks } from './time.ts';
+import { EVENT_MARKS, MAX_POINTS, TABLE_ROWS, withMarks } from './time.ts';
 
 /** Plots each member's slowest fsync per sample. Uses points, because a line would hide the gap during a stall. */
 export function syncChart({ members, series, startedAt, durationS }: Diagnosis): Chart | undefined {
@@ -27,7 +27,7 @@ export function syncChart({ members, series, startedAt, durationS }: Diagnosis):
     legend: linesLegend(labels).map(({ label, colour }) => ({ label, colour, mark: 'dot' })),
     height: 210,
     layers: (width) => {
-      const slotS = (domain[1] - domain[0]) / MOST_POINTS[width];
+      const slotS = (domain[1] - domain[0]) / MAX_POINTS[width];
       const ascending = values.toSorted((a, b) => a.ms - b.ms);
       const longest = new Map(ascending.map((one) => [`${one.series} ${Math.floor(one.t / slotS)}`, one]));
       const x = clockX(startedAt, domain, width);

@@ -1,6 +1,6 @@
-import { formatMs, formatShare, isMeasured, type Probe } from '../../results/run/index.ts';
-import { LABEL, LATE_COLOUR, layer, LEAST_MS, logDomain, logX } from './axes.ts';
-import { type Chart, COLOUR, type WidthName } from './draw.ts';
+import { formatMs, formatPercent, isMeasured, type Probe } from '../../results/run/index.ts';
+import { LABEL, OVER_LIMIT_COLOR, layer, MIN_AXIS_MS, logDomain, logX } from './axes.ts';
+import { type Chart, COLOR, type WidthName } from './draw.ts';
 
 type Phase = NonNullable<Probe['phases']>[number];
 
@@ -15,7 +15,7 @@ export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: nu
     .join(' ');
   return {
     title: 'WAL fsync p99 with competing I/O',
-    caption: `Bars show the ${formatShare(probe.confidence)} confidence interval. A phase fails if its whole interval is above the ${formatMs(budgetMs)} limit (red line). The axis is logarithmic.`,
+    caption: `Bars show the ${formatPercent(probe.confidence)} confidence interval. A phase fails if its whole interval is above the ${formatMs(budgetMs)} limit (red line). The axis is logarithmic.`,
     legend: [
       { label: 'within the limit or inconclusive', mark: 'area', colour: 'accent' },
       { label: 'over the limit', mark: 'area', colour: 'fail' },
@@ -30,10 +30,10 @@ export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: nu
 
 function spec(phases: readonly Phase[], budgetMs: number, width: WidthName): object {
   const rows = phases.map(({ name, walFsyncMs, p99IntervalMs, verdict }) => {
-    const p99 = Math.max(LEAST_MS, walFsyncMs.p99 ?? 0);
+    const p99 = Math.max(MIN_AXIS_MS, walFsyncMs.p99 ?? 0);
     const [low, high] = p99IntervalMs ?? [p99, walFsyncMs.max ?? p99];
     const label = `${name} · ${formatMs(p99)}`;
-    return { name, label, p99, low: Math.max(LEAST_MS, low), high, budgetMs, late: verdict === 'fail' };
+    return { name, label, p99, low: Math.max(MIN_AXIS_MS, low), high, budgetMs, late: verdict === 'fail' };
   });
   const domain = logDomain([...rows.flatMap(({ low, high, p99 }) => [low, high, p99]), budgetMs]);
   const x = (field: string): object => logX(field, domain, width === 'wide' ? 12 : 5);
@@ -45,9 +45,9 @@ function spec(phases: readonly Phase[], budgetMs: number, width: WidthName): obj
     axis: { labels: false, domain: false, ticks: false, grid: false },
     scale: { padding: 0 },
   };
-  const color = LATE_COLOUR;
+  const color = OVER_LIMIT_COLOR;
   // One piece of the budget line in each row, so that it does not cross the names.
-  const budget = { type: 'tick', orient: 'vertical', thickness: 2, size: 20, yOffset: 8, color: COLOUR.fail };
+  const budget = { type: 'tick', orient: 'vertical', thickness: 2, size: 20, yOffset: 8, color: COLOR.fail };
   const interval = { type: 'rule', strokeWidth: 6, opacity: 0.35, strokeCap: 'round', yOffset: 8 };
   const point = { type: 'point', filled: true, size: 90, opacity: 1, shape: 'diamond', yOffset: 8 };
   return {

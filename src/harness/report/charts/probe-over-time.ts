@@ -1,19 +1,28 @@
 import { judgedLatency } from '../../judge/disk/stored.ts';
-import { combineSyncs } from '../../results/merged-series.ts';
+import { mergeFsyncStats } from '../../results/merged-series.ts';
 import { checksOf, formatCount, formatMs, formatRate, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { largest } from '../../results/stats/index.ts';
 import { latencyLines, linesLegend, rateArea, timeX } from './axes.ts';
 import type { Chart } from './draw.ts';
-import { grouped, LATENCY_LINES, MOST_POINTS, spanOf, TABLE_ROWS, type TimeMark, withMarks, timeText } from './time.ts';
+import {
+  groupSeconds,
+  LATENCY_LINES,
+  MAX_POINTS,
+  spanOf,
+  TABLE_ROWS,
+  type TimeMark,
+  withMarks,
+  timeText,
+} from './time.ts';
 
 type Second = NonNullable<Probe['series']>[number];
 
 /** Several seconds of a probe, merged into one point. */
-type Stretch = Second & { readonly spanS: number; readonly countPerS: number };
+type TimeBucket = Second & { readonly spanS: number; readonly countPerS: number };
 
-export function stretchesOf(seconds: readonly Second[], most: number): Stretch[] {
-  return grouped(seconds, most, (t, spanS, group) => {
-    const syncs = combineSyncs(group);
+export function downsampleSeconds(seconds: readonly Second[], maxPoints: number): TimeBucket[] {
+  return groupSeconds(seconds, maxPoints, (t, spanS, group) => {
+    const syncs = mergeFsyncStats(group);
     return { ...syncs, t, spanS, countPerS: syncs.count / spanS };
   });
 }
@@ -29,17 +38,17 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
     isCrossed && isPassed
       ? ` Individual seconds may exceed it, because it applies to the overall p99 (${formatMs(judgedLatency(probe).p99!)}).`
       : '';
-  return withMarks(marksOf(probe), spanS, {
+  return withMarks(listTimeMarks(probe), spanS, {
     title: `${probe.recipe === 'backend' ? 'Backend commit' : probe.ladder ? 'Write' : 'WAL fsync'} latency over time`,
     caption: `The red line is the ${formatMs(budgetMs)} limit.${allowed} The latency axis is logarithmic.`,
     legend: linesLegend(LATENCY_LINES, budgetMs),
     height: 210,
     layers: (width) => {
-      const stretches = stretchesOf(seconds, MOST_POINTS[width]);
+      const stretches = downsampleSeconds(seconds, MAX_POINTS[width]);
       const values = stretches.flatMap((one) => LATENCY_LINES.map((series) => ({ t: one.t, series, ms: one[series] })));
       return latencyLines({ labels: LATENCY_LINES, values, x: timeX(spanS, width), budgetMs });
     },
-    table: stretchTable(seconds, ['Samples', 'p50', 'p99', 'Max', 'Segment switches'], (one) => [
+    table: timeBucketTable(seconds, ['Samples', 'p50', 'p99', 'Max', 'Segment switches'], (one) => [
       formatCount(one.count),
       ...LATENCY_LINES.map((line) => formatMs(one[line])),
       one.switches === undefined ? '–' : formatCount(one.switches),
@@ -54,7 +63,7 @@ export function probeRateChart(probe: Probe): Chart | undefined {
   const { sustained } = probe;
   if (sustained === undefined || seconds.length < 2) return undefined;
   const spanS = spanOf(seconds);
-  const marks = marksOf(probe).filter(({ letter }) => letter !== SEGMENT.letter);
+  const marks = listTimeMarks(probe).filter(({ letter }) => letter !== SEGMENT.letter);
   const baseline = sustained.burst?.baselineRatePerS;
   const left =
     baseline === undefined
@@ -66,14 +75,14 @@ export function probeRateChart(probe: Probe): Chart | undefined {
     legend: [{ label: 'fsyncs/s', mark: 'area', colour: 'accent' }],
     height: 150,
     layers: (width) => {
-      const values = stretchesOf(seconds, MOST_POINTS[width]).map(({ t, countPerS }) => ({ t, perS: countPerS }));
+      const values = downsampleSeconds(seconds, MAX_POINTS[width]).map(({ t, countPerS }) => ({ t, perS: countPerS }));
       return rateArea(
         values,
         timeX(spanS, width),
         baseline === undefined ? [] : [0, spanS].map((t) => ({ t, perS: baseline })),
       );
     },
-    table: stretchTable(seconds, ['fsyncs/s'], ({ countPerS }) => [formatCount(countPerS)]),
+    table: timeBucketTable(seconds, ['fsyncs/s'], ({ countPerS }) => [formatCount(countPerS)]),
     description: `WAL fsyncs per second over ${formatSeconds(spanS)}.${left}`,
   });
 }
@@ -83,21 +92,25 @@ const LEVEL = { letter: 'M', label: 'sustained change' };
 const BURST = { letter: 'B', label: 'burst credits ran out' };
 
 /** More marks than these would hide the curve. The table has all segment switches. */
-const MOST_SWITCHES = 12;
+const MAX_SWITCH_MARKS = 12;
 
-function marksOf({ series = [], sustained }: Probe): TimeMark[] {
+function listTimeMarks({ series = [], sustained }: Probe): TimeMark[] {
   const burstAtS = sustained?.burst?.endedAtS;
   const moves = (sustained?.changes ?? []).filter(({ atS }) => atS !== burstAtS);
   const switches = series.filter((second) => second.switches !== undefined);
   return [
-    ...(switches.length > MOST_SWITCHES ? [] : switches.map(({ t }) => ({ t: t + 0.5, ...SEGMENT }))),
+    ...(switches.length > MAX_SWITCH_MARKS ? [] : switches.map(({ t }) => ({ t: t + 0.5, ...SEGMENT }))),
     ...moves.map(({ atS }) => ({ t: atS, ...LEVEL })),
     ...(burstAtS === undefined ? [] : [{ t: burstAtS, ...BURST }]),
   ];
 }
 
-function stretchTable(seconds: readonly Second[], columns: string[], row: (one: Stretch) => string[]): Chart['table'] {
-  const rows = stretchesOf(seconds, TABLE_ROWS);
+function timeBucketTable(
+  seconds: readonly Second[],
+  columns: string[],
+  row: (one: TimeBucket) => string[],
+): Chart['table'] {
+  const rows = downsampleSeconds(seconds, TABLE_ROWS);
   const span = rows[0]?.spanS ?? 1;
   const note = `Each row covers ${formatSeconds(span)} and shows the p99 of its worst second. The JSON result has a higher resolution.`;
   return {

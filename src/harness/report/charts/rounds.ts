@@ -3,21 +3,21 @@ import { SIDES, type Round, type Side } from '../../results/gate.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { largest, sum } from '../../results/stats/index.ts';
 import { byValue, latencyLines, layer, linearTop, linesLegend, scaled, timeX } from './axes.ts';
-import { type Chart, COLOUR, SERIES } from './draw.ts';
-import { grouped, MOST_POINTS, TABLE_ROWS, timeText, withMarks, type TimeMark } from './time.ts';
+import { type Chart, COLOR, SERIES } from './draw.ts';
+import { groupSeconds, MAX_POINTS, TABLE_ROWS, timeText, withMarks, type TimeMark } from './time.ts';
 
 type Figure = 'longestMs' | 'rssBytes';
 
 const MIB = 2 ** 20;
 
-export function waitsChart(rounds: readonly Round[]): Chart | undefined {
-  const spanS = startOf(rounds, rounds.length);
+export function maxLatencyChart(rounds: readonly Round[]): Chart | undefined {
+  const spanS = roundStartS(rounds, rounds.length);
   if (spanS < 2) return undefined;
   const expiries = rounds.flatMap(({ series }, i) =>
-    series.baseline.expiries.map((t) => ({ t: startOf(rounds, i) + t, letter: 'E', label: 'lease expiry' })),
+    series.baseline.expiries.map((t) => ({ t: roundStartS(rounds, i) + t, letter: 'E', label: 'lease expiry' })),
   );
-  const longest = (side: Side): string => formatMs(highest(rounds, 'longestMs', side, 1)[0]?.value ?? 0);
-  return withMarks([...roundMarks(rounds), ...(spanS <= MOST_POINTS.wide ? expiries : [])], spanS, {
+  const longest = (side: Side): string => formatMs(maxPerInterval(rounds, 'longestMs', side, 1)[0]?.value ?? 0);
+  return withMarks([...roundMarks(rounds), ...(spanS <= MAX_POINTS.wide ? expiries : [])], spanS, {
     title: 'Max request latency over time',
     caption:
       'A spike on only one side points to that etcd. A spike on both sides is probably caused by the host. Log scale.',
@@ -26,22 +26,22 @@ export function waitsChart(rounds: readonly Round[]): Chart | undefined {
     height: 190,
     layers: (width) => {
       const values = SIDES.flatMap((series) =>
-        highest(rounds, 'longestMs', series, MOST_POINTS[width]).map(({ t, value: ms }) => ({ t, series, ms })),
+        maxPerInterval(rounds, 'longestMs', series, MAX_POINTS[width]).map(({ t, value: ms }) => ({ t, series, ms })),
       );
       return latencyLines({ labels: SIDES, values, x: timeX(spanS, width) });
     },
-    table: tableOf(rounds, 'longestMs', formatMs),
+    table: buildTable(rounds, 'longestMs', formatMs),
   });
 }
 
 export function memoryChart(rounds: readonly Round[]): Chart | undefined {
-  const spanS = startOf(rounds, rounds.length);
-  const [baseline, candidate] = SIDES.map((side) => highest(rounds, 'rssBytes', side, 1)[0]?.value);
+  const spanS = roundStartS(rounds, rounds.length);
+  const [baseline, candidate] = SIDES.map((side) => maxPerInterval(rounds, 'rssBytes', side, 1)[0]?.value);
   if (baseline === undefined || candidate === undefined) return undefined;
   const y = scaled('mib', [0, linearTop([baseline / MIB, candidate / MIB])], { tickCount: 4 });
   const styles = SERIES.slice(0, SIDES.length);
   const bySide = (range: readonly unknown[]): object => byValue('side', SIDES, range);
-  const color = bySide(styles.map(({ colour }) => COLOUR[colour]));
+  const color = bySide(styles.map(({ colour }) => COLOR[colour]));
   const strokeDash = bySide(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
   return withMarks(roundMarks(rounds), spanS, {
     title: 'Resident memory over time (MiB)',
@@ -52,36 +52,45 @@ export function memoryChart(rounds: readonly Round[]): Chart | undefined {
     height: 150,
     layers: (width) => {
       const values = SIDES.flatMap((side) =>
-        highest(rounds, 'rssBytes', side, MOST_POINTS[width]).map(({ t, value }) => ({ t, side, mib: value / MIB })),
+        maxPerInterval(rounds, 'rssBytes', side, MAX_POINTS[width]).map(({ t, value }) => ({
+          t,
+          side,
+          mib: value / MIB,
+        })),
       );
       return [layer(values, { type: 'line' }, { x: timeX(spanS, width), y, color, strokeDash })];
     },
-    table: tableOf(rounds, 'rssBytes', formatBytes),
+    table: buildTable(rounds, 'rssBytes', formatBytes),
   });
 }
 
-function startOf(rounds: readonly Round[], index: number): number {
+function roundStartS(rounds: readonly Round[], index: number): number {
   return sum(rounds.slice(0, index), ({ series }) => series.baseline.longestMs.length);
 }
 
 function roundMarks(rounds: readonly Round[]): TimeMark[] {
   return rounds
     .slice(1)
-    .map((_, i) => ({ t: startOf(rounds, i + 1), letter: 'R', label: 'restart for the next round' }));
+    .map((_, i) => ({ t: roundStartS(rounds, i + 1), letter: 'R', label: 'restart for the next round' }));
 }
 
-/** Splits the time into at most `most` intervals, and returns the maximum of each. */
-function highest(rounds: readonly Round[], figure: Figure, side: Side, most: number): { t: number; value: number }[] {
+/** Splits the time into at most `maxPoints` intervals, and returns the maximum of each. */
+function maxPerInterval(
+  rounds: readonly Round[],
+  figure: Figure,
+  side: Side,
+  maxPoints: number,
+): { t: number; value: number }[] {
   const seconds = rounds.flatMap(({ series }) => series[side][figure]).map((value, t) => ({ t, value }));
-  const stretches = grouped(seconds, most, (t, _, group) => ({
+  const intervals = groupSeconds(seconds, maxPoints, (t, _, group) => ({
     t,
     value: largest(group.flatMap(({ value }) => value ?? [])),
   }));
-  return stretches.filter(({ value }) => value > 0);
+  return intervals.filter(({ value }) => value > 0);
 }
 
-function tableOf(rounds: readonly Round[], figure: Figure, format: (value: number) => string): Chart['table'] {
-  const [baseline, candidate] = SIDES.map((side) => highest(rounds, figure, side, TABLE_ROWS));
+function buildTable(rounds: readonly Round[], figure: Figure, format: (value: number) => string): Chart['table'] {
+  const [baseline, candidate] = SIDES.map((side) => maxPerInterval(rounds, figure, side, TABLE_ROWS));
   const rows = baseline!.map(({ t, value }) => {
     const other = candidate!.find((one) => one.t === t)?.value;
     return [timeText(t), format(value), other === undefined ? '–' : format(other)];

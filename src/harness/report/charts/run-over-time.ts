@@ -1,5 +1,5 @@
 import { combineLatencies, histogramFrom } from '../../results/histogram.ts';
-import { endOf, MOST_SERIES_POINTS } from '../../results/merged-series.ts';
+import { spanEndS, MAX_SERIES_POINTS } from '../../results/merged-series.ts';
 import {
   firstResponseLimit,
   formatCount,
@@ -7,14 +7,14 @@ import {
   formatNumber,
   formatSeconds,
   isMeasured,
-  percentileOf,
+  parsePercentile,
   type Run,
   type SeriesPoint,
 } from '../../results/run/index.ts';
 import {
   latencyLines,
   layer,
-  LEAST_MS,
+  MIN_AXIS_MS,
   limitEntry,
   linesLegend,
   logDomain,
@@ -23,14 +23,14 @@ import {
   rateArea,
   timeX,
 } from './axes.ts';
-import { countsIn } from './distribution.ts';
-import { type Chart, COLOUR, type WidthName } from './draw.ts';
+import { countPerBin } from './distribution.ts';
+import { type Chart, COLOR, type WidthName } from './draw.ts';
 import {
   eventMarks,
-  grouped,
-  groupedBy,
+  groupSeconds,
+  groupBySpan,
   LATENCY_LINES,
-  MOST_POINTS,
+  MAX_POINTS,
   spanOf,
   TABLE_ROWS,
   withMarks,
@@ -48,26 +48,26 @@ export interface Slice extends SeriesPoint {
   readonly plannedPerS: number | undefined;
 }
 
-/** Divides a run into at most `most` slices of equal length. */
-export type Slices = (most: number) => readonly Slice[];
+/** Divides a run into at most `maxValue` slices of equal length. */
+export type Slices = (maxValue: number) => readonly Slice[];
 
 /** Each slice combines the whole histograms of its seconds. */
-export function slicesOf(run: Run): Slices {
+export function createSlicer(run: Run): Slices {
   const known = new Map<number, readonly Slice[]>();
   let series: readonly SeriesPoint[] | undefined;
-  return (most) => {
-    series ??= merged(run.series);
-    const found = known.get(most) ?? grouped(series, most, slice);
-    known.set(most, found);
+  return (maxValue) => {
+    series ??= downsampleSeries(run.series);
+    const found = known.get(maxValue) ?? groupSeconds(series, maxValue, slice);
+    known.set(maxValue, found);
     return found;
   };
 }
 
 /** Early releases stored every second. Merging them once avoids decoding their histograms for each chart. */
-function merged(series: readonly SeriesPoint[]): readonly SeriesPoint[] {
-  if (series.length <= 2 * MOST_SERIES_POINTS) return series;
-  const stepS = 2 ** Math.ceil(Math.log2(spanOf(series) / MOST_SERIES_POINTS));
-  return groupedBy(series, stepS, slice);
+function downsampleSeries(series: readonly SeriesPoint[]): readonly SeriesPoint[] {
+  if (series.length <= 2 * MAX_SERIES_POINTS) return series;
+  const stepS = 2 ** Math.ceil(Math.log2(spanOf(series) / MAX_SERIES_POINTS));
+  return groupBySpan(series, stepS, slice);
 }
 
 function slice(t: number, spanS: number, points: readonly SeriesPoint[]): Slice {
@@ -107,11 +107,11 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
     ],
     height: 150,
     layers: (width) => {
-      const all = slices(MOST_POINTS[width]);
+      const all = slices(MAX_POINTS[width]);
       const x = timeX(spanOf(run.series), width);
       const completed = all.map(({ t, completedPerS }) => ({ t, perS: completedPerS }));
       const failed = all.flatMap(({ t, errorsPerS }) => (errorsPerS > 0 ? { t, errorsPerS } : []));
-      const mark = { type: 'point', color: COLOUR.fail, filled: true, size: 30, shape: 'triangle-up' };
+      const mark = { type: 'point', color: COLOR.fail, filled: true, size: 30, shape: 'triangle-up' };
       const errors = anyErrors ? [layer(failed, mark, { x, y: numeric('errorsPerS') })] : [];
       const planned = hasPlan
         ? all.map(({ t, plannedPerS = run.profile.ratePerS ?? 0 }) => ({ t, perS: plannedPerS }))
@@ -128,7 +128,7 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
 export function latencyChart(run: Run, slices: Slices): Chart | undefined {
   if (!run.series.some((point) => isMeasured(point.responseMs))) return undefined;
   const limit = firstResponseLimit(run.profile.thresholds);
-  const limitLabel = limit && `${formatMs(limit.limitMs)} limit (p${percentileOf(limit.quantile)})`;
+  const limitLabel = limit && `${formatMs(limit.limitMs)} limit (p${parsePercentile(limit.quantile)})`;
   return withMarks(eventMarks(run), spanOf(run.series), {
     title: 'Request latency over time',
     caption: 'Latency is measured from the time a request was scheduled to be sent. Log scale.',
@@ -136,7 +136,7 @@ export function latencyChart(run: Run, slices: Slices): Chart | undefined {
     legend: [...linesLegend(LATENCY_LINES), ...(limitLabel ? [limitEntry(limitLabel)] : [])],
     height: 170,
     layers: (width) => {
-      const all = slices(MOST_POINTS[width]);
+      const all = slices(MAX_POINTS[width]);
       const values = all.flatMap(({ t, responseMs }) =>
         isMeasured(responseMs) ? LATENCY_LINES.map((series) => ({ t, series, ms: responseMs[series] })) : [],
       );
@@ -163,8 +163,8 @@ function sliceTable(slices: Slices, columns: readonly string[], cells: (slice: S
 function warmupLayer(all: readonly Slice[]): object[] {
   const last = all.findLast((one) => one.warmup);
   if (last === undefined) return [];
-  const mark = { type: 'rect', color: COLOUR.shade };
-  return [layer([{ from: 0, to: endOf(last) }], mark, { x: numeric('from'), x2: { field: 'to' } })];
+  const mark = { type: 'rect', color: COLOR.shade };
+  return [layer([{ from: 0, to: spanEndS(last) }], mark, { x: numeric('from'), x2: { field: 'to' } })];
 }
 
 const COLUMNS: Readonly<Record<WidthName, number>> = { wide: 60, narrow: 30 };
@@ -187,7 +187,10 @@ export function heatMapChart(run: Run, slices: Slices): Chart | undefined {
     spec: (width) => heatMapSpec(run, slices, domain, width),
     table: {
       columns: ['Time', ...bounds.slice(0, -1).map((low, i) => `${formatMs(low)} – ${formatMs(bounds[i + 1]!)}`)],
-      rows: rows.map((one) => [timeText(one.t), ...countsIn(histogramFrom(one.responseMs), bounds).map(formatCount)]),
+      rows: rows.map((one) => [
+        timeText(one.t),
+        ...countPerBin(histogramFrom(one.responseMs), bounds).map(formatCount),
+      ]),
       note: `Number of requests in each latency range. Each row covers ${formatSeconds(rows[0]?.spanS ?? 1)}.`,
     },
   };
@@ -198,7 +201,7 @@ function heatMapSpec(run: Run, slices: Slices, domain: readonly [number, number]
   const cells = slices(COLUMNS[width])
     .filter((one) => isMeasured(one.responseMs))
     .flatMap(({ t, spanS, responseMs }) =>
-      countsIn(histogramFrom(responseMs), bounds).map((count, i) => ({
+      countPerBin(histogramFrom(responseMs), bounds).map((count, i) => ({
         from: t,
         to: t + spanS,
         low: bounds[i]!,
@@ -207,18 +210,18 @@ function heatMapSpec(run: Run, slices: Slices, domain: readonly [number, number]
       })),
     )
     .filter((cell) => cell.share > 0);
-  const most = Math.max(...cells.map((cell) => cell.share));
+  const maxValue = Math.max(...cells.map((cell) => cell.share));
   const shadeOf = (share: number): number =>
-    SHADES[Math.min(SHADES.length - 1, Math.floor(Math.sqrt(share / most) * SHADES.length))]!;
+    SHADES[Math.min(SHADES.length - 1, Math.floor(Math.sqrt(share / maxValue) * SHADES.length))]!;
   const values = cells.map((cell) => ({ ...cell, shade: shadeOf(cell.share) }));
   const [x, y] = [timeX(spanOf(run.series), width, 'from'), logY('low', domain, { grid: false })];
   const fillOpacity = { ...numeric('shade'), scale: null, legend: null };
   const encoding = { x, x2: { field: 'to' }, y, y2: { field: 'high' }, fillOpacity };
-  return layer(values, { type: 'rect', color: COLOUR.accent }, encoding);
+  return layer(values, { type: 'rect', color: COLOR.accent }, encoding);
 }
 
 function logBounds([low, high]: readonly [number, number], rows: number): number[] {
-  const from = Math.log10(Math.max(LEAST_MS, low));
+  const from = Math.log10(Math.max(MIN_AXIS_MS, low));
   const to = Math.log10(high);
   return Array.from({ length: rows + 1 }, (_, i) => 10 ** (from + ((to - from) * i) / rows));
 }

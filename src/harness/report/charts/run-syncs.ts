@@ -3,7 +3,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { formatMs, type Run } from '../../results/run/index.ts';
 import { latencyLines, linesLegend, timeX } from './axes.ts';
 import { type Chart, SERIES } from './draw.ts';
-import { eventMarks, grouped, MOST_POINTS, spanOf, TABLE_ROWS, timeText, withMarks } from './time.ts';
+import { eventMarks, groupSeconds, MAX_POINTS, spanOf, TABLE_ROWS, timeText, withMarks } from './time.ts';
 
 /** Returns undefined if the run has no member metrics. */
 export function walFsyncChart(run: Run): Chart | undefined {
@@ -20,7 +20,7 @@ export function walFsyncChart(run: Run): Chart | undefined {
   const members = [...new Set(samples.map(({ member }) => member))].sort().slice(0, SERIES.length);
   if (members.length === 0) return undefined;
   const worstIn = (count: number): { t: number; byMember: (number | undefined)[] }[] =>
-    grouped(samples, count, (t, _, group) => ({
+    groupSeconds(samples, count, (t, _, group) => ({
       t,
       byMember: members.map(
         (name) => Math.max(0, ...group.filter(({ member }) => member === name).map(({ ms }) => ms)) || undefined,
@@ -35,7 +35,7 @@ export function walFsyncChart(run: Run): Chart | undefined {
     legend: linesLegend(members, budgetMs),
     height: 150,
     layers: (width) => {
-      const values = worstIn(MOST_POINTS[width]).flatMap(({ t, byMember }) =>
+      const values = worstIn(MAX_POINTS[width]).flatMap(({ t, byMember }) =>
         byMember.flatMap((ms, i) => (ms === undefined ? [] : { t, series: members[i]!, ms })),
       );
       return latencyLines({ labels: members, values, x: timeX(spanS, width), budgetMs, reachesMs: 2 * budgetMs });

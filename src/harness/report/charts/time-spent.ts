@@ -1,12 +1,12 @@
-import type { Place } from '../../judge/diagnosis/case.ts';
-import { isMiss, splitTime, timeSpent } from '../../judge/index.ts';
+import type { Place } from '../../judge/diagnosis/context.ts';
+import { isMiss, splitLatency, estimateWaits } from '../../judge/index.ts';
 import { formatMs, type Reason, type Run } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import { type Blocks, chart, table } from '../blocks.ts';
-import { LABEL, OWN_COLOUR } from './axes.ts';
-import { COLOUR } from './draw.ts';
+import { LABEL, COLOR_FROM_DATA } from './axes.ts';
+import { COLOR } from './draw.ts';
 
-const PLACES: Readonly<Record<Place, string>> = {
+const COMPONENT_NAMES: Readonly<Record<Place, string>> = {
   generator: 'Load generator lag',
   network: 'Peer network',
   wal: 'WAL fsync',
@@ -15,7 +15,7 @@ const PLACES: Readonly<Record<Place, string>> = {
   cpu: 'Waiting for CPU',
 };
 
-const PLACE_OF_CAUSE: Readonly<Record<string, Place>> = {
+const COMPONENT_BY_CAUSE: Readonly<Record<string, Place>> = {
   generator: 'generator',
   network: 'network',
   cpu: 'cpu',
@@ -25,22 +25,22 @@ const PLACE_OF_CAUSE: Readonly<Record<string, Place>> = {
 const ROW_HEIGHT = 36;
 
 /** Draws one bar for a slow request's latency, and one for each of its components. */
-export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
-  const spent = timeSpent(
+export function latencyBreakdownChart(run: Run, reasons: readonly Reason[]): Blocks {
+  const spent = estimateWaits(
     run,
     reasons.filter(isMiss).map(({ metric }) => metric),
   );
   const { slowMs, isSlow } = spent;
   if (!isSlow) return undefined;
   const cause = run.cause?.cause ?? '';
-  const shares = splitTime(spent, cause.startsWith('disk') ? 'wal' : PLACE_OF_CAUSE[cause]);
-  const places = Object.entries(PLACES)
+  const shares = splitLatency(spent, cause.startsWith('disk') ? 'wal' : COMPONENT_BY_CAUSE[cause]);
+  const places = Object.entries(COMPONENT_NAMES)
     .filter(([place]) => place !== 'network' || run.target.members !== 1)
     .map(([place, name]) => ({ name, ...shares.find((share) => share.place === place) }));
   const bars: { name: string; ms?: number; measuredMs?: number; colour: string }[] = [
-    { name: 'Total', ms: slowMs, colour: COLOUR.fail },
-    ...places.map((one) => ({ ...one, colour: COLOUR.accent })),
-    { name: 'Unexplained', ms: Math.max(0, slowMs - sum(shares, ({ ms }) => ms)), colour: COLOUR.axis },
+    { name: 'Total', ms: slowMs, colour: COLOR.fail },
+    ...places.map((one) => ({ ...one, colour: COLOR.accent })),
+    { name: 'Unexplained', ms: Math.max(0, slowMs - sum(shares, ({ ms }) => ms)), colour: COLOR.axis },
   ];
   const timeText = (ms: number | undefined): string => (ms === undefined ? 'not measured' : formatMs(ms));
   const title = 'Latency breakdown of a slow request';
@@ -62,7 +62,7 @@ export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
   const y = { field: 'name', type: 'nominal', sort: null, axis: null };
   const x = { field: 'ms', type: 'quantitative', axis: null, scale: { domain: [0, slowMs] } };
   const layer = [
-    { mark: { type: 'bar', size: 10, yOffset: 9 }, encoding: { x, y, color: OWN_COLOUR } },
+    { mark: { type: 'bar', size: 10, yOffset: 9 }, encoding: { x, y, color: COLOR_FROM_DATA } },
     { mark: { ...LABEL, align: 'left', dy: -6 }, encoding: { x: { value: 0 }, y, text: { field: 'label' } } },
   ];
   const drawn = {

@@ -1,18 +1,18 @@
 /** Helpers shared by time series charts: downsampling and event markers. */
-import { endOf, type Span } from '../../results/merged-series.ts';
+import { spanEndS, type Span } from '../../results/merged-series.ts';
 import { formatNumber, type RunEvent } from '../../results/run/index.ts';
 import { layer, numeric, verticalLines } from './axes.ts';
-import { type Chart, COLOUR, type LegendEntry, type WidthName } from './draw.ts';
+import { type Chart, COLOR, type LegendEntry, type WidthName } from './draw.ts';
 
 /** The maximum number of points per line at each width. */
-export const MOST_POINTS: Readonly<Record<WidthName, number>> = { wide: 240, narrow: 120 };
+export const MAX_POINTS: Readonly<Record<WidthName, number>> = { wide: 240, narrow: 120 };
 export const TABLE_ROWS = 30;
 
 /** The lines of a latency chart over time. */
 export const LATENCY_LINES = ['p50', 'p99', 'max'] as const;
 
 export function spanOf(seconds: readonly Span[]): number {
-  return endOf(seconds.at(-1) ?? { t: 0 });
+  return spanEndS(seconds.at(-1) ?? { t: 0 });
 }
 
 /** Formats elapsed time: `95 s`, `26:03:10 h`. */
@@ -21,20 +21,20 @@ export function timeText(t: number): string {
   return `${Math.floor(t / 3_600)}:${new Date(t * 1_000).toISOString().slice(14, 19)} h`;
 }
 
-/** Divides the seconds into at most `most` groups of equal length, and combines each. */
-export function grouped<Second extends Span, Group>(
+/** Divides the seconds into at most `maxGroups` groups of equal length, and combines each. */
+export function groupSeconds<Second extends Span, Group>(
   seconds: readonly Second[],
-  most: number,
+  maxGroups: number,
   combine: (t: number, spanS: number, group: readonly Second[]) => Group,
 ): Group[] {
   const longestS = seconds.reduce((longest, { spanS = 1 }) => Math.max(longest, spanS), 1);
   // Merged seconds cannot be split between two groups.
   const stepS = 2 ** Math.ceil(Math.log2(longestS));
-  return groupedBy(seconds, Math.ceil(spanOf(seconds) / most / stepS) * stepS, combine);
+  return groupBySpan(seconds, Math.ceil(spanOf(seconds) / maxGroups / stepS) * stepS, combine);
 }
 
 /** Divides the seconds into groups of `spanS`, and combines each. */
-export function groupedBy<Second extends Span, Group>(
+export function groupBySpan<Second extends Span, Group>(
   seconds: readonly Second[],
   spanS: number,
   combine: (t: number, spanS: number, group: readonly Second[]) => Group,
@@ -62,7 +62,7 @@ export const EVENT_MARKS: Readonly<Record<RunEvent['kind'], { readonly letter: s
 };
 
 /** Letters that are closer than this share of the width go to different rows. */
-const NEAR: Readonly<Record<WidthName, number>> = { wide: 0.016, narrow: 0.045 };
+const MIN_LETTER_GAP: Readonly<Record<WidthName, number>> = { wide: 0.016, narrow: 0.045 };
 const ROWS = 2;
 const EVENT_ROW_HEIGHT = 14;
 
@@ -99,9 +99,9 @@ function markLayers(marks: readonly TimeMark[], spanS: number, width: WidthName)
   // Draw at most one line per pixel, so that a thousand events do not create a thousand shapes.
   const pixels = events.map(({ t }) => Math.round((800 * t) / spanS));
   const times = events.filter((_, i) => pixels[i] !== pixels[i - 1]).map(({ t }) => t);
-  const mark = { type: 'text', color: COLOUR.text, fontSize: 11, fontWeight: 'bold', baseline: 'bottom' };
+  const mark = { type: 'text', color: COLOR.text, fontSize: 11, fontWeight: 'bold', baseline: 'bottom' };
   const encoding = { x: numeric('t'), y: { value: 0 }, text: { field: 'letter' } };
-  const rows = letters(events, NEAR[width] * spanS);
+  const rows = letters(events, MIN_LETTER_GAP[width] * spanS);
   return [
     verticalLines('t', times, { strokeWidth: 1 }),
     ...rows.map((values, row) => layer(values, { ...mark, dy: -3 - row * EVENT_ROW_HEIGHT }, encoding)),

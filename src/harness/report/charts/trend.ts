@@ -3,7 +3,7 @@ import { largest } from '../../results/stats/index.ts';
 import { MARKS } from '../blocks.ts';
 import { shownMetric } from '../metric.ts';
 import { horizontalLine, layer, limitEntry, linesLegend, verticalLines, scaled } from './axes.ts';
-import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
+import { type Chart, COLOR, SERIES, type WidthName } from './draw.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -54,43 +54,43 @@ function spec(entries: readonly HistoryEntry[], trend: Trend, width: WidthName):
   const gapMs = spanMs / (width === 'wide' ? 6 : 2);
   const domain = [times[0]!, times[0]! + spanMs];
   const labelExpr = `utcFormat(datum.value, '${spanMs < 6 * DAY_MS ? '%-d %b %H:%M' : '%-d %b %Y'}')`;
-  const timeAxis = { values: apart(times, gapMs), labelExpr, labelFlush: true };
+  const timeAxis = { values: dropOverlapping(times, gapMs), labelExpr, labelFlush: true };
   const x = scaled('t', domain, timeAxis, { nice: false, zero: false });
   const ticks = roundTicks(largest([...lines.flat(), limit].map((value) => value ?? 0)), unit === 'bytes');
   const tickLabels = `${JSON.stringify(ticks.map(format))}[round(datum.value / ${ticks[1]})]`;
   const axis = { values: ticks, labelFontSize: 11, labelPadding: 4, labelExpr: tickLabels };
   const y = scaled('value', [0, ticks.at(-1)!], axis, { nice: false });
   const drawn = lines.map((line, i) => {
-    const color = COLOUR[SERIES[i]!.colour];
+    const color = COLOR[SERIES[i]!.colour];
     const points = times.map((t, at) => ({ t, value: line[at] }));
     return layer(points, { type: 'line', color, strokeDash: SERIES[i]!.dash, point: { color } }, { x, y });
   });
   const upgrades = times.filter((_, i) => entries[i]!.version !== entries[i - 1]?.version);
-  const versions = apart(upgrades, gapMs).map((t) => {
-    const mark = { type: 'text', y: -12, color: COLOUR.text, align: times.at(-1)! - t < gapMs / 2 ? 'right' : 'left' };
+  const versions = dropOverlapping(upgrades, gapMs).map((t) => {
+    const mark = { type: 'text', y: -12, color: COLOR.text, align: times.at(-1)! - t < gapMs / 2 ? 'right' : 'left' };
     return layer([{ t, version: entries[times.indexOf(t)]!.version }], mark, { x, text: { field: 'version' } });
   });
   const moves = changes.map(({ index }) => (times[index - 1]! + times[index]!) / 2);
   const signs = MARKED.map(({ verdict, colour }) => {
     const points = times.map((t, at) => ({ t, value: entries[at]!.verdict === verdict ? values[at] : null }));
-    const mark = { type: 'text', text: MARKS[verdict].sign, dy: -11, fontWeight: 'bold', color: COLOUR[colour] };
+    const mark = { type: 'text', text: MARKS[verdict].sign, dy: -11, fontWeight: 'bold', color: COLOR[colour] };
     return layer(points, mark, { x, y });
   });
-  const limits = horizontalLine(limit, { color: COLOUR.fail });
+  const limits = horizontalLine(limit, { color: COLOR.fail });
   return { layer: [...limits, ...drawn, ...signs, ...versions, verticalLines('t', moves)] };
 }
 
 /** Drops the times whose labels would overlap. */
-function apart(times: readonly number[], gapMs: number): number[] {
+function dropOverlapping(times: readonly number[], gapMs: number): number[] {
   const kept: number[] = [];
   for (const t of times) if (t - (kept.at(-1) ?? -Infinity) >= gapMs) kept.push(t);
   return kept;
 }
 
-/** Returns round axis ticks from 0 to above `most`. From 1 KiB up, byte values use powers of two. */
-function roundTicks(most: number, isBytes: boolean): number[] {
-  const rough = (most > 0 ? most : 1) / 4;
-  const base = isBytes && most >= 1023.5 ? 2 : 10;
+/** Returns round axis ticks from 0 to above `maxValue`. From 1 KiB up, byte values use powers of two. */
+function roundTicks(maxValue: number, isBytes: boolean): number[] {
+  const rough = (maxValue > 0 ? maxValue : 1) / 4;
+  const base = isBytes && maxValue >= 1023.5 ? 2 : 10;
   const magnitude = base ** Math.floor(Math.log(rough) / Math.log(base));
   const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10);
   return Array.from({ length: Math.floor((4 * rough) / step) + 2 }, (_, i) => i * step);

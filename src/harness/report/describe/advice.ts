@@ -1,12 +1,12 @@
 /** Describes findings and their next steps, for `advise` and as part of other reports. */
 import { isActionable } from '../../judge/index.ts';
-import { countOf, type Finding, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
+import { pluralize, type Finding, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import {
   answer,
   type Blocks,
   type Card,
   cards,
-  detail,
+  reportOnly,
   flat,
   type Item,
   list,
@@ -23,7 +23,7 @@ import { settingsSection } from './settings.ts';
 
 export function describeAdvice({ findings = [], recommendations, sizing, tried, watchS }: ResultOf<'advice'>): Blocks {
   const advice = [
-    answer({ subject: 'Advice', text: `Recommendations for ${countOf(recommendations.length, 'etcd setting')}` }),
+    answer({ subject: 'Advice', text: `Recommendations for ${pluralize(recommendations.length, 'etcd setting')}` }),
     section('Findings', cards(findings.map(findingCard))),
     settingsSection({ recommendations, sizing }),
   ];
@@ -36,7 +36,7 @@ export function describeAdvice({ findings = [], recommendations, sizing, tried, 
     formatMs(failoverMs),
   ]);
   return [
-    detail(advice),
+    reportOnly(advice),
     table({ columns: ['Timeouts', 'Heartbeat', 'Election', 'Spurious elections', 'Failover time'], rows }),
     note(
       'Tested on the bundled cluster with the measured peer RTT. Disk latency is simulated only if the result includes a disk probe, as an assessment does.',
@@ -62,18 +62,18 @@ export function findingCard({ severity, title, text, because, settle, source }: 
 }
 
 /** A note with the informational findings, which need no action. */
-export function remarks(findings: readonly Finding[], disk: Probe | undefined): Blocks {
+export function infoNote(findings: readonly Finding[], disk: Probe | undefined): Blocks {
   const notes = findings.filter(({ severity }) => severity === 'info').map(({ title, text }) => `${title}. ${text}`);
   return note(joined([...notes, probeRemarks(disk)], ' '));
 }
 
-const MOST_ACTIONS = 3;
+const MAX_ACTIONS = 3;
 
 /** Returns the most severe actionable findings. */
 export function actionsFor(findings: readonly Finding[]): Item[] {
   return findings
     .filter(isActionable)
-    .slice(0, MOST_ACTIONS)
+    .slice(0, MAX_ACTIONS)
     .map(({ severity, title, text, settle }) => ({
       title: `${title}.`,
       text: severity === 'unknown' && settle !== undefined ? settle : text,

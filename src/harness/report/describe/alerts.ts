@@ -1,10 +1,10 @@
 /** Describes the Prometheus alerts. On a terminal, the output is only the rule file. */
-import { countOf } from '../../results/run/index.ts';
-import { answer, type Blocks, detail, paste } from '../blocks.ts';
+import { pluralize } from '../../results/run/index.ts';
+import { answer, type Blocks, reportOnly, paste } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { rulesText } from '../formats/prometheus-rules.ts';
 
 export function describeAlerts({ alerts }: ResultOf<'alerts'>): Blocks {
-  const text = countOf(alerts.length, 'Prometheus alerting rule');
-  return [detail(answer({ subject: 'Alerts', text })), paste(rulesText(alerts), 'yaml')];
+  const text = pluralize(alerts.length, 'Prometheus alerting rule');
+  return [reportOnly(answer({ subject: 'Alerts', text })), paste(rulesText(alerts), 'yaml')];
 }

@@ -1,12 +1,12 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import { isOfProbe, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { isProbeReason, workloadReasons, workloadVerdict } from '../../judge/index.ts';
 import { assessmentDecision } from '../../assemble/run.ts';
-import { countOf, formatMs, type Probe, type Run, type Verdict } from '../../results/run/index.ts';
+import { pluralize, formatMs, type Probe, type Run, type Verdict } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, type Item, worstMarksFirst } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { joined, orDash, shareOf } from './parts.ts';
+import { joined, orDash, fractionOf } from './parts.ts';
 import { nextLines, probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
-import { conditionsText, loadName, OUTCOMES, responseLimitMs, shareOfLimit } from './run-answer.ts';
+import { conditionsText, workloadName, OUTCOMES, responseLimitMs, limitUtilization } from './run-answer.ts';
 import { type Advice, sizingWarnings } from './settings.ts';
 
 export function assessmentSummary(
@@ -16,12 +16,12 @@ export function assessmentSummary(
   const probe = disk ?? runs.find((run) => run.disk !== undefined)?.disk;
   // Earlier releases stored no decision, and their verdict may differ from the recomputed one.
   const isDecided = decision.verdict === verdict;
-  const isByProbe = probe?.verdict === verdict && (isOfProbe(decision) || !isDecided);
+  const isByProbe = probe?.verdict === verdict && (isProbeReason(decision) || !isDecided);
   const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
-  const undecided = verdict === 'pass' ? runs.filter((run) => loadVerdict(run) !== 'pass') : [];
+  const undecided = verdict === 'pass' ? runs.filter((run) => workloadVerdict(run) !== 'pass') : [];
   const settled = [
     undecided.length > 0 &&
-      `The verdict is based on the disk probe, because this host could not evaluate ${countOf(undecided.length, 'workload')}.`,
+      `The verdict is based on the disk probe, because this host could not evaluate ${pluralize(undecided.length, 'workload')}.`,
     isSettled && 'The disk probe alone was inconclusive, but all workloads passed on this disk.',
   ];
   // A failed workload's row already shows the value.
@@ -42,24 +42,24 @@ export function assessmentSummary(
     text:
       isByProbe || isSettled
         ? probeSentence(probe, verdict)
-        : loadSentence(verdict, deciding && loadName(deciding), probe),
-    checks: worstMarksFirst([...rows, ...runs.map((run) => loadRow(run, verdict))]),
+        : workloadHeadline(verdict, deciding && workloadName(deciding), probe),
+    checks: worstMarksFirst([...rows, ...runs.map((run) => workloadRow(run, verdict))]),
     notes,
     next: nextLines(verdict, tested, isDecided ? decision.next : undefined),
   };
 }
 
-function loadSentence(verdict: Verdict, load: string | undefined, probe: Probe | undefined): string {
+function workloadHeadline(verdict: Verdict, load: string | undefined, probe: Probe | undefined): string {
   if (load === undefined)
     return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
   return `Workload ${load} ${OUTCOMES[verdict]}${probe === undefined ? '' : ` on ${probe.path}`}`;
 }
 
 /** The row shows the missed limit for a failed workload, and the p99 latency for a passing one. */
-function loadRow(run: Run, whole: Verdict): CheckRow {
-  const verdict = loadVerdict(run);
+function workloadRow(run: Run, whole: Verdict): CheckRow {
+  const verdict = workloadVerdict(run);
   const { name } = run.profile;
-  const [reason] = loadReasons(run);
+  const [reason] = workloadReasons(run);
   if (verdict === 'fail' && whole === 'fail' && reason?.row !== undefined) {
     const { row } = reason;
     return {
@@ -67,7 +67,7 @@ function loadRow(run: Run, whole: Verdict): CheckRow {
       name,
       value: row.value,
       limit: `${row.name} ${row.limit}`,
-      share: shareOfLimit(reason, run),
+      share: limitUtilization(reason, run),
     };
   }
   if (verdict !== 'pass') {
@@ -81,5 +81,5 @@ function loadRow(run: Run, whole: Verdict): CheckRow {
   const limitMs = responseLimitMs(run);
   const limit = joined([limitMs !== undefined && `limit ${formatMs(limitMs)}`, '(latency p99)'], ' ');
   const { responseMs } = run.total;
-  return { mark: verdict, name, value: orDash(responseMs, 'p99'), limit, share: shareOf(responseMs.p99, limitMs) };
+  return { mark: verdict, name, value: orDash(responseMs, 'p99'), limit, share: fractionOf(responseMs.p99, limitMs) };
 }

@@ -1,7 +1,7 @@
 /** The report of `assess`: verdict, next steps, settings, workloads and disk probe. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { loadReasons, loadVerdict } from '../../judge/index.ts';
-import { sharingMembers } from '../../results/run/describe.ts';
+import { workloadReasons, workloadVerdict } from '../../judge/index.ts';
+import { membersSharingDisk } from '../../results/run/describe.ts';
 import { sharedDiskText } from '../../wording/disk-checks.ts';
 import { commonFindings } from '../../wording/run/findings.ts';
 import {
@@ -22,10 +22,10 @@ import {
   chart,
   type DataTable,
   flat,
-  folded,
+  collapsed,
   type Item,
   note,
-  onPage,
+  htmlOnly,
   paragraph,
   section,
   sectionWithId,
@@ -36,15 +36,24 @@ import { fsyncChart } from '../charts/distribution.ts';
 import { probeLatencyChart } from '../charts/probe-over-time.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
-import { actionsFor, remarks } from './advice.ts';
+import { actionsFor, infoNote } from './advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { paceText } from './pace.ts';
-import { ifKnown, joined, machineText, orDash, percentiles, reasonList, runAgain, whatToDo } from './parts.ts';
+import {
+  ifKnown,
+  joined,
+  hostLabel,
+  orDash,
+  percentiles,
+  reasonList,
+  reproduceSection,
+  nextStepsSection,
+} from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { latencyCells } from './run-answer.ts';
-import { type Advice, adviceOf, settingsInShort, settingsSection } from './settings.ts';
+import { type Advice, combineAdvice, settingsSummary, settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
 
 export function describeAssessment(result: ResultOf<'assessment'>, { links = [], summary }: ReportOptions): Blocks {
@@ -53,19 +62,19 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   if (first === undefined) throw new UsageError('a report needs at least one run');
   const probe = result.disk ?? runs.find((run) => run.disk !== undefined)?.disk;
   const findings = commonFindings(runs);
-  const advice = adviceOf(runs);
-  const machine = machineText(first.environment);
+  const advice = combineAdvice(runs);
+  const machine = hostLabel(first.environment);
   const head = {
     subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),
     ...assessmentSummary(result, advice),
     partial: runs.some((run) => run.partial),
   };
-  const actions = actionsFor(notYetSaid(findings, result.verdict, probe));
+  const actions = actionsFor(findingsNotInSummary(findings, result.verdict, probe));
   if (summary) {
     const titles = actions.map(({ title = '' }): Item => ({ mark: 'warning', text: title }));
-    const summed = answer({
+    const summaryBlock = answer({
       ...head,
-      settings: flat(settingsInShort(advice)),
+      settings: flat(settingsSummary(advice)),
       notes: [
         ...head.notes,
         ...(head.verdict === 'pass' ? titles : []),
@@ -78,32 +87,32 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
           : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
       ],
     });
-    return [summed, section(LATENCY_TITLE, table(latencyTable(runs)))];
+    return [summaryBlock, section(LATENCY_TITLE, table(latencyTable(runs)))];
   }
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [
     { text: run.profile.name, href: links[i] },
-    { verdict: loadVerdict(run) },
+    { verdict: workloadVerdict(run) },
     orDash(run.server.walFsyncMs, 'p99'),
     formatCount(run.total.errors),
     formatRate(run.total.ratePerS),
   ]);
   const listedObjects = Math.max(...runs.map(({ target }) => target.snapshot?.listedObjects ?? 0));
   const open = runs.flatMap((run) => {
-    const [reason] = loadReasons(run);
+    const [reason] = workloadReasons(run);
     return reason && reason.verdict !== 'pass' ? [{ ...reason, text: `${run.profile.name}: ${reason.text}` }] : [];
   });
   return [
     answer({ ...head, about: joined([place, targetText(first)]), startedAt: first.startedAt }),
-    whatToDo(actions),
+    nextStepsSection(actions),
     settingsSection(advice),
     // The print styles recognize an assessment by this id.
     sectionWithId(
       'workloads',
       'Workloads',
       table({ columns: ['Workload', 'Result', 'WAL fsync p99', 'Errors', 'Throughput'], rows }),
-      note(probe && syncsText(probe, runs)),
-      links.length > 0 && onPage(note('Each workload links to its own report with charts.')),
+      note(probe && fsyncComparisonText(probe, runs)),
+      links.length > 0 && htmlOnly(note('Each workload links to its own report with charts.')),
       table({ title: LATENCY_TITLE, ...latencyTable(runs) }),
       runs.map((run) => paragraph(paceText(run))),
       reasonList(open),
@@ -116,11 +125,11 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
           ),
         ),
       ),
-      remarks(findings, probe),
+      infoNote(findings, probe),
       snapshotTable({ Result: first.target.snapshot && { ...first.target.snapshot, listedObjects } }),
     ),
     probe && diskSection(probe, advice),
-    runAgain(first.command, first.environment),
+    reproduceSection(first.command, first.environment),
   ];
 }
 
@@ -138,7 +147,7 @@ function diskSection(probe: Probe, advice: Advice): Blocks {
     note(databaseSizesText(probe, advice)),
     chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
     chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
-    folded('Disk details', withoutCharts(probeEvidence(probe), ['series', 'fsync'])),
+    collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'fsync'])),
   );
 }
 
@@ -150,25 +159,26 @@ function databaseSizesText({ database }: Probe, { sizing }: Advice): string | un
   return `The disk probe assumed a database size of ${probed}. The recommended settings use the largest size estimated for any workload, ${estimated}.`;
 }
 /** Drops the findings that the summary already covers, such as an inconclusive probe's warnings and next step. */
-function notYetSaid(findings: readonly Finding[], verdict: Verdict, probe: Probe | undefined): Finding[] {
+function findingsNotInSummary(findings: readonly Finding[], verdict: Verdict, probe: Probe | undefined): Finding[] {
   const isUndecided = verdict !== 'fail' && probe?.verdict === 'inconclusive';
-  const said = probe?.warnings.filter(({ rulesOutVerdict }) => rulesOutVerdict).map(({ code }) => `disk-${code}`) ?? [];
+  const shownCodes =
+    probe?.warnings.filter(({ rulesOutVerdict }) => rulesOutVerdict).map(({ code }) => `disk-${code}`) ?? [];
   return findings
     .filter(({ code }) => code !== 'disk-hiccups')
     .filter(
       ({ code, severity }) =>
-        !isUndecided || !(said.includes(code) || (code.startsWith('disk-') && severity === 'unknown')),
+        !isUndecided || !(shownCodes.includes(code) || (code.startsWith('disk-') && severity === 'unknown')),
     );
 }
 
 /** Explains why the probe and the members report different fsync latencies for the same disk. */
-function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefined {
+function fsyncComparisonText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefined {
   const [slowest] = runs.toSorted((a, b) => (b.server.walFsyncMs.p99 ?? 0) - (a.server.walFsyncMs.p99 ?? 0));
   if (!isMeasured(walFsyncMs) || slowest === undefined || !isMeasured(slowest.server.walFsyncMs)) return undefined;
   const { diskModel, neighbour } = slowest.target;
   const sentences = [
     `WAL fsync p99 was ${formatMs(walFsyncMs.p99)} in the disk probe and up to ${formatMs(slowest.server.walFsyncMs.p99)} under the workloads`,
-    ifKnown(sharingMembers(slowest), sharedDiskText),
+    ifKnown(membersSharingDisk(slowest), sharedDiskText),
     diskModel && `Only the workloads ran on the simulated disk ${diskModel}`,
     neighbour && `Only the workloads shared the disk with ${neighbour}`,
     'The workload values include time spent waiting for CPU and are interpolated from histogram buckets',
@@ -176,9 +186,9 @@ function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefi
   return `${joined(sentences, '. ')}.`;
 }
 
-export const LOAD_COLUMNS = ['WAL fsync p99', 'p99', 'Errors', 'p50', 'Throughput'];
+export const WORKLOAD_COLUMNS = ['WAL fsync p99', 'p99', 'Errors', 'p50', 'Throughput'];
 
-export function loadCells({ total: { responseMs, errors, ratePerS }, server }: Run): string[] {
+export function workloadCells({ total: { responseMs, errors, ratePerS }, server }: Run): string[] {
   return [
     orDash(server.walFsyncMs, 'p99'),
     ...percentiles(responseMs, 'p99'),

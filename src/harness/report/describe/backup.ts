@@ -1,17 +1,17 @@
 /** Describes each backup: verdict, figures and object counts. */
 import { formatCount } from '../../results/run/index.ts';
-import { answer, type Blocks, detail, table } from '../blocks.ts';
+import { answer, type Blocks, reportOnly, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { ifKnown } from './parts.ts';
 import { sum } from '../../results/stats/index.ts';
 
 /** Number of resource types to list. The rest are summed in one row. */
-const LISTED_KINDS = 10;
+const MAX_LISTED_TYPES = 10;
 
 export function describeBackup(backup: ResultOf<'backup'>, { details }: ReportOptions = {}): Blocks {
   const { files } = backup;
-  const listed = details ? Infinity : LISTED_KINDS;
+  const listed = details ? Infinity : MAX_LISTED_TYPES;
   const each = files.map(({ file, verdict, text, revision, hash = '', kinds = [] }) => {
     const others = kinds.slice(listed);
     const rows = kinds.slice(0, listed).map(({ name, count }) => [name, formatCount(count)]);
@@ -27,5 +27,5 @@ export function describeBackup(backup: ResultOf<'backup'>, { details }: ReportOp
     ];
   });
   const text = `${files.filter(({ verdict }) => verdict === 'pass').length} of ${files.length} backups passed.`;
-  return [files.length > 1 && detail(answer({ subject: 'Backups', verdict: backup.verdict, text })), each];
+  return [files.length > 1 && reportOnly(answer({ subject: 'Backups', verdict: backup.verdict, text })), each];
 }

@@ -1,14 +1,14 @@
 /** Describes a diagnosis: the cause, next steps, evidence and health checks. */
-import { isWatched } from '../../judge/diagnosis/case.ts';
+import { isWatched } from '../../judge/diagnosis/context.ts';
 import type { Check, Diagnosis } from '../../results/diagnosis/schema.ts';
 import { OBJECTS } from '../../judge/diagnosis/checks/database.ts';
 import {
-  clauseOf,
-  countOf,
+  uncapitalize,
+  pluralize,
   formatBytes,
   formatMs,
   formatSeconds,
-  formatShare,
+  formatPercent,
   VERDICTS,
 } from '../../results/run/index.ts';
 import {
@@ -17,9 +17,9 @@ import {
   chart,
   type CheckRow,
   type DataTable,
-  detail,
-  folded,
-  inShort,
+  reportOnly,
+  collapsed,
+  terminalOnly,
   type Item,
   line,
   list,
@@ -32,7 +32,7 @@ import { syncChart } from '../charts/member-syncs.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { checkLabel } from '../../wording/diagnosis/checks.ts';
-import { runAgain, whatToDo } from './parts.ts';
+import { reproduceSection, nextStepsSection } from './parts.ts';
 
 /** The first sentence states the cause, and the rest has the measurements. */
 const FIRST_SENTENCE = /^(.+?\.) (.+)$/;
@@ -46,21 +46,22 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
     text: headline,
     second: rest === undefined ? undefined : { text: rest },
   };
-  const toDo = whatToDo(steps);
+  const toDo = nextStepsSection(steps);
   // `--watch` prints one such result whenever the cause changes.
   if ('at' in diagnosis) {
     return [
-      inShort(line(`${diagnosis.at.slice(11, 19)} ${MARKS[verdict].sign} ${text}`)),
-      detail(answer({ ...head, startedAt: diagnosis.at }), toDo, section('Evidence', list(evidence))),
+      terminalOnly(line(`${diagnosis.at.slice(11, 19)} ${MARKS[verdict].sign} ${text}`)),
+      reportOnly(answer({ ...head, startedAt: diagnosis.at }), toDo, section('Evidence', list(evidence))),
     ];
   }
   const { checks, members, partial, startedAt, durationS, sources = [], memberFigures = [] } = diagnosis;
   const live = members.filter(isWatched).length;
-  const watched = live === 0 ? [] : [`${countOf(live, 'member')}, watched for ${formatSeconds(Math.round(durationS))}`];
+  const watched =
+    live === 0 ? [] : [`${pluralize(live, 'member')}, watched for ${formatSeconds(Math.round(durationS))}`];
   const about = [...watched, ...sources].join('; ');
   if (summary) {
     const notes = evidence.map((one) => ({ text: one }));
-    const next = steps.slice(0, 1).map((step) => `Next: ${clauseOf(step)}`);
+    const next = steps.slice(0, 1).map((step) => `Next: ${uncapitalize(step)}`);
     return answer({ ...head, partial, about, checks: checkRows(checks), notes, next });
   }
   // The object counts are shown even though that check always passes.
@@ -82,16 +83,18 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
       'Checks',
       list(checks.filter((check) => !passed.includes(check)).map(checkItem)),
       passed.length > 0 &&
-        inShort(list([{ mark: 'pass', text: `Passed: ${passed.map(({ name }) => checkLabel(name)).join(', ')}` }])),
-      folded(`${countOf(passed.length, 'check')} passed`, list(passed.map(checkItem))),
+        terminalOnly(
+          list([{ mark: 'pass', text: `Passed: ${passed.map(({ name }) => checkLabel(name)).join(', ')}` }]),
+        ),
+      collapsed(`${pluralize(passed.length, 'check')} passed`, list(passed.map(checkItem))),
     ),
-    runAgain(diagnosis.command, diagnosis.environment),
+    reproduceSection(diagnosis.command, diagnosis.environment),
   ];
 }
 
 /** Returns a row for each of the first failed checks, and one summary row per verdict for the rest. */
-function checkRows(checks: readonly Check[], mostFailed = 3): CheckRow[] {
-  const failed = checks.filter(({ verdict }) => verdict === 'fail').slice(0, mostFailed);
+function checkRows(checks: readonly Check[], maxFailed = 3): CheckRow[] {
+  const failed = checks.filter(({ verdict }) => verdict === 'fail').slice(0, maxFailed);
   const rest = VERDICTS.flatMap((verdict) => {
     const names = checks
       .filter((check) => check.verdict === verdict && !failed.includes(check))
@@ -100,7 +103,7 @@ function checkRows(checks: readonly Check[], mostFailed = 3): CheckRow[] {
       ? []
       : {
           mark: verdict,
-          name: countOf(names.length, failed.length > 0 && verdict === 'fail' ? 'more check' : 'check'),
+          name: pluralize(names.length, failed.length > 0 && verdict === 'fail' ? 'more check' : 'check'),
           value: '',
           limit: {
             pass: 'passed',
@@ -131,7 +134,7 @@ function memberTable({ memberFigures = [] }: Diagnosis): DataTable {
     member.syncs === 0 ? 'no writes' : cell(member.syncP99UnderMs, under),
     cell(member.longestSyncOverMs, (ms) => (ms === 0 ? under(member.syncP99UnderMs ?? 1) : `over ${formatMs(ms)}`)),
     cell(member.databaseBytes, formatBytes),
-    cell(member.quotaShare, formatShare),
+    cell(member.quotaShare, formatPercent),
   ]);
   return {
     columns: ['Member', 'Role', 'Version', 'Max response', 'WAL fsync p99', 'Max fsync', 'DB size', 'Quota used'],

@@ -1,12 +1,12 @@
 /** The report that compares one workload across several disk models. */
-import { countOf } from '../../results/run/index.ts';
+import { pluralize } from '../../results/run/index.ts';
 import { notMeasuredText } from '../../wording/probe.ts';
 import { answer, type Blocks, list, note, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { LOAD_COLUMNS, loadCells } from './assessment.ts';
-import { byPercentile, runAgain } from './parts.ts';
+import { WORKLOAD_COLUMNS, workloadCells } from './assessment.ts';
+import { byPercentile, reproduceSection } from './parts.ts';
 import { decision } from './plan-decision.ts';
-import { diskChoice } from './plan-disks.ts';
+import { diskComparisonSection } from './plan-disks.ts';
 import { planSettings } from './plan-settings.ts';
 import { runHeadline } from './run-answer.ts';
 
@@ -16,9 +16,9 @@ export function describeDiskComparison({ verdict, disks, plan, notMeasured }: Re
   const isUndecided = disks.every((disk) => disk.verdict === 'inconclusive');
   const outcome = isUndecided
     ? 'The workload was inconclusive on every disk'
-    : `The workload passed on ${passed} of ${countOf(disks.length, 'disk')}`;
+    : `The workload passed on ${passed} of ${pluralize(disks.length, 'disk')}`;
   const text = `${outcome}${neighbour === undefined ? '' : `, with ${neighbour} on the same volume`}.`;
-  const rows = disks.map(({ model, verdict: own, run }) => [model, { verdict: own }, ...loadCells(run)]);
+  const rows = disks.map(({ model, verdict: own, run }) => [model, { verdict: own }, ...workloadCells(run)]);
   const responses = disks.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
   const choice = plan && decision(plan);
   return [
@@ -31,14 +31,14 @@ export function describeDiskComparison({ verdict, disks, plan, notMeasured }: Re
       partial: notMeasured !== undefined || disks.some(({ run }) => run.partial),
     }),
     list(disks.map((disk) => ({ mark: disk.verdict, title: `${disk.model}:`, text: runHeadline(disk.run) }))),
-    table({ columns: ['Disk', 'Verdict', ...LOAD_COLUMNS], rows }),
+    table({ columns: ['Disk', 'Verdict', ...WORKLOAD_COLUMNS], rows }),
     list(disks.flatMap((disk) => (disk.note === undefined ? [] : { mark: 'warning', text: disk.note }))),
     note('p50 and p99 are request latencies of the bundled cluster (not etcd).'),
     neighbour !== undefined &&
       passed < disks.length &&
       note('A dedicated volume may cost less than a faster one. To test that, run again without --neighbour.'),
-    plan && [diskChoice(plan), planSettings(plan)],
+    plan && [diskComparisonSection(plan), planSettings(plan)],
     byPercentile('compare-response', 'Request latency by percentile', '', responses),
-    runAgain(disks[0]?.run.command, disks[0]?.run.environment),
+    reproduceSection(disks[0]?.run.command, disks[0]?.run.environment),
   ];
 }

@@ -1,7 +1,7 @@
 /** The report that lists disk models with their latencies, limits and sources. */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
-import { capitalized, countOf, formatCount, formatMs, type Verdict } from '../../results/run/index.ts';
-import { answer, type Blocks, detail, inShort, list, paragraph, section, table } from '../blocks.ts';
+import { capitalize, pluralize, formatCount, formatMs, type Verdict } from '../../results/run/index.ts';
+import { answer, type Blocks, reportOnly, terminalOnly, list, paragraph, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { ifKnown, joined } from './parts.ts';
@@ -24,7 +24,7 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
   ]);
   const each = list(disks.map((disk) => ({ title: `${disk.name}:`, text: describeModel(disk) })));
   return [
-    detail(answer({ subject: 'Disk models', text: countOf(disks.length, 'disk model') })),
+    reportOnly(answer({ subject: 'Disk models', text: pluralize(disks.length, 'disk model') })),
     table({
       columns: ['Model', 'fsync p50', 'fsync p99', 'Fast enough', 'IOPS', 'As of', 'Confidence', 'Sources'],
       rows,
@@ -35,12 +35,12 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     paragraph(
       'Confidence is medium for latencies fitted to one or two published measurements. It is low for assumed latencies, which never decide a verdict.',
     ),
-    details ? each : [detail(each), inShort(paragraph('For details on one model, run: etcdmark disks gp3'))],
+    details ? each : [reportOnly(each), terminalOnly(paragraph('For details on one model, run: etcdmark disks gp3'))],
     section('Sources', list(sources, 'steps')),
   ];
 }
 
 function describeModel({ title, text, note }: ResultOf<'disks'>['disks'][number]): string {
-  const verdict = text?.startsWith('fsync') ? text : ifKnown(text, capitalized);
+  const verdict = text?.startsWith('fsync') ? text : ifKnown(text, capitalize);
   return joined([`${title}.`, verdict && `${verdict}.`, note], ' ');
 }

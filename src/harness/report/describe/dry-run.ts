@@ -1,15 +1,15 @@
 /** Describes the output of `run --dry-run`. */
-import { countOf, formatBytes, formatCount, formatRate, formatSeconds } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatRate, formatSeconds } from '../../results/run/index.ts';
 import { answer, type Blocks, facts, note, paragraph, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { coverageText, leftOutText, paceText } from './pace.ts';
+import { coverageText, notIncludedText, paceText } from './pace.ts';
 import { joined } from './parts.ts';
 
 export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
   const sources = plan.sources.map(({ source, requests, requestsPerS, writtenBytes = 0, clients = 0 }) =>
     requests === undefined
       ? [
-          `${source} (${countOf(clients, 'client')})`,
+          `${source} (${pluralize(clients, 'client')})`,
           '–',
           requestsPerS === undefined ? 'unlimited' : `up to ${formatRate(requestsPerS)}`,
           '–',
@@ -28,7 +28,7 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
     section(
       'Setup',
       facts([
-        ['Preload', `${countOf(plan.preloadedKeys, 'key')} (${formatBytes(plan.preloadedBytes)})`],
+        ['Preload', `${pluralize(plan.preloadedKeys, 'key')} (${formatBytes(plan.preloadedBytes)})`],
         ['Watches', formatCount(plan.watches)],
       ]),
     ),
@@ -38,6 +38,6 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
       hasClosedLoop && note('Each client waits for a response before its next request, so totals depend on latency.'),
     ),
     section('Faults', table({ columns: ['Action', 'Time after warm-up', 'Duration'], rows: actions })),
-    note(leftOutText(plan.leavesOut)),
+    note(notIncludedText(plan.leavesOut)),
   ];
 }

@@ -2,15 +2,15 @@
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import type { Fleet, FleetHost } from '../../results/fleet.ts';
 import { liveEtcdTexts } from '../../results/run/describe.ts';
-import { countOf, formatBytes, formatMs, type Probe, type Verdict } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatMs, type Probe, type Verdict } from '../../results/run/index.ts';
 import {
   answer,
   type Blocks,
   type DataTable,
-  detail,
+  reportOnly,
   facts,
-  folded,
-  inShort,
+  collapsed,
+  terminalOnly,
   type Item,
   list,
   MARKS,
@@ -20,7 +20,17 @@ import {
   table,
 } from '../blocks.ts';
 import type { ReportOptions } from '../options.ts';
-import { AND, OR, byPercentile, ifKnown, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
+import {
+  AND,
+  OR,
+  byPercentile,
+  ifKnown,
+  joined,
+  hostFactRows,
+  hostLabel,
+  percentiles,
+  reproduceSection,
+} from './parts.ts';
 import { describeProbe } from './probe.ts';
 import { probeReasons, saturationText } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
@@ -32,17 +42,17 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
   const measured = hosts.filter(hasProbe);
   const latencies = measured.map(({ host, probe }) => ({ label: host, latency: judgedLatency(probe) }));
   const each = measured.map(({ host, probe }) =>
-    folded(`${host}: ${MARKS[probe.verdict].word}, ${joined([machineText(probe.environment), probe.path])}`, [
+    collapsed(`${host}: ${MARKS[probe.verdict].word}, ${joined([hostLabel(probe.environment), probe.path])}`, [
       list(probeReasons(probe)),
       probeEvidence(probe),
-      facts(machineFacts(probe.environment)),
+      facts(hostFactRows(probe.environment)),
     ]),
   );
   const roundTrips = section('Mean peer RTT', table(roundTripTable(fleet)));
   const classCount = hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`;
   return [
     answer({
-      subject: storageClasses ? classCount : `Disks of ${countOf(hosts.length, 'host')}`,
+      subject: storageClasses ? classCount : `Disks of ${pluralize(hosts.length, 'host')}`,
       // A failure mark next to a recommended class would suggest that no class passed.
       verdict: storageClasses?.recommended && fleet.verdict !== 'pass' ? undefined : fleet.verdict,
       text: storageClasses ? classesHeadline(fleet, storageClasses.requestedBytes) : fleetHeadline(fleet),
@@ -50,7 +60,7 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
         mark: 'warning',
         text: 'Some hosts cannot reach each other. Check the firewalls, --peer-port and etcd’s --listen-peer-urls.',
       },
-      about: isSameLoad(measured)
+      about: isSameWorkload(measured)
         ? measured[0] && testedText(measured[0].probe)
         : 'The workload differed between hosts (see below)',
       partial: measured.some(({ probe }) => probe.partial),
@@ -61,30 +71,35 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
       'Leftover resources',
       hosts.map(({ host, leftover }) => leftover && [paragraph(`${host}: ${leftover.text}`), paste(leftover.command)]),
     ),
-    detail(
+    reportOnly(
       section(
         'Latency distribution',
         byPercentile('fleet-fsync', 'WAL fsync latency by percentile', 'Each line is one disk.', latencies),
       ),
     ),
     settingsSection({ recommendations: fleet.timeouts }),
-    details ? roundTrips : detail(roundTrips),
-    details === true && inShort(measured.map(({ host, probe }) => section(host, describeProbe(probe, { details })))),
+    details ? roundTrips : reportOnly(roundTrips),
+    details === true &&
+      terminalOnly(measured.map(({ host, probe }) => section(host, describeProbe(probe, { details })))),
     section('Results by disk', each),
-    runAgain(fleet.command),
+    reproduceSection(fleet.command),
   ];
 }
 
 function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): string {
   if (!hosts.some(hasProbe)) return 'No StorageClass was measured.';
-  const namesOf = (wanted: Verdict): string[] =>
+  const namesWithVerdict = (wanted: Verdict): string[] =>
     hosts.filter(({ verdict }) => verdict === wanted).map(({ host }) => host);
-  const [passed, open, failed] = [namesOf('pass'), namesOf('inconclusive'), namesOf('fail')];
+  const [passed, inconclusive, failed] = [
+    namesWithVerdict('pass'),
+    namesWithVerdict('inconclusive'),
+    namesWithVerdict('fail'),
+  ];
   return joined(
     [
       passed.length > 0 && `Recommended: ${OR.format(passed)}.`,
       failed.length > 0 && `Failed: ${AND.format(failed)}${accepted === true ? ' (accepted with --accept)' : ''}.`,
-      open.length > 0 && `Inconclusive: ${AND.format(open)}.`,
+      inconclusive.length > 0 && `Inconclusive: ${AND.format(inconclusive)}.`,
       `Measured with a volume size of ${formatBytes(requestedBytes)}; performance can vary with size.`,
     ],
     ' ',
@@ -113,14 +128,14 @@ function hasProbe(host: FleetHost): host is FleetHost & { readonly probe: Probe 
 }
 
 /** Ignores the duration, because each probe stops as soon as its verdict is certain. */
-function isSameLoad(measured: readonly { readonly probe: Probe }[]): boolean {
+function isSameWorkload(measured: readonly { readonly probe: Probe }[]): boolean {
   return new Set(measured.map(({ probe }) => testedText({ ...probe, durationS: 1 }))).size <= 1;
 }
 
 /** Lists conditions that the ranking does not show: a host-specific workload, or a running etcd. */
 function conditions(hosts: readonly FleetHost[]): Blocks {
   const measured = hosts.filter(hasProbe);
-  const isSame = isSameLoad(measured);
+  const isSame = isSameWorkload(measured);
   return list(
     measured.flatMap(({ host, probe }) => {
       const [load, live] = [isSame ? undefined : testedText(probe), liveEtcdTexts(probe).join('; ')];
@@ -131,26 +146,26 @@ function conditions(hosts: readonly FleetHost[]): Blocks {
 
 function fleetTable({ hosts, writeWaits, storageClasses }: Fleet): DataTable {
   if (storageClasses)
-    return ranking(hosts, 'StorageClass', ['Size', 'Node'], ({ claim }) => [claim?.capacity, claim?.node]);
+    return rankingTable(hosts, 'StorageClass', ['Size', 'Node'], ({ claim }) => [claim?.capacity, claim?.node]);
   const waits = new Map(writeWaits.map(({ leader, p99Ms }) => [leader, formatMs(p99Ms)]));
   return {
-    ...ranking(hosts, 'Host', ['Write p99 as leader'], ({ host }) => [waits.get(host)]),
+    ...rankingTable(hosts, 'Host', ['Write p99 as leader'], ({ host }) => [waits.get(host)]),
     note: 'Write p99 as leader: estimated disk and network latency of a write while this host is the leader. A write waits for the leader’s fsync and for the fastest followers that complete a quorum.',
   };
 }
 
 /** One row per host or StorageClass, best first. */
-function ranking(
+function rankingTable(
   hosts: readonly FleetHost[],
   title: string,
-  ownColumns: readonly string[],
-  ownCells: (host: FleetHost) => (string | undefined)[],
+  extraColumns: readonly string[],
+  extraCells: (host: FleetHost) => (string | undefined)[],
 ): DataTable {
-  const figures = ['fsync p50', 'fsync p99', ...ownColumns, 'Disk'];
+  const figures = ['fsync p50', 'fsync p99', ...extraColumns, 'Disk'];
   const rows = hosts.map((one) => {
     const { host, verdict, probe } = one;
     if (probe === undefined) return [host, 'not measured', ...figures.map(() => '–')];
-    const own = ownCells(one).map((cell) => cell ?? '–');
+    const own = extraCells(one).map((cell) => cell ?? '–');
     return [host, { verdict }, ...percentiles(judgedLatency(probe), 'p50', 'p99'), ...own, diskText(probe)];
   });
   return { columns: [title, 'Result', ...figures], rows };

@@ -24,8 +24,8 @@ const COSTS: Readonly<Record<CostKind, { name: string; heading: string; format: 
   allocations: { name: 'allocated bytes', heading: 'Largest increases in allocated bytes:', format: formatBytes },
 };
 
-export function whereSection({ explanation }: ResultOf<'gate'>): Blocks {
-  return explanation && section('Profile diff', whereBlocks(explanation));
+export function profileDiffSection({ explanation }: ResultOf<'gate'>): Blocks {
+  return explanation && section('Profile diff', profileDiffBlocks(explanation));
 }
 
 export function acceptSection(gate: ResultOf<'gate'>): Blocks {
@@ -54,7 +54,7 @@ export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 
   return entries.length === 0 ? undefined : ['schemaVersion: 1', 'accepted:', ...entries].join('\n');
 }
 
-function whereBlocks({ metric, skipped, cost = 'cpu', functions = [], frames = [], files }: Explanation): Blocks {
+function profileDiffBlocks({ metric, skipped, cost = 'cpu', functions = [], frames = [], files }: Explanation): Blocks {
   if (skipped !== undefined) return paragraph(`Not profiled: ${skipped}.`);
   const { name, heading, format } = COSTS[cost];
   const repeated = `The scenario for “${metricOf(metric).name}” was rerun with pprof.`;

@@ -1,10 +1,10 @@
 /** Formats one gate metric for the summary, the table and the chart. */
-import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
-import { byBlame, shareOfLimit } from '../../judge/gate/ranking.ts';
-import { LEAST_ROUNDS } from '../../judge/gate/rounds.ts';
-import { limitOf } from '../../judge/gate/worse.ts';
+import { isClusterMetric, metricOf } from '../../judge/gate/metrics.ts';
+import { bySeverity, changeOverThreshold } from '../../judge/gate/ranking.ts';
+import { MIN_ROUNDS } from '../../judge/gate/rounds.ts';
+import { maxAllowedCost } from '../../judge/gate/regression-test.ts';
 import type { MetricResult } from '../../results/gate.ts';
-import { countOf, formatNumber, formatShare } from '../../results/run/index.ts';
+import { pluralize, formatNumber, formatPercent } from '../../results/run/index.ts';
 import { changeText } from '../../wording/gate.ts';
 import type { Mark } from '../blocks.ts';
 import { shownMetric } from '../metric.ts';
@@ -13,57 +13,57 @@ import { ifKnown, joined } from './parts.ts';
 /** Marks in order of severity. */
 const ORDER: readonly Mark[] = ['fail', 'inconclusive', 'warning', 'pass', 'info'];
 
-export function hasFigures({ baseline, candidate }: MetricResult): boolean {
+export function hasValues({ baseline, candidate }: MetricResult): boolean {
   return baseline !== undefined && candidate !== undefined;
 }
 
-export function tooFew({ metric, pairs, couldHaveSeen }: MetricResult): 'pairs' | 'rounds' | undefined {
-  if (isOfStage(metric)) return pairs < LEAST_ROUNDS ? 'rounds' : undefined;
+export function missingSamples({ metric, pairs, couldHaveSeen }: MetricResult): 'pairs' | 'rounds' | undefined {
+  if (isClusterMetric(metric)) return pairs < MIN_ROUNDS ? 'rounds' : undefined;
   return couldHaveSeen === undefined ? 'pairs' : undefined;
 }
 
 /** Returns the absolute value below which a metric cannot regress, or 0 if it has none. */
 export function absoluteThreshold({ metric, smallestEffect = 0 }: MetricResult): number {
-  return limitOf(0, { ...metricOf(metric), smallestEffect });
+  return maxAllowedCost(0, { ...metricOf(metric), smallestEffect });
 }
 
 export function isOverThreshold(result: MetricResult): boolean {
-  return shareOfLimit(result) > 1 && (result.candidate ?? 0) >= absoluteThreshold(result);
+  return changeOverThreshold(result) > 1 && (result.candidate ?? 0) >= absoluteThreshold(result);
 }
 
 /** Whether a few pairs were far worse than the rest. */
 export function hasOutliers({ metric, worseIn = 0 }: MetricResult): boolean {
-  return worseIn > 0 && !isOfStage(metric);
+  return worseIn > 0 && !isClusterMetric(metric);
 }
 
 /** A passing metric gets a warning if it was measured above its threshold or had outliers. A warn-only metric is never marked as failed. */
-export function markOf(result: MetricResult): Mark {
+export function metricMark(result: MetricResult): Mark {
   const { verdict, action } = result;
   if (verdict === 'pass') return isOverThreshold(result) || hasOutliers(result) ? 'warning' : 'pass';
   if (action === 'fail') return verdict;
-  return verdict === 'fail' || (isOverThreshold(result) && tooFew(result) === undefined) ? 'warning' : 'info';
+  return verdict === 'fail' || (isOverThreshold(result) && missingSamples(result) === undefined) ? 'warning' : 'info';
 }
 
 /** Sorts by mark, then by the size of the change relative to the threshold. */
 export function worstMetricsFirst(results: readonly MetricResult[]): MetricResult[] {
-  return results.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)) || byBlame(a, b));
+  return results.toSorted((a, b) => ORDER.indexOf(metricMark(a)) - ORDER.indexOf(metricMark(b)) || bySeverity(a, b));
 }
 
-export function nameOf({ metric, verdict, member }: MetricResult): string {
+export function metricLabel({ metric, verdict, member }: MetricResult): string {
   return metricOf(metric).name + (member === undefined || verdict === 'pass' ? '' : ` (${member})`);
 }
 
-export function figuresOf({ metric, baseline = 0, candidate = 0 }: MetricResult): [string, string] {
+export function formatMedians({ metric, baseline = 0, candidate = 0 }: MetricResult): [string, string] {
   const { format } = shownMetric(metric);
   return [format(baseline), format(candidate)];
 }
 
 export function effectText(metric: string, effect: number): string {
-  return metricOf(metric).better === 'lower' ? `+${formatShare(effect)}` : changeText(1 / (1 + effect));
+  return metricOf(metric).better === 'lower' ? `+${formatPercent(effect)}` : changeText(1 / (1 + effect));
 }
 
 /** Formats a threshold, its floor and its accepted regression. */
-export function limitText(result: MetricResult): string | undefined {
+export function fullThresholdText(result: MetricResult): string | undefined {
   const { metric, smallestEffect, acceptedUntil } = result;
   if (smallestEffect === undefined) return undefined;
   const floor = ifKnown(
@@ -87,7 +87,7 @@ export function boundsText({ interval, couldHaveSeen }: MetricResult): string | 
 /** Formats the confidence interval. Cluster metrics and intermittent regressions show a count instead. */
 export function intervalText(result: MetricResult): string | undefined {
   const { metric, pairs, worseIn, worstRatio } = result;
-  if (worseIn && isOfStage(metric)) return `over threshold in ${worseIn} of ${countOf(pairs, 'round')}`;
-  if (worseIn) return `up to ${formatNumber(worstRatio ?? NaN)}× worse in ${worseIn} of ${countOf(pairs, 'pair')}`;
+  if (worseIn && isClusterMetric(metric)) return `over threshold in ${worseIn} of ${pluralize(pairs, 'round')}`;
+  if (worseIn) return `up to ${formatNumber(worstRatio ?? NaN)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}`;
   return ifKnown(boundsText(result), (bounds) => `${bounds}%`);
 }

@@ -1,11 +1,11 @@
 /** The summary of a gate: the verdict, key metrics, regressions, improvements and next steps. */
-import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
+import { isClusterMetric, metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
-import { decidingResult, isProblem } from '../../judge/gate/ranking.ts';
+import { decidingResult, isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
 import { differInMinorVersion, UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import type { MetricResult } from '../../results/gate.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { countOf, formatNumber, formatShare, holdsForText } from '../../results/run/index.ts';
+import { pluralize, formatNumber, formatPercent, formatClusterAssumptions } from '../../results/run/index.ts';
 import { nextStepText } from '../../wording/gate.ts';
 import type { AnswerBlock, Cell, Item } from '../blocks.ts';
 import { shownMetric } from '../metric.ts';
@@ -13,14 +13,14 @@ import {
   absoluteThreshold,
   boundsText,
   effectText,
-  figuresOf,
-  hasFigures,
+  formatMedians,
+  hasValues,
   hasOutliers,
   isOverThreshold,
-  markOf,
-  nameOf,
+  metricMark,
+  metricLabel,
   roundedChangeText,
-  tooFew,
+  missingSamples,
   worstMetricsFirst,
 } from './gate-metric.ts';
 import { ifKnown, joined } from './parts.ts';
@@ -38,8 +38,8 @@ const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Threshol
 
 export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 'comparison' | 'notes' | 'next'> {
   const deciding = decidingResult(gate);
-  const measured = worstMetricsFirst(gate.results).filter(hasFigures);
-  const marked = (mark: string): MetricResult[] => measured.filter((one) => markOf(one) === mark);
+  const measured = worstMetricsFirst(gate.results).filter(hasValues);
+  const marked = (mark: string): MetricResult[] => measured.filter((one) => metricMark(one) === mark);
   const [failed, undecided, warnings] = [marked('fail'), marked('inconclusive'), marked('warning')];
   const improved = marked('pass').filter((one) => one.improved);
   // A fail stops the gate, so most other metrics are inconclusive only for lack of time.
@@ -52,20 +52,20 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
   const hidden = (results: readonly MetricResult[]): MetricResult[] => results.filter((one) => !rows.has(one));
   const named = (title: string, results: readonly MetricResult[]): string | false =>
     hidden(results).length > 0 && `${title}: ${hidden(results).map(nameWithChange).join('; ')}.`;
-  const problems = gate.results.filter((one) => isProblem(one) && one !== deciding);
+  const problems = gate.results.filter((one) => isFaultOrIncomparable(one) && one !== deciding);
   const outliers = measured.filter((one) => hasOutliers(one) && (one !== deciding || gate.verdict !== 'fail'));
   const notes = [
     ...problems.map((one): Item => ({ mark: one.verdict, text: one.text })),
-    ...itemsOf([named('Also regressed', failed)], 'fail'),
-    ...itemsOf([named('More warnings', warnings), ...outliers.map(outlierText)], 'warning'),
-    ...itemsOf([named('Also improved', improved)], 'pass'),
-    ...itemsOf([
-      restText(hidden(marked('pass')).length - hidden(improved).length, hidden(undecided).length, gate),
+    ...toItems([named('Also regressed', failed)], 'fail'),
+    ...toItems([named('More warnings', warnings), ...outliers.map(outlierText)], 'warning'),
+    ...toItems([named('Also improved', improved)], 'pass'),
+    ...toItems([
+      otherMetricsText(hidden(marked('pass')).length - hidden(improved).length, hidden(undecided).length, gate),
       gate.verdict === 'pass' && widestMarginText(gate.results),
       gate.verdict === 'inconclusive' && deciding && noiseText(deciding),
       gate.disk.verdict !== 'pass' && gate.disk.text,
-      holdsForText(gate.cluster),
-      [...rows].some((one) => markOf(one) === 'info') && '• marks a warn-only metric that is inconclusive.',
+      formatClusterAssumptions(gate.cluster),
+      [...rows].some((one) => metricMark(one) === 'info') && '• marks a warn-only metric that is inconclusive.',
       [...rows].some(mediansDiffer) &&
         'Change is computed per pair, so it can differ from the ratio of the two medians.',
       ...[...rows].map(floorText),
@@ -86,18 +86,18 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
   return { verdict: gate.verdict, text: headline(gate, deciding, warnings.length), comparison, notes, next };
 }
 
-function itemsOf(texts: readonly (string | false | undefined)[], mark?: Item['mark']): Item[] {
+function toItems(texts: readonly (string | false | undefined)[], mark?: Item['mark']): Item[] {
   return texts.flatMap((text) => (text ? { mark, text } : []));
 }
 
 function headline({ verdict }: Gate, deciding: MetricResult | undefined, warnings: number): string {
   if (verdict === 'pass')
-    return `No regressions beyond the margins${warnings > 0 ? `, ${countOf(warnings, 'warning')}` : ''}.`;
+    return `No regressions beyond the margins${warnings > 0 ? `, ${pluralize(warnings, 'warning')}` : ''}.`;
   if (deciding === undefined) return 'No metric that can fail the gate was measured.';
-  if (isProblem(deciding)) return deciding.text;
-  const name = nameOf(deciding);
+  if (isFaultOrIncomparable(deciding)) return deciding.text;
+  const name = metricLabel(deciding);
   if (verdict === 'fail') return hasOutliers(deciding) ? outlierText(deciding) : regressionText(deciding);
-  const lacking = tooFew(deciding);
+  const lacking = missingSamples(deciding);
   if (lacking !== undefined) return `Too few ${lacking} to tell whether “${name}” regressed.`;
   // A few pairs or rounds can be far above the threshold even if the mean is within it.
   return isOverThreshold(deciding) || deciding.worseIn
@@ -107,22 +107,22 @@ function headline({ verdict }: Gate, deciding: MetricResult | undefined, warning
 
 function regressionText(result: MetricResult): string {
   const { metric, ratio } = result;
-  const [baseline, candidate] = figuresOf(result);
+  const [baseline, candidate] = formatMedians(result);
   if (metricOf(metric).unit === 'share')
-    return `${nameOf(result)} regressed from ${baseline} to ${candidate} of requests.`;
+    return `${metricLabel(result)} regressed from ${baseline} to ${candidate} of requests.`;
   return ratio === undefined || metricOf(metric).floor !== undefined
-    ? `${nameOf(result)} regressed from ${baseline} to ${candidate}.`
-    : `${nameOf(result)} regressed by ${roundedChangeText(ratio).replace(/^[+-]/, '')}.`;
+    ? `${metricLabel(result)} regressed from ${baseline} to ${candidate}.`
+    : `${metricLabel(result)} regressed by ${roundedChangeText(ratio).replace(/^[+-]/, '')}.`;
 }
 
 function outlierText(result: MetricResult): string {
   const { worstRatio = NaN, worseIn, pairs } = result;
-  return `${nameOf(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${countOf(pairs, 'pair')}.`;
+  return `${metricLabel(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}.`;
 }
 
-function restText(passed: number, undecided: number, { verdict, preset }: Gate): string | undefined {
+function otherMetricsText(passed: number, undecided: number, { verdict, preset }: Gate): string | undefined {
   if (verdict === 'fail' && preset === undefined && undecided > 0) {
-    return `Stopped at the first confirmed regression; ${countOf(undecided, 'other metric')} not completed.`;
+    return `Stopped at the first confirmed regression; ${pluralize(undecided, 'other metric')} not completed.`;
   }
   const counts = joined([passed > 0 && `${passed} passed`, undecided > 0 && `${undecided} inconclusive`], ', ');
   return counts === '' ? undefined : `Other metrics: ${counts}.`;
@@ -134,15 +134,15 @@ function widestMarginText(results: readonly MetricResult[]): string | undefined 
   const [widest] = results.filter((one) => one.action === 'fail' && width(one) > 1).sort((a, b) => width(b) - width(a));
   return (
     widest &&
-    `${nameOf(widest)} is within ${effectText(widest.metric, widest.ruledOut!)}, but a smaller regression is not ruled out.`
+    `${metricLabel(widest)} is within ${effectText(widest.metric, widest.ruledOut!)}, but a smaller regression is not ruled out.`
   );
 }
 
 function noiseText(result: MetricResult): string | undefined {
   const { metric, noise, margin, pairs } = result;
   if (noise === undefined || margin === undefined || hasOutliers(result)) return undefined;
-  const measured = countOf(pairs, isOfStage(metric) ? 'round' : 'pair');
-  return `${nameOf(result)} varied by ${formatShare(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
+  const measured = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
+  return `${metricLabel(result)} varied by ${formatPercent(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
 }
 
 /** Assumed: a reader who divides the two medians would notice a 5% discrepancy. */
@@ -156,21 +156,26 @@ function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricRes
 function floorText(result: MetricResult): string | false {
   const { metric, baseline = 0, ratio } = result;
   const { floor = 0 } = metricOf(metric);
-  if (ratio === undefined || baseline >= floor || isOfStage(metric) || !isOverThreshold(result)) return false;
+  if (ratio === undefined || baseline >= floor || isClusterMetric(metric) || !isOverThreshold(result)) return false;
   const { format } = shownMetric(metric);
-  return `${nameOf(result)}: ${roundedChangeText(ratio)} is relative to the noise floor (${format(floor)}), not to the baseline (${format(baseline)}).`;
+  return `${metricLabel(result)}: ${roundedChangeText(ratio)} is relative to the noise floor (${format(floor)}), not to the baseline (${format(baseline)}).`;
 }
 
 function nameWithChange(result: MetricResult): string {
-  return joined([nameOf(result), ifKnown(result.ratio, roundedChangeText)], ' ');
+  return joined([metricLabel(result), ifKnown(result.ratio, roundedChangeText)], ' ');
 }
 
 function summaryRow(result: MetricResult): Cell[] {
   const { metric, ratio, pairs, worseIn } = result;
-  const count = countOf(pairs, isOfStage(metric) ? 'round' : 'pair');
+  const count = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
   const range = boundsText(result) ?? (worseIn ? `${worseIn}/${count}` : count);
   const change = joined([ifKnown(ratio, roundedChangeText), `(${range})`], ' ');
-  return [{ mark: markOf(result), text: nameOf(result) }, ...figuresOf(result), change, thresholdText(result)];
+  return [
+    { mark: metricMark(result), text: metricLabel(result) },
+    ...formatMedians(result),
+    change,
+    thresholdText(result),
+  ];
 }
 
 /** Below its floor, a metric has an absolute threshold. */

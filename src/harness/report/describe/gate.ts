@@ -1,18 +1,18 @@
 /** Describes a gate, and the self-test that counts false alarms. */
 import { decidingResult } from '../../judge/gate/ranking.ts';
-import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
-import { floored, limitOf } from '../../judge/gate/worse.ts';
+import { isClusterMetric, metricOf } from '../../judge/gate/metrics.ts';
+import { applyFloor, maxAllowedCost } from '../../judge/gate/regression-test.ts';
 import type { GateDocument, MetricResult, Round } from '../../results/gate.ts';
-import { countOf, formatMs, formatSeconds, formatShare } from '../../results/run/index.ts';
+import { pluralize, formatMs, formatSeconds, formatPercent } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
 import {
   answer,
   chart,
-  detail,
-  folded,
-  inShort,
+  reportOnly,
+  collapsed,
+  terminalOnly,
   line,
-  itemOf,
+  toItem,
   list,
   MARKS,
   section,
@@ -21,24 +21,24 @@ import {
   type Cell,
 } from '../blocks.ts';
 import { type Change, changesChart } from '../charts/changes.ts';
-import { memoryChart, waitsChart } from '../charts/rounds.ts';
+import { memoryChart, maxLatencyChart } from '../charts/rounds.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { changeText } from '../../wording/gate.ts';
 import type { ReportOptions } from '../options.ts';
-import { acceptSection, whereSection } from './gate-cause.ts';
+import { acceptSection, profileDiffSection } from './gate-cause.ts';
 import {
   effectText,
-  figuresOf,
-  hasFigures,
+  formatMedians,
+  hasValues,
   intervalText,
-  limitText,
-  markOf,
-  nameOf,
-  tooFew,
+  fullThresholdText,
+  metricMark,
+  metricLabel,
+  missingSamples,
   worstMetricsFirst,
 } from './gate-metric.ts';
 import { gateSummary } from './gate-summary.ts';
-import { ifKnown, joined, labelsOf, runAgain } from './parts.ts';
+import { ifKnown, joined, formatLabels, reproduceSection } from './parts.ts';
 import { snapshotTable } from './snapshot.ts';
 
 export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions = {}): Blocks {
@@ -46,37 +46,37 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const pairs = 'pairCount' in gate ? gate.pairCount : gate.pairs.length;
   const { rounds = [] } = gate;
   // A gate read from a history file has results, but no rounds.
-  const roundCount = gate.results.find(({ metric }) => isOfStage(metric))?.pairs ?? 0;
+  const roundCount = gate.results.find(({ metric }) => isClusterMetric(metric))?.pairs ?? 0;
   const measured = joined(
-    [roundCount > 0 && countOf(roundCount, 'round'), (pairs > 0 || roundCount === 0) && countOf(pairs, 'pair')],
+    [roundCount > 0 && pluralize(roundCount, 'round'), (pairs > 0 || roundCount === 0) && pluralize(pairs, 'pair')],
     ' and ',
   );
   const about = `${sideText(gate.candidate)} vs. baseline ${sideText(gate.baseline)}: ${measured} in ${formatSeconds(Math.round(gate.durationS))}`;
-  const summed = answer({ subject: 'Gate', ...gateSummary(gate), namesVerdict: true, partial, about, startedAt });
-  const head = [summed, whereSection(gate), acceptSection(gate)];
+  const summaryBlock = answer({ subject: 'Gate', ...gateSummary(gate), namesVerdict: true, partial, about, startedAt });
+  const head = [summaryBlock, profileDiffSection(gate), acceptSection(gate)];
   if (summary) return head;
-  const results = worstMetricsFirst(gate.results).filter(hasFigures);
+  const results = worstMetricsFirst(gate.results).filter(hasValues);
   const columns = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Within', 'Min. detectable'];
   const rows = results.map(tableRow);
-  const data = { columns, rows: rows.map((row) => row.map((cell) => itemOf(cell).text)) };
+  const data = { columns, rows: rows.map((row) => row.map((cell) => toItem(cell).text)) };
   const note =
     'Baseline and Candidate are medians. Change is the geometric mean of the per-pair ratios. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
   const all = table({ columns, rows, note });
-  const labels = labelsOf(environment).join(', ');
+  const labels = formatLabels(environment).join(', ');
   const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
   return [
     head,
     section(
       'Cluster latency and memory',
-      rounds.length > 0 && [chart('waits', () => waitsChart(rounds)), chart('memory', () => memoryChart(rounds))],
+      rounds.length > 0 && [chart('waits', () => maxLatencyChart(rounds)), chart('memory', () => memoryChart(rounds))],
     ),
     section(
       'Metrics',
-      inShort(all),
-      folded(`All ${countOf(rows.length, 'metric')}`, all),
+      terminalOnly(all),
+      collapsed(`All ${pluralize(rows.length, 'metric')}`, all),
       chart('changes', () =>
         changesChart(
-          results.flatMap((one) => changeOf(one, rounds, one === decidingResult(gate))),
+          results.flatMap((one) => toChartChange(one, rounds, one === decidingResult(gate))),
           data,
         ),
       ),
@@ -87,7 +87,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
         ),
       ),
     ),
-    runAgain(gate.command, environment),
+    reproduceSection(gate.command, environment),
   ];
 }
 
@@ -99,46 +99,47 @@ function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline'])
 
 export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
   const { verdict, gates, fail, pass, inconclusive, documents } = test;
-  const text = `Compared the baseline with itself ${countOf(gates, 'time')}: ${countOf(fail, 'false alarm')}, ${pass} passed, ${inconclusive} inconclusive`;
+  const text = `Compared the baseline with itself ${pluralize(gates, 'time')}: ${pluralize(fail, 'false alarm')}, ${pass} passed, ${inconclusive} inconclusive`;
   return [
-    inShort(line(text)),
-    detail(answer({ subject: 'Gate self-test', verdict, text })),
-    documents.map((gate, i) => folded(`Gate ${i + 1}: ${gate.verdict}`, describeGate(gate))),
+    terminalOnly(line(text)),
+    reportOnly(answer({ subject: 'Gate self-test', verdict, text })),
+    documents.map((gate, i) => collapsed(`Gate ${i + 1}: ${gate.verdict}`, describeGate(gate))),
   ];
 }
 
 function tableRow(result: MetricResult): Cell[] {
   const { ratio, couldHaveSeen } = result;
   const seen =
-    ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatShare(share))) ??
-    (isOfStage(result.metric) ? '–' : 'too few pairs');
+    ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatPercent(share))) ??
+    (isClusterMetric(result.metric) ? '–' : 'too few pairs');
   return [
-    { mark: markOf(result), text: nameOf(result) },
+    { mark: metricMark(result), text: metricLabel(result) },
     ifKnown(ratio, changeText) ?? '–',
     intervalText(result) ?? '–',
-    ...figuresOf(result),
-    limitText(result) ?? '–',
+    ...formatMedians(result),
+    fullThresholdText(result) ?? '–',
     ifKnown(result.ruledOut, (effect) => effectText(result.metric, effect)) ?? '–',
     seen,
   ];
 }
 
 /** Skips metrics with too few pairs for an interval, except the one in the headline. */
-function changeOf(result: MetricResult, rounds: readonly Round[], isDeciding: boolean): Change[] {
+function toChartChange(result: MetricResult, rounds: readonly Round[], isDeciding: boolean): Change[] {
   const { metric, verdict, baseline = 0, candidate = 0 } = result;
-  if (tooFew(result) === 'pairs' && verdict === 'inconclusive' && !isDeciding) return [];
+  if (missingSamples(result) === 'pairs' && verdict === 'inconclusive' && !isDeciding) return [];
   const known = metricOf(metric);
   // A gate read from a history file has only the medians of its rounds.
   const measured =
     rounds.length > 0
       ? rounds.map((one) => ({ baseline: one.baseline[metric], candidate: one.candidate[metric] }))
       : [{ baseline, candidate }];
-  const figures = measured.map((pair) => floored(pair, known));
-  const { ratio, interval } = isOfStage(metric) && logRatios(figures).length > 0 ? ratioOf(figures) : result;
+  const figures = measured.map((pair) => applyFloor(pair, known));
+  const { ratio, interval } = isClusterMetric(metric) && logRatios(figures).length > 0 ? ratioOf(figures) : result;
   const base = Math.max(baseline, known.floor ?? 0);
   if (!ratio || !base || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
-  const worse = limitOf(base, { ...known, smallestEffect: result.smallestEffect ?? known.smallestEffect }) / base;
-  const change = known.floor === undefined ? changeText(result.ratio ?? ratio) : figuresOf(result).join(' → ');
-  const label = `${MARKS[verdict === 'pass' ? markOf(result) : verdict].sign} ${nameOf(result)}: ${change}`;
+  const worse =
+    maxAllowedCost(base, { ...known, smallestEffect: result.smallestEffect ?? known.smallestEffect }) / base;
+  const change = known.floor === undefined ? changeText(result.ratio ?? ratio) : formatMedians(result).join(' → ');
+  const label = `${MARKS[verdict === 'pass' ? metricMark(result) : verdict].sign} ${metricLabel(result)}: ${change}`;
   return [{ label, verdict, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
 }

@@ -1,24 +1,34 @@
 /** Describes a history of runs or gates. */
 import type { History, HistoryEntry, Series } from '../../results/gate.ts';
-import { LEAST_FOR_CHANGE } from '../../judge/gate/spread.ts';
-import { countOf } from '../../results/run/index.ts';
+import { MIN_RESULTS_FOR_CHANGE } from '../../judge/gate/prediction-interval.ts';
+import { pluralize } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
-import { answer, type Blocks, chart, type DataTable, detail, inShort, list, section, table } from '../blocks.ts';
+import {
+  answer,
+  type Blocks,
+  chart,
+  type DataTable,
+  reportOnly,
+  terminalOnly,
+  list,
+  section,
+  table,
+} from '../blocks.ts';
 import { dateText, trendChart } from '../charts/trend.ts';
 import { changeText } from '../../wording/gate.ts';
 import { shownMetric } from '../metric.ts';
-import { ifKnown, joined, labelsOf } from './parts.ts';
+import { ifKnown, joined, formatLabels } from './parts.ts';
 
 const ROWS_ON_TERMINAL = 10;
 
 export function describeHistory({ series, warnings }: History): Blocks {
   const dates = series.flatMap(({ entries }) => entries.map(({ startedAt }) => dateText(startedAt))).sort();
-  const [largest, ...others] = series.flatMap(changesIn).sort((a, b) => b.size - a.size);
-  const isShort = series.every(({ entries }) => entries.length < LEAST_FOR_CHANGE);
+  const [largest, ...others] = series.flatMap(describeChanges).sort((a, b) => b.size - a.size);
+  const isShort = series.every(({ entries }) => entries.length < MIN_RESULTS_FOR_CHANGE);
   const nothing = isShort
-    ? `Too few results to detect changes: at least ${LEAST_FOR_CHANGE} are needed.`
+    ? `Too few results to detect changes: at least ${MIN_RESULTS_FOR_CHANGE} are needed.`
     : 'No sustained changes found.';
-  const more = others.length === 0 ? '' : ` (${countOf(others.length, 'more change')} below)`;
+  const more = others.length === 0 ? '' : ` (${pluralize(others.length, 'more change')} below)`;
   // Failed requests, stalls and elections do not show up in any trend.
   const failed = series.filter(({ entries }) => entries.at(-1)!.verdict === 'fail').map(({ name }) => name);
   const alarm = failed.length === 0 ? '' : `The latest result failed (${failed.join(', ')}). `;
@@ -26,7 +36,7 @@ export function describeHistory({ series, warnings }: History): Blocks {
     answer({
       subject: 'History',
       text: alarm + (largest === undefined ? nothing : `${largest.short}${more}.`),
-      about: `${countOf(dates.length, 'result')} from ${dates[0]} to ${dates.at(-1)} UTC. A change is reported once it has persisted for three to five results.`,
+      about: `${pluralize(dates.length, 'result')} from ${dates[0]} to ${dates.at(-1)} UTC. A change is reported once it has persisted for three to five results.`,
     }),
     list(warnings.map((text) => ({ mark: 'warning', text }))),
     series.map(describeSeries),
@@ -44,26 +54,29 @@ function describeSeries(series: Series, number: number): Blocks {
   const charts = trends.map((trend, i) => chart(`trend-${number}-${i}`, () => trendChart(entries, trend)));
   return section(
     series.name,
-    list(changesIn(series).map(({ text }) => text)),
+    list(describeChanges(series).map(({ text }) => text)),
     table({ columns: ['Metric', 'Min', 'Median', 'Max', 'Latest', 'Limit'], rows }),
     charts,
-    inShort(table(entryTable(entries.slice(-ROWS_ON_TERMINAL)))),
-    detail(table(entryTable(entries))),
+    terminalOnly(table(entryTable(entries.slice(-ROWS_ON_TERMINAL)))),
+    reportOnly(table(entryTable(entries))),
   );
 }
 
-function changesIn({ entries, trends }: Series): { size: number; short: string; text: string }[] {
+function describeChanges({ entries, trends }: Series): { size: number; short: string; text: string }[] {
   return trends.flatMap(({ metric, changes }) =>
     changes.map(({ index, before, after }) => {
       const { name, format } = shownMetric(metric);
       const entry = entries[index]!;
-      const old = factsOf(entries[index - 1]!);
-      const news = factsOf(entry)
+      const old = listEnvironmentFacts(entries[index - 1]!);
+      const changedFacts = listEnvironmentFacts(entry)
         .filter((fact) => !old.includes(fact))
         .join('; ');
       const short = `${name} changed by ${changeText(after / before)} on ${dateText(entry.startedAt)}`;
       const text = joined(
-        [`${short}, from ${format(before)} to ${format(after)}.`, news && `Changed at the same time: ${news}.`],
+        [
+          `${short}, from ${format(before)} to ${format(after)}.`,
+          changedFacts && `Changed at the same time: ${changedFacts}.`,
+        ],
         ' ',
       );
       return { size: Math.abs(Math.log(after / before)), short, text };
@@ -71,14 +84,14 @@ function changesIn({ entries, trends }: Series): { size: number; short: string; 
   );
 }
 
-function factsOf(entry: HistoryEntry): string[] {
+function listEnvironmentFacts(entry: HistoryEntry): string[] {
   const { version, environment } = entry;
-  const system = [machineOf(entry), environment.kernel, `Node.js ${environment.node}`];
-  return [`version ${version}`, ...system, ...labelsOf(environment)];
+  const system = [describeHost(entry), environment.kernel, `Node.js ${environment.node}`];
+  return [`version ${version}`, ...system, ...formatLabels(environment)];
 }
 
-function machineOf({ environment: { instanceType, cpu, cpuCount } }: HistoryEntry): string {
-  return joined([instanceType ?? cpu, ifKnown(cpuCount, (count) => countOf(count, 'CPU'))], ', ');
+function describeHost({ environment: { instanceType, cpu, cpuCount } }: HistoryEntry): string {
+  return joined([instanceType ?? cpu, ifKnown(cpuCount, (count) => pluralize(count, 'CPU'))], ', ');
 }
 
 function entryTable(entries: readonly HistoryEntry[]): DataTable {
@@ -88,8 +101,8 @@ function entryTable(entries: readonly HistoryEntry[]): DataTable {
       dateText(entry.startedAt),
       entry.partial ? 'interrupted' : { verdict: entry.verdict },
       entry.version,
-      machineOf(entry),
-      labelsOf(entry.environment).join(', '),
+      describeHost(entry),
+      formatLabels(entry.environment).join(', '),
     ]);
   return {
     title: 'Results, latest first',

@@ -1,12 +1,12 @@
 /** Describes how long a rollout or a job takes, and what the bottleneck is. */
 import {
-  countOf,
+  pluralize,
   formatBytes,
   formatCount,
   formatMs,
   formatNumber,
   formatSeconds,
-  formatShare,
+  formatPercent,
 } from '../../results/run/index.ts';
 import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../workload/index.ts';
 import { joined, roughly } from './parts.ts';
@@ -21,23 +21,23 @@ export function coverageText({ rollout }: Pace): string {
   const share = roughly(rollout?.sentShare ?? 1);
   if (share === 1) return '';
   return share < 1
-    ? `The workload covers the first ${formatShare(share)} of the rollout. Omit --duration to run all of it.`
+    ? `The workload covers the first ${formatPercent(share)} of the rollout. Omit --duration to run all of it.`
     : `The workload runs the rollout ${formatNumber(share)} times.`;
 }
 
-export function leftOutText(leavesOut: string | undefined): string {
+export function notIncludedText(leavesOut: string | undefined): string {
   return leavesOut === undefined ? '' : `Not included in this workload: ${leavesOut.replace(/\.$/, '')}.`;
 }
 
 function rolloutText(rollout: RolloutPace): string {
   const { change, durationS, readyS, decidedBy } = rollout;
-  const replicas = `${countOf(rollout.replicas, 'replica')} each`;
+  const replicas = `${pluralize(rollout.replicas, 'replica')} each`;
   const [total, ready] = [formatSeconds(roughly(durationS)), formatSeconds(roughly(readyS))];
   const duration = `${decidedBy === undefined ? 'at least' : 'about'} ${total}`;
   const sentences = [
     change === 'new'
-      ? `Rolling out ${countOf(rollout.deployments, 'new Deployment')} (${replicas}) takes ${duration}.`
-      : `Rolling out a new image to ${countOf(rollout.deployments, 'Deployment')} (${replicas}) takes ${duration}.`,
+      ? `Rolling out ${pluralize(rollout.deployments, 'new Deployment')} (${replicas}) takes ${duration}.`
+      : `Rolling out a new image to ${pluralize(rollout.deployments, 'Deployment')} (${replicas}) takes ${duration}.`,
     ready !== total && `All Deployments are ready after ${ready}.`,
     bottleneckText(rollout),
   ];
@@ -60,13 +60,13 @@ function bottleneckText({ decidedBy, controllerQps, leastReadyS, etcdWriteMs = 0
 }
 
 function jobsText({ atOnce, perS, jobS, lifeS, neededQps, controllerQps, pipeline }: JobsPace): string {
-  const jobs = `${countOf(atOnce, 'concurrent job')} (${formatSeconds(lifeS)} each)`;
+  const jobs = `${pluralize(atOnce, 'concurrent job')} (${formatSeconds(lifeS)} each)`;
   const sentences = [
     perS >= 1
       ? `With ${jobs}, jobs start and finish at ${formatNumber(perS)}/s.`
       : `With ${jobs}, one job starts and one finishes every ${formatSeconds(1 / perS)}.`,
     pipeline &&
-      `Each job stores a pipeline run (${formatBytes(pipeline.runBytes)}) and ${countOf(pipeline.tasks, 'task')} (${formatBytes(pipeline.taskBytes)} each) with their pods, and is deleted ${formatSeconds(pipeline.keptS)} after it finishes.`,
+      `Each job stores a pipeline run (${formatBytes(pipeline.runBytes)}) and ${pluralize(pipeline.tasks, 'task')} (${formatBytes(pipeline.taskBytes)} each) with their pods, and is deleted ${formatSeconds(pipeline.keptS)} after it finishes.`,
     lifeS > jobS &&
       `The Job controller’s rate limit (${formatCount(neededQps)} requests/s) slows the jobs down. Without it, each job takes ${formatSeconds(jobS)}.`,
     controllerQps === undefined &&

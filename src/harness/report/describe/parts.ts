@@ -1,5 +1,5 @@
 /** Parts that several reports have in common. */
-import { cpuNoise } from '../../judge/gate/machine-speed.ts';
+import { cpuNoise } from '../../judge/gate/host-speed.ts';
 import {
   type Check,
   type Environment,
@@ -11,10 +11,10 @@ import {
 import {
   type Blocks,
   chart,
-  detail,
+  reportOnly,
   type Fact,
   facts,
-  folded,
+  collapsed,
   type Item,
   list,
   type Mark,
@@ -35,7 +35,7 @@ export function ifKnown<Value>(value: Value | null | undefined, format: (value: 
 }
 
 /** Returns the fraction for a check's bar, or undefined if a value is unknown or `whole` is zero. */
-export function shareOf(part: number | null | undefined, whole: number | undefined): number | undefined {
+export function fractionOf(part: number | null | undefined, whole: number | undefined): number | undefined {
   return typeof part === 'number' && whole ? part / whole : undefined;
 }
 
@@ -58,7 +58,7 @@ export function reasonList(reasons: readonly { readonly verdict: Mark; readonly 
   return list(reasons.map(({ verdict, text }) => ({ mark: verdict, text })));
 }
 
-export function whatToDo(steps: readonly (string | Item)[]): Blocks {
+export function nextStepsSection(steps: readonly (string | Item)[]): Blocks {
   return section('Next steps', list(steps, 'steps'));
 }
 
@@ -70,27 +70,27 @@ export function byPercentile(name: string, title: string, caption: string, lines
 }
 
 /** The command, host and settings needed to reproduce a measurement. */
-export function runAgain(command?: string, machine?: Environment, more: readonly Fact[] = []): Blocks {
-  const circumstances = folded('Host and settings', facts([...more, ...machineFacts(machine)]));
-  return detail(section('Reproduce this result', paste(command), circumstances));
+export function reproduceSection(command?: string, machine?: Environment, more: readonly Fact[] = []): Blocks {
+  const hostDetails = collapsed('Host and settings', facts([...more, ...hostFactRows(machine)]));
+  return reportOnly(section('Reproduce this result', paste(command), hostDetails));
 }
 
-export function labelsOf(machine: Environment | undefined): string[] {
+export function formatLabels(machine: Environment | undefined): string[] {
   return Object.entries(machine?.labels ?? {}).map(([name, value]) => `${name}=${value}`);
 }
 
 /** Formats the host, such as `node-3 · m6i.large · rack=3`. Empty if the result does not name one. */
-export function machineText(machine: Environment | undefined): string {
-  return joined([machine?.hostName, machine?.instanceType, ...labelsOf(machine)]);
+export function hostLabel(machine: Environment | undefined): string {
+  return joined([machine?.hostName, machine?.instanceType, ...formatLabels(machine)]);
 }
 
-export function machineFacts(machine: Environment | undefined): Fact[] {
+export function hostFactRows(machine: Environment | undefined): Fact[] {
   if (machine === undefined) return [];
   const { hostName, instanceType, kernel, os, cpu, cpuCount, memoryBytes, etcdmark, node } = machine;
   return [
     ['Host', hostName],
     ['Instance type', instanceType],
-    ['Labels', labelsOf(machine).join(', ')],
+    ['Labels', formatLabels(machine).join(', ')],
     ['Kernel', kernel],
     ['OS', os],
     ['CPU', cpuCount === undefined ? cpu : `${cpu}, ${cpuCount} CPUs`],
@@ -109,12 +109,12 @@ export function speedText(run: Run): string | undefined {
 }
 
 /** Returns the utilization: latency relative to its limit, or demand relative to the volume's capacity. */
-export function shareOfCheck({
+export function checkUtilization({
   measured,
   needed,
   unit,
 }: Pick<Check, 'measured' | 'needed' | 'unit'>): number | undefined {
-  return unit === undefined || unit === 'ms' ? shareOf(measured, needed) : shareOf(needed, measured);
+  return unit === undefined || unit === 'ms' ? fractionOf(measured, needed) : fractionOf(needed, measured);
 }
 
 export const AND = new Intl.ListFormat('en-GB');

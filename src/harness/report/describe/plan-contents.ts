@@ -1,23 +1,23 @@
 /** The database contents of a backup or a running etcd: usage, writers, and ways to free space. */
 import type { Contents } from '../../results/plan.ts';
-import { countOf, formatBytes, formatCount, formatSeconds } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatSeconds } from '../../results/run/index.ts';
 import { type Blocks, type DataTable, type Fact, list, note, paragraph, section, table } from '../blocks.ts';
 import { remedyText } from '../../wording/remedies.ts';
 import { joined, roughly } from './parts.ts';
 
-const MOST_ROWS = 8;
+const MAX_ROWS = 8;
 
-type Use = Contents['namespaces'][number];
+type Usage = Contents['namespaces'][number];
 
 export function contentsFacts(contents: Contents): Fact[] {
   const [first] = contents.kinds;
   return [
-    ['File', splitText(contents)],
+    ['File', breakdownText(contents)],
     ['Largest', first && largestText(first)],
   ];
 }
 
-function splitText({ liveBytes, historyBytes, freeBytes, watchedS, isHistoryUnknown }: Contents): string {
+function breakdownText({ liveBytes, historyBytes, freeBytes, watchedS, isHistoryUnknown }: Contents): string {
   const history = isHistoryUnknown ? 'an unknown amount' : formatBytes(historyBytes);
   const split = `${formatBytes(liveBytes)} of live data, ${history} of history, ${formatBytes(freeBytes)} of free pages`;
   return watchedS === undefined ? split : `about ${split}`;
@@ -34,7 +34,7 @@ function mainNamespace({ namespace, liveBytes, historyBytes }: Contents['kinds']
   return namespace !== undefined && 2 * namespace.bytes > liveBytes + historyBytes ? namespace.name : undefined;
 }
 
-export function contentsInFull(contents: Contents): Blocks {
+export function databaseContentsSection(contents: Contents): Blocks {
   const { fileBytes, liveBytes, historyBytes, freeBytes, encrypted, watchedS, kinds, namespaces, remedies } = contents;
   const restBytes = Math.max(0, fileBytes - liveBytes - historyBytes - freeBytes);
   const rest = contents.isHistoryUnknown
@@ -45,7 +45,7 @@ export function contentsInFull(contents: Contents): Blocks {
   // A sample that has no writes of a resource type says nothing about its history.
   const historyText = (bytes: number): string =>
     contents.isHistoryUnknown || (watchedS !== undefined && bytes === 0) ? 'unknown' : formatBytes(bytes);
-  const cells = (use: Use): string[] => [
+  const cells = (use: Usage): string[] => [
     use.name,
     formatCount(use.count),
     formatBytes(use.liveBytes),
@@ -57,17 +57,17 @@ export function contentsInFull(contents: Contents): Blocks {
     paragraph(
       joined(
         [
-          `The ${formatBytes(fileBytes)} database file contains ${splitText(contents)}. The remaining ${formatBytes(restBytes)} is ${rest}.`,
-          encrypted > 0 && `${countOf(encrypted, 'encrypted object')} could be counted but not inspected.`,
+          `The ${formatBytes(fileBytes)} database file contains ${breakdownText(contents)}. The remaining ${formatBytes(restBytes)} is ${rest}.`,
+          encrypted > 0 && `${pluralize(encrypted, 'encrypted object')} could be counted but not inspected.`,
         ],
         ' ',
       ),
     ),
     table({
       columns: ['Resource type', ...columns, 'Main namespace', 'Written by'],
-      rows: kinds.slice(0, MOST_ROWS).map((kind) => [...cells(kind), mainNamespace(kind) ?? '–', kind.writer ?? '–']),
+      rows: kinds.slice(0, MAX_ROWS).map((kind) => [...cells(kind), mainNamespace(kind) ?? '–', kind.writer ?? '–']),
     }),
-    table({ columns: ['Namespace', ...columns], rows: namespaces.slice(0, MOST_ROWS).map(cells) }),
+    table({ columns: ['Namespace', ...columns], rows: namespaces.slice(0, MAX_ROWS).map(cells) }),
     table(rewrittenTable(contents)),
     note(
       watchedS === undefined
@@ -90,7 +90,7 @@ function rewrittenTable({ rewritten, watchedS }: Contents): DataTable {
     columns: ['Most updated objects', writes, 'Size', 'Written by'],
     words: true,
     rows: rewritten
-      .slice(0, MOST_ROWS)
+      .slice(0, MAX_ROWS)
       .map(({ kind, namespace, name, writer = '–', ...one }) => [
         joined([kind, joined([namespace, name], '/')], ' '),
         formatCount(one.writes),

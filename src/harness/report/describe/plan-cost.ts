@@ -1,11 +1,11 @@
 /** The monthly cost of a plan. */
-import { chosenIn, plannedSize } from '../../judge/plan/chosen.ts';
+import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import { countOf } from '../../results/run/index.ts';
+import { pluralize } from '../../results/run/index.ts';
 import type { Fact, Figure } from '../blocks.ts';
 import { joined } from './parts.ts';
 
-export function money(amount: number | null, { prices: { currency } }: Plan, decimals = 2): string {
+export function formatMoney(amount: number | null, { prices: { currency } }: Plan, decimals = 2): string {
   if (amount === null) return 'unknown';
   const digits = amount.toLocaleString('en', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
   return currency === 'USD' ? `$${digits}` : `${digits} ${currency}`;
@@ -13,18 +13,18 @@ export function money(amount: number | null, { prices: { currency } }: Plan, dec
 
 /** The cost of all members, or only the storage cost if the instance price is unknown. */
 export function costFigure(plan: Plan): Figure {
-  const storage = chosenIn(plan)?.pricePerMonth ?? null;
+  const storage = recommendedDisk(plan)?.pricePerMonth ?? null;
   const instances = plannedSize(plan).order.machine?.instance?.pricePerMonth ?? null;
   if (storage === null || instances === null) {
-    const note = storage === null ? '' : `per month for ${countOf(plan.members, 'volume')}, instances not included`;
-    return { label: 'Storage cost', value: money(storage, plan), note };
+    const note = storage === null ? '' : `per month for ${pluralize(plan.members, 'volume')}, instances not included`;
+    return { label: 'Storage cost', value: formatMoney(storage, plan), note };
   }
   // The rounded parts add up to the rounded total.
   const [total, forStorage] = [Math.round(instances + storage), Math.round(storage)];
   return {
     label: 'Monthly cost',
-    value: money(total, plan, 0),
-    note: `${money(total - forStorage, plan, 0)} for instances, ${money(forStorage, plan, 0)} for storage`,
+    value: formatMoney(total, plan, 0),
+    note: `${formatMoney(total - forStorage, plan, 0)} for instances, ${formatMoney(forStorage, plan, 0)} for storage`,
   };
 }
 
@@ -39,5 +39,5 @@ export function pricesText(plan: Plan): string | undefined {
   const { prices, members } = plan;
   if (plannedSize(plan).disks.every(({ pricePerMonth }) => pricePerMonth === null)) return undefined;
   const list = joined([prices.region, prices.asOf], ', ');
-  return `Prices are per month for ${countOf(members, 'member')}${list && ` (${list})`}, excluding backups and cross-zone traffic.`;
+  return `Prices are per month for ${pluralize(members, 'member')}${list && ` (${list})`}, excluding backups and cross-zone traffic.`;
 }

@@ -1,26 +1,32 @@
 /** The headline of a plan, and its key figures. */
-import { productOf } from '../../../common/disk-models/index.ts';
+import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
-import { chosenIn, diskVerdictOf, plannedSize, presentIn, verdictOf } from '../../judge/plan/chosen.ts';
+import {
+  recommendedDisk,
+  planDiskVerdict,
+  plannedSize,
+  currentVolume,
+  overallPlanVerdict,
+} from '../../judge/plan/chosen.ts';
 import { isProbablySlow } from '../../judge/plan/index.ts';
-import type { Offer, Plan } from '../../results/plan.ts';
+import type { DiskOption, Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import type { AnswerBlock, Figure } from '../blocks.ts';
 import { joined, OR } from './parts.ts';
 import { costFigure } from './plan-cost.ts';
-import { isCatalogue } from './plan-disks.ts';
+import { comparesAllDisks } from './plan-disks.ts';
 import { horizonText } from './plan-growth.ts';
-import { instanceFigure } from './plan-order.ts';
-import { beyondText, untriedText } from './plan-reach.ts';
+import { instanceFigure } from './plan-requirements.ts';
+import { exceededLimitText, extrapolationText } from './plan-limits.ts';
 import { fullQuotaText, requiredSettingsText } from './plan-settings.ts';
-import { basisText, presentText, speedText } from './plan-volume.ts';
+import { basisText, currentVolumeText, speedText } from './plan-volume.ts';
 
 const FSYNC_LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
 
 export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'figures'>> {
-  const chosen = chosenIn(plan);
-  const text = presentText(plan) ?? (chosen ? recommendationText(plan, chosen) : refusalText(plan));
-  const limit = plan.isQuotaFull ? fullQuotaText(plan) : beyondText(plan);
+  const chosen = recommendedDisk(plan);
+  const text = currentVolumeText(plan) ?? (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
+  const limit = plan.isQuotaFull ? fullQuotaText(plan) : exceededLimitText(plan);
   const { assumedSize } = plannedSize(plan).order;
   // A disk failure is reported even if the cluster also exceeds a limit.
   const sentences =
@@ -29,11 +35,11 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
           text,
           requiredSettingsText(plan),
           assumedSize && `The size of ${assumedSize.kind} is assumed.`,
-          untriedText(plan),
+          extrapolationText(plan),
         ]
-      : [diskVerdictOf(plan) === 'fail' && text, limit];
+      : [planDiskVerdict(plan) === 'fail' && text, limit];
   return {
-    verdict: verdictOf(plan),
+    verdict: overallPlanVerdict(plan),
     text: joined(sentences, ' '),
     figures: [volumeFigure(plan), instanceFigure(plan), costFigure(plan)],
   };
@@ -42,9 +48,9 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
 /** A drive class has no provisioned performance, so the figure shows the recommended values. */
 function volumeFigure(plan: Plan): Figure {
   const { order, diskSizeBytes } = plannedSize(plan);
-  const chosen = chosenIn(plan);
+  const chosen = recommendedDisk(plan);
   const { sizeGiB = diskSizeBytes / 2 ** 30, iops = null, mibPerS = null } = chosen ?? {};
-  const product = chosen && chosen.confidence !== 'measured' && productOf(chosen.name).product;
+  const product = chosen && chosen.confidence !== 'measured' && parseVolumeName(chosen.name).product;
   return {
     label: 'Volume',
     value: formatBytes(sizeGiB * 2 ** 30),
@@ -52,9 +58,9 @@ function volumeFigure(plan: Plan): Figure {
   };
 }
 
-function refusalText(plan: Plan): string {
+function noRecommendationText(plan: Plan): string {
   const { order, disks, diskSizeBytes } = plannedSize(plan);
-  const only = presentIn(plan) ?? (disks.length === 1 ? disks[0] : undefined);
+  const only = currentVolume(plan) ?? (disks.length === 1 ? disks[0] : undefined);
   if (only === undefined)
     return `None of these disks can be recommended. etcd needs ${formatBytes(diskSizeBytes)}, ${speedText(plan, order)}, and an fsync p99 under ${FSYNC_LIMIT}.`;
   return only.verdict === 'fail'
@@ -62,11 +68,11 @@ function refusalText(plan: Plan): string {
     : `${only.name} cannot be recommended without a probe.`;
 }
 
-function recommendationText(plan: Plan, chosen: Offer): string {
+function recommendationText(plan: Plan, chosen: DiskOption): string {
   const { tiedWith = [] } = plannedSize(plan).order;
   const names = OR.format([chosen.name, ...tiedWith]);
   if (chosen.verdict === 'pass') {
-    const scope = isCatalogue(plan) && /^(gp|io)\d/.test(chosen.name) ? ' on AWS' : '';
+    const scope = comparesAllDisks(plan) && /^(gp|io)\d/.test(chosen.name) ? ' on AWS' : '';
     return `Recommended${scope}: ${names}, sufficient ${horizonText(plan)} ${basisText(chosen)}.`;
   }
   if (tiedWith.length > 0) {

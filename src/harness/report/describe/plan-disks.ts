@@ -1,15 +1,15 @@
 /** The disk comparison of a plan. */
 import { DISK_MODELS, throughputText } from '../../../common/disk-models/index.ts';
-import { chosenIn, plannedSize, presentIn } from '../../judge/plan/chosen.ts';
-import { isProbablySlow, mayCarry } from '../../judge/plan/fit.ts';
-import type { Offer, Plan } from '../../results/plan.ts';
-import { countOf, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
+import { recommendedDisk, plannedSize, currentVolume } from '../../judge/plan/chosen.ts';
+import { isProbablySlow, isRecommendable } from '../../judge/plan/fit.ts';
+import type { DiskOption, Plan } from '../../results/plan.ts';
+import { pluralize, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
 import {
   type Blocks,
   type DataTable,
   type Fact,
-  folded,
-  inShort,
+  collapsed,
+  terminalOnly,
   type Item,
   list,
   paragraph,
@@ -17,30 +17,30 @@ import {
   table,
 } from '../blocks.ts';
 import { AND, joined } from './parts.ts';
-import { money, pricesText } from './plan-cost.ts';
+import { formatMoney, pricesText } from './plan-cost.ts';
 
 /** When all known disks are compared, rows beyond this number are collapsed. */
-const MAX_CATALOGUE_ROWS = 4;
+const MAX_CATALOG_ROWS = 4;
 
 /** Whether the plan chose among all known disks, because the user named none. */
-export function isCatalogue(plan: Plan): boolean {
+export function comparesAllDisks(plan: Plan): boolean {
   return plannedSize(plan).disks.length >= DISK_MODELS.length;
 }
 
 /** The disks to show, best first. If the user named none, these are the recommended disk and the alternatives that have a price. */
-export function shownDisks(plan: Plan): Offer[] {
-  const chosen = chosenIn(plan);
-  const isAlternative = ({ meetsOrder, pricePerMonth: price }: Offer): boolean =>
+export function shownDisks(plan: Plan): DiskOption[] {
+  const chosen = recommendedDisk(plan);
+  const isAlternative = ({ meetsOrder, pricePerMonth: price }: DiskOption): boolean =>
     meetsOrder && price !== null && price !== chosen?.pricePerMonth;
   const others = plannedSize(plan).disks.filter(
-    (disk) => disk !== chosen && (!isCatalogue(plan) || isAlternative(disk)),
+    (disk) => disk !== chosen && (!comparesAllDisks(plan) || isAlternative(disk)),
   );
-  const price = ({ pricePerMonth }: Offer): number => pricePerMonth ?? Number.MAX_VALUE;
+  const price = ({ pricePerMonth }: DiskOption): number => pricePerMonth ?? Number.MAX_VALUE;
   others.sort((a, b) => Number(b.meetsOrder) - Number(a.meetsOrder) || price(a) - price(b));
-  return [...(chosen ? [chosen] : []), ...others].slice(0, isCatalogue(plan) ? MAX_CATALOGUE_ROWS : undefined);
+  return [...(chosen ? [chosen] : []), ...others].slice(0, comparesAllDisks(plan) ? MAX_CATALOG_ROWS : undefined);
 }
 
-const ORIGINS: Readonly<Record<Offer['confidence'], string>> = {
+const LATENCY_SOURCES: Readonly<Record<DiskOption['confidence'], string>> = {
   measured: 'probed',
   high: 'published',
   medium: 'published',
@@ -48,7 +48,7 @@ const ORIGINS: Readonly<Record<Offer['confidence'], string>> = {
 };
 
 /** Whether the disk has the IOPS and throughput that are recommended for it. */
-function speedRating(disk: Offer, plan: Plan): 'unknown' | 'sufficient' | 'low IOPS' | 'low MiB/s' | 'both low' {
+function speedRating(disk: DiskOption, plan: Plan): 'unknown' | 'sufficient' | 'low IOPS' | 'low MiB/s' | 'both low' {
   const { iops, mibPerS } = disk.withCredits ?? disk;
   const { recommended = plannedSize(plan).order } = disk;
   // A probe under the plan's workload can pass a disk that has less than the recommended margin.
@@ -60,10 +60,10 @@ function speedRating(disk: Offer, plan: Plan): 'unknown' | 'sufficient' | 'low I
 }
 
 /** A short label for the verdict, so that its symbol never stands alone. */
-function verdictText(disk: Offer, plan: Plan): string {
+function verdictText(disk: DiskOption, plan: Plan): string {
   const { verdict, reason, confidence, sizeGiB } = disk;
   const { minVolumeBytes } = plannedSize(plan).order.sizing;
-  if (verdict === 'pass') return disk === chosenIn(plan) ? 'recommended' : 'sufficient';
+  if (verdict === 'pass') return disk === recommendedDisk(plan) ? 'recommended' : 'sufficient';
   if (verdict === 'fail') return sizeGiB * 2 ** 30 < minVolumeBytes ? 'too small' : 'too slow';
   if (reason === 'beyond-limits') return 'fast enough';
   if (isProbablySlow(disk)) return 'likely too slow';
@@ -77,9 +77,9 @@ export function comparisonTable(plan: Plan): DataTable {
     words: true,
     rows: shownDisks(plan).map((disk) => [
       { mark: disk.verdict, text: disk.name },
-      money(disk.pricePerMonth, plan),
+      formatMoney(disk.pricePerMonth, plan),
       formatMs(disk.syncP99Ms),
-      ORIGINS[disk.confidence],
+      LATENCY_SOURCES[disk.confidence],
       speedRating(disk, plan),
       verdictText(disk, plan),
     ]),
@@ -88,12 +88,12 @@ export function comparisonTable(plan: Plan): DataTable {
 
 /** The only disk of a plan, for a summary that has no comparison. */
 export function diskFact(plan: Plan): Fact {
-  const disk = presentIn(plan) ?? shownDisks(plan)[0];
+  const disk = currentVolume(plan) ?? shownDisks(plan)[0];
   if (disk === undefined) return ['Disk', undefined];
   const { verdict, reason, title, text, syncP99Ms, confidence } = disk;
   const isFine = verdict === 'pass' || reason === 'beyond-limits';
-  const hasAlternative = mayCarry(disk) || chosenIn(plan) !== undefined;
-  const latency = `${title}, fsync p99 ${formatMs(syncP99Ms)} (${ORIGINS[confidence]})`;
+  const hasAlternative = isRecommendable(disk) || recommendedDisk(plan) !== undefined;
+  const latency = `${title}, fsync p99 ${formatMs(syncP99Ms)} (${LATENCY_SOURCES[confidence]})`;
   const problem = reason === 'assumed' || reason === 'p99' ? `${title}: ${text}` : `${latency}: ${text}`;
   return ['Disk', isFine ? latency : `${problem}.${hasAlternative ? '' : ' To compare other disks, omit --disk.'}`];
 }
@@ -107,20 +107,20 @@ function burstText(plan: Plan): string | undefined {
   return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${AND.format(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
 }
 
-export function diskChoice(plan: Plan): Blocks {
+export function diskComparisonSection(plan: Plan): Blocks {
   const { volume } = plannedSize(plan).order;
   const notes = [volume?.includes(':') && `The recommended volume is ${volume}.`, burstText(plan), pricesText(plan)];
   return section('Disks and storage cost', table(comparisonTable(plan)), paragraph(joined(notes, ' ')));
 }
 
-export function otherDisks(plan: Plan): Blocks {
+export function diskDetailsSection(plan: Plan): Blocks {
   const { disks } = plannedSize(plan);
-  const chosen = chosenIn(plan);
+  const chosen = recommendedDisk(plan);
   const shown = shownDisks(plan);
   const rest = disks.filter((disk) => !shown.includes(disk));
-  const reason = (disk: Offer): Item => {
+  const reason = (disk: DiskOption): Item => {
     const text = joined(
-      [`${disk.text}.`, disk.confidence !== 'low' && disk.note, chosen && whenItPays(disk, chosen, plan)],
+      [`${disk.text}.`, disk.confidence !== 'low' && disk.note, chosen && priceTradeoffText(disk, chosen, plan)],
       ' ',
     );
     return { mark: disk.verdict, title: `${disk.name}:`, text };
@@ -134,8 +134,8 @@ export function otherDisks(plan: Plan): Blocks {
     table(disksTable(shown, plan)),
     list(shown.map(reason)),
     rest.length > 0 && [
-      inShort(paragraph('Other disks (select with --disk):'), list(groups)),
-      folded(`${countOf(rest.length, 'other disk')} (select with --disk)`, [
+      terminalOnly(paragraph('Other disks (select with --disk):'), list(groups)),
+      collapsed(`${pluralize(rest.length, 'other disk')} (select with --disk)`, [
         table(disksTable(rest, plan)),
         list(rest.map(reason)),
       ]),
@@ -144,12 +144,12 @@ export function otherDisks(plan: Plan): Blocks {
 }
 
 /** The cost column comes first, so that it is visible on a phone. */
-function disksTable(disks: readonly Offer[], plan: Plan): DataTable {
+function disksTable(disks: readonly DiskOption[], plan: Plan): DataTable {
   return {
-    columns: ['Disk', `Monthly cost, ${countOf(plan.members, 'volume')}`, 'Size', 'IOPS', 'Throughput'],
+    columns: ['Disk', `Monthly cost, ${pluralize(plan.members, 'volume')}`, 'Size', 'IOPS', 'Throughput'],
     rows: disks.map(({ name, verdict, sizeGiB, iops, mibPerS, pricePerMonth }) => [
       { mark: verdict, text: name },
-      money(pricePerMonth, plan),
+      formatMoney(pricePerMonth, plan),
       formatBytes(sizeGiB * 2 ** 30),
       iops === null ? '–' : formatCount(iops),
       mibPerS === null ? '–' : throughputText(name, mibPerS),
@@ -157,16 +157,16 @@ function disksTable(disks: readonly Offer[], plan: Plan): DataTable {
   };
 }
 
-function whenItPays(other: Offer, chosen: Offer, plan: Plan): string | undefined {
-  const more = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
-  if (!(more > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
-  const [mine, theirs] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];
+function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {
+  const extraCost = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
+  if (!(extraCost > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
+  const [chosenDurability, otherDurability] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];
   const isFaster = other.syncP99Ms < chosen.syncP99Ms;
-  const isMoreDurable = theirs > mine;
+  const isMoreDurable = otherDurability > chosenDurability;
   const sentences = [
-    `${other.name} costs ${money(more, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
+    `${other.name} costs ${formatMoney(extraCost, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
     isFaster && `Consider it if your ${chosen.name} volume fails the probe.`,
-    isMoreDurable && `It offers ${theirs}% annual durability instead of ${mine}%.`,
+    isMoreDurable && `It offers ${otherDurability}% annual durability instead of ${chosenDurability}%.`,
   ];
   return joined(sentences, ' ');
 }

@@ -1,16 +1,18 @@
 /** The size of the planned cluster and its database, today and at the horizon. */
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import { countOf, formatBytes, formatCount, formatMonth, formatShare } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
 import { type Blocks, chart, type Fact, type Figure, paragraph, section } from '../blocks.ts';
 import { alertText, monthsChart } from '../charts/growth.ts';
 import { AND, joined, roughly } from './parts.ts';
 
 /** Whether the node count is real. A profile's default node count is only a placeholder. */
-export function hasOwnNodes(plan: Plan): boolean {
-  const isOfLoad = plan.leftOut === 'all-but-load' || (plan.profile !== undefined && plan.leftOut === undefined);
-  return plan.nodes > 0 && (!isOfLoad || plan.cluster?.nodes !== undefined || plannedSize(plan).nodes !== plan.nodes);
+export function hasKnownNodeCount(plan: Plan): boolean {
+  const isWorkloadOnly = plan.leftOut === 'all-but-load' || (plan.profile !== undefined && plan.leftOut === undefined);
+  return (
+    plan.nodes > 0 && (!isWorkloadOnly || plan.cluster?.nodes !== undefined || plannedSize(plan).nodes !== plan.nodes)
+  );
 }
 
 /** How many times larger the cluster is at the horizon. */
@@ -39,12 +41,12 @@ interface Count {
 }
 
 /** The node, pod and job counts to show for this cluster. */
-function countsOf(plan: Plan): Count[] {
+function clusterCounts(plan: Plan): Count[] {
   const { nodes, pods } = plannedSize(plan);
   const jobs = plan.jobs?.atOnce ?? plan.jobsFit?.atOnce;
   const hasPods = plan.cluster?.pods !== undefined || (nodes === plan.nodes && pods !== plan.pods);
   const counts = [
-    hasOwnNodes(plan) && { noun: 'node', today: plan.nodes, planned: nodes },
+    hasKnownNodeCount(plan) && { noun: 'node', today: plan.nodes, planned: nodes },
     hasPods && { noun: 'pod', today: Math.round(plan.pods), planned: Math.round(pods) },
     jobs !== undefined && {
       noun: 'concurrent job',
@@ -59,12 +61,12 @@ function countsOf(plan: Plan): Count[] {
 }
 
 function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later'): string {
-  return AND.format(counts.map((count) => countOf(count[when], count.noun)));
+  return AND.format(counts.map((count) => pluralize(count[when], count.noun)));
 }
 
 /** `prod-eu: 400 nodes growing to 640 at 2% per month, 3 members` */
 export function clusterLine(plan: Plan): string {
-  const counts = countsOf(plan);
+  const counts = clusterCounts(plan);
   const resized = counts.filter(({ today, planned }) => today !== planned);
   const later = counts.length > 0 && `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
   const size = joined(
@@ -80,7 +82,7 @@ export function clusterLine(plan: Plan): string {
     plan.profile,
     size,
     ...parameters.map((pair) => pair.join('=')),
-    plan.managed === undefined && countOf(plan.members, 'member'),
+    plan.managed === undefined && pluralize(plan.members, 'member'),
   ];
   return joined([nameText(plan), joined(parts, ', ')], ': ');
 }
@@ -103,7 +105,7 @@ export function databaseFact(plan: Plan): Fact {
 
 /** Key figures for the database and cluster size, today and at the horizon. */
 export function sizeFigures(plan: Plan): Figure[] {
-  const counts = countsOf(plan);
+  const counts = clusterCounts(plan);
   const today = {
     label: 'Database today',
     value: formatBytes(plan.databaseBytes.value),
@@ -143,7 +145,7 @@ export function growthSection(plan: Plan): Blocks {
   const range = `${formatBytes(databaseBytes.low)} to ${formatBytes(databaseBytes.high)}`;
   const estimate =
     databaseBytes.low < databaseBytes.high &&
-    `The estimate for ${formatMonth(plan.horizon.until)} is ${formatShare(databaseBytes.value / sizing.quotaBytes)} of the quota, with a range of ${range}.`;
+    `The estimate for ${formatMonth(plan.horizon.until)} is ${formatPercent(databaseBytes.value / sizing.quotaBytes)} of the quota, with a range of ${range}.`;
   return section(
     'Growth',
     paragraph(joined([forecastText(plan), estimate], ' ')),

@@ -2,21 +2,21 @@
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import { formatBytes, formatCount, formatSeconds, formatShare } from '../../results/run/index.ts';
+import { formatBytes, formatCount, formatSeconds, formatPercent } from '../../results/run/index.ts';
 import { type Blocks, type Fact, paragraph, section } from '../blocks.ts';
 import { joined } from './parts.ts';
 import { growthFactor } from './plan-growth.ts';
 
 /** Rounds down to two significant digits, so that the printed number still fits the quota. */
-function jobsText(jobs: number): string {
+function formatJobCount(jobs: number): string {
   const step = 10 ** Math.max(0, String(jobs).length - 2);
   return formatCount(jobs - (jobs % step));
 }
 
-type Fit = NonNullable<Plan['jobsFit']>['quotas'][number];
+type QuotaJobs = NonNullable<Plan['jobsFit']>['quotas'][number];
 
 /** The job counts for the recommended quota. Undefined if that exceeds etcd's recommended maximum. */
-function fitOf(plan: Plan): Fit | undefined {
+function jobsForRecommendedQuota(plan: Plan): QuotaJobs | undefined {
   return plan.jobsFit?.quotas.find(({ quotaBytes }) => quotaBytes === plannedSize(plan).order.sizing.quotaBytes);
 }
 
@@ -27,28 +27,28 @@ function jobsGrowth(plan: Plan): number {
 
 export function jobsFact(plan: Plan): Fact {
   const { pruning, durationS } = plan.jobsFit ?? {};
-  const fit = fitOf(plan);
+  const fit = jobsForRecommendedQuota(plan);
   if (fit === undefined) return ['Jobs', undefined];
   const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
   const growth = jobsGrowth(plan);
-  const grown = (count: number): string => jobsText(Math.floor(growth * count));
+  const atHorizon = (count: number): string => formatJobCount(Math.floor(growth * count));
   const assumption = durationS === undefined ? '' : ` (assuming ${formatSeconds(durationS)} per job)`;
   const sentences = [
-    `The ${formatBytes(quotaBytes)} quota supports about ${grown(jobs)} concurrent jobs${assumption}.`,
-    growth > 1 && `To leave room for growth, run at most ${jobsText(jobs)} today.`,
-    leastJobs !== undefined && `In the worst case, the quota supports only ${grown(leastJobs)}.`,
+    `The ${formatBytes(quotaBytes)} quota supports about ${atHorizon(jobs)} concurrent jobs${assumption}.`,
+    growth > 1 && `To leave room for growth, run at most ${formatJobCount(jobs)} today.`,
+    leastJobs !== undefined && `In the worst case, the quota supports only ${atHorizon(leastJobs)}.`,
     pruning &&
-      `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} raises the estimate to ${grown(prunedJobs)}.`,
+      `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} raises the estimate to ${atHorizon(prunedJobs)}.`,
   ];
   return ['Jobs', joined(sentences, ' ')];
 }
 
-export function jobsInFull(plan: Plan): Blocks {
+export function jobsSection(plan: Plan): Blocks {
   const { jobsFit, jobs } = plan;
-  if (jobsFit === undefined || fitOf(plan) === undefined) return undefined;
+  if (jobsFit === undefined || jobsForRecommendedQuota(plan) === undefined) return undefined;
   const { pruning } = jobsFit;
   const sentences = [
-    `At these job counts, the database can reach the alert threshold (${formatShare(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota).`,
+    `At these job counts, the database can reach the alert threshold (${formatPercent(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota).`,
     pruning && `Deleting finished runs sooner would free ${formatBytes(pruning.savesBytes)} today.`,
     jobs?.pipeline &&
       'Check that keep-finished matches your setup. The Tekton operator prunes once a day (keep-finished=24h). Plain Tekton and Argo keep finished runs by default, which eventually fills any quota.',

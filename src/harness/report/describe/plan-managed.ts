@@ -1,15 +1,15 @@
 /** The result for a managed cluster: quota usage, and when the quota fills up. */
-import { plannedSize, verdictOf } from '../../judge/plan/chosen.ts';
+import { plannedSize, overallPlanVerdict } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import type { ManagedProvider, Plan } from '../../results/plan.ts';
-import { formatBytes, formatMonth, formatShare } from '../../results/run/index.ts';
+import { formatBytes, formatMonth, formatPercent } from '../../results/run/index.ts';
 import type { AnswerBlock, Fact } from '../blocks.ts';
 import { joined } from './parts.ts';
 import { horizonText, sizeFigures } from './plan-growth.ts';
-import { beyondText } from './plan-reach.ts';
+import { exceededLimitText } from './plan-limits.ts';
 
 function usedShare(plan: Plan): string {
-  return formatShare(plan.databaseBytes.value / plan.order.sizing.quotaBytes);
+  return formatPercent(plan.databaseBytes.value / plan.order.sizing.quotaBytes);
 }
 
 function fullDate({ forecast, horizon, growthPerMonth }: Plan): string {
@@ -33,10 +33,10 @@ export function managedDecision(
     ' ',
   );
   return {
-    verdict: verdictOf(plan),
+    verdict: overallPlanVerdict(plan),
     text: plan.isQuotaFull
       ? `Shrink the database now: it is at ${usedShare(plan)} of the ${quota}.`
-      : (beyondText(plan) ?? sufficient),
+      : (exceededLimitText(plan) ?? sufficient),
     figures: [
       ...sizeFigures(plan),
       {

@@ -1,11 +1,11 @@
 /** The etcd settings that a plan recommends. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { diskVerdictOf, plannedSize } from '../../judge/plan/chosen.ts';
+import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
-import { spaceFor } from '../../judge/sizing.ts';
+import { minVolumeFor } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Plan } from '../../results/plan.ts';
-import { formatBytes, formatMonth, formatMs, formatShare } from '../../results/run/index.ts';
+import { formatBytes, formatMonth, formatMs, formatPercent } from '../../results/run/index.ts';
 import {
   CUSTOM_RESOURCES_SOURCE,
   QUOTA_REASONS,
@@ -18,21 +18,24 @@ import { quotaRaiseDay } from '../charts/growth.ts';
 import type { SettingFormat } from '../settings-text.ts';
 import { joined } from './parts.ts';
 import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
-import { type Snippets, snippetsSection, snippetText } from './settings-lines.ts';
+import { type Snippets, snippetsSection, snippetText } from './settings-snippets.ts';
 
 const { quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
 /** A summary leaves out the caveats. */
 export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
-  const valueOf = (name: string): Plan['settings'][number]['recommended'] | undefined =>
+  const recommendedValue = (name: string): Plan['settings'][number]['recommended'] | undefined =>
     plan.settings.find(({ setting }) => setting === name)?.recommended;
   const { sizing } = plannedSize(plan).order;
-  const retention = valueOf('auto-compaction-retention');
+  const retention = recommendedValue('auto-compaction-retention');
   const { peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
   const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
   return [
     timeoutsRow(
-      { heartbeatMs: Number(valueOf('heartbeat-interval')), electionMs: Number(valueOf('election-timeout')) },
+      {
+        heartbeatMs: Number(recommendedValue('heartbeat-interval')),
+        electionMs: Number(recommendedValue('election-timeout')),
+      },
       undefined,
       !isSummary && isRttAssumed && roundTripText(rttAcrossZones.value, true),
     ),
@@ -68,15 +71,15 @@ function currentQuotaText(plan: Plan): string | undefined {
   if (lasts === undefined || isQuotaFull || beyond?.figure === 'databaseBytes') return undefined;
   if (lasts.value === null) return 'The estimated database fits the current quota.';
   const { until } = plan.horizon;
-  const worst =
+  const worstCase =
     lasts.low !== null && lasts.low <= until && lasts.value > until ? ` (worst case: ${formatMonth(lasts.low)})` : '';
-  return `The estimated database fits the current quota until ${formatMonth(lasts.value)}${worst}.`;
+  return `The estimated database fits the current quota until ${formatMonth(lasts.value)}${worstCase}.`;
 }
 
 /** Headline sentences for the settings that the plan depends on. */
 export function requiredSettingsText(plan: Plan): string | undefined {
   const { autoCompaction, replacedSnapshotCount, quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
-  const wouldOverflow = spaceFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
+  const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
   const day = quotaRaiseDay(plan);
   const sentences = [
     autoCompaction && 'This requires auto-compaction, so enable it first.',
@@ -91,7 +94,7 @@ export function fullQuotaText(plan: Plan): string {
   const { quotaBytes, currentQuotaBytes } = plannedSize(plan).order.sizing;
   const action =
     currentQuotaBytes! < quotaBytes ? `Raise the quota to ${formatBytes(quotaBytes)} now` : 'Shrink the database now';
-  const share = formatShare(plan.databaseBytes.value / currentQuotaBytes!);
+  const share = formatPercent(plan.databaseBytes.value / currentQuotaBytes!);
   return `${action}: the database (${formatBytes(plan.databaseBytes.value)}) is at ${share} of the current ${formatBytes(currentQuotaBytes!)} quota.`;
 }
 
@@ -102,14 +105,14 @@ export function settingsWarning(plan: Plan): string | undefined {
   const [disk] = disks;
   if (present?.lacks.some(({ resource, has }) => resource === 'sizeBytes' && has < sizing.minVolumeBytes))
     return resizeFirstText(sizing);
-  if (disk !== undefined && diskVerdictOf(plan) === 'fail') {
+  if (disk !== undefined && planDiskVerdict(plan) === 'fail') {
     // A probed disk's name is a path, and a line break in it would end the snippet's comment.
     return `${disk.name} fails this plan, and etcd settings cannot compensate: ${disk.text}.`.replace(/\s+/g, ' ');
   }
   return sizing.quotaReason === 'maximum' ? `${QUOTA_REASONS.maximum}.` : undefined;
 }
 
-function snippetsOf(plan: Plan): Snippets {
+function buildSnippets(plan: Plan): Snippets {
   const { currentQuotaBytes, isKubernetes } = plannedSize(plan).order.sizing;
   return {
     settings: plan.settings,
@@ -124,7 +127,7 @@ export function planSettingsText(plan: Plan, format: SettingFormat): string {
     throw new UsageError(
       `etcd settings on ${MANAGED_SERVICES[plan.managed].title} cannot be changed: remove --format ${format}`,
     );
-  return snippetText(snippetsOf(plan), format);
+  return snippetText(buildSnippets(plan), format);
 }
 
 export function planSettings(plan: Plan): Blocks {
@@ -136,6 +139,6 @@ export function planSettings(plan: Plan): Blocks {
   return section(
     SETTINGS_TITLE,
     facts(settingsFacts(plan)),
-    snippetsSection(snippetsOf(plan), undefined, joined(sources, ' ')),
+    snippetsSection(buildSnippets(plan), undefined, joined(sources, ' ')),
   );
 }

@@ -1,31 +1,31 @@
 /** The volume in a plan's report: whether the current one is sufficient, what to order, and IOPS vs. cost. */
-import { productOf, throughputText } from '../../../common/disk-models/index.ts';
-import { chosenIn, presentIn, plannedSize } from '../../judge/plan/chosen.ts';
-import { isProbablySlow, MARGIN, SYNC_MS, UNLIMITED_MS } from '../../judge/plan/index.ts';
-import type { Offer, Plan } from '../../results/plan.ts';
-import { countOf, formatBytes, formatCount, formatMonth, formatMs, type Resources } from '../../results/run/index.ts';
+import { parseVolumeName, throughputText } from '../../../common/disk-models/index.ts';
+import { recommendedDisk, currentVolume, plannedSize } from '../../judge/plan/chosen.ts';
+import { isProbablySlow, SAFETY_FACTOR, SYNC_MS, UNTHROTTLED_MS } from '../../judge/plan/index.ts';
+import type { DiskOption, Plan } from '../../results/plan.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatMs, type Resources } from '../../results/run/index.ts';
 import { smallVolumeText } from '../../wording/sizing.ts';
 import { type Blocks, chart, type DataTable, type Item, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
 import { AND, joined, roughly } from './parts.ts';
-import { money } from './plan-cost.ts';
+import { formatMoney } from './plan-cost.ts';
 import { horizonText } from './plan-growth.ts';
 
 /** Formats a size, IOPS or throughput. Throughput uses the unit of the disk's provider. */
-export function figureText(plan: Plan, resource: keyof Resources, value: number | null | undefined): string {
+export function formatResource(plan: Plan, resource: keyof Resources, value: number | null | undefined): string {
   if (value === null || value === undefined) return '–';
-  if (resource === 'mibPerS') return throughputText((chosenIn(plan) ?? presentIn(plan))?.name ?? '', value);
+  if (resource === 'mibPerS') return throughputText((recommendedDisk(plan) ?? currentVolume(plan))?.name ?? '', value);
   return resource === 'iops' ? formatCount(value) : formatBytes(value);
 }
 
 export function speedText(plan: Plan, { iops, mibPerS }: Omit<Resources, 'sizeBytes'>): string {
-  return `${formatCount(iops)} IOPS and ${figureText(plan, 'mibPerS', mibPerS)}`;
+  return `${formatCount(iops)} IOPS and ${formatResource(plan, 'mibPerS', mibPerS)}`;
 }
 
 /** The headline for the current volume. Undefined if no change in size or performance would help. */
-export function presentText(plan: Plan): string | undefined {
+export function currentVolumeText(plan: Plan): string | undefined {
   const { order } = plannedSize(plan);
-  const [disk, chosen] = [presentIn(plan), chosenIn(plan)];
+  const [disk, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   if (disk === undefined || order.present === undefined) return undefined;
   const { lacks } = order.present;
   if (lacks.every(({ isAssumed }) => isAssumed)) {
@@ -42,8 +42,8 @@ export function presentText(plan: Plan): string | undefined {
       ...order.sizing,
       volumeBytes: Math.max(first!.needs, (chosen?.sizeGiB ?? 0) * 2 ** 30),
     });
-  const ordered = chosen !== disk && chosen !== undefined ? resourcesOf(chosen) : undefined;
-  if (chosen && ordered && productOf(disk.name).product === 'gp2') {
+  const ordered = chosen !== disk && chosen !== undefined ? usableResources(chosen) : undefined;
+  if (chosen && ordered && parseVolumeName(disk.name).product === 'gp2') {
     const why =
       chosen.withCredits && !disk.withCredits
         ? 'This workload can exhaust its burst credits.'
@@ -51,7 +51,7 @@ export function presentText(plan: Plan): string | undefined {
     return `Resize the volume from ${formatCount(disk.sizeGiB)} to ${formatCount(chosen.sizeGiB)} GiB ${when}, or switch to gp3. ${why}`;
   }
   const changes = lacks.map(({ resource, has, needs }) => {
-    const [from, to] = [has, ordered?.[resource] ?? needs].map((value) => figureText(plan, resource, value));
+    const [from, to] = [has, ordered?.[resource] ?? needs].map((value) => formatResource(plan, resource, value));
     const unit = resource === 'iops' ? ' IOPS' : '';
     return { increase: `from ${from} to ${to}${unit}`, shortfall: `${to}${unit} (it has ${from})` };
   });
@@ -61,17 +61,17 @@ export function presentText(plan: Plan): string | undefined {
 }
 
 /** Even on a probed disk, the workload is an estimate. */
-export function basisText({ confidence }: Offer): string {
+export function basisText({ confidence }: DiskOption): string {
   return confidence === 'measured' ? '(estimated from its probe)' : '(estimated, not measured)';
 }
 
 /** When the volume must be upgraded. It can be sufficient for the current cluster, but not for the --what-if size. */
 function dueText({ enoughUntil, horizon, carries, nodes, target }: Plan, growthFactor: number): string {
   if (growthFactor > 1) return `by ${formatMonth(enoughUntil ?? horizon.until)}`;
-  return target && carries.nodes.value > nodes ? `by about ${countOf(roughly(carries.nodes.value), 'node')}` : 'now';
+  return target && carries.nodes.value > nodes ? `by about ${pluralize(roughly(carries.nodes.value), 'node')}` : 'now';
 }
 
-function resourcesOf({ sizeGiB, iops, mibPerS, withCredits }: Offer): Record<keyof Resources, number | null> {
+function usableResources({ sizeGiB, iops, mibPerS, withCredits }: DiskOption): Record<keyof Resources, number | null> {
   return { sizeBytes: sizeGiB * 2 ** 30, iops, mibPerS, ...withCredits };
 }
 
@@ -84,19 +84,19 @@ const ROWS = [
 /** The requirements at the horizon, next to the current volume and the volume to order. */
 export function volumeTable(plan: Plan): DataTable {
   const { order, diskSizeBytes } = plannedSize(plan);
-  const [present, chosen] = [presentIn(plan), chosenIn(plan)];
+  const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   const { isSizeKnown = false } = order.present ?? {};
   const isDefault = !isSizeKnown && present?.confidence !== 'measured' && !present?.name.includes(':');
-  const ownTitle = present?.withCredits ? 'Current (burst)' : isDefault ? `${present?.name} default` : 'Current';
+  const currentTitle = present?.withCredits ? 'Current (burst)' : isDefault ? `${present?.name} default` : 'Current';
   const columns = [
     ['Recommended', { ...order, sizeBytes: diskSizeBytes }] as const,
     order.minimum && (['Minimum', order.minimum] as const),
-    present && ([ownTitle, { ...resourcesOf(present), ...(!isSizeKnown && { sizeBytes: null }) }] as const),
-    chosen && chosen !== present && chosen.iops !== null && (['To order', resourcesOf(chosen)] as const),
+    present && ([currentTitle, { ...usableResources(present), ...(!isSizeKnown && { sizeBytes: null }) }] as const),
+    chosen && chosen !== present && chosen.iops !== null && (['To order', usableResources(chosen)] as const),
   ].flatMap((column) => (column ? [column] : []));
   return {
     columns: ['Per member', ...columns.map(([title]) => title)],
-    rows: ROWS.map(([name, key]) => [name, ...columns.map(([, figures]) => figureText(plan, key, figures[key]))]),
+    rows: ROWS.map(([name, key]) => [name, ...columns.map(([, figures]) => formatResource(plan, key, figures[key]))]),
   };
 }
 
@@ -104,7 +104,7 @@ export function volumeTable(plan: Plan): DataTable {
 export function volumeReasons(plan: Plan): Item[] {
   const { order, diskSizeBytes } = plannedSize(plan);
   if (order.steps === undefined) return [];
-  const [present, chosen] = [presentIn(plan), chosenIn(plan)];
+  const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   const { savedS, title = 'the volume' } = chosen ?? present ?? {};
   const isLarger = chosen !== undefined && present === undefined && chosen.sizeGiB * 2 ** 30 > diskSizeBytes;
   const size = [
@@ -112,7 +112,7 @@ export function volumeReasons(plan: Plan): Item[] {
     isLarger && 'The volume to order is larger than that, because its performance scales with its size.',
   ];
   const speed = [
-    `Below the minimum, the estimated workload fails the disk checks. The recommendation is ${MARGIN} times the minimum, with enough throughput to copy the database during maintenance.`,
+    `Below the minimum, the estimated workload fails the disk checks. The recommendation is ${SAFETY_FACTOR} times the minimum, with enough throughput to copy the database during maintenance.`,
     order.iops > (order.sustained?.iops ?? Infinity) &&
       'The instance’s baseline IOPS can be lower, because the peaks last less than a second.',
   ];
@@ -132,23 +132,23 @@ export function volumeReasons(plan: Plan): Item[] {
 
 /** The IOPS step to highlight: that of the chosen volume, or else of the recommendation. */
 function markedStep(plan: Plan): { iops: number; name: string } {
-  const { steps = [], iops: advised } = plannedSize(plan).order;
-  const iops = steps.find((step) => step.iops >= advised)?.iops ?? advised;
-  if (chosenIn(plan)?.iops !== iops) return { iops, name: 'recommended' };
-  return { iops, name: chosenIn(plan) === presentIn(plan) ? 'current' : 'to order' };
+  const { steps = [], iops: recommendedIops } = plannedSize(plan).order;
+  const iops = steps.find((step) => step.iops >= recommendedIops)?.iops ?? recommendedIops;
+  if (recommendedDisk(plan)?.iops !== iops) return { iops, name: 'recommended' };
+  return { iops, name: recommendedDisk(plan) === currentVolume(plan) ? 'current' : 'to order' };
 }
 
 type Step = NonNullable<Plan['order']['steps']>[number];
 
-function isUnlimited({ burstSyncMs, compactionCommitMs }: Step): boolean {
-  return burstSyncMs <= UNLIMITED_MS.sync && compactionCommitMs <= UNLIMITED_MS.commit;
+function isUnthrottled({ burstSyncMs, compactionCommitMs }: Step): boolean {
+  return burstSyncMs <= UNTHROTTLED_MS.sync && compactionCommitMs <= UNTHROTTLED_MS.commit;
 }
 
 /** The table ends at the first unthrottled step. Beyond that, latency depends on the disk itself, which the model does not cover. */
-function stepsTable(plan: Plan): Blocks {
+function iopsCostTable(plan: Plan): Blocks {
   const { order } = plannedSize(plan);
   if (order.steps === undefined) return undefined;
-  const last = order.steps.findIndex(isUnlimited);
+  const last = order.steps.findIndex(isUnthrottled);
   if (last === 0)
     return paragraph(`Provisioning more than ${formatCount(order.steps[0]!.iops)} IOPS does not reduce fsync latency.`);
   const steps = order.steps.slice(0, last === -1 ? undefined : last + 1);
@@ -167,22 +167,22 @@ function stepsTable(plan: Plan): Blocks {
     ],
     rows: steps.map((step) => [
       names.has(step.iops) ? `${formatCount(step.iops)} (${names.get(step.iops)!})` : formatCount(step.iops),
-      ...(hasPrices ? [money(step.pricePerMonth, plan)] : []),
-      step.burstSyncMs <= UNLIMITED_MS.sync ? 'not throttled' : formatMs(roughly(step.burstSyncMs)),
-      step.compactionCommitMs <= UNLIMITED_MS.commit ? 'not throttled' : formatMs(roughly(step.compactionCommitMs)),
+      ...(hasPrices ? [formatMoney(step.pricePerMonth, plan)] : []),
+      step.burstSyncMs <= UNTHROTTLED_MS.sync ? 'not throttled' : formatMs(roughly(step.burstSyncMs)),
+      step.compactionCommitMs <= UNTHROTTLED_MS.commit ? 'not throttled' : formatMs(roughly(step.compactionCommitMs)),
     ]),
   });
 }
 
-export function whatMoneyBuys(plan: Plan): Blocks {
+export function iopsCostSection(plan: Plan): Blocks {
   const { order } = plannedSize(plan);
   const { byIops, steps, minimum } = order;
   if (byIops === undefined || steps === undefined || minimum === undefined) return undefined;
   return section(
     'IOPS vs. cost',
-    stepsTable(plan),
+    iopsCostTable(plan),
     paragraph(
-      `Modeled for ${formatMonth(plan.horizon.until)} and ${countOf(plan.members, 'volume')}, assuming ${formatMs(SYNC_MS)} per unthrottled fsync. A real disk has a higher p99 at any IOPS.`,
+      `Modeled for ${formatMonth(plan.horizon.until)} and ${pluralize(plan.members, 'volume')}, assuming ${formatMs(SYNC_MS)} per unthrottled fsync. A real disk has a higher p99 at any IOPS.`,
     ),
     chart('iops-chart', () => iopsChart(byIops, [{ name: 'minimum', iops: minimum.iops }, markedStep(plan)])),
   );

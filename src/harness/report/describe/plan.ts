@@ -1,11 +1,11 @@
 /** The report and the summary of a capacity plan. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { plannedSize, presentIn } from '../../judge/plan/chosen.ts';
-import { GUIDE_SOURCE } from '../../judge/plan/machine.ts';
+import { plannedSize, currentVolume } from '../../judge/plan/chosen.ts';
+import { GUIDE_SOURCE } from '../../judge/plan/instance.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import type { Estimate, ManagedProvider, Plan } from '../../results/plan.ts';
 import {
-  countOf,
+  pluralize,
   formatBytes,
   formatCount,
   formatMonth,
@@ -18,11 +18,11 @@ import {
   type Blocks,
   chart,
   type DataTable,
-  detail,
+  reportOnly,
   type Fact,
   facts,
-  folded,
-  inShort,
+  collapsed,
+  terminalOnly,
   type Item,
   list,
   note,
@@ -36,31 +36,31 @@ import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { paceText } from './pace.ts';
 import { joined, reasonList, roughly } from './parts.ts';
-import { contentsFacts, contentsInFull } from './plan-contents.ts';
+import { contentsFacts, databaseContentsSection } from './plan-contents.ts';
 import { costFact } from './plan-cost.ts';
 import { decision } from './plan-decision.ts';
-import { comparisonTable, diskChoice, diskFact, otherDisks, shownDisks } from './plan-disks.ts';
+import { comparisonTable, diskComparisonSection, diskFact, diskDetailsSection, shownDisks } from './plan-disks.ts';
 import {
   clusterLine,
   databaseFact,
   forecastText,
   growthSection,
-  hasOwnNodes,
+  hasKnownNodeCount,
   nameText,
   sizeFigures,
 } from './plan-growth.ts';
-import { jobsFact, jobsInFull } from './plan-jobs.ts';
+import { jobsFact, jobsSection } from './plan-jobs.ts';
 import { defragmentationText, managedDecision, managedQuotaFact } from './plan-managed.ts';
-import { instanceFact, requirementsSection, volumeCheck } from './plan-order.ts';
+import { instanceFact, requirementsSection, verificationSteps } from './plan-requirements.ts';
 import { planSettings, settingsFacts } from './plan-settings.ts';
-import { assumedSizeText, carriesText, notIncludedText, testedFact } from './plan-reach.ts';
-import { volumeTable, whatMoneyBuys } from './plan-volume.ts';
+import { assumedSizeText, scalingLimitText, notIncludedText, testedFact } from './plan-limits.ts';
+import { volumeTable, iopsCostSection } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
 
 const SUBJECT = 'Capacity plan';
 
 export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
-  if (!Object.hasOwn(plan, 'order')) return describeWithoutOrder(plan);
+  if (!Object.hasOwn(plan, 'order')) return describeLegacyPlan(plan);
   if (plan.managed !== undefined)
     return summary ? managedSummary(plan, plan.managed) : managedReport(plan, plan.managed);
   return summary ? planSummary(plan) : fullReport(plan);
@@ -68,11 +68,11 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
 
 type Decision = ReturnType<typeof decision>;
 
-function shortAnswer(plan: Plan, { verdict, text }: Decision): Blocks {
+function summaryHeader(plan: Plan, { verdict, text }: Decision): Blocks {
   return answer({ subject: SUBJECT, verdict, text, second: { text: clusterLine(plan) } });
 }
 
-function fullAnswer(plan: Plan, decided: Decision): Blocks {
+function reportHeader(plan: Plan, decided: Decision): Blocks {
   return answer({
     ...decided,
     subject: joined([SUBJECT, nameText(plan)]),
@@ -97,9 +97,9 @@ function observedFacts(plan: Plan): Fact[] {
 }
 
 function planSummary(plan: Plan): Blocks {
-  const hasChoice = presentIn(plan) === undefined && shownDisks(plan).length > 1;
+  const hasChoice = currentVolume(plan) === undefined && shownDisks(plan).length > 1;
   return [
-    shortAnswer(plan, decision(plan)),
+    summaryHeader(plan, decision(plan)),
     table(volumeTable(plan)),
     hasChoice && table(comparisonTable(plan)),
     facts([
@@ -112,7 +112,7 @@ function planSummary(plan: Plan): Blocks {
       costFact(plan),
     ]),
     warningSection(plan),
-    volumeCheck(plan, true),
+    verificationSteps(plan, true),
   ];
 }
 
@@ -120,46 +120,48 @@ function fullReport(plan: ResultOf<'plan'>): Blocks {
   const decided = decision(plan);
   return [
     // Everything up to the disk comparison forms the first printed page.
-    fullAnswer(plan, { ...decided, figures: [...sizeFigures(plan), ...decided.figures] }),
+    reportHeader(plan, { ...decided, figures: [...sizeFigures(plan), ...decided.figures] }),
     warningList(plan),
     growthSection(plan),
     section(
       'Recommendation',
       table(volumeTable(plan)),
       facts([
-        ...(presentIn(plan) && plan.verdict !== 'pass' ? [diskFact(plan)] : []),
+        ...(currentVolume(plan) && plan.verdict !== 'pass' ? [diskFact(plan)] : []),
         instanceFact(plan),
         ['Not included', notIncludedText(plan)],
       ]),
     ),
-    diskChoice(plan),
+    diskComparisonSection(plan),
     planSettings(plan),
     section('Measurements', facts(observedFacts(plan))),
     section('Workload', plan.target === undefined && paragraph(paceText(plan))),
-    jobsInFull(plan),
-    plan.contents && contentsInFull(plan.contents),
+    jobsSection(plan),
+    plan.contents && databaseContentsSection(plan.contents),
     requirementsSection(plan),
-    otherDisks(plan),
-    whatMoneyBuys(plan),
+    diskDetailsSection(plan),
+    iopsCostSection(plan),
     section(
       'Scaling limits',
-      paragraph(planHeadline(plan)),
-      paragraph(carriesText(plan)),
+      paragraph(databaseEstimateText(plan)),
+      paragraph(scalingLimitText(plan)),
       plan.nodes > 0 &&
-        folded(
+        collapsed(
           'Database size by node count',
           chart('growth-chart', () => growthChart(plan)),
         ),
     ),
     maintenanceSection(plan),
-    plan.contents ? folded('Objects and write rates used in the plan', table(kindsTable(plan))) : contents(plan),
+    plan.contents
+      ? collapsed('Objects and write rates used in the plan', table(resourceTypeTable(plan)))
+      : contentsSection(plan),
     section(
       'Assumptions',
-      list(inputsOf(plan)),
-      detail(paragraph('Sources:'), sourcesOf(plan)),
-      folded('All estimates and ranges', allFigures(plan)),
+      list(inputItems(plan)),
+      reportOnly(paragraph('Sources:'), sourceList(plan)),
+      collapsed('All estimates and ranges', allEstimates(plan)),
     ),
-    volumeCheck(plan),
+    verificationSteps(plan),
   ];
 }
 
@@ -169,7 +171,7 @@ const SUMMARY_ROWS = 3;
 /** The resource types, plus a row for free pages and other space. */
 function fileTable(plan: Plan, maxRows?: number): DataTable {
   const { databaseBytes, liveBytes, historyBytes } = plannedSize(plan);
-  const { columns, rows } = kindsTable(plan, maxRows);
+  const { columns, rows } = resourceTypeTable(plan, maxRows);
   const restBytes = databaseBytes.value - liveBytes.value - historyBytes.value;
   const rest = restBytes > 0 ? [['free pages, other', '–', '–', '–', formatBytes(restBytes), '–']] : [];
   return { columns, rows: [...rows, ...rest] };
@@ -191,7 +193,7 @@ function managedRemedies(plan: Plan, provider: ManagedProvider, maxCount?: numbe
 
 function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
   return [
-    shortAnswer(plan, managedDecision(plan, provider)),
+    summaryHeader(plan, managedDecision(plan, provider)),
     facts([managedQuotaFact(plan, provider), databaseFact(plan), ['Forecast', forecastText(plan)], jobsFact(plan)]),
     table(summaryFileTable(plan)),
     managedRemedies(plan, provider, SUMMARY_ROWS),
@@ -203,35 +205,40 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
   // The network inputs do not apply, because the provider runs the members.
   const inputs = plan.inputs.filter(({ id }) => id === undefined);
   return [
-    fullAnswer(plan, managedDecision(plan, provider)),
+    reportHeader(plan, managedDecision(plan, provider)),
     warningList(plan),
     growthSection(plan),
     section('Database contents', table(fileTable(plan))),
     managedRemedies(plan, provider),
-    jobsInFull(plan),
+    jobsSection(plan),
     section(
       'Assumptions',
       facts([managedQuotaFact(plan, provider), ['Not included', notIncludedText(plan)]]),
-      list(inputsOf({ ...plan, inputs })),
-      detail(paragraph('Quota source:'), list([linked(MANAGED_SERVICES[provider].source)])),
-      plan.command !== undefined && folded('Reproduce this plan', paste(plan.command)),
+      list(inputItems({ ...plan, inputs })),
+      reportOnly(paragraph('Quota source:'), list([linkItem(MANAGED_SERVICES[provider].source)])),
+      plan.command !== undefined && collapsed('Reproduce this plan', paste(plan.command)),
     ),
   ];
 }
 
 /** Renders a plan from an early release, which has usage estimates but no recommendation. */
-function describeWithoutOrder(plan: ResultOf<'plan'>): Blocks {
+function describeLegacyPlan(plan: ResultOf<'plan'>): Blocks {
   const { disks, quotaBytes, diskSizeBytes, machineMemoryBytes } = plannedSize(plan);
   const text = `This plan is from an earlier release and leaves no room for bursts or growth (${formatBytes(quotaBytes.value)} quota, ${formatBytes(diskSizeBytes)} volume, ${formatBytes(machineMemoryBytes)} of memory). Run etcdmark plan again before you provision.`;
   return [
-    answer({ subject: SUBJECT, text: planHeadline(plan), second: { mark: 'warning', text }, about: plan.source }),
+    answer({
+      subject: SUBJECT,
+      text: databaseEstimateText(plan),
+      second: { mark: 'warning', text },
+      about: plan.source,
+    }),
     reasonList(disks.map((disk) => ({ verdict: disk.verdict, text: `${disk.name}: ${disk.text}` }))),
-    contents(plan),
-    section('Resource usage per member', allFigures(plan)),
+    contentsSection(plan),
+    section('Resource usage per member', allEstimates(plan)),
   ];
 }
 
-function contents(plan: Plan): Blocks {
+function contentsSection(plan: Plan): Blocks {
   const remedies = list(
     plan.remedies.map(({ id, text, savesBytes }) => (id ? text : `${text}: saves ${formatBytes(savesBytes)}.`)),
     'steps',
@@ -239,22 +246,22 @@ function contents(plan: Plan): Blocks {
   const title = 'How to free space (easiest first)';
   return section(
     'Database contents',
-    table(kindsTable(plan)),
-    remedies && [inShort(paragraph(`${title}:`), remedies), folded(title, remedies)],
+    table(resourceTypeTable(plan)),
+    remedies && [terminalOnly(paragraph(`${title}:`), remedies), collapsed(title, remedies)],
   );
 }
 
-function allFigures(plan: ResultOf<'plan'>): Blocks {
+function allEstimates(plan: ResultOf<'plan'>): Blocks {
   const { because } = plannedSize(plan).databaseBytes;
   return [
-    table(needsTable(plan)),
+    table(usageTable(plan)),
     because.length > 0 && note(`Main sources of uncertainty in the database size: ${because.join('; ')}.`),
 
     plan.command !== undefined && [paragraph('To reproduce this plan:'), paste(plan.command)],
   ];
 }
 
-function inputsOf({ inputs, mainAssumption }: Plan): Item[] {
+function inputItems({ inputs, mainAssumption }: Plan): Item[] {
   const byOrigin = ['Measured', 'Given', 'Assumed'].flatMap((title) => {
     const names = inputs.filter(({ origin }) => origin === title.toLowerCase()).map(({ name }) => name);
     return names.length === 0 ? [] : { title: `${title}:`, text: `${names.join('; ')}.` };
@@ -262,16 +269,16 @@ function inputsOf({ inputs, mainAssumption }: Plan): Item[] {
   return mainAssumption ? [...byOrigin, { title: 'Largest uncertainty:', text: `${mainAssumption}.` }] : byOrigin;
 }
 
-function sourcesOf(plan: Plan): Blocks {
+function sourceList(plan: Plan): Blocks {
   const disks = shownDisks(plan);
-  const ofPrices = disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
+  const priceSources = disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
   const { provider } = plannedSize(plan).order.machine ?? {};
-  const ofMachines = [(provider && PROVIDERS[provider].source) ?? []].flat();
-  const all = new Set([...ofPrices, ...ofMachines, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE]);
-  return list([...all].map(linked));
+  const instanceSources = [(provider && PROVIDERS[provider].source) ?? []].flat();
+  const all = new Set([...priceSources, ...instanceSources, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE]);
+  return list([...all].map(linkItem));
 }
 
-function linked(source: string): Item {
+function linkItem(source: string): Item {
   const [, text = source, href] = /^(.*): (https?:\/\/\S+)$/.exec(source) ?? [];
   return { text, href };
 }
@@ -308,11 +315,11 @@ function rangeAside(range: Estimate, format: (value: number) => string): string 
   return format(range.low) === format(range.high) ? '' : ` (${rangeText(range, format)})`;
 }
 
-function planHeadline(plan: Plan): string {
+function databaseEstimateText(plan: Plan): string {
   const { databaseBytes, ...size } = plannedSize(plan);
   const estimate = `${formatBytes(databaseBytes.value)}${rangeAside(databaseBytes, formatBytes)}`;
-  return hasOwnNodes(plan)
-    ? `With ${countOf(size.nodes, 'node')} and ${countOf(size.pods, 'pod')}, the estimated database size is ${estimate}.`
+  return hasKnownNodeCount(plan)
+    ? `With ${pluralize(size.nodes, 'node')} and ${pluralize(size.pods, 'pod')}, the estimated database size is ${estimate}.`
     : `The estimated database size is ${estimate}.`;
 }
 
@@ -334,7 +341,7 @@ const ROWS = [
   ['New member catch-up', 'catchUpS', formatSeconds],
 ] as const;
 
-function needsTable(plan: Plan): DataTable {
+function usageTable(plan: Plan): DataTable {
   const sizes = plan.target === undefined ? [plan] : [plan, plan.target];
   const rows = ROWS.map(([name, figure, format]) => [
     name,
@@ -347,7 +354,7 @@ function needsTable(plan: Plan): DataTable {
   return { columns: ['', 'Now', 'Range', ...(plan.target === undefined ? [] : ['Planned', 'Range'])], rows };
 }
 
-function kindsTable(plan: Plan, maxRows = 6): DataTable {
+function resourceTypeTable(plan: Plan, maxRows = 6): DataTable {
   const kinds = plannedSize(plan).kinds.toSorted((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes);
   const rest = kinds.slice(maxRows);
   const count = sum(rest, (kind) => kind.count);

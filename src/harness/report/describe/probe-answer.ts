@@ -3,21 +3,21 @@ import { judgedLatency } from '../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
   checksOf,
-  capitalized,
-  countOf,
+  capitalize,
+  pluralize,
   formatMs,
   formatNumber,
   formatRate,
   formatSeconds,
-  formatShare,
-  holdsForText,
+  formatPercent,
+  formatClusterAssumptions,
   type Check,
   type Probe,
 } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS, warningRole } from '../../judge/index.ts';
 import { checkRow, rowText } from '../../wording/disk-checks.ts';
 import type { Item } from '../blocks.ts';
-import { ifKnown, joined, labelsOf, orDash } from './parts.ts';
+import { ifKnown, joined, formatLabels, orDash } from './parts.ts';
 import { capacityParts } from './probe-capacity.ts';
 import { judgedName, recipeView } from './probe-recipes.ts';
 
@@ -28,7 +28,7 @@ export function budgetOf({ budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.valu
 
 function samplesText(probe: Probe): string {
   const { count, isCountUnknown } = judgedLatency(probe);
-  return isCountUnknown === true ? 'an unknown number of samples' : countOf(count, 'sample');
+  return isCountUnknown === true ? 'an unknown number of samples' : pluralize(count, 'sample');
 }
 
 /** The line for --quiet, such as `PASS  /var/lib/etcd: 99% of WAL fsyncs took less than 1.2 ms (limit 10 ms). …; sda, ext4, ssd`. */
@@ -40,7 +40,7 @@ export function probeVerdictLine(probe: Probe): string {
     `${probe.verdict.toUpperCase()}  ${probe.path}: ${probeHeadline(probe)} ${judgedName(probe)} p99 ${orDash(latency, 'p99')} (${details})`,
     `${volume.device ?? 'no device'}, ${volume.filesystem ?? 'unknown filesystem'}, ${volume.class ?? 'unknown class'}`,
     ...capacityParts(probe),
-    ...labelsOf(probe.environment),
+    ...formatLabels(probe.environment),
     recipe !== undefined && recipe !== 'wal' && recipe !== 'member' && `recipe ${recipe}`,
     ifKnown(maxRatePerS, (rate) => (rate ? `max rate within the limit ${formatRate(rate)}` : 'no rate met the limit')),
     probe.partial && 'interrupted',
@@ -61,14 +61,14 @@ export function saturationText({ verdict, warnings }: Probe): string | undefined
 export function intervalText({ p99IntervalMs, confidence }: Probe): string {
   if (p99IntervalMs === null) return 'too few samples for an upper bound';
   const [low, high] = p99IntervalMs;
-  return `${formatShare(confidence)} confidence interval ${formatMs(low)} to ${formatMs(high)}`;
+  return `${formatPercent(confidence)} confidence interval ${formatMs(low)} to ${formatMs(high)}`;
 }
 
 const CALLS: Readonly<Record<string, string>> = { 'WAL fsync': 'WAL fsyncs', 'backend commit': 'backend commits' };
 
 /** Describes the deciding measurement, its limit, and the conditions of the test. */
 export function probeHeadline(probe: Probe): string {
-  return joined([probeAnswer(probe), holdsForText(probe.cluster), scopeText(probe)], ' ');
+  return joined([probeAnswer(probe), formatClusterAssumptions(probe.cluster), scopeText(probe)], ' ');
 }
 
 function probeAnswer(probe: Probe): string {
@@ -76,7 +76,7 @@ function probeAnswer(probe: Probe): string {
   const [deciding] = checksOf(probe);
   const opening =
     verdict === 'inconclusive'
-      ? `${capitalized(deciding.because ?? verdict)}.`
+      ? `${capitalize(deciding.because ?? verdict)}.`
       : verdict === 'pass' && isFioTest(probe) && 'Passed the fio test.';
   if (probe.recipe === 'fio') return joined([opening, fioAnswer(probe)], ' ');
   const isByP99 = verdict === 'pass' || deciding.id === 'wal-fsync';
@@ -139,7 +139,7 @@ function p99Text(probe: Probe): string {
 
 /** Returns the label of the p99 check, which depends on the recipe. */
 export function p99Name(probe: Probe): string {
-  return `${capitalized(judgedName(probe))} p99`;
+  return `${capitalize(judgedName(probe))} p99`;
 }
 
 /** Relabels the stored text, which says "WAL fsync p99" for every recipe. Text that an early release worded differently is kept. */

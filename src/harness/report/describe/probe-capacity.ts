@@ -5,7 +5,7 @@ import {
   formatMs,
   formatNumber,
   formatSeconds,
-  formatShare,
+  formatPercent,
 } from '../../results/run/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { type Blocks, facts } from '../blocks.ts';
@@ -33,7 +33,7 @@ function speedText(traits: Probe['traits']): string | undefined {
 }
 
 function compactionText({ durationS, share }: NonNullable<Probe['compaction']>): string {
-  return `${formatMs(1000 * durationS)} (${formatShare(share)} of the compaction interval)`;
+  return `${formatMs(1000 * durationS)} (${formatPercent(share)} of the compaction interval)`;
 }
 
 function compactionLatencyText({ walFsyncMs, backendCommitMs }: NonNullable<Probe['compaction']>): string {

@@ -1,13 +1,13 @@
 /** The charts and tables behind a probe's verdict. The recipe's own chart or table comes first. */
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import {
-  countOf,
+  pluralize,
   formatBytes,
   formatCount,
   formatMs,
   formatNumber,
   formatRate,
-  formatShare,
+  formatPercent,
   isMeasured,
   type Latency,
   type Probe,
@@ -23,7 +23,7 @@ import { judgedName, recipeView, fioText } from './probe-recipes.ts';
 
 export function probeEvidence(probe: Probe): Blocks {
   const budgetMs = budgetOf(probe);
-  const { table: ofRecipe } = recipeView(probe);
+  const { table: recipeTable } = recipeView(probe);
   const [name, draw] = probe.ladder ? (['ladder', ladderChart] as const) : (['neighbours', neighbourChart] as const);
   const latencies = Object.entries({
     'WAL fsync': probe.walFsyncMs,
@@ -39,7 +39,7 @@ export function probeEvidence(probe: Probe): Blocks {
       ? { title: 'Backend commit latency distribution', calls: 'commits' }
       : probe.ladder && { title: `Distribution of ${judgedName(probe)}`, calls: 'writes' };
   return [
-    ofRecipe && chart(name, () => draw(probe, ofRecipe, budgetMs), table(ofRecipe)),
+    recipeTable && chart(name, () => draw(probe, recipeTable, budgetMs), table(recipeTable)),
     chart('fsync', () => fsyncChart(judgedLatency(probe), budgetMs, naming)),
     chart('series', () => probeLatencyChart(probe, budgetMs)),
     chart('rate', () => probeRateChart(probe)),
@@ -52,10 +52,10 @@ export function probeEvidence(probe: Probe): Blocks {
 }
 
 /** Says how reliable a p99.9 is. */
-function samplesAboveP999({ count }: Latency): string {
+function p999ReliabilityText({ count }: Latency): string {
   return count < 1000
     ? 'There are too few samples for a reliable p99.9.'
-    : `The p99.9 is based on the slowest ${countOf(Math.floor(count / 1000), 'sample')}.`;
+    : `The p99.9 is based on the slowest ${pluralize(Math.floor(count / 1000), 'sample')}.`;
 }
 
 function latencyTable(probe: Probe, latencies: readonly { label: string; latency: Latency }[]): Blocks {
@@ -72,7 +72,7 @@ function latencyTable(probe: Probe, latencies: readonly { label: string; latency
     title: 'Latency by operation',
     columns: ['Operation', 'Samples', 'p50', 'p90', 'p99', 'p99.9', 'Max'],
     rows,
-    note: samplesAboveP999(judgedLatency(probe)),
+    note: p999ReliabilityText(judgedLatency(probe)),
   });
 }
 
@@ -123,7 +123,7 @@ function diskFacts(probe: Probe): Blocks {
     ['Device writes per fsync', deviceUse === undefined ? null : formatNumber(deviceUse.writesPerSync)],
     ['Bytes written per fsync', deviceUse === undefined ? null : formatBytes(deviceUse.writtenBytesPerSync)],
     ['Flushes per fsync', ifKnown(deviceUse?.flushesPerSync, formatNumber)],
-    ['Utilization before the probe', ifKnown(deviceUse?.busyShareBefore, formatShare)],
+    ['Utilization before the probe', ifKnown(deviceUse?.busyShareBefore, formatPercent)],
     ['Writes before the probe', ifKnown(deviceUse?.writesPerSBefore, formatRate)],
     ['Other writing processes', writers.join(', ')],
     ['Max fsync rate within the limit', ifKnown(maxRateWithinBudgetPerS, formatRate)],

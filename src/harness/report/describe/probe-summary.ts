@@ -2,10 +2,10 @@
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
   checksOf,
-  capitalized,
-  besideLimit,
+  capitalize,
+  formatNearLimit,
   type Check,
-  clusterText,
+  formatCluster,
   formatCheck,
   formatMs,
   formatNumber,
@@ -14,9 +14,9 @@ import {
   type Verdict,
 } from '../../results/run/index.ts';
 import { CHECKS } from '../../judge/index.ts';
-import { checkNames, whyItWarns } from '../../wording/disk-checks.ts';
+import { checkNames, warningSuffix } from '../../wording/disk-checks.ts';
 import { type AnswerBlock, type CheckRow, type Item, type Mark, MARKS, worstMarksFirst } from '../blocks.ts';
-import { joined, shareOfCheck } from './parts.ts';
+import { joined, checkUtilization } from './parts.ts';
 import { isFioTest, isRemark, neighbourText, p99Name } from './probe-answer.ts';
 import { recipeView } from './probe-recipes.ts';
 
@@ -43,7 +43,7 @@ export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict): s
   const [{ id, unit, because }] = checksOf(probe);
   const dependsOnDefault = verdict !== 'pass' && load?.isDefault === true && unit === 'ms' && id !== 'stall';
   const conditions = joined(
-    [clusterText(probe.cluster), dependsOnDefault && DEFAULT_WORKLOAD, verdict === 'pass' && shortProbeText(probe)],
+    [formatCluster(probe.cluster), dependsOnDefault && DEFAULT_WORKLOAD, verdict === 'pass' && shortProbeText(probe)],
     '; ',
   );
   const scope = conditions === '' ? '' : ` (${conditions})`;
@@ -89,7 +89,7 @@ export function probeRows(probe: Probe): CheckRow[] {
   const inOrder = (checks: Check[]): Check[] =>
     checks.sort((a, b) => ROW_ORDER.indexOf(a.id) - ROW_ORDER.indexOf(b.id));
   const checks = probe.verdict === 'pass' ? inOrder([deciding, ...others]) : [deciding, ...inOrder(others)];
-  return worstMarksFirst(checks.filter(hasRow).map((check) => rowOf(probe, check)));
+  return worstMarksFirst(checks.filter(hasRow).map((check) => buildCheckRow(probe, check)));
 }
 
 /** Checks from early releases have only a sentence, which is shown as a note instead of a row. */
@@ -105,13 +105,13 @@ export function decidingText(probe: Probe): string {
   return `${name} ${value}, ${doubt === undefined ? limit : `but ${doubt}`}`;
 }
 
-function markOf({ verdict, isWarning }: Pick<Check, 'verdict' | 'isWarning'>): Mark {
+function checkMark({ verdict, isWarning }: Pick<Check, 'verdict' | 'isWarning'>): Mark {
   return isWarning ? 'warning' : verdict;
 }
 
-function rowOf(probe: Probe, check: Check): CheckRow {
+function buildCheckRow(probe: Probe, check: Check): CheckRow {
   const { id, verdict, measured, needed = 0, unit = 'ms', fromS, toS = 0 } = check;
-  const name = id === 'wal-fsync' ? p99Name(probe) : capitalized(checkNames(id).name);
+  const name = id === 'wal-fsync' ? p99Name(probe) : capitalize(checkNames(id).name);
   if (id === 'safety') {
     const value = { pass: 'no issues found', fail: 'unsafe', inconclusive: 'unknown' }[verdict];
     return { mark: verdict, name, value, limit: 'fsync must reach the disk' };
@@ -122,21 +122,29 @@ function rowOf(probe: Probe, check: Check): CheckRow {
     unit !== 'ms' ? 'needs' : id === 'backend-commit' && verdict === 'pass' && !probe.isStrict ? 'target' : 'limit';
   const period = fromS === undefined ? '' : ` (from ${formatSeconds(fromS)} to ${formatSeconds(toS)})`;
   return {
-    mark: markOf(check),
+    mark: checkMark(check),
     name,
-    value: measured === undefined ? 'not measured' : besideLimit(measured, needed, format),
-    limit: `${word} ${format(needed)}${period}${whyItWarns(check)}`,
-    share: shareOfCheck(check),
+    value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
+    limit: `${word} ${format(needed)}${period}${warningSuffix(check)}`,
+    share: checkUtilization(check),
   };
 }
 
 /** Warnings that the summary shows. The others concern the host or the method, and need --details. */
-const NOTED = ['stall', 'not-linux', 'small-volume', 'missing-path', 'cgroup-limit', 'other-jobs', 'not-measured'];
+const SUMMARY_WARNINGS = [
+  'stall',
+  'not-linux',
+  'small-volume',
+  'missing-path',
+  'cgroup-limit',
+  'other-jobs',
+  'not-measured',
+];
 
 export function probeNotes(probe: Probe): Item[] {
   const { warnings, cause, next, cluster: { peerRttMs = 0, leastWriteMs } = {} } = probe;
   const isNoted = ({ code, rulesOutVerdict, isUnsafe }: Probe['warnings'][number]): boolean =>
-    NOTED.includes(code) ||
+    SUMMARY_WARNINGS.includes(code) ||
     (['steal-time', 'cpu-saturated'].includes(code) && probe.verdict !== 'pass') ||
     code.startsWith('fio-') ||
     (rulesOutVerdict ?? isUnsafe ?? false);
@@ -152,7 +160,7 @@ export function probeNotes(probe: Probe): Item[] {
   return [
     ...excused.map(({ id, because }): Item => ({
       mark: 'inconclusive',
-      text: `${capitalized(checkNames(id).name)} is over the limit, but the check is inconclusive because ${because}.`,
+      text: `${capitalize(checkNames(id).name)} is over the limit, but the check is inconclusive because ${because}.`,
     })),
     ...worded.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
     ...[recipeView(probe).headline, neighbourText(probe)].flatMap((text) => (text === undefined ? [] : { text })),
@@ -160,7 +168,7 @@ export function probeNotes(probe: Probe): Item[] {
     ...warnings
       .filter((one) => isNoted(one) && !isRemark(one) && one.text !== next)
       .map(({ text, title = text, next: own }): Item => ({ mark: 'warning', text: own === next ? title : text })),
-    ...[liveEtcdTexts(probe).join('; ')].filter(Boolean).map((text) => ({ text: `${capitalized(text)}.` })),
+    ...[liveEtcdTexts(probe).join('; ')].filter(Boolean).map((text) => ({ text: `${capitalize(text)}.` })),
     ...(leastWriteMs
       ? [{ text: `With a peer RTT of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.` }]
       : []),

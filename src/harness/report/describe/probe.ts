@@ -1,12 +1,24 @@
 /** The report for one probe, including the disk's history. */
 import { probeTimeouts } from '../../assemble/advice.ts';
-import { countOf, formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
-import { answer, type Blocks, chart, detail, inShort, line, list, note, paragraph, section, table } from '../blocks.ts';
+import { pluralize, formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
+import {
+  answer,
+  type Blocks,
+  chart,
+  reportOnly,
+  terminalOnly,
+  line,
+  list,
+  note,
+  paragraph,
+  section,
+  table,
+} from '../blocks.ts';
 import { historyChart } from '../charts/history.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { historyKey, volumeHistory } from '../probe-history.ts';
-import { ifKnown, joined, machineText, runAgain } from './parts.ts';
+import { ifKnown, joined, hostLabel, reproduceSection } from './parts.ts';
 import { budgetOf, probeReasons, probeRemarks, probeVerdictLine } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
@@ -16,28 +28,28 @@ import { settingsSection } from './settings.ts';
 
 export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, details }: ReportOptions = {}): Blocks {
   const { path, volume, partial, startedAt, environment, history = [] } = probe;
-  const { table: ofRecipe, reasons = [] } = recipeView(probe);
-  const about = joined([machineText(environment), path, volume.device, volume.filesystem, volume.class]);
+  const { table: recipeTable, reasons = [] } = recipeView(probe);
+  const about = joined([hostLabel(environment), path, volume.device, volume.filesystem, volume.class]);
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
   const isShort = brief === true || summary === true;
-  const inFull = (blocks: Blocks): Blocks => (isShort ? detail(blocks) : blocks);
+  const inFull = (blocks: Blocks): Blocks => (isShort ? reportOnly(blocks) : blocks);
   const why = section('Checks', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));
   return [
-    detail(answer({ ...head, about, startedAt })),
+    reportOnly(answer({ ...head, about, startedAt })),
     // Scripts read this line.
-    inShort(summary || details ? answer(head) : line(probeVerdictLine(probe))),
+    terminalOnly(summary || details ? answer(head) : line(probeVerdictLine(probe))),
     inFull(section('Disk performance', capacityFacts(probe))),
     isShort &&
-      inShort([
+      terminalOnly([
         reasons.map(({ text }) => (brief ? line(text) : paragraph(text))),
         (brief ? line : paragraph)(fioText(probe)),
-        table(ofRecipe),
+        table(recipeTable),
       ]),
     inFull(why),
     settingsSection({ recommendations: probeTimeouts(probe) }),
     historySection(probe, history),
     inFull(section('Latency', probeEvidence(probe))),
-    runAgain(probe.command, environment, [
+    reproduceSection(probe.command, environment, [
       ['Duration', ifKnown(probe.durationS, formatSeconds)],
       ['p99 limit', joined([probe.budget?.name, formatMs(budgetOf(probe))], ', ')],
     ]),
@@ -60,5 +72,5 @@ export function historySection(probe: Probe, stored: readonly Probe[]): Blocks {
     ]),
   };
   const overTime = chart('history', () => historyChart(rows, budgetOf(probe), probe.path, data), table(data));
-  return section(`History of ${probe.path} (${countOf(rows.length, 'probe')})`, overTime);
+  return section(`History of ${probe.path} (${pluralize(rows.length, 'probe')})`, overTime);
 }

@@ -9,8 +9,8 @@ import {
   type AnswerBlock,
   type Blocks,
   type DataTable,
-  folded,
-  inShort,
+  collapsed,
+  terminalOnly,
   type Item,
   list,
   section,
@@ -27,23 +27,27 @@ import { settingsSection } from './settings.ts';
 
 export function describeProbes({ probes, history }: ResultOf<'probes'>, options: ReportOptions): Blocks {
   const byTime = probes.toSorted((a, b) => (a.startedAt ?? '').localeCompare(b.startedAt ?? ''));
-  const disks = ranked([...new Map(byTime.map((probe) => [diskKey(probe), probe])).values()]);
+  const disks = rankProbes([...new Map(byTime.map((probe) => [diskKey(probe), probe])).values()]);
   const [best] = disks;
   if (best === undefined) throw new UsageError('a report needs at least one probe');
-  const historyOf = (probe: Probe): readonly Probe[] => {
+  const findHistory = (probe: Probe): readonly Probe[] => {
     const same = probes.filter((other) => diskKey(other) === diskKey(probe));
     return history ?? (same.length > 1 ? same : []);
   };
-  if (disks.length === 1) return describeProbe({ ...best, history: historyOf(best) }, options);
-  const latencies = disks.map((probe) => ({ label: nameOf(probe, disks), latency: judgedLatency(probe) }));
-  const head = answer({ subject: 'Disk probes', ...choiceOf(disks), partial: disks.some(({ partial }) => partial) });
+  if (disks.length === 1) return describeProbe({ ...best, history: findHistory(best) }, options);
+  const latencies = disks.map((probe) => ({ label: diskLabel(probe, disks), latency: judgedLatency(probe) }));
+  const head = answer({
+    subject: 'Disk probes',
+    ...recommendDisk(disks),
+    partial: disks.some(({ partial }) => partial),
+  });
   const settings = settingsSection({ recommendations: probeTimeouts(probes[0]!) });
-  const histories = disks.map((probe) => historySection(probe, historyOf(probe)));
+  const histories = disks.map((probe) => historySection(probe, findHistory(probe)));
   if (options.summary) return [head, settings, histories];
   // Scripts read these sentences.
   const answers = disks.map((probe) => ({
     mark: probe.verdict,
-    title: `${nameOf(probe, disks)}:`,
+    title: `${diskLabel(probe, disks)}:`,
     text: probeHeadline(probe),
   }));
   return [
@@ -55,17 +59,17 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
       '',
       latencies,
     ),
-    inShort(options.details ? disks.map((probe) => describeProbe(probe, options)) : settings),
+    terminalOnly(options.details ? disks.map((probe) => describeProbe(probe, options)) : settings),
     histories,
     section(
       'Results by disk',
-      ...disks.map((probe, i) => folded(nameOf(probe, disks), describeProbe(probe), `p${i + 1}-top`)),
+      ...disks.map((probe, i) => collapsed(diskLabel(probe, disks), describeProbe(probe), `p${i + 1}-top`)),
     ),
   ];
 }
 
 /** Recommends the best disk. The jobs in one fio file are not alternatives, so the worst one determines the verdict. */
-function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'> {
+function recommendDisk(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'> {
   const [best] = disks as [Probe];
   const passed = disks.filter(({ verdict }) => verdict === 'pass').length;
   // Make no recommendation after an interruption, because the interrupted disk may be the best.
@@ -73,7 +77,7 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
   const count = `${passed} of ${disks.length} ${best.recipe === 'fio' ? 'fio jobs' : 'disks'} passed`;
   const checks = disks.map((probe) => ({
     mark: probe.verdict,
-    name: nameOf(probe, disks),
+    name: diskLabel(probe, disks),
     value: '',
     limit: decidingText(probe),
   }));
@@ -81,7 +85,7 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
     // A failure mark next to a recommendation would suggest that no disk passed.
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
     text: isChoice
-      ? `${count}. Recommended: ${nameOf(best, disks)}${passed > 1 ? ' (lowest p99 latency)' : ''}`
+      ? `${count}. Recommended: ${diskLabel(best, disks)}${passed > 1 ? ' (lowest p99 latency)' : ''}`
       : count,
     checks,
     notes: perDisk(disks, listCaveats).map((text): Item => ({ mark: 'warning', text })),
@@ -102,7 +106,7 @@ function listCaveats(probe: Probe): string[] {
 function perDisk(disks: readonly Probe[], listTexts: (probe: Probe) => string[]): string[] {
   const names = new Map<string, string[]>();
   for (const probe of disks) {
-    for (const text of listTexts(probe)) names.set(text, [...(names.get(text) ?? []), nameOf(probe, disks)]);
+    for (const text of listTexts(probe)) names.set(text, [...(names.get(text) ?? []), diskLabel(probe, disks)]);
   }
   return [...names].map(([text, own]) => (own.length === disks.length ? text : `${own.join(', ')}: ${text}`));
 }
@@ -113,13 +117,13 @@ function diskKey(probe: Probe): string {
 }
 
 /** Returns the path, plus the host, device and recipe if another probe has the same path. */
-function nameOf({ path, environment, volume, recipe }: Probe, all: readonly Probe[]): string {
+function diskLabel({ path, environment, volume, recipe }: Probe, all: readonly Probe[]): string {
   const isShared = all.filter((other) => other.path === path).length > 1;
   return isShared ? `${path} (${joined([environment?.hostName, volume.device, recipe], ', ')})` : path;
 }
 
 /** Sorts probes best first: by verdict, then by p99. */
-export function ranked(probes: readonly Probe[]): Probe[] {
+export function rankProbes(probes: readonly Probe[]): Probe[] {
   const order = { pass: 0, inconclusive: 1, fail: 2 };
   const p99 = (probe: Probe): number => judgedLatency(probe).p99 ?? Infinity;
   return [...probes].sort((a, b) => order[a.verdict] - order[b.verdict] || p99(a) - p99(b));
@@ -131,7 +135,7 @@ function rankingTable(probes: readonly Probe[]): DataTable {
     rows: probes.map((probe, i) => {
       const { volume, traits, backendCommitMs } = probe;
       return [
-        { mark: probe.verdict, text: nameOf(probe, probes), href: `#p${i + 1}-top` },
+        { mark: probe.verdict, text: diskLabel(probe, probes), href: `#p${i + 1}-top` },
         orDash(judgedLatency(probe), 'p99'),
         orDash(backendCommitMs, 'p99'),
         ifKnown(longestProbedMs(probe) || undefined, formatMs) ?? '–',

@@ -1,6 +1,6 @@
 /** Describes the output of `etcdmark profiles`: the list, a single profile, and a validation result. */
-import { countOf, formatSeconds } from '../../results/run/index.ts';
-import { answer, type Blocks, detail, inShort, line, list, paste, table } from '../blocks.ts';
+import { pluralize, formatSeconds } from '../../results/run/index.ts';
+import { answer, type Blocks, reportOnly, terminalOnly, line, list, paste, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { joined } from './parts.ts';
 
@@ -9,17 +9,17 @@ export function describeProfiles({ profiles }: ResultOf<'profiles'>): Blocks {
   const rows = profiles.map(({ name, durationS, description }) => [name, formatSeconds(durationS), description]);
   return [
     // Scripts parse the profile names from the start of these lines.
-    inShort(profiles.map(({ name, description }) => line(`${name.padEnd(width)}  ${description}`))),
-    detail(answer({ subject: 'Profiles', text: countOf(profiles.length, 'workload profile') })),
-    detail(table({ columns: ['Profile', 'Duration', 'Description'], words: true, rows })),
+    terminalOnly(profiles.map(({ name, description }) => line(`${name.padEnd(width)}  ${description}`))),
+    reportOnly(answer({ subject: 'Profiles', text: pluralize(profiles.length, 'workload profile') })),
+    reportOnly(table({ columns: ['Profile', 'Duration', 'Description'], words: true, rows })),
   ];
 }
 
 export function describeProfileCheck(check: ResultOf<'profile-check'>): Blocks {
   const text = joined([check.file, check.valid ? `valid, profile ${check.name}` : 'not a valid profile'], ': ');
   return [
-    inShort(line(text)),
-    detail(answer({ subject: 'Profile validation', verdict: check.valid ? 'pass' : 'fail', text })),
+    terminalOnly(line(text)),
+    reportOnly(answer({ subject: 'Profile validation', verdict: check.valid ? 'pass' : 'fail', text })),
     check.valid
       ? [
           line(`Request classes for thresholds: ${check.classes.join(', ')}`),

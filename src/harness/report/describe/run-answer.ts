@@ -1,22 +1,22 @@
 /** The headline and check rows of a run. */
-import { isMiss, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { isMiss, workloadReasons, workloadVerdict } from '../../judge/index.ts';
 import { headroomSentence } from '../../wording/load.ts';
 import { NOTHING_MEASURED, withNext } from '../../wording/run/reasons.ts';
 import {
-  clusterText,
-  figureAt,
+  formatCluster,
+  metricAt,
   firstResponseLimit,
   formatBytes,
   formatMs,
   formatSeconds,
-  percentileOf,
+  parsePercentile,
   RESPONSE_METRIC,
 } from '../../results/run/index.ts';
 import type { Reason, Run, RunCause, Verdict } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';
-import { ifKnown, joined, shareOf, shareOfCheck } from './parts.ts';
+import { ifKnown, joined, fractionOf, checkUtilization } from './parts.ts';
 
-const MODEL_TRUST = {
+const MODEL_BASIS = {
   measured: 'a disk probe',
   high: 'several published measurements',
   medium: 'few published measurements',
@@ -33,7 +33,7 @@ export const OUTCOMES: Readonly<Record<Verdict, string>> = {
 /** States the test conditions that qualify the results, such as a simulated or shared disk. */
 export function conditionsText(run: Run, isClusterNamed = false): string {
   const { diskModel, diskModelConfidence, neighbour, fill, snapshot, links } = run.target;
-  const trust = diskModelConfidence === undefined ? '' : ` (based on ${MODEL_TRUST[diskModelConfidence]})`;
+  const trust = diskModelConfidence === undefined ? '' : ` (based on ${MODEL_BASIS[diskModelConfidence]})`;
   const { peerRttMs, leastWriteMs } = (!isClusterNamed && run.cluster) || {};
   const sentences = [
     diskModel && `Simulated disk: ${diskModel}${trust}. `,
@@ -48,8 +48,8 @@ export function conditionsText(run: Run, isClusterNamed = false): string {
 }
 
 /** Formats the workload name, such as `event-flood (300 nodes)`. `conditionsText` reports the database size. */
-export function loadName({ profile, cluster }: Run): string {
-  const stated = clusterText({ ...cluster, databaseBytes: undefined });
+export function workloadName({ profile, cluster }: Run): string {
+  const stated = formatCluster({ ...cluster, databaseBytes: undefined });
   return stated === undefined ? profile.name : `${profile.name} (${stated})`;
 }
 
@@ -60,9 +60,9 @@ function linksText({ rttMs, leaderWriteMs, followerWriteMs }: NonNullable<Run['t
 }
 
 /** A progress line with one workload's result. It ignores the disk probe, which all workloads share. */
-export function loadLine(run: Run): string {
-  const verdict = loadVerdict(run);
-  const text = verdict === 'pass' ? responseText(run) : (loadReasons(run)[0]?.text ?? NOTHING_MEASURED);
+export function workloadLine(run: Run): string {
+  const verdict = workloadVerdict(run);
+  const text = verdict === 'pass' ? latencyText(run) : (workloadReasons(run)[0]?.text ?? NOTHING_MEASURED);
   return `${MARKS[verdict].sign} ${run.profile.name}: ${text}`;
 }
 
@@ -73,10 +73,10 @@ export function runHeadline(run: Run): string {
   const opening = conditionsText(run) + (first ? `${first} ` : '');
   if (interrupted && verdict !== 'fail') return `${opening}The results are partial.`;
   const isCurrent = reasons[0]?.verdict === verdict;
-  if (isCurrent && total.scheduled > 0 && verdict === 'pass') return opening + handledText(run);
+  if (isCurrent && total.scheduled > 0 && verdict === 'pass') return opening + passedText(run);
   if (isCurrent && isExplained(reasons, cause)) return opening + missedText(run, cause);
   const decided = verdict === 'pass' ? 'The disk is fast enough for etcd.' : reasons[0] && withNext(reasons[0]);
-  const load = loadName(run) === run.profile.name ? '' : `${loadName(run)}: `;
+  const load = workloadName(run) === run.profile.name ? '' : `${workloadName(run)}: `;
   return opening + load + (isCurrent ? decided! : `The recorded verdict is ${verdict}.`);
 }
 
@@ -89,7 +89,7 @@ export function isExplained([first]: readonly Reason[], cause: RunCause | undefi
 }
 
 function missedText(run: Run, { because }: RunCause): string {
-  return `${loadName(run)} ${OUTCOMES[run.verdict === 'fail' ? 'fail' : 'inconclusive']}: ${because}.`;
+  return `${workloadName(run)} ${OUTCOMES[run.verdict === 'fail' ? 'fail' : 'inconclusive']}: ${because}.`;
 }
 
 /** Returns a row for each check, and notes for what does not fit in a row. */
@@ -101,7 +101,7 @@ export function limitRows(run: Run): { checks: CheckRow[]; notes: Item[] } {
   return {
     checks: marked.flatMap((reason) => {
       const { mark, row } = reason;
-      return row && !isRepeated(reason, run) ? { mark, ...row, share: shareOfLimit(reason, run) } : [];
+      return row && !isRedundant(reason, run) ? { mark, ...row, share: limitUtilization(reason, run) } : [];
     }),
     notes: marked.flatMap(({ mark, note: text }, i) =>
       text && marked.findIndex(({ note }) => note === text) === i ? { mark, text } : [],
@@ -112,7 +112,7 @@ export function limitRows(run: Run): { checks: CheckRow[]; notes: Item[] } {
 const ERROR_METRICS = ['total.errors', 'total.errorShare'];
 
 /** Error count, error rate and completion rate are redundant, unless some requests were never sent. */
-function isRepeated({ metric, verdict }: Reason, { reasons = [], total }: Run): boolean {
+function isRedundant({ metric, verdict }: Reason, { reasons = [], total }: Run): boolean {
   // Reasons are sorted worst first.
   const errors = reasons.find((one) => one.row !== undefined && ERROR_METRICS.includes(one.metric));
   if (errors === undefined) return false;
@@ -121,26 +121,28 @@ function isRepeated({ metric, verdict }: Reason, { reasons = [], total }: Run): 
   return metric === 'total.completedShare' && (verdict === 'pass' || isOnlyErrors);
 }
 
-export function shareOfLimit(reason: Reason, run: Run): number | undefined {
-  if (reason.needed !== undefined) return shareOfCheck(reason);
+export function limitUtilization(reason: Reason, run: Run): number | undefined {
+  if (reason.needed !== undefined) return checkUtilization(reason);
   const [threshold, other] = run.profile.thresholds?.filter(({ metric }) => metric === reason.metric) ?? [];
   if (threshold === undefined || other !== undefined || threshold.comparison === '=') return undefined;
-  const measured = figureAt(run, reason.metric);
-  return threshold.comparison.startsWith('<') ? shareOf(measured, threshold.value) : shareOf(threshold.value, measured);
+  const measured = metricAt(run, reason.metric);
+  return threshold.comparison.startsWith('<')
+    ? fractionOf(measured, threshold.value)
+    : fractionOf(threshold.value, measured);
 }
 
-function handledText(run: Run): string {
-  return `${loadName(run)} passed: ${responseText(run)}.`;
+function passedText(run: Run): string {
+  return `${workloadName(run)} passed: ${latencyText(run)}.`;
 }
 
 /** Formats the workload's main latency percentile with its limit. */
-function responseText(run: Run): string {
+function latencyText(run: Run): string {
   const limit = firstResponseLimit(run.profile.thresholds);
   const quantile = responseLimitMs(run) === undefined && limit ? limit.quantile : 'p99';
-  const measuredMs = figureAt(run, RESPONSE_METRIC + quantile);
+  const measuredMs = metricAt(run, RESPONSE_METRIC + quantile);
   if (measuredMs === undefined) return 'no requests were measured';
   const limitMs = responseLimitMs(run) ?? limit?.limitMs;
-  const latency = `p${percentileOf(quantile)} latency ${formatMs(measuredMs)}`;
+  const latency = `p${parsePercentile(quantile)} latency ${formatMs(measuredMs)}`;
   return limitMs === undefined ? latency : `${latency} (limit ${formatMs(limitMs)})`;
 }
 
@@ -150,6 +152,6 @@ export function responseLimitMs({ profile }: Run): number | undefined {
 
 /** The p50, p95, p99 and maximum of all requests. */
 export function latencyCells(run: Run): [string, string, string, string] {
-  const cell = (name: string): string => ifKnown(figureAt(run, RESPONSE_METRIC + name), formatMs) ?? '–';
+  const cell = (name: string): string => ifKnown(metricAt(run, RESPONSE_METRIC + name), formatMs) ?? '–';
   return [cell('p50'), cell('p95'), cell('p99'), cell('max')];
 }

@@ -1,6 +1,6 @@
 /** The charts and tables behind a run's verdict: requests, disk and member metrics. */
 import {
-  countOf,
+  pluralize,
   formatBytes,
   formatCount,
   formatMs,
@@ -13,9 +13,20 @@ import {
   type Run,
   type RunEvent,
 } from '../../results/run/index.ts';
-import { type Blocks, chart, detail, type Fact, facts, folded, inShort, note, section, table } from '../blocks.ts';
+import {
+  type Blocks,
+  chart,
+  reportOnly,
+  type Fact,
+  facts,
+  collapsed,
+  terminalOnly,
+  note,
+  section,
+  table,
+} from '../blocks.ts';
 import { kneeChart } from '../charts/latency-by-rate.ts';
-import { heatMapChart, latencyChart, slicesOf, throughputChart } from '../charts/run-over-time.ts';
+import { heatMapChart, latencyChart, createSlicer, throughputChart } from '../charts/run-over-time.ts';
 import { walFsyncChart } from '../charts/run-syncs.ts';
 import { EVENT_MARKS, timeText } from '../charts/time.ts';
 import { byPercentile, ifKnown, orDash, percentiles } from './parts.ts';
@@ -24,7 +35,7 @@ import { snapshotTable } from './snapshot.ts';
 
 /** The charts shown directly below the verdict. A headroom search shows its curve first. */
 export function mainCharts(run: Run): Blocks {
-  const slices = slicesOf(run);
+  const slices = createSlicer(run);
   return (
     run.total.scheduled > 0 && [
       section('Headroom', run.knee && chart('knee', () => kneeChart(run))),
@@ -48,25 +59,25 @@ export function runEvidence(run: Run, caveats: Blocks): Blocks {
         'Requests',
         operationsTable(run),
         listMethods && note(`List requests used etcd’s ${listMethods.join(' and ')} API.`),
-        detail(table({ title: 'Errors by code', columns: ['Code', 'Requests'], rows: errors }), phasesTable(run)),
+        reportOnly(table({ title: 'Errors by code', columns: ['Code', 'Requests'], rows: errors }), phasesTable(run)),
       ),
-      section('Latency distribution', loadCharts(run)),
+      section('Latency distribution', distributionCharts(run)),
     ],
     section(
       'Details',
       caveats,
       snapshotTable({ Result: run.target.snapshot }),
       run.total.scheduled > 0 && [
-        detail(eventCounts(run)),
-        folded('Longest stalls and event log', [stallsTable(run), eventsTable(run)]),
+        reportOnly(eventCounts(run)),
+        collapsed('Longest stalls and event log', [stallsTable(run), eventsTable(run)]),
       ],
-      run.disk && folded('Disk probe', probeEvidence(run.disk)),
-      folded('Member and load generator metrics', memberFacts(run)),
+      run.disk && collapsed('Disk probe', probeEvidence(run.disk)),
+      collapsed('Member and load generator metrics', memberFacts(run)),
     ),
   ];
 }
 
-function loadCharts(run: Run): Blocks {
+function distributionCharts(run: Run): Blocks {
   const caption =
     'Latency is measured from the scheduled send time, and service time from the actual send time. The gap is queueing in the load generator.';
   return [
@@ -74,7 +85,7 @@ function loadCharts(run: Run): Blocks {
       { label: 'latency', latency: run.total.responseMs },
       { label: 'service time', latency: run.total.serviceMs },
     ]),
-    chart('heat-map', () => heatMapChart(run, slicesOf(run))),
+    chart('heat-map', () => heatMapChart(run, createSlicer(run))),
   ];
 }
 
@@ -96,7 +107,7 @@ function operationsTable({ operations, total, warmup }: Run): Blocks {
     rows: warmup === undefined ? rows : [...rows, rowOf(['Warm-up (excluded)', warmup.total])],
     note: 'Latency is measured from the scheduled send time. “Service p99” is measured from the actual send time.',
   });
-  return [inShort(table({ columns, rows: rows.map((row) => row.slice(0, columns.length)) })), detail(whole)];
+  return [terminalOnly(table({ columns, rows: rows.map((row) => row.slice(0, columns.length)) })), reportOnly(whole)];
 }
 
 function phasesTable({ phases = [] }: Run): Blocks {
@@ -113,12 +124,12 @@ function phasesTable({ phases = [] }: Run): Blocks {
   return table({ title: 'By phase', columns, rows });
 }
 
-const MOST_STALLS = 10;
+const MAX_STALLS = 10;
 
 function stallsTable({ stalls = [] }: Run): Blocks {
   const rows = stalls
     .toSorted((a, b) => b.durationMs - a.durationMs)
-    .slice(0, MOST_STALLS)
+    .slice(0, MAX_STALLS)
     .map(({ atS, at, durationMs }) => [timeText(atS), at.slice(0, 19).replace('T', ' '), formatMs(durationMs)]);
   return table({ title: 'Longest stalls', columns: ['Time', 'UTC', 'Latency'], rows });
 }
@@ -143,11 +154,11 @@ function eventCounts({ events = [] }: Run): Blocks {
   return table({ title: 'Events', columns: ['Event', 'Member', 'Count', 'First', 'Longest'], rows });
 }
 
-const MOST_EVENTS = 100;
+const MAX_EVENTS = 100;
 
 function eventsTable({ events = [] }: Run): Blocks {
   const rows = events
-    .slice(0, MOST_EVENTS)
+    .slice(0, MAX_EVENTS)
     .map(({ t, kind, member, durationMs, text }) => [
       timeText(t),
       `${EVENT_MARKS[kind].letter} ${EVENT_MARKS[kind].label}`,
@@ -156,7 +167,7 @@ function eventsTable({ events = [] }: Run): Blocks {
       text,
     ]);
   const title =
-    events.length > MOST_EVENTS ? `First ${MOST_EVENTS} of ${countOf(events.length, 'event')}` : 'Event log';
+    events.length > MAX_EVENTS ? `First ${MAX_EVENTS} of ${pluralize(events.length, 'event')}` : 'Event log';
   return table({ title, columns: ['Time', 'Event', 'Member', 'Duration', 'Details'], words: true, rows });
 }
 
@@ -178,7 +189,7 @@ function memberFacts(run: Run): Blocks {
     ['Failed proposals', ifKnown(server.proposalsFailed, formatCount)],
     ['Database file size', ifKnown(server.dbSizeBytes, formatBytes)],
     ['Database size in use', ifKnown(server.dbInUseBytes, formatBytes)],
-    ['Watch events', watch.events === 0 ? null : `${formatCount(watch.events)}, ${countOf(watch.gaps, 'gap')}`],
+    ['Watch events', watch.events === 0 ? null : `${formatCount(watch.events)}, ${pluralize(watch.gaps, 'gap')}`],
     latency('Watch delivery latency', watch.deliveryMs),
     ['Generator capacity', ifKnown(generator.ceilingPerS, (perS) => `at least ${formatRate(perS)}`)],
     ['Generator CPU time', ifKnown(generator.cpuUsPerOp, (us) => `${formatNumber(us)} µs per request`)],
@@ -186,7 +197,7 @@ function memberFacts(run: Run): Blocks {
     latency('Generator send lag', generator.scheduleLagMs),
     ...(generator.each ?? []).map(({ host, completed, serviceMs, scheduleLagMs }): [string, string] => [
       `Load generator on ${host}`,
-      `${countOf(completed, 'request')}, service time p50 ${orDash(serviceMs, 'p50')}, p99 ${orDash(serviceMs, 'p99')}, send lag p99 ${orDash(scheduleLagMs, 'p99')}`,
+      `${pluralize(completed, 'request')}, service time p50 ${orDash(serviceMs, 'p50')}, p99 ${orDash(serviceMs, 'p99')}, send lag p99 ${orDash(scheduleLagMs, 'p99')}`,
     ]),
   ]);
 }

@@ -1,14 +1,14 @@
 /** The report of one run: verdict, cause, findings, settings and measurements. */
-import { isAside } from '../../judge/index.ts';
+import { isSecondaryFinding } from '../../judge/index.ts';
 import { fellBehind } from '../../judge/run/schedule.ts';
 import { causeText } from '../../wording/run/findings.ts';
 import {
-  clauseOf,
-  countOf,
+  uncapitalize,
+  pluralize,
   formatMs,
   formatRate,
   formatSeconds,
-  formatShare,
+  formatPercent,
   isMeasured,
   type Knee,
   type Run,
@@ -26,30 +26,30 @@ import {
   type Item,
   list,
   note,
-  onPage,
+  htmlOnly,
   paragraph,
   section,
   worstMarksFirst,
 } from '../blocks.ts';
-import { timeSpentChart } from '../charts/time-spent.ts';
+import { latencyBreakdownChart } from '../charts/time-spent.ts';
 import type { ReportOptions } from '../options.ts';
-import { findingCard, remarks } from './advice.ts';
-import { coverageText, leftOutText, paceText } from './pace.ts';
-import { ifKnown, joined, machineText, runAgain, speedText } from './parts.ts';
+import { findingCard, infoNote } from './advice.ts';
+import { coverageText, notIncludedText, paceText } from './pace.ts';
+import { ifKnown, joined, hostLabel, reproduceSection, speedText } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
 import { conditionsText, isExplained, latencyCells, limitRows, runHeadline } from './run-answer.ts';
 import { mainCharts, runEvidence } from './run-evidence.ts';
-import { adviceOf, settingChanges, settingsSection, sizingWarnings } from './settings.ts';
+import { combineAdvice, settingChanges, settingsSection, sizingWarnings } from './settings.ts';
 
 export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
-  const [{ verdict, reasons = [], cause, findings }, advice] = [run, adviceOf([run])];
+  const [{ verdict, reasons = [], cause, findings }, advice] = [run, combineAdvice([run])];
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(({ code }) => !['cut-short', 'no-metrics', VOLUME_FULL].includes(code));
   const { checks, notes } = limitRows(run);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];
   // A terminal shows only the text of a card.
-  const asides = findings
-    .filter((one) => isAside(one) && one.text !== action)
+  const secondaryCards = findings
+    .filter((one) => isSecondaryFinding(one) && one.text !== action)
     .map(({ settle, ...one }) => findingCard({ ...one, text: joined([one.text, settle !== one.text && settle], ' ') }));
   const head = {
     subject,
@@ -58,23 +58,23 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
     lead: conditionsText(run),
     namesVerdict: true,
     partial: run.partial,
-    second: action === undefined ? undefined : { text: `Next: ${clauseOf(action)}` },
-    about: joined([machineText(run.environment), `${run.profile.name} on ${targetText(run)}`]),
+    second: action === undefined ? undefined : { text: `Next: ${uncapitalize(action)}` },
+    about: joined([hostLabel(run.environment), `${run.profile.name} on ${targetText(run)}`]),
     startedAt: run.startedAt,
-    figures: figuresOf(run),
+    figures: keyMetrics(run),
     checks,
     notes: [
       ...sizingWarnings(advice),
-      ...behindNotes(run),
+      ...scheduleNotes(run),
       ...notes,
       ...warnings.map(({ text }): Item => ({ mark: 'warning', text })),
     ],
   };
   if (summary) {
-    const titles = asides.map(({ mark, title = '' }): Item => ({ mark, text: title }));
+    const titles = secondaryCards.map(({ mark, title = '' }): Item => ({ mark, text: title }));
     return answer({
       ...head,
-      checks: mostImportant(checks),
+      checks: truncateChecks(checks),
       settings: flat(settingChanges(advice)),
       notes: [
         ...head.notes.filter(({ mark }) => mark !== 'pass'),
@@ -94,32 +94,35 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
         'Cause',
         paragraph(joined([action === undefined && `${causeText(cause)}.`, ...cause.evidence], ' ')),
         list(action === undefined ? cause.steps : more),
-        timeSpentChart(run, reasons),
+        latencyBreakdownChart(run, reasons),
       ),
-    section(verdict === 'pass' ? 'Findings' : 'Other findings', cards(asides)),
+    section(verdict === 'pass' ? 'Findings' : 'Other findings', cards(secondaryCards)),
     settingsSection(advice),
-    runEvidence(run, [remarks(findings, run.disk), note(leftOutText(run.profile.leavesOut))]),
-    runAgain(run.command, run.environment, circumstances(run)),
-    onPage(
+    runEvidence(run, [infoNote(findings, run.disk), note(notIncludedText(run.profile.leavesOut))]),
+    reproduceSection(run.command, run.environment, runFacts(run)),
+    htmlOnly(
       note('All data on this page comes from run.json. To regenerate the page, run etcdmark report on that file.'),
     ),
   ];
 }
 
 /** The maximum number of check rows that lets a summary fit on one screen. */
-const MOST_ROWS = 7;
+const MAX_SUMMARY_ROWS = 7;
 
-function mostImportant(checks: readonly CheckRow[]): readonly CheckRow[] {
-  if (checks.length <= MOST_ROWS) return checks;
+function truncateChecks(checks: readonly CheckRow[]): readonly CheckRow[] {
+  if (checks.length <= MAX_SUMMARY_ROWS) return checks;
   const isPassed = ({ mark }: CheckRow): boolean => mark === 'pass';
   const all = [...worstMarksFirst(checks.filter((row) => !isPassed(row))), ...checks.filter(isPassed)];
-  const rest = all.slice(MOST_ROWS - 1);
+  const rest = all.slice(MAX_SUMMARY_ROWS - 1);
   const { mark } = rest[0]!;
-  return [...all.slice(0, MOST_ROWS - 1), { mark, name: countOf(rest.length, 'more check'), value: '', limit: '' }];
+  return [
+    ...all.slice(0, MAX_SUMMARY_ROWS - 1),
+    { mark, name: pluralize(rest.length, 'more check'), value: '', limit: '' },
+  ];
 }
 
 /** Returns the key metrics: the latency distribution, and values that no check shows. */
-function figuresOf(run: Run): Figure[] {
+function keyMetrics(run: Run): Figure[] {
   const isChecked = (metric: string): boolean => run.reasons?.some((one) => one.metric === metric) ?? false;
   const figures: Figure[] = [];
   const disk = run.disk;
@@ -136,7 +139,7 @@ function figuresOf(run: Run): Figure[] {
     const { scheduled, completed, ratePerS } = run.total;
     const [p50, p95, p99, max] = latencyCells(run);
     figures.push({ label: 'Latency p50', value: p50, note: `p95 ${p95}, p99 ${p99}, max ${max}` });
-    const share = formatShare(completed / scheduled);
+    const share = formatPercent(completed / scheduled);
     const requested = run.schedule?.plannedPerS ?? run.profile.ratePerS;
     if (!isChecked('total.ratePerS'))
       figures.push({
@@ -149,7 +152,7 @@ function figuresOf(run: Run): Figure[] {
   return figures;
 }
 
-function behindNotes(run: Run): Item[] {
+function scheduleNotes(run: Run): Item[] {
   if (!fellBehind(run)) return [];
   const { plannedS, plannedPerS, tookS } = run.schedule!;
   const planned = `${formatRate(plannedPerS)} for ${formatSeconds(plannedS)}`;
@@ -173,7 +176,7 @@ function kneeFigure({ slo, maxRatePerS, intervalPerS, headroom }: Knee): Figure 
   };
 }
 
-function circumstances(run: Run): Fact[] {
+function runFacts(run: Run): Fact[] {
   const { target, profile } = run;
   const volume = run.disk?.volume;
   const named = (values: object = {}): string[] => Object.entries(values).map((entry) => entry.join(' '));

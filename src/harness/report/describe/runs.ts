@@ -1,8 +1,8 @@
 /** Compares several runs, and includes the full report of each. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { historyOf } from '../history.ts';
+import { buildHistory } from '../history.ts';
 import {
-  figureAt,
+  metricAt,
   formatInstant,
   formatNumber,
   formatQuantity,
@@ -10,12 +10,23 @@ import {
   targetText,
   worstVerdict,
 } from '../../results/run/index.ts';
-import { answer, type Blocks, detail, folded, inShort, list, note, onPage, section, table } from '../blocks.ts';
+import {
+  answer,
+  type Blocks,
+  reportOnly,
+  collapsed,
+  terminalOnly,
+  list,
+  note,
+  htmlOnly,
+  section,
+  table,
+} from '../blocks.ts';
 import { SERIES } from '../charts/draw.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { describeHistory } from './history.ts';
-import { byPercentile, joined, labelsOf } from './parts.ts';
+import { byPercentile, joined, formatLabels } from './parts.ts';
 import { runHeadline } from './run-answer.ts';
 import { describeRun } from './run.ts';
 
@@ -23,7 +34,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
   const [first] = runs;
   if (first === undefined) throw new UsageError('a report needs at least one run');
   if (runs.length === 1) return describeRun(first, options);
-  const history = historyOf(runs);
+  const history = buildHistory(runs);
   const hasRepeats = history.series.length < runs.length;
   // Too many runs for a comparison are shown as a history.
   if (hasRepeats && runs.length > SERIES.length) return describeHistory(history);
@@ -39,7 +50,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
       [
         targetText(run),
         run.startedAt !== runs.at(i - 1)!.startedAt && formatInstant(run.startedAt),
-        ...labelsOf(run.environment),
+        ...formatLabels(run.environment),
         run.partial && 'cut short',
       ],
       ', ',
@@ -52,7 +63,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
     const isFirst = runs.findIndex(({ disk }) => disk?.startedAt === run.disk?.startedAt) === i;
     return run.disk && isFirst ? [{ label: runName(run, i), latency: run.disk.walFsyncMs }] : [];
   });
-  const each = runs.map((run, i) => folded(runName(run, i), describeRun(run, {}, runName(run, i)), `r${i + 1}-top`));
+  const each = runs.map((run, i) => collapsed(runName(run, i), describeRun(run, {}, runName(run, i)), `r${i + 1}-top`));
   return [
     answer({ subject: `${runs.length} runs compared`, verdict, text, partial: runs.some((run) => run.partial) }),
     section('Comparison', list(answers), sideBySide(runs)),
@@ -61,7 +72,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
       byPercentile('compare-response', 'Request latency by percentile', '', responses),
       byPercentile('compare-fsync', 'WAL fsync latency by percentile', 'Measured by each run’s disk probe.', syncs),
     ),
-    onPage(section('Individual runs', each)),
+    htmlOnly(section('Individual runs', each)),
   ];
 }
 
@@ -87,7 +98,7 @@ const PROFILE_NOTE = 'Ratios are omitted because the runs used different profile
 function sideBySide(runs: readonly Run[]): Blocks {
   const isSameProfile = runs.every((run) => run.profile.name === runs[0]?.profile.name);
   const rows = ROWS.flatMap(({ label, path, unit }) => {
-    const values = runs.map((run) => figureAt(run, path));
+    const values = runs.map((run) => metricAt(run, path));
     const [base] = values;
     const cells = values.map((value, i) => {
       if (value === undefined) return '–';
@@ -96,8 +107,8 @@ function sideBySide(runs: readonly Run[]): Blocks {
     return values.some((value) => value !== undefined) ? [[label, ...cells]] : [];
   });
   return [
-    inShort(table({ columns: ['Metric', ...runs.map((_, i) => `${i + 1}`)], rows })),
-    detail(table({ columns: ['Metric', ...runs.map(runName)], rows })),
+    terminalOnly(table({ columns: ['Metric', ...runs.map((_, i) => `${i + 1}`)], rows })),
+    reportOnly(table({ columns: ['Metric', ...runs.map(runName)], rows })),
     note(isSameProfile ? RATIO_NOTE : PROFILE_NOTE),
   ];
 }

@@ -1,10 +1,10 @@
 /** The etcd settings that a run, an assessment or a probe recommends. */
-import { harmlessAdvice } from '../../assemble/run.ts';
-import { adviceForAll, sizingForAll } from '../../judge/index.ts';
-import { mustBeRaised, RAISED_ONLY } from '../../judge/settings.ts';
+import { safeRecommendations } from '../../assemble/run.ts';
+import { strictestRecommendations, combineRunSizings } from '../../judge/index.ts';
+import { mustBeRaised, NEVER_LOWERED_DEFAULTS } from '../../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import {
-  capitalized,
+  capitalize,
   formatBytes,
   formatMs,
   type Recommendation,
@@ -12,12 +12,12 @@ import {
   type Sizing,
 } from '../../results/run/index.ts';
 import { failoverText } from '../../wording/settings.ts';
-import { quotaCost, resizeFirstText, uncompactedText } from '../../wording/sizing.ts';
+import { quotaCostText, resizeFirstText, uncompactedText } from '../../wording/sizing.ts';
 import { type Blocks, type Fact, facts, type Item, section, table } from '../blocks.ts';
 import { isTimeout } from '../settings-text.ts';
 import { joined } from './parts.ts';
 import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
-import { type Snippets, snippetsSection } from './settings-lines.ts';
+import { type Snippets, snippetsSection } from './settings-snippets.ts';
 
 /** The input for the settings section. A probe supplies only `recommendations`. */
 export interface Advice {
@@ -29,43 +29,43 @@ export interface Advice {
 }
 
 /** Combines the recommendations of one run, or of all runs in an assessment. */
-export function adviceOf(runs: readonly Run[]): Advice {
+export function combineAdvice(runs: readonly Run[]): Advice {
   return {
-    recommendations: adviceForAll(runs.map(harmlessAdvice)),
-    sizing: sizingForAll(runs),
+    recommendations: strictestRecommendations(runs.map(safeRecommendations)),
+    sizing: combineRunSizings(runs),
     runs,
     roomBytes: runs[0]?.disk?.database?.roomBytes,
   };
 }
 
 /** The index in a recommendation's `cases` that applies until the peer RTT is measured: multi-zone. */
-const ASSUMED_PLACEMENT = 1;
+const ASSUMED_TOPOLOGY = 1;
 
 /** True if etcdmark started the members, in which case their settings are not the user's. */
-function isStarted({ runs = [] }: Advice): boolean {
+function hasStartedMembers({ runs = [] }: Advice): boolean {
   return runs.some(({ target }) => target.kind !== 'endpoints');
 }
 
 /** Resolves each recommendation to a single value, and drops current values that are not the user's. */
-function forUser(advice: Advice): Recommendation[] {
+function resolveRecommendations(advice: Advice): Recommendation[] {
   return advice.recommendations.map((one) => {
-    const isLowered = !(one.setting in RAISED_ONLY);
-    if (isLowered) return one.need && isStarted(advice) ? { ...one, answer: 'set' } : one;
-    const current = isStarted(advice) ? null : one.current;
-    const recommended = (isTimeout(one) ? one.cases?.[ASSUMED_PLACEMENT]?.recommended : undefined) ?? one.recommended;
+    const isLowered = !(one.setting in NEVER_LOWERED_DEFAULTS);
+    if (isLowered) return one.need && hasStartedMembers(advice) ? { ...one, answer: 'set' } : one;
+    const current = hasStartedMembers(advice) ? null : one.current;
+    const recommended = (isTimeout(one) ? one.cases?.[ASSUMED_TOPOLOGY]?.recommended : undefined) ?? one.recommended;
     if (recommended === null || (recommended === one.recommended && current === one.current))
       return { ...one, current };
-    const isEnough = recommended === (current ?? RAISED_ONLY[one.setting]);
+    const isEnough = recommended === (current ?? NEVER_LOWERED_DEFAULTS[one.setting]);
     const answer = isEnough ? 'keep' : current === null ? 'set' : 'change';
     return { ...one, current, recommended, answer };
   });
 }
 
-export function snippetsOf(advice: Advice): Snippets {
+export function buildSnippets(advice: Advice): Snippets {
   const { sizing, roomBytes = Infinity } = advice;
   return {
-    settings: forUser(advice),
-    isNew: isStarted(advice),
+    settings: resolveRecommendations(advice),
+    isNew: hasStartedMembers(advice),
     isKubernetes: sizing?.isKubernetes ?? true,
     warning: sizing && roomBytes < sizing.minVolumeBytes ? resizeFirstText(sizing) : undefined,
   };
@@ -80,13 +80,13 @@ export function settingsSection(advice: Advice): Blocks {
     section(
       SETTINGS_TITLE,
       facts([...sizeRows(advice), ...settingRows(advice)]),
-      snippetsSection(snippetsOf(advice), placementsTable(advice), `Sources: ${sources.join('; ')}.`),
+      snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
     )
   );
 }
 
 /** The settings of an assessment's summary. */
-export function settingsInShort(advice: Advice): Blocks {
+export function settingsSummary(advice: Advice): Blocks {
   const rows = facts(settingRows(advice));
   return rows && section(SETTINGS_TITLE, rows);
 }
@@ -94,13 +94,13 @@ export function settingsInShort(advice: Advice): Blocks {
 /** The settings of a run's summary: only those that the run gives a reason to change. */
 export function settingChanges(advice: Advice): Blocks {
   const isDue = (one: Recommendation): boolean => {
-    if (!(one.setting in RAISED_ONLY)) return one.answer === 'change' || one.answer === 'set';
+    if (!(one.setting in NEVER_LOWERED_DEFAULTS)) return one.answer === 'change' || one.answer === 'set';
     const isTooSmall = one.unit === 'bytes' && advice.sizing?.quotaReason === 'maximum';
-    return mustBeRaised(one) || isTooSmall || (one.answer === 'change' && !isStarted(advice));
+    return mustBeRaised(one) || isTooSmall || (one.answer === 'change' && !hasStartedMembers(advice));
   };
   const due = advice.recommendations.filter(isDue);
   const isShown = (one: Recommendation): boolean => due.includes(one) || (isTimeout(one) && due.some(isTimeout));
-  return settingsInShort({ ...advice, recommendations: advice.recommendations.filter(isShown) });
+  return settingsSummary({ ...advice, recommendations: advice.recommendations.filter(isShown) });
 }
 
 /** Warns about growth that leads to an outage unless the user acts. */
@@ -119,12 +119,12 @@ function sizeRows({ sizing, roomBytes, runs = [] }: Advice): Fact[] {
   const basis = runs.length > 1 ? `largest estimate of the ${runs.length} workloads` : 'estimated';
   return [
     ['Database size', `About ${formatBytes(sizing.databaseBytes)} ${condition} (${basis}).`],
-    ['Volume', roomBytes === undefined ? `${formatBytes(sizing.volumeBytes)}. ${quotaCost(sizing)}.` : undefined],
+    ['Volume', roomBytes === undefined ? `${formatBytes(sizing.volumeBytes)}. ${quotaCostText(sizing)}.` : undefined],
   ];
 }
 
 function settingRows(advice: Advice): Fact[] {
-  const all = forUser(advice);
+  const all = resolveRecommendations(advice);
   const find = (name: string): Recommendation | undefined => all.find(({ setting }) => setting === name);
   const due = (name: string): Recommendation | undefined =>
     ['change', 'set'].includes(find(name)?.answer ?? '') ? find(name) : undefined;
@@ -136,7 +136,7 @@ function settingRows(advice: Advice): Fact[] {
   ];
   const rows = [
     heartbeat && election && timeouts(heartbeat, election, advice),
-    quota && quotaOf(quota, advice),
+    quota && quotaFact(quota, advice),
     retention && compactionRow(String(retention.recommended)),
     snapshots && snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text),
   ];
@@ -147,12 +147,12 @@ function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }:
   if (heartbeat.recommended === null || election.recommended === null) return ['Timeouts', heartbeat.settle];
   const rttMs = heartbeat.because.find(({ metric = '' }) => /^(facts\.peerRtt|peers)\./.test(metric))?.value;
   const { need, recommended, answer, setting } = election;
-  const isRaised = answer !== 'keep' && need?.value === recommended && need.value > RAISED_ONLY[setting]!;
+  const isRaised = answer !== 'keep' && need?.value === recommended && need.value > NEVER_LOWERED_DEFAULTS[setting]!;
   const isKnown = heartbeat.current !== null && election.current !== null;
   return timeoutsRow(
     { heartbeatMs: Number(heartbeat.recommended), electionMs: Number(recommended) },
     isKnown ? { heartbeatMs: Number(heartbeat.current), electionMs: Number(election.current) } : undefined,
-    isRaised && `${capitalized(need.because)}.`,
+    isRaised && `${capitalize(need.because)}.`,
     heartbeat.cases
       ? roundTripText(DEFAULT_THRESHOLDS.rttAcrossZones.value, true)
       : rttMs !== undefined && roundTripText(rttMs, false),
@@ -160,15 +160,15 @@ function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }:
   );
 }
 
-function quotaOf({ current, recommended, because }: Recommendation, advice: Advice): Fact {
+function quotaFact({ current, recommended, because }: Recommendation, advice: Advice): Fact {
   if (recommended === null) return ['Quota', 'To get a recommendation, run etcdmark advise on this result.'];
   // After a pass, the next step of the probe already says that the volume is too small.
-  const resize = advice.runs?.some(({ verdict }) => verdict !== 'pass') && snippetsOf(advice).warning;
+  const resize = advice.runs?.some(({ verdict }) => verdict !== 'pass') && buildSnippets(advice).warning;
   return quotaRow(Number(recommended), Number(current), because[0] && `${because[0].text}.`, resize);
 }
 
 /** A table of timeouts by topology. Empty if the peer RTT is known. */
-function placementsTable({ recommendations }: Advice): Blocks {
+function topologyTable({ recommendations }: Advice): Blocks {
   const [heartbeat, election] = recommendations.filter(isTimeout);
   const rows = (heartbeat?.cases ?? []).map(({ when, recommended }, i) => {
     const electionMs = Number(election?.cases?.[i]?.recommended);

@@ -17,6 +17,6 @@ const UNIT = String.raw`(?:[µm]?s|min|h|[kKMGT]?i?B|IOPS|CPUs?|UTC)\b`;
 const BREAK = new RegExp(String.raw`(?<!\d) | (?!${UNIT})`);
 
 /** Splits at the spaces where a line may break: a number and its unit are one word. */
-export function wordsOf(text: string): string[] {
+export function splitWords(text: string): string[] {
   return printable(text).split(BREAK);
 }

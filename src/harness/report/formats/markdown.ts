@@ -1,18 +1,18 @@
 /** Blocks as Markdown, for a pull request or the summary of a CI step. */
 import { formatInstant } from '../../results/run/index.ts';
-import { type Answer, type Block, type Cell, type DataTable, itemOf, MARKS } from '../blocks.ts';
+import { type Answer, type Block, type Cell, type DataTable, toItem, MARKS } from '../blocks.ts';
 import { escapeText } from '../html.ts';
-import { pasteable, printable, wordsOf } from './characters.ts';
+import { pasteable, printable, splitWords } from './characters.ts';
 
 /** GitHub accepts step summaries of up to 1,024 KiB. */
-const MOST_CHARACTERS = 200_000;
+const MAX_CHARACTERS = 200_000;
 /** Only web URLs become links. Other targets are local to the HTML report, or could break out of the link syntax. */
 const WEB_ADDRESS = /^https:\/\/[\w./#?=&%:+-]+$/;
 
 export function toMarkdown(blocks: readonly Block[]): string {
   const text = `${blocksText(blocks, 3)}\n`;
-  if (text.length <= MOST_CHARACTERS) return text;
-  return `${text.slice(0, text.lastIndexOf('\n', MOST_CHARACTERS))}\n\nThis summary was truncated. See report.html for the full report.\n`;
+  if (text.length <= MAX_CHARACTERS) return text;
+  return `${text.slice(0, text.lastIndexOf('\n', MAX_CHARACTERS))}\n\nThis summary was truncated. See report.html for the full report.\n`;
 }
 
 /** `level` is the heading level. */
@@ -83,7 +83,7 @@ function tableText({ title, columns, rows, words, note }: DataTable): string {
 }
 
 function cellText(cell: Cell): string {
-  const { mark, title, text, aside, href = '' } = itemOf(cell);
+  const { mark, title, text, aside, href = '' } = toItem(cell);
   const parts = [
     mark && MARKS[mark].sign,
     title && `**${escaped(title)}**`,
@@ -94,7 +94,7 @@ function cellText(cell: Cell): string {
 }
 
 function escaped(text: string): string {
-  const words = wordsOf(text)
+  const words = splitWords(text)
     .filter(Boolean)
     .map((word) => word.replaceAll(' ', '\u00a0'));
   const startOfListOrRule = /^(\d+(?=[.)] )|(?=[-+] |-+$))/;

@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto';
 import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
 import type { Answer, Block, Card, Cell, CheckRow, DataTable, Figure, Item, Mark, Section } from '../blocks.ts';
-import { itemOf, MARKS } from '../blocks.ts';
-import { type Chart, COLOUR, draw, type LegendEntry } from '../charts/draw.ts';
+import { toItem, MARKS } from '../blocks.ts';
+import { type Chart, COLOR, draw, type LegendEntry } from '../charts/draw.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
-import { pasteable, printable, wordsOf } from './characters.ts';
+import { pasteable, printable, splitWords } from './characters.ts';
 
-interface Place {
+interface RenderContext {
   /** The title of the section around a block. */
   readonly within?: string;
   /** How often the page has used each name, so that ids and the main heading are unique. */
@@ -40,19 +40,19 @@ export async function toPage(blocks: readonly Block[]): Promise<string> {
     </html> `.markup;
 }
 
-async function blocksHtml(blocks: readonly Block[], place: Place): Promise<HtmlValue> {
+async function blocksHtml(blocks: readonly Block[], place: RenderContext): Promise<HtmlValue> {
   const parts: HtmlValue[] = [];
   for (const block of blocks) parts.push(await blockHtml(block, place), '\n');
   return parts;
 }
 
-function unique(name: string, { uses }: Place): string {
+function unique(name: string, { uses }: RenderContext): string {
   const count = (uses.get(name) ?? 0) + 1;
   uses.set(name, count);
   return count === 1 ? name : `${name}-${count}`;
 }
 
-async function blockHtml(block: Block, place: Place): Promise<HtmlValue> {
+async function blockHtml(block: Block, place: RenderContext): Promise<HtmlValue> {
   switch (block.type) {
     case 'answer':
       return answerHtml(block, place);
@@ -93,13 +93,13 @@ async function blockHtml(block: Block, place: Place): Promise<HtmlValue> {
 }
 
 /** Longer words may wrap, so that a headline fits on a phone. */
-const MOST_UNBROKEN_CHARACTERS = 24;
+const MAX_UNBROKEN_CHARACTERS = 24;
 
 /** Browsers break lines at spaces, hyphens and slashes: `2 MB/s` and `ci-200-jobs` stay whole. */
 function prose(text: string): HtmlValue {
-  return wordsOf(text).map((word, i) => [
+  return splitWords(text).map((word, i) => [
     i > 0 && ' ',
-    /[ /-]/.test(word) && word.length <= MOST_UNBROKEN_CHARACTERS ? html`<span class="whole">${word}</span>` : word,
+    /[ /-]/.test(word) && word.length <= MAX_UNBROKEN_CHARACTERS ? html`<span class="whole">${word}</span>` : word,
   ]);
 }
 
@@ -121,7 +121,7 @@ function itemHtml({ title, text, aside, href }: Item): HtmlValue {
 /** Splits a long headline, so that only its first sentence is set in large type. */
 const LONG_ANSWER = /^(?=.{150})(.{40,}?\.) (\p{Lu}.*)$/su;
 
-async function answerHtml(block: Answer, place: Place): Promise<Html> {
+async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const isFirst = unique('answer', place) === 'answer';
   const { subject, verdict, lead = '', partial, second, startedAt, figures, checks, notes, next, settings } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
@@ -169,14 +169,14 @@ function checkHtml({ mark, name, value, limit, share }: CheckRow, hasBars: boole
 const MAX_COLUMN_CHARS = 32;
 
 /** The position of the limit marker on a bar of width 100. The rest of the bar shows the excess. */
-const LIMIT_AT = 70;
+const LIMIT_MARKER_X = 70;
 
 function barHtml(share: number): Html {
-  const width = Math.min(100, Math.max(2, Math.round(LIMIT_AT * share)));
+  const width = Math.min(100, Math.max(2, Math.round(LIMIT_MARKER_X * share)));
   return html`<svg viewBox="0 0 100 12" preserveAspectRatio="none" aria-hidden="true">
     <rect class="track" y="3" width="100" height="6" />
     <rect y="3" width="${width}" height="6" />
-    <path d="M${LIMIT_AT},0V12" />
+    <path d="M${LIMIT_MARKER_X},0V12" />
   </svg>`;
 }
 
@@ -193,7 +193,7 @@ function figureHtml({ label, value, note, verdict }: Figure): Html {
   </li>`;
 }
 
-async function sectionHtml({ title, blocks, isFolded, id }: Section, place: Place): Promise<Html> {
+async function sectionHtml({ title, blocks, isFolded, id }: Section, place: RenderContext): Promise<Html> {
   const body = await blocksHtml(blocks, { ...place, within: title });
   if (isFolded) {
     // The id is on the content, because linking to it expands the details.
@@ -206,7 +206,7 @@ async function sectionHtml({ title, blocks, isFolded, id }: Section, place: Plac
   return html`<section${id !== undefined && html` id="${id}"`}>${heading}${body}</section>`;
 }
 
-async function cardHtml({ mark = 'info', badge, title = '', text, more }: Card, place: Place): Promise<Html> {
+async function cardHtml({ mark = 'info', badge, title = '', text, more }: Card, place: RenderContext): Promise<Html> {
   return html`<article class="finding ${mark}">
     <span class="badge"><span aria-hidden="true">${MARKS[mark].sign}</span> ${prose(badge)}</span>
     <h3>${prose(title.replace(/\.$/, ''))}</h3>
@@ -217,7 +217,7 @@ async function cardHtml({ mark = 'info', badge, title = '', text, more }: Card, 
 function tableHtml({ columns, rows, words, note }: DataTable, label = 'Table'): Html {
   const align = (i: number): string => (i === 0 || words ? 'words' : 'num');
   const cellHtml = (cell: Cell, i: number): Html => {
-    const item = itemOf(cell);
+    const item = toItem(cell);
     if (i === 0) return html`<th scope="row">${sign(item.mark)}${itemHtml(item)}</th>`;
     if (typeof cell === 'string') return html`<td class="${align(i)}">${words ? prose(cell) : printable(cell)}</td>`;
     const text =
@@ -270,7 +270,7 @@ async function chartHtml(chart: Chart, id: string): Promise<Html> {
 /** Legend swatches include dashes and letters, so that they do not rely on color. */
 function swatch({ mark, colour, dash = [], letter }: LegendEntry): string {
   const open = '<svg class="swatch" viewBox="0 0 28 12" width="28" height="12" aria-hidden="true">';
-  const fill = COLOUR[colour];
+  const fill = COLOR[colour];
   switch (mark) {
     case 'line':
       return `${open}<path d="M1,6H27" fill="none" stroke="${fill}" stroke-width="2.5" stroke-dasharray="${dash.join(',')}"/></svg>`;

@@ -8,11 +8,11 @@ import {
   type DataTable,
   type Figure,
   type Item,
-  itemOf,
+  toItem,
   type Mark,
   MARKS,
 } from '../blocks.ts';
-import { pasteable, printable, wordsOf } from './characters.ts';
+import { pasteable, printable, splitWords } from './characters.ts';
 import { sum } from '../../results/stats/index.ts';
 
 export interface TextOptions {
@@ -40,7 +40,7 @@ export function toText(
 ): string {
   const columns = Math.min(summary ? SUMMARY.width : WIDTHS.max, Math.max(WIDTHS.min, width));
   const options = { color, width: columns, isNarrow: width < PIPE_WIDTH };
-  const most = Math.max(0, ...blocks.map((block) => itemsOf(block).length));
+  const maxItems = Math.max(0, ...blocks.map((block) => deferrableItems(block).length));
   // Sections, such as those of a failed gate, come after the summary and do not count toward its height.
   const lineCount = (all: readonly Block[]): number =>
     blocksText(
@@ -48,19 +48,19 @@ export function toText(
       options,
     ).split('\n').length;
   let shown = blocks;
-  for (let kept = most - 1; summary && kept >= 0 && lineCount(shown) > SUMMARY.lines; kept--) {
+  for (let kept = maxItems - 1; summary && kept >= 0 && lineCount(shown) > SUMMARY.lines; kept--) {
     shown = blocks.map((block) => withItems(block, kept));
   }
   return `${blocksText(shown, options)}\n`;
 }
 
 /** Returns the items that an overlong summary may defer to --details. */
-function itemsOf(block: Block): readonly Item[] {
+function deferrableItems(block: Block): readonly Item[] {
   return block.type === 'answer' ? block.notes : block.type === 'list' ? block.items : [];
 }
 
 function withItems(block: Block, kept: number): Block {
-  const all = itemsOf(block);
+  const all = deferrableItems(block);
   if (all.length <= kept) return block;
   const isWarning = all.slice(kept).some(({ mark }) => mark !== undefined);
   const rest: Item = { mark: isWarning ? 'warning' : undefined, text: `${all.length - kept} more: add --details` };
@@ -73,7 +73,7 @@ function wrap(text: string, width: number, indent = ''): string {
   // A command at the end of a sentence stays whole, so that it can be copied.
   const [, sentence, command] =
     /^(.*:) ((?:etcdmark|etcdctl del|fio(?= --)) (?!.*\. \p{Lu}).*)$/u.exec(printable(text)) ?? [];
-  const [first = '', ...words] = sentence && command ? [...wordsOf(sentence), command] : wordsOf(text);
+  const [first = '', ...words] = sentence && command ? [...splitWords(sentence), command] : splitWords(text);
   const lines = [first];
   for (const word of words) {
     const longer = `${lines.at(-1)} ${word}`;
@@ -110,13 +110,14 @@ function sign(mark: Mark | undefined, options: TextOptions): string {
 /** Separates blocks with an empty line, except consecutive paragraphs, lines, lists or cards. */
 function blocksText(blocks: readonly Block[], options: Layout): string {
   const texts = blocks.map((block, i) => {
-    const goesOn = block.type === blocks[i - 1]?.type && ['paragraph', 'line', 'list', 'cards'].includes(block.type);
-    return (i === 0 || goesOn ? '' : '\n') + linesOf(block, options).join('\n');
+    const continuesPrevious =
+      block.type === blocks[i - 1]?.type && ['paragraph', 'line', 'list', 'cards'].includes(block.type);
+    return (i === 0 || continuesPrevious ? '' : '\n') + renderLines(block, options).join('\n');
   });
   return texts.join('\n');
 }
 
-function linesOf(block: Block, options: Layout): string[] {
+function renderLines(block: Block, options: Layout): string[] {
   switch (block.type) {
     case 'answer':
       return answerLines(block, options);
@@ -159,14 +160,14 @@ function answerLines(block: Answer, options: Layout): string[] {
   const context = (partial ? [about?.replace(/\.$/, ''), 'cut short'] : [about]).filter(Boolean).join(', ');
   const lines = [paint(verdict ?? 'bold', head, options) + paint('bold', hanging(text, head.length, options), options)];
   if (second) lines.push((sign(second.mark, options) || '  ') + hanging(second.text, 2, options));
-  if (context) lines.push(...linesOf({ type: 'note', text: context }, options));
+  if (context) lines.push(...renderLines({ type: 'note', text: context }, options));
   const parts = [
     checkLines(checks, options),
     block.comparison ? tableLines(block.comparison, options) : [],
     figures.map((figure) => figureLine(figure, options)),
-    linesOf({ type: 'list', items: notes }, options),
+    renderLines({ type: 'list', items: notes }, options),
     next.map((step) => wrap(step, options.width)),
-    block.settings.flatMap((one) => linesOf(one, options)),
+    block.settings.flatMap((one) => renderLines(one, options)),
   ];
   return [...lines, ...parts.flatMap((part) => (part.length === 0 ? [] : ['', ...part]))];
 }
@@ -177,12 +178,12 @@ function figureLine({ label, value, note }: Figure, options: TextOptions): strin
 }
 
 /** Columns reserved for a check's limit. A name that would leave fewer gets its own line. */
-const LEAST_LIMIT_COLUMNS = 20;
+const MIN_LIMIT_COLUMNS = 20;
 
 function checkLines(checks: readonly CheckRow[], options: TextOptions): string[] {
   const valueWidth = Math.max(0, ...checks.map(({ value }) => stringWidth(printable(value))));
   const gap = valueWidth === 0 ? '' : '  ';
-  const room = options.width - LEAST_LIMIT_COLUMNS - valueWidth - gap.length - 6;
+  const room = options.width - MIN_LIMIT_COLUMNS - valueWidth - gap.length - 6;
   const nameWidth = Math.max(
     0,
     ...checks.map(({ name }) => stringWidth(printable(name))).filter((length) => length <= room),
@@ -220,7 +221,7 @@ function tableLines({ title, columns, rows, words }: DataTable, options: Layout)
     const cells = widths.map((width, i) => {
       const cell = cellText(row[i]);
       const text = i === 0 || words ? padded(cell, width) : padding(cell, width) + cell;
-      const { mark } = itemOf(row[i] ?? '');
+      const { mark } = toItem(row[i] ?? '');
       return mark === undefined ? text : paint(mark, text, options);
     });
     return `  ${cells.join('  ')}`.trimEnd();

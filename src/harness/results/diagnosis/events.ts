@@ -2,7 +2,7 @@
 import { sum } from '../stats/index.ts';
 
 /** The display name of each kind of problem, most significant first. */
-export const TROUBLES = {
+export const PROBLEM_LABELS = {
   corrupt: 'corruption error',
   'disk-error': 'disk error',
   'no-space': 'quota error',
@@ -33,7 +33,7 @@ export const TROUBLES = {
   warning: 'other warning',
 } as const;
 
-export type TroubleKind = keyof typeof TROUBLES;
+export type ProblemKind = keyof typeof PROBLEM_LABELS;
 /**
  * `starting`: the log begins mid-startup. `unit-start`: systemd starts the member. `log-end`: a member's last line in a
  * file, with the time for which the journal continues. `launch`: k3s or RKE2 begins its startup. `waiting`, `ready`:
@@ -56,10 +56,10 @@ type OrdinaryKind =
   | 'alarm-cleared'
   | 'cache-check'
   | 'defragment';
-export type EventKind = TroubleKind | OrdinaryKind | 'election';
+export type EventKind = ProblemKind | OrdinaryKind | 'election';
 
 /** Why a start failed. */
-export type Refusal =
+export type StartFailure =
   | 'removed'
   | 'unit'
   | 'settings'
@@ -73,7 +73,7 @@ export type Refusal =
   | 'access';
 
 /** `copy` is the temporary etcd at startup, `pod` is RKE2's etcd pod, and `kubernetes` is anything other than etcd. */
-export type Goal = 'copy' | 'pod' | 'etcd' | 'kubernetes';
+export type WaitTarget = 'copy' | 'pod' | 'etcd' | 'kubernetes';
 
 /** Why a wait continues. */
 export type Obstacle =
@@ -90,7 +90,7 @@ export type Obstacle =
 
 /** What k3s, RKE2 or Talos is waiting for. */
 export interface Wait {
-  readonly awaited: Goal;
+  readonly awaited: WaitTarget;
   readonly obstacle?: Obstacle | undefined;
   /** The line only says that the wait continues. */
   readonly isReminder?: boolean;
@@ -114,7 +114,7 @@ export type Detail =
   | 'from-systemd'
   | 'closed-itself';
 
-export interface Happening {
+export interface LogEvent {
   readonly kind: EventKind;
   /** The duration. For a heartbeat, how late it was. */
   readonly ms?: number | undefined;
@@ -126,7 +126,7 @@ export interface Happening {
   /** The ID of the member that the event is about, such as the new leader. */
   readonly peer?: string | undefined;
   readonly term?: number | undefined;
-  readonly refusal?: Refusal | undefined;
+  readonly refusal?: StartFailure | undefined;
   readonly wait?: Wait | undefined;
   /** Marks a warning that k3s could not reach its etcd, which is normal during startup. */
   readonly isUnreached?: boolean;
@@ -138,7 +138,7 @@ export interface Happening {
 }
 
 /** Occurrences of one kind that were close in time, with the values of the longest. */
-export interface MemberEvent extends Happening {
+export interface MemberEvent extends LogEvent {
   readonly member: string;
   /** The times of the first and last occurrence, in seconds from the start. */
   readonly t: number;
@@ -148,16 +148,16 @@ export interface MemberEvent extends Happening {
   readonly isOver?: boolean;
 }
 
-export function ofKind(events: readonly MemberEvent[], ...kinds: readonly EventKind[]): MemberEvent[] {
+export function filterByKind(events: readonly MemberEvent[], ...kinds: readonly EventKind[]): MemberEvent[] {
   return events.filter(({ kind }) => kinds.includes(kind));
 }
 
-export function totalOf(events: readonly MemberEvent[]): number {
+export function countOccurrences(events: readonly MemberEvent[]): number {
   return sum(events.map(({ count }) => count));
 }
 
-export function longestOf(events: readonly MemberEvent[]): MemberEvent | undefined {
-  return events.reduce((most, one) => ((one.ms ?? 0) > (most?.ms ?? 0) ? one : most), events[0]);
+export function longestEvent(events: readonly MemberEvent[]): MemberEvent | undefined {
+  return events.reduce((longest, one) => ((one.ms ?? 0) > (longest?.ms ?? 0) ? one : longest), events[0]);
 }
 
 export function isNear(event: MemberEvent, t: number, withinS: number): boolean {
@@ -165,16 +165,16 @@ export function isNear(event: MemberEvent, t: number, withinS: number): boolean 
 }
 
 /** Groups events by key, largest group first. */
-export function groupedBy(events: readonly MemberEvent[], keyOf: (event: MemberEvent) => unknown): MemberEvent[][] {
+export function groupEvents(events: readonly MemberEvent[], keyOf: (event: MemberEvent) => unknown): MemberEvent[][] {
   const groups = new Map<unknown, MemberEvent[]>();
   for (const event of events) {
     const key = keyOf(event);
     if (!groups.has(key)) groups.set(key, []);
     groups.get(key)!.push(event);
   }
-  return [...groups.values()].sort((a, b) => totalOf(b) - totalOf(a));
+  return [...groups.values()].sort((a, b) => countOccurrences(b) - countOccurrences(a));
 }
 
-export function hasDetail(event: Happening | undefined, detail: Detail): boolean {
+export function hasDetail(event: LogEvent | undefined, detail: Detail): boolean {
   return event?.details?.includes(detail) ?? false;
 }

@@ -1,7 +1,7 @@
 /** The schema of a stored diagnosis. */
 import { z } from 'zod';
 import {
-  documentOf,
+  documentSchema,
   fields,
   flag,
   instant,
@@ -124,7 +124,7 @@ const LogSummarySchema = object({
 });
 export type LogSummary = z.infer<typeof LogSummarySchema>;
 
-export const DiagnosisSchema = documentOf('diagnosis', {
+export const DiagnosisSchema = documentSchema('diagnosis', {
   verdict,
   ...AnswerSchema.shape,
   checks: listOf(CheckSchema),
@@ -143,4 +143,4 @@ export const DiagnosisSchema = documentOf('diagnosis', {
 export type Diagnosis = z.infer<typeof DiagnosisSchema>;
 
 /** `--watch` prints one such result whenever the cause changes. */
-export const CauseChangeSchema = documentOf('diagnosis', { at: instant, verdict, ...AnswerSchema.shape });
+export const CauseChangeSchema = documentSchema('diagnosis', { at: instant, verdict, ...AnswerSchema.shape });

@@ -29,12 +29,12 @@ export function addBuckets(all: readonly (Buckets | undefined)[]): Buckets {
 }
 
 /** A lower bound for the quantile: at least a fraction 1 − q of the samples took longer. */
-export function quantileOverMs({ bounds, count }: Buckets, q: number): number {
+export function quantileLowerBoundMs({ bounds, count }: Buckets, q: number): number {
   return 1_000 * (bounds.findLast((one) => one.count < q * count)?.leS ?? 0);
 }
 
 /** An upper bound for the quantile. Undefined if it is in the +Inf bucket, or if the histogram is empty. */
-export function quantileUnderMs({ bounds, count }: Buckets, q: number): number | undefined {
+export function quantileUpperBoundMs({ bounds, count }: Buckets, q: number): number | undefined {
   const leS = bounds.find((one) => one.count >= q * count)?.leS ?? Infinity;
   return count === 0 || leS === Infinity ? undefined : 1_000 * leS;
 }
@@ -49,7 +49,7 @@ export function longestMs(buckets: Buckets): number {
   const below = buckets.bounds.filter(({ count }) => count < buckets.count);
   const othersS = sum(below.map(({ leS, count }, i) => leS * (count - (below[i - 1]?.count ?? 0))));
   const isAlone = buckets.count - (below.at(-1)?.count ?? 0) === 1;
-  return Math.max(quantileOverMs(buckets, 1), isAlone ? 1_000 * (buckets.sumS - othersS) : 0);
+  return Math.max(quantileLowerBoundMs(buckets, 1), isAlone ? 1_000 * (buckets.sumS - othersS) : 0);
 }
 
 /** A quantile, interpolated within its bucket as Prometheus does; undefined for an empty histogram. */
@@ -72,7 +72,7 @@ export function quantileMs(buckets: Buckets, q: number): number | undefined {
 }
 
 /** Converts the histogram to a Latency, with interpolated percentiles and the original buckets. */
-export function latencyOfBuckets(buckets: Buckets): Latency {
+export function latencyFromBuckets(buckets: Buckets): Latency {
   if (buckets.count === 0) return emptyLatency();
   const at = (q: number): number => quantileMs(buckets, q) ?? 0;
   const lowest = buckets.bounds.findIndex(({ count }) => count > 0);

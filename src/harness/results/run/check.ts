@@ -23,7 +23,7 @@ export function worstFirst<Judged extends { readonly verdict: Verdict }>(all: re
 }
 
 /** Fields common to checks and reasons. Early releases stored only `verdict` and `text`. */
-const JUDGED = {
+const VERDICT_FIELDS = {
   verdict: VerdictSchema,
   text: z.string(),
   /** The measured value and its limit, in `unit`. A time must stay below `needed`; a size or throughput must reach it. */
@@ -47,14 +47,14 @@ const JUDGED = {
 };
 
 /** One disk check. */
-export const CheckSchema = storedObject({ id: z.string(), ...JUDGED, source: z.string() });
+export const CheckSchema = storedObject({ id: z.string(), ...VERDICT_FIELDS, source: z.string() });
 export type Check = z.infer<typeof CheckSchema>;
 
 /** The verdict on one metric of a Run, identified by its path. */
 export const ReasonSchema = storedObject({
   metric: z.string(),
   name: z.string().optional(),
-  ...JUDGED,
+  ...VERDICT_FIELDS,
   /** An explanation that does not fit in `row`. */
   note: z.string().optional(),
 });

@@ -1,7 +1,7 @@
 /** The description of the user's cluster that a result applies to. */
 import { z } from 'zod';
 import { definedOf } from '../../../common/base/defined.ts';
-import { countOf, formatBytes, formatMs } from './figures.ts';
+import { pluralize, formatBytes, formatMs } from './figures.ts';
 import { storedObject } from './stored-object.ts';
 
 const quantity = z.number().nonnegative().optional();
@@ -31,10 +31,10 @@ export function clusterField(stated: StatedCluster = {}, syncMs?: number | null)
 }
 
 /** Formats the cluster as `300 nodes, 9,000 pods, database size 4 GiB, jobs=500`. Undefined if none of these was specified. */
-export function clusterText({ nodes, pods, databaseBytes, parameters = {} }: StatedCluster = {}): string | undefined {
+export function formatCluster({ nodes, pods, databaseBytes, parameters = {} }: StatedCluster = {}): string | undefined {
   const parts = [
-    nodes && countOf(nodes, 'node'),
-    pods && countOf(pods, 'pod'),
+    nodes && pluralize(nodes, 'node'),
+    pods && pluralize(pods, 'pod'),
     databaseBytes && `database size ${formatBytes(databaseBytes)}`,
     ...Object.entries(parameters).map((pair) => pair.join('=')),
   ];
@@ -42,9 +42,9 @@ export function clusterText({ nodes, pods, databaseBytes, parameters = {} }: Sta
 }
 
 /** Sentences that state the cluster assumptions behind a verdict. Undefined if nothing was specified. */
-export function holdsForText(cluster: StatedCluster = {}): string | undefined {
+export function formatClusterAssumptions(cluster: StatedCluster = {}): string | undefined {
   const { peerRttMs = 0, leastWriteMs } = cluster;
-  const described = clusterText(cluster);
+  const described = formatCluster(cluster);
   const sentences = [
     described && `Assumes ${described}.`,
     leastWriteMs && `With a peer RTT of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.`,

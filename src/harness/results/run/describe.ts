@@ -1,6 +1,6 @@
 /** Formats a Run's target and start time, and notes about a running etcd. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
-import { countOf, formatMs, formatNumber } from './figures.ts';
+import { pluralize, formatMs, formatNumber } from './figures.ts';
 import { isMeasured } from './latency.ts';
 import type { Probe } from './probe.ts';
 import type { Run, MeasuredRun } from './run.ts';
@@ -9,7 +9,7 @@ import type { Run, MeasuredRun } from './run.ts';
 export function targetText(run: Run): string {
   const { kind, version, members, diskModel, tls } = run.target;
   const count =
-    (run.target.isBehindProxy ? 'behind a grpc-proxy' : countOf(members, 'member')) + (tls ? ' with TLS' : '');
+    (run.target.isBehindProxy ? 'behind a grpc-proxy' : pluralize(members, 'member')) + (tls ? ' with TLS' : '');
   const model = diskModel === undefined ? '' : `, disk model ${diskModel}`;
   switch (kind) {
     case 'bundled':
@@ -40,25 +40,27 @@ export function formatInstant(iso: string): string {
 export function liveEtcdTexts({ liveEtcd }: Pick<Probe, 'liveEtcd'>): string[] {
   if (liveEtcd === undefined) return [];
   const { pid, evidence, pacedToPerS, walFsyncMs, unreadable } = liveEtcd;
-  const who = pid === undefined ? evidence : `an etcd process is running here (pid ${pid})`;
+  const detection = pid === undefined ? evidence : `an etcd process is running here (pid ${pid})`;
   const own = isMeasured(walFsyncMs)
-    ? ownLatencyText(walFsyncMs.count, walFsyncMs.p99)
+    ? formatLiveFsyncLatency(walFsyncMs.count, walFsyncMs.p99)
     : unreadable && `etcd's own fsync latency is unknown (${unreadable})`;
   return [
-    pacedToPerS === undefined ? who : `the probe is limited to ${formatNumber(pacedToPerS)} fsyncs/s because ${who}`,
+    pacedToPerS === undefined
+      ? detection
+      : `the probe is limited to ${formatNumber(pacedToPerS)} fsyncs/s because ${detection}`,
     ...(own === undefined ? [] : [own]),
   ];
 }
 
 /** With fewer samples, the p99 is just the slowest fsync. */
-const LEAST_SAMPLES_FOR_P99 = 100;
+const MIN_SAMPLES_FOR_P99 = 100;
 
-function ownLatencyText(count: number, p99Ms: number): string {
-  if (count < LEAST_SAMPLES_FOR_P99) return `etcd has made only ${countOf(count, 'fsync')} since it started`;
-  return `etcd's own WAL fsync p99 since it started is ${formatMs(p99Ms)} (${countOf(count, 'sample')})`;
+function formatLiveFsyncLatency(count: number, p99Ms: number): string {
+  if (count < MIN_SAMPLES_FOR_P99) return `etcd has made only ${pluralize(count, 'fsync')} since it started`;
+  return `etcd's own WAL fsync p99 since it started is ${formatMs(p99Ms)} (${pluralize(count, 'sample')})`;
 }
 
 /** The number of members that shared one disk. Undefined if each had its own disk or disk model. */
-export function sharingMembers({ target }: MeasuredRun): number | undefined {
+export function membersSharingDisk({ target }: MeasuredRun): number | undefined {
   return target.colocated === true && target.members > 1 && target.diskModel === undefined ? target.members : undefined;
 }

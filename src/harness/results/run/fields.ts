@@ -22,7 +22,7 @@ export function fields<Type extends z.ZodType, Name extends string>(type: Type, 
   return Object.fromEntries(names.map((name) => [name, type])) as Record<Name, Type>;
 }
 
-export function documentOf<Kind extends string, Shape extends z.ZodRawShape>(
+export function documentSchema<Kind extends string, Shape extends z.ZodRawShape>(
   kind: Kind,
   shape: Shape,
 ): z.ZodObject<

@@ -17,7 +17,7 @@ export function formatCount(value: number): string {
 }
 
 /** `1 key`, `2,000 keys`. */
-export function countOf(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${Math.round(count) === 1 ? '' : 's'}`;
 }
 
@@ -60,16 +60,16 @@ export function formatBytes(bytes: number): string {
 }
 
 /** Formats a fraction (0 to 1) as a percentage. */
-export function formatShare(share: number): string {
+export function formatPercent(share: number): string {
   return `${formatNumber(share * 100)}%`;
 }
 
 /** Lowercases the first letter, so that the sentence can be embedded in another. */
-export function clauseOf(sentence: string): string {
+export function uncapitalize(sentence: string): string {
   return sentence.charAt(0).toLowerCase() + sentence.slice(1);
 }
 
-export function capitalized(text: string): string {
+export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -80,7 +80,7 @@ export function formatQuantity(value: number, unit = ''): string {
 }
 
 /** Formats a value, adding "just over" or "just under" if rounding makes it look equal to its limit. */
-export function besideLimit(figure: number, limit: number, format: (figure: number) => string): string {
+export function formatNearLimit(figure: number, limit: number, format: (figure: number) => string): string {
   const text = format(figure);
   if (figure === limit || text !== format(limit)) return text;
   return `just ${figure > limit ? 'over' : 'under'} ${text}`;

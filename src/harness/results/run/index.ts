@@ -5,19 +5,19 @@
  * `serializeRun` validates and writes, and is deterministic. `parseRun` keeps unknown fields and rejects newer
  * versions. Times are UTC, durations have their unit in their name, and `t` is in seconds from the start.
  */
-export { emptyLatency, isMeasured, slowestOf, type Latency } from './latency.ts';
+export { emptyLatency, isMeasured, slowestByP99, type Latency } from './latency.ts';
 export { formatCheck, VERDICTS, worstFirst, worstVerdict } from './check.ts';
 export type { Check, Decision, Reason, Verdict } from './check.ts';
 export { checksOf, PROBE_SCHEMA_VERSION } from './probe.ts';
 export type { Band, Environment, Probe, Volume, Warning } from './probe.ts';
 export * from './figures.ts';
-export { clusterField, clusterText, holdsForText, type StatedCluster } from './cluster.ts';
+export { clusterField, formatCluster, formatClusterAssumptions, type StatedCluster } from './cluster.ts';
 export { formatInstant, targetText } from './describe.ts';
 export { SEVERITIES, type Evidence, type Finding, type Need, type Recommendation } from './advice.ts';
 export type { Sizing } from './sizing.ts';
-export { figureAt } from './metric.ts';
-export { firstResponseLimit, percentileOf, RESPONSE_METRIC } from './percentile.ts';
-export { faultOf, parseProbe, parseRun, serializeProbe, serializeRun } from './parse.ts';
-export { fullVolumeText, RUN_SCHEMA_VERSION, VOLUME_FULL, wrongAnswers } from './run.ts';
+export { metricAt } from './metric.ts';
+export { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from './percentile.ts';
+export { schemaWarning, parseProbe, parseRun, serializeProbe, serializeRun } from './parse.ts';
+export { fullVolumeText, RUN_SCHEMA_VERSION, VOLUME_FULL, listViolations } from './run.ts';
 export type * from './run.ts';
 export type { PlannedNeeds, Resources } from './probe.ts';

@@ -28,7 +28,7 @@ export const LatencySchema = storedObject({
   /** Set for abridged fio output. `count` is then only a lower bound. */
   isCountUnknown: z.boolean().optional(),
 }).superRefine((latency, context) => {
-  const figures = FIGURES.map((name) => latency[name]);
+  const figures = STATISTICS.map((name) => latency[name]);
   if (latency.count === 0 && figures.some((figure) => figure !== null)) {
     context.addIssue({ code: 'custom', message: 'with count 0, all figures must be null' });
   }
@@ -40,12 +40,12 @@ export const LatencySchema = storedObject({
   }
 });
 
-const FIGURES = ['min', 'p50', 'p90', 'p99', 'p999', 'max', 'mean'] as const;
+const STATISTICS = ['min', 'p50', 'p90', 'p99', 'p999', 'max', 'mean'] as const;
 
 export type Latency = z.infer<typeof LatencySchema>;
 
 /** A Latency with samples, whose statistics are therefore not null. */
-type MeasuredLatency = Latency & { readonly [Name in (typeof FIGURES)[number]]: number };
+type MeasuredLatency = Latency & { readonly [Name in (typeof STATISTICS)[number]]: number };
 
 /** A Latency without samples. */
 export function emptyLatency(): Latency {
@@ -58,6 +58,6 @@ export function isMeasured(latency: Latency | undefined): latency is MeasuredLat
 }
 
 /** The distribution with the highest p99. */
-export function slowestOf(latencies: readonly Latency[]): Latency {
+export function slowestByP99(latencies: readonly Latency[]): Latency {
   return latencies.reduce((a, b) => ((b.p99 ?? -1) > (a.p99 ?? -1) ? b : a), emptyLatency());
 }

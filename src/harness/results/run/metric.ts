@@ -1,43 +1,43 @@
 import type { Latency } from './latency.ts';
-import { percentileMs, percentileOf } from './percentile.ts';
+import { percentileMs, parsePercentile } from './percentile.ts';
 import type { MeasuredRun } from './run.ts';
 
 /** The part of a Run that exists while it is still being measured. */
-type Figures = Pick<MeasuredRun, 'operations' | 'total'> & Partial<Pick<MeasuredRun, 'server'>>;
+type RunMetrics = Pick<MeasuredRun, 'operations' | 'total'> & Partial<Pick<MeasuredRun, 'server'>>;
 
 /**
  * The value at a path in the Run (`total.responseMs.p99`, `operations.create.errors`), or undefined if it was not
  * measured. Two values are derived: `errorShare` is errors / scheduled requests, and `completedShare` is completed /
  * scheduled requests. Request class names may contain dots.
  */
-export function figureAt(run: Figures, path: string): number | undefined {
-  const names = namesOf(run, path);
+export function metricAt(run: RunMetrics, path: string): number | undefined {
+  const names = splitMetricPath(run, path);
   const last = names.at(-1);
   if (last === 'errorShare' || last === 'completedShare') {
-    const beside = (name: string): number | undefined => figureAt(run, names.with(-1, name).join('.'));
-    const part = beside(last === 'errorShare' ? 'errors' : 'completed');
-    const scheduled = beside('scheduled');
+    const sibling = (name: string): number | undefined => metricAt(run, names.with(-1, name).join('.'));
+    const part = sibling(last === 'errorShare' ? 'errors' : 'completed');
+    const scheduled = sibling('scheduled');
     return part === undefined || scheduled === undefined || scheduled === 0 ? undefined : part / scheduled;
   }
   // For per-member metrics, use the worst member.
   const members = names[0] === 'server' ? (run.server?.members ?? []) : [];
-  const ofMembers = members.map((member) => walk(member, names.slice(1))).filter((one) => typeof one === 'number');
-  if (ofMembers.length > 0) return Math.max(...ofMembers);
+  const memberValues = members.map((member) => walk(member, names.slice(1))).filter((one) => typeof one === 'number');
+  if (memberValues.length > 0) return Math.max(...memberValues);
   const value = walk(run, names);
-  return typeof value === 'number' ? value : otherPercentile(run, path);
+  return typeof value === 'number' ? value : percentileFromHistogram(run, path);
 }
 
 /** Computes a percentile from the histogram, because a Run stores only the common ones. */
-function otherPercentile(run: Figures, path: string): number | undefined {
+function percentileFromHistogram(run: RunMetrics, path: string): number | undefined {
   const [, distribution, name = ''] = /^(.+Ms)\.(p[\d.]+)$/.exec(path) ?? [];
-  const percentile = percentileOf(name);
+  const percentile = parsePercentile(name);
   if (distribution === undefined || percentile === undefined) return undefined;
-  const latency = walk(run, namesOf(run, distribution)) as Latency | undefined;
+  const latency = walk(run, splitMetricPath(run, distribution)) as Latency | undefined;
   return latency && percentileMs(latency, percentile);
 }
 
 /** Splits a path at dots, but keeps the class name whole, as in `operations.update example.com/widgets.errors`. */
-function namesOf({ operations }: Figures, path: string): string[] {
+function splitMetricPath({ operations }: RunMetrics, path: string): string[] {
   const name = Object.keys(operations).find((each) => path.startsWith(`operations.${each}.`));
   if (name === undefined) return path.split('.');
   return ['operations', name, ...path.slice(`operations.${name}.`.length).split('.')];

@@ -42,10 +42,10 @@ export function serializeProbe(probe: Probe): string {
 }
 
 /** A warning if the document fails schema validation; undefined if it is valid. */
-export function faultOf(document: Run | Probe): Warning | undefined {
+export function schemaWarning(document: Run | Probe): Warning | undefined {
   const { error } = (document.kind === 'run' ? RunSchema : ProbeSchema).safeParse(document);
   if (error === undefined) return undefined;
-  const text = `this ${document.kind} contains an unexpected value (${describe(error)}); all other values are valid. Please report this as a bug`;
+  const text = `this ${document.kind} contains an unexpected value (${formatSchemaError(error)}); all other values are valid. Please report this as a bug`;
   return { code: 'document-fault', text };
 }
 
@@ -66,7 +66,7 @@ export function parseDocument<T>(text: string, name: string, format: Format<T>):
   }
   const result = format.schema.safeParse(document, { error: mistakeText });
   if (!result.success)
-    throw new UsageError(`${name} is not a valid ${format.kind} document: ${describe(result.error)}`);
+    throw new UsageError(`${name} is not a valid ${format.kind} document: ${formatSchemaError(result.error)}`);
   return result.data;
 }
 
@@ -103,7 +103,7 @@ export function objectEnd(text: string, start: number): number | undefined {
 }
 
 /** The first error in one line, and how many more there are. */
-function describe(error: z.ZodError): string {
+function formatSchemaError(error: z.ZodError): string {
   const [first] = error.issues;
   if (first === undefined) return 'invalid';
   const path = first.path.map(String).join('.');

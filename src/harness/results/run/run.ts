@@ -161,7 +161,7 @@ const AuditSchema = storedObject({
 export type Audit = z.infer<typeof AuditSchema>;
 
 /** Describes the violations, falling back to their counts. Empty if the consistency check passed. */
-export function wrongAnswers(audit: Audit): string[] {
+export function listViolations(audit: Audit): string[] {
   if (audit.violations.length > 0) return [...audit.violations];
   const counts: [number, string][] = [
     [audit.lostWrites, 'acknowledged writes lost'],
@@ -252,7 +252,7 @@ const WatchStatsSchema = storedObject({
 const HeldUpSchema = storedObject({ atLeastMs: duration, atMostMs: duration, spanS: seconds.optional() });
 export type HeldUp = z.infer<typeof HeldUpSchema>;
 
-const SYNCS = { walFsyncMs: LatencySchema, backendCommitMs: LatencySchema, heldUp: HeldUpSchema.optional() };
+const FSYNC_FIELDS = { walFsyncMs: LatencySchema, backendCommitMs: LatencySchema, heldUp: HeldUpSchema.optional() };
 
 /** The members' own metrics over the run; null if they were not available. */
 const ServerStatsSchema = storedObject({
@@ -264,9 +264,9 @@ const ServerStatsSchema = storedObject({
     .array(
       storedObject({
         name: z.string(),
-        ...SYNCS,
+        ...FSYNC_FIELDS,
         /** For a long run, the five-minute windows that are the worst by at least one check. */
-        windows: z.array(storedObject({ fromS: seconds, toS: seconds, ...SYNCS })).optional(),
+        windows: z.array(storedObject({ fromS: seconds, toS: seconds, ...FSYNC_FIELDS })).optional(),
       }),
     )
     .optional(),

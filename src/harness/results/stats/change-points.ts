@@ -44,7 +44,7 @@ export function changePoints(series: ArrayLike<number>, options: ChangePointOpti
   // A series without noise needs a penalty too, or every rounding difference counts as a change.
   const variance = Math.max(noise, Math.log1p(minimumEffect) / 100) ** 2;
   const cuts = optimalCuts(smooth, 3 * variance * Math.log(series.length), minimumSegment);
-  return keepReal(series, cuts, minimumEffect, significance);
+  return keepSignificant(series, cuts, minimumEffect, significance);
 }
 
 function runningMedianOfThree(values: Float64Array): Float64Array {
@@ -105,7 +105,7 @@ function optimalCuts(values: Float64Array, penalty: number, minimumSegment: numb
 }
 
 /** Repeatedly drops the weakest change until all remaining changes are large and significant. */
-function keepReal(
+function keepSignificant(
   series: ArrayLike<number>,
   cuts: readonly number[],
   minimumEffect: number,

@@ -1,7 +1,7 @@
 /** Math.max and Math.min for arrays of any length. Spreading more than about 120,000 arguments overflows the stack. */
 
-export function largest(values: readonly number[], least = -Infinity): number {
-  return values.reduce((a, b) => Math.max(a, b), least);
+export function largest(values: readonly number[], minimum = -Infinity): number {
+  return values.reduce((a, b) => Math.max(a, b), minimum);
 }
 
 export function smallest(values: readonly number[]): number {

@@ -33,6 +33,6 @@ export function median(values: ArrayLike<number>): number {
 
 /** The median absolute deviation, scaled so that it estimates the standard deviation of normal noise. */
 export function robustDeviation(values: ArrayLike<number>): number {
-  const centre = median(values);
-  return 1.4826 * median(Float64Array.from(values, (value) => Math.abs(value - centre)));
+  const center = median(values);
+  return 1.4826 * median(Float64Array.from(values, (value) => Math.abs(value - center)));
 }

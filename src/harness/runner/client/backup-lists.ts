@@ -18,14 +18,14 @@ export function withBackupLists(client: LoadClient, listed: readonly ListedRange
       if (typeof key !== 'string' || typeof rangeEnd !== 'string') return client.call(load, connection, nowMs, caller);
       const range = ends.find(({ end }) => rangeEnd.endsWith(end))?.range;
       const ownStart = `${rangeEnd.slice(0, -1)}/`;
-      const isAmongOwn = key !== ownStart && key.startsWith(ownStart);
-      if (range === undefined || isAmongOwn) return client.call(load, connection, nowMs, caller);
+      const isInOwnKeys = key !== ownStart && key.startsWith(ownStart);
+      if (range === undefined || isInOwnKeys) return client.call(load, connection, nowMs, caller);
       const request = { ...load.request, key: key === ownStart ? range.key : key, rangeEnd: range.rangeEnd };
-      const goesOn: LoadCaller = {
+      const continuingCaller: LoadCaller = {
         answered: (error, reply) =>
           caller.answered(error, reply.more ? reply : { ...reply, more: true, lastKey: ownStart }),
       };
-      client.call({ ...load, request }, connection, nowMs, range.withCreated && !countOnly ? goesOn : caller);
+      client.call({ ...load, request }, connection, nowMs, range.withCreated && !countOnly ? continuingCaller : caller);
     },
   };
 }

@@ -2,11 +2,11 @@
 import { Client, connectivityState, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { GrpcCode, METHODS } from '../../../common/api/index.ts';
 import { errorMessage } from '../../../common/base/errors.ts';
-import { securityOf } from '../../cluster/control/grpc-tls.ts';
+import { createChannelSecurity } from '../../cluster/control/grpc-tls.ts';
 import type { LoadRequest } from '../../workload/index.ts';
 import { codecs } from '../../../common/wire/messages/index.ts';
-import { addressOf } from './lean.ts';
-import { NO_REPLY, RequestMessage, deliver, digest, loadError } from './messages.ts';
+import { parseAddress } from './lean.ts';
+import { NO_REPLY, RequestMessage, dispatchWatchResponse, decodeReply, loadError } from './messages.ts';
 import { PREFIX_BYTES, RangeSkimmer } from './range-skimmer.ts';
 import type { LoadClient, LoadClientOptions, LoadCaller, LoadError } from './types.ts';
 
@@ -16,7 +16,7 @@ const raw = (bytes: Buffer): Buffer => bytes;
 export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
   const clients = Array.from({ length: options.connections }, (_, i) => {
     const endpoint = options.endpoints[i % options.endpoints.length]!;
-    const security = securityOf(options.tls, addressOf(endpoint).host);
+    const security = createChannelSecurity(options.tls, parseAddress(endpoint).host);
     return new Client(endpoint, security.credentials, {
       ...security.options,
       // By default, channels to the same address share a connection.
@@ -25,7 +25,7 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
     });
   });
   /** Returns the channel with this number, or a ready one if it is down. Idle and connecting channels keep their calls. */
-  const clientOf = (number: number): Client => {
+  const pickClient = (number: number): Client => {
     const own = clients[number % clients.length]!;
     if (stateOf(own) !== connectivityState.TRANSIENT_FAILURE) return own;
     return clients.find((client) => stateOf(client) === connectivityState.READY) ?? own;
@@ -34,13 +34,13 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
   if (options.token !== undefined) metadata.set('token', options.token);
 
   const keepAlive = (request: LoadRequest, connection: number, caller: LoadCaller): void => {
-    const stream = clientOf(connection).makeBidiStreamRequest(METHODS[request.method].path, raw, raw, metadata, {
+    const stream = pickClient(connection).makeBidiStreamRequest(METHODS[request.method].path, raw, raw, metadata, {
       deadline: Date.now() + options.timeoutMs,
     });
     let answered = false;
     stream.on('data', (response: Buffer) => {
       answered = true;
-      caller.answered(undefined, digest(request.method, response));
+      caller.answered(undefined, decodeReply(request.method, response));
       stream.end();
     });
     stream.on('error', (error: ServiceError) => {
@@ -50,7 +50,7 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
   };
 
   const streamRange = (request: LoadRequest, connection: number, caller: LoadCaller): void => {
-    const stream = clientOf(connection).makeServerStreamRequest(
+    const stream = pickClient(connection).makeServerStreamRequest(
       METHODS.rangeStream.path,
       raw,
       raw,
@@ -93,7 +93,7 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
         streamRange(request, connection, caller);
         return;
       }
-      clientOf(connection).makeUnaryRequest(
+      pickClient(connection).makeUnaryRequest(
         METHODS[request.method].path,
         raw,
         raw,
@@ -101,16 +101,22 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
         metadata,
         { deadline: Date.now() + options.timeoutMs },
         (error, response) => {
-          if (error === null && response !== undefined) caller.answered(undefined, digest(request.method, response));
+          if (error === null && response !== undefined)
+            caller.answered(undefined, decodeReply(request.method, response));
           else caller.answered(loadError(error?.code ?? 2, error?.details ?? 'no response'), NO_REPLY);
         },
       );
     },
     watch: (createRequest, connection, handlers) => {
-      const stream = clientOf(connection).makeBidiStreamRequest(METHODS.watch.path, raw, raw, watchMetadata(metadata));
+      const stream = pickClient(connection).makeBidiStreamRequest(
+        METHODS.watch.path,
+        raw,
+        raw,
+        watchMetadata(metadata),
+      );
       let closed = false;
       stream.on('data', (response: Buffer) => {
-        if (!closed && !deliver(response, handlers)) closed = true;
+        if (!closed && !dispatchWatchResponse(response, handlers)) closed = true;
       });
       stream.on('error', (error: ServiceError) => {
         if (!closed) handlers.onEnd(error.details, false);

@@ -19,7 +19,7 @@ import {
 } from '../../../common/wire/index.ts';
 import { codecs } from '../../../common/wire/messages/index.ts';
 import type { LoadMethod, LoadRequest } from '../../workload/index.ts';
-import { NO_REPLY, RequestMessage, deliver, digest, loadError, CODECS } from './messages.ts';
+import { NO_REPLY, RequestMessage, dispatchWatchResponse, decodeReply, loadError, CODECS } from './messages.ts';
 import { RangeSkimmer } from './range-skimmer.ts';
 import type { LoadCaller, LoadClient, LoadClientOptions } from './types.ts';
 import { mapDefined } from '../../../common/base/defined.ts';
@@ -46,7 +46,7 @@ export function leanLoadClient(
   const pool = new ClientPool({
     ...KEEPALIVE,
     onConnectionChange: (connection, state) => routes.changed(connection, state === 'ready'),
-    endpoints: options.endpoints.map(addressOf),
+    endpoints: options.endpoints.map(parseAddress),
     connections: options.connections,
     clock,
     network,
@@ -86,7 +86,7 @@ export function leanLoadClient(
 
   const ended: CallEnded = (error, request, number, deadlineMs, caller) => {
     if (!resend(error, deadlineMs, () => unary(request, number, deadlineMs, clock.nowMs(), caller)))
-      failed(error, caller);
+      reportFailure(error, caller);
   };
 
   /** Opens a stream for one request and one answer. */
@@ -96,13 +96,13 @@ export function leanLoadClient(
       methods[request.method],
       {
         onMessage: (response) => {
-          if (open) answered(request.method, response, 0, response.length, caller);
+          if (open) handleResponse(request.method, response, 0, response.length, caller);
           open = false;
           stream.halfClose();
         },
         onEnd: (error) => {
           if (open && !resend(error, deadlineMs, () => keepAlive(request, number, deadlineMs, caller)))
-            failed(error, caller);
+            reportFailure(error, caller);
           open = false;
         },
       },
@@ -123,7 +123,7 @@ export function leanLoadClient(
         watchMethod,
         {
           onMessage: (response) => {
-            if (open && !deliver(response, handlers)) open = false;
+            if (open && !dispatchWatchResponse(response, handlers)) open = false;
           },
           onEnd: (error) => {
             if (open) handlers.onEnd(error?.message ?? 'the server ended the stream', false);
@@ -151,7 +151,7 @@ export function leanLoadClient(
 }
 
 /** `endpoint`: `host:port` or `[IPv6]:port`. */
-export function addressOf(endpoint: string): { host: string; port: number } {
+export function parseAddress(endpoint: string): { host: string; port: number } {
   const colon = endpoint.lastIndexOf(':');
   return { host: endpoint.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(endpoint.slice(colon + 1)) };
 }
@@ -190,7 +190,7 @@ class LeanCall extends UnaryClientCall {
   }
 
   protected answered(error: GrpcError | undefined, response: Buffer, start: number, end: number): void {
-    if (error === undefined) answered(this.load.method, response, start, end, this.caller);
+    if (error === undefined) handleResponse(this.load.method, response, start, end, this.caller);
     else this.ended(error, this.load, this.number, this.deadlineMs!, this.caller);
   }
 }
@@ -222,10 +222,16 @@ class ListCall extends LeanCall {
   }
 }
 
-function answered(method: LoadMethod, response: Uint8Array, start: number, end: number, caller: LoadCaller): void {
+function handleResponse(
+  method: LoadMethod,
+  response: Uint8Array,
+  start: number,
+  end: number,
+  caller: LoadCaller,
+): void {
   let reply;
   try {
-    reply = digest(method, response, start, end);
+    reply = decodeReply(method, response, start, end);
   } catch (error) {
     caller.answered(loadError(GrpcCode.INTERNAL, `cannot decode the response: ${errorMessage(error)}`), NO_REPLY);
     return;
@@ -233,7 +239,7 @@ function answered(method: LoadMethod, response: Uint8Array, start: number, end: 
   caller.answered(undefined, reply);
 }
 
-function failed(error: GrpcError | undefined, caller: LoadCaller): void {
+function reportFailure(error: GrpcError | undefined, caller: LoadCaller): void {
   const { code = GrpcCode.INTERNAL, message = 'the stream ended without a response' } = error ?? {};
   // The server reports that it never processed the request.
   caller.answered(

@@ -40,7 +40,7 @@ export class RequestMessage {
   }
 }
 
-const NAMES = new Map<number, string>(Object.entries(GrpcCode).map(([name, code]) => [code, name]));
+const GRPC_CODE_NAMES = new Map<number, string>(Object.entries(GrpcCode).map(([name, code]) => [code, name]));
 
 /**
  * Codes after which the request may or may not have been applied. RESOURCE_EXHAUSTED is one of them: etcd checks its quota
@@ -57,11 +57,11 @@ const OUTCOME_UNKNOWN: ReadonlySet<number> = new Set([
 ]);
 
 export function loadError(code: number, message: string): LoadError {
-  return { code: NAMES.get(code) ?? `CODE_${code}`, message, mayHaveHappened: OUTCOME_UNKNOWN.has(code) };
+  return { code: GRPC_CODE_NAMES.get(code) ?? `CODE_${code}`, message, mayHaveHappened: OUTCOME_UNKNOWN.has(code) };
 }
 
 /** A mutable Reply, used while decoding. */
-type Draft = { -readonly [Field in keyof Reply]: Reply[Field] };
+type MutableReply = { -readonly [Field in keyof Reply]: Reply[Field] };
 
 export const NO_REPLY: Reply = Object.freeze(emptyReply());
 
@@ -78,13 +78,13 @@ const LEASE_TTL = SCHEMA.LeaseGrantResponse.ttl[0];
 
 /** All responses share one reader and one reply. The caller is done with a reply before the next response is decoded. */
 const reader: Reader = new Reader(new Uint8Array(0));
-const reply: Draft = emptyReply();
+const reply: MutableReply = emptyReply();
 
 /**
  * Decodes only the fields that a run needs from `response[start, end)`, so a page of 10,000 objects is skipped without
  * allocating. The returned Reply is valid until the next call. Throws DecodeError.
  */
-export function digest(method: LoadMethod, response: Uint8Array, start = 0, end = response.length): Reply {
+export function decodeReply(method: LoadMethod, response: Uint8Array, start = 0, end = response.length): Reply {
   reader.reset(response, start, end);
   clear(reply);
   switch (method) {
@@ -112,7 +112,7 @@ export function digest(method: LoadMethod, response: Uint8Array, start = 0, end 
   return reply;
 }
 
-function emptyReply(): Draft {
+function emptyReply(): MutableReply {
   return {
     revision: 0,
     succeeded: true,
@@ -126,7 +126,7 @@ function emptyReply(): Draft {
 }
 
 /** Resets each field explicitly, because Object.assign would look up every field by name. */
-function clear(reply: Draft): void {
+function clear(reply: MutableReply): void {
   reply.revision = 0;
   reply.succeeded = true;
   reply.modRevision = 0;
@@ -139,7 +139,7 @@ function clear(reply: Draft): void {
 
 // Each function reads to the end of the reader. The loops are repeated, because a callback per field would cost a call each.
 
-function readHeader(reader: Reader, reply: Draft): void {
+function readHeader(reader: Reader, reply: MutableReply): void {
   const outer = reader.open();
   while (reader.pos < reader.end) {
     const tag = reader.tag();
@@ -149,7 +149,7 @@ function readHeader(reader: Reader, reply: Draft): void {
   reader.close(outer);
 }
 
-function readRange(reader: Reader, reply: Draft): void {
+function readRange(reader: Reader, reply: MutableReply): void {
   let lastStart = 0;
   let lastEnd = 0;
   while (reader.pos < reader.end) {
@@ -161,7 +161,7 @@ function readRange(reader: Reader, reply: Draft): void {
       const outer = reader.open();
       lastStart = reader.pos;
       lastEnd = reader.end;
-      if (reply.kvs++ === 0) reply.modRevision = modRevisionIn(reader);
+      if (reply.kvs++ === 0) reply.modRevision = readModRevision(reader);
       reader.pos = reader.end;
       reader.close(outer);
     } else if (number === MORE) {
@@ -173,7 +173,7 @@ function readRange(reader: Reader, reply: Draft): void {
   if (reply.more) reply.lastKey = keyOf(reader.bytes.subarray(lastStart, lastEnd));
 }
 
-function modRevisionIn(reader: Reader): number {
+function readModRevision(reader: Reader): number {
   let revision = 0;
   while (reader.pos < reader.end) {
     const tag = reader.tag();
@@ -183,7 +183,7 @@ function modRevisionIn(reader: Reader): number {
   return revision;
 }
 
-function readTxn(reader: Reader, reply: Draft): void {
+function readTxn(reader: Reader, reply: MutableReply): void {
   while (reader.pos < reader.end) {
     const tag = reader.tag();
     const number = tag >>> 3;
@@ -206,7 +206,7 @@ function readTxn(reader: Reader, reply: Draft): void {
 }
 
 /** Reads the Range in a Txn's failure branch. Its header is ignored, because the Txn header has the revision. */
-function readBranchRange(reader: Reader, reply: Draft): void {
+function readBranchRange(reader: Reader, reply: MutableReply): void {
   const outer = reader.open();
   const { revision } = reply;
   readRange(reader, reply);
@@ -214,7 +214,7 @@ function readBranchRange(reader: Reader, reply: Draft): void {
   reader.close(outer);
 }
 
-function readLease(reader: Reader, reply: Draft): void {
+function readLease(reader: Reader, reply: MutableReply): void {
   while (reader.pos < reader.end) {
     const tag = reader.tag();
     const number = tag >>> 3;
@@ -228,7 +228,7 @@ function readLease(reader: Reader, reply: Draft): void {
 const NO_BYTES = new Uint8Array(0);
 
 /** Passes one WatchResponse on to the handlers. Returns false if the watch has ended. */
-export function deliver(response: Uint8Array, handlers: LoadWatchHandlers): boolean {
+export function dispatchWatchResponse(response: Uint8Array, handlers: LoadWatchHandlers): boolean {
   const message = codecs.WatchResponse.decode(response);
   const revision = message.header?.revision ?? 0;
   if (message.canceled) {

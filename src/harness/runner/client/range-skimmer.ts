@@ -6,14 +6,14 @@ import { SCHEMA } from '../../../common/api/index.ts';
 import { keyOf } from '../../../common/api/key-value.ts';
 import { Reader } from '../../../common/api/protobuf.ts';
 import type { Reply } from '../../workload/index.ts';
-import { digest, NO_REPLY } from './messages.ts';
+import { decodeReply, NO_REPLY } from './messages.ts';
 import type { ListMethod } from './types.ts';
 
 /** A gRPC message starts with a compression flag and its length. */
 export const PREFIX_BYTES = 5;
 const KVS = SCHEMA.RangeResponse.kvs[0];
-const WITH_LENGTH = 2;
-const CHUNK_TAG = (SCHEMA.RangeStreamResponse.rangeResponse[0] << 3) | WITH_LENGTH;
+const LENGTH_DELIMITED = 2;
+const CHUNK_TAG = (SCHEMA.RangeStreamResponse.rangeResponse[0] << 3) | LENGTH_DELIMITED;
 const MAX_VARINT_BYTES = 10;
 
 export class RangeSkimmer {
@@ -23,7 +23,7 @@ export class RangeSkimmer {
   reply: Reply = NO_REPLY;
   private readonly isStream: boolean;
   /** The bytes before a RangeResponse: the prefix, and in a stream also a tag and a length. */
-  private opening: number[] = [];
+  private header: number[] = [];
   /** Remaining bytes of the current RangeResponse, and of any unknown fields after it. */
   private responseBytes = 0;
   private ignoredBytes = 0;
@@ -38,7 +38,7 @@ export class RangeSkimmer {
 
   /** A stream is incomplete without its header, which comes with the last chunk. */
   get isComplete(): boolean {
-    const isBetweenMessages = this.opening.length + this.responseBytes + this.ignoredBytes + this.filled === 0;
+    const isBetweenMessages = this.header.length + this.responseBytes + this.ignoredBytes + this.filled === 0;
     return isBetweenMessages && (this.isStream ? this.reply.revision > 0 : this.announcedBytes > 0);
   }
 
@@ -55,17 +55,17 @@ export class RangeSkimmer {
         this.ignoredBytes--;
         at++;
       } else {
-        this.opening.push(bytes[at++]!);
-        this.readOpening();
+        this.header.push(bytes[at++]!);
+        this.readHeader();
       }
     }
   }
 
-  private readOpening(): void {
+  private readHeader(): void {
     if (!this.isStream && this.announcedBytes > 0) throw new Error('expected one message, got several');
-    if (this.opening[0] !== 0) throw new Error('the message is compressed');
-    if (this.opening.length < PREFIX_BYTES) return;
-    const opening = Buffer.from(this.opening);
+    if (this.header[0] !== 0) throw new Error('the message is compressed');
+    if (this.header.length < PREFIX_BYTES) return;
+    const opening = Buffer.from(this.header);
     const messageBytes = opening.readUInt32BE(1);
     if (this.isStream && messageBytes > 0) {
       const chunkBytes = chunkLength(opening.subarray(PREFIX_BYTES));
@@ -77,7 +77,7 @@ export class RangeSkimmer {
       this.responseBytes = messageBytes;
     }
     this.announcedBytes += PREFIX_BYTES + messageBytes;
-    this.opening = [];
+    this.header = [];
   }
 
   private append(bytes: Buffer): void {
@@ -95,13 +95,13 @@ export class RangeSkimmer {
     for (this.at = 0; ; this.at = end) {
       const tag = this.varint();
       const value = this.varint();
-      const fieldEnd = this.at + ((tag & 7) === WITH_LENGTH ? value : 0);
+      const fieldEnd = this.at + ((tag & 7) === LENGTH_DELIMITED ? value : 0);
       if (Number.isNaN(value) || fieldEnd > this.filled) break;
       if (tag >>> 3 === KVS) lastObject = [this.at, fieldEnd];
       end = fieldEnd;
     }
     if (end === 0) return;
-    const [before, part] = [this.reply, digest('range', this.buffer, 0, end)];
+    const [before, part] = [this.reply, decodeReply('range', this.buffer, 0, end)];
     this.reply = {
       ...before,
       revision: before.revision || part.revision,

@@ -3,8 +3,14 @@ import type { ValueName, HistogramName } from '../../cluster/metrics/names.ts';
 import { longestMs } from '../../judge/disk/bounds.ts';
 import { diskTimes } from '../../judge/disk/members.ts';
 import { isStall } from '../../judge/index.ts';
-import { type Latency, type RunSample, type RunEvent, type ServerStats, slowestOf } from '../../results/run/index.ts';
-import { addBuckets, latencyOfBuckets, longestMs as longestOverMs, quantileMs } from '../../results/run/buckets.ts';
+import {
+  type Latency,
+  type RunSample,
+  type RunEvent,
+  type ServerStats,
+  slowestByP99,
+} from '../../results/run/index.ts';
+import { addBuckets, latencyFromBuckets, longestMs as longestOverMs, quantileMs } from '../../results/run/buckets.ts';
 import { changeBetween, type Change, type Reading } from '../../cluster/metrics/readings.ts';
 import { shareOfTime, sum, sumIfKnown } from '../../results/stats/index.ts';
 
@@ -56,11 +62,11 @@ export function sampleBetween(before: Reading, after: Reading, t: number, proces
   for (const name of ['walFsync', 'backendCommit', 'apply', 'range', 'peerRtt'] as const) {
     addDurations(metrics, name, change);
   }
-  return { t, member: after.member, metrics: { ...metrics, ...deniedCpu(before, after) } };
+  return { t, member: after.member, metrics: { ...metrics, ...cpuContentionMetrics(before, after) } };
 }
 
 /** Computes CPU contention and throttling metrics. Returns none if they are unknown, for example after a restart. */
-function deniedCpu(before: Reading, after: Reading): Record<string, number> {
+function cpuContentionMetrics(before: Reading, after: Reading): Record<string, number> {
   const [then, now, seconds] = [before.kernel, after.kernel, (after.atMs - before.atMs) / 1_000];
   if (then?.waitedS === undefined || now?.waitedS === undefined || now.waitedS < then.waitedS || seconds <= 0)
     return {};
@@ -113,7 +119,7 @@ export function eventsBetween(before: Reading, after: Reading, t: number): RunEv
     [walFsync, undefined],
     [backendCommit, 'commit'],
   ] as const) {
-    const [, durationMs] = longestMs(times && latencyOfBuckets(times)) ?? [0, 0];
+    const [, durationMs] = longestMs(times && latencyFromBuckets(times)) ?? [0, 0];
     const text = `${call === 'commit' ? 'a backend commit' : 'a WAL fsync'} took up to ${Math.round(durationMs)} ms`;
     if (isStall(durationMs)) events.push({ t, kind: 'slow-fsync', member, text, durationMs, ...(call && { call }) });
   }
@@ -128,7 +134,7 @@ export function serverStats(readings: Iterable<readonly Reading[]>, operations: 
   const members = [...readings].filter((list) => list.length > 0);
   const steps = members.map((list) => list.slice(1).map((after, i) => changeBetween(list[i]!, after)));
   const between = (name: HistogramName, some: readonly Change[]): Latency =>
-    latencyOfBuckets(addBuckets(some.flatMap((step) => step[name] ?? [])));
+    latencyFromBuckets(addBuckets(some.flatMap((step) => step[name] ?? [])));
   // Keep members separate: a slow disk does fewer fsyncs, so it would be hidden in a combined histogram.
   const disks = members.map((list, i) => {
     const secondOf = (at: number): number => (list[at]!.atMs - list[0]!.atMs) / 1_000;
@@ -142,7 +148,7 @@ export function serverStats(readings: Iterable<readonly Reading[]>, operations: 
     return { name: list[0]!.member, ...whole, ...(windows.length > 0 && { windows }) };
   });
   const changes = (name: ValueName): number[] =>
-    steps.flatMap((ofMember) => sumIfKnown(ofMember.flatMap(({ values }) => values[name] ?? [])) ?? []);
+    steps.flatMap((memberSteps) => sumIfKnown(memberSteps.flatMap(({ values }) => values[name] ?? [])) ?? []);
   const change = (name: ValueName): number | null => sumIfKnown(changes(name)) ?? null;
   const highest = (name: ValueName, at: 0 | -1): number | null => {
     const values = members.flatMap((list) => list.at(at)!.values[name] ?? []);
@@ -151,10 +157,10 @@ export function serverStats(readings: Iterable<readonly Reading[]>, operations: 
   const cpuSeconds = change('cpuSeconds');
   const peerRttMs = between('peerRtt', steps.flat());
   return {
-    walFsyncMs: slowestOf(disks.map(({ walFsyncMs }) => walFsyncMs)),
-    backendCommitMs: slowestOf(disks.map(({ backendCommitMs }) => backendCommitMs)),
+    walFsyncMs: slowestByP99(disks.map(({ walFsyncMs }) => walFsyncMs)),
+    backendCommitMs: slowestByP99(disks.map(({ backendCommitMs }) => backendCommitMs)),
     members: disks,
-    leaderChanges: changes('leaderChanges').length === 0 ? null : leaderChangesOf(members),
+    leaderChanges: changes('leaderChanges').length === 0 ? null : countLeaderChanges(members),
     proposalsFailed: change('proposalsFailed'),
     dbSizeBytes: highest('dbSizeBytes', -1),
     dbInUseBytes: highest('dbInUseBytes', -1),
@@ -170,7 +176,7 @@ export function serverStats(readings: Iterable<readonly Reading[]>, operations: 
  * Counts leader changes. Every member sees the same changes, so the highest count is the total. A member misses those
  * that happen while it is down, so after a restart it continues from the other members' count.
  */
-function leaderChangesOf(members: readonly (readonly Reading[])[]): number {
+function countLeaderChanges(members: readonly (readonly Reading[])[]): number {
   const counts = members.map(() => 0);
   const steps = members.flatMap((list, member) =>
     list.slice(1).map((after, i) => ({ member, atMs: after.atMs, ...changeBetween(list[i]!, after) })),

@@ -1,16 +1,16 @@
 /** Stores the members' metrics and events during a run, in bounded memory. */
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
-import { MOST_SERIES_POINTS } from '../../results/merged-series.ts';
+import { MAX_SERIES_POINTS } from '../../results/merged-series.ts';
 import type { RunSample, RunEvent } from '../../results/run/index.ts';
 import { eventsBetween, sampleBetween } from './changes.ts';
 
-const MOST_EVENTS_OF_A_KIND = 200;
+const MAX_EVENTS_PER_KIND = 200;
 
 export class MemberLog {
   /** Readings by member name, oldest first. Counters are cumulative, so dropping a reading loses no counts. */
   readonly readings = new Map<string, Reading[]>();
   /** The members whose last metrics scrape failed. */
-  readonly silent = new Set<string>();
+  readonly unresponsive = new Set<string>();
   omittedEvents = 0;
   private readonly eventsByKind = new Map<RunEvent['kind'], RunEvent[]>();
   /** Counters reset at a restart, so the readings on both sides of one are never dropped. */
@@ -36,7 +36,7 @@ export class MemberLog {
     if (before === undefined) return;
     for (const event of eventsBetween(before, reading, this.secondOf(reading.atMs))) this.addEvent(event);
     if (changeBetween(before, reading).isRestarted) this.atRestart.add(before).add(reading);
-    if (list.length > MOST_SERIES_POINTS + this.atRestart.size) this.dropOneOf(list);
+    if (list.length > MAX_SERIES_POINTS + this.atRestart.size) this.dropOneReading(list);
   }
 
   /**
@@ -47,17 +47,17 @@ export class MemberLog {
     const list = this.eventsByKind.get(event.kind) ?? [];
     this.eventsByKind.set(event.kind, list);
     list.push(event);
-    if (list.length <= MOST_EVENTS_OF_A_KIND || event.kind === 'fault') return;
+    if (list.length <= MAX_EVENTS_PER_KIND || event.kind === 'fault') return;
     const durationsMs = list.map(({ durationMs = 0 }) => durationMs);
     const shortest = durationsMs.lastIndexOf(Math.min(...durationsMs));
-    list.splice(event.durationMs === undefined ? MOST_EVENTS_OF_A_KIND / 2 : shortest, 1);
+    list.splice(event.durationMs === undefined ? MAX_EVENTS_PER_KIND / 2 : shortest, 1);
     this.omittedEvents++;
   }
 
   /** Whether a member's WAL fsync metrics are up to date. */
-  covers(member: string): boolean {
+  hasCurrentFsyncMetrics(member: string): boolean {
     const list = this.readings.get(member) ?? [];
-    return list.length > 1 && list.at(-1)!.walFsync !== undefined && !this.silent.has(member);
+    return list.length > 1 && list.at(-1)!.walFsync !== undefined && !this.unresponsive.has(member);
   }
 
   events(): RunEvent[] {
@@ -79,7 +79,7 @@ export class MemberLog {
   }
 
   /** Drops the reading whose removal leaves the shortest gap. The oldest wins a tie. */
-  private dropOneOf(list: Reading[]): void {
+  private dropOneReading(list: Reading[]): void {
     let [at, shortestS] = [0, Infinity];
     for (let i = 1; i < list.length - 1; i++) {
       const gapS = Math.round((list[i + 1]!.atMs - list[i - 1]!.atMs) / 1_000);

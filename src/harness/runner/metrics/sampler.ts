@@ -4,7 +4,7 @@ import type { Reading } from '../../cluster/metrics/readings.ts';
 import { INTERVAL_MS, sampleMembers, type SamplerOptions } from '../../cluster/metrics/sampler.ts';
 import { MemberLog } from './member-log.ts';
 
-const HOW_TO_ASK = {
+const PROBE_OPTIONS = {
   // The latency of these calls is split into network and queueing time, so neither a commit nor a metrics scrape may delay
   // them.
   ping: 'memberList',
@@ -22,7 +22,7 @@ export interface Sampler {
   stop(): Promise<void>;
 }
 
-interface Options extends Omit<SamplerOptions, keyof typeof HOW_TO_ASK | 'endpoints' | 'onReading'> {
+interface Options extends Omit<SamplerOptions, keyof typeof PROBE_OPTIONS | 'endpoints' | 'onReading'> {
   /** Number of CPUs available to a local member. */
   readonly processorsPerMember: number;
   /** When the run starts (CLOCK_MONOTONIC): second 0 of samples and events. */
@@ -37,7 +37,7 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
   const log = new MemberLog(startMs, processorsPerMember);
   const endpoints = control.endpoints.map(({ text }) => text);
   const firstRoundMs = clock.nowMs() + ROUND_MS;
-  const sampler = sampleMembers({ ...options, ...HOW_TO_ASK, endpoints, onReading: (one) => record(one, log) });
+  const sampler = sampleMembers({ ...options, ...PROBE_OPTIONS, endpoints, onReading: (one) => record(one, log) });
   const endRound = (): void => onRound([...log.readings.values()].flatMap((list) => list.slice(-1)));
   await sampler.started;
   endRound();
@@ -59,11 +59,12 @@ function record(reading: Reading, log: MemberLog): void {
   const t = log.secondOf(atMs);
   if (metricsError !== undefined) {
     // A member that never served metrics is not down.
-    if (!log.readings.has(member) || log.silent.has(member)) return;
-    log.silent.add(member);
+    if (!log.readings.has(member) || log.unresponsive.has(member)) return;
+    log.unresponsive.add(member);
     return log.addEvent({ t, kind: 'member-down', member, text: '/metrics is not responding' });
   }
-  if (log.silent.delete(member)) log.addEvent({ t, kind: 'member-up', member, text: '/metrics is responding again' });
+  if (log.unresponsive.delete(member))
+    log.addEvent({ t, kind: 'member-up', member, text: '/metrics is responding again' });
   // For a local member, prefer the kernel's counters to those that the member reports.
   const own = definedOf({ cpuSeconds: kernel?.cpuSeconds, rssBytes: kernel?.rssBytes });
   log.addReading({ ...reading, values: { ...values, ...own }, isRemote: kernel === undefined });

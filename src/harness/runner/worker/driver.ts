@@ -20,7 +20,7 @@ import type {
 } from '../../workload/index.ts';
 import type { LoadCaller, LoadClient, LoadError } from '../client/index.ts';
 import { openAndCloseWatch } from '../client/watch-call.ts';
-import { GRAIN_MS } from './pacer-shared.ts';
+import { WAKE_INTERVAL_MS } from './pacer-shared.ts';
 import type { Pacer } from './pacer.ts';
 import type { Recorder } from './recorder.ts';
 
@@ -58,16 +58,16 @@ export class Driver {
   private upcoming: Operation | undefined;
   private inFlight = 0;
   /** Number of in-flight operations that are sleeping until their next step, such as an hour-long job. */
-  private resting = 0;
+  private sleeping = 0;
   /**
    * Operations that start in the same tick share a connection, so that one socket write and read serve many requests.
    * Each tick uses the next connection.
    */
   private connection = 0;
   /** The wake-up time last requested from the pacer. */
-  private askedMs = Infinity;
+  private requestedWakeMs = Infinity;
   /** Arrival time of the response being handled, until the next request has used it. Otherwise NaN. */
-  private answeredMs = NaN;
+  private responseAtMs = NaN;
   private stopped = false;
   private onIdle: (() => void) | undefined;
 
@@ -94,7 +94,7 @@ export class Driver {
   /** Stops starting operations. `run` resolves when those in flight have ended. */
   stop(): void {
     this.stopped = true;
-    this.resting = 0;
+    this.sleeping = 0;
     for (let item = this.waiting.pop(); item !== undefined; item = this.waiting.pop()) {
       if (item instanceof ActiveOperation) this.finish(item);
     }
@@ -122,7 +122,7 @@ export class Driver {
   }
 
   private wakeAt(dueMs: number): void {
-    this.askedMs = dueMs;
+    this.requestedWakeMs = dueMs;
     this.options.pacer.wakeAt(dueMs);
   }
 
@@ -141,7 +141,7 @@ export class Driver {
   private startUpcoming(intendedMs: number): void {
     const operation = this.upcoming!;
     this.upcoming = this.options.plan.next();
-    if (this.inFlight - this.resting >= this.options.mostInFlight) this.skip(operation.source, intendedMs);
+    if (this.inFlight - this.sleeping >= this.options.mostInFlight) this.skip(operation.source, intendedMs);
     else this.start(operation, intendedMs, intendedMs, undefined);
   }
 
@@ -159,7 +159,7 @@ export class Driver {
   private resume(dueMs: number): void {
     const item = this.waiting.pop()!;
     if (item instanceof ActiveOperation) {
-      this.resting--;
+      this.sleeping--;
       this.step(item, undefined, dueMs);
     } else {
       this.startClient(item, dueMs);
@@ -197,7 +197,7 @@ export class Driver {
         if (this.stopped) {
           this.finish(active);
         } else {
-          this.resting++;
+          this.sleeping++;
           active.plannedMs = Math.max(active.plannedMs, active.startMs + step.afterMs);
           this.waiting.push(Math.max(intendedMs, active.startMs + step.afterMs), active);
         }
@@ -229,15 +229,15 @@ export class Driver {
    * latency resolution here, so it reuses the response's timestamp and saves a clock read.
    */
   private sendTimeMs(): number {
-    const { answeredMs } = this;
-    this.answeredMs = NaN;
+    const { responseAtMs: answeredMs } = this;
+    this.responseAtMs = NaN;
     return Number.isNaN(answeredMs) ? this.options.clock.nowMs() : answeredMs;
   }
 
   answered(active: ActiveOperation, call: Call, error: LoadError | undefined, reply: Reply): void {
     const { clock, recorder, revisions, ledger } = this.options;
     const answeredMs = clock.nowMs();
-    this.answeredMs = answeredMs;
+    this.responseAtMs = answeredMs;
     const { method } = call;
     if (error === undefined) {
       const wrote = call.write !== undefined && reply.succeeded;
@@ -251,11 +251,11 @@ export class Driver {
     } else {
       this.failed(active, call, error, answeredMs);
     }
-    this.answeredMs = NaN;
+    this.responseAtMs = NaN;
     const dueMs = this.nextDueMs();
     // The pacer normally wakes the driver, so that requests leave in batches. If the pacer is late, send now.
-    if (dueMs + GRAIN_MS < answeredMs) this.tick();
-    else if (dueMs < this.askedMs) this.wakeAt(dueMs);
+    if (dueMs + WAKE_INTERVAL_MS < answeredMs) this.tick();
+    else if (dueMs < this.requestedWakeMs) this.wakeAt(dueMs);
   }
 
   private failed(active: ActiveOperation, call: Call, error: LoadError, answeredMs: number): void {

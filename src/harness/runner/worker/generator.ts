@@ -154,7 +154,7 @@ export interface RemoteGenerators {
 /** The argument that makes the single executable run as a load generator. */
 export const LOAD_PROCESS = 'load-process';
 
-export const startGeneratorHere: StartGenerator = ({ onMessage, onExit }) => {
+export const startLocalGenerator: StartGenerator = ({ onMessage, onExit }) => {
   const [entry, execArgv] = isSea()
     ? [LOAD_PROCESS, []]
     : [fileURLToPath(bundledEntry('harness/runner/worker/load-process.js')), GENERATOR_FLAGS];
@@ -185,7 +185,7 @@ export class Generator {
   private failure: Error | undefined;
   isRunning = true;
 
-  constructor(onSecond?: (record: SecondRecord) => void, start = startGeneratorHere) {
+  constructor(onSecond?: (record: SecondRecord) => void, start = startLocalGenerator) {
     let exit = (): void => undefined;
     this.exited = new Promise((resolve) => (exit = resolve));
     this.process = start({

@@ -11,13 +11,13 @@ import {
   type OperationPlan,
   RevisionChecker,
   createObject,
-  entriesOf,
-  keyspaceOf,
-  modelOf,
+  iterateEntries,
+  buildKeyspace,
+  startModel,
   newLedger,
   planOperations,
-  shardOfPlan,
-  subjectOf,
+  selectShard,
+  createTargetObject,
   writingShards,
 } from '../../workload/index.ts';
 import { type LoadCaller, type LoadClient, connectLoadClient } from '../client/index.ts';
@@ -111,7 +111,7 @@ class LoadTask {
   constructor(config: LoadTaskConfig, client: LoadClient) {
     this.config = config;
     this.client = client;
-    const keyspace = keyspaceOf(config.profile, config.prefix, config.seed);
+    const keyspace = buildKeyspace(config.profile, config.prefix, config.seed);
     // Objects below `count` are rewritten and can each have a watch, so the ledger must never drop them.
     const ledger = newLedger(keyspace.objects.map(({ kind }) => Math.max(kind.count, kind.preload)));
     this.context = { keyspace, ledger, mayCompact: config.mayCompact ?? false };
@@ -124,7 +124,7 @@ class LoadTask {
     if (preloaded === undefined) await preload(this.client, this.context, isMine);
     else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
     // Plan before the start, because planning a large rollout takes seconds.
-    this.plan = shardOfPlan(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
+    this.plan = selectShard(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
     const pacer = await startPacer(clock);
     // `close` may have been called in the meantime, and an open pacer thread would keep the process alive.
     if (this.closed) pacer.close();
@@ -147,14 +147,14 @@ class LoadTask {
       recorder: this.recorder,
       ledger: this.context.ledger,
       revisions: this.revisions,
-      models: profile.sources.map((source) => modelOf(source, this.context)),
+      models: profile.sources.map((source) => startModel(source, this.context)),
       sourceNames: profile.sources.map((source) => source.name),
       plan: this.plan!,
       startMs,
       mostInFlight,
     });
     // Responses also advance the current second, but a stalled target sends none.
-    const seconds = everySecond(clock, startMs, () => this.recorder!.turnTo(clock.nowMs()));
+    const seconds = everySecond(clock, startMs, () => this.recorder!.advanceTo(clock.nowMs()));
     await this.driver.run().finally(() => seconds.cancel());
     this.recorder.flush();
   }
@@ -193,7 +193,7 @@ class LoadTask {
 
 function adoptPreload(preloaded: LedgerReport, ledger: Ledger, isMine: (object: number) => boolean): void {
   for (const space of preloaded.shelves.keys()) {
-    for (const { object, revision } of entriesOf(preloaded, space))
+    for (const { object, revision } of iterateEntries(preloaded, space))
       if (isMine(object)) ledger.preloaded({ kind: 'create', space, object }, revision);
   }
 }
@@ -208,7 +208,7 @@ async function preload(client: LoadClient, context: ModelContext, isMine: (objec
   const subjects = keyspace.objects.flatMap((space) =>
     Array.from({ length: space.kind.preload }, (_, object) => object)
       .filter(isMine)
-      .map((object) => subjectOf(context, space, { ...operation, object }, object)),
+      .map((object) => createTargetObject(context, space, { ...operation, object }, object)),
   );
   let next = 0;
   const worker = async (connection: number): Promise<void> => {

@@ -24,4 +24,4 @@ export const PACER = {
  * One wake-up serves all requests that are due within this time. This bounds the cost of pacing: a wake-up takes about 75 µs
  * of CPU time. A request may be sent up to 1 ms late, so a quarter of that remains for the wake-up itself.
  */
-export const GRAIN_MS = 0.75;
+export const WAKE_INTERVAL_MS = 0.75;

@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../../../common/base/errors.ts';
 import { realClock } from '../../../common/platform/clock.ts';
-import { GRAIN_MS, PACER } from './pacer-shared.ts';
+import { WAKE_INTERVAL_MS, PACER } from './pacer-shared.ts';
 
 const port = parentPort;
 assert(port !== null, 'pacer-worker.ts must run in a worker thread');
@@ -11,7 +11,7 @@ const shared = workerData as SharedArrayBuffer;
 const flags = new Int32Array(shared);
 const instants = new Float64Array(shared);
 /** A lost notification delays the workload by at most this time. */
-const LONGEST_WAIT_MS = 1_000;
+const MAX_WAIT_MS = 1_000;
 
 // Tells `startPacer` that the thread runs.
 port.postMessage(0);
@@ -20,7 +20,7 @@ let servedTurn = -1;
 while (Atomics.load(flags, PACER.closed) === 0) {
   const turn = Atomics.load(flags, PACER.turn);
   const nowMs = clock.nowMs() + instants[PACER.ahead]!;
-  const restMs = postedMs + GRAIN_MS - nowMs;
+  const restMs = postedMs + WAKE_INTERVAL_MS - nowMs;
   if (restMs > 0) {
     // A wake-up within this time would be too early; new times are read afterwards.
     Atomics.wait(flags, PACER.closed, 0, restMs);
@@ -29,7 +29,7 @@ while (Atomics.load(flags, PACER.closed) === 0) {
   const dueMs = turn === servedTurn ? Infinity : instants[PACER.due]!;
   if (dueMs > nowMs) {
     instants[PACER.sleepingUntil] = dueMs;
-    Atomics.wait(flags, PACER.turn, turn, Math.min(dueMs - nowMs, LONGEST_WAIT_MS));
+    Atomics.wait(flags, PACER.turn, turn, Math.min(dueMs - nowMs, MAX_WAIT_MS));
     instants[PACER.sleepingUntil] = -Infinity;
   } else {
     servedTurn = turn;

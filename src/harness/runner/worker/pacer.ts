@@ -13,7 +13,7 @@ import { PACER } from './pacer-shared.ts';
 import { bucketOf, newCounts, sparse, type SparseCounts } from './recorder.ts';
 
 /** While nothing is due, the delay of the event loop is still sampled this often. */
-const LONGEST_SLEEP_MS = 100;
+const MAX_SLEEP_MS = 100;
 
 export interface Pacer {
   /** Sets the function to call when the requested time has come. */
@@ -36,7 +36,7 @@ export async function startPacer(clock: Clock): Promise<Pacer> {
   const delays = newCounts();
   let callback = (): void => {};
   let wokenAtMs = 0;
-  let askedMs = Infinity;
+  let requestedWakeMs = Infinity;
   instants[PACER.ahead] = clock.nowMs() - realClock().nowMs();
   instants[PACER.due] = Infinity;
   instants[PACER.sleepingUntil] = -Infinity;
@@ -44,8 +44,8 @@ export async function startPacer(clock: Clock): Promise<Pacer> {
     workerData: shared,
   });
   await once(thread, 'message');
-  const ask = (dueMs: number): void => {
-    askedMs = dueMs;
+  const requestWake = (dueMs: number): void => {
+    requestedWakeMs = dueMs;
     instants[PACER.due] = dueMs;
     // If the thread has read the old `due`, the changed turn keeps it from falling asleep. If it sleeps, `sleepingUntil` is set.
     Atomics.add(flags, PACER.turn, 1);
@@ -54,21 +54,21 @@ export async function startPacer(clock: Clock): Promise<Pacer> {
   };
   thread.on('message', () => {
     wokenAtMs = clock.nowMs();
-    askedMs = Infinity;
+    requestedWakeMs = Infinity;
     delays[bucketOf(wokenAtMs - instants[PACER.posted]!)]!++;
     callback();
   });
   return {
     onDue: (each) => (callback = each),
     wakeAt: (dueMs) => {
-      const wakeMs = Math.min(wokenAtMs + LONGEST_SLEEP_MS, dueMs);
+      const wakeMs = Math.min(wokenAtMs + MAX_SLEEP_MS, dueMs);
       // If this wakes the driver too early, the driver asks again.
-      if (wakeMs < askedMs) ask(wakeMs);
+      if (wakeMs < requestedWakeMs) requestWake(wakeMs);
     },
     loopDelay: () => sparse(delays),
     close: () => {
       Atomics.store(flags, PACER.closed, 1);
-      ask(-Infinity);
+      requestWake(-Infinity);
     },
   };
 }

@@ -90,8 +90,8 @@ export class Recorder {
   }
 
   completed(name: string, intendedMs: number, sentMs: number, answeredMs: number, conflict: boolean): void {
-    const ofClass = this.classOf(name);
-    const slot = this.countsOf(ofClass, intendedMs);
+    const classCounts = this.getClassCounts(name);
+    const slot = this.getPhaseCounts(classCounts, intendedMs);
     const response = bucketOf(answeredMs - intendedMs);
     const service = bucketOf(answeredMs - sentMs);
     slot.scheduled++;
@@ -99,31 +99,31 @@ export class Recorder {
     if (conflict) slot.conflicts++;
     slot.responseCounts[response]!++;
     slot.serviceCounts[service]!++;
-    this.turnTo(answeredMs);
+    this.advanceTo(answeredMs);
     this.secondResponse[response]!++;
     this.secondService[service]!++;
     if (slot.phase === this.warmupPhase) (this.secondWarmup ??= newCounts())[response]!++;
-    ofClass.secondCompleted++;
+    classCounts.secondCompleted++;
     this.secondTouched = true;
   }
 
   failed(name: string, intendedMs: number, answeredMs: number, error: LoadError): void {
-    const slot = this.countsOf(this.classOf(name), intendedMs);
+    const slot = this.getPhaseCounts(this.getClassCounts(name), intendedMs);
     slot.scheduled++;
     slot.errors++;
     slot.errorsByCode[error.code] = (slot.errorsByCode[error.code] ?? 0) + 1;
     this.errorTexts[error.code] ??= error.message;
-    this.turnTo(answeredMs);
+    this.advanceTo(answeredMs);
     this.secondErrors++;
     this.secondTouched = true;
   }
 
   /** Counts a request that was due and is never sent. */
   skipped(name: string, intendedMs: number, nowMs: number): void {
-    const slot = this.countsOf(this.classOf(name), intendedMs);
+    const slot = this.getPhaseCounts(this.getClassCounts(name), intendedMs);
     slot.scheduled++;
     slot.skipped++;
-    this.turnTo(nowMs);
+    this.advanceTo(nowMs);
     this.secondSkipped++;
     this.secondTouched = true;
   }
@@ -167,7 +167,7 @@ export class Recorder {
   }
 
   /** Reports the current second if it has ended by `nowMs`, and starts the next. */
-  turnTo(nowMs: number): void {
+  advanceTo(nowMs: number): void {
     if (nowMs < this.secondEndsMs) return;
     this.flush();
     this.second = Math.floor((nowMs - this.startMs) / 1_000);
@@ -178,9 +178,9 @@ export class Recorder {
   flush(): void {
     if (!this.secondTouched) return;
     const completed: Record<string, number> = {};
-    for (const ofClass of this.byClass.values()) {
-      if (ofClass.secondCompleted > 0) completed[ofClass.name] = ofClass.secondCompleted;
-      ofClass.secondCompleted = 0;
+    for (const classCounts of this.byClass.values()) {
+      if (classCounts.secondCompleted > 0) completed[classCounts.name] = classCounts.secondCompleted;
+      classCounts.secondCompleted = 0;
     }
     const warmup = this.secondWarmup;
     this.secondWarmup = undefined;
@@ -210,16 +210,16 @@ export class Recorder {
     return phase;
   }
 
-  private classOf(name: string): ClassCounts {
+  private getClassCounts(name: string): ClassCounts {
     // Consecutive requests often have the same class, because one source sends them together.
     const last = this.lastClass;
     if (last !== undefined && last.name === name) return last;
-    let ofClass = this.byClass.get(name);
-    if (ofClass === undefined) this.byClass.set(name, (ofClass = { name, phases: [], secondCompleted: 0 }));
-    return (this.lastClass = ofClass);
+    let classCounts = this.byClass.get(name);
+    if (classCounts === undefined) this.byClass.set(name, (classCounts = { name, phases: [], secondCompleted: 0 }));
+    return (this.lastClass = classCounts);
   }
 
-  private countsOf({ name, phases }: ClassCounts, intendedMs: number): PhaseCounts {
+  private getPhaseCounts({ name, phases }: ClassCounts, intendedMs: number): PhaseCounts {
     const phase = this.phaseOf(intendedMs);
     return (phases[phase] ??= newPhaseCounts(phase, name));
   }
@@ -248,15 +248,15 @@ export function phaseEndsMs(profile: Profile): number[] {
 
 /*
  * Latencies are counted in HdrHistogram's bucket layout (microseconds, three significant digits) in a flat array, so that a
- * sample costs one index and one increment. `latencyOfCounts` (../collect.ts) makes whole histograms of the counts.
+ * sample costs one index and one increment. `latencyFromCounts` (../collect.ts) makes whole histograms of the counts.
  */
 
 /** Values below twice this get one bucket each. Above that, each power of two has this many buckets. */
-const HALF = 1024;
-const HALF_BITS = 10;
+const SUB_BUCKETS = 1024;
+const SUB_BUCKET_BITS = 10;
 /** 2^31 - 1 µs, about 35 minutes. Longer durations are clamped to this. */
-const MOST_US = 0x7fffffff;
-const BUCKETS = (32 - HALF_BITS) * HALF;
+const MAX_US = 0x7fffffff;
+const BUCKETS = (32 - SUB_BUCKET_BITS) * SUB_BUCKETS;
 
 export type Counts = Uint32Array;
 
@@ -266,9 +266,9 @@ export function newCounts(): Counts {
 
 /** The bucket of a duration. Count a sample with `counts[bucketOf(ms)]++`. */
 export function bucketOf(durationMs: number): number {
-  const us = durationMs <= 0 ? 0 : durationMs * 1000 >= MOST_US ? MOST_US : (durationMs * 1000 + 0.5) | 0;
-  const shift = us < 2 * HALF ? 0 : 32 - HALF_BITS - 1 - Math.clz32(us);
-  return (shift << HALF_BITS) + (us >>> shift);
+  const us = durationMs <= 0 ? 0 : durationMs * 1000 >= MAX_US ? MAX_US : (durationMs * 1000 + 0.5) | 0;
+  const shift = us < 2 * SUB_BUCKETS ? 0 : 32 - SUB_BUCKET_BITS - 1 - Math.clz32(us);
+  return (shift << SUB_BUCKET_BITS) + (us >>> shift);
 }
 
 /** A compact histogram for sending and storing: (microseconds, count) pairs for all non-empty buckets. */
@@ -278,14 +278,14 @@ export function sparse(counts: Counts): SparseCounts {
   const pairs: number[] = [];
   for (let i = 0; i < counts.length; i++) {
     const n = counts[i]!;
-    if (n > 0) pairs.push(valueOf(i), n);
+    if (n > 0) pairs.push(bucketLowerBound(i), n);
   }
   return Uint32Array.from(pairs);
 }
 
 /** The lowest value of a bucket. */
-function valueOf(index: number): number {
-  if (index < 2 * HALF) return index;
-  const shift = (index >>> HALF_BITS) - 1;
-  return (index - (shift << HALF_BITS)) * 2 ** shift;
+function bucketLowerBound(index: number): number {
+  if (index < 2 * SUB_BUCKETS) return index;
+  const shift = (index >>> SUB_BUCKET_BITS) - 1;
+  return (index - (shift << SUB_BUCKET_BITS)) * 2 ** shift;
 }

@@ -16,9 +16,9 @@ interface OpenWatch {
 /** After a lost connection a watch is reopened with this delay, on the next connection. */
 const REOPEN_MS = 100;
 /** Timeout for creating all watches. Source: assumed. A server under load creates thousands in a few seconds. */
-const LONGEST_CREATION_MS = 60_000;
+const CREATE_TIMEOUT_MS = 60_000;
 
-function lags({ readEveryMs, opensAtMs }: WatchConfig): boolean {
+function isLagging({ readEveryMs, opensAtMs }: WatchConfig): boolean {
   return readEveryMs !== undefined || opensAtMs !== undefined;
 }
 
@@ -48,8 +48,8 @@ export class WatchTask {
   /** Resolves when the server has created every watch. Throws OperationError if it refuses one or takes too long. */
   prepare(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const timer = this.clock.after(LONGEST_CREATION_MS, () => {
-        reject(new OperationError(`the server did not create all watches within ${LONGEST_CREATION_MS / 1_000} s`));
+      const timer = this.clock.after(CREATE_TIMEOUT_MS, () => {
+        reject(new OperationError(`the server did not create all watches within ${CREATE_TIMEOUT_MS / 1_000} s`));
       });
       Promise.all(this.openWatches.flatMap((one, i) => (one.config.opensAtMs === undefined ? this.create(one, i) : [])))
         .finally(() => timer.cancel())
@@ -96,7 +96,7 @@ export class WatchTask {
         disorders: checker.disorders,
         violations: checker.violations,
         ended,
-        isOvertaken: lags(config) && ended?.includes('compacted') === true,
+        isOvertaken: isLagging(config) && ended?.includes('compacted') === true,
       })),
       delivery: sparse(this.delivery),
     };
@@ -129,7 +129,7 @@ export class WatchTask {
         for (const event of events) {
           checker.event(event);
           // Skip deliberately lagging watches, whose delay is not etcd's.
-          if (event.kind === 'put' && !lags(config)) this.recordDelivery(event.value, now);
+          if (event.kind === 'put' && !isLagging(config)) this.recordDelivery(event.value, now);
         }
         if (config.readEveryMs === undefined || this.isCatchingUp) return;
         watch.pause();

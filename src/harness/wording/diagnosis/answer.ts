@@ -1,13 +1,13 @@
 /** Looks up the text of a cause, for a run or for a diagnosis. */
-import type { Case } from '../../judge/diagnosis/case.ts';
+import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { CauseRuling, Explanation } from '../../judge/diagnosis/cause.ts';
 import type { Answer } from '../../results/diagnosis/schema.ts';
-import { clauseOf } from '../../results/run/index.ts';
-import { worded, type Wording } from '../wording.ts';
+import { uncapitalize } from '../../results/run/index.ts';
+import { lookUpWording, type Wording } from '../wording.ts';
 import { DISK } from './disk.ts';
 import { LOAD } from './load.ts';
 import { ABSENCE, DAMAGE, QUOTA, START } from './outages.ts';
-import { atText, type CauseText, changedText, present, spanText } from './phrases.ts';
+import { atText, type CauseText, changedText, nonEmptyTexts, spanText } from './phrases.ts';
 import { CLIENTS, CPU, MEMORY, NETWORK, PAUSES, TIMEOUTS } from './slowness.ts';
 import { WAITS } from './waits.ts';
 import { isNoCause, noCauseWords } from './without-cause.ts';
@@ -15,7 +15,7 @@ import { isNoCause, noCauseWords } from './without-cause.ts';
 /** Leader changes are irrelevant if the data is damaged or a member cannot start. */
 const WITHOUT_CHANGES = { ...DAMAGE, ...QUOTA, ...START, ...WAITS };
 const SLOWNESS = { ...DISK, ...CPU, ...MEMORY, ...CLIENTS, ...PAUSES, ...NETWORK, ...TIMEOUTS, ...LOAD };
-const CAUSES: Wording<CauseRuling, CauseText, Case> = { ...WITHOUT_CHANGES, ...ABSENCE, ...SLOWNESS };
+const CAUSES: Wording<CauseRuling, CauseText, DiagnosisContext> = { ...WITHOUT_CHANGES, ...ABSENCE, ...SLOWNESS };
 
 export interface CauseWords {
   /** The cause as a clause without a full stop, as a run stores it. */
@@ -29,39 +29,39 @@ export interface CauseWords {
   readonly text: string;
 }
 
-export function causeWords(found: CauseRuling, context: Case): CauseWords {
-  const words = worded(CAUSES, found, context);
+export function causeWords(found: CauseRuling, context: DiagnosisContext): CauseWords {
+  const words = lookUpWording(CAUSES, found, context);
   const { summary, because = toClause(summary, context), detail, remark, limit } = words;
   const changes = words.omitsChanges !== true && !(found.id in WITHOUT_CHANGES) && changedText(context);
   const headline = found.cause === 'unknown' ? `Inconclusive: ${because}.` : summary;
   return {
     because,
-    detail: detail && present([detail, changes]).join(' '),
+    detail: detail && nonEmptyTexts([detail, changes]).join(' '),
     limit,
-    evidence: present(words.evidence),
-    steps: present(words.steps),
-    text: present([headline, detail, remark, changes]).join(' '),
+    evidence: nonEmptyTexts(words.evidence),
+    steps: nonEmptyTexts(words.steps),
+    text: nonEmptyTexts([headline, detail, remark, changes]).join(' '),
   };
 }
 
-function toClause(sentence: string, { members }: Case): string {
+function toClause(sentence: string, { members }: DiagnosisContext): string {
   const startsWithName = members.some(({ info }) => sentence.startsWith(info.name));
-  return (startsWithName ? sentence : clauseOf(sentence)).replace(/\.$/, '');
+  return (startsWithName ? sentence : uncapitalize(sentence)).replace(/\.$/, '');
 }
 
 /** `disksPassed` says that the metrics rule out the disk of every member. */
-export function explain(found: Explanation, whole: Case, disksPassed = false): Answer {
+export function explain(found: Explanation, whole: DiagnosisContext, disksPassed = false): Answer {
   // Only a run can blame a load generator or etcd itself.
   const [{ member, episode }, cause] = [found, found.cause as Answer['cause']];
   const { text, limit, evidence, steps } = isNoCause(found)
     ? { ...noCauseWords(found, episode ?? whole), limit: undefined }
     : causeWords(found, episode ?? whole);
-  const sentences = present([
+  const sentences = nonEmptyTexts([
     text,
     episode && episodeText(episode),
     disksPassed && found.id in SLOWNESS && cause !== 'unknown' && 'The disk is not the cause.',
   ]);
-  return { cause, member, text: sentences.join(' '), evidence: present([limit, ...evidence]), steps };
+  return { cause, member, text: sentences.join(' '), evidence: nonEmptyTexts([limit, ...evidence]), steps };
 }
 
 function episodeText({ timeline, fromS }: NonNullable<Explanation['episode']>): string {

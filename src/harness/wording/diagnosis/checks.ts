@@ -1,16 +1,16 @@
 /** The text of the cluster health checks. */
-import type { Case } from '../../judge/diagnosis/case.ts';
+import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { CheckRuling } from '../../judge/diagnosis/checks.ts';
 import type { Check } from '../../results/diagnosis/schema.ts';
-import { countOf, formatBytes, formatCount, formatMs, formatNumber } from '../../results/run/index.ts';
-import { formatSeconds, formatShare } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMs, formatNumber } from '../../results/run/index.ts';
+import { formatSeconds, formatPercent } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import { checkText } from '../disk-checks.ts';
-import { worded, type Wording } from '../wording.ts';
+import { lookUpWording, type Wording } from '../wording.ts';
 import { COMMIT_STEP, diskText } from './disk.ts';
-import { namesText, present, spanText } from './phrases.ts';
+import { namesText, nonEmptyTexts, spanText } from './phrases.ts';
 
-const SHOWN_KINDS = 5;
+const MAX_SHOWN_RESOURCE_TYPES = 5;
 
 /** Display names. The ids stay as they are, because they are stored in results. */
 const LABELS: Readonly<Record<CheckRuling['id'], string>> = {
@@ -41,11 +41,11 @@ export function checkLabel(name: string): string {
   return Object.hasOwn(LABELS, name) ? LABELS[name as CheckRuling['id']] : name;
 }
 
-const FOUND: Wording<CheckRuling, string, Case> = {
+const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
   'odd number of members': ({ voting, tolerated }) =>
     voting === 1
       ? 'A single member has no fault tolerance.'
-      : `${voting} members tolerate ${countOf(tolerated, 'failure')}.`,
+      : `${voting} members tolerate ${pluralize(tolerated, 'failure')}.`,
   'one version': ({ known }) =>
     known.length === 1 ? `All members run etcd ${known[0]}.` : `Members run different versions: ${known.join(', ')}.`,
   'followers keep up': ({ verdict, member, measured }) =>
@@ -53,7 +53,7 @@ const FOUND: Wording<CheckRuling, string, Case> = {
       ? `Members are at most ${formatCount(measured)} entries apart.`
       : `${member} is ${formatCount(measured)} entries behind.`,
   'stable leader': ({ verdict, count, upS }, { timeline }) => {
-    const changes = countOf(count, 'leader change');
+    const changes = pluralize(count, 'leader change');
     if (upS !== undefined) {
       const since = `${changes} since the members started${upS > 0 ? ` ${agoText(upS)}` : ''}.`;
       return verdict === 'inconclusive' ? `${since} The hourly rate is unknown.` : since;
@@ -68,14 +68,14 @@ const FOUND: Wording<CheckRuling, string, Case> = {
     return commitWarning ? `${slowest} ${checkText(commitWarning)}. ${COMMIT_STEP}` : slowest;
   },
   'room in the database': ({ fileBytes, quotaBytes, measured }) =>
-    `The database uses ${formatBytes(fileBytes)} of its ${formatBytes(quotaBytes)} quota (${formatShare(measured)}).`,
+    `The database uses ${formatBytes(fileBytes)} of its ${formatBytes(quotaBytes)} quota (${formatPercent(measured)}).`,
   'equal quotas': ({ members, smallestBytes, largestBytes }) =>
     `The quota is ${formatBytes(smallestBytes)} on ${namesText(members)}, but ${formatBytes(largestBytes)} on other members.`,
   growth: ({ leftS }) =>
     leftS === Infinity
       ? 'The database is not growing.'
       : `At the current rate, the database fills up in ${formatSeconds(Math.round(leftS))}.`,
-  fragmentation: ({ member, measured }) => `${formatShare(measured)} of the database file on ${member} is in use.`,
+  fragmentation: ({ member, measured }) => `${formatPercent(measured)} of the database file on ${member} is in use.`,
   compaction: ({ wasCompacted, measured }) =>
     wasCompacted
       ? `The last compaction was ${agoText(measured)}.`
@@ -83,7 +83,7 @@ const FOUND: Wording<CheckRuling, string, Case> = {
   certificates: ({ member, days, hasExpired }) =>
     hasExpired
       ? `The certificate of ${member} has expired.`
-      : `The certificate of ${member} expires in ${countOf(Math.floor(days), 'day')}.`,
+      : `The certificate of ${member} expires in ${pluralize(Math.floor(days), 'day')}.`,
   'encrypted connections': ({ exposed, isLimited }) => {
     if (exposed.length > 0) return `Client traffic to ${namesText(exposed)} crosses the network unencrypted.`;
     return isLimited ? 'Plain HTTP is used, but only on localhost.' : 'All members use TLS.';
@@ -103,11 +103,11 @@ const FOUND: Wording<CheckRuling, string, Case> = {
   'encryption at rest': ({ verdict }) =>
     verdict === 'pass' ? 'Secrets are encrypted.' : 'Secrets are stored in plain text.',
   objects: ({ kinds }) => {
-    const largest = kinds.slice(0, SHOWN_KINDS).map(({ name, count, meanBytes }) => {
+    const largest = kinds.slice(0, MAX_SHOWN_RESOURCE_TYPES).map(({ name, count, meanBytes }) => {
       const size = meanBytes === undefined ? '' : ` (about ${formatBytes(meanBytes)} each)`;
       return `${formatCount(count)} ${name}${size}`;
     });
-    return `${countOf(sum(kinds.map(({ count }) => count)), 'object')}, including ${largest.join(', ')}.`;
+    return `${pluralize(sum(kinds.map(({ count }) => count)), 'object')}, including ${largest.join(', ')}.`;
   },
   'no swap': ({ verdict, measured }) =>
     verdict === 'pass' ? 'Swap is off.' : `Swap is on (${formatBytes(measured)}).`,
@@ -133,7 +133,7 @@ const ADVICE: Partial<Wording<CheckRuling, string>> = {
 };
 
 /** What each check must read from every member. */
-const NEEDS: Partial<Record<CheckRuling['id'], string>> = {
+const REQUIRED_DATA: Partial<Record<CheckRuling['id'], string>> = {
   'one version': 'version',
   'followers keep up': 'applied index',
   'room in the database': 'database size',
@@ -142,13 +142,14 @@ const NEEDS: Partial<Record<CheckRuling['id'], string>> = {
   clocks: 'clock',
 };
 
-export function wordCheck(found: CheckRuling, context: Case): Check {
+export function wordCheck(found: CheckRuling, context: DiagnosisContext): Check {
   const { id, verdict, source, isLimited, unread } = found;
-  const advice = verdict === 'fail' && id in ADVICE && worded(ADVICE as Wording<CheckRuling, string>, found, undefined);
-  const isUnread = unread !== undefined && id in NEEDS;
+  const advice =
+    verdict === 'fail' && id in ADVICE && lookUpWording(ADVICE as Wording<CheckRuling, string>, found, undefined);
+  const isUnread = unread !== undefined && id in REQUIRED_DATA;
   const text = isUnread
-    ? `Could not read the ${NEEDS[id]} of ${namesText(unread)}.`
-    : present([worded(FOUND, found, context), advice]).join(' ');
+    ? `Could not read the ${REQUIRED_DATA[id]} of ${namesText(unread)}.`
+    : nonEmptyTexts([lookUpWording(RESULTS, found, context), advice]).join(' ');
   return { name: id, verdict, text, source, ...(isLimited === true && { isLimited }) };
 }
 

@@ -35,7 +35,7 @@ function isTalos({ members }: Members): boolean {
   return members.some(({ distribution }) => distribution === 'talos');
 }
 
-export function localText(id: keyof typeof TEXTS, cluster: Members): string {
+export function distributionText(id: keyof typeof TEXTS, cluster: Members): string {
   return TEXTS[id][isTalos(cluster) ? 'talos' : 'usual'];
 }
 

@@ -1,13 +1,13 @@
 /** The text of the causes that concern a member's disk. */
 import { shellWord } from '../../../common/base/shell.ts';
-import type { Case } from '../../judge/diagnosis/case.ts';
-import type { DiskCause, Neighbour } from '../../judge/diagnosis/causes/disk.ts';
+import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
+import type { DiskCause, NoisyNeighbor } from '../../judge/diagnosis/causes/disk.ts';
 import type { DiskFinding, MemberDisk } from '../../judge/diagnosis/member-disk.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
-import { countOver, longestMs, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { countOf, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
-import { checkRow, checkText, remedyText, shortageWords } from '../disk-checks.ts';
-import { worded, type Wording } from '../wording.ts';
+import { countOver, longestMs, quantileLowerBoundMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
+import { pluralize, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { checkRow, checkText, remedyText, describeCpuShortage } from '../disk-checks.ts';
+import { lookUpWording, type Wording } from '../wording.ts';
 import { atText, beforeChangesText, type CauseText, changedText, syncTexts, timesText, toSentence } from './phrases.ts';
 
 export const COMMIT_STEP = remedyText('faster-commits');
@@ -20,18 +20,18 @@ const FINDINGS: Wording<DiskFinding, string, string> = {
   'slow-mean': ({ figure, times, needed }, name) =>
     `Mean ${NOUNS[figure]} latency on ${name} is ${formatMs((1_000 * times.sumS) / times.count)} (p99 limit ${formatMs(needed)}).`,
   'slow-p99': ({ figure, times, needed }, name) => {
-    const overMs = quantileOverMs(times, 0.99);
+    const overMs = quantileLowerBoundMs(times, 0.99);
     const p99 = `${METRICS[figure]} p99 on ${name} is over ${formatMs(overMs)} (limit ${formatMs(needed)}).`;
     return longestMs(times) === overMs ? p99 : `${p99} The slowest took over ${formatMs(longestMs(times))}.`;
   },
   'quick-p99': ({ figure, times }, name) =>
-    `${METRICS[figure]} p99 on ${name} is under ${formatMs(quantileUnderMs(times, 0.99)!)}.`,
+    `${METRICS[figure]} p99 on ${name} is under ${formatMs(quantileUpperBoundMs(times, 0.99)!)}.`,
   'few-slow': ({ figure, times, needed }, name) => {
-    const fromMs = Math.min(quantileOverMs(times, 0.99), needed);
-    return `Only ${formatCount(countOver(times, fromMs))} of ${countOf(times.count, NOUNS[figure])} on ${name} took over ${formatMs(fromMs)}, which could be due to chance.`;
+    const fromMs = Math.min(quantileLowerBoundMs(times, 0.99), needed);
+    return `Only ${formatCount(countOver(times, fromMs))} of ${pluralize(times.count, NOUNS[figure])} on ${name} took over ${formatMs(fromMs)}, which could be due to chance.`;
   },
   'same-bucket': ({ figure, times, needed }, name) => {
-    const [over, underMs] = [formatMs(quantileOverMs(times, 0.99)), quantileUnderMs(times, 0.99)];
+    const [over, underMs] = [formatMs(quantileLowerBoundMs(times, 0.99)), quantileUpperBoundMs(times, 0.99)];
     const range = underMs === undefined ? `over ${over}` : `${over} to ${formatMs(underMs)}`;
     return `${METRICS[figure]} p99 on ${name} is in the same histogram bucket (${range}) as the ${formatMs(needed)} limit.`;
   },
@@ -42,20 +42,23 @@ const FINDINGS: Wording<DiskFinding, string, string> = {
   'other-check': ({ check }) => `${checkText(check)}.`,
   'logged-syncs': ({ count, measured }, name) =>
     measured === undefined
-      ? `${countOf(count, 'WAL fsync')} on ${name} took over 1 s.`
-      : `${countOf(count, 'WAL fsync')} on ${name} took over 1 s (max ${formatMs(measured)}).`,
+      ? `${pluralize(count, 'WAL fsync')} on ${name} took over 1 s.`
+      : `${pluralize(count, 'WAL fsync')} on ${name} took over 1 s (max ${formatMs(measured)}).`,
 };
 
 /** The measurement that decided a disk's verdict, and the time window if it covers only one. */
-export function diskText({ finding, member }: MemberDisk, { timeline }: Case): string {
+export function diskText({ finding, member }: MemberDisk, { timeline }: DiagnosisContext): string {
   const { fromS, toS = Infinity } = finding;
-  const measurement = worded(FINDINGS, finding, member.info.name);
+  const measurement = lookUpWording(FINDINGS, finding, member.info.name);
   if (fromS === undefined) return measurement;
   return `${measurement} That is the worst ${formatSeconds(toS - fromS)} window${atText(timeline, fromS, 'from')}.`;
 }
 
-export const DISK: Wording<DiskCause, CauseText, Case> = {
-  'slow-disk': ({ member, disk, others, neighbour, isPast, changesAfterStalls, doubt, stopgapMs }, context) => {
+export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
+  'slow-disk': (
+    { member, disk, others, neighbour, isPast, changesAfterStalls, doubt, interimElectionMs: stopgapMs },
+    context,
+  ) => {
     const stall = `a WAL fsync of over ${formatMs(context.limits.heartbeatDefault.value)} on ${member}`;
     const detail = diskText(disk, context);
     const evidence = [
@@ -77,7 +80,7 @@ export const DISK: Wording<DiskCause, CauseText, Case> = {
       detail: neighbour ? `${writerText(neighbour)} ${detail}` : detail,
       remark: length > 1 && others.length === length - 1 && `All ${length} members are affected.`,
       evidence,
-      steps: [...steps, stopgapMs !== undefined && stopgapStep(stopgapMs)],
+      steps: [...steps, stopgapMs !== undefined && interimTimeoutStep(stopgapMs)],
     };
   },
   'disk-or-cpu': ({ disk: { member, check } }) => ({
@@ -127,7 +130,7 @@ export const DISK: Wording<DiskCause, CauseText, Case> = {
         steps: [`etcd's metrics are not precise enough to tell. ${measureStep}`],
       };
     }
-    const { detail, next } = shortageWords(shortage);
+    const { detail, next } = describeCpuShortage(shortage);
     return {
       summary: `${info.name} was starved of CPU, so its disk cannot be evaluated.`,
       detail: toSentence(detail, info.name),
@@ -143,21 +146,21 @@ export const DISK: Wording<DiskCause, CauseText, Case> = {
   },
 };
 
-function stopgapStep(electionMs: number): string {
+function interimTimeoutStep(electionMs: number): string {
   return `Until the disk is fixed, raise --election-timeout to at least ${electionMs} on all members, as a multiple of the heartbeat interval. This avoids leader elections, but makes every failover slower.`;
 }
 
-function sharingText({ disks, bytesPerS, ownBytesPerS }: Neighbour): string {
+function sharingText({ disks, bytesPerS, ownBytesPerS }: NoisyNeighbor): string {
   return `Total I/O on ${disks.join(', ')} was ${formatBytes(bytesPerS)}/s, of which etcd wrote ${formatBytes(ownBytesPerS)}/s.`;
 }
 
-function writerText({ writer, bytesPerS, ownBytesPerS }: Neighbour): string {
+function writerText({ writer, bytesPerS, ownBytesPerS }: NoisyNeighbor): string {
   return writer
     ? `${writer.command} (PID ${writer.pid}) is writing ${formatBytes(writer.bytesPerS)}/s.`
     : `Other processes are reading and writing ${formatBytes(bytesPerS - ownBytesPerS)}/s.`;
 }
 
-function moveStep({ writer, disks }: Neighbour): string {
+function moveStep({ writer, disks }: NoisyNeighbor): string {
   return writer
     ? `Move ${writer.command}'s data to another disk, or give etcd a dedicated disk.`
     : `Move other data off ${disks.join(', ')}, or give etcd a dedicated disk.`;

@@ -1,13 +1,13 @@
 /** The text of the causes that only a run can find. */
-import type { Case, Place } from '../../judge/diagnosis/case.ts';
+import type { DiagnosisContext, Place } from '../../judge/diagnosis/context.ts';
 import type { LoadCause } from '../../judge/diagnosis/causes/load.ts';
 import type { SloCause } from '../../judge/diagnosis/causes/slo.ts';
-import { formatMs, formatShare } from '../../results/run/index.ts';
+import { formatMs, formatPercent } from '../../results/run/index.ts';
 import { nextStep } from '../run/next-steps.ts';
 import type { Wording } from '../wording.ts';
 import type { CauseText } from './phrases.ts';
 
-export const CLOSER = 'Move the members closer together, or accept higher latency.';
+export const REDUCE_DISTANCE_STEP = 'Move the members closer together, or accept higher latency.';
 
 const PLACES: Partial<Record<Place, string>> = {
   wal: 'disk',
@@ -16,12 +16,12 @@ const PLACES: Partial<Record<Place, string>> = {
   generator: 'load generator',
 };
 
-export const LOAD: Wording<LoadCause | SloCause, CauseText, Case> = {
+export const LOAD: Wording<LoadCause | SloCause, CauseText, DiagnosisContext> = {
   'slo-below-fsync': ({ needed, usualMs, slowShare }) => ({
     summary: `The ${formatMs(needed)} SLO is below the latency of one WAL fsync.`,
     evidence: [
       usualMs === undefined
-        ? `Every write waits for an fsync, and at least ${formatShare(slowShare)} of the fsyncs took longer than the SLO.`
+        ? `Every write waits for an fsync, and at least ${formatPercent(slowShare)} of the fsyncs took longer than the SLO.`
         : `Every write waits for an fsync, which typically took ${formatMs(usualMs)}.`,
     ],
     steps: ['Raise the SLO above the WAL fsync latency, or use a faster disk.'],
@@ -43,7 +43,7 @@ export const LOAD: Wording<LoadCause | SloCause, CauseText, Case> = {
   'added-links': ({ measured }) => ({
     summary: 'The network between the members is slow.',
     evidence: [`Peer RTT is ${formatMs(measured)}, and a request to a follower takes two to four round trips.`],
-    steps: [CLOSER],
+    steps: [REDUCE_DISTANCE_STEP],
   }),
   'distant-generator': ({ measured }) => ({
     summary: 'The network between the load generator and etcd is slow.',

@@ -1,21 +1,21 @@
 /** Notes that do not affect a diagnosis, but keep its numbers from being misread. */
-import type { Observed } from '../../judge/diagnosis/case.ts';
+import type { ObservedMember } from '../../judge/diagnosis/context.ts';
 import type { SlowTail } from '../../judge/diagnosis/causes/network.ts';
-import { longestOf, type MemberEvent, ofKind, totalOf } from '../../results/diagnosis/events.ts';
-import { countOf, formatMs } from '../../results/run/index.ts';
+import { longestEvent, type MemberEvent, filterByKind, countOccurrences } from '../../results/diagnosis/events.ts';
+import { pluralize, formatMs } from '../../results/run/index.ts';
 import { namesText } from './phrases.ts';
 
 export function slowTailText({ member, peer, p99OverMs, quickUnderMs }: SlowTail): string {
   return `Peer RTT p99 from ${member} to ${peer} is over ${formatMs(p99OverMs)}, but the faster half of the probes took under ${formatMs(quickUnderMs)}. Half of etcd's probes open a new connection, so they include DNS lookups and TCP and TLS handshakes.`;
 }
 
-export function unloggedListsText(members: readonly Observed[]): string | undefined {
+export function unloggedListsText(members: readonly ObservedMember[]): string | undefined {
   if (members.length === 0) return undefined;
   return `Incomplete data: streamed lists on ${namesText(members.map(({ info }) => info.name))} are not visible. etcd 3.7 and later do not log slow RangeStream calls, which Kubernetes 1.37 uses for lists. To see that traffic, add --prometheus URL or --metrics FILE.`;
 }
 
 export function cacheChecksText(events: readonly MemberEvent[]): string | undefined {
-  const checks = ofKind(events, 'cache-check');
+  const checks = filterByKind(events, 'cache-check');
   if (checks.length === 0) return undefined;
-  return `kube-apiserver's periodic cache checks account for ${countOf(totalOf(checks), 'large read')} of up to ${formatMs(longestOf(checks)!.ms ?? 0)}, which is normal.`;
+  return `kube-apiserver's periodic cache checks account for ${pluralize(countOccurrences(checks), 'large read')} of up to ${formatMs(longestEvent(checks)!.ms ?? 0)}, which is normal.`;
 }

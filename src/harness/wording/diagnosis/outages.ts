@@ -1,18 +1,18 @@
 /** The text of the causes that take a member down or make it reject writes. */
-import type { Case } from '../../judge/diagnosis/case.ts';
-import type { AbsenceCause, Silent } from '../../judge/diagnosis/causes/absence.ts';
+import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
+import type { AbsenceCause, UnresponsiveMember } from '../../judge/diagnosis/causes/absence.ts';
 import type { DamageCause } from '../../judge/diagnosis/causes/damage.ts';
 import type { QuotaCause } from '../../judge/diagnosis/causes/quota.ts';
 import type { StartCause } from '../../judge/diagnosis/causes/start.ts';
-import type { Refusal } from '../../results/diagnosis/events.ts';
+import type { StartFailure } from '../../results/diagnosis/events.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
-import { formatBytes, formatSeconds, formatShare } from '../../results/run/index.ts';
+import { formatBytes, formatSeconds, formatPercent } from '../../results/run/index.ts';
 import type { Wording } from '../wording.ts';
-import { clusterRunbook, localText, runbookText } from './commands.ts';
+import { clusterRunbook, distributionText, runbookText } from './commands.ts';
 import { atText, type CauseText, namesText, quoteText, spanText, timesText } from './phrases.ts';
 
-export const ABSENCE: Wording<AbsenceCause, CauseText, Case> = {
+export const ABSENCE: Wording<AbsenceCause, CauseText, DiagnosisContext> = {
   'absent-member': ({ silent }, { timeline }) => ({
     summary: notRespondingText(silent),
     evidence: silent.map(endpointError),
@@ -35,13 +35,13 @@ export const ABSENCE: Wording<AbsenceCause, CauseText, Case> = {
     summary: `${member} restarted ${timesText(count)} in ${spanText(timeline)}.`,
     because: `${member} restarted`,
     evidence: [`The process start time of ${member} changed.`],
-    steps: [localText('whoStopped', timeline)],
+    steps: [distributionText('whoStopped', timeline)],
   }),
   'earlier-restarts': ({ member, count, event }, { timeline }) => ({
     summary: `${member} restarted ${timesText(count)}.`,
     because: `${member} restarted`,
     evidence: [event.text !== undefined && quoteText(timeline, event)],
-    steps: [localText('whoStopped', timeline)],
+    steps: [distributionText('whoStopped', timeline)],
   }),
   'ended-member': ({ member, end, error, restarts }, { timeline }) => ({
     summary: end.kind === 'crash' ? `${member} exited with a fatal error.` : `${member} exited with an error.`,
@@ -49,14 +49,14 @@ export const ABSENCE: Wording<AbsenceCause, CauseText, Case> = {
     evidence: [quoteText(timeline, error ?? end)],
     steps: [
       error && `Fix the reported error: ${error.text}`,
-      (end.kind === 'crash' || !error) && localText('whoStopped', timeline),
+      (end.kind === 'crash' || !error) && distributionText('whoStopped', timeline),
     ],
   }),
   'restart-loop': ({ member, backOff }, { timeline }) => ({
     summary: `${member} is in a restart loop (CrashLoopBackOff).`,
     omitsChanges: true,
     evidence: [quoteText(timeline, backOff)],
-    steps: [localText('whoStopped', timeline)],
+    steps: [distributionText('whoStopped', timeline)],
   }),
   'stopped-member': ({ member, fromS, count, downS, isOver, backOff }, { timeline }) => ({
     summary:
@@ -67,7 +67,7 @@ export const ABSENCE: Wording<AbsenceCause, CauseText, Case> = {
     detail: downS === 0 ? undefined : `Downtime was ${isOver ? '' : 'at least '}${formatSeconds(downS)}.`,
     remark: !isOver && 'The log ends with a shutdown.',
     evidence: [quoteText(timeline, backOff)],
-    steps: [localText('whoStopped', timeline)],
+    steps: [distributionText('whoStopped', timeline)],
   }),
   'member-was-down': ({ members, fromS, toS, isUnscraped, refused }, { timeline }) => ({
     summary: `${namesText(members)} did not respond for at least ${formatSeconds(Math.round(toS - fromS))}${atText(timeline, fromS, 'from')}.`,
@@ -77,19 +77,19 @@ export const ABSENCE: Wording<AbsenceCause, CauseText, Case> = {
         'Prometheus scrapes failed, and no peer reported traffic from the member. It was down or partitioned.',
       ...refused.map((event) => quoteText(timeline, event)),
     ],
-    steps: [localText('whoStopped', timeline)],
+    steps: [distributionText('whoStopped', timeline)],
   }),
 };
 
-function notRespondingText(silent: readonly Silent[]): string {
+function notRespondingText(silent: readonly UnresponsiveMember[]): string {
   return `${namesText(silent.map(({ member }) => member))} ${silent.length === 1 ? 'is' : 'are'} not responding.`;
 }
 
-function endpointError({ endpoint, error = 'no response' }: Silent): string {
+function endpointError({ endpoint, error = 'no response' }: UnresponsiveMember): string {
   return `${endpoint}: ${error}`;
 }
 
-function checkLogStep(silent: readonly Silent[]): string {
+function checkLogStep(silent: readonly UnresponsiveMember[]): string {
   return `Check the etcd log on ${namesText(silent.map(({ member }) => member))} to find out why etcd is down.`;
 }
 
@@ -97,14 +97,14 @@ function systemdText(restarts: number): string | false {
   return restarts > 0 && `systemd has restarted it ${timesText(restarts)}.`;
 }
 
-export const QUOTA: Wording<QuotaCause, CauseText, Case> = {
+export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
   'smaller-quota': ({ members, smallestBytes, largestBytes, last }, { timeline }) => ({
     summary: `The quota on ${namesText(members)} is too small for the database.`,
     detail: `That quota is ${formatBytes(smallestBytes)}, while other members have ${formatBytes(largestBytes)}. One full member blocks writes for the whole cluster.`,
     evidence: [fileText(last)],
     steps: [
       `Restart ${namesText(members)} with --quota-backend-bytes=${largestBytes}, one member at a time.`,
-      `If ${localText('alarmList', timeline)} then shows only NOSPACE, clear the alarm: ${localText('alarmDisarm', timeline)}`,
+      `If ${distributionText('alarmList', timeline)} then shows only NOSPACE, clear the alarm: ${distributionText('alarmDisarm', timeline)}`,
     ],
   }),
   'no-space': ({ member, last }, { timeline }) => ({
@@ -126,7 +126,7 @@ export const QUOTA: Wording<QuotaCause, CauseText, Case> = {
   }),
   'near-quota': ({ measured, isFull, last }, { timeline }) => ({
     summary: isFull ? 'The database is full.' : 'The database is almost full.',
-    detail: `Quota usage is ${formatShare(measured)}. At 100%, etcd rejects all writes.`,
+    detail: `Quota usage is ${formatPercent(measured)}. At 100%, etcd rejects all writes.`,
     evidence: [fileText(last)],
     steps: [`Free up space now: ${clusterRunbook('recover-space', timeline)}`],
   }),
@@ -138,7 +138,7 @@ function fileText({ databaseBytes, quotaBytes, inUseBytes }: MemberSample): stri
   return `Database size: ${formatBytes(databaseBytes)}${used}. Quota: ${formatBytes(quotaBytes)}.`;
 }
 
-export const DAMAGE: Wording<DamageCause, CauseText, Case> = {
+export const DAMAGE: Wording<DamageCause, CauseText, DiagnosisContext> = {
   'members-differ': ({ member, event }, { timeline }) => ({
     summary: `The data on ${member ?? 'a member'} is corrupt.`,
     detail: 'etcd rejects all writes while the CORRUPT alarm is active.',
@@ -167,7 +167,7 @@ export const DAMAGE: Wording<DamageCause, CauseText, Case> = {
   'failing-disk': ({ member, event }, { timeline }) => ({
     summary: `The disk on ${member} returned a read or write error.`,
     evidence: [quoteText(timeline, event)],
-    steps: [`Check the kernel log on ${member} for device errors: ${localText('kernelLog', timeline)}`],
+    steps: [`Check the kernel log on ${member} for device errors: ${distributionText('kernelLog', timeline)}`],
   }),
 };
 
@@ -175,26 +175,28 @@ function restoreStep(info: Partial<MemberInfo>): string {
   return `Otherwise, restore a backup: ${runbookText('restore', info)}`;
 }
 
-export const START: Wording<StartCause, CauseText, Case> = {
+export const START: Wording<StartCause, CauseText, DiagnosisContext> = {
   'failed-start': ({ member, event, restarts }, { timeline }) => ({
     summary: `${member} fails to start.`,
-    detail: event.refusal && REFUSALS[event.refusal],
+    detail: event.refusal && START_FAILURES[event.refusal],
     remark: systemdText(restarts),
     evidence: [quoteText(timeline, event)],
     steps: event.refusal
-      ? refusalSteps(event.refusal, memberNamed(timeline, member))
+      ? startFailureSteps(event.refusal, memberNamed(timeline, member))
       : ['Fix the reported error. Keep the data directory.', ...(timeline.gaps ?? []).map(({ next }) => next)],
   }),
   'earlier-failed-start': ({ member, event }, { timeline }) => ({
     summary: `${member} failed to start.`,
-    detail: event.refusal && REFUSALS[event.refusal],
+    detail: event.refusal && START_FAILURES[event.refusal],
     remark: 'The member was started again later.',
     evidence: [quoteText(timeline, event)],
-    steps: [`Add the log since that start, or check that ${member} is running now: ${localText('status', timeline)}`],
+    steps: [
+      `Add the log since that start, or check that ${member} is running now: ${distributionText('status', timeline)}`,
+    ],
   }),
 };
 
-const REFUSALS: Readonly<Record<Refusal, string>> = {
+const START_FAILURES: Readonly<Record<StartFailure, string>> = {
   removed: 'The member was removed from the cluster.',
   unit: 'systemd cannot run the unit.',
   settings: 'The etcd configuration is invalid.',
@@ -208,7 +210,7 @@ const REFUSALS: Readonly<Record<Refusal, string>> = {
   access: 'etcd has no permission to access its files.',
 };
 
-function refusalSteps(refusal: Refusal, member: Partial<MemberInfo>): string[] {
+function startFailureSteps(refusal: StartFailure, member: Partial<MemberInfo>): string[] {
   const directory = directoryText(member);
   const cluster = { members: [member] };
   if (refusal === 'removed' && member.distribution === 'k3s')
@@ -224,14 +226,16 @@ function refusalSteps(refusal: Refusal, member: Partial<MemberInfo>): string[] {
       `Check that ${directory} is the right path, and that its volume is mounted.`,
       `If the data is lost: ${runbookText('replace-member', member)}`,
     ],
-    'member-list': [`Compare --name and --initial-cluster with the member list: ${localText('memberList', cluster)}`],
+    'member-list': [
+      `Compare --name and --initial-cluster with the member list: ${distributionText('memberList', cluster)}`,
+    ],
     join: [
-      `Check that the other members are healthy and reachable on their peer port: ${localText('status', cluster)}`,
+      `Check that the other members are healthy and reachable on their peer port: ${distributionText('status', cluster)}`,
     ],
     version: ['Start the etcd version that this member ran before, or the version that the other members run.'],
-    'in-use': [`Find that process, which is often another etcd: ${localText('listeners', cluster)}`],
+    'in-use': [`Find that process, which is often another etcd: ${distributionText('listeners', cluster)}`],
     address: [
-      `Compare --listen-peer-urls and --listen-client-urls with the host's addresses: ${localText('addresses', cluster)}`,
+      `Compare --listen-peer-urls and --listen-client-urls with the host's addresses: ${distributionText('addresses', cluster)}`,
     ],
     certificate: ['Check that the certificate and key exist, match, and are readable by the etcd user.'],
     access: [`Check that ${directory} is owned by the etcd user and has mode 700.`],

@@ -1,11 +1,11 @@
 /** Sentences and formats that several causes share. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
-import type { Case, Observed } from '../../judge/diagnosis/case.ts';
+import type { DiagnosisContext, ObservedMember } from '../../judge/diagnosis/context.ts';
 import type { SlowCalls } from '../../judge/diagnosis/slow-calls.ts';
 import type { MemberEvent } from '../../results/diagnosis/events.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
-import { longestMs, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { capitalized, countOf, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { longestMs, quantileLowerBoundMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
+import { capitalize, pluralize, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
 
 type OptionalText = string | false | undefined;
 
@@ -27,39 +27,39 @@ export interface CauseText {
   readonly steps: readonly OptionalText[];
 }
 
-export function present(texts: readonly OptionalText[] = []): string[] {
+export function nonEmptyTexts(texts: readonly OptionalText[] = []): string[] {
   return texts.flatMap((text) => text || []);
 }
 
 /** Makes a sentence of a clause, without changing the case of a member's name at its start. */
 export function toSentence(clause: string, member: string): string {
-  return `${clause.startsWith(member) ? clause : capitalized(clause)}.`;
+  return `${clause.startsWith(member) ? clause : capitalize(clause)}.`;
 }
 
-export function syncText({ info, syncs }: Observed): string {
-  const under = quantileUnderMs(syncs, 0.99);
-  const p99 = under === undefined ? `over ${formatMs(quantileOverMs(syncs, 0.99))}` : `under ${formatMs(under)}`;
+export function syncText({ info, syncs }: ObservedMember): string {
+  const under = quantileUpperBoundMs(syncs, 0.99);
+  const p99 = under === undefined ? `over ${formatMs(quantileLowerBoundMs(syncs, 0.99))}` : `under ${formatMs(under)}`;
   const max = longestMs(syncs) === 0 ? '' : `, max over ${formatMs(longestMs(syncs))}`;
-  return `${info.name}: WAL fsync p99 ${p99}${max} (${countOf(syncs.count, 'fsync')}).`;
+  return `${info.name}: WAL fsync p99 ${p99}${max} (${pluralize(syncs.count, 'fsync')}).`;
 }
 
 /** The WAL fsync latency of the named member, or of every member that has any. */
-export function syncTexts({ members }: Case, name?: string): string[] {
+export function syncTexts({ members }: DiagnosisContext, name?: string): string[] {
   return members.filter(({ info, syncs }) => syncs.count > 0 && info.name === (name ?? info.name)).map(syncText);
 }
 
 export function slowCallsText({ member, method, slow, count, overMs }: SlowCalls): string {
-  return `${formatCount(slow)} of ${countOf(count, `${method} call`)} on ${member} took over ${formatMs(overMs)}.`;
+  return `${formatCount(slow)} of ${pluralize(count, `${method} call`)} on ${member} took over ${formatMs(overMs)}.`;
 }
 
 /** Says that `count` of the leader changes followed `event`, such as "a stall". */
-export function beforeChangesText({ changes }: Case, count: number, event: string): string | undefined {
+export function beforeChangesText({ changes }: DiagnosisContext, count: number, event: string): string | undefined {
   if (count === 0) return undefined;
   if (changes.length === 1) return `The leader change came right after ${event}.`;
   return `${count} of the ${changes.length} leader changes came right after ${event}.`;
 }
 
-export function changedText({ timeline, changes }: Case): string | undefined {
+export function changedText({ timeline, changes }: DiagnosisContext): string | undefined {
   return changes.length === 0 ? undefined : `The leader changed ${timesText(changes.length)} in ${spanText(timeline)}.`;
 }
 

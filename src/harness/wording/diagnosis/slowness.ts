@@ -1,20 +1,20 @@
 /** The text of the causes of high latency, other than the disk. */
-import type { Case } from '../../judge/diagnosis/case.ts';
+import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { ClientCause } from '../../judge/diagnosis/causes/clients.ts';
 import type { CpuCause } from '../../judge/diagnosis/causes/cpu.ts';
 import type { MemoryCause } from '../../judge/diagnosis/causes/memory.ts';
 import type { NetworkCause, RoundTrip } from '../../judge/diagnosis/causes/network.ts';
 import type { PauseCause } from '../../judge/diagnosis/causes/pause.ts';
 import type { TimeoutCause } from '../../judge/diagnosis/causes/timeouts.ts';
-import { countOf, formatBytes, formatMs, formatRate, formatShare } from '../../results/run/index.ts';
-import type { Shortage } from '../../judge/cpu-waits.ts';
-import { remedyText, shortageWords } from '../disk-checks.ts';
+import { pluralize, formatBytes, formatMs, formatRate, formatPercent } from '../../results/run/index.ts';
+import type { CpuShortage } from '../../judge/cpu-waits.ts';
+import { remedyText, describeCpuShortage } from '../disk-checks.ts';
 import type { Wording } from '../wording.ts';
-import { clusterRunbook, localText } from './commands.ts';
+import { clusterRunbook, distributionText } from './commands.ts';
 import { atText, beforeChangesText, type CauseText, namesText, quoteText, slowCallsText } from './phrases.ts';
 import { spanText, syncText, syncTexts, timesText, toSentence } from './phrases.ts';
 
-export const CPU: Wording<CpuCause, CauseText, Case> = {
+export const CPU: Wording<CpuCause, CauseText, DiagnosisContext> = {
   'cpu-limit': shortOfCpu,
   stopped: shortOfCpu,
   'steal-time': shortOfCpu,
@@ -31,20 +31,23 @@ export const CPU: Wording<CpuCause, CauseText, Case> = {
     ),
   'crawling-member': ({ member, lateHeartbeats }) => ({
     summary: `${member} was starved of CPU.`,
-    detail: `The member sent ${countOf(lateHeartbeats, 'late heartbeat')} that disk latency does not explain.`,
+    detail: `The member sent ${pluralize(lateHeartbeats, 'late heartbeat')} that disk latency does not explain.`,
     evidence: [`${member} kept running, but was slow to serve /metrics, which needs no disk I/O.`],
     steps: [`Check the CPU limit of ${member}, and whether its host was overloaded or swapping.`],
   }),
   'busy-machine': ({ member, measured, readMs }, { members }) => ({
     summary: 'This host is overloaded.',
-    detail: `Processes were waiting for CPU ${formatShare(measured)} of the time. Median read latency on ${member} was ${formatMs(readMs)}.`,
+    detail: `Processes were waiting for CPU ${formatPercent(measured)} of the time. Median read latency on ${member} was ${formatMs(readMs)}.`,
     evidence: members.map(syncText),
     steps: [`Move other processes off the host of ${member}, or add CPUs.`],
   }),
 };
 
-function shortOfCpu({ member, shortage }: { member: string; shortage: Shortage }, context: Case): CauseText {
-  const [{ because, detail, next }, target] = [shortageWords(shortage), context.miss?.run.target];
+function shortOfCpu(
+  { member, shortage }: { member: string; shortage: CpuShortage },
+  context: DiagnosisContext,
+): CauseText {
+  const [{ because, detail, next }, target] = [describeCpuShortage(shortage), context.miss?.run.target];
   const isCrowded =
     shortage.id === 'crowded' && target !== undefined && target.kind !== 'endpoints' && target.members > 1;
   return {
@@ -56,20 +59,20 @@ function shortOfCpu({ member, shortage }: { member: string; shortage: Shortage }
   };
 }
 
-function starved(member: string, context: Case, detail: string): CauseText {
+function starved(member: string, context: DiagnosisContext, detail: string): CauseText {
   const steps = [`Give ${member} dedicated CPUs, or move other processes off its host.`];
   return { summary: `${member} is starved of CPU.`, detail, evidence: syncTexts(context, member), steps };
 }
 
-export const MEMORY: Wording<MemoryCause, CauseText, Case> = {
+export const MEMORY: Wording<MemoryCause, CauseText, DiagnosisContext> = {
   'cold-database': ({ member, measured, needed, slowRequests, coldness }) => {
     const memory =
       'majorFaults' in coldness
-        ? `etcd had ${countOf(coldness.majorFaults, 'major page fault')}.`
+        ? `etcd had ${pluralize(coldness.majorFaults, 'major page fault')}.`
         : `Resident memory was only ${formatBytes(coldness.residentBytes)} for ${formatBytes(coldness.inUseBytes)} of data.`;
     const latency =
       measured === undefined
-        ? `${countOf(slowRequests, 'request')} took over ${formatMs(needed)}.`
+        ? `${pluralize(slowRequests, 'request')} took over ${formatMs(needed)}.`
         : `A read took over ${formatMs(measured)}.`;
     return {
       summary: `The database on ${member} was evicted from the page cache.`,
@@ -81,12 +84,12 @@ export const MEMORY: Wording<MemoryCause, CauseText, Case> = {
   },
 };
 
-const FIND_READER = [
+const FIND_CLIENT_STEPS = [
   'Find the client in the kube-apiserver audit log, which records the user and user agent of each list request.',
   'Change that client to use a watch or paginated lists.',
 ];
 
-export const CLIENTS: Wording<ClientCause, CauseText, Case> = {
+export const CLIENTS: Wording<ClientCause, CauseText, DiagnosisContext> = {
   'flooding-client': ({ member, measured, isOfWatches, reads: { perS, slow, longestMs } }, { limits, miss }) => {
     if (isOfWatches) {
       return {
@@ -99,7 +102,7 @@ export const CLIENTS: Wording<ClientCause, CauseText, Case> = {
     return {
       summary: 'Client read traffic is too high.',
       detail:
-        slow === 0 ? traffic : `${traffic} ${countOf(slow, 'read')} took over ${formatMs(limits.slowRange.value)}.`,
+        slow === 0 ? traffic : `${traffic} ${pluralize(slow, 'read')} took over ${formatMs(limits.slowRange.value)}.`,
       evidence: [
         perS > 0 &&
           (miss
@@ -109,7 +112,7 @@ export const CLIENTS: Wording<ClientCause, CauseText, Case> = {
       ],
       steps: miss
         ? ['Reduce read traffic: paginate lists or serve them from a cache, and use fewer watches.']
-        : FIND_READER,
+        : FIND_CLIENT_STEPS,
     };
   },
   'apiserver-lists': ({ member, measured }) => ({
@@ -122,7 +125,7 @@ export const CLIENTS: Wording<ClientCause, CauseText, Case> = {
   'large-reads': ({ member, count, bytes, longest, caller, isOfApiserver }, { timeline }) => {
     const resource = longest.resource ?? 'objects of this resource type';
     const shrink = `Store fewer or smaller ${resource}: delete old ones, or have their operator keep its data elsewhere.`;
-    const lists = `${member} served ${countOf(count, 'list')} of up to ${formatBytes(bytes)}.`;
+    const lists = `${member} served ${pluralize(count, 'list')} of up to ${formatBytes(bytes)}.`;
     return {
       summary: isOfApiserver
         ? `kube-apiserver's periodic cache checks of ${resource} are slow.`
@@ -135,7 +138,7 @@ export const CLIENTS: Wording<ClientCause, CauseText, Case> = {
           'Each kube-apiserver reads every cached resource every 5 to 7.5 minutes. No other client is involved.',
         ...[longest, caller].map((event) => event?.text && quoteText(timeline, event)),
       ],
-      steps: isOfApiserver ? [shrink] : [...FIND_READER, shrink],
+      steps: isOfApiserver ? [shrink] : [...FIND_CLIENT_STEPS, shrink],
     };
   },
   'slow-logins': ({ logins, others }) => ({
@@ -149,13 +152,13 @@ export const CLIENTS: Wording<ClientCause, CauseText, Case> = {
   }),
   'slow-watcher': ({ member, measured, watchers }) => ({
     summary: 'A client is not keeping up with its watch.',
-    detail: `${member} has ${countOf(measured, 'pending event')} for ${countOf(watchers, 'slow watcher')}.`,
+    detail: `${member} has ${pluralize(measured, 'pending event')} for ${pluralize(watchers, 'slow watcher')}.`,
     omitsChanges: true,
     steps: ['Find the client with the slow watch, and restart it.'],
   }),
 };
 
-export const PAUSES: Wording<PauseCause, CauseText, Case> = {
+export const PAUSES: Wording<PauseCause, CauseText, DiagnosisContext> = {
   'paused-member': ({ paused, isTogether, count, measured, signs, changesAfterPauses }, context) => {
     const names = namesText(paused.map(({ member }) => member));
     return {
@@ -191,9 +194,9 @@ function stallText(subject: string, count: number, longestMs: number, start = ''
     : `${subject} stalled ${timesText(count)} (max ${formatMs(longestMs)})${start}.`;
 }
 
-const SHOWN_PEERS = 5;
+const MAX_SHOWN_PEERS = 5;
 
-export const NETWORK: Wording<NetworkCause, CauseText, Case> = {
+export const NETWORK: Wording<NetworkCause, CauseText, DiagnosisContext> = {
   'slow-network': (found, context) => ({
     summary: `The network between ${found.member} and the other members is slow.`,
     detail: `Peer RTT is about ${formatMs(found.measured)}.`,
@@ -216,7 +219,7 @@ export const NETWORK: Wording<NetworkCause, CauseText, Case> = {
     summary: `${reporter} failed to reach ${peersText(peers)} ${timesText(count)}.`,
     because: `${reporter} could not reach ${peersText(peers)}`,
     remark: 'Either the network failed or a host was down.',
-    evidence: events.slice(0, SHOWN_PEERS).map((event) => quoteText(timeline, event)),
+    evidence: events.slice(0, MAX_SHOWN_PEERS).map((event) => quoteText(timeline, event)),
     steps: [
       `Check that the host of ${peersText(peers)} was up. Then check DNS, routes and firewalls for the peer port.`,
     ],
@@ -224,7 +227,7 @@ export const NETWORK: Wording<NetworkCause, CauseText, Case> = {
   'rejected-peer': ({ reporter, peers, count, events, remedy }, { timeline }) => ({
     summary: `Connections between ${reporter} and ${peersText(peers)} were rejected ${timesText(count)}.`,
     because: `connections between ${reporter} and ${peersText(peers)} were rejected`,
-    evidence: events.slice(0, SHOWN_PEERS).map((event) => quoteText(timeline, event)),
+    evidence: events.slice(0, MAX_SHOWN_PEERS).map((event) => quoteText(timeline, event)),
     steps: [
       {
         'cluster-id':
@@ -237,7 +240,7 @@ export const NETWORK: Wording<NetworkCause, CauseText, Case> = {
 
 function slowLinks(
   found: Extract<NetworkCause, { quick: unknown }>,
-  { limits, timeline }: Case,
+  { limits, timeline }: DiagnosisContext,
 ): Omit<CauseText, 'summary'> {
   return {
     limit: `The peer RTT limit is ${formatMs(found.needed)} (${limits.peerRttP99.source}).`,
@@ -256,15 +259,15 @@ function roundTripText({ member, peer, ms }: RoundTrip): string {
   return `Peer RTT from ${member} to ${peer} is about ${formatMs(ms)}.`;
 }
 
-function measureStep(member: string, timeline: Case['timeline']): string {
-  return `Measure the peer RTT from ${member}: ${localText('roundTrips', timeline)}`;
+function measureStep(member: string, timeline: DiagnosisContext['timeline']): string {
+  return `Measure the peer RTT from ${member}: ${distributionText('roundTrips', timeline)}`;
 }
 
 function peersText(peers: readonly string[]): string {
   return peers.join(' and ') || 'another member';
 }
 
-export const TIMEOUTS: Wording<TimeoutCause, CauseText, Case> = {
+export const TIMEOUTS: Wording<TimeoutCause, CauseText, DiagnosisContext> = {
   'short-timeouts': ({ measured, needed, stallMs }, { timeline, changes }) => ({
     summary: 'The election timeout is too short.',
     detail:

@@ -1,20 +1,20 @@
 /** The text of the causes in which k3s, RKE2 or Talos waits for etcd to start. */
-import type { Case } from '../../judge/diagnosis/case.ts';
+import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { WaitCause } from '../../judge/diagnosis/causes/start.ts';
 import type { MemberEvent, Obstacle } from '../../results/diagnosis/events.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import { formatSeconds } from '../../results/run/index.ts';
 import type { Wording } from '../wording.ts';
-import { localText, runbookText } from './commands.ts';
+import { distributionText, runbookText } from './commands.ts';
 import { memberNamed } from './outages.ts';
 import { atText, type CauseText } from './phrases.ts';
 
-export const WAITS: Wording<WaitCause, CauseText, Case> = {
+export const WAITS: Wording<WaitCause, CauseText, DiagnosisContext> = {
   'stuck-start': ({ member, event }, { timeline }) => ({
     summary: event.wait?.obstacle === 'unhealthy' ? `${member} is not ready.` : `${member} fails to start.`,
     detail: event.wait?.obstacle && OBSTACLES[event.wait.obstacle],
-    remark: `${waiterText(timeline, member)} has been waiting for etcd${spanText(event)}, and the log shows no successful start.`,
+    remark: `${distributionName(timeline, member)} has been waiting for etcd${spanText(event)}, and the log shows no successful start.`,
     evidence: [lineText(event)],
     steps: stepsFor(event, timeline),
   }),
@@ -23,10 +23,10 @@ export const WAITS: Wording<WaitCause, CauseText, Case> = {
     because: `${member} failed to start`,
     remark: 'The member started later.',
     evidence: [lineText(event)],
-    steps: [`Check that ${member} is still running: ${localText('status', timeline)}`],
+    steps: [`Check that ${member} is still running: ${distributionText('status', timeline)}`],
   }),
   'open-start': ({ member, event }, { timeline }) => {
-    const waiter = waiterText(timeline, member);
+    const waiter = distributionName(timeline, member);
     if (event.wait?.awaited === 'kubernetes') {
       return {
         summary: `The log of ${member} does not show that Kubernetes came up.`,
@@ -57,11 +57,11 @@ const OBSTACLES: Readonly<Record<Obstacle, string>> = {
   unhealthy: 'etcd is failing its health check.',
 };
 
-const WAITERS: Readonly<Record<string, string>> = { k3s: 'k3s', rke2: 'RKE2', talos: 'Talos' };
+const DISTRIBUTION_NAMES: Readonly<Record<string, string>> = { k3s: 'k3s', rke2: 'RKE2', talos: 'Talos' };
 
 /** k3s and RKE2 cannot be told apart in a log without program names. */
-function waiterText(timeline: Timeline, member: string): string {
-  return WAITERS[memberNamed(timeline, member).distribution ?? ''] ?? 'The server';
+function distributionName(timeline: Timeline, member: string): string {
+  return DISTRIBUTION_NAMES[memberNamed(timeline, member).distribution ?? ''] ?? 'The server';
 }
 
 function spanText({ t, endT }: MemberEvent): string {
@@ -75,7 +75,7 @@ function lineText({ member, text }: MemberEvent): string {
 /** The first step must not put data at risk, because it is also printed while the start may still succeed. */
 function stepsFor({ member: name, wait }: MemberEvent, timeline: Timeline): string[] {
   const member = memberNamed(timeline, name);
-  const look = lookText(member);
+  const look = inspectStep(member);
   const replace = `If the other servers are healthy, you can replace this one: ${runbookText('replace-member', member)}`;
   const peers =
     'Check that the other members are healthy, and that ports 2379 and 2380 are reachable in both directions.';
@@ -112,7 +112,7 @@ function stepsFor({ member: name, wait }: MemberEvent, timeline: Timeline): stri
   return wait?.obstacle === undefined ? [look, peers] : steps[wait.obstacle];
 }
 
-function lookText({ distribution }: Partial<MemberInfo>): string {
+function inspectStep({ distribution }: Partial<MemberInfo>): string {
   if (distribution === 'talos') return 'Check the startup progress with talosctl service etcd and talosctl logs etcd.';
   return distribution === 'rke2'
     ? 'To see why etcd is not responding, add the etcd logs of all servers: --log /var/log/pods'

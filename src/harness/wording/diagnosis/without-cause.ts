@@ -1,19 +1,19 @@
 /** The text of a diagnosis that found no cause: the cluster is healthy, or the result is inconclusive. */
-import type { Case } from '../../judge/diagnosis/case.ts';
-import type { Silent } from '../../judge/diagnosis/causes/absence.ts';
+import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
+import type { UnresponsiveMember } from '../../judge/diagnosis/causes/absence.ts';
 import type { Counter, Healthy, NoCause, Remedy } from '../../judge/diagnosis/without-cause.ts';
-import { type MemberEvent, ofKind, TROUBLES } from '../../results/diagnosis/events.ts';
+import { type MemberEvent, filterByKind, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
 import type { Answer } from '../../results/diagnosis/schema.ts';
-import { countOf, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { pluralize, formatMs, formatSeconds } from '../../results/run/index.ts';
 import { checkText } from '../disk-checks.ts';
-import { worded, type Wording } from '../wording.ts';
-import { clusterRunbook, localText } from './commands.ts';
+import { lookUpWording, type Wording } from '../wording.ts';
+import { clusterRunbook, distributionText } from './commands.ts';
 import { COMMIT_STEP } from './disk.ts';
 import {
   atText,
   namesText,
   observedText,
-  present,
+  nonEmptyTexts,
   quoteText,
   slowCallsText,
   spanText,
@@ -34,8 +34,8 @@ const REMEDIES: Readonly<Record<Exclude<Remedy, 'watch-there' | 'renew-certifica
   'add-logs': 'Add the logs of all members to see stalls, shutdowns and leader transfers: --log DIRECTORY',
 };
 
-function remedyText(remedy: Remedy, { timeline }: Case): string {
-  if (remedy === 'watch-there') return localText('watchThere', timeline);
+function remedyText(remedy: Remedy, { timeline }: DiagnosisContext): string {
+  if (remedy === 'watch-there') return distributionText('watchThere', timeline);
   if (remedy !== 'renew-certificates') return REMEDIES[remedy];
   return `Check the clocks and the certificate expiry dates: ${clusterRunbook('renew-certificates', timeline)}`;
 }
@@ -48,7 +48,7 @@ const COUNTERS: Readonly<Record<Counter, string>> = {
   slowRequests: 'slow request',
 };
 
-const NO_CAUSE: Wording<NoCause, Words, Case> = {
+const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
   healthy,
   'nothing-read': ({ silent }) => ({
     text: 'Inconclusive: no member responded for long enough.',
@@ -91,7 +91,7 @@ const NO_CAUSE: Wording<NoCause, Words, Case> = {
     evidence: ['An intermittently slow link would produce the same numbers.'],
     steps: [
       `On ${member}, time the DNS lookup of the peer URLs and a TLS handshake with ${peer}.`,
-      `Measure the peer RTT from ${member}: ${localText('roundTrips', timeline)}`,
+      `Measure the peer RTT from ${member}: ${distributionText('roundTrips', timeline)}`,
     ],
   }),
   'unexplained-changes': ({ count, isSinceStart, remedies }, context) =>
@@ -104,8 +104,8 @@ const NO_CAUSE: Wording<NoCause, Words, Case> = {
     ),
   'unexplained-events': ({ on, kind, count, worst, remedies }, context) => {
     const max = worst.ms ? ` (max ${formatMs(worst.ms)})` : '';
-    const text = `Inconclusive: ${namesText(on)} had ${countOf(count, TROUBLES[kind])}${max} in ${spanText(context.timeline)}.`;
-    const evidence = present([worst.text !== undefined && quoteText(context.timeline, worst)]);
+    const text = `Inconclusive: ${namesText(on)} had ${pluralize(count, PROBLEM_LABELS[kind])}${max} in ${spanText(context.timeline)}.`;
+    const evidence = nonEmptyTexts([worst.text !== undefined && quoteText(context.timeline, worst)]);
     return { ...unexplained(text, remedies, context), evidence };
   },
   'no-leader': ({ on, remedies }, context) =>
@@ -116,7 +116,7 @@ const NO_CAUSE: Wording<NoCause, Words, Case> = {
     unexplained(`Inconclusive: ${on} and etcdmark stalled at the same time.`, remedies, context),
   'high-count': ({ on, counter, measured, remedies }, context) =>
     unexplained(
-      `Inconclusive: ${on} had ${countOf(measured, COUNTERS[counter])} in ${spanText(context.timeline)}.`,
+      `Inconclusive: ${on} had ${pluralize(measured, COUNTERS[counter])} in ${spanText(context.timeline)}.`,
       remedies,
       context,
     ),
@@ -128,8 +128,8 @@ export function isNoCause(found: { readonly id: string }): found is NoCause {
   return found.id in NO_CAUSE;
 }
 
-export function noCauseWords(found: NoCause, context: Case): Words {
-  const words = worded(NO_CAUSE, found, context);
+export function noCauseWords(found: NoCause, context: DiagnosisContext): Words {
+  const words = lookUpWording(NO_CAUSE, found, context);
   return { ...words, steps: [...(found.missing ? noCauseWords(found.missing, context).steps : []), ...words.steps] };
 }
 
@@ -140,56 +140,58 @@ function startsText(starts: readonly MemberEvent[]): string {
   return `etcd on ${names} became ready ${starts.length > 1 ? 'within' : 'after'} ${formatSeconds(longestS)}.`;
 }
 
-function errorText({ endpoint, error }: Silent): string {
+function errorText({ endpoint, error }: UnresponsiveMember): string {
   return `${endpoint}: ${error}`;
 }
 
-function unexplained(finding: string, remedies: readonly Remedy[], context: Case): Words {
+function unexplained(finding: string, remedies: readonly Remedy[], context: DiagnosisContext): Words {
   const steps = remedies.map((remedy) => remedyText(remedy, context));
   return { text: `${finding} The data does not show why.`, evidence: syncTexts(context), steps };
 }
 
-function healthy(found: Healthy, context: Case): Words {
+function healthy(found: Healthy, context: DiagnosisContext): Words {
   const { members, timeline } = context;
   const { unseenPeers, commitWarning, coverage, stops } = found;
   const seen = members.map(({ info }) => info.name).filter((name) => !coverage.unseen.includes(name));
-  const sentences = present([
+  const sentences = nonEmptyTexts([
     unseenPeers.length + coverage.unseen.length === 0
-      ? `No problems found in ${observedText(coverage.eachS)}.`
-      : `No problems found on ${namesText(seen)} in ${observedText(coverage.eachS)}.`,
+      ? `No problems found in ${observedText(coverage.minCoveredS)}.`
+      : `No problems found on ${namesText(seen)} in ${observedText(coverage.minCoveredS)}.`,
     ...(stops.length > 0 ? [endingText(stops, context)] : stabilityTexts(found, context)),
     commitWarning && `However, backend commits were slow. ${checkText(commitWarning)}.`,
   ]);
   return {
     text: sentences.join(' '),
-    evidence: present([
+    evidence: nonEmptyTexts([
       unseenPeers.length > 0 && `Incomplete data: this result does not cover member ${namesText(unseenPeers)}.`,
       coverage.unseen.length > 0 && `Incomplete data: add the etcd log of ${namesText(coverage.unseen)}.`,
       ...coverage.partlySeen.map(
         ({ member, t, endT, seenS }) =>
           `The data for ${member} covers only ${formatSeconds(Math.round(seenS))} of ${formatSeconds(Math.round(timeline.durationS))}${atText(timeline, t, 'from')}${atText(timeline, endT, 'to')}.`,
       ),
-      ...found.withHiccups.map((name) => `${syncTexts(context, name).join('')} Slow fsyncs this rare are harmless.`),
+      ...found.withFsyncOutliers.map(
+        (name) => `${syncTexts(context, name).join('')} Slow fsyncs this rare are harmless.`,
+      ),
       found.withoutCommits.length > 0 &&
         `Incomplete data: to check backend commits on ${namesText(found.withoutCommits)}, add etcd_disk_backend_commit_duration_seconds_bucket.`,
       timeline.samples.length === 0 &&
         'Logs show neither WAL fsyncs under 1 s nor quota usage. Add metrics to check both.',
     ]),
-    steps: present([commitWarning && COMMIT_STEP, localText('watch', timeline)]),
+    steps: nonEmptyTexts([commitWarning && COMMIT_STEP, distributionText('watch', timeline)]),
   };
 }
 
-function endingText(stops: readonly MemberEvent[], { timeline }: Case): string {
+function endingText(stops: readonly MemberEvent[], { timeline }: DiagnosisContext): string {
   const members = namesText(stops.map(({ member }) => member));
   return stops.length === 1
     ? `The log of ${members} ends with a shutdown${atText(timeline, stops[0]!.t)}. Check that the member is running again.`
     : `The logs of ${members} end with a shutdown. Check that these members are running again.`;
 }
 
-function stabilityTexts({ syncUnderMs, coverage }: Healthy, { events }: Case): string[] {
-  const wasElected = ofKind(events, 'planned-election').length > 0;
-  return present([
-    coverage.eachS !== undefined &&
+function stabilityTexts({ syncUnderMs, coverage }: Healthy, { events }: DiagnosisContext): string[] {
+  const wasElected = filterByKind(events, 'planned-election').length > 0;
+  return nonEmptyTexts([
+    coverage.minCoveredS !== undefined &&
       (wasElected ? 'All leader elections were planned or followed a startup.' : 'The leader did not change.'),
     syncUnderMs !== undefined && `WAL fsync p99 was under ${formatMs(syncUnderMs)}.`,
   ]);

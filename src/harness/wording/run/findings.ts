@@ -1,17 +1,17 @@
 /** Messages for a run's findings. */
 import { definedOf } from '../../../common/base/defined.ts';
-import type { Unsafe, DiskCheck } from '../../judge/disk/shapes.ts';
+import type { DurabilityProblem, DiskCheck } from '../../judge/disk/types.ts';
 import { DURABILITY } from '../../judge/disk/volume.ts';
 import type { FindingRuling } from '../../judge/findings.ts';
 import { DISK_METRICS } from '../../judge/run/disks.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN } from '../../judge/thresholds.ts';
 import {
-  countOf,
+  pluralize,
   formatBytes,
   formatCount,
   formatMs,
   formatSeconds,
-  formatShare,
+  formatPercent,
   type Check,
   type Evidence,
   type Finding,
@@ -20,21 +20,21 @@ import {
   type MeasuredRun,
   type Run,
   type RunCause,
-  wrongAnswers,
+  listViolations,
 } from '../../results/run/index.ts';
-import { checkNames, remedyText, sharedDiskText, unsafeWords, wordedCheck } from '../disk-checks.ts';
-import { worded, type Wording } from '../wording.ts';
+import { checkNames, remedyText, sharedDiskText, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
+import { lookUpWording, type Wording } from '../wording.ts';
 import { nextStep } from './next-steps.ts';
 
 /** `text` is an explanation, for when the title and the next step are not enough. */
 type Words = Pick<Finding, 'title'> &
   Partial<Pick<Finding, 'because' | 'source'> & Record<'text' | 'next', string | undefined>>;
 
-export interface Explained {
+export interface FindingContext {
   readonly run: MeasuredRun;
   readonly cause: RunCause | undefined;
   /** Why the volume of the started members is unsafe, if it is. */
-  readonly unsafe: Unsafe | undefined;
+  readonly unsafe: DurabilityProblem | undefined;
   /** The evidence for the cause, or for the absence of one. */
   readonly because: Evidence[];
   /** The WAL fsync p99 that recommendations are based on. */
@@ -44,9 +44,9 @@ export interface Explained {
 const { walFsyncHealthyP99, backendCommitP99, dominantShare, slowGeneratorMs, quotaFullShare, fragmentedShare } =
   DEFAULT_THRESHOLDS;
 
-function ofCheck(
+function checkEvidence(
   found: Check | DiskCheck,
-  { run, syncs }: Explained,
+  { run, syncs }: FindingContext,
 ): Required<Pick<Words, 'because' | 'source' | 'next'>> {
   const {
     id,
@@ -54,13 +54,13 @@ function ofCheck(
     text,
     measured: value,
     next,
-  } = 'text' in found ? found : wordedCheck(found, { hasLinks: !!run.target.links });
+  } = 'text' in found ? found : toStoredCheck(found, { hasLinks: !!run.target.links });
   const own = { text, ...(!('text' in found) && definedOf({ metric: DISK_METRICS[id], value, unit: value && 'ms' })) };
-  const isOfWal = id === 'wal-fsync' || (verdict === 'pass' && id !== 'backend-commit');
-  return { because: [isOfWal && syncs ? syncs : (own as Evidence)], source: walFsyncHealthyP99.source, next };
+  const isWalCheck = id === 'wal-fsync' || (verdict === 'pass' && id !== 'backend-commit');
+  return { because: [isWalCheck && syncs ? syncs : (own as Evidence)], source: walFsyncHealthyP99.source, next };
 }
 
-function counted(title: string, label: string, metric: string): (found: { measured: number }) => Words {
+function countFindingWords(title: string, label: string, metric: string): (found: { measured: number }) => Words {
   return ({ measured: value }) => ({
     title,
     text: `${label}: ${formatCount(value)}.`,
@@ -72,11 +72,11 @@ export function causeText({ cause, because }: RunCause): string {
   return `${cause === 'unknown' ? 'Cause unknown' : 'Cause'}: ${because}`;
 }
 
-const FINDINGS: Wording<FindingRuling, Words, Explained> = {
+const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
   'wrong-answers': (_, { run }) => ({
     title: 'The target failed the consistency check',
     next: 'Investigate this first. The latency and throughput results are not valid until it is fixed.',
-    because: wrongAnswers(run.audit!).map((text) => ({ text })),
+    because: listViolations(run.audit!).map((text) => ({ text })),
   }),
   'volume-full': (_, { run }) => ({
     title: 'The volume ran out of space',
@@ -86,26 +86,26 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
   'disk-unsafe': (_, { run, unsafe }) => {
     const probed = run.disk?.warnings.find(({ isUnsafe }) => isUnsafe);
-    const { text, next } = probed ?? unsafeWords(unsafe!);
+    const { text, next } = probed ?? describeDurabilityProblem(unsafe!);
     return { title: 'The volume is unsafe', next, because: [{ text: probed?.title ?? text }], source: DURABILITY };
   },
   'disk-healthy': ({ check }, context) => ({
     title: 'The disk is fast enough for etcd',
     text: 'WAL fsync latency is within etcd’s limit.',
-    because: context.syncs ? [context.syncs] : ofCheck(check, context).because,
+    because: context.syncs ? [context.syncs] : checkEvidence(check, context).because,
     source: walFsyncHealthyP99.source,
   }),
   'disk-in-doubt': ({ check }, context) => ({
     title: 'text' in check ? 'The disk probe is inconclusive' : 'The disk may be too slow',
-    ...ofCheck(check, context),
+    ...checkEvidence(check, context),
   }),
   'disk-fault': ({ check }, context) => ({
     title: `The disk ${checkNames(check.id).fault}`,
-    ...ofCheck(check, context),
+    ...checkEvidence(check, context),
   }),
   'slow-backend-commit': ({ check }, context) => ({
     title: 'Backend commits are slow',
-    ...ofCheck(check, context),
+    ...checkEvidence(check, context),
     source: backendCommitP99.source,
   }),
   'disk-became-slower': ({ slowdowns }) => ({
@@ -158,7 +158,7 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
   'leader-changes': ({ measured: value }) => ({
     title: 'Unexpected leader changes',
-    because: [{ text: countOf(value, 'leader change'), metric: 'server.leaderChanges', value }],
+    because: [{ text: pluralize(value, 'leader change'), metric: 'server.leaderChanges', value }],
     source: ETCD_MIXIN,
   }),
   'quota-near': ({ measured: value, needed }) => ({
@@ -166,7 +166,7 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
     next: 'etcd rejects all writes once the database reaches the quota. Compact, then defragment one member at a time (the leader last), and find out what is using the space.',
     because: [
       {
-        text: `${formatBytes(value)} of ${formatBytes(needed)}, ${formatShare(value / needed)}`,
+        text: `${formatBytes(value)} of ${formatBytes(needed)}, ${formatPercent(value / needed)}`,
         metric: 'server.dbSizeBytes',
         value,
         unit: 'bytes',
@@ -208,11 +208,11 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
       ? 'The disk was simulated, so probe a real volume before you rely on the result. Throughput, CPU and memory usage do not apply to etcd.'
       : 'The disk result is valid for etcd on the same volume. Throughput, request latency, CPU and memory usage are not.',
     next: nextStep('realEtcd', run),
-    because: [{ text: `Target: bundled cluster, ${countOf(run.target.members, 'member')}` }],
+    because: [{ text: `Target: bundled cluster, ${pluralize(run.target.members, 'member')}` }],
   }),
-  'proposals-failed': counted('Some Raft proposals failed', 'Failed proposals', 'server.proposalsFailed'),
-  'skipped-arrivals': counted('Some requests were never sent', 'Skipped requests', 'total.skipped'),
-  'request-errors': counted('Some requests failed', 'Failed requests', 'total.errors'),
+  'proposals-failed': countFindingWords('Some Raft proposals failed', 'Failed proposals', 'server.proposalsFailed'),
+  'skipped-arrivals': countFindingWords('Some requests were never sent', 'Skipped requests', 'total.skipped'),
+  'request-errors': countFindingWords('Some requests failed', 'Failed requests', 'total.errors'),
   'slow-network': (_, { cause }) => ({ title: 'The peer network is slow', text: cause!.evidence[0] }),
   'shared-disk': (_, { run }) => ({
     title: 'This disk may be sufficient for a single member',
@@ -221,9 +221,15 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
 };
 
-export function wordedFinding(found: FindingRuling, context: Explained): Finding {
+export function describeFinding(found: FindingRuling, context: FindingContext): Finding {
   const { id, code = id, severity } = found;
-  const { title, text, next, because = [], source = 'etcdmark, measurement rules' } = worded(FINDINGS, found, context);
+  const {
+    title,
+    text,
+    next,
+    because = [],
+    source = 'etcdmark, measurement rules',
+  } = lookUpWording(FINDINGS, found, context);
   const settle = text !== undefined || severity === 'unknown' ? next : undefined;
   return { code, severity, title, text: text ?? next ?? '', because, ...definedOf({ settle }), source };
 }
@@ -236,11 +242,11 @@ export function commonFindings(runs: readonly Run[]): Finding[] {
   return all
     .filter(({ code }, i) => all.findIndex((one) => one.code === code) === i)
     .map((worst) => {
-      const having = runs.filter(({ findings }) => findings.some(({ code }) => code === worst.code));
-      const isOfAll =
-        having.length === runs.length || (worst.code.startsWith('disk-') && having[0]!.disk !== undefined);
-      return isOfAll
+      const affected = runs.filter(({ findings }) => findings.some(({ code }) => code === worst.code));
+      const appliesToAll =
+        affected.length === runs.length || (worst.code.startsWith('disk-') && affected[0]!.disk !== undefined);
+      return appliesToAll
         ? worst
-        : { ...worst, title: `${worst.title} (${having.map(({ profile }) => profile.name).join(', ')})` };
+        : { ...worst, title: `${worst.title} (${affected.map(({ profile }) => profile.name).join(', ')})` };
     });
 }

@@ -2,7 +2,7 @@
 import { type OptionChanges, withOptions } from '../../../common/base/shell.ts';
 import type { MeasuredRun } from '../../results/run/index.ts';
 
-type Repeated = Pick<MeasuredRun, 'command' | 'target' | 'durationS'>;
+type RerunInput = Pick<MeasuredRun, 'command' | 'target' | 'durationS'>;
 
 interface Step {
   readonly text: string;
@@ -23,9 +23,9 @@ export const STEPS = {
     options: { '--duration': `${Math.max(STEADY_AFTER_S, 2 * Math.round(durationS))}s` },
   }),
   realEtcd: () => ({ text: 'To measure etcd itself', options: { '--etcd': 'etcd', '--disk-model': false } }),
-} satisfies Record<string, (run: Repeated) => Step>;
+} satisfies Record<string, (run: RerunInput) => Step>;
 
-export function nextStep(name: keyof typeof STEPS, run: Repeated): string {
+export function nextStep(name: keyof typeof STEPS, run: RerunInput): string {
   const { text, options }: Step = STEPS[name](run);
   return `${text}: ${withOptions(run.command, { '--report': false, ...options })}`;
 }

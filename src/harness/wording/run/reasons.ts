@@ -1,21 +1,21 @@
 /** Messages for the reasons behind a run's verdict. */
 import { definedOf } from '../../../common/base/defined.ts';
-import type { Excuse } from '../../judge/run/excuses.ts';
+import type { Confounder } from '../../judge/run/excuses.ts';
 import type { RunRuling } from '../../judge/run/reasons.ts';
 import {
   checksOf,
-  besideLimit,
-  countOf,
+  formatNearLimit,
+  pluralize,
   formatCount,
   formatMs,
   formatQuantity,
-  formatShare,
+  formatPercent,
 } from '../../results/run/index.ts';
 import { fullVolumeText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../results/run/index.ts';
-import { capitalized, percentileOf, wrongAnswers } from '../../results/run/index.ts';
+import { capitalize, parsePercentile, listViolations } from '../../results/run/index.ts';
 import { checkNames, checkRow, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
-import { shortageWords, unsafeWords, wordedCheck } from '../disk-checks.ts';
-import { worded, type Wording } from '../wording.ts';
+import { describeCpuShortage, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
+import { lookUpWording, type Wording } from '../wording.ts';
 
 export const NOTHING_MEASURED = 'Nothing was measured.';
 
@@ -26,22 +26,25 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   'nothing-measured': () => ({ note: NOTHING_MEASURED }),
   'cut-short': (_, { warnings }) => {
     const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
-    return { note: `${capitalized(why)}. The results are partial.` };
+    return { note: `${capitalize(why)}. The results are partial.` };
   },
   'volume-full': (_, run) => ({ note: `The results are not valid, because ${fullVolumeText(run)}.` }),
   audit: ({ verdict }, { audit }) => ({
     note:
       verdict === 'pass'
         ? `Consistency check passed: all ${formatCount(audit!.acknowledgedWrites)} acknowledged writes were found.`
-        : `Consistency check failed: ${wrongAnswers(audit!)[0]!.replace(/\.+$/, '')}.`,
+        : `Consistency check failed: ${listViolations(audit!)[0]!.replace(/\.+$/, '')}.`,
   }),
   probe: (_, { disk }) => probeWords(disk!),
   'modelled-fault': ({ verdict }, { target }) => ({
     note: `The disk behind this model failed its probe: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
   }),
-  'unsafe-volume': ({ unsafe }) => ({ note: `${unsafeWords(unsafe).text}.`, next: unsafeWords(unsafe).next }),
+  'unsafe-volume': ({ unsafe }) => ({
+    note: `${describeDurabilityProblem(unsafe).text}.`,
+    next: describeDurabilityProblem(unsafe).next,
+  }),
   'member-disk': ({ check }, { target }) => {
-    const { id, source: _source, text, ...figures } = wordedCheck(check, { hasLinks: target.links !== undefined });
+    const { id, source: _source, text, ...figures } = toStoredCheck(check, { hasLinks: target.links !== undefined });
     const [row, doubt] = [checkRow(check), figures.because && ` is inconclusive, because ${figures.because}.`];
     return {
       ...figures,
@@ -53,12 +56,12 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   },
   limit: ({ threshold, measured, excuse }, run) => ({
     row: limitRow(threshold, measured),
-    ...excuseWords(excuse, run),
+    ...confounderWords(excuse, run),
   }),
   elections: ({ measured, excuse }, run) => {
-    const { note, next } = excuseWords(excuse, run);
+    const { note, next } = confounderWords(excuse, run);
     return {
-      note: `The cluster had ${countOf(measured, 'unplanned leader election')}.${note ? ` ${note}` : ''}`,
+      note: `The cluster had ${pluralize(measured, 'unplanned leader election')}.${note ? ` ${note}` : ''}`,
       next,
     };
   },
@@ -70,10 +73,10 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   }),
 };
 
-export function wordedReason(ruling: RunRuling, run: MeasuredRun): Reason {
+export function describeReason(ruling: RunRuling, run: MeasuredRun): Reason {
   const { metric, verdict } = ruling;
   const doubt = 'doubt' in ruling ? ruling.doubt : undefined;
-  const words = worded(REASONS, ruling, run);
+  const words = lookUpWording(REASONS, ruling, run);
   const text = [words.row && `${rowText(words.row)}.`, words.note].filter(Boolean).join(' ');
   return { metric, verdict, text, ...definedOf({ doubt, ...words }) };
 }
@@ -92,10 +95,10 @@ function probeWords(probe: Probe): Words {
 /** Does not blame other processes: the run's own members and generators can be what keeps the CPUs busy. */
 const MORE_GENERATOR_CPU = 'Run the load generator on a host with more idle CPU.';
 
-const EXCUSES: Wording<Excuse, Record<'note' | 'next', string>, MeasuredRun> = {
+const CONFOUNDERS: Wording<Confounder, Record<'note' | 'next', string>, MeasuredRun> = {
   'short-of-cpu': ({ shortage }) => {
-    const { because, detail, next } = shortageWords(shortage);
-    return { note: `${capitalized(because)}: ${detail}.`, next };
+    const { because, detail, next } = describeCpuShortage(shortage);
+    return { note: `${capitalize(because)}: ${detail}.`, next };
   },
   'shared-disk': (_, { target }) => ({
     note: `${sharedDiskText(target.members)}.`,
@@ -115,8 +118,8 @@ const EXCUSES: Wording<Excuse, Record<'note' | 'next', string>, MeasuredRun> = {
   }),
 };
 
-function excuseWords(excuse: Excuse | undefined, run: MeasuredRun): Words {
-  return excuse === undefined ? {} : worded(EXCUSES, excuse, run);
+function confounderWords(excuse: Confounder | undefined, run: MeasuredRun): Words {
+  return excuse === undefined ? {} : lookUpWording(CONFOUNDERS, excuse, run);
 }
 
 const COMPARISONS = { '<': 'below', '<=': 'at most', '>': 'above', '>=': 'at least', '=': 'exactly' };
@@ -127,10 +130,10 @@ function limitRow(
 ): NonNullable<Reason['row']> {
   const inUnit = unit ?? (/Ms\.[\w.]+$/.test(metric) ? 'ms' : metric.endsWith('Bytes') ? 'bytes' : undefined);
   const format = (figure: number): string =>
-    metric.endsWith('Share') ? formatShare(figure) : formatQuantity(figure, inUnit);
+    metric.endsWith('Share') ? formatPercent(figure) : formatQuantity(figure, inUnit);
   return {
     name: metricName(metric),
-    value: measured === undefined ? 'not measured' : besideLimit(measured, value, format),
+    value: measured === undefined ? 'not measured' : formatNearLimit(measured, value, format),
     limit: `must be ${COMPARISONS[comparison]} ${format(value)}`,
   };
 }
@@ -144,18 +147,18 @@ const STORAGE_NAMES: Readonly<Record<string, string>> = {
 /** Returns a metric's display name, or its path if it has none. */
 export function metricName(path: string): string {
   const [, scope, figure = ''] = /^(total|operations\..+?)\.(\w+Ms\.[\w.]+|\w+)$/.exec(path) ?? [];
-  const name = FIGURE_NAMES[figure] ?? percentileName(figure);
+  const name = METRIC_NAMES[figure] ?? percentileName(figure);
   if (scope === undefined || name === undefined) return STORAGE_NAMES[path] ?? path;
   return scope === 'total' ? name : `${name} (${scope.slice('operations.'.length)})`;
 }
 
 function percentileName(figure: string): string | undefined {
   const [, kind, name = ''] = /^(response|service)Ms\.(.+)$/.exec(figure) ?? [];
-  const percentile = percentileOf(name);
+  const percentile = parsePercentile(name);
   return percentile === undefined ? undefined : `${kind === 'service' ? 'Service time' : 'Latency'} p${percentile}`;
 }
 
-const FIGURE_NAMES: Readonly<Record<string, string>> = {
+const METRIC_NAMES: Readonly<Record<string, string>> = {
   completedShare: 'Completed requests',
   errorShare: 'Failed requests',
   errors: 'Errors',

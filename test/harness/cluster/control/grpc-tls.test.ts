@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { Client } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { securityOf } from '../../../../src/harness/cluster/control/grpc-tls.ts';
+import { createChannelSecurity } from '../../../../src/harness/cluster/control/grpc-tls.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 
 /** Calls a server on 127.0.0.1 whose certificate is for `name`. */
@@ -17,7 +17,7 @@ async function call(name: string) {
     .on('secureConnection', (socket: TLSSocket) => serverNames.push(socket.servername))
     .on('stream', (stream) => stream.respond({ 'grpc-status': 12, 'grpc-message': 'reached' }, { endStream: true }));
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { credentials, options } = securityOf({ ca: pem }, '127.0.0.1');
+  const { credentials, options } = createChannelSecurity({ ca: pem }, '127.0.0.1');
   const client = new Client(`127.0.0.1:${(server.address() as AddressInfo).port}`, credentials, options);
   const same = (bytes: Buffer) => bytes;
   const answer = await new Promise((resolve) => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readingOf, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
+import { parseReading, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
 import { sampleBetween } from '../../../../src/harness/diagnose/changes.ts';
 import { serverStats } from '../../../../src/harness/runner/metrics/changes.ts';
 
@@ -15,7 +15,7 @@ function reading(startedAtS: number, cpuSeconds: number, count: number): Reading
     `etcd_network_peer_received_bytes_total{From="a"} ${count}`,
     `etcd_network_peer_received_bytes_total{From="b"} ${2 * count}`,
   ];
-  return readingOf('m', 0, lines.join('\n'));
+  return parseReading('m', 0, lines.join('\n'));
 }
 
 it.each([

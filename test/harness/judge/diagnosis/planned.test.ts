@@ -1,6 +1,6 @@
 /** What a planned stop, start or transfer excuses, and for how long. */
 import { expect, it } from 'vitest';
-import { episodesOf } from '../../../../src/harness/judge/diagnosis/episodes.ts';
+import { splitIntoEpisodes } from '../../../../src/harness/judge/diagnosis/episodes.ts';
 import type { EventKind, MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
 import { withoutPlanned } from '../../../../src/harness/judge/diagnosis/planned.ts';
 import { event, logs } from './short-watch.ts';
@@ -73,7 +73,7 @@ it.each([
 it('cuts a timeline of over ten minutes into episodes of five, which overlap by half', () => {
   const events = [0, 150, 299, 300].map((t) => event('warning', t));
   const timesIn = (durationS: number) =>
-    episodesOf({ ...logs(...events), durationS }).map(({ timeline }) => timeline.events?.map(({ t }) => t));
+    splitIntoEpisodes({ ...logs(...events), durationS }).map(({ timeline }) => timeline.events?.map(({ t }) => t));
   expect(timesIn(600)).toEqual([]);
   expect(timesIn(601)).toEqual([[0, 150, 299], [150, 299, 300], [300]]);
 });
@@ -85,6 +85,6 @@ it.each<[EventKind, number[]]>([
   ['peer-up', [119, 120, 150, 299, 300, 479, 480]],
 ])('the episode from 150 to 450 s has %s at %j', (kind, times) => {
   const events = [119, 120, 150, 299, 300, 479, 480].map((t) => event(kind, t));
-  const episode = episodesOf({ ...logs(...events), durationS: 900 }).find(({ fromT }) => fromT === 150);
+  const episode = splitIntoEpisodes({ ...logs(...events), durationS: 900 }).find(({ fromT }) => fromT === 150);
   expect(episode?.timeline.events?.map(({ t }) => t)).toEqual(times);
 });

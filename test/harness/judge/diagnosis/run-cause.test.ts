@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isMiss, splitTime, timeSpent } from '../../../../src/harness/judge/index.ts';
+import { isMiss, splitLatency, estimateWaits } from '../../../../src/harness/judge/index.ts';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { exactly } from '../loaded.ts';
 import { recorded, RECORDED, withMetrics, without } from './recorded-runs.ts';
@@ -42,7 +42,7 @@ it.each([
   ['cpu-limit', 'cpu'],
 ] as const)('with %s, the longest wait is at the %s', (name, place) => {
   const run = runResult(recorded(name));
-  const { ms } = timeSpent(
+  const { ms } = estimateWaits(
     run,
     run.reasons!.filter(isMiss).map(({ metric }) => metric),
   );
@@ -55,13 +55,13 @@ it('with follower-disks, writes wait longer for the WAL than for the network, re
     network = 0,
     read = 0,
     generator = 0,
-  } = timeSpent(recorded('follower-disks'), ['total.responseMs.p99']).ms;
+  } = estimateWaits(recorded('follower-disks'), ['total.responseMs.p99']).ms;
   expect(wal).toBeGreaterThan(Math.max(network, read, generator));
 });
 
 it.each(['cpu-limit', 'lists', 'leader-disk'])('with %s, the parts of the time do not exceed the whole', (name) => {
-  const spent = timeSpent(recorded(name), ['total.responseMs.p99']);
-  const shares = splitTime(spent, 'cpu');
+  const spent = estimateWaits(recorded(name), ['total.responseMs.p99']);
+  const shares = splitLatency(spent, 'cpu');
   expect(shares[0]).toMatchObject({ place: 'cpu', ms: shares[0]!.measuredMs });
   const total = (figure: 'ms' | 'measuredMs'): number => shares.reduce((sum, share) => sum + share[figure], 0);
   expect(total('ms')).toBeCloseTo(Math.min(spent.slowMs, total('measuredMs')));
@@ -69,7 +69,7 @@ it.each(['cpu-limit', 'lists', 'leader-disk'])('with %s, the parts of the time d
 
 it('gives a single member no time in the network', () => {
   const run = recorded('links');
-  expect(timeSpent({ ...run, target: { ...run.target, members: 1 } }, []).ms.network).toBe(0);
+  expect(estimateWaits({ ...run, target: { ...run.target, members: 1 } }, []).ms.network).toBe(0);
 });
 
 describe('slow links are no cause', () => {

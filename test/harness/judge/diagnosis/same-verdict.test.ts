@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { readingOf, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
+import { parseReading, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
 import { sampleBetween } from '../../../../src/harness/diagnose/changes.ts';
-import { caseOf } from '../../../../src/harness/judge/diagnosis/case.ts';
+import { buildDiagnosisContext } from '../../../../src/harness/judge/diagnosis/context.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { judgeP99 } from '../../../../src/harness/judge/disk/percentile.ts';
@@ -14,7 +14,7 @@ function reading(count: number, slow: number, underMs: number): Reading {
   const buckets = [2, 4, 8, 16, 32, 64, 128].map(
     (ms) => `${name}_bucket{le="${ms / 1_000}"} ${ms < underMs ? count - slow : count}`,
   );
-  return readingOf('etcd-1', 0, [...buckets, `${name}_count ${count}`].join('\n'));
+  return parseReading('etcd-1', 0, [...buckets, `${name}_count ${count}`].join('\n'));
 }
 
 it.each([
@@ -42,7 +42,7 @@ it('the first leader that a restarted member sees is no leader change, in the an
     sample: (member, t) => (member === 'etcd-3' && t === 9 ? { isRestarted: true, leaderChanges: 1 } : {}),
   });
   expect(findCause(watched)).toMatchObject({ id: 'restarted-member', member: 'etcd-3', count: 1 });
-  expect(caseOf(watched, DEFAULT_THRESHOLDS).changes).toEqual([]);
+  expect(buildDiagnosisContext(watched, DEFAULT_THRESHOLDS).changes).toEqual([]);
   expect(checksOf(watched, { atMs: 0, endpoints: [] })).toContainEqual(
     expect.objectContaining({ id: 'stable leader', verdict: 'pass', count: 0, upS: 86_400 }),
   );

@@ -1,5 +1,5 @@
 /** Timelines that are small enough for a test to build hundreds. They start at the time 0 of 1970. */
-import { detailsIn } from '../../../../src/harness/diagnose/log/details.ts';
+import { extractDetails } from '../../../../src/harness/diagnose/log/details.ts';
 import type { EventKind, MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
 import type { MachineSample, MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../../../../src/harness/results/diagnosis/schema.ts';
@@ -47,7 +47,7 @@ export function watch(leader: (t: number) => Figures, { members = MEMBERS, other
 
 /** Of m1, unless another member is given. */
 export function event(kind: EventKind, t: number, rest: Partial<MemberEvent> = {}): MemberEvent {
-  return { kind, member: 'm1', t, endT: t, count: 1, ...detailsIn(rest.text), ...rest };
+  return { kind, member: 'm1', t, endT: t, count: 1, ...extractDetails(rest.text), ...rest };
 }
 
 /** Ten minutes of logs. */

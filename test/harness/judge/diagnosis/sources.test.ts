@@ -1,8 +1,8 @@
 /** What logs, scrapes and a live watch say together. */
 import { describe, expect, it } from 'vitest';
-import { caseOf } from '../../../../src/harness/judge/diagnosis/case.ts';
+import { buildDiagnosisContext } from '../../../../src/harness/judge/diagnosis/context.ts';
 import type { MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
-import { incidentOf } from '../../../../src/harness/judge/diagnosis/incident.ts';
+import { buildIncident } from '../../../../src/harness/judge/diagnosis/incident.ts';
 import { mergeTimelines } from '../../../../src/harness/judge/diagnosis/merge.ts';
 import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
@@ -58,7 +58,7 @@ it.each<[number, Partial<MemberSample>, number[]]>([
   [1, { isRestarted: true }, [1]],
 ])('an election logged at %d s and one counted at 6 s (%j) are %j', (t, figures, changes) => {
   const timeline = once({ leaderChanges: 1, ...figures }, event('election', t));
-  expect(caseOf(timeline, DEFAULT_THRESHOLDS).changes).toEqual(changes);
+  expect(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS).changes).toEqual(changes);
 });
 
 describe('a scrape that failed from 5 to 7 s', () => {
@@ -160,7 +160,12 @@ describe('the causes', () => {
 
 describe('the marks of an incident', () => {
   const marksOf = (timeline: Timeline) =>
-    incidentOf(caseOf(timeline, DEFAULT_THRESHOLDS))?.marks.map((one) => [one.kind, one.t, one.endT, one.longestMs]);
+    buildIncident(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS))?.marks.map((one) => [
+      one.kind,
+      one.t,
+      one.endT,
+      one.longestMs,
+    ]);
 
   it.each<[Partial<MemberSample>, Partial<MemberSample>, unknown[]]>([
     [{ syncs: durations(9, 64) }, { syncs: durations(9, 128) }, ['disk', 5, 6, 64]],

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { caseOf } from '../../../../src/harness/judge/diagnosis/case.ts';
-import { findCauses, wasItTheDisk, type Explanation } from '../../../../src/harness/judge/diagnosis/cause.ts';
+import { buildDiagnosisContext } from '../../../../src/harness/judge/diagnosis/context.ts';
+import { findCauses, isDiskTheCause, type Explanation } from '../../../../src/harness/judge/diagnosis/cause.ts';
 import { checkCluster, type CheckRuling } from '../../../../src/harness/judge/diagnosis/checks.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import type { ClusterFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
@@ -20,14 +20,14 @@ export function findCause(
   watched: Timeline,
   limits = DEFAULT_THRESHOLDS,
 ): Explanation & { causes: Explanation[]; isDisk: boolean | undefined } {
-  const context = caseOf(watched, limits);
+  const context = buildDiagnosisContext(watched, limits);
   const found = findCauses(context);
   const causes = found.filter(({ cause }) => cause !== 'none' && cause !== 'unknown');
-  return { ...found[0], causes, isDisk: wasItTheDisk(found, context) };
+  return { ...found[0], causes, isDisk: isDiskTheCause(found, context) };
 }
 
 export function checksOf(watched: Timeline, facts: ClusterFacts, limits = DEFAULT_THRESHOLDS): CheckRuling[] {
-  return checkCluster(caseOf(watched, limits), facts);
+  return checkCluster(buildDiagnosisContext(watched, limits), facts);
 }
 
 /** `count` durations in the bucket of etcd's histogram that ends at `underMs`. */

@@ -1,23 +1,23 @@
 import { describe, expect, it } from 'vitest';
 import { longestMs, slowCount } from '../../../../src/harness/judge/disk/bounds.ts';
 import { type DiskLimits, judgeDisk } from '../../../../src/harness/judge/disk/checks.ts';
-import type { Doubt } from '../../../../src/harness/judge/disk/shapes.ts';
-import { judgeP99, p99IntervalMs, sureVerdict } from '../../../../src/harness/judge/disk/percentile.ts';
-import { windowsOf } from '../../../../src/harness/judge/disk/windows.ts';
-import { latencyOf } from '../../../../src/harness/results/histogram.ts';
-import { latencyOfBuckets } from '../../../../src/harness/results/run/buckets.ts';
+import type { Doubt } from '../../../../src/harness/judge/disk/types.ts';
+import { judgeP99, p99IntervalMs, confidentVerdict } from '../../../../src/harness/judge/disk/percentile.ts';
+import { groupIntoWindows } from '../../../../src/harness/judge/disk/windows.ts';
+import { latencyFromDurations } from '../../../../src/harness/results/histogram.ts';
+import { latencyFromBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { emptyLatency } from '../../../../src/harness/results/run/index.ts';
 
 const times = (slow: number, length: number, slowMs: number, usualMs = 1) =>
   Array.from({ length }, (_, i) => (i < slow ? slowMs : usualMs));
-const timed = (...args: Parameters<typeof times>) => latencyOf(times(...args));
+const timed = (...args: Parameters<typeof times>) => latencyFromDurations(times(...args));
 
 /** As etcd counts them: in buckets that double from 1 ms. */
 function ofEtcd(...args: Parameters<typeof times>) {
   const all = times(...args);
   const limitsMs = [...Array.from({ length: 14 }, (_, i) => 2 ** i), Infinity];
   const bounds = limitsMs.map((ms) => ({ leS: ms / 1000, count: all.filter((one) => one <= ms).length }));
-  return latencyOfBuckets({ bounds, count: all.length, sumS: all.reduce((a, b) => a + b, 0) / 1000 });
+  return latencyFromBuckets({ bounds, count: all.length, sumS: all.reduce((a, b) => a + b, 0) / 1000 });
 }
 
 describe('a p99', () => {
@@ -39,16 +39,16 @@ describe('a p99', () => {
   });
 
   it('needs more samples at a higher confidence', () => {
-    expect([0.95, 0.999].map((confidence) => sureVerdict(timed(0, 500, 0), 10, confidence))).toEqual([
+    expect([0.95, 0.999].map((confidence) => confidentVerdict(timed(0, 500, 0), 10, confidence))).toEqual([
       'pass',
       'inconclusive',
     ]);
   });
 
   it('has an interval outside of which the verdict is sure', () => {
-    const latency = latencyOf(Array.from({ length: 2000 }, (_, i) => (i + 1) / 1000));
+    const latency = latencyFromDurations(Array.from({ length: 2000 }, (_, i) => (i + 1) / 1000));
     const [low, high] = p99IntervalMs(latency, 0.95)!;
-    const verdicts = [low, low + 0.0005, high, high + 0.0005].map((ms) => sureVerdict(latency, ms));
+    const verdicts = [low, low + 0.0005, high, high + 0.0005].map((ms) => confidentVerdict(latency, ms));
     expect(verdicts).toEqual(['fail', 'inconclusive', 'inconclusive', 'pass']);
     expect(p99IntervalMs(timed(0, 300, 0), 0.95)).toBeNull();
   });
@@ -174,7 +174,7 @@ it('lets a doubt touch only its own checks, and only the verdict that it rules o
 
 it('makes overlapping windows up to the last slice, and none of five minutes or less', () => {
   const periods = (seconds: number) =>
-    windowsOf(Array.from({ length: seconds }, (_, i) => ({ fromS: i, toS: i + 1 }))).map(({ fromS, toS }) => [
+    groupIntoWindows(Array.from({ length: seconds }, (_, i) => ({ fromS: i, toS: i + 1 }))).map(({ fromS, toS }) => [
       fromS,
       toS,
     ]);

@@ -1,8 +1,8 @@
 /** Which part of a probe decides, and what follows from its verdict. */
 import { describe, expect, it } from 'vitest';
 import { diskCause } from '../../../../src/harness/judge/disk/cause.ts';
-import { isRateHeld, judgedPhase, judgedRung } from '../../../../src/harness/judge/disk/steps.ts';
-import { objection } from '../../../../src/harness/judge/disk/stored.ts';
+import { isRateSustained, judgedPhase, judgedRung } from '../../../../src/harness/judge/disk/steps.ts';
+import { findBlockingCheck } from '../../../../src/harness/judge/disk/stored.ts';
 import { liveVerdict } from '../../../../src/harness/judge/index.ts';
 import type { Probe, Verdict } from '../../../../src/harness/results/run/index.ts';
 import { bucketed, exactly, timed } from '../loaded.ts';
@@ -103,7 +103,7 @@ it.each<[string, string | undefined, Parameters<typeof judged>]>([
     [{ budgetMs: 50, slowestPeriod: { fromS: 0, toS: 300, latencyMs: timed(1000, 100, 30) } }],
   ],
 ])('the model of a probe that %s keeps the objection %s', (_, verdict, measured) => {
-  expect(objection(judged(...measured))?.verdict).toBe(verdict);
+  expect(findBlockingCheck(judged(...measured))?.verdict).toBe(verdict);
 });
 
 it.each([
@@ -146,7 +146,7 @@ describe('a ladder', () => {
     [97, 9.9, false],
     [100, 10, false],
   ])('with %d of 100 syncs a second in %d ms holds the rate: %s', (achievedPerS, ms, isHeld) => {
-    expect(isRateHeld({ ratePerS: 100, achievedPerS, responseMs: exactly(ms) }, 10)).toBe(isHeld);
+    expect(isRateSustained({ ratePerS: 100, achievedPerS, responseMs: exactly(ms) }, 10)).toBe(isHeld);
   });
 });
 

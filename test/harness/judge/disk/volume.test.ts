@@ -1,6 +1,6 @@
 /** A volume that can lose acknowledged writes, or that lacks what a plan needs, fails however fast its syncs are. */
 import { describe, expect, it } from 'vitest';
-import { objection } from '../../../../src/harness/judge/disk/stored.ts';
+import { findBlockingCheck } from '../../../../src/harness/judge/disk/stored.ts';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { judgeDisk } from '../../../../src/harness/judge/disk/checks.ts';
 import type { Observations } from '../../../../src/harness/judge/disk/warnings.ts';
@@ -25,7 +25,7 @@ describe.each([
 
   it(`is a ${verdict} in a probe on a busy machine, and in its model`, () => {
     const probe = probed({ cpuWaitShare: 0.5 }, { mount: { filesystem: 'ext4', options: ['rw', option] } });
-    expect([probe.verdict, objection(probe)?.verdict ?? 'pass']).toEqual([verdict, verdict]);
+    expect([probe.verdict, findBlockingCheck(probe)?.verdict ?? 'pass']).toEqual([verdict, verdict]);
     expect(probe.warnings.some((one) => one.isUnsafe)).toBe(isUnsafe);
     expect(probe.checks![0]!.remedy).toBe(isUnsafe ? 'no-barrier' : undefined);
   });

@@ -3,7 +3,7 @@ import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
 import { decide } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../../src/harness/judge/gate/metrics.ts';
 import { comparedFigures as changes } from '../../../../src/harness/judge/gate/run-figures.ts';
-import { comparedFigures } from '../../../../src/harness/probe/fio.ts';
+import { summarizePairs } from '../../../../src/harness/probe/fio.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { buildRun, CLEAN_AUDIT } from '../../../support/run-builder.ts';
 
@@ -82,7 +82,7 @@ describe('compare', () => {
       defaultRules().map((rule) => ({ ...rule, margin: rule.smallestEffect })),
     );
     expect([gate.verdict, compare(...runs).verdict]).toEqual([verdict, verdict]);
-    const { ratio, low, high } = comparedFigures(
+    const { ratio, low, high } = summarizePairs(
       latencies.map(([a, own]) => ({ own, fio: { version: 'fio', samples: 1, p50Ms: a.p50!, p99Ms: 1, p999Ms: 1 } })),
     ).p50Ratio!;
     expect(gate.results[0]).toMatchObject({ ratio, interval: [low, high] });

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import {
-  faultOfAnswers,
-  faultOfSyncs,
-  faultsOfMember,
+  findResponseFault,
+  findSkippedFsyncs,
+  findMemberFaults,
   judgeFaults,
   type SideFault,
 } from '../../../../src/harness/judge/gate/faults.ts';
-import { latencyOf } from '../../../../src/harness/results/histogram.ts';
+import { latencyFromDurations } from '../../../../src/harness/results/histogram.ts';
 
 it.each([
   [1000, [], 1, [], undefined],
@@ -17,7 +17,7 @@ it.each([
   [0, [], 0, ['a key is lost'], 'broken'],
 ])('%i answers of 1,000, errors %j, %i lists, violations %j: %s', (completed, errorCodes, lists, violations, kind) => {
   const operations = { get: { completed }, list: { completed: lists } };
-  expect(faultOfAnswers({ total: { scheduled: 1000, completed, errorCodes }, operations, violations })?.kind).toBe(
+  expect(findResponseFault({ total: { scheduled: 1000, completed, errorCodes }, operations, violations })?.kind).toBe(
     kind,
   );
 });
@@ -28,12 +28,12 @@ it.each([
   [1, 1, ['election']],
   [910, 1, ['election', 'stall']],
 ])('a sync or commit of %i ms and %i elections: %j', (ms, elections, kinds) => {
-  const [slow, quick] = [latencyOf([ms]), latencyOf([1])];
+  const [slow, quick] = [latencyFromDurations([ms]), latencyFromDurations([1])];
   for (const calls of [
     [slow, quick],
     [quick, slow],
   ])
-    expect(faultsOfMember('m1', calls, elections).map(({ kind }) => kind)).toEqual(kinds);
+    expect(findMemberFaults('m1', calls, elections).map(({ kind }) => kind)).toEqual(kinds);
 });
 
 const times = (count: number, side: SideFault['side'], kind: SideFault['kind'] = 'unserved'): SideFault[] =>
@@ -75,5 +75,5 @@ it.each([
   [100, undefined, true, undefined],
 ])('100 writes with %s syncs of the baseline and %s of the candidate, serial %s: %s', (before, syncs, isSerial, id) => {
   const side = { writes: 100, isSerial };
-  expect(faultOfSyncs({ ...side, syncs: before }, { ...side, syncs })?.id).toBe(id);
+  expect(findSkippedFsyncs({ ...side, syncs: before }, { ...side, syncs })?.id).toBe(id);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
-  growthOf,
+  diffProfiles,
   memoryGrowth,
   shortName,
   timeGrowth,
@@ -18,14 +18,14 @@ const names = ({ functions }: { functions: readonly { name: string }[] }) => fun
 
 describe('the functions that grew', () => {
   it('are those that do the work, with their callers, and neither wrappers nor libraries', () => {
-    expect(growthOf('cpu', plus(stack('serve apply put hash crc32.Update', 200))).functions).toEqual([
+    expect(diffProfiles('cpu', plus(stack('serve apply put hash crc32.Update', 200))).functions).toEqual([
       { name: 'mvcc.hash', baseline: 0, candidate: 0.2, callers: ['mvcc.put', 'mvcc.apply'] },
     ]);
   });
 
   it('begin with a function whose growth is spread over what it calls, and are at most three', () => {
     const spread = ['read', 'decode', 'sort', 'copy'].map((name, i) => stack(`serve apply list ${name}`, 400 - i));
-    expect(names(growthOf('cpu', plus(...spread)))).toEqual(['mvcc.list', 'mvcc.read', 'mvcc.decode']);
+    expect(names(diffProfiles('cpu', plus(...spread)))).toEqual(['mvcc.list', 'mvcc.read', 'mvcc.decode']);
   });
 
   it.each([
@@ -34,11 +34,11 @@ describe('the functions that grew', () => {
     ['a function that was renamed', { baseline: USUAL, candidate: USUAL.with(0, stack('serve apply store', 300)) }],
     ['a package that has moved', { baseline: [stack('serve put', 300, 'mvcc')], candidate: [stack('serve put', 300)] }],
   ])('are none for %s', (_, stacks) => {
-    expect(growthOf('cpu', stacks).functions).toEqual([]);
+    expect(diffProfiles('cpu', stacks).functions).toEqual([]);
   });
 
   it('have their place in the flame graph', () => {
-    const { frames } = growthOf('cpu', plus(stack('serve apply put hash', 400)));
+    const { frames } = diffProfiles('cpu', plus(stack('serve apply put hash', 400)));
     expect(frames.map(({ name, depth, start, share, change }) => [name, depth, start, share, change])).toEqual([
       ['mvcc.serve', 0, 0, 0.9, 0.4444],
       ['mvcc.apply', 1, 0, 0.9, 0.4444],

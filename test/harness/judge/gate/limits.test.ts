@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
 import { defaultRules, knownMetric } from '../../../../src/harness/judge/gate/metrics.ts';
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
-import { CPU, type RunFigure } from '../../../../src/harness/judge/gate/run-figures.ts';
-import { spreadVerdicts } from '../../../../src/harness/judge/gate/spread.ts';
-import { judgeMetric } from '../../../../src/harness/judge/gate/worse.ts';
+import { CPU, type RunMetric } from '../../../../src/harness/judge/gate/run-figures.ts';
+import { judgeAgainstHistory } from '../../../../src/harness/judge/gate/prediction-interval.ts';
+import { judgeMetric } from '../../../../src/harness/judge/gate/regression-test.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
 import { type Change, errors, night, RUN, same, server, total } from './runs.ts';
@@ -44,7 +44,7 @@ it.each([
 
 it('does not pass a night that is far beyond the step, however wide the spread', () => {
   const metric = { better: 'lower', step: 0.2, earlier: [80, 90, 100, 110, 125] } as const;
-  expect(spreadVerdicts([{ ...metric, newest: 200 }])).toEqual(['inconclusive']);
+  expect(judgeAgainstHistory([{ ...metric, newest: 200 }])).toEqual(['inconclusive']);
 });
 
 it.each([
@@ -84,7 +84,7 @@ it('says on which side a figure is missing, and by how much one changed', () => 
   const lacking = server({ cpuUsPerOp: null });
   const reasonOf = (history: Run[], newest: Run) =>
     compareWithHistory(history, newest).reasons.find(
-      (one) => 'metric' in one && (one.metric as RunFigure).path === CPU.path,
+      (one) => 'metric' in one && (one.metric as RunMetric).path === CPU.path,
     );
   expect(reasonOf(nights(), lacking(night(7)))?.id).toBe('unmeasured');
   const history = nights((day) => (day <= 2 ? lacking : same));

@@ -2,10 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
-import { historyOf } from '../../../../src/harness/report/history.ts';
-import { cpuUsAtSpeedOf } from '../../../../src/harness/judge/gate/machine-speed.ts';
+import { buildHistory } from '../../../../src/harness/report/history.ts';
+import { speedAdjustedCpuUs } from '../../../../src/harness/judge/gate/host-speed.ts';
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
-import { presentLevel, spreadVerdicts, type SeriesMetric } from '../../../../src/harness/judge/gate/spread.ts';
+import {
+  valuesSinceLastChange,
+  judgeAgainstHistory,
+  type SeriesMetric,
+} from '../../../../src/harness/judge/gate/prediction-interval.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
 import type { GateDocument } from '../../../../src/harness/results/gate.ts';
@@ -136,7 +140,7 @@ describe('the earlier runs', () => {
     [5, 5],
   ])('start anew after a change that has lasted for %i nights: %i count', (nights, count) => {
     const values = Array.from({ length: 10 + nights }, (_, i) => (i < 10 ? 100 : 200) + Math.sin(i));
-    expect(presentLevel(values, 0.2)).toHaveLength(count);
+    expect(valuesSinceLastChange(values, 0.2)).toHaveLength(count);
   });
 
   it.each([
@@ -147,8 +151,8 @@ describe('the earlier runs', () => {
   ])('of 100 to 120 µs in the generator are corrected to %i µs: %s', (us, isCorrected) => {
     const at = (cpuUsPerOp: number, ofMembers = 2 * cpuUsPerOp): Run =>
       night(1, ofMembers, { generator: { ...RUN.generator, cpuUsPerOp } });
-    expect(cpuUsAtSpeedOf(at(us), [at(100), at(120)])).toEqual(isCorrected ? [2 * us, 2 * us] : undefined);
-    expect(cpuUsAtSpeedOf(at(us), [at(100), at(120, 220)])).toBeUndefined();
+    expect(speedAdjustedCpuUs(at(us), [at(100), at(120)])).toEqual(isCorrected ? [2 * us, 2 * us] : undefined);
+    expect(speedAdjustedCpuUs(at(us), [at(100), at(120, 220)])).toBeUndefined();
   });
 });
 
@@ -163,12 +167,12 @@ describe('the spread', () => {
     [0.408, 'inconclusive'],
     [0.413, 'fail'],
   ])('judges a logarithm of %d: %s', (log, verdict) => {
-    expect(spreadVerdicts([metric(log)])).toEqual([verdict]);
-    expect(spreadVerdicts([{ ...metric(-log), better: 'higher' }])).toEqual([verdict]);
+    expect(judgeAgainstHistory([metric(log)])).toEqual([verdict]);
+    expect(judgeAgainstHistory([{ ...metric(-log), better: 'higher' }])).toEqual([verdict]);
   });
 
   it('shares its false alarms among the figures, and needs five runs', () => {
-    expect(spreadVerdicts([metric(0.413), { ...metric(-1), earlier: earlier.slice(1) }])).toEqual([
+    expect(judgeAgainstHistory([metric(0.413), { ...metric(-1), earlier: earlier.slice(1) }])).toEqual([
       'inconclusive',
       'inconclusive',
     ]);
@@ -178,7 +182,7 @@ describe('the spread', () => {
     [1.24, 'pass'],
     [1.26, 'fail'],
   ])('of a steady figure allows half a step: %d is a %s', (newest, verdict) => {
-    expect(spreadVerdicts([{ ...metric(0), earlier: [1, 1, 1, 1, 1], newest }])).toEqual([verdict]);
+    expect(judgeAgainstHistory([{ ...metric(0), earlier: [1, 1, 1, 1, 1], newest }])).toEqual([verdict]);
   });
 });
 
@@ -189,7 +193,7 @@ describe('a trend', () => {
   ])('marks half a step, and skips runs that were cut short: 100 to %i', (us, changes) => {
     const runs = NIGHTS.map((_, i) => night(i + 1, (i < 10 ? 100 : us) + Math.sin(i) / 10, { partial: i === 0 }));
     const modelled = night(30, 100, { target: { ...RUN.target, kind: 'bundled', diskModel: 'gp3' } });
-    const { series } = historyOf([modelled, ...runs]);
+    const { series } = buildHistory([modelled, ...runs]);
     expect(series.map(({ name, entries }) => [name, entries[0]!.version])).toEqual([
       ['kubectl-apply-storm', '3.5.12'],
       ['kubectl-apply-storm on gp3', 'bundled'],
@@ -207,6 +211,6 @@ describe('a trend', () => {
       baselines: [baseline],
       values: [candidate],
     }));
-    expect(historyOf([gate]).series).toMatchObject([{ name: 'Gates', trends }]);
+    expect(buildHistory([gate]).series).toMatchObject([{ name: 'Gates', trends }]);
   });
 });

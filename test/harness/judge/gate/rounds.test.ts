@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { decide } from '../../../../src/harness/judge/gate/decide.ts';
-import { defaultRules, STAGE_METRICS } from '../../../../src/harness/judge/gate/metrics.ts';
+import { defaultRules, CLUSTER_METRICS } from '../../../../src/harness/judge/gate/metrics.ts';
 import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
 import { failedMetrics } from '../../../../src/harness/judge/gate/ranking.ts';
-import { budgetOfRoundsS, roundsIn } from '../../../../src/harness/judge/gate/rounds.ts';
+import { budgetForRoundsS, planRounds } from '../../../../src/harness/judge/gate/rounds.ts';
 import type { Pair } from '../../../../src/harness/results/gate.ts';
 
-const RULES = defaultRules(Object.keys(STAGE_METRICS));
+const RULES = defaultRules(Object.keys(CLUSTER_METRICS));
 const EQUAL = Object.fromEntries(RULES.map(({ metric }) => [metric, 1]));
 
 /** `worse` rounds in which only the candidate stood still, and `better` ones in which only the baseline did. */
@@ -74,7 +74,7 @@ it('asks for the time of twice as many rounds, and gets them', () => {
   expect(nextSteps({ verdict: 'inconclusive', durationS: 480, results })).toEqual([
     { id: 'more-rounds', minutes: 12, profile: 'gate/cluster' },
   ]);
-  expect(roundsIn(budgetOfRoundsS(6)).count).toBe(6);
+  expect(planRounds(budgetForRoundsS(6)).count).toBe(6);
 });
 
 describe('the recorded rounds of real etcds', () => {

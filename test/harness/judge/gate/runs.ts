@@ -1,6 +1,6 @@
 /** Stored runs to compare, and what can be wrong with them. */
-import { latencyOfBuckets, type Buckets } from '../../../../src/harness/results/run/buckets.ts';
-import { slowestOf, type Run } from '../../../../src/harness/results/run/index.ts';
+import { latencyFromBuckets, type Buckets } from '../../../../src/harness/results/run/buckets.ts';
+import { slowestByP99, type Run } from '../../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../../support/run-builder.ts';
 
 export const RUN = buildRun({ durationS: 3, kind: 'etcd', changes: { disk: undefined } });
@@ -42,12 +42,14 @@ export const member =
       ...others,
       {
         name: `m${others.length + 1}`,
-        walFsyncMs: latencyOfBuckets(bucketsOf(walMs, Math.ceil(18_000 / walMs))),
-        backendCommitMs: latencyOfBuckets(bucketsOf(commitMs, 300)),
+        walFsyncMs: latencyFromBuckets(bucketsOf(walMs, Math.ceil(18_000 / walMs))),
+        backendCommitMs: latencyFromBuckets(bucketsOf(commitMs, 300)),
       },
     ];
-    const walFsyncMs = slowestOf(members.map((one) => one.walFsyncMs));
-    return server({ members, walFsyncMs, backendCommitMs: slowestOf(members.map((one) => one.backendCommitMs)) })(run);
+    const walFsyncMs = slowestByP99(members.map((one) => one.walFsyncMs));
+    return server({ members, walFsyncMs, backendCommitMs: slowestByP99(members.map((one) => one.backendCommitMs)) })(
+      run,
+    );
   };
 
 /** They are too few to move the totals. */

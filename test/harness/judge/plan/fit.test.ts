@@ -1,9 +1,9 @@
 /** The verdicts on disk models, on both sides of each limit. */
 import { expect, it } from 'vitest';
 import { findDiskModel, flatLimit, type DiskModel } from '../../../../src/common/disk-models/index.ts';
-import { judgeFit, mayCarry } from '../../../../src/harness/judge/plan/fit.ts';
+import { judgeFit, isRecommendable } from '../../../../src/harness/judge/plan/fit.ts';
 import { judgeModel, judgeRunOnModel } from '../../../../src/harness/judge/disk-models.ts';
-import { bestOf, diskNeed, growthFactor, IDLE_CLUSTER } from '../../../../src/harness/judge/plan/index.ts';
+import { chooseBestDisks, diskNeed, growthFactor, IDLE_CLUSTER } from '../../../../src/harness/judge/plan/index.ts';
 import { member, RUN } from '../gate/runs.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
@@ -38,7 +38,7 @@ it.each([
   [NEED.iops, NEED.mibPerS, 2, 'fail'],
 ])('a product with %i IOPS, %i MiB/s and %i GiB: %s', (iops, mibPerS, sizeGiB, verdict) => {
   const judged = judgeFit({ ...limited(iops, mibPerS), confidence: 'high' }, LOAD, sizeGiB * GIB);
-  expect([judged.verdict, mayCarry(judged)]).toEqual([verdict, verdict === 'pass']);
+  expect([judged.verdict, isRecommendable(judged)]).toEqual([verdict, verdict === 'pass']);
 });
 
 it.each([
@@ -51,7 +51,7 @@ it.each([
   [undefined, 'inconclusive'],
 ])('a probed volume with %j: %s', (volume, verdict) => {
   const judged = judgeFit({ ...probed(), ...(volume && { volume }) }, LOAD);
-  expect([judged.verdict, mayCarry(judged)]).toEqual([verdict, verdict !== 'fail']);
+  expect([judged.verdict, isRecommendable(judged)]).toEqual([verdict, verdict !== 'fail']);
 });
 
 it.each([
@@ -66,7 +66,7 @@ it.each([
     ...(savedS !== undefined && { savedS }),
   };
   const judged = judgeFit(model, LOAD);
-  expect([judged.verdict, judged.ruling.id, mayCarry(judged)]).toEqual(['inconclusive', id, may]);
+  expect([judged.verdict, judged.ruling.id, isRecommendable(judged)]).toEqual(['inconclusive', id, may]);
 });
 
 it('counts burst credits only while the usual load leaves them full', () => {
@@ -93,7 +93,7 @@ it('prefers a disk that is probably fast enough to one that is probably too slow
     ...judgeFit(disk, IDLE_CLUSTER),
     pricePerMonth: null,
   }));
-  expect(bestOf(offers).map(({ name }) => name)).toEqual(['azure-premium-v2']);
+  expect(chooseBestDisks(offers).map(({ name }) => name)).toEqual(['azure-premium-v2']);
 });
 
 it.each<[DiskModel, string, object]>([

@@ -1,8 +1,13 @@
 /** What a load needs of a volume. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { todaysLoad, usualCluster } from '../../../../src/harness/capacity/index.ts';
-import { diskNeed, feltOn, IDLE_CLUSTER, writesOf } from '../../../../src/harness/judge/plan/index.ts';
+import { currentDiskLoad, typicalCluster } from '../../../../src/harness/capacity/index.ts';
+import {
+  diskNeed,
+  predictLatency,
+  IDLE_CLUSTER,
+  writeRatesWithBursts,
+} from '../../../../src/harness/judge/plan/index.ts';
 import { sizeDatabase } from '../../../../src/harness/judge/sizing.ts';
 
 const GIB = 2 ** 30;
@@ -23,7 +28,7 @@ const BUSY = { ...IDLE_CLUSTER, writesPerS: 300, walBytesPerS: 5e5, pods: 9000, 
 
 it('makes a commit wait for its writes once the saved time is used up', () => {
   const commitMs = (savedS: number, load = BUSY): number =>
-    feltOn({ iops: 3000, mibPerS: Infinity, savedS }, writesOf(load)).compactionCommitMs;
+    predictLatency({ iops: 3000, mibPerS: Infinity, savedS }, writeRatesWithBursts(load)).compactionCommitMs;
   // 120 writes of the largest batch and some ten more, at three a millisecond.
   expect(commitMs(0)).toBeCloseTo(45, -1);
   expect(commitMs(1)).toBe(commitMs(0));
@@ -95,8 +100,8 @@ it.each([
 ])(
   'puts the minimum for $nodes nodes between the volumes on which etcd missed and held',
   ({ nodes, pods, ...real }) => {
-    const cluster = { ...usualCluster({ nodes, pods, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
-    const { iops } = diskNeed(todaysLoad(cluster), 1).minimum;
+    const cluster = { ...typicalCluster({ nodes, pods, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
+    const { iops } = diskNeed(currentDiskLoad(cluster), 1).minimum;
     expect([iops > real.missedOnIops, iops <= real.heldOnIops]).toEqual([true, true]);
   },
 );

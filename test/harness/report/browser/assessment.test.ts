@@ -2,7 +2,7 @@
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { render } from '../../../../src/harness/report/index.ts';
-import { upgraded } from '../../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../../src/harness/store/upgrade.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { sustained } from '../../../support/probes.ts';
 import { buildProbe, buildRun } from '../../../support/run-builder.ts';
@@ -30,7 +30,7 @@ describeWithPeers(['chromium'], 'the assess report', () => {
     beforeAll(async () => {
       const disk = buildProbe({ medianMs: fsyncMedianMs, changes: { series: sustained.series!, verdict } });
       const runs = WORKLOADS.map((name) =>
-        upgraded(buildRun({ durationS: 2, name, fsyncMedianMs, changes: { disk, verdict } })),
+        upgradeResult(buildRun({ durationS: 2, name, fsyncMedianMs, changes: { disk, verdict } })),
       );
       await page.setContent(await render({ schemaVersion: 1, kind: 'assessment', verdict, runs }, 'html'));
     });

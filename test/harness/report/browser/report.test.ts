@@ -12,7 +12,7 @@ import { render } from '../../../../src/harness/report/index.ts';
 import { probesOf, runsOf } from '../../../support/reports.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { ladder, sustained, together, wal } from '../../../support/probes.ts';
-import { upgraded } from '../../../../src/harness/store/upgrade.ts';
+import { upgradeResult } from '../../../../src/harness/store/upgrade.ts';
 import { buildProbe, buildRun } from '../../../support/run-builder.ts';
 import { brokenIds, columnEdges, contentWidth, labelFaults, lowContrast, pageGround, unfold } from './in-page.ts';
 
@@ -71,11 +71,11 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     };
     for (const [name, runs] of Object.entries(renderings)) {
       const path = join(folder, `${name}.html`);
-      writeFileSync(path, await render(upgraded(runsOf(runs)), 'html'));
+      writeFileSync(path, await render(upgradeResult(runsOf(runs)), 'html'));
       pages.set(name, pathToFileURL(path).href);
     }
     const profiles = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
-    const runs = profiles.map((name, i) => upgraded(buildRun({ durationS: 8, seed: i, name })));
+    const runs = profiles.map((name, i) => upgradeResult(buildRun({ durationS: 8, seed: i, name })));
     const links = profiles.map((name) => `${name}/report.html`);
     const assessment = join(folder, 'assessment.html');
     writeFileSync(

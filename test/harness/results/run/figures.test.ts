@@ -2,14 +2,14 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   formatBytes,
-  countOf,
+  pluralize,
   formatCount,
   formatMs,
   formatNumber,
   formatQuantity,
   formatRate,
   formatSeconds,
-  formatShare,
+  formatPercent,
 } from '../../../../src/harness/results/run/index.ts';
 
 describe('figures', () => {
@@ -22,8 +22,8 @@ describe('figures', () => {
     [formatNumber(999.6), '1,000'],
     [formatNumber(1234567), '1,234,567'],
     [formatCount(11860), '11,860'],
-    [countOf(1, 'key'), '1 key'],
-    [countOf(2000, 'key'), '2,000 keys'],
+    [pluralize(1, 'key'), '1 key'],
+    [pluralize(2000, 'key'), '2,000 keys'],
     [formatMs(0), '0 ms'],
     [formatMs(0.12), '120 µs'],
     [formatMs(0.9996), '1 ms'],
@@ -37,7 +37,7 @@ describe('figures', () => {
     [formatBytes(512), '512 B'],
     [formatBytes(2_147_483_648), '2 GiB'],
     [formatBytes(1023.7), '1 KiB'],
-    [formatShare(0.377), '37.7%'],
+    [formatPercent(0.377), '37.7%'],
     [formatQuantity(3, 'leaders'), '3 leaders'],
     [formatQuantity(10, 'ms'), '10 ms'],
   ])('%s is %s', (actual, expected) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { OperationError, UsageError } from '../../../../src/common/base/errors.ts';
 import {
-  faultOf,
+  schemaWarning,
   parseProbe,
   parseRun,
   serializeProbe,
@@ -83,9 +83,9 @@ describe('a Latency', () => {
 describe('serializeRun', () => {
   it('keeps the data of a Run that does not fit its schema', () => {
     const invalid = { ...buildRun({ durationS: 2 }), durationS: -1 };
-    expect(faultOf(invalid)?.text).toMatch(/this run contains an unexpected value \(durationS: /);
+    expect(schemaWarning(invalid)?.text).toMatch(/this run contains an unexpected value \(durationS: /);
     expect(JSON.parse(serializeRun(invalid))).toEqual(JSON.parse(JSON.stringify(invalid)));
-    expect(faultOf(buildRun({ durationS: 2 }))).toBeUndefined();
+    expect(schemaWarning(buildRun({ durationS: 2 }))).toBeUndefined();
   });
 });
 
@@ -97,7 +97,7 @@ describe('parseProbe', () => {
 
   it('does not read a Probe that does not fit its schema, but its data are stored', () => {
     const invalid = { ...buildProbe({ samples: 100 }), path: 1 as unknown as string };
-    expect(faultOf(invalid)?.text).toMatch(/^this probe contains an unexpected value \(path: /);
+    expect(schemaWarning(invalid)?.text).toMatch(/^this probe contains an unexpected value \(path: /);
     expect(JSON.parse(serializeProbe(invalid))).toEqual(JSON.parse(JSON.stringify(invalid)));
   });
 

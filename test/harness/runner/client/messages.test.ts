@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DecodeError } from '../../../../src/common/api/index.ts';
-import { digest } from '../../../../src/harness/runner/client/messages.ts';
+import { decodeReply } from '../../../../src/harness/runner/client/messages.ts';
 import { codecs } from '../../../../src/common/wire/messages/index.ts';
 
 const header = { clusterId: 2n ** 63n, memberId: 5n, revision: 123_456_789, raftTerm: 7 };
@@ -25,7 +25,7 @@ describe('digest', () => {
     fc.assert(
       fc.property(range, (answer) => {
         const decoded = codecs.RangeResponse.decode(codecs.RangeResponse.encode(answer));
-        expect(digest('range', codecs.RangeResponse.encode(answer))).toEqual({
+        expect(decodeReply('range', codecs.RangeResponse.encode(answer))).toEqual({
           revision: 123_456_789,
           succeeded: true,
           modRevision: decoded.kvs[0]?.modRevision ?? 0,
@@ -42,22 +42,29 @@ describe('digest', () => {
   it('reads from a Txn whether it succeeded and what the failure branch found', () => {
     const inner = { header: { revision: 1 }, kvs: [{ key: 'a', modRevision: 42, version: 3 }], count: 1 };
     const lost = codecs.TxnResponse.encode({ header, succeeded: false, responses: [{ responseRange: inner }] });
-    expect(digest('txn', lost)).toMatchObject({ succeeded: false, revision: 123_456_789, modRevision: 42, kvs: 1 });
+    expect(decodeReply('txn', lost)).toMatchObject({
+      succeeded: false,
+      revision: 123_456_789,
+      modRevision: 42,
+      kvs: 1,
+    });
     const won = codecs.TxnResponse.encode({ header, succeeded: true, responses: [{ responsePut: { header } }] });
-    expect(digest('txn', won)).toMatchObject({ succeeded: true, revision: 123_456_789, modRevision: 0 });
+    expect(decodeReply('txn', won)).toMatchObject({ succeeded: true, revision: 123_456_789, modRevision: 0 });
   });
 
   it('reads the id and TTL of a lease', () => {
     const granted = codecs.LeaseGrantResponse.encode({ header, id: 7_587_890_123_456_789n, ttl: 3_660 });
-    expect(digest('leaseGrant', granted)).toMatchObject({ leaseId: 7_587_890_123_456_789n, ttlS: 3_660 });
+    expect(decodeReply('leaseGrant', granted)).toMatchObject({ leaseId: 7_587_890_123_456_789n, ttlS: 3_660 });
     const gone = codecs.LeaseKeepAliveResponse.encode({ header, id: 5n, ttl: 0 });
-    expect(digest('leaseKeepAlive', gone)).toMatchObject({ leaseId: 5n, ttlS: 0 });
+    expect(decodeReply('leaseKeepAlive', gone)).toMatchObject({ leaseId: 5n, ttlS: 0 });
   });
 
   it('reads the revision of all other answers', () => {
-    expect(digest('put', codecs.PutResponse.encode({ header })).revision).toBe(123_456_789);
-    expect(digest('compact', codecs.CompactionResponse.encode({ header })).revision).toBe(123_456_789);
-    expect(digest('status', codecs.StatusResponse.encode({ header, version: '3.4.23' })).revision).toBe(123_456_789);
+    expect(decodeReply('put', codecs.PutResponse.encode({ header })).revision).toBe(123_456_789);
+    expect(decodeReply('compact', codecs.CompactionResponse.encode({ header })).revision).toBe(123_456_789);
+    expect(decodeReply('status', codecs.StatusResponse.encode({ header, version: '3.4.23' })).revision).toBe(
+      123_456_789,
+    );
   });
 
   it('returns or throws DecodeError for any bytes', () => {
@@ -65,7 +72,7 @@ describe('digest', () => {
     fc.assert(
       fc.property(method, fc.uint8Array({ maxLength: 60 }), (name, bytes) => {
         try {
-          digest(name, bytes);
+          decodeReply(name, bytes);
         } catch (error) {
           expect(error).toBeInstanceOf(DecodeError);
         }

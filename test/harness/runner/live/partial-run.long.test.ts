@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { startTarget } from '../../../../src/harness/cluster/index.ts';
-import { environmentOf } from '../../../../src/harness/host/environment.ts';
+import { collectEnvironment } from '../../../../src/harness/host/environment.ts';
 import { loadProfile } from '../../../../src/harness/profiles/load.ts';
 import { loadRun } from '../../../../src/harness/store/read-result.ts';
 import { partialRunWriter, writeRunDirectory } from '../../../../src/harness/store/run-directory.ts';
@@ -25,7 +25,7 @@ it('stores a run after its first minute, and removes that when the whole is stor
     workers: 1,
     durationS: 3_600,
     command: 'etcdmark',
-    environment: environmentOf('0', []),
+    environment: collectEnvironment('0', []),
     facts: {},
     signal: stop.signal,
     clock: { ...clock, nowMs: () => clock.nowMs() + aheadMs },

@@ -5,14 +5,14 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { loadProfile, warmUp, type RunParts, type RunProfileOptions } from '../../../../src/harness/runner/index.ts';
 import { Generators } from '../../../../src/harness/runner/generators.ts';
-import { environmentOf } from '../../../../src/harness/host/environment.ts';
+import { collectEnvironment } from '../../../../src/harness/host/environment.ts';
 import { runTrial } from '../../../../src/harness/tasks/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import { compactHistory } from '../../../../src/harness/runner/safety.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
 import { startTarget, type Target } from '../../../../src/harness/cluster/index.ts';
 import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/workload/index.ts';
-import { figureAt } from '../../../../src/harness/results/run/index.ts';
+import { metricAt } from '../../../../src/harness/results/run/index.ts';
 import { RunSchema } from '../../../../src/harness/results/run/run.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
@@ -64,7 +64,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
     const metrics = ['server.dbSizeBytes', 'server.dbInUseBytes', 'server.walSizeBytes'];
     const profile = fewPods({ thresholds: metrics.map((metric) => ({ metric, comparison: '<', value: '1MiB' })) });
     const parts = await run('steady-state', { profile, durationS: 0.5 });
-    const [file, inUse, wal] = profile.thresholds.map(({ metric }) => figureAt(parts, metric));
+    const [file, inUse, wal] = profile.thresholds.map(({ metric }) => metricAt(parts, metric));
     expect(profile.thresholds[0]!.value).toBe(2 ** 20);
     expect(file).toBeGreaterThanOrEqual(inUse!);
     expect(wal).toBeGreaterThanOrEqual(64_000_000);
@@ -193,7 +193,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
       rateScale: 1,
       durationS: 1.5,
       command: 'etcdmark run',
-      environment: environmentOf('1.0.0'),
+      environment: collectEnvironment('1.0.0'),
       facts: {},
     } as const;
 

@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { bucketsBetween, bucketsOf, parseMetrics, sumOf } from '../../../../src/harness/cluster/metrics/text.ts';
-import { latencyOfBuckets, quantileMs } from '../../../../src/harness/results/run/buckets.ts';
-import { readingOf, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
+import {
+  bucketsBetween,
+  extractBuckets,
+  parseMetrics,
+  sumMetric,
+} from '../../../../src/harness/cluster/metrics/text.ts';
+import { latencyFromBuckets, quantileMs } from '../../../../src/harness/results/run/buckets.ts';
+import { parseReading, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
 import { LatencySchema } from '../../../../src/harness/results/run/latency.ts';
 import { eventsBetween, sampleBetween, serverStats } from '../../../../src/harness/runner/metrics/changes.ts';
 
@@ -33,14 +38,17 @@ broken{ 5
 describe('parseMetrics', () => {
   it('reads names, labels, escapes and exponents, and ignores other lines', () => {
     const parsed = parseMetrics(metrics());
-    expect(sumOf(parsed, 'etcd_network_peer_sent_bytes_total')).toBe(250);
+    expect(sumMetric(parsed, 'etcd_network_peer_sent_bytes_total')).toBe(250);
     expect(parsed.get('go_info')?.[0]?.labels).toEqual({ version: 'go1.19.8 "x" \\y\n' });
-    expect(sumOf(parsed, 'etcd_no_such_metric')).toBeUndefined();
+    expect(sumMetric(parsed, 'etcd_no_such_metric')).toBeUndefined();
     expect(parsed.has('not')).toBe(false);
   });
 
   it('reads histograms with their bounds in order', () => {
-    const buckets = bucketsOf(parseMetrics(metrics({ fsyncs: [5, 3, 1, 1] })), 'etcd_disk_wal_fsync_duration_seconds');
+    const buckets = extractBuckets(
+      parseMetrics(metrics({ fsyncs: [5, 3, 1, 1] })),
+      'etcd_disk_wal_fsync_duration_seconds',
+    );
     expect(buckets?.bounds.map(({ leS, count }) => [leS, count])).toEqual([
       [0.001, 5],
       [0.002, 8],
@@ -52,7 +60,7 @@ describe('parseMetrics', () => {
 });
 
 describe('buckets', () => {
-  const reading = (fsyncs: number[]) => readingOf('m', 0, metrics({ fsyncs })).walFsync!;
+  const reading = (fsyncs: number[]) => parseReading('m', 0, metrics({ fsyncs })).walFsync!;
 
   it('subtract the earlier reading', () => {
     const between = bucketsBetween(reading([10, 0, 0, 0]), reading([15, 5, 0, 0]));
@@ -71,15 +79,15 @@ describe('buckets', () => {
   });
 
   it('convert to a valid Latency of a Run', () => {
-    const latency = latencyOfBuckets(bucketsBetween(undefined, reading([0, 3, 6, 1])));
+    const latency = latencyFromBuckets(bucketsBetween(undefined, reading([0, 3, 6, 1])));
     expect(LatencySchema.parse(latency)).toMatchObject({ count: 10, min: 1, hdr: null });
-    expect(LatencySchema.parse(latencyOfBuckets(bucketsBetween(undefined, reading([0, 0, 0, 0])))).count).toBe(0);
+    expect(LatencySchema.parse(latencyFromBuckets(bucketsBetween(undefined, reading([0, 0, 0, 0])))).count).toBe(0);
   });
 });
 
 describe('readings', () => {
-  const before = readingOf('m', 1_000, metrics({ fsyncs: [10, 0, 0, 0], cpu: 10 }));
-  const after = readingOf('m', 3_000, metrics({ fsyncs: [10, 20, 0, 0], cpu: 11, leaderChanges: 2 }));
+  const before = parseReading('m', 1_000, metrics({ fsyncs: [10, 0, 0, 0], cpu: 10 }));
+  const after = parseReading('m', 3_000, metrics({ fsyncs: [10, 20, 0, 0], cpu: 11, leaderChanges: 2 }));
 
   it('give rates and quantiles for the time between them', () => {
     expect(sampleBetween(before, after, 3, 2).metrics).toMatchObject({
@@ -93,8 +101,8 @@ describe('readings', () => {
 
   it('give no share of time above 100%, although threads add up and a stall is booked when it ends', () => {
     const kernel = { isStopped: false, stoppedS: 0, stolenS: 0, otherProgramsS: 0, waitedS: 0 };
-    const idle = { ...readingOf('m', 0, metrics()), kernel };
-    const busy = readingOf('m', 1_000, metrics({ fsyncs: [0, 2_000, 0, 0], cpu: 11.4 }));
+    const idle = { ...parseReading('m', 0, metrics()), kernel };
+    const busy = parseReading('m', 1_000, metrics({ fsyncs: [0, 2_000, 0, 0], cpu: 11.4 }));
     const sample = sampleBetween(idle, { ...busy, kernel: { ...kernel, stoppedS: 0.5, waitedS: 2 } }, 1, 1);
     expect(sample.metrics).toMatchObject({ cpuPercent: 100, cpuDeniedPercent: 100, walFsyncBusyPercent: 100 });
   });
@@ -112,7 +120,7 @@ describe('readings', () => {
 
   it('stay positive if a member restarts and has soon counted more than before', () => {
     const at = (startedAtS: number, fsyncs: number, cpu: number): Reading => {
-      const reading = readingOf('m', startedAtS * 1_000, metrics({ fsyncs: [fsyncs, 0, 0, 0], cpu }));
+      const reading = parseReading('m', startedAtS * 1_000, metrics({ fsyncs: [fsyncs, 0, 0, 0], cpu }));
       return { ...reading, values: { ...reading.values, startedAtS } };
     };
     const stats = serverStats([[at(100, 10, 5), at(100, 12, 6), at(200, 30, 1), at(200, 31, 8)]], 1_000);

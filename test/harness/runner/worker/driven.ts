@@ -1,12 +1,12 @@
 /** A driver with a clock that the test advances, and a server for it. */
 import { expect } from 'vitest';
-import { collectClasses, latencyOfCounts } from '../../../../src/harness/runner/collect.ts';
+import { collectClasses, latencyFromCounts } from '../../../../src/harness/runner/collect.ts';
 import { Driver } from '../../../../src/harness/runner/worker/driver.ts';
 import { phaseEndsMs, Recorder, type SecondRecord } from '../../../../src/harness/runner/worker/recorder.ts';
 import {
-  keyspaceOf,
+  buildKeyspace,
   type LoadRequest,
-  modelOf,
+  startModel,
   newLedger,
   planOperations,
   type Profile,
@@ -57,7 +57,7 @@ export function server(time: ManualTime, options: ServerOptions, store = new Sto
 
 export function drive(profile: Profile, time: ManualTime, client: LoadClient, mostInFlight = 1e9, wakes = true) {
   const ledger = newLedger();
-  const context = { keyspace: keyspaceOf(profile, '/p', 1), ledger, mayCompact: true };
+  const context = { keyspace: buildKeyspace(profile, '/p', 1), ledger, mayCompact: true };
   const seconds: SecondRecord[] = [];
   const recorder = new Recorder(0, phaseEndsMs(profile), (second) => seconds.push(second));
   const plan = planOperations(profile, 1);
@@ -69,7 +69,7 @@ export function drive(profile: Profile, time: ManualTime, client: LoadClient, mo
     recorder,
     ledger,
     revisions,
-    models: profile.sources.map((source) => modelOf(source, context)),
+    models: profile.sources.map((source) => startModel(source, context)),
     sourceNames: profile.sources.map(({ name }) => name),
     plan,
     startMs: 0,
@@ -84,7 +84,7 @@ export function drive(profile: Profile, time: ManualTime, client: LoadClient, mo
     revisions,
     seconds,
     isDone: () => done,
-    lag: () => latencyOfCounts(recorder.scheduleLag()),
+    lag: () => latencyFromCounts(recorder.scheduleLag()),
     figures: () => {
       recorder.flush();
       return collectClasses(recorder.classes(), profile, plan.durationMs / 1_000);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { NO_REPLY } from '../../../../src/harness/runner/client/messages.ts';
 import type { Store } from '../../workload/store.ts';
 import { DueHeap } from '../../../../src/harness/workload/control-loop.ts';
-import { entriesOf } from '../../../../src/harness/workload/index.ts';
+import { iterateEntries } from '../../../../src/harness/workload/index.ts';
 import { constant, PODS, profileOf } from '../../workload/profiles.ts';
 import { ManualTime, drive, getsAt, server } from './driven.ts';
 
@@ -103,7 +103,7 @@ describe('the driver with an open loop', () => {
       errors: 10,
       errorsByCode: { UNAVAILABLE: 10 },
     });
-    expect([...entriesOf(ledger.report(), 0)].filter((entry) => entry.uncertain === 1)).toHaveLength(10);
+    expect([...iterateEntries(ledger.report(), 0)].filter((entry) => entry.uncertain === 1)).toHaveLength(10);
   });
 
   it('shares a lease, waits until it is granted, and skips the waiting requests if the grant fails', async () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { newHistogram } from '../../../../src/harness/results/histogram.ts';
-import { addCounts, latencyOfCounts } from '../../../../src/harness/runner/collect.ts';
+import { addCounts, latencyFromCounts } from '../../../../src/harness/runner/collect.ts';
 import { bucketOf, newCounts, sparse } from '../../../../src/harness/runner/worker/recorder.ts';
 
 describe('counts', () => {
@@ -33,7 +33,7 @@ describe('counts', () => {
           for (const sample of samples) counts[bucketOf(sample)]!++;
           return sparse(counts);
         };
-        expect(latencyOfCounts(generators.map(countsOf))).toEqual(latencyOfCounts([countsOf(generators.flat())]));
+        expect(latencyFromCounts(generators.map(countsOf))).toEqual(latencyFromCounts([countsOf(generators.flat())]));
       }),
     );
   });

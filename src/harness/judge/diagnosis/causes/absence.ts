@@ -1,15 +1,21 @@
 /** Detects members that are down, were down, or restarted. */
 import {
   hasDetail,
-  groupedBy,
-  longestOf,
-  ofKind,
-  totalOf,
+  groupEvents,
+  longestEvent,
+  filterByKind,
+  countOccurrences,
   type MemberEvent,
 } from '../../../results/diagnosis/events.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { sum } from '../../../results/stats/index.ts';
-import { isWatched, nameOfId, type Case, type Found, type Observed } from '../case.ts';
+import {
+  isWatched,
+  resolveMemberName,
+  type DiagnosisContext,
+  type MemberFinding,
+  type ObservedMember,
+} from '../context.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { systemdRestarts } from '../stops.ts';
 
@@ -17,60 +23,65 @@ import { systemdRestarts } from '../stops.ts';
 const ABSENT_S = 5;
 
 /** A member that does not respond for this long has missed ten heartbeats. */
-export const PAUSE_MS = DEFAULT_THRESHOLDS.electionDefault.value;
+export const STALL_MS = DEFAULT_THRESHOLDS.electionDefault.value;
 
 /** An unresponsive member and its last error. */
-export interface Silent {
+export interface UnresponsiveMember {
   readonly member: string;
   readonly endpoint: string;
   readonly error: string | undefined;
 }
 
 export type AbsenceCause =
-  | Found<'absent-member' | 'lost-majority', { silent: Silent[] }>
-  | Found<'restarted-member', { count: number }>
-  | Found<'earlier-restarts', { count: number; event: MemberEvent }>
-  | Found<'ended-member', { end: MemberEvent; error: MemberEvent | undefined; restarts: number }>
-  | Found<'restart-loop', { backOff: MemberEvent }>
-  | Found<
+  | MemberFinding<'absent-member' | 'lost-majority', { silent: UnresponsiveMember[] }>
+  | MemberFinding<'restarted-member', { count: number }>
+  | MemberFinding<'earlier-restarts', { count: number; event: MemberEvent }>
+  | MemberFinding<'ended-member', { end: MemberEvent; error: MemberEvent | undefined; restarts: number }>
+  | MemberFinding<'restart-loop', { backOff: MemberEvent }>
+  | MemberFinding<
       'stopped-member',
       { fromS: number; count: number; downS: number; isOver: boolean; backOff: MemberEvent | undefined }
     >
-  | Found<
+  | MemberFinding<
       'member-was-down',
       { fromS: number; toS: number; members: string[]; isUnscraped: boolean; refused: MemberEvent[] }
     >;
 
-export function absentMember({ members, timeline }: Case): AbsenceCause | undefined {
-  const absent = members.filter((member) => silentS(member, timeline) >= ABSENT_S && !isHeard(member, members));
+export function absentMember({ members, timeline }: DiagnosisContext): AbsenceCause | undefined {
+  const absent = members.filter(
+    (member) => unresponsiveS(member, timeline) >= ABSENT_S && !hasPeerTraffic(member, members),
+  );
   const [first] = absent;
   if (first === undefined) return undefined;
   const voters = members.filter(({ info }) => isWatched(info) && info.isLearner !== true);
   const hasMajority = voters.filter((member) => !absent.includes(member)).length > voters.length / 2;
   // Without metrics, peer traffic is unknown. But a fast linearizable read proves that there is a quorum.
-  const isConfirmed = ({ answered }: Observed): boolean => {
+  const isConfirmed = ({ answered }: ObservedMember): boolean => {
     const { metricsError, readMs = Infinity } = answered.at(-1) ?? {};
-    return metricsError !== undefined && readMs < PAUSE_MS;
+    return metricsError !== undefined && readMs < STALL_MS;
   };
   if (!hasMajority && members.some((member) => !absent.includes(member) && isConfirmed(member))) return undefined;
   const id = hasMajority ? 'absent-member' : 'lost-majority';
   return { id, cause: 'pause', member: first.info.name, silent: absent.map(lastError) };
 }
 
-export function lastError({ info, samples }: Observed): Silent {
+export function lastError({ info, samples }: ObservedMember): UnresponsiveMember {
   return { member: info.name, endpoint: info.endpoint, error: samples.at(-1)?.error };
 }
 
 /** How long a member had been unresponsive when the watch ended. Returns 0 if it responded or was only slightly late. */
-export function silentS({ samples, answered }: Observed, timeline: Timeline): number {
+export function unresponsiveS({ samples, answered }: ObservedMember, timeline: Timeline): number {
   const last = samples.at(-1);
-  if (last?.answerMs !== null || (last.silentMs ?? Infinity) < PAUSE_MS) return 0;
+  if (last?.answerMs !== null || (last.silentMs ?? Infinity) < STALL_MS) return 0;
   const live = timeline.samples.filter(({ source }) => source === undefined);
   return live.at(-1)!.t - Math.max(answered.at(-1)?.t ?? 0, live[0]!.t - 1);
 }
 
 /** Whether peers still receive traffic from a member. A firewall can hide a member from this host but not from its peers. */
-export function isHeard({ info: { id }, answered }: Observed, members: readonly Observed[]): boolean {
+export function hasPeerTraffic(
+  { info: { id }, answered }: ObservedMember,
+  members: readonly ObservedMember[],
+): boolean {
   const lastS = (answered.at(-1)?.t ?? 0) + 1;
   return (
     id !== undefined &&
@@ -80,7 +91,7 @@ export function isHeard({ info: { id }, answered }: Observed, members: readonly 
   );
 }
 
-export function restartedMember({ members }: Case): AbsenceCause | undefined {
+export function restartedMember({ members }: DiagnosisContext): AbsenceCause | undefined {
   const [restarted] = members
     .map(({ info, answered }) => ({
       member: info.name,
@@ -95,7 +106,7 @@ const RESTART_S = 300;
 
 /** Drops the events of members with damaged files, because the damage explains why they stopped. */
 function withoutDamaged(events: readonly MemberEvent[]): MemberEvent[] {
-  const damaged = new Set(ofKind(events, 'corrupt', 'disk-error').map(({ member }) => member));
+  const damaged = new Set(filterByKind(events, 'corrupt', 'disk-error').map(({ member }) => member));
   return events.filter(({ member }) => !damaged.has(member));
 }
 
@@ -103,34 +114,36 @@ function withoutDamaged(events: readonly MemberEvent[]): MemberEvent[] {
 const LAST_ERROR_S = 15;
 
 /** Finds a member that crashed or exited. Ranks below the causes that can get a member killed. */
-export function endedMember({ events: all }: Case): AbsenceCause | undefined {
+export function exitedMember({ events: all }: DiagnosisContext): AbsenceCause | undefined {
   const events = withoutDamaged(all);
-  const crashes = ofKind(events, 'crash');
+  const crashes = filterByKind(events, 'crash');
   // Prefer etcd's own crash message, because systemd reports only the signal.
   const end =
     crashes.findLast((crash) => !hasDetail(crash, 'from-systemd')) ??
     crashes.at(-1) ??
-    ofKind(events, 'exit', 'unit-restart').at(-1);
+    filterByKind(events, 'exit', 'unit-restart').at(-1);
   if (end !== undefined) {
     const own = events.filter(({ member }) => member === end.member);
     const error =
-      end.kind === 'crash' ? end : ofKind(own, 'warning').findLast(({ t }) => Math.abs(t - end.t) < LAST_ERROR_S);
+      end.kind === 'crash' ? end : filterByKind(own, 'warning').findLast(({ t }) => Math.abs(t - end.t) < LAST_ERROR_S);
     return { id: 'ended-member', cause: 'pause', member: end.member, end, error, restarts: systemdRestarts(own) };
   }
   // Prometheus does not show why a member restarted, and a single restart can be an upgrade.
-  const restarts = groupedBy(ofKind(events, 'restart'), ({ member }) => member)
+  const restarts = groupEvents(filterByKind(events, 'restart'), ({ member }) => member)
     .map((all) => (all.some(({ text }) => text) ? all.filter(({ text }) => text) : all))
     .find((all) => all.length > 1 || all[0]!.text !== undefined);
   const event = restarts?.[0];
-  return event && { id: 'earlier-restarts', cause: 'pause', member: event.member, count: totalOf(restarts), event };
+  return (
+    event && { id: 'earlier-restarts', cause: 'pause', member: event.member, count: countOccurrences(restarts), event }
+  );
 }
 
 /** Assumed: a planned restart takes under ten minutes, and does not keep recurring. */
-export function stoppedMember({ events, isEpisode }: Case): AbsenceCause | undefined {
+export function stoppedMember({ events, isEpisode }: DiagnosisContext): AbsenceCause | undefined {
   // Stops are evaluated over hours, not per window.
   if (isEpisode === true) return undefined;
-  const [stops] = groupedBy(ofKind(withoutDamaged(events), 'stopped'), ({ member }) => member);
-  const [backOff] = ofKind(events, 'back-off');
+  const [stops] = groupEvents(filterByKind(withoutDamaged(events), 'stopped'), ({ member }) => member);
+  const [backOff] = filterByKind(events, 'back-off');
   if (stops === undefined) return backOff && { id: 'restart-loop', cause: 'pause', member: backOff.member, backOff };
   const { member, t: fromS } = stops[0]!;
   const downS = Math.round(sum(stops.map(({ t, endT }) => endT - t)));
@@ -138,28 +151,34 @@ export function stoppedMember({ events, isEpisode }: Case): AbsenceCause | undef
   return { id: 'stopped-member', cause: 'pause', member, fromS, count: stops.length, downS, isOver, backOff };
 }
 
-export function memberWasDown({ events, members, timeline }: Case): AbsenceCause | undefined {
+export function memberWasDown({ events, members, timeline }: DiagnosisContext): AbsenceCause | undefined {
   const isLasting = (t: number, endT: number, isBack: boolean): boolean =>
     endT - t >= (isBack ? RESTART_S : ABSENT_S - 1);
-  const unscraped = ofKind(events, 'down', 'no-answer').filter(
-    (event) => isLasting(event.t, event.endT, event.isOver === true) && wasHeard(event, members) !== true,
+  const unscraped = filterByKind(events, 'down', 'no-answer').filter(
+    (event) => isLasting(event.t, event.endT, event.isOver === true) && hadPeerTraffic(event, members) !== true,
   );
-  const refused = groupedBy(ofKind(events, 'peer-down'), ({ peer }) => peer).flatMap((all) => {
+  const refused = groupEvents(filterByKind(events, 'peer-down'), ({ peer }) => peer).flatMap((all) => {
     const [first, { endT, peer }] = [all[0]!, all.at(-1)!];
-    const isBack = ofKind(events, 'peer-up').some(
+    const isBack = filterByKind(events, 'peer-up').some(
       (one) => one.peer === peer && one.t > first.t && one.t < first.t + RESTART_S,
     );
     return peer === undefined || isBack || !isLasting(first.t, endT, false) ? [] : [{ ...first, endT, peer }];
   });
-  const outage = longestOf(unscraped) ?? refused[0];
+  const outage = longestEvent(unscraped) ?? refused[0];
   if (outage === undefined) return undefined;
-  const down = [...unscraped.map(({ member }) => member), ...refused.map(({ peer }) => nameOfId(timeline, peer))];
+  const down = [
+    ...unscraped.map(({ member }) => member),
+    ...refused.map(({ peer }) => resolveMemberName(timeline, peer)),
+  ];
   const seen = { fromS: outage.t, toS: outage.endT, isUnscraped: unscraped.length > 0, refused };
   return { id: 'member-was-down', cause: 'pause', member: down[0]!, members: down, ...seen };
 }
 
 /** Whether peers received traffic from a member while its scrapes failed. Undefined if no sample covers that time. */
-export function wasHeard({ member, t, endT }: MemberEvent, members: readonly Observed[]): boolean | undefined {
+export function hadPeerTraffic(
+  { member, t, endT }: MemberEvent,
+  members: readonly ObservedMember[],
+): boolean | undefined {
   const id = members.find(({ info }) => info.name === member)?.info.id ?? '';
   const bytes = members.flatMap(({ answered }) =>
     answered.flatMap((one) => (one.t - one.seconds >= t && one.t <= endT - 1 ? (one.heardBytes?.[id] ?? []) : [])),

@@ -2,31 +2,31 @@
 import { sum } from '../../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { findCacheChecks, MIN_CHECK_INTERVAL_S, SLOW_LIST_MS } from '../cache-checks.ts';
-import type { Case, Found, Observed } from '../case.ts';
+import type { DiagnosisContext, MemberFinding, ObservedMember } from '../context.ts';
 import { addBuckets, countOver, longestMs } from '../../../results/run/buckets.ts';
-import { longestOf, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
+import { longestEvent, filterByKind, countOccurrences, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { slowCalls, type SlowCalls } from '../slow-calls.ts';
 
 /** `perS` is 0 if the reads were not counted, and `longestMs` is undefined if none was timed. */
 type Reads = Readonly<{ perS: number; slow: number; longestMs: number | undefined }>;
 
 export type ClientCause =
-  | Found<'flooding-client' | 'apiserver-lists', { measured: number; reads: Reads; isOfWatches: boolean }>
-  | Found<
+  | MemberFinding<'flooding-client' | 'apiserver-lists', { measured: number; reads: Reads; isOfWatches: boolean }>
+  | MemberFinding<
       'large-reads',
       { count: number; bytes: number; longest: MemberEvent; caller: MemberEvent | undefined; isOfApiserver: boolean }
     >
-  | Found<'slow-logins', { logins: SlowCalls; others: SlowCalls[] }>
-  | Found<'slow-watcher', { measured: number; watchers: number }>;
+  | MemberFinding<'slow-logins', { logins: SlowCalls; others: SlowCalls[] }>
+  | MemberFinding<'slow-watcher', { measured: number; watchers: number }>;
 
 /** Whether the traffic is within what kube-apiserver reads by itself: each object once per cache check. A run also checks its list rate. */
-function isLikeApiserver(bytes: number, inUseBytes: number, { timeline, miss }: Case): boolean {
+function isLikeApiserver(bytes: number, inUseBytes: number, { timeline, miss }: DiagnosisContext): boolean {
   const lists = Object.entries(miss?.run.operations ?? {}).filter(([name]) => name.startsWith('list'));
   const rounds = Math.ceil((timeline.observedS ?? timeline.durationS) / MIN_CHECK_INTERVAL_S);
   return bytes <= rounds * inUseBytes && lists.every(([, { ratePerS }]) => ratePerS < 1);
 }
 
-export function floodingClient(context: Case): ClientCause | undefined {
+export function floodingClient(context: DiagnosisContext): ClientCause | undefined {
   const { members, limits, miss } = context;
   const needed = limits.clientBytesPerS.value;
   const [flooded] = members
@@ -43,9 +43,9 @@ export function floodingClient(context: Case): ClientCause | undefined {
   const perS = miss?.rangesPerS ?? sum(answered, (one) => (one.seconds > 0 ? (one.ranges ?? 0) : 0)) / seconds;
   const slow = countOver(times, limits.slowRange.value);
   const reads = { perS, slow, longestMs: times.count === 0 ? undefined : longestMs(times) };
-  const isOfWatches = (miss?.watchBytesPerS ?? 0) > measured * DEFAULT_THRESHOLDS.dominantShare.value;
-  const found = { member, measured, needed, reads, isOfWatches };
-  if (isOfWatches || !isLikeApiserver(measured * seconds, answered.at(-1)?.inUseBytes ?? 0, context))
+  const isWatchTraffic = (miss?.watchBytesPerS ?? 0) > measured * DEFAULT_THRESHOLDS.dominantShare.value;
+  const found = { member, measured, needed, reads, isOfWatches: isWatchTraffic };
+  if (isWatchTraffic || !isLikeApiserver(measured * seconds, answered.at(-1)?.inUseBytes ?? 0, context))
     return { ...found, id: 'flooding-client', cause: 'clients' };
   return miss && { ...found, id: 'apiserver-lists', cause: 'etcd' };
 }
@@ -54,30 +54,30 @@ export function floodingClient(context: Case): ClientCause | undefined {
  * Returns a member's large reads, unless they are incidental: kube-apiserver lists everything at startup, and a disk
  * stall slows all reads.
  */
-export function heavyReads({ events }: Observed): MemberEvent[] {
-  const reads = ofKind(events, 'large-read');
-  const isHeavy = totalOf(reads) >= 3 || (longestOf(reads)?.ms ?? 0) >= SLOW_LIST_MS;
-  return isHeavy && totalOf(reads) > totalOf(ofKind(events, 'slow-sync')) ? reads : [];
+export function heavyReads({ events }: ObservedMember): MemberEvent[] {
+  const reads = filterByKind(events, 'large-read');
+  const isHeavy = countOccurrences(reads) >= 3 || (longestEvent(reads)?.ms ?? 0) >= SLOW_LIST_MS;
+  return isHeavy && countOccurrences(reads) > countOccurrences(filterByKind(events, 'slow-sync')) ? reads : [];
 }
 
 /** etcd logs every request that takes over 100 ms with its response size, except for RangeStream. */
-export function largeReads({ members, events }: Case): ClientCause | undefined {
-  const [reads = []] = members.map(heavyReads).sort((a, b) => totalOf(b) - totalOf(a));
-  const longest = longestOf(reads);
+export function largeReads({ members, events }: DiagnosisContext): ClientCause | undefined {
+  const [reads = []] = members.map(heavyReads).sort((a, b) => countOccurrences(b) - countOccurrences(a));
+  const longest = longestEvent(reads);
   if (longest === undefined) return undefined;
   const checks = findCacheChecks(events, members.length);
-  const isOfApiserver = reads.every((read) => checks.has(read));
+  const isCacheCheck = reads.every((read) => checks.has(read));
   const bytes = Math.max(...reads.map((read) => read.bytes ?? 0));
-  const caller = ofKind(events, 'slow-answer').find((answer) => (answer.bytes ?? 0) > bytes / 2);
+  const caller = filterByKind(events, 'slow-answer').find((answer) => (answer.bytes ?? 0) > bytes / 2);
   return {
     id: 'large-reads',
     cause: 'clients',
     member: longest.member,
-    count: totalOf(reads),
+    count: countOccurrences(reads),
     bytes,
     longest,
     caller,
-    isOfApiserver,
+    isOfApiserver: isCacheCheck,
   };
 }
 
@@ -86,22 +86,22 @@ export function largeReads({ members, events }: Case): ClientCause | undefined {
  * are no traffic metrics for them. A member of unknown version counts only if it logged delays. Source: etcd 3.7,
  * etcdserver/v3_server.go.
  */
-export function withUnloggedLists({ members, timeline: { logLines = 0 } }: Case): Observed[] {
+export function membersWithUnloggedLists({ members, timeline: { logLines = 0 } }: DiagnosisContext): ObservedMember[] {
   return members.filter(({ info: { version }, answered, events }) => {
     if (logLines === 0 || answered.some(({ sentBytes }) => sentBytes !== undefined)) return false;
     if (version !== undefined) return version.localeCompare('3.7', 'en', { numeric: true }) >= 0;
-    return ofKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').length > 0;
+    return filterByKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').length > 0;
   });
 }
 
 /** Source: etcd documentation, "Authentication design": each login checks a bcrypt hash. */
-export function slowLogins({ members }: Case): ClientCause | undefined {
+export function slowLogins({ members }: DiagnosisContext): ClientCause | undefined {
   // If another method has more slow calls, the slow logins are a symptom rather than the cause.
   const [logins, ...others] = members.map(slowCalls).find(([worst]) => worst?.method === 'Authenticate') ?? [];
   return logins && { id: 'slow-logins', cause: 'clients', member: logins.member, logins, others };
 }
 
-export function slowWatcher({ members, limits }: Case): ClientCause | undefined {
+export function slowWatcher({ members, limits }: DiagnosisContext): ClientCause | undefined {
   const needed = limits.pendingEvents.value;
   const behind = members.find(({ answered }) => {
     const waiting = answered.filter(({ slowWatchers = 0 }) => slowWatchers > 0);

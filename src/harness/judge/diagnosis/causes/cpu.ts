@@ -1,33 +1,36 @@
 /** Detects members that are starved of CPU. */
 import { sum } from '../../../results/stats/index.ts';
 import type { Thresholds } from '../../thresholds.ts';
-import { isWatched, median, type Case, type Found, type Observed } from '../case.ts';
-import { countOver, quantileOverMs } from '../../../results/run/buckets.ts';
+import { isWatched, median, type DiagnosisContext, type MemberFinding, type ObservedMember } from '../context.ts';
+import { countOver, quantileLowerBoundMs } from '../../../results/run/buckets.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
-import { ofKind } from '../../../results/diagnosis/events.ts';
-import { cpuShortage, cpuWaits, type Shortage } from '../../cpu-waits.ts';
-import { wasHeard } from './absence.ts';
-import { syncsQuickly } from './disk.ts';
+import { filterByKind } from '../../../results/diagnosis/events.ts';
+import { cpuShortage, cpuWaits, type CpuShortage } from '../../cpu-waits.ts';
+import { hadPeerTraffic } from './absence.ts';
+import { hasFastFsyncs } from './disk.ts';
 
 export type CpuCause =
-  | Found<Shortage['id'], { shortage: Shortage }>
-  | Found<'waiting-member' | 'slow-answers', { measured: number }>
-  | Found<'crawling-member', { lateHeartbeats: number }>
-  | Found<'busy-machine', { measured: number; readMs: number }>;
+  | MemberFinding<CpuShortage['id'], { shortage: CpuShortage }>
+  | MemberFinding<'waiting-member' | 'slow-answers', { measured: number }>
+  | MemberFinding<'crawling-member', { lateHeartbeats: number }>
+  | MemberFinding<'busy-machine', { measured: number; readMs: number }>;
 
-export function limitedMember(context: Case): CpuCause | undefined {
-  return shortOf(context, (id) => id === 'cpu-limit');
+export function throttledMember(context: DiagnosisContext): CpuCause | undefined {
+  return findCpuShortage(context, (id) => id === 'cpu-limit');
 }
 
 /** Outside a run, only steal time counts, because a healthy etcd also has many short CPU waits. */
-export function shortOfCpu(context: Case): CpuCause | undefined {
-  return shortOf(context, (id) => (context.miss ? id !== 'cpu-limit' : id === 'steal-time'));
+export function shortOfCpu(context: DiagnosisContext): CpuCause | undefined {
+  return findCpuShortage(context, (id) => (context.miss ? id !== 'cpu-limit' : id === 'steal-time'));
 }
 
-function shortOf(context: Case, isWanted: (id: Shortage['id']) => boolean): CpuCause | undefined {
+function findCpuShortage(
+  context: DiagnosisContext,
+  isWanted: (id: CpuShortage['id']) => boolean,
+): CpuCause | undefined {
   const { miss, members, limits } = context;
-  const isHeavy = ({ share }: Shortage, member: Observed): boolean =>
-    100 * share > limits.cpuDenied.value && suffers(member, context);
+  const isHeavy = ({ share }: CpuShortage, member: ObservedMember): boolean =>
+    100 * share > limits.cpuDenied.value && isDegraded(member, context);
   const [shortage] = members
     .flatMap((member) => {
       const found = cpuShortage(
@@ -40,69 +43,74 @@ function shortOf(context: Case, isWanted: (id: Shortage['id']) => boolean): CpuC
   return shortage && isWorst ? { id: shortage.id, cause: 'cpu', member: shortage.member, shortage } : undefined;
 }
 
-function suffers(member: Observed, { changes, limits }: Case): boolean {
-  return member.answerQuickMs > limits.heartbeatDefault.value || syncsSlowly(member, limits) || changes.length > 0;
+function isDegraded(member: ObservedMember, { changes, limits }: DiagnosisContext): boolean {
+  return member.responseP20Ms > limits.heartbeatDefault.value || hasSlowFsyncs(member, limits) || changes.length > 0;
 }
 
-function syncsSlowly({ syncs }: Observed, limits: Thresholds): boolean {
-  return quantileOverMs(syncs, 0.9) >= limits.walFsyncHealthyP99.value / 2;
+function hasSlowFsyncs({ syncs }: ObservedMember, limits: Thresholds): boolean {
+  return quantileLowerBoundMs(syncs, 0.9) >= limits.walFsyncHealthyP99.value / 2;
 }
 
 /** For a run, CPU waits on the local host are evaluated by `shortOfCpu` instead. */
-export function starvedMember(context: Case): CpuCause | undefined {
+export function starvedMember(context: DiagnosisContext): CpuCause | undefined {
   const { members, limits, miss } = context;
-  const [quickestMs, needed] = [quickestAnswerMs(members), limits.processorWait.value];
+  const [fastestMs, needed] = [minResponseMs(members), limits.processorWait.value];
   const [starved] = members
     .filter((member) => {
-      if (member.processor.waitMs > needed) return !miss && suffers(member, context);
+      if (member.cpuStats.waitMs > needed) return !miss && isDegraded(member, context);
       // For a remote member: a slow disk does not delay /metrics, and a slow network does not delay fsyncs.
       const isRemote = isWatched(member.info) && member.info.local === undefined;
-      return isRemote && syncsSlowly(member, limits) && answersLate(member, quickestMs, limits);
+      return isRemote && hasSlowFsyncs(member, limits) && respondsSlowly(member, fastestMs, limits);
     })
-    .sort((a, b) => b.processor.waitMs - a.processor.waitMs);
+    .sort((a, b) => b.cpuStats.waitMs - a.cpuStats.waitMs);
   if (starved === undefined) return undefined;
-  const [found, { waitMs }] = [{ cause: 'cpu', member: starved.info.name } as const, starved.processor];
+  const [found, { waitMs }] = [{ cause: 'cpu', member: starved.info.name } as const, starved.cpuStats];
   if (waitMs > needed) return { ...found, id: 'waiting-member', measured: waitMs, needed };
-  return { ...found, id: 'slow-answers', measured: starved.answerMedianMs };
+  return { ...found, id: 'slow-answers', measured: starved.responseMedianMs };
 }
 
-function quickestAnswerMs(members: readonly Observed[]): number {
-  return Math.min(...members.map(({ answerMedianMs }) => answerMedianMs || Infinity));
+function minResponseMs(members: readonly ObservedMember[]): number {
+  return Math.min(...members.map(({ responseMedianMs: answerMedianMs }) => answerMedianMs || Infinity));
 }
 
 /** If all members respond slowly, they may just be far away. Assumed: distance does not explain five times the fastest member's time. */
-function answersLate({ answerQuickMs }: Observed, quickestMs: number, limits: Thresholds): boolean {
-  return answerQuickMs > Math.max(limits.heartbeatDefault.value, 5 * quickestMs);
+function respondsSlowly(
+  { responseP20Ms: answerQuickMs }: ObservedMember,
+  fastestMs: number,
+  limits: Thresholds,
+): boolean {
+  return answerQuickMs > Math.max(limits.heartbeatDefault.value, 5 * fastestMs);
 }
 
 /** Assumed: a single stall causes fewer late heartbeats. */
-const MANY_HEARTBEATS = 6;
+const MIN_LATE_HEARTBEATS = 6;
 
 /**
  * Infers CPU starvation remotely. A slow network causes no late heartbeats, a slow disk does not delay /metrics, and a
  * stalled member sends no traffic.
  */
-export function crawlingMembers({ members, limits }: Case): CpuCause[] {
-  const quickestMs = quickestAnswerMs(members);
+export function remotelyStarvedMembers({ members, limits }: DiagnosisContext): CpuCause[] {
+  const fastestMs = minResponseMs(members);
   return members.flatMap((member) => {
     const { info, answered, events, syncs } = member;
     const late = sum(answered.map(({ lateHeartbeats = 0 }) => lateHeartbeats));
     const isSlow =
-      answersLate(member, quickestMs, limits) || ofKind(events, 'no-answer').some((event) => wasHeard(event, members));
-    if (!isSlow || late < MANY_HEARTBEATS || countOver(syncs, limits.heartbeatDefault.value) >= late / 2) return [];
+      respondsSlowly(member, fastestMs, limits) ||
+      filterByKind(events, 'no-answer').some((event) => hadPeerTraffic(event, members));
+    if (!isSlow || late < MIN_LATE_HEARTBEATS || countOver(syncs, limits.heartbeatDefault.value) >= late / 2) return [];
     return { id: 'crawling-member', cause: 'cpu', member: info.name, lateHeartbeats: late };
   });
 }
 
 /** Whether a local member waits so long for CPU that all of its work is slow. */
-export function isStarved({ processor }: Observed, limits: Thresholds): boolean {
+export function isStarved({ cpuStats: processor }: ObservedMember, limits: Thresholds): boolean {
   return processor.throttledShare > limits.cpuDenied.value / 100 || processor.waitMs > limits.processorWait.value;
 }
 
 /** Detects CPU contention on this host that slows its members although each individual wait is short. */
-export function busyMachine({ members, timeline, limits }: Case): CpuCause | undefined {
-  const [share, needed] = [busyShare(timeline), limits.cpuPressure.value];
-  if (!members.every((member) => syncsQuickly(member, limits))) return undefined;
+export function busyHost({ members, timeline, limits }: DiagnosisContext): CpuCause | undefined {
+  const [share, needed] = [meanCpuPressure(timeline), limits.cpuPressure.value];
+  if (!members.every((member) => hasFastFsyncs(member, limits))) return undefined;
   const [slowest] = members
     .filter(({ info }) => info.local !== undefined)
     .map(({ info, answered }) => ({
@@ -115,7 +123,7 @@ export function busyMachine({ members, timeline, limits }: Case): CpuCause | und
 }
 
 /** The fraction of the time in which some process on this host was waiting for CPU. */
-export function busyShare({ machine }: Timeline): number {
+export function meanCpuPressure({ machine }: Timeline): number {
   const busy = machine.flatMap(({ pressure }) => pressure?.cpu ?? []);
   return sum(busy) / Math.max(1, busy.length);
 }

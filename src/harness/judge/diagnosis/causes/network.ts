@@ -1,21 +1,33 @@
 /** Detects a slow or broken network between the members. */
-import { hasDetail, groupedBy, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
+import {
+  hasDetail,
+  groupEvents,
+  filterByKind,
+  countOccurrences,
+  type MemberEvent,
+} from '../../../results/diagnosis/events.ts';
 import { linkQuantile, linkRttMs, linkRttOverMs } from '../../peer-rtt.ts';
 import type { Thresholds } from '../../thresholds.ts';
 import {
   isWatched,
   median,
-  nameOfId,
+  resolveMemberName,
   quantile,
-  QUICKEST_SHARE,
-  type Case,
-  type Found,
-  type Observed,
-} from '../case.ts';
-import { addBuckets, type Buckets, countOver, quantileOverMs, quantileUnderMs } from '../../../results/run/buckets.ts';
+  FASTEST_QUANTILE,
+  type DiagnosisContext,
+  type MemberFinding,
+  type ObservedMember,
+} from '../context.ts';
+import {
+  addBuckets,
+  type Buckets,
+  countOver,
+  quantileLowerBoundMs,
+  quantileUpperBoundMs,
+} from '../../../results/run/buckets.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
-import { syncsQuickly } from './disk.ts';
+import { hasFastFsyncs } from './disk.ts';
 
 /** If `peer` is unset, the round trip is to the leader. */
 export type RoundTrip = Readonly<{ member: string; peer?: string; ms: number }>;
@@ -24,19 +36,22 @@ export type RoundTrip = Readonly<{ member: string; peer?: string; ms: number }>;
 type Failures = { reporter: string; peers: string[]; count: number; events: MemberEvent[] };
 
 export type NetworkCause =
-  | Found<'slow-network' | 'cut-off', { measured: number; needed: number; quick: RoundTrip[]; slow: RoundTrip[] }>
-  | Found<'slow-round-trips', { measured: number; slow: RoundTrip[]; doubt: 'slow-member' | undefined }>
-  | Found<'unreachable-peer', Failures>
-  | Found<'rejected-peer', Failures & { remedy: 'cluster-id' | 'certificates' }>;
+  | MemberFinding<
+      'slow-network' | 'cut-off',
+      { measured: number; needed: number; quick: RoundTrip[]; slow: RoundTrip[] }
+    >
+  | MemberFinding<'slow-round-trips', { measured: number; slow: RoundTrip[]; doubt: 'slow-member' | undefined }>
+  | MemberFinding<'unreachable-peer', Failures>
+  | MemberFinding<'rejected-peer', Failures & { remedy: 'cluster-id' | 'certificates' }>;
 
 /** With fewer reads from a member, even the fastest one is not meaningful. */
 export const MIN_READS = 10;
 
-export function slowNetwork(context: Case): NetworkCause | undefined {
+export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined {
   // Use the whole run, because network latency also affects its fast seconds.
   const { members, timeline, limits } = context.miss?.whole() ?? context;
   const limitMs = limits.peerRttP99.value;
-  if (timeline.members.filter(isWatched).length < 2 || !members.every((member) => isSound(member, limits)))
+  if (timeline.members.filter(isWatched).length < 2 || !members.every((member) => isHealthyMember(member, limits)))
     return undefined;
   // etcd's own RTT measurements are infrequent, but take precedence over the read latency measured here.
   const measured = members.flatMap(({ answered }) =>
@@ -46,8 +61,8 @@ export function slowNetwork(context: Case): NetworkCause | undefined {
   const links = members.map((member) => {
     const reads = member.answered.flatMap(({ readMs }) => readMs ?? []);
     const answers = member.answered.map(({ answerMs, statusMs = Infinity }) => Math.min(answerMs!, statusMs));
-    const isSteady = reads.length >= MIN_READS && member.quickestReadMs > median(reads) / 2;
-    return { member, isSteady, delayMs: member.quickestReadMs - quantile(answers, QUICKEST_SHARE) };
+    const isSteady = reads.length >= MIN_READS && member.readP5Ms > median(reads) / 2;
+    return { member, isSteady, delayMs: member.readP5Ms - quantile(answers, FASTEST_QUANTILE) };
   });
   const slow = links
     .filter(({ delayMs, isSteady }) => delayMs > limitMs && isSteady)
@@ -71,30 +86,32 @@ export function slowNetwork(context: Case): NetworkCause | undefined {
 }
 
 /** Uses etcd's RTT metrics when there are no live reads. These include the peer's response time. */
-export function slowRoundTrips({ members, events, timeline, limits }: Case): NetworkCause | undefined {
+export function slowRoundTrips({ members, events, timeline, limits }: DiagnosisContext): NetworkCause | undefined {
   const limitMs = limits.peerRttP99.value;
   const links = members.flatMap(({ info, answered }) => {
     const stored = answered.flatMap(({ source, roundTrips = {} }) => (source === undefined ? [] : [roundTrips]));
     return [...new Set(stored.flatMap((trips) => Object.keys(trips)))].map((peer) => ({
-      ends: [nameOfId(timeline, peer), info.name],
+      ends: [resolveMemberName(timeline, peer), info.name],
       ms: linkRttOverMs(addBuckets(stored.map((trips) => trips[peer]))),
     }));
   });
   // Busy members respond to each other as slowly as they respond to a scrape.
   const scrapeMs = Math.min(
-    ...members.flatMap(({ answered, answerMedianMs }) => (answered.length > 0 ? answerMedianMs : [])),
+    ...members.flatMap(({ answered, responseMedianMs: answerMedianMs }) => (answered.length > 0 ? answerMedianMs : [])),
   );
   const slow = links.filter(({ ms }) => ms > limitMs).sort((a, b) => b.ms - a.ms);
-  const linksOf = (name: string): number => slow.filter(({ ends }) => ends.includes(name)).length;
-  const [name] = slow.flatMap(({ ends }) => ends).sort((a, b) => linksOf(b) - linksOf(a));
+  const countSlowLinks = (name: string): number => slow.filter(({ ends }) => ends.includes(name)).length;
+  const [name] = slow.flatMap(({ ends }) => ends).sort((a, b) => countSlowLinks(b) - countSlowLinks(a));
   if (name === undefined) return undefined;
   const far = members.find(({ info }) => info.name === name);
-  const isItself =
-    slow[0]!.ms < scrapeMs || ofKind(events, 'no-answer').length > 0 || (far !== undefined && !isSound(far, limits));
+  const mayBeSlowMember =
+    slow[0]!.ms < scrapeMs ||
+    filterByKind(events, 'no-answer').length > 0 ||
+    (far !== undefined && !isHealthyMember(far, limits));
   return {
     id: 'slow-round-trips',
-    cause: isItself ? 'unknown' : 'network',
-    doubt: isItself ? 'slow-member' : undefined,
+    cause: mayBeSlowMember ? 'unknown' : 'network',
+    doubt: mayBeSlowMember ? 'slow-member' : undefined,
     member: name,
     measured: slow[0]!.ms,
     needed: limitMs,
@@ -102,23 +119,23 @@ export function slowRoundTrips({ members, events, timeline, limits }: Case): Net
   };
 }
 
-export function unreachablePeer({ events, timeline }: Case): NetworkCause | undefined {
-  const failures = ofKind(events, 'peer-unreachable', 'peer-rejected');
-  const byPeer = groupedBy(failures, ({ peer }) => peer);
+export function unreachablePeer({ events, timeline }: DiagnosisContext): NetworkCause | undefined {
+  const failures = filterByKind(events, 'peer-unreachable', 'peer-rejected');
+  const byPeer = groupEvents(failures, ({ peer }) => peer);
   const first = byPeer[0]?.[0];
-  if (first === undefined || (first.kind === 'peer-unreachable' && totalOf(failures) < 2)) return undefined;
-  const own = groupedBy(
+  if (first === undefined || (first.kind === 'peer-unreachable' && countOccurrences(failures) < 2)) return undefined;
+  const own = groupEvents(
     failures.filter(({ member, peer }) => member === first.member && peer),
     ({ peer }) => peer,
   );
-  const peers = own.map(([one]) => nameOfId(timeline, one!.peer!));
+  const peers = own.map(([one]) => resolveMemberName(timeline, one!.peer!));
   const found = {
     cause: 'network' as const,
     // A member that fails to reach several peers is itself partitioned.
     member: peers.length === 1 ? peers[0]! : first.member,
     reporter: first.member,
     peers,
-    count: totalOf(own.flat()) || totalOf(failures),
+    count: countOccurrences(own.flat()) || countOccurrences(failures),
     events: byPeer.map(([one]) => one!),
   };
   if (first.kind !== 'peer-rejected') return { ...found, id: 'unreachable-peer' };
@@ -126,12 +143,12 @@ export function unreachablePeer({ events, timeline }: Case): NetworkCause | unde
 }
 
 /** Whether the member has enough CPU and a fast disk. Otherwise it responds slowly on any network. */
-function isSound(member: Observed, limits: Thresholds): boolean {
-  return !isStarved(member, limits) && syncsQuickly(member, limits);
+function isHealthyMember(member: ObservedMember, limits: Thresholds): boolean {
+  return !isStarved(member, limits) && hasFastFsyncs(member, limits);
 }
 
 /** Returns each member's RTT histogram for each peer. etcd records the moving average of each probe every 30 seconds. */
-function peerHistograms(members: readonly Observed[]): { member: string; peer: string; times: Buckets }[] {
+function peerHistograms(members: readonly ObservedMember[]): { member: string; peer: string; times: Buckets }[] {
   const nameOf = (id: string): string => members.find(({ info }) => info.id === id)?.info.name ?? id;
   return members.flatMap(({ info, answered }) => {
     const peers = new Set(answered.flatMap(({ roundTrips = {} }) => Object.keys(roundTrips)));
@@ -144,7 +161,7 @@ function peerHistograms(members: readonly Observed[]): { member: string; peer: s
 }
 
 /** Lists the slow links, as measured by the members. */
-function measuredRoundTrips(members: readonly Observed[], limitMs: number): RoundTrip[] {
+function measuredRoundTrips(members: readonly ObservedMember[], limitMs: number): RoundTrip[] {
   return peerHistograms(members)
     .map(({ member, peer, times }) => ({ member, peer, ms: linkRttMs(times) }))
     .filter(({ ms }) => ms > limitMs);
@@ -157,12 +174,12 @@ export type SlowTail = Readonly<{ member: string; peer: string; p99OverMs: numbe
 const MIN_SLOW_PROBES = 2;
 
 /** Lists the links whose RTT is within the limit but whose p99 is not, slowest first. */
-export function slowTails({ members, limits }: Case): SlowTail[] {
+export function slowTails({ members, limits }: DiagnosisContext): SlowTail[] {
   const limitMs = limits.peerRttP99.value;
   return peerHistograms(members)
     .flatMap(({ member, peer, times }) => {
-      const p99OverMs = quantileOverMs(times, 0.99);
-      const quickUnderMs = quantileUnderMs(times, linkQuantile(times)) ?? Infinity;
+      const p99OverMs = quantileLowerBoundMs(times, 0.99);
+      const quickUnderMs = quantileUpperBoundMs(times, linkQuantile(times)) ?? Infinity;
       const isSlowTail =
         linkRttOverMs(times) <= limitMs && p99OverMs > limitMs && countOver(times, limitMs) >= MIN_SLOW_PROBES;
       return isSlowTail ? { member, peer, p99OverMs, quickUnderMs } : [];

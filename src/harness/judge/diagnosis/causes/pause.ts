@@ -1,18 +1,24 @@
 /** Detects members that stalled. */
-import { BEFORE_CHANGE_S, changesAfter, type Case, type Found, type Observed } from '../case.ts';
+import {
+  BEFORE_CHANGE_S,
+  countChangesAfter,
+  type DiagnosisContext,
+  type MemberFinding,
+  type ObservedMember,
+} from '../context.ts';
 import { countOver } from '../../../results/run/buckets.ts';
-import { isNear, longestOf, ofKind } from '../../../results/diagnosis/events.ts';
-import { stillHeartbeats } from '../member-disk.ts';
+import { isNear, longestEvent, filterByKind } from '../../../results/diagnosis/events.ts';
+import { stalledHeartbeats } from '../member-disk.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
-import { PAUSE_MS, wasHeard } from './absence.ts';
+import { STALL_MS, hadPeerTraffic } from './absence.ts';
 import { heavyReads } from './clients.ts';
-import { busyShare, isStarved } from './cpu.ts';
+import { meanCpuPressure, isStarved } from './cpu.ts';
 
 /** The stalls of one member. `fromS` is the start of the first. */
-type Paused = Readonly<{ member: string; count: number; longestMs: number; fromS: number }>;
+type MemberStalls = Readonly<{ member: string; count: number; longestMs: number; fromS: number }>;
 
-interface Standstill {
-  readonly paused: readonly Paused[];
+interface StallSummary {
+  readonly paused: readonly MemberStalls[];
   /** All members stalled at once, which counts as one stall. */
   readonly isTogether: boolean;
   readonly count: number;
@@ -22,13 +28,13 @@ interface Standstill {
 }
 
 export type PauseCause =
-  | Found<'paused-member', Standstill & { measured: number }>
-  | Found<'defragmentation', { measured: number; toS: number }>;
+  | MemberFinding<'paused-member', StallSummary & { measured: number }>
+  | MemberFinding<'defragmentation', { measured: number; toS: number }>;
 
-export function pausedMember(context: Case): PauseCause | undefined {
+export function pausedMember(context: DiagnosisContext): PauseCause | undefined {
   const { members } = context;
   const paused = members
-    .map((member) => ({ ...member, pauses: pausesOf(member, context) }))
+    .map((member) => ({ ...member, pauses: findStalls(member, context) }))
     .filter(({ pauses }) => pauses.length > 0)
     .map((member) => ({ ...member, longestMs: Math.max(...member.pauses.map(({ ms }) => ms)) }));
   const [worst] = paused.toSorted((a, b) => b.longestMs - a.longestMs);
@@ -51,20 +57,20 @@ export function pausedMember(context: Case): PauseCause | undefined {
     count: times.length,
     signs: {
       signal: worst.answered.some(({ process }) => process?.isStopped),
-      log: loggedPauses(worst).length > 0,
-      scrape: lateScrapes(worst, context).length > 0,
+      log: findLoggedStalls(worst).length > 0,
+      scrape: findScrapeTimeouts(worst, context).length > 0,
     },
-    changesAfterPauses: changesAfter(times, context),
+    changesAfterPauses: countChangesAfter(times, context),
   };
 }
 
 /** Source: etcd documentation, "Maintenance": a member neither reads nor writes while it defragments. */
-export function defragmentation({ events }: Case): PauseCause | undefined {
-  const slowest = longestOf(ofKind(events, 'slow-request', 'slow-answer'));
-  if (slowest === undefined || (slowest.ms ?? 0) < PAUSE_MS) return undefined;
-  const blocking = ofKind(events, 'defragment').find(
+export function defragmentation({ events }: DiagnosisContext): PauseCause | undefined {
+  const slowest = longestEvent(filterByKind(events, 'slow-request', 'slow-answer'));
+  if (slowest === undefined || (slowest.ms ?? 0) < STALL_MS) return undefined;
+  const blocking = filterByKind(events, 'defragment').find(
     ({ member, t, ms = 0 }) =>
-      member === slowest.member && ms >= PAUSE_MS && overlap({ t, ms }, { t: slowest.t, ms: slowest.ms! }),
+      member === slowest.member && ms >= STALL_MS && overlap({ t, ms }, { t: slowest.t, ms: slowest.ms! }),
   );
   if (blocking === undefined) return undefined;
   return { id: 'defragmentation', cause: 'pause', member: blocking.member, measured: blocking.ms!, toS: blocking.t };
@@ -81,70 +87,75 @@ function overlap(a: Pause, b: Pause): boolean {
 }
 
 /** Lists a member's stalls in order, without duplicates from different sources. */
-export function pausesOf(member: Observed, context: Case): Pause[] {
+export function findStalls(member: ObservedMember, context: DiagnosisContext): Pause[] {
   if (isStarved(member, context.limits) || heavyReads(member).length > 0) return [];
-  const logged = loggedPauses(member);
-  const seen = [...lateAnswers(member, context), ...lateScrapes(member, context)];
+  const logged = findLoggedStalls(member);
+  const seen = [...findSlowResponses(member, context), ...findScrapeTimeouts(member, context)];
   return [...logged, ...seen.filter((one) => !logged.some((other) => overlap(one, other)))].sort((a, b) => a.t - b.t);
 }
 
 /** Finds heartbeats that a leader sent over 1 s late without waiting for its disk, if it was otherwise on time. */
-function loggedPauses(member: Observed): Pause[] {
-  const late = ofKind(member.events, 'late-heartbeat').filter(
+function findLoggedStalls(member: ObservedMember): Pause[] {
+  const late = filterByKind(member.events, 'late-heartbeat').filter(
     (one, i, all) => i === 0 || !isNear(all[i - 1]!, one.t, 0.05),
   );
-  const still = new Set(stillHeartbeats(member));
+  const still = new Set(stalledHeartbeats(member));
   const pauses = late.filter((one) => still.has(one));
   // A member that is starved of CPU is late again right after each heartbeat.
   const inARow = late.filter(({ t, ms = 0 }, i) => i > 0 && t - ms / 1_000 - late[i - 1]!.endT < 0.5);
-  const isSlow = inARow.length > late.length / 3 || ofKind(member.events, 'slow-sync').length >= pauses.length;
-  return isSlow || member.longestDiskMs >= PAUSE_MS / 2 ? [] : pauses.map(({ t, ms }) => ({ t, ms: ms! }));
+  const isSlow = inARow.length > late.length / 3 || filterByKind(member.events, 'slow-sync').length >= pauses.length;
+  return isSlow || member.maxDiskMs >= STALL_MS / 2 ? [] : pauses.map(({ t, ms }) => ({ t, ms: ms! }));
 }
 
 /** Scrapes also fail because of Prometheus itself, so a timeout counts only if etcd was affected too. */
-function lateScrapes({ events }: Observed, context: Case): Pause[] {
-  return ofKind(events, 'no-answer')
-    .filter((event) => wasHeard(event, context.members) !== true)
+function findScrapeTimeouts({ events }: ObservedMember, context: DiagnosisContext): Pause[] {
+  return filterByKind(events, 'no-answer')
+    .filter((event) => hadPeerTraffic(event, context.members) !== true)
     .map(({ t, ms = 0 }) => ({ t: t + ms / 1_000, ms }))
-    .filter((pause) => wasNoticed(pause, context));
+    .filter((pause) => affectedCluster(pause, context));
 }
 
 /** Whether heartbeats were late or the leader changed at that time, although no disk was slow. */
-function wasNoticed({ t, ms }: Pause, { members }: Case): boolean {
-  const isThen = (one: MemberSample): boolean => one.t > t - ms / 1_000 - 1 && one.t - one.seconds < t + 1;
+function affectedCluster({ t, ms }: Pause, { members }: DiagnosisContext): boolean {
+  const overlapsStall = (one: MemberSample): boolean => one.t > t - ms / 1_000 - 1 && one.t - one.seconds < t + 1;
   return (
-    members.every(({ syncs }) => countOver(syncs, PAUSE_MS / 4) <= 1) &&
-    members.some(({ answered }) => answered.some((one) => isThen(one) && (one.lateHeartbeats || one.leaderChanges)))
+    members.every(({ syncs }) => countOver(syncs, STALL_MS / 4) <= 1) &&
+    members.some(({ answered }) =>
+      answered.some((one) => overlapsStall(one) && (one.lateHeartbeats || one.leaderChanges)),
+    )
   );
 }
 
 /** Whether another member responded quickly during the stall. If none did, the network to the members may have been slow. */
-function isAlone({ t, ms }: Pause, paused: Observed, members: readonly Observed[]): boolean {
+function isOnlyStalledMember({ t, ms }: Pause, paused: ObservedMember, members: readonly ObservedMember[]): boolean {
   const others = members.filter((member) => member !== paused && member.answered.length > 0);
   const slowest = others.map((other) =>
     Math.max(
       0,
-      ...other.samples.filter((one) => one.t > t - ms / 1_000 && one.t < t + 0.5).map((one) => stillMs(one, other)),
+      ...other.samples
+        .filter((one) => one.t > t - ms / 1_000 && one.t < t + 0.5)
+        .map((one) => stallDurationMs(one, other)),
     ),
   );
   return others.length === 0 || Math.min(...slowest) < ms / 2;
 }
 
-function lateAnswers(member: Observed, context: Case): Pause[] {
+function findSlowResponses(member: ObservedMember, context: DiagnosisContext): Pause[] {
   const { timeline, members, changes, limits } = context;
   // A member that is always slow is not stalling.
-  if (member.answered.length === 0 || member.answerQuickMs > limits.heartbeatDefault.value) return [];
-  const isBusy = busyShare(timeline) >= limits.cpuPressure.value;
+  if (member.answered.length === 0 || member.responseP20Ms > limits.heartbeatDefault.value) return [];
+  const isBusy = meanCpuPressure(timeline) >= limits.cpuPressure.value;
   return member.samples.flatMap((sample) => {
     const { t, seconds, source, answerMs, silentMs = 0, process } = sample;
-    if (stillMs(sample, member) < PAUSE_MS) return [];
-    const isBesideChange = changes.some((change) => Math.abs(change - t) <= BEFORE_CHANGE_S);
-    const pause = { t, ms: isBesideChange ? stillMs(sample, member) : (answerMs ?? silentMs) };
+    if (stallDurationMs(sample, member) < STALL_MS) return [];
+    const isNearLeaderChange = changes.some((change) => Math.abs(change - t) <= BEFORE_CHANGE_S);
+    const pause = { t, ms: isNearLeaderChange ? stallDurationMs(sample, member) : (answerMs ?? silentMs) };
     // A stopped process does not wait for CPU. A process that waited the whole time was only starved.
-    if (pause.ms < PAUSE_MS || (process?.waitedS ?? 0) * 1_000 >= pause.ms) return [];
+    if (pause.ms < STALL_MS || (process?.waitedS ?? 0) * 1_000 >= pause.ms) return [];
     // A busy host also delays status calls, the first scrape (which opens a connection), and requests to other hosts.
-    const isProof = source === undefined && (isBesideChange || (seconds > 0 && (process !== undefined || !isBusy)));
-    return (isProof && (process !== undefined || isAlone(pause, member, members))) || wasNoticed(pause, context)
+    const isProof = source === undefined && (isNearLeaderChange || (seconds > 0 && (process !== undefined || !isBusy)));
+    return (isProof && (process !== undefined || isOnlyStalledMember(pause, member, members))) ||
+      affectedCluster(pause, context)
       ? [pause]
       : [];
   });
@@ -155,6 +166,9 @@ function lateAnswers(member: Observed, context: Case): Pause[] {
  * etcd records a commit only when it ends, possibly several samples later. So the status counts only if no sample has a
  * slow commit.
  */
-function stillMs({ answerMs, silentMs = 0, statusMs = 0 }: MemberSample, { longestDiskMs }: Observed): number {
-  return Math.max(answerMs ?? silentMs, longestDiskMs < PAUSE_MS / 2 ? statusMs : 0);
+function stallDurationMs(
+  { answerMs, silentMs = 0, statusMs = 0 }: MemberSample,
+  { maxDiskMs: longestDiskMs }: ObservedMember,
+): number {
+  return Math.max(answerMs ?? silentMs, longestDiskMs < STALL_MS / 2 ? statusMs : 0);
 }

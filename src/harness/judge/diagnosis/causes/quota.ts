@@ -1,13 +1,13 @@
 /** Detects a database that is full or almost full. Source: etcd documentation, "Maintenance". */
 import { isNearQuota } from '../../sizing.ts';
-import { quotaShare, type Case, type Found } from '../case.ts';
-import { ofKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
+import { quotaShare, type DiagnosisContext, type MemberFinding } from '../context.ts';
+import { filterByKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 
 /** `members` are those with the smallest quota. */
 export type UnequalQuotas = Readonly<{ members: string[]; smallestBytes: number; largestBytes: number }>;
 
-export function unequalQuotas({ members }: Case): UnequalQuotas | undefined {
+export function unequalQuotas({ members }: DiagnosisContext): UnequalQuotas | undefined {
   const known = members.flatMap(({ answered }) => answered.slice(-1)).filter(({ quotaBytes = 0 }) => quotaBytes > 0);
   const smallestBytes = Math.min(...known.map(({ quotaBytes }) => quotaBytes!));
   const largestBytes = Math.max(...known.map(({ quotaBytes }) => quotaBytes!));
@@ -16,7 +16,7 @@ export function unequalQuotas({ members }: Case): UnequalQuotas | undefined {
 }
 
 /** Detects a database that would fit within the other members' quota. */
-function smallerQuota(context: Case, last: MemberSample): QuotaCause | undefined {
+function smallerQuota(context: DiagnosisContext, last: MemberSample): QuotaCause | undefined {
   const unequal = unequalQuotas(context);
   const { databaseBytes = 0 } = last;
   if (unequal === undefined || databaseBytes >= unequal.largestBytes) return undefined;
@@ -25,27 +25,27 @@ function smallerQuota(context: Case, last: MemberSample): QuotaCause | undefined
 }
 
 export type QuotaCause =
-  | Found<'smaller-quota', UnequalQuotas & { last: MemberSample }>
-  | Found<'no-space', { last: MemberSample }>
-  | Found<'was-full', { event: MemberEvent; fromS: number; remedy: 'clear-alarm' | 'plan-quota' }>
-  | Found<'near-quota', { last: MemberSample; measured: number; isFull: boolean }>;
+  | MemberFinding<'smaller-quota', UnequalQuotas & { last: MemberSample }>
+  | MemberFinding<'no-space', { last: MemberSample }>
+  | MemberFinding<'was-full', { event: MemberEvent; fromS: number; remedy: 'clear-alarm' | 'plan-quota' }>
+  | MemberFinding<'near-quota', { last: MemberSample; measured: number; isFull: boolean }>;
 
-export function noSpace(context: Case): QuotaCause | undefined {
+export function noSpace(context: DiagnosisContext): QuotaCause | undefined {
   const last = context.members.map(({ answered }) => answered.at(-1)).find((one) => one?.alarms?.includes('NOSPACE'));
   return last && (smallerQuota(context, last) ?? { id: 'no-space', cause: 'quota', member: last.member, last });
 }
 
-export function wasFull({ events }: Case): QuotaCause | undefined {
-  const reports = ofKind(events, 'no-space');
+export function wasFull({ events }: DiagnosisContext): QuotaCause | undefined {
+  const reports = filterByKind(events, 'no-space');
   const [event] = reports;
   if (event === undefined) return undefined;
-  const toS = ofKind(events, 'alarm-cleared').find(({ t }) => t >= reports.at(-1)!.endT)?.t;
+  const toS = filterByKind(events, 'alarm-cleared').find(({ t }) => t >= reports.at(-1)!.endT)?.t;
   const remedy = toS === undefined ? 'clear-alarm' : 'plan-quota';
   return { id: 'was-full', cause: 'quota', member: event.member, fromS: event.t, toS, event, remedy };
 }
 
 /** A database that still accepts writes slows nothing down, so it is a run's cause only if the run stopped at the quota. */
-export function nearQuota(context: Case): QuotaCause | undefined {
+export function nearQuota(context: DiagnosisContext): QuotaCause | undefined {
   const { members, limits, miss } = context;
   if (miss?.isStoppedAtQuota === false) return undefined;
   const last = members

@@ -2,16 +2,16 @@
 import { countOver } from '../../../results/run/buckets.ts';
 import { cpuShortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
-import { median, type Case, type FoundInCluster } from '../case.ts';
+import { median, type DiagnosisContext, type ClusterFinding } from '../context.ts';
 
 /** `needed` is the SLO. `usualMs` is set if the typical fsync exceeds it, and `slowShare` is the fraction that certainly did. */
-export type SloCause = FoundInCluster<
+export type SloCause = ClusterFinding<
   'slo-below-fsync',
   { needed: number; usualMs: number | undefined; slowShare: number }
 >;
 
 /** Matches if the typical fsync, or enough slow ones to determine the percentile, took longer than the SLO allows for a whole request. */
-export function sloBelowFsync({ miss }: Case): SloCause | undefined {
+export function sloBelowFsync({ miss }: DiagnosisContext): SloCause | undefined {
   if (miss?.slo === undefined) return undefined;
   const { limitMs, allowedShare, writeShare } = miss.slo;
   // The median of the per-second means ignores stalls, and is precise below etcd's first bucket of 1 ms.
@@ -30,7 +30,7 @@ export function sloBelowFsync({ miss }: Case): SloCause | undefined {
 }
 
 /** Ranks the SLO higher as a cause if it is stricter than the limit for a healthy disk. */
-export function unreachableSlo(context: Case): SloCause | undefined {
+export function unreachableSlo(context: DiagnosisContext): SloCause | undefined {
   const found = sloBelowFsync(context);
   return found && found.needed < DEFAULT_THRESHOLDS.walFsyncHealthyP99.value ? found : undefined;
 }

@@ -1,14 +1,14 @@
 /** Detects an election timeout that is too short. */
 import { linkRttOverMs } from '../../peer-rtt.ts';
-import type { Case, FoundInCluster, Observed } from '../case.ts';
-import { longestMs, quantileUnderMs } from '../../../results/run/buckets.ts';
-import { ofKind } from '../../../results/diagnosis/events.ts';
+import type { DiagnosisContext, ClusterFinding, ObservedMember } from '../context.ts';
+import { longestMs, quantileUpperBoundMs } from '../../../results/run/buckets.ts';
+import { filterByKind } from '../../../results/diagnosis/events.ts';
 
 /** `measured` is the timeout, if it is known. */
-export type TimeoutCause = FoundInCluster<'short-timeouts', { needed: number; stallMs: number }>;
+export type TimeoutCause = ClusterFinding<'short-timeouts', { needed: number; stallMs: number }>;
 
 /** With etcd's default timeouts, stalls shorter than the limit do not trigger an election. */
-export function shortTimeouts({ members, changes, limits }: Case): TimeoutCause | undefined {
+export function shortTimeouts({ members, changes, limits }: DiagnosisContext): TimeoutCause | undefined {
   const needed = limits.electionDefault.value;
   const electionMs = Math.min(...members.flatMap(({ info }) => info.local?.electionMs ?? info.electionMs ?? []));
   const isKnown = electionMs !== Infinity;
@@ -26,14 +26,14 @@ export function shortTimeouts({ members, changes, limits }: Case): TimeoutCause 
 }
 
 /** The longest delay that kept any member from sending or acknowledging a heartbeat. */
-function longestStallMs(members: readonly Observed[]): number {
+function longestStallMs(members: readonly ObservedMember[]): number {
   const stalls = members.flatMap(({ answered, events }) => [
-    ...ofKind(events, 'late-heartbeat', 'slow-sync', 'no-answer').map(
+    ...filterByKind(events, 'late-heartbeat', 'slow-sync', 'no-answer').map(
       ({ ms, kind }) => ms ?? (kind === 'slow-sync' ? Infinity : 0),
     ),
     ...answered.flatMap(({ answerMs, syncs, roundTrips }) => [
       answerMs!,
-      syncs === undefined ? 0 : (quantileUnderMs(syncs, 1) ?? longestMs(syncs)),
+      syncs === undefined ? 0 : (quantileUpperBoundMs(syncs, 1) ?? longestMs(syncs)),
       ...Object.values(roundTrips ?? {}).map(linkRttOverMs),
     ]),
   ]);

@@ -1,10 +1,10 @@
 /** Checks of the database's size and contents. */
 import { isNearQuota } from '../../sizing.ts';
-import { quotaShare } from '../case.ts';
+import { quotaShare } from '../context.ts';
 import { unequalQuotas, type UnequalQuotas } from '../causes/quota.ts';
 import type { ObjectKind } from '../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
-import { passesIf, unanswered, type CheckRule } from './check.ts';
+import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
 
 export const quota: CheckRule<'room in the database', { measured: number; fileBytes: number; quotaBytes: number }> = {
   id: 'room in the database',
@@ -14,7 +14,7 @@ export const quota: CheckRule<'room in the database', { measured: number; fileBy
     const fullest = [...last].sort((a, b) => quotaShare(b) - quotaShare(a))[0];
     if (fullest?.databaseBytes === undefined || fullest.quotaBytes === undefined) return undefined;
     const { databaseBytes: fileBytes, quotaBytes } = fullest;
-    const outcome = passesIf(!isNearQuota(fileBytes, quotaBytes, limits), unanswered(context));
+    const outcome = passesIf(!isNearQuota(fileBytes, quotaBytes, limits), unresponsiveMembers(context));
     return { ...outcome, measured: quotaShare(fullest), needed, fileBytes, quotaBytes };
   },
 };

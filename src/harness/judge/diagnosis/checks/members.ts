@@ -1,8 +1,8 @@
 /** Checks of the members and their leader. */
-import { earlierChanges, isWatched } from '../case.ts';
-import { anySeenS } from '../coverage.ts';
+import { earlierChanges, isWatched } from '../context.ts';
+import { coveredS } from '../coverage.ts';
 import { stallTimeouts } from '../stall-timeouts.ts';
-import { passesIf, unanswered, type CheckRule } from './check.ts';
+import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
 
 export const memberCount: CheckRule<'odd number of members', { voting: number; tolerated: number }> = {
   id: 'odd number of members',
@@ -35,7 +35,12 @@ export const followerLag: CheckRule<'followers keep up', { member: string; measu
     // The members are sampled at slightly different times, so a small difference is meaningless.
     const lag = Math.max(...indexes) - Math.min(...indexes);
     const slowest = last.find(({ appliedIndex }) => appliedIndex === Math.min(...indexes))!;
-    return { ...passesIf(lag <= limit, unanswered(context)), member: slowest.member, measured: lag, needed: limit };
+    return {
+      ...passesIf(lag <= limit, unresponsiveMembers(context)),
+      member: slowest.member,
+      measured: lag,
+      needed: limit,
+    };
   },
 };
 
@@ -46,7 +51,7 @@ export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: nu
   check(context, limit) {
     const { timeline, changes } = context;
     if (timeline.members.filter(isWatched).length === 1) return undefined;
-    const isLong = anySeenS(timeline) >= 3_600;
+    const isLong = coveredS(timeline) >= 3_600;
     const earlier = earlierChanges(context);
     const count = changes.length;
     if (changes.some((t, i) => (changes[i + Math.floor(limit)] ?? Infinity) - t < 3_600))

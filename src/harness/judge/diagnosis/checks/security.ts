@@ -1,5 +1,5 @@
 /** Checks of certificates, encryption and access. */
-import { lacking, passesIf, type CheckRule } from './check.ts';
+import { membersLacking, passesIf, type CheckRule } from './check.ts';
 
 export const certificates: CheckRule<'certificates', { member: string; days: number; hasExpired: boolean }> = {
   id: 'certificates',
@@ -13,7 +13,7 @@ export const certificates: CheckRule<'certificates', { member: string; days: num
     const [first] = ends;
     if (first === undefined) return undefined;
     const withTls = facts.endpoints.filter(({ usesTls }) => usesTls);
-    const outcome = passesIf(first.days >= limit, lacking(withTls, 'certificateEndsAtMs'));
+    const outcome = passesIf(first.days >= limit, membersLacking(withTls, 'certificateEndsAtMs'));
     return { ...outcome, ...first, needed: limit, hasExpired: first.days < 0 };
   },
 };
@@ -39,7 +39,7 @@ export const openPort: CheckRule<'closed client port', { exposed: string[] }> = 
     const open = facts.endpoints.filter(({ acceptsAnybody }) => acceptsAnybody);
     const exposed = open.filter(({ isLoopback }) => !isLoopback).map(({ member }) => member);
     if (exposed.length === 0 && open.length > 0) return { verdict: 'pass', exposed, isLimited: true };
-    return { ...passesIf(exposed.length === 0, lacking(facts.endpoints, 'acceptsAnybody')), exposed };
+    return { ...passesIf(exposed.length === 0, membersLacking(facts.endpoints, 'acceptsAnybody')), exposed };
   },
 };
 

@@ -1,0 +1,37 @@
+/**
+ * Legacy JSON fields that describe the minimum quota for the estimate, kept for programs that read them. Rules and reports use
+ * `order.sizing` instead.
+ */
+import { DATABASE_COPIES, minQuotaFor } from '../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
+import type { ClusterNeeds, Estimate } from '../results/plan.ts';
+import { formatPercent, type Sizing } from '../results/run/index.ts';
+import type { Cluster } from './cluster.ts';
+
+const GIB = 2 ** 30;
+const { quotaFullShare } = DEFAULT_THRESHOLDS;
+const IDS = { database: 'objects', 'custom-resources': 'operators', maximum: 'maximum', fixed: 'maximum' } as const;
+
+export function legacyQuotaEstimate({ peakBytes }: Sizing, database: Estimate, { present }: Cluster): Estimate {
+  return {
+    value: minQuotaFor(peakBytes, present),
+    low: minQuotaFor(database.low, present),
+    high: minQuotaFor(database.high, present),
+    because: [
+      `The database should use at most ${formatPercent(quotaFullShare.value)} of the quota (${quotaFullShare.source})`,
+    ],
+  };
+}
+
+export function legacyOrderQuota(
+  { peakBytes, quotaBytes, quotaReason, walBytes }: Sizing,
+  { present }: Cluster,
+  volumeBytes: number | undefined,
+): ClusterNeeds['order']['quota'] {
+  return {
+    id: IDS[quotaReason],
+    neededBytes: Math.min(minQuotaFor(peakBytes, present), minQuotaFor(peakBytes, { fileBytes: present?.fileBytes })),
+    recommendedBytes: quotaBytes,
+    heldBytes: volumeBytes && Math.max(0, Math.floor((volumeBytes - walBytes) / DATABASE_COPIES / GIB) * GIB),
+  };
+}

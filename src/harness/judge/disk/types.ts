@@ -1,0 +1,108 @@
+/** Types shared by the disk checks and their callers. */
+import type { Probe, Verdict, Sizing } from '../../results/run/index.ts';
+import type { CpuShortage } from '../cpu-waits.ts';
+import type { Ruling } from '../ruling.ts';
+
+export type CheckId =
+  'safety' | 'size' | 'throughput' | 'iops' | 'stall' | 'wal-fsync' | 'backend-commit' | 'write-wait';
+
+/** Reasons why a check can be inconclusive. A new code does not compile until it has a message. */
+export type DoubtCode =
+  | 'not-measured'
+  | 'few-samples'
+  | 'near-limit'
+  | 'bucket'
+  | 'memory'
+  | 'overlay'
+  | 'network-filesystem'
+  | 'implausible'
+  | 'too-fast'
+  | 'no-flush'
+  | 'coarse-clock'
+  | 'unfinished'
+  | 'interrupted'
+  | 'cpu-wait'
+  | 'steal-time'
+  | 'live-etcd-stalled'
+  | 'live-etcd-differs'
+  | 'fio-failed'
+  | 'fio-unlike-wal'
+  | 'fio-in-memory'
+  | 'fio-no-count'
+  | 'fio-no-maximum'
+  | 'fio-few-samples'
+  | 'fio-slow-writes'
+  | 'fio-near-limit'
+  | 'probe';
+
+/** Doubts whose messages include measured values: CPU waits, or the number of members that shared the disk. */
+export type MeasuredDoubt = 'cpu' | 'cpu-stall' | 'shared';
+
+export type DiskRemedy =
+  | 'faster-disk'
+  | 'faster-syncs'
+  | 'faster-commits'
+  | 'larger-volume'
+  | 'more-iops'
+  | 'more-throughput'
+  | 'find-stalls'
+  | 'no-power-saving'
+  | 'probe-longer'
+  | 'higher-rate'
+  | 'measure-speed'
+  | 'disk-without-etcd'
+  | 'time-each-sync'
+  | 'longer-load'
+  | 'shared';
+
+/** Lost time: the total, the longest single wait, and the share of the whole period. */
+export type LostTime = Partial<Record<'totalMs' | 'longestMs' | 'share', number>>;
+
+/** A reason to distrust a measurement. It can only make the listed checks inconclusive. Its code also identifies its remedy. */
+export interface Doubt {
+  readonly code: DoubtCode | MeasuredDoubt;
+  readonly checks: readonly CheckId[];
+  readonly rulesOut: readonly Verdict[];
+  /** The doubt applies to a failure only if the limit could have been met without this lost time. */
+  readonly excuses?: LostTime;
+  readonly shortage?: CpuShortage | undefined;
+  /** How many members shared the disk. */
+  readonly members?: number;
+}
+
+/** A known reason why synced data is not durable. */
+export type DurabilityProblem =
+  Ruling<'no-barrier', { option: string }> | Ruling<'no-flush', { flushes: number; syncs: number }>;
+
+/** The result of one rule. `doubt` applies only if the verdict is inconclusive. */
+export interface RuleResult extends Pick<Ruling, 'measured' | 'needed'> {
+  readonly verdict: Verdict;
+  readonly doubt?: Doubt['code'] | undefined;
+  readonly remedy?: DiskRemedy | Doubt['code'] | DurabilityProblem['id'] | undefined;
+  readonly isWarning?: true | undefined;
+  /** `needed` is a target, not a hard limit. */
+  readonly isTarget?: boolean;
+  readonly isSure?: boolean;
+  /** The fraction of samples, or of time, over the limit. */
+  readonly slowShare?: number;
+  /** Set if the value or share is only a bound. */
+  readonly bound?: 'over' | 'up to';
+  /** A lower bound on how far the limit was exceeded. */
+  readonly excess?: LostTime;
+  readonly unsafe?: DurabilityProblem;
+  /** The sizing that the volume is too small for. */
+  readonly sizing?: Sizing | undefined;
+}
+
+export type DiskCheck = Ruling<CheckId, RuleResult> & {
+  readonly source: string;
+  /** A doubt that comes from the environment, not from the measurement itself. */
+  readonly outside?: Doubt;
+  /** The result is so close to the limit that more samples would not make it conclusive. */
+  readonly hasNoReserve?: boolean;
+  /** The remedy for a failure, even when `remedy` addresses a doubt instead. */
+  readonly usualRemedy?: DiskRemedy | undefined;
+};
+
+/** A probe before its verdict. */
+export type UnjudgedProbe = Omit<Probe, 'verdict' | 'band'> & { readonly budgetMs: number };

@@ -1,0 +1,87 @@
+/** Sizes the instance of one member: its CPUs, its memory, and the instance types that sustain its volume's performance. */
+import {
+  instancePricePerMonth,
+  findInstanceTypes,
+  type InstanceResources,
+  type PriceList,
+  type ProviderName,
+} from '../../../common/disk-models/index.ts';
+import type { ClusterNeeds } from '../../results/plan.ts';
+
+/**
+ * CPU usage of the leader of three members with TLS, per write with one read and two watch events. Source: test/bench/plan-cpu.mjs on etcd
+ * 3.6.16.
+ */
+const CPU = { baseCpus: 0.13, secondsPerWrite: 0.0002 };
+/** Assumed: the other half is for compaction and the garbage collector. */
+const BUSY_SHARE = 0.5;
+/** Assumed: a list of this size keeps a CPU busy for long enough to delay writes, and two apiservers list at once. */
+const LARGE_LISTS = { bytes: 100e6, cpus: 2 };
+/** Source: etcd's hardware guide. */
+const MIN_RECOMMENDED_CPUS = 2;
+
+/** The recommendation is rounded up to a power of two, as instance sizes are. */
+export function cpusFor(burstWritesPerS: number, listBytes: number): { minimum: number; recommended: number } {
+  const used = CPU.baseCpus + burstWritesPerS * CPU.secondsPerWrite;
+  const targetCpus = used / BUSY_SHARE + (listBytes > LARGE_LISTS.bytes ? LARGE_LISTS.cpus : 0);
+  return {
+    minimum: Math.ceil(used),
+    recommended: Math.max(MIN_RECOMMENDED_CPUS, 2 ** Math.ceil(Math.log2(targetCpus))),
+  };
+}
+
+/** Source: etcd-io/etcd#21355, where slow watchers raised memory to 2.6 times the normal peak. */
+const PEAK_FACTOR = 2.6;
+/** Assumed: two apiservers list at once, and etcd holds each response both decoded and encoded. */
+const LIST_COPIES = 4;
+/** Assumed: memory for the operating system. */
+const SYSTEM_BYTES = 2 ** 30;
+
+/** Peak memory of a member and the operating system. `usedBytes` includes the memory-mapped database, which has no peaks. */
+export function peakMemoryBytes(usedBytes: number, databaseBytes: number, listBytes: number): number {
+  const peakBytes = usedBytes + (PEAK_FACTOR - 1) * Math.max(0, usedBytes - databaseBytes);
+  // A member serves no lists during a defragmentation, so only the larger of the two counts.
+  return SYSTEM_BYTES + peakBytes + Math.max(LIST_COPIES * listBytes, databaseBytes);
+}
+
+/** Rounds up to a power of two, as instance sizes are. */
+export function instanceMemoryBytes(peakBytes: number): number {
+  return 2 ** Math.ceil(Math.log2(peakBytes));
+}
+
+/** Assumed: the typical warranty period of a drive. */
+export const DRIVE_YEARS = 5;
+
+interface Deployment {
+  readonly diskName?: string | undefined;
+  readonly writtenBytesPerYear: number;
+  readonly members: number;
+  readonly prices: PriceList;
+}
+
+/** The instance types that meet `need` and can attach the disk. The first is the one that the plan prices. */
+export function chooseInstance(
+  provider: ProviderName,
+  need: InstanceResources,
+  { diskName, writtenBytesPerYear, members, prices }: Deployment,
+): NonNullable<ClusterNeeds['order']['machine']> {
+  const types = findInstanceTypes(provider, need, diskName);
+  const [first] = types;
+  const price = first ? instancePricePerMonth(first, prices) : null;
+  return {
+    provider,
+    types: types.map(({ name }) => name),
+    ...(first && {
+      instance: {
+        type: first.name,
+        cpus: first.cpus,
+        memoryBytes: first.memoryBytes,
+        pricePerMonth: price && members * price,
+      },
+    }),
+    ...(provider === 'metal' && { enduranceBytes: DRIVE_YEARS * writtenBytesPerYear }),
+  };
+}
+
+export const GUIDE_SOURCE =
+  'etcd, hardware recommendations: https://github.com/etcd-io/website/blob/f45bc9589983/content/en/docs/v3.5/op-guide/hardware.md';

@@ -1,0 +1,109 @@
+/** The limits of a plan: what the cluster outgrows, what is not included, and what is extrapolated. */
+import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
+import { type ValidatedLimit, exceededValidatedLimit } from '../../judge/plan/index.ts';
+import type { Plan } from '../../results/plan.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../results/run/index.ts';
+import type { Fact } from '../blocks.ts';
+import { alertText } from '../charts/growth.ts';
+import { lookUpWording, type Wording } from '../../wording/wording.ts';
+import { headroomText } from '../../wording/load.ts';
+import { roughly } from './parts.ts';
+import { growthFactor, hasKnownNodeCount } from './plan-growth.ts';
+
+const EXTRAPOLATION_TEXTS: Wording<ValidatedLimit, string> = {
+  nodes: ({ needed }) => `Estimates above ${pluralize(needed, 'node')} are extrapolated.`,
+  databaseBytes: ({ needed }) => `Estimates above a database size of ${formatBytes(needed)} are extrapolated.`,
+  writesPerS: ({ needed }) => `Estimates above ${formatCount(needed)} writes/s are extrapolated.`,
+};
+
+/** Says that the plan is extrapolated. Undefined if the cluster stays within the validated sizes. */
+export function extrapolationText(plan: Plan): string | undefined {
+  const { nodes, databaseBytes, writesPerS } = plannedSize(plan);
+  const today = { nodes, databaseBytes: databaseBytes.value, writesPerS: writesPerS.value };
+  const limit = exceededValidatedLimit(today, growthFactor(plan));
+  return limit && lookUpWording(EXTRAPOLATION_TEXTS, limit, undefined);
+}
+
+/** The action to take about a Kubernetes or etcd limit. Undefined if the cluster is known to stay within the limits. */
+export function exceededLimitText(plan: Plan): string | undefined {
+  const { beyond, horizon } = plan;
+  const { sizing, restsOnSizes, assumedSize, headroom } = plannedSize(plan).order;
+  if (beyond === undefined) {
+    if (headroom?.isShort)
+      return `Test the new volume first: the run sustained ${headroomText(headroom)}, which does not cover this plan.`;
+    return (
+      restsOnSizes &&
+      `Measure the database first: whether it fits the ${formatBytes(sizing.quotaBytes)} quota depends on the actual size of ${assumedSize?.kind ?? 'your objects'}.`
+    );
+  }
+  const { figure, most, day } = beyond;
+  if (figure === 'databaseBytes') {
+    if (day === horizon.from) return `Shrink the database now: it exceeds ${alertText(sizing)}.`;
+    const caveat = assumedSize ? ' Object sizes are assumed, so measure the database now: it may already be full.' : '';
+    return `Shrink the database by ${formatMonth(day)}, when it reaches ${alertText(sizing)}.${caveat}`;
+  }
+  const limit = `the ${formatCount(most)} ${figure} that Kubernetes supports`;
+  return day === horizon.from
+    ? `Split the cluster: it exceeds ${limit}.`
+    : `Split the cluster by ${formatMonth(day)}, when it exceeds ${limit}.`;
+}
+
+/** Says how to replace assumed object sizes with real ones. Undefined if they matter little. */
+export function assumedSizeText(plan: Plan): string | undefined {
+  const { assumedSize, restsOnSizes } = plannedSize(plan).order;
+  // A plan for pipelines has its own warning about their sizes.
+  if (plan.jobs?.pipeline !== undefined || (assumedSize === undefined && !restsOnSizes)) return undefined;
+  const assumption = assumedSize
+    ? `${formatPercent(assumedSize.share)} of the database is ${assumedSize.kind}, at an assumed ${formatBytes(assumedSize.valueBytes)} each.`
+    : 'Object sizes are assumed.';
+  return plan.managed
+    ? `${assumption} Set --database-size to the value of apiserver_storage_size_bytes.`
+    : `${assumption} Set --database-size to the value of apiserver_storage_size_bytes, or plan from a backup with --snapshot FILE.`;
+}
+
+export function testedFact(plan: Plan): Fact {
+  const { headroom } = plannedSize(plan).order;
+  return ['Tested', headroom && `The run sustained ${headroomText(headroom)}`];
+}
+
+/** What the estimate leaves out, and how to include it. */
+export function notIncludedText({ leftOut, jobs, jobsFit, managed, order }: Plan): string | undefined {
+  if (leftOut === undefined || order.sizing.isMeasured) return undefined;
+  const isPlainCi = jobsFit !== undefined && jobs?.pipeline === undefined && jobsFit.pruning === undefined;
+  const remedy = isPlainCi
+    ? 'For CI pipelines, add --set system=tekton or argo.'
+    : `To measure them, use ${managed ? '--apiserver' : '--snapshot FILE'}.`;
+  const texts = {
+    operators: 'Operators and their custom resources, which can be most of a database.',
+    'all-but-load': 'All objects outside this workload, such as custom resources.',
+  };
+  return `${texts[leftOut]} ${remedy}`;
+}
+
+/** How far the cluster can grow, and what limits it. Only the `load` limit is measured; the others are estimates. */
+export function scalingLimitText(plan: Plan): string | undefined {
+  const { nodes, pods, limit, nodesInQuota } = plan.carries;
+  if (limit === 'load') {
+    const { headroom } = plan.order;
+    return headroom && `Growth is limited by the measured throughput: the run sustained ${headroomText(headroom)}.`;
+  }
+  if (!hasKnownNodeCount(plan) || nodes.value === 0 || recommendedDisk(plan)?.verdict !== 'pass') return undefined;
+  const { order, quotaBytes } = plannedSize(plan);
+  const round = (value: number): string => formatCount(roughly(value));
+  const [low, high] = [round(nodes.low), round(nodes.high)];
+  const range = low === high ? '' : ` (range: ${low} to ${high} nodes)`;
+  const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods${range}`;
+  const resource = { sizeBytes: 'size', iops: 'IOPS', mibPerS: 'throughput' }[order.volumeLimit?.resource ?? 'iops'];
+  const bottleneck = {
+    disk: `The limiting factor is the volume’s ${resource}.`,
+    database: 'The limiting factor is etcd’s maximum recommended quota.',
+    kubernetes: 'The limiting factor is the maximum cluster size that Kubernetes supports.',
+  }[limit];
+  const isQuotaReachedFirst =
+    nodesInQuota !== undefined &&
+    Math.max(order.sizing.quotaBytes, quotaBytes.value) < DEFAULT_THRESHOLDS.quotaMax.value;
+  return isQuotaReachedFirst
+    ? `The ${formatBytes(order.sizing.quotaBytes)} quota supports about ${round(nodesInQuota)} nodes. With a larger quota and enough volume space, the cluster can grow to ${size}. ${bottleneck} These limits are estimated, not measured.`
+    : `The cluster can grow to ${size}. ${bottleneck} This limit is estimated, not measured.`;
+}

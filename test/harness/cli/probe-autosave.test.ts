@@ -1,0 +1,24 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { createProbeAutosaver } from '../../../src/harness/cli/probe-autosave.ts';
+import { readResult } from '../../../src/harness/store/read-result.ts';
+import { buildProbe } from '../../support/run-builder.ts';
+import { noProgress } from '../../support/no-progress.ts';
+
+const whole = buildProbe();
+const progress = noProgress;
+
+it.for([
+  { name: 'a short probe leaves no file', signal: 'SIGINT', isLong: false, expected: [] },
+  { name: 'a probe whose terminal has closed is stored', signal: 'SIGHUP', isLong: false, expected: [whole] },
+  { name: 'a long probe replaces its partial result', signal: 'SIGINT', isLong: true, expected: [whole] },
+])('$name', async ({ signal, isLong, expected }, { onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'etcdmark-keeper-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const keeper = createProbeAutosaver({ progress, signal: AbortSignal.abort(signal) }, folder);
+  if (isLong) keeper.soFar({ ...whole, partial: true, verdict: 'inconclusive' });
+  await keeper.end([whole]);
+  expect(await Promise.all(readdirSync(folder).map((name) => readResult(join(folder, name))))).toEqual(expected);
+});
