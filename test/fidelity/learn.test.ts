@@ -12,7 +12,7 @@ import { parse } from 'yaml';
 import { normalQuantile } from '../../src/common/base/normal-quantile.ts';
 import { type Random, seededRandom } from '../../src/common/base/random.ts';
 import { realClock } from '../../src/common/platform/clock.ts';
-import { kindOfKey } from '../../src/harness/capacity/store.ts';
+import { resourceTypeFromKey } from '../../src/harness/capacity/store.ts';
 import { startTarget, type Target } from '../../src/harness/cluster/index.ts';
 import { runProfile } from '../../src/harness/runner/run-profile.ts';
 import { parseProfile } from '../../src/harness/workload/index.ts';
@@ -111,7 +111,7 @@ function sentIn(requests: readonly SeenRequest[], counts: (request: SeenRequest)
     const name = `${shapeOf(method, message, names)} ${kindIn(message)}`;
     mix.set(name, (mix.get(name) ?? 0) + 1);
     for (const [key, length] of written) {
-      const kind = kindOfKey(key, '/registry/');
+      const kind = resourceTypeFromKey(key, '/registry/');
       const known = bytes.get(kind) ?? [];
       known.push(length);
       bytes.set(kind, known);
@@ -124,7 +124,7 @@ function sentIn(requests: readonly SeenRequest[], counts: (request: SeenRequest)
 /** The kind of the first key in a message. */
 function kindIn(message: object): string {
   for (const [name, value] of Object.entries(message)) {
-    if (name === 'key') return kindOfKey(value as string, '/registry/');
+    if (name === 'key') return resourceTypeFromKey(value as string, '/registry/');
     const kind = typeof value === 'object' && value !== null ? kindIn(value as object) : '';
     if (kind !== '') return kind;
   }

@@ -4,8 +4,8 @@ import { UsageError } from './errors.ts';
 export interface InputLimit {
   /** The first column of the table in docs/limits.md. */
   readonly what: string;
-  readonly most: number;
-  /** The unit that `most` is in: `bytes`, `seconds`, or a word for what is counted. */
+  readonly max: number;
+  /** The unit that `max` is in: `bytes`, `seconds`, or a word for what is counted. */
   readonly unit: string;
 }
 
@@ -15,54 +15,54 @@ const GIB = 2 ** 30;
 const DAY_S = 86_400;
 
 export const INPUT_LIMITS = {
-  duration: { what: 'the duration of a run, probe or other measurement', most: 7 * DAY_S, unit: 'seconds' },
-  yamlFile: { what: 'a YAML file, such as a profile', most: MIB, unit: 'bytes' },
-  depth: { what: 'nesting in YAML and JSON', most: 64, unit: 'levels' },
+  duration: { what: 'the duration of a run, probe or other measurement', max: 7 * DAY_S, unit: 'seconds' },
+  yamlFile: { what: 'a YAML file, such as a profile', max: MIB, unit: 'bytes' },
+  depth: { what: 'nesting in YAML and JSON', max: 64, unit: 'levels' },
   /** More than the longest run of any release has. */
-  json: { what: 'objects and arrays in one JSON file', most: 4_000_000, unit: 'entries' },
-  mapping: { what: 'one mapping in YAML', most: 10_000, unit: 'keys' },
-  aliases: { what: 'one anchor in YAML', most: 100, unit: 'uses' },
+  json: { what: 'objects and arrays in one JSON file', max: 4_000_000, unit: 'entries' },
+  mapping: { what: 'one mapping in YAML', max: 10_000, unit: 'keys' },
+  aliases: { what: 'one anchor in YAML', max: 100, unit: 'uses' },
   profileParts: {
     what: 'each list of a profile: phases, sources, objects, watches, actions, includes',
-    most: 1_000,
+    max: 1_000,
     unit: 'entries',
   },
-  objects: { what: 'the objects of a profile', most: 100_000_000, unit: 'objects' },
-  preload: { what: 'the preload of a profile', most: 20_000_000, unit: 'objects' },
-  watches: { what: 'the watches of a profile', most: 500_000, unit: 'watches' },
-  clients: { what: 'the clients or the burst of one source', most: 100_000, unit: 'at once' },
-  steps: { what: 'the events, updates or renewals of one pod or lease', most: 100_000, unit: 'requests' },
+  objects: { what: 'the objects of a profile', max: 100_000_000, unit: 'objects' },
+  preload: { what: 'the preload of a profile', max: 20_000_000, unit: 'objects' },
+  watches: { what: 'the watches of a profile', max: 500_000, unit: 'watches' },
+  clients: { what: 'the clients or the burst of one source', max: 100_000, unit: 'at once' },
+  steps: { what: 'the events, updates or renewals of one pod or lease', max: 100_000, unit: 'requests' },
   /** Ten times the highest rate of one generator process on a fast machine. */
-  rate: { what: 'the rate of one source', most: 2_000_000, unit: 'per second' },
-  storedResult: { what: 'a stored result', most: 512 * MIB, unit: 'bytes' },
+  rate: { what: 'the rate of one source', max: 2_000_000, unit: 'per second' },
+  storedResult: { what: 'a stored result', max: 512 * MIB, unit: 'bytes' },
   /** A few hundred answers of etcd, or one of an apiserver with some thousand custom resources. */
-  metrics: { what: 'relevant series in saved metrics or kube-apiserver metrics', most: 200_000, unit: 'lines' },
+  metrics: { what: 'relevant series in saved metrics or kube-apiserver metrics', max: 200_000, unit: 'lines' },
   /** Without etcd_server_id, each scrape counts as a member. */
-  members: { what: 'the members in saved metrics', most: 1_000, unit: 'members' },
-  kinds: { what: 'resource types with objects or writes in kube-apiserver metrics', most: 5_000, unit: 'kinds' },
-  plannedParts: { what: 'the objects or disks listed for a plan', most: 50, unit: 'names' },
-  plannedGrowth: { what: 'total growth over a plan', most: 1_000, unit: 'times' },
-  plannedBytes: { what: 'the objects and history at the end of a plan', most: 1_024 * GIB, unit: 'bytes' },
-  plannedWrites: { what: 'the writes at the end of a plan', most: 2_000_000, unit: 'per second' },
-  fioJobs: { what: 'the jobs in one fio output file', most: 1_000, unit: 'jobs' },
+  members: { what: 'the members in saved metrics', max: 1_000, unit: 'members' },
+  kinds: { what: 'resource types with objects or writes in kube-apiserver metrics', max: 5_000, unit: 'kinds' },
+  plannedParts: { what: 'the objects or disks listed for a plan', max: 50, unit: 'names' },
+  plannedGrowth: { what: 'total growth over a plan', max: 1_000, unit: 'times' },
+  plannedBytes: { what: 'the objects and history at the end of a plan', max: 1_024 * GIB, unit: 'bytes' },
+  plannedWrites: { what: 'the writes at the end of a plan', max: 2_000_000, unit: 'per second' },
+  fioJobs: { what: 'the jobs in one fio output file', max: 1_000, unit: 'jobs' },
   /** etcd sends some hundred KiB. Each byte can become a hundred in memory. */
-  goProfile: { what: 'an uncompressed Go profile', most: 2 * MIB, unit: 'bytes' },
-  backup: { what: 'the uncompressed size of a compressed backup', most: 32 * GIB, unit: 'bytes' },
+  goProfile: { what: 'an uncompressed Go profile', max: 2 * MIB, unit: 'bytes' },
+  backup: { what: 'the uncompressed size of a compressed backup', max: 32 * GIB, unit: 'bytes' },
   /** A support bundle of Talos has some hundred files and some ten MiB for each node. */
-  zippedLogs: { what: 'the uncompressed size of a log archive', most: 4 * GIB, unit: 'bytes' },
-  zippedFiles: { what: 'the files in a log archive', most: 50_000, unit: 'files' },
-  textFile: { what: 'any other text file', most: 32 * MIB, unit: 'bytes' },
+  zippedLogs: { what: 'the uncompressed size of a log archive', max: 4 * GIB, unit: 'bytes' },
+  zippedFiles: { what: 'the files in a log archive', max: 50_000, unit: 'files' },
+  textFile: { what: 'any other text file', max: 32 * MIB, unit: 'bytes' },
 } as const satisfies Record<string, InputLimit>;
 
 /** `32 MiB`, `7 days`, `100,000 watches`. */
-export function limitText({ most, unit }: InputLimit): string {
-  if (unit === 'seconds') return `${most / DAY_S} days`;
-  if (unit !== 'bytes') return `${most.toLocaleString('en-US')} ${unit}`;
-  if (most >= GIB) return `${most / GIB} GiB`;
-  return most >= MIB ? `${most / MIB} MiB` : `${most / KIB} KiB`;
+export function limitText({ max, unit }: InputLimit): string {
+  if (unit === 'seconds') return `${max / DAY_S} days`;
+  if (unit !== 'bytes') return `${max.toLocaleString('en-US')} ${unit}`;
+  if (max >= GIB) return `${max / GIB} GiB`;
+  return max >= MIB ? `${max / MIB} MiB` : `${max / KIB} KiB`;
 }
 
 /** `name` is the file or flag. Throws UsageError. */
 export function assertWithin(limit: InputLimit, value: number, name: string): void {
-  if (value > limit.most) throw new UsageError(`${name} is over the limit of ${limitText(limit)} for ${limit.what}`);
+  if (value > limit.max) throw new UsageError(`${name} is over the limit of ${limitText(limit)} for ${limit.what}`);
 }

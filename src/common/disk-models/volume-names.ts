@@ -83,13 +83,13 @@ export function assertCreatable(product: string, type: VolumeType, given: Partia
 
 /** Describes the provider's rule that `given` violates, as a predicate whose subject is the product. */
 function findViolatedRule(type: VolumeType, given: Partial<Volume>): string | undefined {
-  const { base, least, most, ratios, unit } = type;
+  const { base, min, max, ratios, unit } = type;
   const { sizeGiB, iops, mibPerS } = given;
   const count = (value: number): string => value.toLocaleString('en');
   const sold = (value: number): string => count(value / MIB_PER_UNIT[unit]);
   const isOutside = (value: number | undefined, from: number, to: number): boolean =>
     value !== undefined && (value < from || value > to);
-  if (isOutside(sizeGiB, least.sizeGiB, most.sizeGiB)) return `supports ${least.sizeGiB} to ${count(most.sizeGiB)} GiB`;
+  if (isOutside(sizeGiB, min.sizeGiB, max.sizeGiB)) return `supports ${min.sizeGiB} to ${count(max.sizeGiB)} GiB`;
   const made = smallestVolume(type, given);
   const lacksIops = iops !== undefined && iops !== made.iops;
   const lacksThroughput = mibPerS !== undefined && mibPerS !== made.mibPerS;
@@ -98,15 +98,15 @@ function findViolatedRule(type: VolumeType, given: Partial<Volume>): string | un
     return namesOnlySpeed || lacksIops || lacksThroughput ? 'derives its IOPS and throughput from its size' : undefined;
   }
   if (iops !== undefined && !Number.isInteger(iops)) return 'needs a whole number of IOPS';
-  if (isOutside(iops, least.iops, most.iops)) return `supports ${count(least.iops)} to ${count(most.iops)} IOPS`;
+  if (isOutside(iops, min.iops, max.iops)) return `supports ${count(min.iops)} to ${count(max.iops)} IOPS`;
   if (lacksIops) return `supports at most ${count(ratios.iopsPerGiB)} IOPS per GiB`;
   if (base.mibPerS === 0) {
     return mibPerS !== undefined && (iops === undefined || lacksThroughput)
       ? 'derives its throughput from its IOPS'
       : undefined;
   }
-  if (isOutside(mibPerS, base.mibPerS, most.mibPerS))
-    return `supports ${sold(base.mibPerS)} to ${sold(most.mibPerS)} ${unit}`;
+  if (isOutside(mibPerS, base.mibPerS, max.mibPerS))
+    return `supports ${sold(base.mibPerS)} to ${sold(max.mibPerS)} ${unit}`;
   if (!lacksThroughput) return undefined;
   const perIops = `supports at most ${sold(ratios.mibPerSPerIops)} ${unit} per IOPS`;
   return iops === undefined ? `${perIops} and ${count(ratios.iopsPerGiB)} IOPS per GiB` : perIops;

@@ -14,8 +14,8 @@ export interface VolumeType {
   readonly unit: keyof typeof MIB_PER_UNIT;
   /** The performance included at no extra charge. If the base throughput is 0, throughput scales with IOPS. */
   readonly base: Speed;
-  readonly least: Omit<Volume, 'mibPerS'>;
-  readonly most: Volume;
+  readonly min: Omit<Volume, 'mibPerS'>;
+  readonly max: Volume;
   /** The performance added per GiB, for types whose performance depends on size. */
   readonly perGiB?: Speed;
   /** The maximum provisioning ratios, for types whose performance is provisioned separately from size. */
@@ -39,8 +39,8 @@ export const VOLUME_TYPES = {
     source: `AWS, limits of gp2 and gp3, undated copy, read 2026-12: ${EC2_GUIDE}/general-purpose.md`,
     unit: 'MiB/s',
     base: { iops: 3000, mibPerS: 125 },
-    least: { sizeGiB: 1, iops: 3000 },
-    most: { sizeGiB: 65_536, iops: 80_000, mibPerS: 2000 },
+    min: { sizeGiB: 1, iops: 3000 },
+    max: { sizeGiB: 65_536, iops: 80_000, mibPerS: 2000 },
     ratios: { iopsPerGiB: 500, mibPerSPerIops: 0.25 },
     durabilityPercent: 99.8,
   },
@@ -48,8 +48,8 @@ export const VOLUME_TYPES = {
     source: PROVISIONED,
     unit: 'MiB/s',
     base: { iops: 0, mibPerS: 0 },
-    least: { sizeGiB: 4, iops: 100 },
-    most: { sizeGiB: 16_384, iops: 64_000, mibPerS: 1000 },
+    min: { sizeGiB: 4, iops: 100 },
+    max: { sizeGiB: 16_384, iops: 64_000, mibPerS: 1000 },
     ratios: { iopsPerGiB: 50, mibPerSPerIops: 0.25 },
     slowerAbove: { mibPerS: 500, mibPerSPerIops: 16 / 1024 },
     durabilityPercent: 99.8,
@@ -58,8 +58,8 @@ export const VOLUME_TYPES = {
     source: PROVISIONED,
     unit: 'MiB/s',
     base: { iops: 0, mibPerS: 0 },
-    least: { sizeGiB: 4, iops: 100 },
-    most: { sizeGiB: 65_536, iops: 256_000, mibPerS: 4000 },
+    min: { sizeGiB: 4, iops: 100 },
+    max: { sizeGiB: 65_536, iops: 256_000, mibPerS: 4000 },
     ratios: { iopsPerGiB: 1000, mibPerSPerIops: 0.256 },
     durabilityPercent: 99.999,
   },
@@ -67,16 +67,16 @@ export const VOLUME_TYPES = {
     source: GOOGLE,
     unit: 'MiB/s',
     base: { iops: 6000, mibPerS: 240 },
-    least: { sizeGiB: 10, iops: 6300 },
-    most: { sizeGiB: 65_536, iops: 100_000, mibPerS: 1200 },
+    min: { sizeGiB: 10, iops: 6300 },
+    max: { sizeGiB: 65_536, iops: 100_000, mibPerS: 1200 },
     perGiB: { iops: 30, mibPerS: 0.48 },
   },
   'pd-balanced': {
     source: GOOGLE,
     unit: 'MiB/s',
     base: { iops: 3000, mibPerS: 140 },
-    least: { sizeGiB: 10, iops: 3060 },
-    most: { sizeGiB: 65_536, iops: 80_000, mibPerS: 1200 },
+    min: { sizeGiB: 10, iops: 3060 },
+    max: { sizeGiB: 65_536, iops: 80_000, mibPerS: 1200 },
     perGiB: { iops: 6, mibPerS: 0.28 },
   },
   'azure-premium-v2': {
@@ -84,8 +84,8 @@ export const VOLUME_TYPES = {
       'Microsoft, 2025-11: https://github.com/MicrosoftDocs/azure-compute-docs/blob/02773904e1bc/articles/virtual-machines/disks-types.md',
     unit: 'MB/s',
     base: { iops: 3000, mibPerS: 125 * MIB_PER_MB },
-    least: { sizeGiB: 1, iops: 3000 },
-    most: { sizeGiB: 65_536, iops: 80_000, mibPerS: 1200 * MIB_PER_MB },
+    min: { sizeGiB: 1, iops: 3000 },
+    max: { sizeGiB: 65_536, iops: 80_000, mibPerS: 1200 * MIB_PER_MB },
     ratios: { iopsPerGiB: 500, mibPerSPerIops: 0.25 * MIB_PER_MB },
   },
 } as const satisfies Record<string, VolumeType>;
@@ -140,7 +140,7 @@ export const AWS_PRICES: PriceList = {
 const EPSILON = 1e-9;
 export const roundedUp = (value: number): number => Math.ceil(value - EPSILON);
 const roundedDown = (value: number): number => Math.floor(value + EPSILON);
-const clamp = (value: number, least: number, most: number): number => Math.max(least, Math.min(most, value));
+const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(max, value));
 
 /** Returns the IOPS needed for a throughput, on a type whose performance is provisioned separately from size. */
 function iopsForThroughput({ ratios, slowerAbove }: VolumeType, mibPerS: number): number {
@@ -158,21 +158,21 @@ function throughputForIops({ ratios, slowerAbove }: VolumeType, iops: number): n
  * accepts them. Performance that derives from size or IOPS may exceed the requested value.
  */
 export function sizedVolume(type: VolumeType, need: Volume, given: Partial<Volume> = {}): Volume {
-  const { base, least, most, perGiB, ratios } = type;
+  const { base, min, max, perGiB, ratios } = type;
   const unitMiB = MIB_PER_UNIT[type.unit];
   const wanted = { ...need, ...given };
-  const wantedIops = clamp(roundedUp(wanted.iops), least.iops, most.iops);
-  const wantedMiBPerS = clamp(roundedUp(wanted.mibPerS / unitMiB) * unitMiB, base.mibPerS, most.mibPerS);
+  const wantedIops = clamp(roundedUp(wanted.iops), min.iops, max.iops);
+  const wantedMiBPerS = clamp(roundedUp(wanted.mibPerS / unitMiB) * unitMiB, base.mibPerS, max.mibPerS);
   const sizeFrom = (forSpeedGiB: number): number =>
-    clamp(roundedUp(given.sizeGiB ?? Math.max(need.sizeGiB, forSpeedGiB)), least.sizeGiB, most.sizeGiB);
-  const throughputFrom = (mibPerS: number): number => Math.min(most.mibPerS, roundedDown(mibPerS / unitMiB) * unitMiB);
+    clamp(roundedUp(given.sizeGiB ?? Math.max(need.sizeGiB, forSpeedGiB)), min.sizeGiB, max.sizeGiB);
+  const throughputFrom = (mibPerS: number): number => Math.min(max.mibPerS, roundedDown(mibPerS / unitMiB) * unitMiB);
   if (perGiB !== undefined) {
     const sizeGiB = sizeFrom(
       Math.max((wantedIops - base.iops) / perGiB.iops, (wantedMiBPerS - base.mibPerS) / perGiB.mibPerS),
     );
     return {
       sizeGiB,
-      iops: Math.min(most.iops, base.iops + sizeGiB * perGiB.iops),
+      iops: Math.min(max.iops, base.iops + sizeGiB * perGiB.iops),
       mibPerS: throughputFrom(base.mibPerS + sizeGiB * perGiB.mibPerS),
     };
   }
@@ -180,7 +180,7 @@ export function sizedVolume(type: VolumeType, need: Volume, given: Partial<Volum
   const forThroughput = given.iops === undefined ? iopsForThroughput(type, wantedMiBPerS) : 0;
   const orderedIops = Math.max(wantedIops, forThroughput);
   const sizeGiB = sizeFrom(orderedIops > base.iops ? orderedIops / iopsPerGiB : 0);
-  const iops = clamp(orderedIops, least.iops, sizeGiB * iopsPerGiB);
+  const iops = clamp(orderedIops, min.iops, sizeGiB * iopsPerGiB);
   const possibleMiBPerS = throughputFrom(throughputForIops(type, iops));
   return { sizeGiB, iops, mibPerS: base.mibPerS === 0 ? possibleMiBPerS : Math.min(wantedMiBPerS, possibleMiBPerS) };
 }

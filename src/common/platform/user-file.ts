@@ -91,7 +91,7 @@ function parseKeeping(
       },
     });
     assertUniqueKeys(document, lineCounter);
-    return document.toJS({ maxAliasCount: INPUT_LIMITS.aliases.most });
+    return document.toJS({ maxAliasCount: INPUT_LIMITS.aliases.max });
   } catch (error) {
     if (errorMessage(error).startsWith('Excessive alias count')) assertWithin(INPUT_LIMITS.aliases, Infinity, name);
     throw new UsageError(`${name} is not valid YAML: ${firstLine(error)}`);

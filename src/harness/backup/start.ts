@@ -38,10 +38,10 @@ export async function startFromBackup(
   const tool = spec.kind === 'etcd' ? findRestoreTool(spec.binary) : undefined;
   const copies: FileHandle[] = [];
   // The bundled server imports a snapshot at etcd's database path as the contents of a new cluster.
-  const placeSnapshot = async (folder: string): Promise<void> => {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (isOnlyReader) return symlinkSync(resolve(path), join(folder, 'db'));
-    const copy = await open(join(folder, 'db'), 'wx', 0o600);
+  const placeSnapshot = async (dir: string): Promise<void> => {
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    if (isOnlyReader) return symlinkSync(resolve(path), join(dir, 'db'));
+    const copy = await open(join(dir, 'db'), 'wx', 0o600);
     copies.push(copy);
     await writeFile(copy, createReadStream(path), { signal }).catch((error: unknown) => {
       signal.throwIfAborted();
@@ -66,10 +66,10 @@ export async function startFromBackup(
 /** Finds etcdutl or etcdctl next to the etcd binary or in PATH. Throws OperationError if there is neither. */
 export function findRestoreTool(etcd: string): string {
   const inPath = (process.env['PATH'] ?? '').split(delimiter);
-  const binary = (etcd.includes('/') ? [etcd] : inPath.map((folder) => join(folder, etcd))).find(existsSync);
+  const binary = (etcd.includes('/') ? [etcd] : inPath.map((dir) => join(dir, etcd))).find(existsSync);
   const binaryDirectories = binary === undefined ? [] : [dirname(binary), dirname(realpathSync(binary))];
-  for (const folder of [...binaryDirectories, ...inPath]) {
-    const found = RESTORE_TOOLS.map((name) => resolve(folder, name)).find((file) => existsSync(file));
+  for (const dir of [...binaryDirectories, ...inPath]) {
+    const found = RESTORE_TOOLS.map((name) => resolve(dir, name)).find((file) => existsSync(file));
     if (found !== undefined) return found;
   }
   throw new OperationError(

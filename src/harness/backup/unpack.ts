@@ -58,16 +58,16 @@ export async function withUnpacked<T>(
   const format = detectFormat(file);
   if (format === undefined) return use(file);
   if (format !== 'gzip' && format !== 'zip') throw unsupportedFormatError(format);
-  let folder: TempDirectory | undefined;
+  let temp: TempDirectory | undefined;
   let watchdog: Watchdog | undefined;
   try {
     try {
       // Backups contain secrets, so only the owner can read this directory.
-      folder = makeTempDirectory(options.dataRoot ?? tmpdir());
-      watchdog = startWatchdog(folder.directory);
-      const chunks = limitSize(format === 'zip' ? unzipped(file) : gunzipped(file), folder.directory, options.limit);
+      temp = makeTempDirectory(options.dataRoot ?? tmpdir());
+      watchdog = startWatchdog(temp.directory);
+      const chunks = limitSize(format === 'zip' ? unzipped(file) : gunzipped(file), temp.directory, options.limit);
       // Flush now, so that the kernel does not write the file back during a measurement.
-      const copy = createWriteStream(join(folder.directory, 'db'), { mode: 0o600, flush: true });
+      const copy = createWriteStream(join(temp.directory, 'db'), { mode: 0o600, flush: true });
       await pipeline(chunks, copy, { signal: options.signal });
     } catch (error) {
       options.signal.throwIfAborted();
@@ -75,12 +75,12 @@ export async function withUnpacked<T>(
       if (error instanceof Error && 'syscall' in error) throw new UnpackError(`decompression failed: ${error.message}`);
       throw new BoltDamage(`the ${format} file is truncated or corrupt (${errorMessage(error)})`);
     }
-    const path = join(folder.directory, 'db');
+    const path = join(temp.directory, 'db');
     const inner = detectFormat(path);
     if (inner !== undefined) throw unsupportedFormatError(`${inner} and ${format}`);
     return await use(path);
   } finally {
-    folder?.remove();
+    temp?.remove();
     await watchdog?.release();
   }
 }
@@ -102,21 +102,19 @@ function detectFormat(path: string): string | undefined {
 
 async function* limitSize(
   chunks: AsyncIterable<Buffer>,
-  folder: string,
+  dir: string,
   limit: InputLimit = INPUT_LIMITS.backup,
 ): AsyncGenerator<Buffer> {
-  const freeBytes = readFreeBytes(folder);
+  const freeBytes = readFreeBytes(dir);
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
-    if (bytes > limit.most)
+    if (bytes > limit.max)
       throw new UnpackError(
         `the uncompressed size exceeds the limit of ${limitText(limit)}; decompress the file first`,
       );
     if (bytes > MAX_FREE_SPACE_FRACTION * freeBytes) {
-      throw new UnpackError(
-        `not enough free space in ${join(folder, '..')}; decompress the file on another disk first`,
-      );
+      throw new UnpackError(`not enough free space in ${join(dir, '..')}; decompress the file on another disk first`);
     }
     yield chunk;
   }

@@ -26,7 +26,7 @@ export function assertPlannable(options: PlanRequest): void {
   assertWithin(plannedParts, objects.length, '--object');
   assertWithin(plannedParts, options.disks.length, '--disk');
   const growth = (1 + growthPerMonth) ** months;
-  if (growth > plannedGrowth.most) {
+  if (growth > plannedGrowth.max) {
     const share = formatPercent(growthPerMonth);
     throw new UsageError(
       `${share} growth per month for ${months} months is over the limit of ${limitText(plannedGrowth)} today's size: use fewer --months, or a lower --growth (for a yearly rate, write --growth ${share}/year)`,
@@ -57,7 +57,7 @@ function assertWithinLimits({ kinds, compactEveryS, measured }: Cluster, growth:
     [plannedBytes, Math.max(bytes, measured?.fileBytes ?? 0)],
   ] as const;
   for (const [limit, value] of figures) {
-    if (growth * value <= limit.most) continue;
+    if (growth * value <= limit.max) continue;
     throw new UsageError(
       `this cluster is over the limit of ${limitText(limit)} for ${limit.what}, far more than etcd can handle: check the numbers and their units, or plan for part of the cluster`,
     );

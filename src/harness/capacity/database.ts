@@ -20,7 +20,7 @@ import {
   OTHER_KIND,
   prefixRange,
   inferRetention,
-  rootOfKinds,
+  resourceRoot,
   type Store,
 } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
@@ -52,7 +52,7 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
   const { places = SAMPLE_POSITIONS, store = await findStore(control), file } = reading;
   const { root, isKubernetes } = store;
   const samples = new Map<string, Sample>();
-  const tally = new Tally({ root: rootOfKinds(store), isKubernetes });
+  const tally = new Tally({ root: resourceRoot(store), isKubernetes });
   for (const kind of store.kinds) {
     const name = resourceFromPath(kind.name);
     const sample = samples.get(name) ?? { count: 0, lengths: [], keyBytes: 0, encrypted: 0, hasNamespaces: false };

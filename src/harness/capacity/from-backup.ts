@@ -14,7 +14,15 @@ import { summarizeContents } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
 import { isKubernetesObject } from './contents/writer.ts';
 import { type Observed, type ObservedKind, sampledRateSpread, mergeSmallKinds } from './observed.ts';
-import { firstDirectory, hasKnownKinds, kindOfKey, MAX_KINDS, NO_KEYS, inferRetention, type Store } from './store.ts';
+import {
+  firstDirectory,
+  hasKnownKinds,
+  resourceTypeFromKey,
+  MAX_KINDS,
+  NO_KEYS,
+  inferRetention,
+  type Store,
+} from './store.ts';
 
 const NO_RATES =
   'Write rates cannot be derived from a backup without Kubernetes data. Use --endpoints to measure them.';
@@ -36,10 +44,10 @@ function findBackupRoot(bolt: BoltReader, given: string | undefined): Pick<Store
     const key = keyOf(kv);
     const prefix = inferKubernetesPrefix(key);
     const isKubernetesKey =
-      prefix !== undefined && (isBuiltInResource(kindOfKey(key, prefix)) || isKubernetesObject(valueOf(kv)));
+      prefix !== undefined && (isBuiltInResource(resourceTypeFromKey(key, prefix)) || isKubernetesObject(valueOf(kv)));
     if (isKubernetesKey) return { root: given ?? prefix, isKubernetes: true };
     root ??= firstDirectory(key);
-    if (names.size <= MAX_KINDS) names.add(kindOfKey(key, root));
+    if (names.size <= MAX_KINDS) names.add(resourceTypeFromKey(key, root));
   }
   if (root === undefined) throw new OperationError(NO_KEYS);
   const hasKinds = names.size <= MAX_KINDS && (root === given || hasKnownKinds(root));

@@ -125,13 +125,13 @@ function isKubernetesResource(name: string): boolean {
 }
 
 /** Whether the profile models Kubernetes. `mixed` and `lease` sources model other applications, regardless of their key names. */
-function modelsKubernetes({ sources, objects, usualObjects }: Profile): boolean {
+function modelsKubernetes({ sources, objects, baseObjects }: Profile): boolean {
   const isApplicationObject = (object: string): boolean => {
     const users = sources.filter((source) => 'object' in source && source.object === object);
     return users.length > 0 && users.every(({ model }) => model === 'mixed' || model === 'lease');
   };
   return (
-    usualObjects !== undefined ||
+    baseObjects !== undefined ||
     Object.entries(objects).some(
       ([name, { resource }]) => !isApplicationObject(name) && isKubernetesResource(resourceFromPath(resource)),
     )
@@ -235,7 +235,7 @@ function splitIntoParts(
   kinds: ReadonlyMap<string, Kinds[number]>,
 ): Omit<LoadObjects, 'kinds' | 'burstFactor'> {
   const { pipelines, sources, cluster } = profile;
-  const usual = isLearned(profile) ? undefined : profile.usualObjects;
+  const usual = isLearned(profile) ? undefined : profile.baseObjects;
   const isWholeCluster = isLearned(profile) || (usual === undefined && Math.max(cluster.nodes, cluster.pods) > 1);
   const source = sources
     .filter((one) => one.model === 'jobs' || one.model === 'pod')

@@ -27,7 +27,7 @@ export const NO_KEYS =
   'this etcd has no keys, so its workload cannot be estimated: use etcdmark plan with --nodes N or --profile';
 
 /** The resource type of a key. Reveals no other part of the key. */
-export function kindOfKey(key: ByteString, keyPrefix: string): string {
+export function resourceTypeFromKey(key: ByteString, keyPrefix: string): string {
   return parseKey(key, { root: keyPrefix, isKubernetes: false }).kind;
 }
 
@@ -97,7 +97,7 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
 }
 
 /** The directory whose subdirectories are the resource types; empty if there are none. */
-export function rootOfKinds({ root, kinds }: Store): ByteString {
+export function resourceRoot({ root, kinds }: Store): ByteString {
   return kinds[0]!.prefix === root ? '' : root;
 }
 

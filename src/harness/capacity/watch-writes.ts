@@ -4,7 +4,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import { objectRoots } from '../cluster/key-prefix.ts';
-import { kindOfKey, prefixRange, rootOfKinds, type Store } from './store.ts';
+import { resourceTypeFromKey, prefixRange, resourceRoot, type Store } from './store.ts';
 
 interface Write {
   readonly kind: string;
@@ -31,7 +31,7 @@ export async function* watchWrites(
       for (const { type, kv } of events) {
         if (kv === undefined) continue;
         const change = type === EventType.DELETE ? 'delete' : kv.version === 1 ? 'create' : 'update';
-        const kind = kindOfKey(kv.key, rootOfKinds(store));
+        const kind = resourceTypeFromKey(kv.key, resourceRoot(store));
         yield { kind, change, valueBytes: kv.value.length, hasLease: kv.lease !== 0n, kv };
       }
     }

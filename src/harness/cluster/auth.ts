@@ -17,11 +17,11 @@ interface MemberAuth {
 /** bcrypt's minimum cost. Clients log in before the workload starts, so a higher cost would only waste time. */
 const BCRYPT_COST = 4;
 
-/** `folder` must be readable only by its owner. */
-export function makeAuth(kind: TokenKind, folder: string): MemberAuth {
+/** `dir` must be readable only by its owner. */
+export function makeAuth(kind: TokenKind, dir: string): MemberAuth {
   const user = { name: 'root', password: randomBytes(16).toString('hex') };
   return {
-    flags: [`--bcrypt-cost=${BCRYPT_COST}`, `--auth-token=${kind === 'jwt' ? jwtOptions(folder) : kind}`],
+    flags: [`--bcrypt-cost=${BCRYPT_COST}`, `--auth-token=${kind === 'jwt' ? jwtOptions(dir) : kind}`],
     user,
     enable: (connection) =>
       withControl(connection, async (control) => {
@@ -34,9 +34,9 @@ export function makeAuth(kind: TokenKind, folder: string): MemberAuth {
 }
 
 /** etcd's authentication guide uses RS256. */
-function jwtOptions(folder: string): string {
+function jwtOptions(dir: string): string {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const file = join(folder, 'jwt.key');
+  const file = join(dir, 'jwt.key');
   writeFileSync(file, privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
   return `jwt,priv-key=${file},sign-method=RS256`;
 }

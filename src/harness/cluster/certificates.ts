@@ -14,8 +14,8 @@ const DAY_MS = 24 * 3_600_000;
 /** Longer than any run. */
 const VALID_DAYS = 365;
 
-/** Each certificate is its own CA. `folder` must be readable only by its owner. */
-export async function makeCertificates(folder: string, wallMs: number): Promise<MemberTls> {
+/** Each certificate is its own CA. `dir` must be readable only by its owner. */
+export async function makeCertificates(dir: string, wallMs: number): Promise<MemberTls> {
   // Imported only if needed, because loading the library takes 80 ms.
   const { selfSignedCertificate } = await import('../../common/wire/transport/self-signed.ts');
   const make = (purpose: 'client' | 'peer'): MemberTls => {
@@ -26,7 +26,7 @@ export async function makeCertificates(folder: string, wallMs: number): Promise<
       notBeforeMs: wallMs - DAY_MS,
       notAfterMs: wallMs + VALID_DAYS * DAY_MS,
     });
-    const [certFile, keyFile] = [join(folder, `${purpose}.crt`), join(folder, `${purpose}.key`)];
+    const [certFile, keyFile] = [join(dir, `${purpose}.crt`), join(dir, `${purpose}.key`)];
     writeFileSync(certFile, cert, { mode: 0o600 });
     writeFileSync(keyFile, key, { mode: 0o600 });
     const flags = [

@@ -17,7 +17,7 @@ export const RELEASES_URL = 'https://github.com/etcd-io/etcd/releases/download';
 
 export interface ReleaseOptions {
   /** Cache directory for downloads. */
-  readonly folder: string;
+  readonly dir: string;
   readonly url: string;
   /** Download again if the cached version lacks the restore tools, which earlier etcdmark releases did not keep. */
   readonly needsTools?: boolean;
@@ -56,11 +56,11 @@ class HttpStatusError extends OperationError {
   }
 }
 
-/** Returns the path to the etcd binary for `version`, such as 3.6.16, downloading it unless it is cached in `folder`. */
+/** Returns the path to the etcd binary for `version`, such as 3.6.16, downloading it unless it is cached in `dir`. */
 export async function releasedEtcd(version: string, options: ReleaseOptions): Promise<string> {
-  const { folder, url, signal, onDownload } = options;
-  const binary = join(folder, version, 'etcd');
-  const hasTools = RESTORE_TOOLS.some((tool) => existsSync(join(folder, version, tool)));
+  const { dir, url, signal, onDownload } = options;
+  const binary = join(dir, version, 'etcd');
+  const hasTools = RESTORE_TOOLS.some((tool) => existsSync(join(dir, version, tool)));
   if (existsSync(binary) && (hasTools || !options.needsTools)) return binary;
   const architecture = process.platform === 'linux' ? ARCHITECTURES[process.arch] : undefined;
   const remedy = `pass the path to an etcd ${version} binary instead`;
@@ -84,15 +84,15 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     if (createHash('sha256').update(archive).digest('hex') !== expected) {
       throw new OperationError('the archive does not match SHA256SUMS');
     }
-    await mkdir(join(folder, version), { recursive: true });
-    work = makeTempDirectory(folder);
+    await mkdir(join(dir, version), { recursive: true });
+    work = makeTempDirectory(dir);
     const file = join(work.directory, 'archive.tar.gz');
     await writeFile(file, archive);
     await promisify(execFile)('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name]);
     // Several gates can download concurrently, so move complete files into place, and etcd last.
     for (const program of [...RESTORE_TOOLS, 'etcd']) {
       const unpacked = join(work.directory, name, program);
-      if (program === 'etcd' || existsSync(unpacked)) await rename(unpacked, join(folder, version, program));
+      if (program === 'etcd' || existsSync(unpacked)) await rename(unpacked, join(dir, version, program));
     }
     return binary;
   } catch (error) {

@@ -43,8 +43,8 @@ export async function spawnCluster(
   const [file, ...leadingArgs] = program;
   const { kind, flags = [], linkRttMs } = spec;
   const { clock, readyTimeoutMs = READY_TIMEOUT_MS, prepare, holdsSecrets } = options;
-  const folder = newDataDirectory(spec.dataRoot ?? tmpdir());
-  const root = folder.directory;
+  const dir = newDataDirectory(spec.dataRoot ?? tmpdir());
+  const root = dir.directory;
   const watchdog = startWatchdog(root);
   const members: MemberProcess[] = [];
   let links: Links | undefined;
@@ -60,7 +60,7 @@ export async function spawnCluster(
       // SIGKILL is enough, because their data is removed too.
       await Promise.all(members.map((member) => member.kill()));
       await links?.stop();
-      folder.remove();
+      dir.remove();
       await watchdog.release();
       process.off('exit', onExit);
     })());
@@ -107,7 +107,7 @@ export async function spawnCluster(
       members,
       settings: parseMemberSettings(flags, version),
       faults: createFaultInjector(members, awaitReady),
-      data: createDataControl(folder, members, awaitReady, setUp, options),
+      data: createDataControl(dir, members, awaitReady, setUp, options),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
         return failed === undefined ? links?.failure() : (fullVolumeError(root)?.message ?? failed);
@@ -184,7 +184,7 @@ function createFaultInjector(
 
 /** `setUp` runs after members start with empty data directories. */
 function createDataControl(
-  folder: TempDirectory,
+  dir: TempDirectory,
   members: readonly MemberProcess[],
   awaitReady: (member: MemberProcess) => Promise<void>,
   setUp: () => Promise<void>,
@@ -201,7 +201,7 @@ function createDataControl(
   const restartWithData = async (fromCopy: boolean, launcher?: readonly string[]): Promise<number> => {
     await Promise.all(members.map((member) => member.kill()));
     for (const { name, dataDir } of members) {
-      await folder.removeEntry(name);
+      await dir.removeEntry(name);
       mkdirSync(dataDir, { mode: 0o700 });
       if (fromCopy) await copyData(copyPath(dataDir), dataDir, signal);
     }

@@ -33,9 +33,9 @@ export interface Watchdog {
  * Starts a shell that cleans up when this process dies and the pipe closes. etcd itself cannot be made to detect that.
  * On a host without a shell there is no watchdog, but everything else works.
  */
-export function startWatchdog(folder: string): Watchdog {
+export function startWatchdog(dir: string): Watchdog {
   // Use a separate process group, so that Ctrl-C or a supervisor does not kill the watchdog along with this process.
-  const shell = spawn('/bin/sh', ['-c', SCRIPT, 'etcdmark-guard', folder], {
+  const shell = spawn('/bin/sh', ['-c', SCRIPT, 'etcdmark-guard', dir], {
     stdio: ['pipe', 'ignore', 'ignore'],
     detached: true,
   });

@@ -10,9 +10,9 @@ const MAX_FSYNCS = 20;
 /** Caps the sampling time on a slow disk. */
 const MAX_SAMPLING_MS = 150;
 
-/** Measures the median latency of a write plus fsync. Leaves a small file in `folder`, which the caller must delete. */
-export async function measureFsyncMs(clock: Clock, folder: string): Promise<number> {
-  const file = await open(join(folder, 'witness'), 'w', 0o600);
+/** Measures the median latency of a write plus fsync. Leaves a small file in `dir`, which the caller must delete. */
+export async function measureFsyncMs(clock: Clock, dir: string): Promise<number> {
+  const file = await open(join(dir, 'witness'), 'w', 0o600);
   try {
     // Preallocate the file, so that the timed fsyncs do not allocate space.
     await file.write(Buffer.alloc(MAX_FSYNCS * RECORD_BYTES));

@@ -67,8 +67,8 @@ export class PairRunner {
       const first = group[0]!;
       const startMs = await sides.each((side) => this.restart(side, first));
       if (!hasRunningSide) for (const side of SIDES) keep(side, first, { startMs: startMs[side] });
-      const folder = sides.sharedDirectory();
-      if (folder !== undefined) diskMs ??= await measureFsyncMs(clock, folder);
+      const dir = sides.sharedDirectory();
+      if (dir !== undefined) diskMs ??= await measureFsyncMs(clock, dir);
       for (const scenario of group) {
         if (scenario.streaming === 'required' && !(await this.streamsLists(scenario))) continue;
         const slices = await this.measureSlices(scenario, order, loads, seed);

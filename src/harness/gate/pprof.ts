@@ -26,7 +26,7 @@ export function decodeStacks(file: Uint8Array, measured: string, counted = measu
     const found = inlined.get(id);
     if (found === undefined) throw notAProfile('the /debug/pprof response is truncated');
     // Limit the total frame count, because a small file can reference one long location many times.
-    if ((frames += found.length) > INPUT_LIMITS.goProfile.most) throw tooLarge();
+    if ((frames += found.length) > INPUT_LIMITS.goProfile.max) throw tooLarge();
     return found;
   };
   return sample
@@ -40,7 +40,7 @@ export function decodeStacks(file: Uint8Array, measured: string, counted = measu
 
 function decode(file: Uint8Array): Profile {
   try {
-    return Profile.decode(gunzipSync(file, { maxOutputLength: INPUT_LIMITS.goProfile.most }));
+    return Profile.decode(gunzipSync(file, { maxOutputLength: INPUT_LIMITS.goProfile.max }));
   } catch (error) {
     throw errorCode(error) === 'ERR_BUFFER_TOO_LARGE'
       ? tooLarge()

@@ -36,8 +36,8 @@ const MIN_EXPIRED_KEYS = 50;
 const SHARED_STALL_FACTOR = 2;
 
 export function summarizeRound(watched: Readonly<Record<Side, RoundRecording>>, profile: Profile): Round {
-  const usualTailMs = smallest(Object.values(watched).map(({ slice }) => slice.total.serviceMs.p99 ?? Infinity));
-  const stallMs = Math.max(DEFAULT_THRESHOLDS.slowApply.value, SHARED_STALL_FACTOR * usualTailMs);
+  const baseTailMs = smallest(Object.values(watched).map(({ slice }) => slice.total.serviceMs.p99 ?? Infinity));
+  const stallMs = Math.max(DEFAULT_THRESHOLDS.slowApply.value, SHARED_STALL_FACTOR * baseTailMs);
   const [baseline, candidate] = [
     splitIntoSeconds(watched.baseline, profile, stallMs),
     splitIntoSeconds(watched.candidate, profile, stallMs),

@@ -16,7 +16,7 @@ export interface Distribution {
   readonly certificates?: {
     /** Matches the path of etcd's CA certificate, prefixed with the process name if known. */
     readonly mark: RegExp;
-    readonly folder: string;
+    readonly dir: string;
     readonly caCert: RegExp;
     /** Client certificates, in order of preference. */
     readonly cert: readonly RegExp[];
@@ -34,7 +34,7 @@ function rancher(name: string, mark: RegExp): Distribution {
     settingsFile: `${server}/db/etcd/config`,
     certificates: {
       mark,
-      folder: `${server}/tls/etcd`,
+      dir: `${server}/tls/etcd`,
       caCert: /^server-ca\.crt$/,
       cert: [/^client\.crt$/, /^server-client\.crt$/],
     },
@@ -52,7 +52,7 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
     certificates: {
       // Kubespray configures kubeadm to store the certificates in ssl/.
       mark: /\/kubernetes\/(pki|ssl)\/etcd\//,
-      folder: '/etc/kubernetes/pki/etcd',
+      dir: '/etc/kubernetes/pki/etcd',
       caCert: /^ca\.crt$/,
       cert: [/^healthcheck-client\.crt$/, /^server\.crt$/],
     },
@@ -66,7 +66,7 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
     nodeRole: 'master',
     certificates: {
       mark: /\/kubernetes\/static-pod-(certs|resources)\//,
-      folder: '/etc/kubernetes/static-pod-resources/etcd-certs',
+      dir: '/etc/kubernetes/static-pod-resources/etcd-certs',
       caCert: /^configmaps\/(etcd-all-bundles\/server-ca-bundle|etcd-serving-ca\/ca-bundle)\.crt$/,
       cert: [/^secrets\/etcd-all-certs\/etcd-peer-.*\.crt$/],
     },
@@ -79,7 +79,7 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
     settingsFormat: 'talos',
     certificates: {
       mark: /\/system\/secrets\/etcd\//,
-      folder: '/system/secrets/etcd',
+      dir: '/system/secrets/etcd',
       caCert: /^ca\.crt$/,
       cert: [/^admin\.crt$/, /^server\.crt$/],
     },
@@ -92,7 +92,7 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
     settingsFile: '/etc/etcd.env',
     certificates: {
       mark: /\/ssl\/etcd\/ssl\//,
-      folder: '/etc/ssl/etcd/ssl',
+      dir: '/etc/ssl/etcd/ssl',
       caCert: /^ca\.pem$/,
       cert: [/^admin-.*(?<!-key)\.pem$/, /^member-.*(?<!-key)\.pem$/],
     },

@@ -96,21 +96,21 @@ function stoppedInstallations(tree: Tree): Installation[] {
 function clientCertificates(tree: Tree, id: DistributionId, at?: string): Installation['certificates'] | undefined {
   const names = DISTRIBUTIONS[id].certificates;
   if (names === undefined) return undefined;
-  const folder = at ?? names.folder;
-  const files = listFiles(tree, folder, 3);
+  const dir = at ?? names.dir;
+  const files = listFiles(tree, dir, 3);
   const keyFileFor = (file: string): string => file.replace(/\.crt$/, '.key').replace(/\.pem$/, '-key.pem');
   const caCert = files.find((file) => names.caCert.test(file));
   const cert = names.cert
     .flatMap((pattern) => files.filter((file) => pattern.test(file)))
     .find((file) => files.includes(keyFileFor(file)));
   if (caCert === undefined || cert === undefined) return undefined;
-  return { caCert: `${folder}/${caCert}`, cert: `${folder}/${cert}`, key: `${folder}/${keyFileFor(cert)}` };
+  return { caCert: `${dir}/${caCert}`, cert: `${dir}/${cert}`, key: `${dir}/${keyFileFor(cert)}` };
 }
 
-/** Lists files recursively, relative to `folder`. */
-function listFiles(tree: Tree, folder: string, depth: number): string[] {
-  return tree.names(folder).flatMap((name) => {
-    const below = depth > 1 ? listFiles(tree, `${folder}/${name}`, depth - 1) : [];
+/** Lists files recursively, relative to `dir`. */
+function listFiles(tree: Tree, dir: string, depth: number): string[] {
+  return tree.names(dir).flatMap((name) => {
+    const below = depth > 1 ? listFiles(tree, `${dir}/${name}`, depth - 1) : [];
     return below.length === 0 ? [name] : below.map((file) => `${name}/${file}`);
   });
 }

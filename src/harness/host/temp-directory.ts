@@ -91,13 +91,13 @@ export function removeStaleDirectories(parent: string, disk: Disk = nodeDisk()):
  */
 export function removeIfUnused(path: string, ownFile?: string): string[] {
   // With a trailing slash, lstat would follow a symlink.
-  const folder = resolve(path);
-  const facts = attempt(() => lstatSync(folder));
+  const dir = resolve(path);
+  const facts = attempt(() => lstatSync(dir));
   if (facts?.isDirectory() !== true) return facts === undefined ? [] : [path];
-  removeStaleDirectories(folder);
-  if (ownFile !== undefined) rmSync(join(folder, ownFile), { force: true });
-  attempt(() => rmdirSync(folder));
-  return attempt(() => readdirSync(folder).map((name) => join(path, name))) ?? [];
+  removeStaleDirectories(dir);
+  if (ownFile !== undefined) rmSync(join(dir, ownFile), { force: true });
+  attempt(() => rmdirSync(dir));
+  return attempt(() => readdirSync(dir).map((name) => join(path, name))) ?? [];
 }
 
 /**

@@ -23,7 +23,7 @@ export interface Restored {
 export type BackupRuling = { readonly verdict: Verdict } & (
   | Ruling<'damaged' | 'unread' | 'differs', { why: string }>
   | Ruling<'empty'>
-  | Ruling<'few-keys', { keys: number; mostKeys: number; minShare: number }>
+  | Ruling<'few-keys', { keys: number; maxKeys: number; minShare: number }>
   | Ruling<'locked' | 'restores', { restoreS: number; keys: number; bytes: number }>
   | Ruling<'previous-unread', { restoreS: number; file: string; why: string }>
 );
@@ -40,8 +40,8 @@ export function judgeBackup(
   if (restored === undefined) return { id: 'empty', verdict: 'fail' };
   const { restoreS, difference, isLocked } = restored;
   if (difference) return { id: 'differs', verdict: 'fail', why: difference };
-  const mostKeys = Math.max(0, ...[...previous, ...beside].map(({ figures }) => figures?.keys ?? 0));
-  if (keys < minShare * mostKeys) return { id: 'few-keys', verdict: 'fail', keys, mostKeys, minShare };
+  const maxKeys = Math.max(0, ...[...previous, ...beside].map(({ figures }) => figures?.keys ?? 0));
+  if (keys < minShare * maxKeys) return { id: 'few-keys', verdict: 'fail', keys, maxKeys, minShare };
   if (isLocked) return { id: 'locked', verdict: 'inconclusive', restoreS, keys, bytes };
   const [other] = previous.flatMap((one) => (one.unread ? { file: one.file, why: one.unread.why } : []));
   if (other) return { id: 'previous-unread', verdict: 'inconclusive', restoreS, ...other };

@@ -23,7 +23,7 @@ import { isNearQuota } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 export type Slowdown = Record<'t' | 'beforeMs' | 'afterMs', number> & { member: string };
-export type GeneratorLag = { figure: 'scheduleLagMs' | 'serviceMs'; ownMs: number; usualMs: number };
+export type GeneratorLag = { figure: 'scheduleLagMs' | 'serviceMs'; ownMs: number; medianMs: number };
 type CountedFindingId = 'leader-changes' | 'proposals-failed' | 'skipped-arrivals' | 'request-errors' | 'even-members';
 
 /** `code` overrides `id` as the finding's code in the JSON. */
@@ -173,9 +173,9 @@ function slowGenerators({ generator: { each = [] } }: MeasuredRun): MaybeFinding
   return (each.length > 1 ? each : []).map((one) => {
     const lateness = (['scheduleLagMs', 'serviceMs'] as const).flatMap((figure) => {
       const ms = (of: typeof one): number => of[figure][figure === 'serviceMs' ? 'p50' : 'p99'] ?? 0;
-      const [ownMs, usualMs] = [ms(one), median(each.filter((other) => other !== one).map(ms))];
-      return ownMs > Math.max(usualMs * slowGenerator.value, usualMs + slowGeneratorMs.value)
-        ? { figure, ownMs, usualMs }
+      const [ownMs, medianMs] = [ms(one), median(each.filter((other) => other !== one).map(ms))];
+      return ownMs > Math.max(medianMs * slowGenerator.value, medianMs + slowGeneratorMs.value)
+        ? { figure, ownMs, medianMs }
         : [];
     });
     return lateness.length > 0 && { id: 'slow-generator', severity: 'warning', host: one.host, lateness };

@@ -67,16 +67,16 @@ export async function compareWithFio(
   const { signal } = environment;
   const rateFlags = options.ratePerS === undefined ? [] : [`--rate_iops=${Math.round(options.ratePerS)}`];
   const flags = [...(findRecipe(options.recipe ?? '')?.fioFlags ?? []), `--runtime=${sliceS}`, ...rateFlags];
-  const ofFio = (): Promise<FioFigures> => runFio(probedDirectory(options.path), flags, signal);
+  const measureFio = (): Promise<FioFigures> => runFio(probedDirectory(options.path), flags, signal);
   const measureOwn = async (): Promise<Latency> =>
     (await measureProbe({ ...options, durationS: sliceS }, { ...environment, watchBeforeMs: 0 })).document.walFsyncMs;
   const pairs: { readonly fio: FioFigures; readonly own: Latency }[] = [];
   try {
     for (let i = 0; i < count && signal?.aborted !== true; i++) {
       onPair({ number: i + 1, count, leftS: 2 * sliceS * (count - i) });
-      const first = i % 2 === 0 ? await ofFio() : undefined;
+      const first = i % 2 === 0 ? await measureFio() : undefined;
       const own = await measureOwn();
-      pairs.push({ fio: first ?? (await ofFio()), own });
+      pairs.push({ fio: first ?? (await measureFio()), own });
     }
   } catch (error) {
     if (signal?.aborted !== true) throw error;
@@ -86,8 +86,8 @@ export async function compareWithFio(
 
 export function summarizePairs(pairs: readonly { readonly fio: FioFigures; readonly own: Latency }[]): FioFigures {
   const middle = (name: 'p50Ms' | 'p99Ms' | 'p999Ms'): number => median(pairs.map(({ fio }) => fio[name]));
-  const ratio = (ofFio: 'p50Ms' | 'p99Ms', ownField: 'p50' | 'p99'): FioFigures['p99Ratio'] => {
-    const slices = pairs.map(({ fio, own }) => ({ candidate: own[ownField] ?? 0, baseline: fio[ofFio] }));
+  const ratio = (measureFio: 'p50Ms' | 'p99Ms', ownField: 'p50' | 'p99'): FioFigures['p99Ratio'] => {
+    const slices = pairs.map(({ fio, own }) => ({ candidate: own[ownField] ?? 0, baseline: fio[measureFio] }));
     const { ratio, interval } = ratioOf(slices);
     return { ratio, low: interval[0], high: interval[1] };
   };

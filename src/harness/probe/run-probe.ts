@@ -176,9 +176,9 @@ async function runRecipe(
 }
 
 /** Returns the disk usage of a directory, or 0 if it is missing or unreadable. */
-function usedBytes(folder: string): number {
-  const names = attempt(() => readdirSync(folder, { recursive: true, encoding: 'utf8' })) ?? [];
-  return sum(names, (name) => BLOCK_BYTES * (attempt(() => lstatSync(join(folder, name)).blocks) ?? 0));
+function usedBytes(dir: string): number {
+  const names = attempt(() => readdirSync(dir, { recursive: true, encoding: 'utf8' })) ?? [];
+  return sum(names, (name) => BLOCK_BYTES * (attempt(() => lstatSync(join(dir, name)).blocks) ?? 0));
 }
 
 /** Measures the disk's utilization before the probe starts. */

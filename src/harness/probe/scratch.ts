@@ -44,17 +44,17 @@ export function makeScratch(path: string, neededBytes: number, disk: Disk): Scra
       `${path} does not have enough free space: the probe needs ${formatBytes(neededBytes)}, but only ${formatBytes(freeBytes)} is available`,
     );
   }
-  let folder: TempDirectory;
+  let temp: TempDirectory;
   try {
-    folder = makeTempDirectory(path, 'probe', disk);
+    temp = makeTempDirectory(path, 'probe', disk);
   } catch (error) {
     throw makeError(path, errorCode(error));
   }
   let loads = 0;
   return {
-    ...folder,
+    ...temp,
     nextDirectory() {
-      const one = join(folder.directory, `load-${loads++}`);
+      const one = join(temp.directory, `load-${loads++}`);
       mkdirSync(one, { mode: 0o700 });
       return one;
     },

@@ -192,7 +192,7 @@ function composeForClusterSize(profile: Profile, size: ClusterSize): Profile {
 }
 
 function markAsBaseCluster(steady: Profile): Profile {
-  return { ...steady, usualObjects: Object.keys(steady.objects) };
+  return { ...steady, baseObjects: Object.keys(steady.objects) };
 }
 
 /** Lists a profile's validation errors with their line numbers. Errors that only `loadProfile` detects are not included. */

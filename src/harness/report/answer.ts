@@ -13,8 +13,8 @@ import type { Result } from '../results/result.ts';
 export function answered<Of extends Result>(result: Of): Of {
   if (result.kind === 'profile') return result;
   const { text, reason } = result as Pick<Probe, 'text' | 'reason'>;
-  const worded = (): string | undefined => flat(describe(result, {})).find((block) => block.type === 'answer')?.text;
-  return { ...result, text: text ?? worded(), reason: reason ?? decidingReasonCode(result) };
+  const headline = (): string | undefined => flat(describe(result, {})).find((block) => block.type === 'answer')?.text;
+  return { ...result, text: text ?? headline(), reason: reason ?? decidingReasonCode(result) };
 }
 
 const OK = 'ok';

@@ -34,7 +34,7 @@ export interface Card extends Item {
   readonly more: readonly Block[];
 }
 
-/** A verdict is shown as a word with its sign or colour. */
+/** A verdict is shown as a word with its sign or color. */
 export type Cell = string | Item | { readonly verdict: Verdict };
 
 export interface DataTable {

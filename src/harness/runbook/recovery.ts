@@ -116,9 +116,9 @@ const REVISION_BUMP = 1_000_000_000;
  * Guards the rename of the WAL directory. A wrong --wal-dir would move other data, and renaming a symlink would take
  * the WAL off its disk.
  */
-function walDirectoryGuard(folder: string): string {
-  const isOther = String.raw`test -L ${folder} || mountpoint -q ${folder} || ls -A ${folder} | grep -qvE '\.(wal|tmp|broken)$'`;
-  return `if ${isOther}; then echo ${folder} 'is a link or a mount point, or contains files other than the WAL: check --wal-dir'; false; fi`;
+function walDirectoryGuard(dir: string): string {
+  const isOther = String.raw`test -L ${dir} || mountpoint -q ${dir} || ls -A ${dir} | grep -qvE '\.(wal|tmp|broken)$'`;
+  return `if ${isOther}; then echo ${dir} 'is a link or a mount point, or contains files other than the WAL: check --wal-dir'; false; fi`;
 }
 
 /** `service` holds the commands that stop and start the services on one host, if known. */

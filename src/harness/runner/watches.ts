@@ -93,10 +93,9 @@ export async function waitForWatches(
     const report = await collectWatchReports(watchers);
     const haveCaughtUp = report.watches.every((watch) => {
       const range = `${watch.key}@${watch.startRevision}`;
-      const least =
-        minEventsByRange.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision).least;
-      minEventsByRange.set(range, least);
-      return countWriteEvents(watch, ledgers, keyspace) >= least || watch.ended !== undefined;
+      const min = minEventsByRange.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision).min;
+      minEventsByRange.set(range, min);
+      return countWriteEvents(watch, ledgers, keyspace) >= min || watch.ended !== undefined;
     });
     if (haveCaughtUp || clock.nowMs() > deadlineMs) return report;
     await pause(clock, CHECK_EVERY_MS);
@@ -135,13 +134,13 @@ function expectedEvents(
   { spaces }: Keyspace,
   key: ByteString,
   startRevision: number,
-): { least: number; most: number } {
-  const total = { least: 0, unanswered: 0 };
+): { min: number; max: number } {
+  const total = { min: 0, unanswered: 0 };
   const add = (entry: LedgerEntry): void => {
-    total.least += entry.acknowledged;
+    total.min += entry.acknowledged;
     total.unanswered += entry.unanswered;
     // The watch starts after this write.
-    if (entry.preloadedAt > 0 && entry.preloadedAt <= startRevision) total.least--;
+    if (entry.preloadedAt > 0 && entry.preloadedAt <= startRevision) total.min--;
   };
   for (const space of spaces) {
     const { number, resourcePrefix } = space;
@@ -152,13 +151,13 @@ function expectedEvents(
         if (entry !== undefined) add(entry);
       } else if (resourcePrefix === key) {
         const gone = ledger.shelves[number]?.gone;
-        total.least += gone?.acknowledged ?? 0;
+        total.min += gone?.acknowledged ?? 0;
         total.unanswered += gone?.unanswered ?? 0;
         for (const entry of iterateEntries(ledger, number)) add(entry);
       }
     }
   }
-  return { least: total.least, most: total.least + total.unanswered };
+  return { min: total.min, max: total.min + total.unanswered };
 }
 
 interface WatchAudit {
@@ -175,28 +174,28 @@ export function auditWatches(report: WatchReport, ledgers: readonly LedgerReport
   let disorders = 0;
   const violations: string[] = [];
   const late: string[] = [];
-  const expected = new Map<string, { least: number; most: number }>();
+  const expected = new Map<string, { min: number; max: number }>();
   for (const watch of report.watches) {
     gaps += watch.gaps;
     disorders += watch.disorders;
     violations.push(...watch.violations);
     const range = `${watch.key}@${watch.startRevision}`;
-    const { least, most } = expected.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision);
-    expected.set(range, { least, most });
+    const { min, max } = expected.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision);
+    expected.set(range, { min, max });
     const name = `watch "${watch.name}" on ${watch.key}`;
     const events = countWriteEvents(watch, ledgers, keyspace);
     if (watch.isOvertaken) continue;
     if (watch.ended !== undefined) {
       gaps++;
       violations.push(`${name} ended: ${watch.ended}`);
-    } else if (events < least) {
-      gaps += least - events;
-      const text = `${name} had delivered only ${events} of ${least} events ${CATCH_UP_MS / 1_000} s after the workload ended`;
+    } else if (events < min) {
+      gaps += min - events;
+      const text = `${name} had delivered only ${events} of ${min} events ${CATCH_UP_MS / 1_000} s after the workload ended`;
       violations.push(text);
       late.push(text);
-    } else if (events > most) {
-      disorders += events - most;
-      violations.push(`${name} delivered ${events} events for at most ${most} writes`);
+    } else if (events > max) {
+      disorders += events - max;
+      violations.push(`${name} delivered ${events} events for at most ${max} writes`);
     }
   }
   return { gaps, disorders, violations, late };

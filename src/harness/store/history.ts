@@ -22,13 +22,13 @@ interface StoredHistory {
 const GATE_LINE = /^.*"kind": ?"gate".*"pairCount"/m;
 const LINE_START = '{"schemaVersion":1,"kind":"gate"';
 
-const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
+const isDirectoryPath = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 /** Excludes pipes and terminals, which cannot be read back. */
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
 /** Whether the path holds several results. An assessment's directory counts as one result. */
 export async function isHistory(path: string): Promise<boolean> {
-  if (isFolder(path)) {
+  if (isDirectoryPath(path)) {
     const isOneResult = ['run.json', 'report.html'].some((name) => existsSync(join(path, name)));
     return !isOneResult && (await listResults(path)).length > 1;
   }
@@ -40,7 +40,7 @@ export async function isHistory(path: string): Promise<boolean> {
 export async function readHistory(path: string): Promise<StoredHistory> {
   if (!existsSync(path))
     throw new UsageError(`${path} does not exist: pass the directory that etcdmark run --output writes to`);
-  const parts: { name: string; read: (name: string) => Result | Promise<Result> }[] = isFolder(path)
+  const parts: { name: string; read: (name: string) => Result | Promise<Result> }[] = isDirectoryPath(path)
     ? (await listResults(path)).map((name) => ({ name, read: readResult }))
     : (await readResultText(path))
         .split('\n')
@@ -67,10 +67,10 @@ export async function readHistory(path: string): Promise<StoredHistory> {
   return { results: [...results.values()], warnings: problems.map((problem) => `Skipped: ${problem}`) };
 }
 
-async function listResults(folder: string): Promise<string[]> {
-  const directories = await runDirectoriesIn(folder);
-  const files = (await readdir(folder)).filter((name) => name.endsWith('.json') && !PROBE_FILE.test(name));
-  return [...directories, ...files.map((name) => join(folder, name))];
+async function listResults(dir: string): Promise<string[]> {
+  const directories = await runDirectoriesIn(dir);
+  const files = (await readdir(dir)).filter((name) => name.endsWith('.json') && !PROBE_FILE.test(name));
+  return [...directories, ...files.map((name) => join(dir, name))];
 }
 
 /** Checks a history file before a gate appends to it, and returns any warnings. Throws UsageError if appending would corrupt the file. */

@@ -38,13 +38,13 @@ export async function assertDirectoryWritable(directory: string): Promise<void> 
 }
 
 async function withDraft(directory: string, text: Content, keep?: (draft: string) => Promise<void>): Promise<void> {
-  const folder = makeTempDirectory(directory, 'draft');
-  const draft = join(folder.directory, 'draft');
+  const temp = makeTempDirectory(directory, 'draft');
+  const draft = join(temp.directory, 'draft');
   try {
     await writeFile(draft, text, { flag: 'wx', flush: keep !== undefined });
     await keep?.(draft);
   } finally {
-    folder.remove();
+    temp.remove();
   }
 }
 

@@ -17,8 +17,8 @@ export async function storeProfiles(
 ): Promise<{ explanation: Explanation; notes: string[] }> {
   if (files === undefined) return { explanation, notes: [] };
   try {
-    const folder = directory ?? (await mkdtemp(join(tmpdir(), 'gate-profiles-')));
-    const pathOf = (side: Side): string => join(folder, `${startedAt.replaceAll(/[-:]|\..*/g, '')}-${side}.pprof`);
+    const dir = directory ?? (await mkdtemp(join(tmpdir(), 'gate-profiles-')));
+    const pathOf = (side: Side): string => join(dir, `${startedAt.replaceAll(/[-:]|\..*/g, '')}-${side}.pprof`);
     for (const side of SIDES) await writeNewFile('--output', pathOf(side), files[side]);
     const paths = { baseline: pathOf('baseline'), candidate: pathOf('candidate') };
     return { explanation: { ...explanation, files: paths }, notes: [] };

@@ -182,7 +182,7 @@ async function runGate(
   }).catch((error: unknown) => {
     throw error instanceof SideFailure ? new OperationError(faultText(error.fault).replace(/^The/, 'the')) : error;
   });
-  const worded = describeDecision(decision, measured.pairs.length);
+  const decisionText = describeDecision(decision, measured.pairs.length);
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
   const describeSide = (side: Side): GateDocument[Side] => {
     const spec = parsed[SIDES.indexOf(side)]!;
@@ -193,7 +193,7 @@ async function runGate(
   return {
     schemaVersion: 1,
     kind: 'gate',
-    ...worded,
+    ...decisionText,
     ...measured,
     ...clusterField(statedCluster(args, loads)),
     baseline: describeSide('baseline'),
@@ -201,7 +201,14 @@ async function runGate(
     ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     ...(isUpgrade && { preset: UPGRADE_PRESET }),
     startedAt,
-    notes: [...notes, ...coverage, ...worded.notes, ...warnings, ...(stored?.notes ?? []), ...unusedThresholds(loads)],
+    notes: [
+      ...notes,
+      ...coverage,
+      ...decisionText.notes,
+      ...warnings,
+      ...(stored?.notes ?? []),
+      ...unusedThresholds(loads),
+    ],
     ...(coverage.length > 0 && { coverageNoteIndex: notes.length }),
     ...(stored && { explanation: stored.explanation }),
     command: formatCommandLine(context.argv),
@@ -232,8 +239,8 @@ function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
     plan.stage && sum(dryRun({ profile: plan.stage.profile, seed: 1 }).sources, (one) => one.writtenBytes ?? 0);
   const devices = new Map<number, number>();
   for (const side of sides.filter((each) => each.kind !== 'endpoints')) {
-    const folder = side.dataRoot ?? tmpdir();
-    const { dev } = statSync(folder);
+    const dir = side.dataRoot ?? tmpdir();
+    const { dev } = statSync(dir);
     const stageBytes =
       stageWrittenBytes === undefined
         ? 0
@@ -241,9 +248,9 @@ function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
     const pairsBytes = side.members * memberDiskBytes(2 * contentBytes(plan));
     const neededBytes = (devices.get(dev) ?? 0) + Math.max(stageBytes, pairsBytes);
     devices.set(dev, neededBytes);
-    if (neededBytes <= readFreeBytes(folder)) continue;
+    if (neededBytes <= readFreeBytes(dir)) continue;
     throw new OperationError(
-      `${folder} has ${formatBytes(readFreeBytes(folder))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
+      `${dir} has ${formatBytes(readFreeBytes(dir))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
         `add data-root=DIRECTORY to --baseline and --candidate, or ${stageBytes > pairsBytes ? SHORTER_STAGE_HINT : diskSpaceHint(plan)}`,
     );
   }

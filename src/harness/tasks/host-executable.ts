@@ -26,11 +26,11 @@ export async function hostExecutable(named: string | undefined, context: TaskCon
     return isCurrent ? readExecutable(compiledPath('etcdmark')) : build(compiledPath('etcdmark'), context);
   }
   // The directory of an installed package may belong to another user.
-  const folder = makeTempDirectory(tmpdir());
+  const temp = makeTempDirectory(tmpdir());
   try {
-    return await build(join(folder.directory, 'etcdmark'), context);
+    return await build(join(temp.directory, 'etcdmark'), context);
   } finally {
-    folder.remove();
+    temp.remove();
   }
 }
 

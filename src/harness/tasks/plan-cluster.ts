@@ -272,8 +272,8 @@ function storedObjects({ profile: { name, scale }, command, total, facts, cluste
     return typed === undefined ? undefined : Number(typed) || parseQuantity(typed, COUNT, flag);
   });
   // In the first releases, --nodes did not change the pod count.
-  const usualPods = nodes && loadProfile(name).cluster.pods;
-  const size = cluster ? { nodes: cluster.nodes, pods: cluster.pods } : { nodes, pods: pods ?? usualPods, ...scale };
+  const defaultPods = nodes && loadProfile(name).cluster.pods;
+  const size = cluster ? { nodes: cluster.nodes, pods: cluster.pods } : { nodes, pods: pods ?? defaultPods, ...scale };
   const profile = fitProfile(loadProfiles([name], { ...size, parameters: cluster?.parameters ?? {} })[0]!, {
     rateScale,
   });

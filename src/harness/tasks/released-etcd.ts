@@ -21,7 +21,7 @@ export async function resolveEtcd(
   const version = /^v?(\d+\.\d+\.\d+)$/.exec(binary)?.[1];
   if (version === undefined) return binary;
   return releasedEtcd(version, {
-    folder: join(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'etcdmark', 'etcd'),
+    dir: join(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'etcdmark', 'etcd'),
     url: releases.replace(/\/+$/, ''),
     needsTools: snapshot !== undefined,
     signal,

@@ -15,8 +15,8 @@ const BACKUP: Wording<BackupRuling, string> = {
   unread: ({ why }) => `The backup could not be checked: ${why}.`,
   empty: () => 'The backup is empty: it contains no keys.',
   differs: ({ why }) => `The restored data does not match the backup: ${why}.`,
-  'few-keys': ({ keys, mostKeys, minShare }) =>
-    `The backup has only ${pluralize(keys, 'key')}, but another backup has ${formatCount(mostKeys)}. If this is expected, lower --min-share (currently ${formatPercent(minShare)}).`,
+  'few-keys': ({ keys, maxKeys, minShare }) =>
+    `The backup has only ${pluralize(keys, 'key')}, but another backup has ${formatCount(maxKeys)}. If this is expected, lower --min-share (currently ${formatPercent(minShare)}).`,
   locked: ({ restoreS }) =>
     `Backup restored in ${formatSeconds(restoreS)}, but the keys were not verified because authentication is enabled. Add --user root:PASSWORD.`,
   'previous-unread': ({ restoreS, file, why }) =>

@@ -43,10 +43,10 @@ export const COMPARISON_MESSAGES: Wording<AnyReason | AnyNote, string> = {
     return `The runs differ in ${condition}: ${(values as never[]).map((value) => shown(value)).join(' vs. ')}.`;
   },
   'wrong-answer': ({ audit }) => `The candidate failed the consistency check: ${listViolations(audit)[0]}`,
-  'failed-requests': ({ measured, usualBefore, mostBefore }) =>
-    mostBefore === 0
+  'failed-requests': ({ measured, medianBefore, maxBefore }) =>
+    maxBefore === 0
       ? `The error rate reached ${formatPercent(measured)} in a candidate run. The baseline had no errors.`
-      : `The error rate reached ${formatPercent(measured)} in a candidate run (baseline: median ${formatPercent(usualBefore)}, max ${formatPercent(mostBefore)}).`,
+      : `The error rate reached ${formatPercent(measured)} in a candidate run (baseline: median ${formatPercent(medianBefore)}, max ${formatPercent(maxBefore)}).`,
   'lost-measurement': ({ metric }) => `A candidate run is missing ${metric}, which the baseline measured.`,
   'missed-check': ({ verdict, worst: reason, baseline, candidate, wasMs }) =>
     [

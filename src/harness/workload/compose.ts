@@ -340,7 +340,7 @@ function checkProfile(profile: Profile): void {
   }
 }
 
-const MAX_RATE_PER_S = INPUT_LIMITS.rate.most;
+const MAX_RATE_PER_S = INPUT_LIMITS.rate.max;
 
 /** Throws UsageError for rates that no generator can send. Even planning such a workload would take too long. */
 function checkRates(profile: Profile): void {

@@ -161,7 +161,7 @@ export type Profile = Omit<z.infer<typeof ProfileSchema>, 'whenSet'> & {
    * The objects that represent a typical cluster of the size in `cluster`. The others belong to the workload on top of
    * it.
    */
-  readonly usualObjects?: readonly string[];
+  readonly baseObjects?: readonly string[];
 };
 export type WatchGroup = z.infer<typeof WatchSchema>;
 export type Action = z.infer<typeof ActionSchema>;

@@ -57,7 +57,7 @@ export function withSteadyLoad(profile: Profile, steady: Profile): Profile {
   return {
     ...profile,
     cluster: steady.cluster,
-    ...(steady.usualObjects && { usualObjects: steady.usualObjects.map(objectName) }),
+    ...(steady.baseObjects && { baseObjects: steady.baseObjects.map(objectName) }),
     objects: Object.fromEntries([
       ...objects,
       ...Object.entries(steady.objects).map(([name, kind]) => [objectName(name), kind] as const),

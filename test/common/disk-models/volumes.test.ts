@@ -17,8 +17,8 @@ import { isModelFile, readDiskModel } from '../../../src/common/disk-models/mode
 import { VOLUME_TYPES } from '../../../src/common/disk-models/volume-types.ts';
 
 const MIB = 2 ** 20;
-const inRange = (value: number, least: number, most: number): boolean =>
-  Number.isInteger(value) && value >= least && value <= most;
+const inRange = (value: number, min: number, max: number): boolean =>
+  Number.isInteger(value) && value >= min && value <= max;
 
 type Accepts = (sizeGiB: number, iops: number, throughput: number) => boolean;
 /** The providers' rules, written down apart from the table that the program uses. Throughput is in the provider's unit. */
@@ -53,7 +53,7 @@ const FIELDS = ['sizeGiB', 'iops', 'mibPerS'] as const;
 describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s', (product) => {
   const type = VOLUME_TYPES[product];
   const random = seededRandom(1);
-  const upTo = (most: number): number => most ** random.float();
+  const upTo = (max: number): number => max ** random.float();
   const needs = Array.from({ length: 500 }, () => ({ sizeGiB: upTo(1e5), iops: upTo(5e5), mibPerS: upTo(6000) }));
   const sold = (mibPerS: number): number => (product.startsWith('azure') ? (mibPerS * MIB) / 1e6 : mibPerS);
   const isAccepted = ({ sizeGiB, iops, mibPerS }: Volume): boolean => ACCEPTS[product](sizeGiB, iops, sold(mibPerS));
@@ -67,7 +67,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
 
   it('meets the need as far as its type can', () => {
     const isShort = (need: Volume): boolean =>
-      FIELDS.some((field) => sizedVolume(type, need)[field] < Math.min(need[field], type.most[field]));
+      FIELDS.some((field) => sizedVolume(type, need)[field] < Math.min(need[field], type.max[field]));
     expect(needs.filter(isShort)).toEqual([]);
   });
 

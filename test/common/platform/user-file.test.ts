@@ -40,7 +40,7 @@ describe('a file of a user', () => {
 });
 
 it('counts the entries of a part before it parses the rest, but not those of deeper lists', () => {
-  const limit = { what: 'a part', most: 2, unit: 'entries' };
+  const limit = { what: 'a part', max: 2, unit: 'entries' };
   expect(parseYaml('a:\n  - [1, 2, 3, 4]\n  - 2\n  # end\n', 'x.yaml', limit)).toEqual({ a: [[1, 2, 3, 4], 2] });
   expect(() => parseYaml('a: [1, 2, 3, 4, 5', 'x.yaml', limit)).toThrow('x.yaml is over the limit of 2 entries');
 });

@@ -127,7 +127,7 @@ describe('a compressed backup', () => {
   });
 
   it.each(STORED)('is not unpacked beyond the limit: %#', async (path) => {
-    const limit = { what: 'a backup', most: 8192, unit: 'bytes' };
+    const limit = { what: 'a backup', max: 8192, unit: 'bytes' };
     await expect(withUnpacked(path, String, { signal, dataRoot, limit })).rejects.toThrow('exceeds the limit of 8 KiB');
     expect(readdirSync(dataRoot)).toEqual([]);
   });

@@ -2,7 +2,12 @@
 import { expect, it } from 'vitest';
 import { apiError } from '../../../src/common/api/errors.ts';
 import { observeEtcd } from '../../../src/harness/capacity/database.ts';
-import { compactedRevision, findStore, kindOfKey, rootOfKinds } from '../../../src/harness/capacity/store.ts';
+import {
+  compactedRevision,
+  findStore,
+  resourceTypeFromKey,
+  resourceRoot,
+} from '../../../src/harness/capacity/store.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { fakeWatch } from './fake-watch.ts';
 
@@ -39,7 +44,7 @@ it.each([
   const store = await findStore(etcd(keys), prefix);
   expect(store.isKubernetes).toBe(false);
   expect(Object.fromEntries(store.kinds.map(({ name, count }) => [name, count]))).toEqual(counts);
-  expect(Object.keys(counts)).toContain(kindOfKey(keys[0]!, rootOfKinds(store)));
+  expect(Object.keys(counts)).toContain(resourceTypeFromKey(keys[0]!, resourceRoot(store)));
 });
 
 it('knows Kubernetes below a given prefix', async () => {

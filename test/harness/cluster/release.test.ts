@@ -46,7 +46,7 @@ afterAll(() => {
 function get(version: string, downloads: string[] = [], login = '') {
   const url = `http://${login}127.0.0.1:${(server.address() as AddressInfo).port}`;
   const onDownload = (from: string) => downloads.push(from);
-  return releasedEtcd(version, { folder: join(work, 'kept'), url, signal: new AbortController().signal, onDownload });
+  return releasedEtcd(version, { dir: join(work, 'kept'), url, signal: new AbortController().signal, onDownload });
 }
 
 describe('a released etcd', () => {
@@ -118,7 +118,7 @@ describe('a released etcd', () => {
     vi.stubEnv('no_proxy', 'other.invalid');
     vi.stubEnv(`${scheme}_proxy`, `al:hunter2@127.0.0.1:${(proxy.address() as AddressInfo).port}`);
     const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const options = { folder: join(work, 'kept'), url, signal: new AbortController().signal, onDownload: () => {} };
+    const options = { dir: join(work, 'kept'), url, signal: new AbortController().signal, onDownload: () => {} };
     const text = await releasedEtcd('9.9.5', options).catch(String);
     expect(text).toMatch(words);
     expect(text).not.toContain('hunter2');
@@ -161,7 +161,7 @@ describe('a download from an unreliable mirror', () => {
       return realClock().after(0, onBackoff === undefined ? callback : () => onBackoff(abort));
     };
     const outcome = await releasedEtcd('9.9.9', {
-      folder: mkdtempSync(join(work, 'retried-')),
+      dir: mkdtempSync(join(work, 'retried-')),
       url: `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`,
       signal: abort.signal,
       onDownload: () => {},

@@ -54,7 +54,7 @@ describe('findings', () => {
     });
     const slow = (run: Run) => judgeFindings(run, undefined).filter(({ id }) => id === 'slow-generator');
     expect(slow(runWith(one('a', 0.3, 3), one('b', 40, 3), one('c', 0.2, 3)))).toMatchObject([
-      { host: 'b', lateness: [{ figure: 'scheduleLagMs', usualMs: 0.25 }] },
+      { host: 'b', lateness: [{ figure: 'scheduleLagMs', medianMs: 0.25 }] },
     ]);
     expect(slow(runWith(one('a', 0.3, 30), one('b', 0.3, 3)))).toMatchObject([
       { host: 'a', lateness: [{ figure: 'serviceMs' }] },

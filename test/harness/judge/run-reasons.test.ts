@@ -182,7 +182,7 @@ describe('judge', () => {
     expect(judge(late(0.5)).verdict).toBe('fail');
     expect(judge(late(2))).toMatchObject({
       verdict: 'inconclusive',
-      excuse: { id: 'late-generator', measured: expect.closeTo(2) as number },
+      confounder: { id: 'late-generator', measured: expect.closeTo(2) as number },
     });
   });
 
@@ -193,7 +193,7 @@ describe('judge', () => {
       profile: threshold(run.total.responseMs.p99! - 3),
       samples: [1, 2, 3].map((t) => ({ t, member: 'm1', metrics })),
     };
-    expect(judge(busy)).toMatchObject({ verdict: 'inconclusive', excuse: { shortage: { id: 'other-programs' } } });
+    expect(judge(busy)).toMatchObject({ verdict: 'inconclusive', confounder: { shortage: { id: 'other-programs' } } });
     expect(judge({ ...busy, samples: [] }).verdict).toBe('fail');
     expect(judge({ ...busy, events: [{ t: 1, kind: 'fault', text: 'paused' }] }).verdict).toBe('fail');
   });
@@ -204,7 +204,7 @@ describe('judge', () => {
     expect(judge(missed).verdict).toBe('fail');
     expect(judge({ ...missed, generator: saturated })).toMatchObject({
       verdict: 'inconclusive',
-      excuse: { id: 'generator-at-limit' },
+      confounder: { id: 'generator-at-limit' },
     });
   });
 

@@ -61,15 +61,15 @@ const cleanCommand = defineCommand({
   summary: 'Remove the temporary directories of a probe when its pod terminates',
   examples: [['fleet clean /parent/etcdmark-probe', 'Run as a sidecar and clean up on SIGTERM']],
   options: { path: option('path', text('PATH'), 'Working directory of the probe') },
-  run: async ({ path: folder }, { clock, signal, progress }) => {
-    if (!folder)
+  run: async ({ path: dir }, { clock, signal, progress }) => {
+    if (!dir)
       throw new UsageError('no directory given: run etcdmark fleet clean PATH with the working directory of the probe');
-    if (existsSync(`${folder}/member`))
-      throw new UsageError(`${folder} contains etcd data: pass the working directory of the probe instead`);
-    progress.note(`waiting for SIGTERM or Ctrl-C before removing etcdmark's temporary directories from ${folder}`);
+    if (existsSync(`${dir}/member`))
+      throw new UsageError(`${dir} contains etcd data: pass the working directory of the probe instead`);
+    progress.note(`waiting for SIGTERM or Ctrl-C before removing etcdmark's temporary directories from ${dir}`);
     // A signal handler alone does not keep the process alive.
     while (!signal.aborted) await pause(clock, 3_600_000, signal);
-    for (const path of removeIfUnused(folder)) progress.note(`kept ${path}: in use, or not created by etcdmark`);
+    for (const path of removeIfUnused(dir)) progress.note(`kept ${path}: in use, or not created by etcdmark`);
     return EXIT.done;
   },
 });

@@ -73,7 +73,7 @@ export class StrictReader {
     }
     const fault = this.validateSample(sample, text);
     if (fault !== undefined) throw this.malformedError(fault, line);
-    if (++this.count > INPUT_LIMITS.metrics.most)
+    if (++this.count > INPUT_LIMITS.metrics.max)
       throw this.errorOf(`exceeds the limit of ${limitText(INPUT_LIMITS.metrics)}: pass fewer scrapes`);
     if (line.endsWith(text) && !COMPLETE_VALUE.test(text)) this.openLine = text;
     return sample;

@@ -15,7 +15,7 @@ export const UNDATED_MS = 0;
 export interface Line {
   readonly entry: Entry;
   readonly happening: LogEvent | undefined;
-  readonly whence: LineLocation;
+  readonly location: LineLocation;
   readonly atMs: number;
   /** False if the line inherits the time of an earlier line. */
   readonly isStamped: boolean;
@@ -23,7 +23,7 @@ export interface Line {
 
 /** The source of another program's reports in one file. The member they refer to is resolved after all files are read. */
 interface Reporter {
-  readonly whence: LineLocation;
+  readonly location: LineLocation;
   /** The timestamps have no year and no time zone. */
   readonly isRough: boolean;
 }
@@ -61,11 +61,11 @@ export class LogCollection {
 
   /** Adds a line from etcd. Returns undefined if the line is outside the time range. */
   addOwn(line: Line): { writer: Writer; isNew: boolean } | undefined {
-    const { entry, happening, whence, atMs } = line;
+    const { entry, happening, location, atMs } = line;
     if (!this.#isInPeriod(atMs)) return undefined;
-    const writer = this.writers.of(whence, extractIdentity(entry));
+    const writer = this.writers.of(location, extractIdentity(entry));
     writer.lines++;
-    if (atMs !== UNDATED_MS) this.#extendSpan(writer, whence.file, atMs);
+    if (atMs !== UNDATED_MS) this.#extendSpan(writer, location.file, atMs);
     const first = findDuplicateWriter(this.#seen, line, writer.index, (other) => this.writers.canBeSame(writer, other));
     if (first !== undefined) {
       writer.repeated.set(first, (writer.repeated.get(first) ?? 0) + 1);
@@ -78,7 +78,7 @@ export class LogCollection {
   }
 
   addReport(line: Line & { readonly happening: LogEvent }, isRough: boolean): void {
-    const { whence, atMs, happening } = line;
+    const { location, atMs, happening } = line;
     const { wait } = happening;
     // Servers that start together log identical lines in the same second.
     const entry = wait
@@ -86,9 +86,9 @@ export class LogCollection {
       : line.entry;
     if (findDuplicateWriter(this.#seenReports, { ...line, entry }, 0, () => true) !== undefined) return;
     if (wait !== undefined && wait.awaited !== 'kubernetes') this.#servers.add(wait.host);
-    const key = JSON.stringify([whence.file, whence.origin ?? (wait && whence.place), isRough, whence.runBy]);
+    const key = JSON.stringify([location.file, location.origin ?? (wait && location.place), isRough, location.runBy]);
     const index = this.#reporters.size;
-    if (!this.#reporters.has(key) && index < MAX_REPORTERS) this.#reporters.set(key, { whence, isRough, index });
+    if (!this.#reporters.has(key) && index < MAX_REPORTERS) this.#reporters.set(key, { location, isRough, index });
     const reporter =
       this.#reporters.get(key) ?? [...this.#reporters.values()].findLast((one) => one.isRough === isRough);
     this.#reports.add(reporter?.index ?? 0, atMs, happening);
@@ -109,7 +109,7 @@ export class LogCollection {
   finish(): EventGroup[] {
     const [reporters, { toMs: nearMs }] = [[...this.#reporters.values()], this];
     const reports = this.#reports.all().flatMap((counted): EventGroup[] => {
-      const { whence, isRough } = reporters[counted.writer]!;
+      const { location, isRough } = reporters[counted.writer]!;
       // With an unknown time zone, a start or stop could be hours away from etcd's own record of it.
       if (isRough && ['stop', 'unit-start'].includes(counted.longest.kind)) return [];
       // A k3s or RKE2 agent also logs waits, but runs no etcd.
@@ -120,7 +120,7 @@ export class LogCollection {
       if (!this.#isInPeriod(fromMs) && !this.#isInPeriod(toMs)) return [];
       this.#extendTo(fromMs);
       this.#extendTo(toMs);
-      return [{ ...counted, writer: this.writers.nearestTo(whence).index, fromMs, toMs }];
+      return [{ ...counted, writer: this.writers.nearestTo(location).index, fromMs, toMs }];
     });
     return [...this.#own.all(), ...reports];
   }

@@ -141,11 +141,11 @@ const SERVICE_LOGS = 'service-logs';
 
 function assignTalosNodes(files: readonly LogFile[]): LogFile[] {
   const parentDirectory = ({ path }: LogFile): string => dirname(resolve(path));
-  const serviceDirectories = files.map(parentDirectory).filter((folder) => basename(folder) === SERVICE_LOGS);
-  const nodeDirectories = new Set(serviceDirectories.map((folder) => dirname(folder)));
+  const serviceDirectories = files.map(parentDirectory).filter((dir) => basename(dir) === SERVICE_LOGS);
+  const nodeDirectories = new Set(serviceDirectories.map((dir) => dirname(dir)));
   return files.map((file) => {
-    const folder = parentDirectory(file);
-    const nodeDirectory = basename(folder) === SERVICE_LOGS ? dirname(folder) : folder;
+    const dir = parentDirectory(file);
+    const nodeDirectory = basename(dir) === SERVICE_LOGS ? dirname(dir) : dir;
     return file.path !== '-' && nodeDirectories.has(nodeDirectory) ? { ...file, node: basename(nodeDirectory) } : file;
   });
 }

@@ -68,8 +68,8 @@ export class LogSection {
   #unended: string | undefined;
 
   /** `isNamed` means that the user passed this file as an etcd log, so etcd's messages count even without a known author. */
-  constructor(whence: LineLocation, isNamed: boolean, into: LogCollection, nowMs: number) {
-    this.#whence = whence;
+  constructor(location: LineLocation, isNamed: boolean, into: LogCollection, nowMs: number) {
+    this.#whence = location;
     this.#isNamed = isNamed;
     this.#into = into;
     this.#nowMs = nowMs;
@@ -107,7 +107,7 @@ export class LogSection {
         if (this.#waiting.length >= MAX_BUFFERED_LINES) this.#waiting = this.#waiting.slice(MAX_BUFFERED_LINES / 2);
         const atMs = entry.atMs ?? this.#roughMs(found) ?? this.#atMs;
         const isStamped = entry.atMs !== undefined;
-        this.#waiting.push({ entry, happening, whence: this.#whenceOf(found), atMs, isStamped, key, raw });
+        this.#waiting.push({ entry, happening, location: this.#whenceOf(found), atMs, isStamped, key, raw });
         return;
       }
     }
@@ -116,7 +116,7 @@ export class LogSection {
     const atMs = this.#timeOfOwn(found, entry);
     if (stream === undefined) this.#passWaiting(key, own, atMs);
     const isStamped = entry.atMs !== undefined || found.partialTimestamp !== undefined;
-    this.#pass(own, { entry, happening, whence: this.#whenceOf(found), atMs, isStamped }, raw);
+    this.#pass(own, { entry, happening, location: this.#whenceOf(found), atMs, isStamped }, raw);
     // Plain text is known to be truncated only if the final newline is missing. A truncated line with a level is still classified.
     if (entry.format === 'capnslog' && entry.level === undefined) this.#unended = raw;
   }
@@ -205,8 +205,8 @@ export class LogSection {
     const isRough = roughMs !== undefined && this.#shiftMs === undefined && (this.lines === 0 || this.#hasExactTimes);
     // k0s and logrus log local time, so the journal's timestamp is better once its time zone is known.
     const stampMs = this.#shiftMs === undefined ? (entry.atMs ?? roughMs) : (roughMs ?? entry.atMs);
-    const whence: LineLocation = { ...this.#whenceOf(found), ...(isTalos && { runBy: 'talos' }) };
-    const line = { entry, happening, whence, atMs: stampMs ?? this.#atMs };
+    const location: LineLocation = { ...this.#whenceOf(found), ...(isTalos && { runBy: 'talos' }) };
+    const line = { entry, happening, location, atMs: stampMs ?? this.#atMs };
     if (!INCIDENTAL_KINDS.includes(happening.kind) && happening.wait?.awaited !== 'kubernetes') this.reports++;
     this.#into.addReport({ ...line, isStamped: stampMs !== undefined }, isRough && entry.atMs === undefined);
   }

@@ -36,20 +36,20 @@ export class Writers {
   readonly #current = new Map<string, Writer>();
 
   /** Most lines do not name their author, so they are attributed to the last writer identified in the same place. */
-  of(whence: LineLocation, identity: Identity): Writer {
+  of(location: LineLocation, identity: Identity): Writer {
     const { id, name, version, electionMs, heartbeatMs } = identity;
-    const key = locationKey(whence);
+    const key = locationKey(location);
     const fits = (one: Writer): boolean => agree(one.id, id) && agree(one.name, name);
     let writer = this.#current.get(key);
     if (writer === undefined || !fits(writer)) {
       writer = this.#all.find((one) => locationKey(one) === key && fits(one));
       if (writer === undefined) {
-        writer = { ...whence, index: this.#all.length, firstMs: Infinity, lines: 0, repeated: new Map() };
+        writer = { ...location, index: this.#all.length, firstMs: Infinity, lines: 0, repeated: new Map() };
         this.#all.push(writer);
       }
       if (writer.index >= MAX_WRITERS) {
         throw new UsageError(
-          `with --log ${whence.file}, the logs cover more than ${MAX_WRITERS} members: pass the logs of one cluster only`,
+          `with --log ${location.file}, the logs cover more than ${MAX_WRITERS} members: pass the logs of one cluster only`,
         );
       }
       this.#current.set(key, writer);
@@ -59,7 +59,7 @@ export class Writers {
     writer.version = version ?? writer.version;
     writer.heartbeatMs = heartbeatMs ?? writer.heartbeatMs;
     writer.electionMs = electionMs ?? writer.electionMs;
-    writer.distribution ??= whence.runBy ?? identity.distribution;
+    writer.distribution ??= location.runBy ?? identity.distribution;
     writer.dataDirectory = identity.dataDirectory ?? writer.dataDirectory;
     writer.walDirectory = identity.walDirectory ?? writer.walDirectory;
     return writer;
@@ -77,9 +77,9 @@ export class Writers {
   }
 
   /** Finds the member that another program refers to: the one on the same host, or else the one with the closest file path. */
-  nearestTo(whence: LineLocation): Writer {
-    if (whence.node !== undefined) return this.of(whence, {});
-    const { file, origin, runBy } = whence;
+  nearestTo(location: LineLocation): Writer {
+    if (location.node !== undefined) return this.of(location, {});
+    const { file, origin, runBy } = location;
     const shared = (path: string): number => [...`${file}\0`].findIndex((char, i) => char !== path[i]);
     const hostAliases = (one: Writer): unknown[] => [
       one.origin,
@@ -93,7 +93,7 @@ export class Writers {
     const isElsewhere = (one: Writer): boolean =>
       one.runBy === undefined ? RANCHER_NAME_SUFFIX.test(one.name ?? '') : one.origin !== undefined;
     const near = this.#all.filter((one) => runBy === undefined || origin === undefined || !isElsewhere(one));
-    const writer = named ?? near.toSorted((a, b) => shared(b.file) - shared(a.file))[0] ?? this.of(whence, {});
+    const writer = named ?? near.toSorted((a, b) => shared(b.file) - shared(a.file))[0] ?? this.of(location, {});
     writer.distribution ??= runBy;
     return writer;
   }

@@ -39,7 +39,7 @@ function checkStarts(pages: readonly MemberEvent[]): number[] {
 /** Every cluster has cache checks, so fast ones are not a problem. The traces and request stats logged with them are dropped too. */
 export function reclassifyCacheChecks(events: readonly MemberEvent[], memberCount: number): MemberEvent[] {
   const fastChecks = [...findCacheChecks(events, memberCount)].filter(({ ms = Infinity }) => ms < SLOW_LIST_MS);
-  const excused = new Set(fastChecks);
+  const explained = new Set(fastChecks);
   const belongsToCheck = (event: MemberEvent): boolean =>
     (event.kind === 'slow-trace' || (event.kind === 'slow-answer' && Boolean(event.bytes))) &&
     (event.ms ?? Infinity) < SLOW_LIST_MS &&
@@ -48,5 +48,5 @@ export function reclassifyCacheChecks(events: readonly MemberEvent[], memberCoun
     );
   return events
     .filter((event) => !belongsToCheck(event))
-    .map((event) => (excused.has(event) ? { ...event, kind: 'cache-check' } : event));
+    .map((event) => (explained.has(event) ? { ...event, kind: 'cache-check' } : event));
 }

@@ -35,15 +35,15 @@ const ORDER = [
   { rule: absentMember, isOutage: true },
   { rule: restartedMember },
   { rule: slowDisk, places: ['wal', 'apply'] },
-  { rule: throttledMember, places: ['cpu'], holdsUp: true },
+  { rule: throttledMember, places: ['cpu'], slowsFsyncs: true },
   { rule: unreachableSlo },
   { rule: coldDatabases, places: ['apply', 'read'] },
   { rule: floodingClient, places: ['read', 'apply', 'cpu'] },
   { rule: largeReads },
   { rule: lateGenerator, places: ['generator'] },
-  { rule: starvedMember, holdsUp: true },
-  { rule: remotelyStarvedMembers, holdsUp: true },
-  { rule: pausedMember, holdsUp: true },
+  { rule: starvedMember, slowsFsyncs: true },
+  { rule: remotelyStarvedMembers, slowsFsyncs: true },
+  { rule: pausedMember, slowsFsyncs: true },
   { rule: defragmentation },
   { rule: addedLinks, places: ['network'] },
   { rule: slowNetwork, places: ['network'] },
@@ -78,7 +78,7 @@ interface Row {
   /** This cause ranks first, whatever else happened. */
   readonly isOutage?: true;
   /** This cause also slows the member's fsyncs, possibly by more than was measured. */
-  readonly holdsUp?: true;
+  readonly slowsFsyncs?: true;
 }
 
 const ROWS: readonly Row[] = ORDER;
@@ -114,12 +114,14 @@ export function rankCauses(context: DiagnosisContext): CauseRuling[] {
     ...ROWS.filter(isInconclusivePlace),
     ...ROWS.filter((row) => explains(row) && !(row.isOutage && isEpisode)),
   ];
-  const all = rows.flatMap(({ rule, holdsUp }) => [rule(context) ?? []].flat().map((found) => ({ found, holdsUp })));
+  const all = rows.flatMap(({ rule, slowsFsyncs }) =>
+    [rule(context) ?? []].flat().map((found) => ({ found, slowsFsyncs })),
+  );
   const found = all
     .map((one) => one.found)
     .filter((one, i, each) => each.findIndex((other) => isSame(other, one)) === i);
   const disk = found.find((one) => one.id === 'slow-disk');
-  const delays = all.flatMap((one) => (one.holdsUp ? one.found : []));
+  const delays = all.flatMap((one) => (one.slowsFsyncs ? one.found : []));
   if (disk === undefined || !isSideEffect(delays, context)) return found;
   return [...found.filter((one) => one !== disk), { ...disk, doubt: 'consequence' }];
 }

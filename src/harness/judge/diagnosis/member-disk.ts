@@ -160,10 +160,10 @@ function withTolerance(limits: Thresholds, isHarmed: boolean): Thresholds {
   return { ...limits, walFsyncHealthyP99: allowed, writeWait: thresholdsFor(allowed.value).writeWait };
 }
 
-function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number, isExcused: boolean): Percentile {
+function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number, isExplained: boolean): Percentile {
   const isOver = quantileLowerBoundMs(times, 0.99) >= limitMs;
-  if (isOver && (verdict === 'fail' || isExcused)) return 'slow-p99';
-  if (verdict === 'fail' || (isExcused && 1_000 * times.sumS > limitMs * times.count)) return 'slow-mean';
+  if (isOver && (verdict === 'fail' || isExplained)) return 'slow-p99';
+  if (verdict === 'fail' || (isExplained && 1_000 * times.sumS > limitMs * times.count)) return 'slow-mean';
   if ((quantileUpperBoundMs(times, 0.99) ?? Infinity) <= limitMs) return 'quick-p99';
   return verdict === 'pass' || isOver ? 'few-slow' : 'same-bucket';
 }

@@ -249,17 +249,17 @@ function applyDoubts(id: CheckId, subject: Subject, found: RuleResult, threshold
     ...definedOf({ unit, member, fromS, toS, outside }),
     doubt: verdict === 'inconclusive' ? (outside?.code ?? found.doubt) : undefined,
     remedy: outside?.code ?? found.remedy ?? (needsRemedy ? remedy : undefined),
-    usualRemedy: remedy,
+    defaultRemedy: remedy,
   };
 }
 
-function doubtApplies({ checks, rulesOut, excuses }: Doubt, id: CheckId, found: RuleResult): boolean {
-  const isExcused = ([name, lost]: [string, number]): boolean =>
-    lost <= (excuses?.[name as keyof LostTime] ?? Infinity);
+function doubtApplies({ checks, rulesOut, explainedTime }: Doubt, id: CheckId, found: RuleResult): boolean {
+  const isExplained = ([name, lost]: [string, number]): boolean =>
+    lost <= (explainedTime?.[name as keyof LostTime] ?? Infinity);
   const isRuledOut = [found.verdict, likelyVerdict({ ...found, unit: CHECKS[id].unit })].some((one) =>
     rulesOut.includes(one),
   );
-  return checks.includes(id) && isRuledOut && Object.entries(found.excess ?? {}).every(isExcused);
+  return checks.includes(id) && isRuledOut && Object.entries(found.excess ?? {}).every(isExplained);
 }
 
 /** Returns the verdict or, for an inconclusive check, the verdict that the measured value suggests. */

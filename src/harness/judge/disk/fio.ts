@@ -58,7 +58,7 @@ export interface JudgedFio {
 }
 
 /** Source: assumed; a write of up to this size reaches the page cache in a fraction of this time. */
-const CACHED_WRITE = { mostBytes: 65_536, mostMs: 0.2 };
+const CACHED_WRITE = { maxBytes: 65_536, maxMs: 0.2 };
 
 type Budget = NonNullable<Probe['budget']>;
 
@@ -76,7 +76,7 @@ function isWalJob({ syncs, workload }: FioJob): boolean {
 export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget, confidence: number): JudgedFio {
   const { writes, syncs = { percentiles: [] } } = job;
   const samples = job.samples ?? inferMinSamples(syncs);
-  const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.mostMs);
+  const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.maxMs);
   const shown = showsWrites ? writes : syncs;
   const writesWaited = writes !== undefined && (showsWrites || (writes.minMs ?? 0) >= budget.p99Ms);
   const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
@@ -149,6 +149,6 @@ function findObstacle(job: FioJob, syncs: FioTimes, budget: Budget, confidence: 
 /** Detects fsyncs that are too fast for a disk. After an O_SYNC write, fsync is nearly free even on a real disk. */
 function isInMemory({ writes, bytesPerWrite = Infinity }: FioJob, syncs: FioTimes): boolean {
   const writeMs = (writes && medianLowerBoundMs(writes)) ?? 0;
-  if (bytesPerWrite <= CACHED_WRITE.mostBytes && writeMs > CACHED_WRITE.mostMs) return false;
+  if (bytesPerWrite <= CACHED_WRITE.maxBytes && writeMs > CACHED_WRITE.maxMs) return false;
   return (medianLowerBoundMs(syncs) ?? p99Of(syncs)) * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value;
 }

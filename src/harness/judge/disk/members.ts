@@ -92,6 +92,6 @@ function cpuDoubt(all: readonly CpuWait[], { fromS, toS }: Period, doubt: Pick<D
   const waits = all.filter((wait) => wait.toS > fromS && wait.fromS < toS);
   const [shortage, longestMs, totalMs] = [cpuShortage(waits), longestWaitMs(waits), waitedMs(waits, fromS, toS)];
   // A single stall cannot contain all the CPU waits of a long period.
-  const excuses = doubt.code === 'cpu' ? { totalMs, longestMs } : { totalMs: Math.min(totalMs, longestMs) };
-  return shortage ? [{ ...doubt, rulesOut: ['fail'], shortage, excuses }] : [];
+  const explainedTime = doubt.code === 'cpu' ? { totalMs, longestMs } : { totalMs: Math.min(totalMs, longestMs) };
+  return shortage ? [{ ...doubt, rulesOut: ['fail'], shortage, explainedTime }] : [];
 }

@@ -90,7 +90,7 @@ function withLostTime(doubt: Doubt, { observations, document }: MeasuredProbe): 
   const { cpuWaitShare, stolenShare } = observations;
   const share = cpuWaitShare + stolenShare;
   const code = stolenShare > cpuWaitShare ? 'steal-time' : doubt.code;
-  return { ...doubt, code, excuses: { share, totalMs: 1000 * share * (document.durationS ?? 0) } };
+  return { ...doubt, code, explainedTime: { share, totalMs: 1000 * share * (document.durationS ?? 0) } };
 }
 
 /** Without a plan, free space fails only if the volume cannot hold the smallest quota for a size that the user specified. */

@@ -64,7 +64,7 @@ export interface Doubt {
   readonly checks: readonly CheckId[];
   readonly rulesOut: readonly Verdict[];
   /** The doubt applies to a failure only if the limit could have been met without this lost time. */
-  readonly excuses?: LostTime;
+  readonly explainedTime?: LostTime;
   readonly shortage?: CpuShortage | undefined;
   /** How many members shared the disk. */
   readonly members?: number;
@@ -101,7 +101,7 @@ export type DiskCheck = Ruling<CheckId, RuleResult> & {
   /** The result is so close to the limit that more samples would not make it conclusive. */
   readonly hasNoReserve?: boolean;
   /** The remedy for a failure, even when `remedy` addresses a doubt instead. */
-  readonly usualRemedy?: DiskRemedy | undefined;
+  readonly defaultRemedy?: DiskRemedy | undefined;
 };
 
 /** A probe before its verdict. */

@@ -6,8 +6,8 @@ export const MIN_ROUNDS = 3;
 /** Overhead per round: starting six members, the warm-up and the consistency check. Source: measured on two CPUs. */
 const ROUND_OVERHEAD_S = 8;
 /** The shortest round includes one lease expiry. The longest covers tasks that run every five minutes. */
-const LOAD_S = { least: 12, most: 330 };
-const SHORTEST_ROUND_S = ROUND_OVERHEAD_S + LOAD_S.least;
+const LOAD_S = { min: 12, max: 330 };
+const SHORTEST_ROUND_S = ROUND_OVERHEAD_S + LOAD_S.min;
 
 /** Splits extra time evenly between more rounds, which catch intermittent problems, and longer rounds, which catch rarer stalls. */
 export function planRounds(budgetS: number): { count: number; loadS: number } {
@@ -15,7 +15,7 @@ export function planRounds(budgetS: number): { count: number; loadS: number } {
   const count = Math.max(1, Math.floor(Math.min(shortest, Math.max(MIN_ROUNDS, Math.sqrt(shortest)))));
   return {
     count,
-    loadS: Math.min(LOAD_S.most, Math.max(LOAD_S.least, Math.floor(budgetS / count) - ROUND_OVERHEAD_S)),
+    loadS: Math.min(LOAD_S.max, Math.max(LOAD_S.min, Math.floor(budgetS / count) - ROUND_OVERHEAD_S)),
   };
 }
 

@@ -12,7 +12,7 @@ type Misses = readonly [missed: number, runs: number];
 
 export type RunFault = { readonly verdict: Verdict } & (
   | Ruling<'wrong-answer', { audit: NonNullable<Run['audit']> }>
-  | Ruling<'failed-requests', { measured: number; usualBefore: number; mostBefore: number }>
+  | Ruling<'failed-requests', { measured: number; medianBefore: number; maxBefore: number }>
   | Ruling<'lost-measurement', { metric: string }>
   | Ruling<'missed-check', { worst: Check; baseline: Misses; candidate: Misses; wasMs?: number }>
 );
@@ -32,16 +32,16 @@ export function newFaults(baselines: readonly Run[], candidates: readonly Run[])
 function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   const errorRate = (run: Run): number => metricAt(run, 'total.errorShare') ?? 0;
   const [before, after] = [baselines.map(errorRate), candidates.map(errorRate)];
-  const [mostBefore, maxAfter] = [Math.max(...before), Math.max(...after)];
+  const [maxBefore, maxAfter] = [Math.max(...before), Math.max(...after)];
   // One bad baseline run does not excuse more errors than a single run is allowed.
   const tolerated = Math.max(
-    Math.min(SAME_CAUSE_FACTOR * mostBefore, DEFAULT_THRESHOLDS.maxErrorShare.value),
+    Math.min(SAME_CAUSE_FACTOR * maxBefore, DEFAULT_THRESHOLDS.maxErrorShare.value),
     SAME_CAUSE_FACTOR * median(before),
   );
-  const isUsuallyMore = median(after) > mostBefore;
+  const isUsuallyMore = median(after) > maxBefore;
   if (!isUsuallyMore && maxAfter <= tolerated) return [];
-  const verdict = isUsuallyMore && mostBefore === 0 ? 'fail' : 'inconclusive';
-  return [{ id: 'failed-requests', verdict, measured: maxAfter, usualBefore: median(before), mostBefore }];
+  const verdict = isUsuallyMore && maxBefore === 0 ? 'fail' : 'inconclusive';
+  return [{ id: 'failed-requests', verdict, measured: maxAfter, medianBefore: median(before), maxBefore }];
 }
 
 /** Compares the per-run checks: member disks, elections and SLOs. All runs are re-evaluated against the candidate's thresholds. */

@@ -28,8 +28,8 @@ export function diskSpeed(
 /** The limits that apply under this load. Burst credits never run out while the average load, with its margin, stays within the baseline. */
 export function speedUnderLoad(model: DiskModel, load: WriteLoad): Speed {
   const baseline = diskSpeed(model);
-  const { usualShare } = predictLatency({ ...baseline, savedS: 0 }, writeRatesWithBursts(load));
-  return SAFETY_FACTOR * usualShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
+  const { baseShare } = predictLatency({ ...baseline, savedS: 0 }, writeRatesWithBursts(load));
+  return SAFETY_FACTOR * baseShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
 }
 
 const UNITS = { sizeBytes: 'bytes', iops: 'IOPS', mibPerS: 'MiB/s' } as const;
@@ -154,13 +154,13 @@ export function isRecommendable({ verdict, meetsOrder }: Pick<DiskJudgement, 've
 }
 
 /** The search range for growth factors. Each step is 0.5%. */
-const GROWTH = { least: 1e-3, most: 1e6, steps: 4096 };
+const GROWTH = { min: 1e-3, max: 1e6, steps: 4096 };
 
 /** The largest growth factor for which `isSupported` is true. Returns 0 if there is none, and null if there is no upper limit. */
 export function maxGrowthFactor(isSupported: (factor: number) => boolean): number | null {
-  if (isSupported(GROWTH.most)) return null;
-  if (!isSupported(GROWTH.least)) return 0;
-  const factorAt = (step: number): number => GROWTH.least * (GROWTH.most / GROWTH.least) ** (step / GROWTH.steps);
+  if (isSupported(GROWTH.max)) return null;
+  if (!isSupported(GROWTH.min)) return 0;
+  const factorAt = (step: number): number => GROWTH.min * (GROWTH.max / GROWTH.min) ** (step / GROWTH.steps);
   return factorAt(firstTrue(1, GROWTH.steps, (step) => !isSupported(factorAt(step))) - 1);
 }
 

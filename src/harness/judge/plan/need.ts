@@ -24,7 +24,7 @@ const MIB = 2 ** 20;
  * Targets for copying the database. Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is
  * assumed.
  */
-const COPY_TARGETS = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
+const COPY_TARGETS = { targetS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 
 /** The increments in which IOPS and throughput are recommended. */
 const STEPS = { iops: 50, mibPerS: 1 };
@@ -48,7 +48,7 @@ export function diskNeed(load: DiskLoad, savedS = 0): DiskNeed {
 
 function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
   const forCopy = Math.max(
-    Math.min(databaseBytes / COPY_TARGETS.usualS, COPY_TARGETS.enoughBytesPerS),
+    Math.min(databaseBytes / COPY_TARGETS.targetS, COPY_TARGETS.enoughBytesPerS),
     databaseBytes / COPY_TARGETS.longestS,
   );
   return roundUp((forCopy + 2 * walBytesPerS) / MIB, 5);

@@ -45,7 +45,7 @@ export interface PredictedLatency {
   /** The slowest commit of a compaction. */
   readonly compactionCommitMs: number;
   /** The share of the volume's limits that the load uses between bursts. */
-  readonly usualShare: number;
+  readonly baseShare: number;
 }
 
 /** One backend commit and the pause after it. */
@@ -91,9 +91,9 @@ export function predictLatency(limits: VolumeLimits, load: Writes, { needsP99 = 
   const batches = countRecentBatches(load.writesPerS);
   const free = simulateCycle(limits, usual, NO_BATCH[0]!, false);
   const batchMs = sum(RECENT_BATCH_SIZES, (batch) => serviceTimeMs(limits, batch)) / RECENT_BATCH_SIZES.length;
-  const usualShare = free.costMs / free.lengthMs + (batches * batchMs) / WINDOW_MS;
+  const baseShare = free.costMs / free.lengthMs + (batches * batchMs) / WINDOW_MS;
   // The allowance can only refill with the capacity that is unused between two bursts.
-  const savedS = Math.min(limits.savedS, Math.max(0, 1 - usualShare) * (BURST.everyS - BURST.lengthS));
+  const savedS = Math.min(limits.savedS, Math.max(0, 1 - baseShare) * (BURST.everyS - BURST.lengthS));
   const volume = { ...limits, savedS };
   const compacting = simulatePhase(volume, compaction, { cycles: batches });
   const bursts = scaleCounts(WINDOW_S / BURST.everyS, simulatePhase(volume, burst, { ms: 1000 * BURST.lengthS }));
@@ -103,7 +103,7 @@ export function predictLatency(limits: VolumeLimits, load: Writes, { needsP99 = 
       summarizeCycles([...simulatePhase(volume, usual, { ms: restMs }), ...bursts, ...compacting], needsP99),
     burst: () => summarizeCycles(bursts, needsP99),
     compactionCommitMs: slowestCommitMs(compacting),
-    usualShare,
+    baseShare,
   };
 }
 

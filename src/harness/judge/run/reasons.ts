@@ -11,7 +11,7 @@ import { isRead } from './request-mix.ts';
 
 /** The external factor that makes a missed limit inconclusive, and its code. */
 interface Confounded {
-  readonly excuse?: Confounder | undefined;
+  readonly confounder?: Confounder | undefined;
   readonly doubt?: Confounder['doubt'] | undefined;
 }
 
@@ -60,7 +60,7 @@ export function judgeByThresholds(run: MeasuredRun): Record<'deciding' | 'notes'
     one.id === 'limit' && (run.profile.thresholds ?? []).includes(one.threshold);
   const decides = (one: RunRuling): boolean => isOwn(one) || ALWAYS_DECIDING.includes(one.id);
   const asMeasured = (one: RunRuling): RunRuling =>
-    one.id === 'limit' && one.excuse ? { ...one, verdict: 'fail', doubt: undefined } : one;
+    one.id === 'limit' && one.confounder ? { ...one, verdict: 'fail', doubt: undefined } : one;
   const deciding = worstFirst(all.filter(decides).map(asMeasured));
   return {
     deciding: deciding.length > 0 ? deciding : [NOTHING_MEASURED],
@@ -106,8 +106,8 @@ function thresholdRulings(run: MeasuredRun): RunRuling[] {
     if (meetsThreshold(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
     // Limits apply to the whole workload, and the first seconds have too few requests to fail one.
     if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
-    const excuse = findMissConfounder(run, threshold, measured);
-    return { ...found, verdict: excuse ? 'inconclusive' : 'fail', doubt: excuse?.doubt, excuse };
+    const confounder = findMissConfounder(run, threshold, measured);
+    return { ...found, verdict: confounder ? 'inconclusive' : 'fail', doubt: confounder?.doubt, confounder };
   });
 }
 
@@ -120,9 +120,16 @@ function electionRulings(run: MeasuredRun): RunRuling[] {
   const [metric, measured] = [ELECTIONS_METRIC, unplannedElections(run)];
   // A profile with its own threshold for leader changes expects them.
   if (measured === 0 || run.profile.thresholds?.some((one) => one.metric === metric)) return [];
-  const excuse = findElectionConfounder(run);
+  const confounder = findElectionConfounder(run);
   return [
-    { id: 'elections', metric, verdict: excuse ? 'inconclusive' : 'fail', measured, doubt: excuse?.doubt, excuse },
+    {
+      id: 'elections',
+      metric,
+      verdict: confounder ? 'inconclusive' : 'fail',
+      measured,
+      doubt: confounder?.doubt,
+      confounder,
+    },
   ];
 }
 

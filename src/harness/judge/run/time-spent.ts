@@ -116,17 +116,17 @@ function cpuWaitMs(
   const each = slow.map((second) => {
     const next = quick.findLastIndex(({ t }) => t < second.t) + 1;
     const around = quick.slice(Math.max(0, next - NEARBY_SECONDS / 2), next + NEARBY_SECONDS / 2);
-    const usualPerS = median(
+    const medianPerS = median(
       around.map((one) => waitedMs(waits, one.t, spanEndS(one), SCATTERED_SHORTAGES) / (one.spanS ?? 1)),
     );
     const [sentS, toS] = [second.t - slowMs / 1000, spanEndS(second)];
     const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? 0;
     const fromS = Math.min(sentS, Math.max(caughtUpS, quick[next - 1]?.t ?? 0));
-    const usualMs =
-      caughtUpS < sentS ? 0 : Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED_SHORTAGES));
+    const medianMs =
+      caughtUpS < sentS ? 0 : Math.min(medianPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED_SHORTAGES));
     // In a long run, one point spans many seconds, and their waits did not all affect the same request.
-    const ownMs = (waitedMs(waits, fromS, toS) - usualMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
-    return ownMs + Math.min(usualMs, median(around.map(({ responseMs }) => responseMs.p99 ?? 0)));
+    const ownMs = (waitedMs(waits, fromS, toS) - medianMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
+    return ownMs + Math.min(medianMs, median(around.map(({ responseMs }) => responseMs.p99 ?? 0)));
   });
   return median(each);
 }

@@ -74,7 +74,7 @@ export function latencyLines({ labels, values, x, budgetMs, reachesMs = 0, point
   const y = logY('ms', domain);
   const bySeries = (range: readonly unknown[]): object => byValue('series', labels, range);
   const styles = SERIES.slice(0, labels.length);
-  const color = bySeries(styles.map(({ colour }) => COLOR[colour]));
+  const color = bySeries(styles.map(({ colorName }) => COLOR[colorName]));
   const strokeDash = bySeries(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
   const point = { type: 'point', filled: true, size: 50, opacity: 1 };
   return [
@@ -91,7 +91,7 @@ export function linesLegend(labels: readonly string[], budgetMs?: number): Legen
 }
 
 export function limitEntry(label: string): LegendEntry {
-  return { label, mark: 'line', colour: 'fail' };
+  return { label, mark: 'line', colorName: 'fail' };
 }
 
 /** A logarithmic x axis, by default of milliseconds. */
@@ -122,7 +122,7 @@ export function byValue(field: string, domain: readonly unknown[], range: readon
 
 /** One color for values within the limit, another for values over it. */
 export const OVER_LIMIT_COLOR = byValue('late', [false, true], [COLOR.accent, COLOR.fail]);
-export const COLOR_FROM_DATA = { field: 'colour', type: 'nominal', scale: null };
+export const COLOR_FROM_DATA = { field: 'colorName', type: 'nominal', scale: null };
 
 export const DOTTED = { type: 'rule', color: COLOR.text, strokeDash: [2, 3] };
 export const LABEL = { type: 'text', color: COLOR.text, fontSize: 12 };

@@ -11,10 +11,10 @@ export interface Change {
   readonly limit: number;
 }
 
-const STYLES: Readonly<Record<Verdict, { label: string; colour: ColorName }>> = {
-  pass: { label: '✓ passed', colour: 'accent' },
-  fail: { label: '✗ regressed', colour: 'fail' },
-  inconclusive: { label: '? inconclusive', colour: 'text' },
+const STYLES: Readonly<Record<Verdict, { label: string; colorName: ColorName }>> = {
+  pass: { label: '✓ passed', colorName: 'accent' },
+  fail: { label: '✗ regressed', colorName: 'fail' },
+  inconclusive: { label: '? inconclusive', colorName: 'text' },
 };
 
 const LIMIT = '◆';
@@ -25,8 +25,8 @@ const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2
 export function changesChart(changes: readonly Change[], table: Chart['table']): Chart | undefined {
   if (changes.length === 0) return undefined;
   const values = changes.map(({ label, verdict, ratio, interval: [low, high], limit }, row) => {
-    const colour = COLOR[STYLES[verdict].colour];
-    return { label, ratio, low, high, limit, same: 1, row, colour };
+    const colorName = COLOR[STYLES[verdict].colorName];
+    return { label, ratio, low, high, limit, same: 1, row, colorName };
   });
   const bounds = changes.flatMap(({ interval, limit }) => [...interval, limit]);
   const domain = [Math.min(0.95, ...bounds), Math.max(1.05, ...bounds)] as const;
@@ -38,7 +38,7 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
       'Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). The tick marks 0%. Log scale.',
     legend: [
       ...Object.values(STYLES).map((style): LegendEntry => ({ ...style, mark: 'line' })),
-      { label: 'threshold', letter: LIMIT, mark: 'letter', colour: 'fail' },
+      { label: 'threshold', letter: LIMIT, mark: 'letter', colorName: 'fail' },
     ],
     description: changes.map(({ label }) => label).join('; '),
     height: 38 * changes.length,

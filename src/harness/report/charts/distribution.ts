@@ -36,9 +36,9 @@ export function fsyncChart(
     title,
     caption: `Number of ${calls} by latency. Up to 1% may exceed the ${formatMs(budgetMs)} limit. Both axes are logarithmic.`,
     legend: [
-      { label: 'within the limit', mark: 'area', colour: 'accent' },
-      { label: 'over the limit', mark: 'area', colour: 'fail' },
-      { label: 'p99', mark: 'line', colour: 'text', dash: [5, 4] },
+      { label: 'within the limit', mark: 'area', colorName: 'accent' },
+      { label: 'over the limit', mark: 'area', colorName: 'fail' },
+      { label: 'p99', mark: 'line', colorName: 'text', dash: [5, 4] },
     ],
     description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(latency.max)}. ${formatPercent(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
     height: 200,

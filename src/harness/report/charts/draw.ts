@@ -20,7 +20,7 @@ export interface Chart {
 export interface LegendEntry {
   readonly label: string;
   readonly mark: 'line' | 'area' | 'dot' | 'letter';
-  readonly colour: ColorName;
+  readonly colorName: ColorName;
   readonly dash?: readonly number[];
   readonly letter?: string;
 }
@@ -45,13 +45,13 @@ export const COLOR = {
 export type ColorName = keyof typeof COLOR;
 
 /** Line styles. Dash patterns distinguish the lines without color. */
-export const SERIES: readonly { readonly colour: ColorName; readonly dash: readonly number[] }[] = [
-  { colour: 'accent', dash: [] },
-  { colour: 'second', dash: [7, 4] },
-  { colour: 'third', dash: [2, 3] },
-  { colour: 'fourth', dash: [10, 3, 2, 3] },
-  { colour: 'fifth', dash: [14, 5] },
-  { colour: 'sixth', dash: [5, 2, 2, 2, 2, 2] },
+export const SERIES: readonly { readonly colorName: ColorName; readonly dash: readonly number[] }[] = [
+  { colorName: 'accent', dash: [] },
+  { colorName: 'second', dash: [7, 4] },
+  { colorName: 'third', dash: [2, 3] },
+  { colorName: 'fourth', dash: [10, 3, 2, 3] },
+  { colorName: 'fifth', dash: [14, 5] },
+  { colorName: 'sixth', dash: [5, 2, 2, 2, 2, 2] },
 ];
 
 /** Chart widths in px for desktops and phones. */

@@ -49,9 +49,9 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
     caption: `Callers are on top, and width is the share of the total. A darker color means a larger change from the baseline. A function that the baseline lacks stays gray unless its caller grew, because it may only have been renamed or moved.`,
     description: 'The candidate’s call stacks. The table below has the same data.',
     legend: [
-      { label: '▲ increased', mark: 'area', colour: 'fail' },
-      { label: '▼ decreased', mark: 'area', colour: 'accent' },
-      { label: 'no clear change', mark: 'area', colour: 'grid' },
+      { label: '▲ increased', mark: 'area', colorName: 'fail' },
+      { label: '▼ decreased', mark: 'area', colorName: 'accent' },
+      { label: 'no clear change', mark: 'area', colorName: 'grid' },
     ],
     height: ROW_HEIGHT * (1 + Math.max(...frames.map(({ depth }) => depth))),
     top: 4,
@@ -65,10 +65,10 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
       const values = frames.map((frame) => {
         const { start, share, depth, change } = frame;
         const [x, y] = [start * whole - MARGINS.left, depth * ROW_HEIGHT];
-        const colour = change === 0 ? COLOR.grid : change > 0 ? COLOR.fail : COLOR.accent;
+        const colorName = change === 0 ? COLOR.grid : change > 0 ? COLOR.fail : COLOR.accent;
         const opacity = change === 0 ? 1 : 0.15 + 0.35 * Math.abs(change);
         const label = frameLabel(frame, Math.floor((share * whole - 6) / CHARACTER_WIDTH));
-        return { x, y, x2: x + share * whole - 1, y2: y + ROW_HEIGHT - 1, colour, opacity, label };
+        return { x, y, x2: x + share * whole - 1, y2: y + ROW_HEIGHT - 1, colorName, opacity, label };
       });
       const place = { x: pixels('x'), y: pixels('y') };
       const box = { ...place, x2: { field: 'x2' }, y2: { field: 'y2' } };

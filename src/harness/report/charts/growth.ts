@@ -37,8 +37,8 @@ export function growthChart(plan: Plan): Chart {
     title: 'Database size by node count',
     caption: `Pods scale in proportion to nodes. The shaded area is the range of the estimate.${limits.length === 0 ? '' : ' Each letter marks the node count at which a disk becomes too slow.'}`,
     legend: [
-      { label: 'database size', mark: 'line', colour: 'accent' },
-      { label: target === undefined ? 'this cluster' : 'current and planned size', mark: 'dot', colour: 'accent' },
+      { label: 'database size', mark: 'line', colorName: 'accent' },
+      { label: target === undefined ? 'this cluster' : 'current and planned size', mark: 'dot', colorName: 'accent' },
       limitEntry(`${formatBytes(quotaBytes)} quota`),
     ],
     description: `${formatBytes(one.databaseBytes.value)} with ${pluralize(one.nodes, 'node')}.`,
@@ -117,15 +117,15 @@ export function monthsChart(plan: Plan): Chart {
     title: 'Database size by month',
     caption: 'The shaded area is the range of the estimate. etcd rejects writes once the quota is full.',
     legend: [
-      { label: 'database size', mark: 'line', colour: 'accent' },
-      { label: `alert at ${alertText(sizing)}`, mark: 'line', colour: 'second', dash: ALERT_DASH },
+      { label: 'database size', mark: 'line', colorName: 'accent' },
+      { label: `alert at ${alertText(sizing)}`, mark: 'line', colorName: 'second', dash: ALERT_DASH },
       limitEntry(`${formatBytes(quotaBytes)} quota`),
       ...(currentBytes
         ? [
             {
               label: `current ${formatBytes(currentBytes)} quota`,
               mark: 'line',
-              colour: 'fail',
+              colorName: 'fail',
               dash: CURRENT_DASH,
             } as const,
           ]

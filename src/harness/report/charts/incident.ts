@@ -5,13 +5,13 @@ import { type Chart, COLOR, type ColorName, type WidthName } from './draw.ts';
 import { EVENT_MARKS, TABLE_ROWS, withMarks } from './time.ts';
 import { LABEL, layer, scaled } from './axes.ts';
 
-const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly colour: ColorName }>> = {
-  still: { label: 'stalled or down', colour: 'fail' },
-  disk: { label: 'slow disk', colour: 'accent' },
-  heartbeat: { label: 'late heartbeats', colour: 'second' },
-  peer: { label: 'slow or lost peer', colour: 'third' },
-  request: { label: 'slow or large requests', colour: 'fourth' },
-  error: { label: 'alarm or warning', colour: 'fifth' },
+const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly colorName: ColorName }>> = {
+  still: { label: 'stalled or down', colorName: 'fail' },
+  disk: { label: 'slow disk', colorName: 'accent' },
+  heartbeat: { label: 'late heartbeats', colorName: 'second' },
+  peer: { label: 'slow or lost peer', colorName: 'third' },
+  request: { label: 'slow or large requests', colorName: 'fourth' },
+  error: { label: 'alarm or warning', colorName: 'fifth' },
 };
 const PLANNED = { letter: 'P', label: 'planned or startup election' };
 const [NAME_PX, ROW_PX] = [24, 12];
@@ -62,7 +62,7 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
             const top = (lanes.find(({ name }) => name === member)?.top ?? 0) + row * ROW_PX + 1;
             return { t, endT: Math.max(endT, t + minWidthS), top, bottom: top + ROW_PX - 2 };
           });
-        return bars(values, COLOR[STYLES[kind].colour]);
+        return bars(values, COLOR[STYLES[kind].colorName]);
       });
       const mark = { ...LABEL, align: 'left', baseline: 'bottom', dy: -3 };
       return [bars(lanes, COLOR.shade), ...eventLayers, layer(lanes, mark, { x, y, text: { field: 'name' } })];

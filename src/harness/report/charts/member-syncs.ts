@@ -24,7 +24,7 @@ export function syncChart({ members, series, startedAt, durationS }: Diagnosis):
     title: 'Max WAL fsync latency over time',
     caption: 'A leader sends no heartbeats while it waits for its disk. Log scale; times are in UTC.',
     description: `The slowest fsync took over ${formatMs(slowest[0]!.ms)}.`,
-    legend: linesLegend(labels).map(({ label, colour }) => ({ label, colour, mark: 'dot' })),
+    legend: linesLegend(labels).map(({ label, colorName }) => ({ label, colorName, mark: 'dot' })),
     height: 210,
     layers: (width) => {
       const slotS = (domain[1] - domain[0]) / MAX_POINTS[width];

@@ -17,8 +17,8 @@ export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: nu
     title: 'WAL fsync p99 with competing I/O',
     caption: `Bars show the ${formatPercent(probe.confidence)} confidence interval. A phase fails if its whole interval is above the ${formatMs(budgetMs)} limit (red line). The axis is logarithmic.`,
     legend: [
-      { label: 'within the limit or inconclusive', mark: 'area', colour: 'accent' },
-      { label: 'over the limit', mark: 'area', colour: 'fail' },
+      { label: 'within the limit or inconclusive', mark: 'area', colorName: 'accent' },
+      { label: 'over the limit', mark: 'area', colorName: 'fail' },
     ],
     description,
     height: phases.length * ROW_HEIGHT,

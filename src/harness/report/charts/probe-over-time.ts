@@ -72,7 +72,7 @@ export function probeRateChart(probe: Probe): Chart | undefined {
   return withMarks(marks, spanS, {
     title: 'WAL fsync rate over time',
     caption: `Completed fsyncs per second.${left}`,
-    legend: [{ label: 'fsyncs/s', mark: 'area', colour: 'accent' }],
+    legend: [{ label: 'fsyncs/s', mark: 'area', colorName: 'accent' }],
     height: 150,
     layers: (width) => {
       const values = downsampleSeconds(seconds, MAX_POINTS[width]).map(({ t, countPerS }) => ({ t, perS: countPerS }));

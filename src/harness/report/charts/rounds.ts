@@ -41,7 +41,7 @@ export function memoryChart(rounds: readonly Round[]): Chart | undefined {
   const y = scaled('mib', [0, linearTop([baseline / MIB, candidate / MIB])], { tickCount: 4 });
   const styles = SERIES.slice(0, SIDES.length);
   const bySide = (range: readonly unknown[]): object => byValue('side', SIDES, range);
-  const color = bySide(styles.map(({ colour }) => COLOR[colour]));
+  const color = bySide(styles.map(({ colorName }) => COLOR[colorName]));
   const strokeDash = bySide(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
   return withMarks(roundMarks(rounds), spanS, {
     title: 'Resident memory over time (MiB)',

@@ -101,9 +101,9 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
     caption: 'Requests completed per second.',
     description: `${formatNumber(run.total.ratePerS)} requests completed per second on average over ${formatSeconds(run.durationS)}.`,
     legend: [
-      { label: 'completed', mark: 'area', colour: 'accent' },
-      ...(hasPlan ? [{ label: 'planned', mark: 'line', colour: 'text', dash: [5, 4] } as const] : []),
-      ...(anyErrors ? [{ label: 'errors', mark: 'dot', colour: 'fail' } as const] : []),
+      { label: 'completed', mark: 'area', colorName: 'accent' },
+      ...(hasPlan ? [{ label: 'planned', mark: 'line', colorName: 'text', dash: [5, 4] } as const] : []),
+      ...(anyErrors ? [{ label: 'errors', mark: 'dot', colorName: 'fail' } as const] : []),
     ],
     height: 150,
     layers: (width) => {

@@ -37,10 +37,10 @@ export function latencyBreakdownChart(run: Run, reasons: readonly Reason[]): Blo
   const places = Object.entries(COMPONENT_NAMES)
     .filter(([place]) => place !== 'network' || run.target.members !== 1)
     .map(([place, name]) => ({ name, ...shares.find((share) => share.place === place) }));
-  const bars: { name: string; ms?: number; measuredMs?: number; colour: string }[] = [
-    { name: 'Total', ms: slowMs, colour: COLOR.fail },
-    ...places.map((one) => ({ ...one, colour: COLOR.accent })),
-    { name: 'Unexplained', ms: Math.max(0, slowMs - sum(shares, ({ ms }) => ms)), colour: COLOR.axis },
+  const bars: { name: string; ms?: number; measuredMs?: number; colorName: string }[] = [
+    { name: 'Total', ms: slowMs, colorName: COLOR.fail },
+    ...places.map((one) => ({ ...one, colorName: COLOR.accent })),
+    { name: 'Unexplained', ms: Math.max(0, slowMs - sum(shares, ({ ms }) => ms)), colorName: COLOR.axis },
   ];
   const timeText = (ms: number | undefined): string => (ms === undefined ? 'not measured' : formatMs(ms));
   const title = 'Latency breakdown of a slow request';
@@ -52,9 +52,9 @@ export function latencyBreakdownChart(run: Run, reasons: readonly Reason[]): Blo
       ms !== undefined && measuredMs > ms ? formatMs(measuredMs - ms) : '',
     ]),
   };
-  const values = bars.map(({ name, ms, colour }) => ({
+  const values = bars.map(({ name, ms, colorName }) => ({
     name,
-    colour,
+    colorName,
     ms: ms ?? 0,
     label: `${name} · ${timeText(ms)}`,
   }));

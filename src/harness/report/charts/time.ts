@@ -83,7 +83,12 @@ type Layered = Omit<Chart, 'spec'> & { readonly layers: (width: WidthName) => ob
 /** Adds marks to a chart and its legend. `span` is the length of its x axis. */
 export function withMarks(marks: readonly TimeMark[], span: number, { layers, ...chart }: Layered): Chart {
   const labels = new Map(marks.map(({ letter, label }) => [letter, label]));
-  const legend = [...labels].map(([letter, label]): LegendEntry => ({ label, letter, mark: 'letter', colour: 'text' }));
+  const legend = [...labels].map(([letter, label]): LegendEntry => ({
+    label,
+    letter,
+    mark: 'letter',
+    colorName: 'text',
+  }));
   return {
     ...chart,
     legend: [...chart.legend, ...legend],

@@ -8,8 +8,8 @@ import { type Chart, COLOR, SERIES, type WidthName } from './draw.ts';
 const DAY_MS = 86_400_000;
 
 const MARKED = [
-  { verdict: 'fail', label: 'failed', colour: 'fail' },
-  { verdict: 'inconclusive', label: 'inconclusive', colour: 'text' },
+  { verdict: 'fail', label: 'failed', colorName: 'fail' },
+  { verdict: 'inconclusive', label: 'inconclusive', colorName: 'text' },
 ] as const;
 
 /** Formats a timestamp as `2026-03-14 09:26`, in UTC. */
@@ -61,7 +61,7 @@ function spec(entries: readonly HistoryEntry[], trend: Trend, width: WidthName):
   const axis = { values: ticks, labelFontSize: 11, labelPadding: 4, labelExpr: tickLabels };
   const y = scaled('value', [0, ticks.at(-1)!], axis, { nice: false });
   const drawn = lines.map((line, i) => {
-    const color = COLOR[SERIES[i]!.colour];
+    const color = COLOR[SERIES[i]!.colorName];
     const points = times.map((t, at) => ({ t, value: line[at] }));
     return layer(points, { type: 'line', color, strokeDash: SERIES[i]!.dash, point: { color } }, { x, y });
   });
@@ -71,9 +71,9 @@ function spec(entries: readonly HistoryEntry[], trend: Trend, width: WidthName):
     return layer([{ t, version: entries[times.indexOf(t)]!.version }], mark, { x, text: { field: 'version' } });
   });
   const moves = changes.map(({ index }) => (times[index - 1]! + times[index]!) / 2);
-  const signs = MARKED.map(({ verdict, colour }) => {
+  const signs = MARKED.map(({ verdict, colorName }) => {
     const points = times.map((t, at) => ({ t, value: entries[at]!.verdict === verdict ? values[at] : null }));
-    const mark = { type: 'text', text: MARKS[verdict].sign, dy: -11, fontWeight: 'bold', color: COLOR[colour] };
+    const mark = { type: 'text', text: MARKS[verdict].sign, dy: -11, fontWeight: 'bold', color: COLOR[colorName] };
     return layer(points, mark, { x, y });
   });
   const limits = horizontalLine(limit, { color: COLOR.fail });

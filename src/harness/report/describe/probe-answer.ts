@@ -145,8 +145,8 @@ export function p99Name(probe: Probe): string {
 /** Relabels the stored text, which says "WAL fsync p99" for every recipe. Text that an early release worded differently is kept. */
 function p99CheckText(check: Check, name: string): string {
   const figures = { ...check, id: 'wal-fsync' } as const;
-  const isWordedAsToday = check.text === rowText(checkRow(figures));
-  return isWordedAsToday ? rowText(checkRow(figures, name)) : check.text;
+  const hasCurrentText = check.text === rowText(checkRow(figures));
+  return hasCurrentText ? rowText(checkRow(figures, name)) : check.text;
 }
 
 /** Lists each check with its source, starting with the deciding one, followed by the warnings. */

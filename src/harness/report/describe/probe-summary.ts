@@ -149,20 +149,20 @@ export function probeNotes(probe: Probe): Item[] {
     code.startsWith('fio-') ||
     (rulesOutVerdict ?? isUnsafe ?? false);
   const checks = checksOf(probe);
-  const worded = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
+  const checksWithoutRow = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
   // The headline already gives the reason for the first check.
-  const excused = checks
+  const explained = checks
     .slice(1)
     .filter(
       ({ verdict, because, measured = 0, needed = Infinity, unit }) =>
         verdict === 'inconclusive' && unit === 'ms' && measured >= needed && because !== checks[0].because,
     );
   return [
-    ...excused.map(({ id, because }): Item => ({
+    ...explained.map(({ id, because }): Item => ({
       mark: 'inconclusive',
       text: `${capitalize(checkNames(id).name)} is over the limit, but the check is inconclusive because ${because}.`,
     })),
-    ...worded.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
+    ...checksWithoutRow.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
     ...[recipeView(probe).headline, neighbourText(probe)].flatMap((text) => (text === undefined ? [] : { text })),
     ...(cause === undefined ? [] : [{ text: `Cause: ${cause}.` }]),
     ...warnings

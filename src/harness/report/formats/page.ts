@@ -268,9 +268,9 @@ async function chartHtml(chart: Chart, id: string): Promise<Html> {
 }
 
 /** Legend swatches include dashes and letters, so that they do not rely on color. */
-function swatch({ mark, colour, dash = [], letter }: LegendEntry): string {
+function swatch({ mark, colorName, dash = [], letter }: LegendEntry): string {
   const open = '<svg class="swatch" viewBox="0 0 28 12" width="28" height="12" aria-hidden="true">';
-  const fill = COLOR[colour];
+  const fill = COLOR[colorName];
   switch (mark) {
     case 'line':
       return `${open}<path d="M1,6H27" fill="none" stroke="${fill}" stroke-width="2.5" stroke-dasharray="${dash.join(',')}"/></svg>`;

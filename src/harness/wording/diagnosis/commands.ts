@@ -7,25 +7,25 @@ import type { Timeline } from '../../results/diagnosis/timeline.ts';
 type Members = { readonly members: readonly Partial<MemberInfo>[] };
 
 const TEXTS = {
-  kernelLog: { usual: 'journalctl -k', talos: 'talosctl dmesg' },
+  kernelLog: { generic: 'journalctl -k', talos: 'talosctl dmesg' },
   whoStopped: {
-    usual:
+    generic:
       'Find out what stopped the member: check kubectl describe pod, the systemd journal, and the kernel log for OOM kills.',
     talos: 'Find out what stopped the member: check talosctl service etcd, and talosctl dmesg for OOM kills.',
   },
-  listeners: { usual: 'ss -ltnp', talos: 'talosctl netstat --listening --programs' },
-  addresses: { usual: 'ip address', talos: 'talosctl get addresses' },
-  memberList: { usual: 'etcdctl member list', talos: 'talosctl etcd members' },
-  alarmList: { usual: 'etcdctl alarm list', talos: 'talosctl etcd alarm list' },
-  alarmDisarm: { usual: 'etcdctl alarm disarm', talos: 'talosctl etcd alarm disarm' },
-  status: { usual: 'etcdmark diagnose', talos: 'talosctl etcd status' },
-  roundTrips: { usual: 'etcdmark probe --peer OTHER-MEMBER:2379', talos: 'etcdmark fleet probe --kubernetes' },
+  listeners: { generic: 'ss -ltnp', talos: 'talosctl netstat --listening --programs' },
+  addresses: { generic: 'ip address', talos: 'talosctl get addresses' },
+  memberList: { generic: 'etcdctl member list', talos: 'talosctl etcd members' },
+  alarmList: { generic: 'etcdctl alarm list', talos: 'talosctl etcd alarm list' },
+  alarmDisarm: { generic: 'etcdctl alarm disarm', talos: 'talosctl etcd alarm disarm' },
+  status: { generic: 'etcdmark diagnose', talos: 'talosctl etcd status' },
+  roundTrips: { generic: 'etcdmark probe --peer OTHER-MEMBER:2379', talos: 'etcdmark fleet probe --kubernetes' },
   watch: {
-    usual: 'If the problem is intermittent, keep watching until it recurs: etcdmark diagnose --watch',
+    generic: 'If the problem is intermittent, keep watching until it recurs: etcdmark diagnose --watch',
     talos: `If the problem is intermittent, save the logs right after it recurs with ${TALOS_SUPPORT}. Then run: etcdmark diagnose --offline --log support.zip`,
   },
   watchThere: {
-    usual:
+    generic:
       "To capture CPU and disk usage when the problem recurs, run this on a member's host: etcdmark diagnose --watch",
     talos: "When the problem recurs, check the node's CPU and disk usage: talosctl dashboard",
   },
@@ -36,7 +36,7 @@ function isTalos({ members }: Members): boolean {
 }
 
 export function distributionText(id: keyof typeof TEXTS, cluster: Members): string {
-  return TEXTS[id][isTalos(cluster) ? 'talos' : 'usual'];
+  return TEXTS[id][isTalos(cluster) ? 'talos' : 'generic'];
 }
 
 /** Names the distribution, because `runbook` cannot detect it from another host. */

@@ -17,12 +17,12 @@ const PLACES: Partial<Record<Place, string>> = {
 };
 
 export const LOAD: Wording<LoadCause | SloCause, CauseText, DiagnosisContext> = {
-  'slo-below-fsync': ({ needed, usualMs, slowShare }) => ({
+  'slo-below-fsync': ({ needed, medianMs, slowShare }) => ({
     summary: `The ${formatMs(needed)} SLO is below the latency of one WAL fsync.`,
     evidence: [
-      usualMs === undefined
+      medianMs === undefined
         ? `Every write waits for an fsync, and at least ${formatPercent(slowShare)} of the fsyncs took longer than the SLO.`
-        : `Every write waits for an fsync, which typically took ${formatMs(usualMs)}.`,
+        : `Every write waits for an fsync, which typically took ${formatMs(medianMs)}.`,
     ],
     steps: ['Raise the SLO above the WAL fsync latency, or use a faster disk.'],
   }),

@@ -90,8 +90,8 @@ const FIND_CLIENT_STEPS = [
 ];
 
 export const CLIENTS: Wording<ClientCause, CauseText, DiagnosisContext> = {
-  'flooding-client': ({ member, measured, isOfWatches, reads: { perS, slow, longestMs } }, { limits, miss }) => {
-    if (isOfWatches) {
+  'flooding-client': ({ member, measured, isWatchTraffic, reads: { perS, slow, longestMs } }, { limits, miss }) => {
+    if (isWatchTraffic) {
       return {
         summary: 'etcd was busy sending watch events.',
         detail: `${member} sent ${formatBytes(measured)}/s to clients, mostly as watch events.`,
@@ -122,23 +122,23 @@ export const CLIENTS: Wording<ClientCause, CauseText, DiagnosisContext> = {
       'These lists are normal for a cluster of this size. Give etcd more CPUs, or store fewer or smaller objects.',
     ],
   }),
-  'large-reads': ({ member, count, bytes, longest, caller, isOfApiserver }, { timeline }) => {
+  'large-reads': ({ member, count, bytes, longest, caller, isCacheCheck }, { timeline }) => {
     const resource = longest.resource ?? 'objects of this resource type';
     const shrink = `Store fewer or smaller ${resource}: delete old ones, or have their operator keep its data elsewhere.`;
     const lists = `${member} served ${pluralize(count, 'list')} of up to ${formatBytes(bytes)}.`;
     return {
-      summary: isOfApiserver
+      summary: isCacheCheck
         ? `kube-apiserver's periodic cache checks of ${resource} are slow.`
         : longest.resource === undefined
           ? 'Clients are requesting large lists.'
           : `Clients are requesting large lists of ${resource}.`,
       detail: longest.ms === undefined ? lists : `${lists} The slowest took ${formatMs(longest.ms)}.`,
       evidence: [
-        isOfApiserver &&
+        isCacheCheck &&
           'Each kube-apiserver reads every cached resource every 5 to 7.5 minutes. No other client is involved.',
         ...[longest, caller].map((event) => event?.text && quoteText(timeline, event)),
       ],
-      steps: isOfApiserver ? [shrink] : [...FIND_CLIENT_STEPS, shrink],
+      steps: isCacheCheck ? [shrink] : [...FIND_CLIENT_STEPS, shrink],
     };
   },
   'slow-logins': ({ logins, others }) => ({

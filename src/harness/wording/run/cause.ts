@@ -56,7 +56,7 @@ function runSpecificWords(
   const remedies = [
     neighbour && 'Give etcd a dedicated disk. To check whether that is sufficient, rerun without --neighbour',
     diskModel && 'Choose a faster disk: etcdmark disks',
-    check!.id === 'wal-fsync' ? `Move ${names} to a faster, dedicated disk` : remedyText(check!.usualRemedy!),
+    check!.id === 'wal-fsync' ? `Move ${names} to a faster, dedicated disk` : remedyText(check!.defaultRemedy!),
   ];
   const remedy = nonEmptyTexts(remedies)[0];
   // Members sharing a disk overload it, so retrying with one member comes before replacing the disk.

@@ -144,8 +144,8 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
   'slow-generator': ({ host, lateness }) => ({
     title: `The load generator on ${host} was slower than the others`,
     next: 'This generator inflates the measured latency. Check the host’s CPU and its network path to the target, or exclude the host.',
-    because: lateness.map(({ figure, ownMs, usualMs }) => ({
-      text: `${figure === 'serviceMs' ? 'Service time p50' : 'Send lag p99'}: ${formatMs(ownMs)} (other generators: ${formatMs(usualMs)})`,
+    because: lateness.map(({ figure, ownMs, medianMs }) => ({
+      text: `${figure === 'serviceMs' ? 'Service time p50' : 'Send lag p99'}: ${formatMs(ownMs)} (other generators: ${formatMs(medianMs)})`,
       ...{ value: ownMs, unit: 'ms' },
     })),
     source: slowGeneratorMs.source,

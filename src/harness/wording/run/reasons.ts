@@ -54,12 +54,12 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       ...(doubt && { note: row.name + doubt }),
     };
   },
-  limit: ({ threshold, measured, excuse }, run) => ({
+  limit: ({ threshold, measured, confounder }, run) => ({
     row: limitRow(threshold, measured),
-    ...confounderWords(excuse, run),
+    ...confounderWords(confounder, run),
   }),
-  elections: ({ measured, excuse }, run) => {
-    const { note, next } = confounderWords(excuse, run);
+  elections: ({ measured, confounder }, run) => {
+    const { note, next } = confounderWords(confounder, run);
     return {
       note: `The cluster had ${pluralize(measured, 'unplanned leader election')}.${note ? ` ${note}` : ''}`,
       next,
@@ -118,8 +118,8 @@ const CONFOUNDERS: Wording<Confounder, Record<'note' | 'next', string>, Measured
   }),
 };
 
-function confounderWords(excuse: Confounder | undefined, run: MeasuredRun): Words {
-  return excuse === undefined ? {} : lookUpWording(CONFOUNDERS, excuse, run);
+function confounderWords(confounder: Confounder | undefined, run: MeasuredRun): Words {
+  return confounder === undefined ? {} : lookUpWording(CONFOUNDERS, confounder, run);
 }
 
 const COMPARISONS = { '<': 'below', '<=': 'at most', '>': 'above', '>=': 'at least', '=': 'exactly' };

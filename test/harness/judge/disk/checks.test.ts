@@ -8,8 +8,8 @@ import { latencyFromDurations } from '../../../../src/harness/results/histogram.
 import { latencyFromBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { emptyLatency } from '../../../../src/harness/results/run/index.ts';
 
-const times = (slow: number, length: number, slowMs: number, usualMs = 1) =>
-  Array.from({ length }, (_, i) => (i < slow ? slowMs : usualMs));
+const times = (slow: number, length: number, slowMs: number, medianMs = 1) =>
+  Array.from({ length }, (_, i) => (i < slow ? slowMs : medianMs));
 const timed = (...args: Parameters<typeof times>) => latencyFromDurations(times(...args));
 
 /** As etcd counts them: in buckets that double from 1 ms. */
@@ -64,13 +64,13 @@ describe('a p99', () => {
   });
 
   it('never proves more slow samples than there were', () => {
-    for (const [slow, slowMs, usualMs] of [
+    for (const [slow, slowMs, medianMs] of [
       [500, 15, 9],
       [100, 16, 9.99],
       [900, 10.1, 8],
       [10, 12, 4],
     ] as const) {
-      const [surely, possibly] = slowCount(ofEtcd(slow, 1000, slowMs, usualMs), 10);
+      const [surely, possibly] = slowCount(ofEtcd(slow, 1000, slowMs, medianMs), 10);
       expect([surely <= slow, possibly >= slow]).toEqual([true, true]);
     }
   });
@@ -122,7 +122,7 @@ describe('commits', () => {
     [5500, 'inconclusive'],
     [5300, 'fail'],
   ])('of 200 ms, with %d ms that a busy CPU explains: %s', (totalMs, verdict) => {
-    const cpu: Doubt = { code: 'cpu', checks: ['backend-commit'], rulesOut: ['fail'], excuses: { totalMs } };
+    const cpu: Doubt = { code: 'cpu', checks: ['backend-commit'], rulesOut: ['fail'], explainedTime: { totalMs } };
     expect(judged(timed(60, 600, 200), {}, [cpu])).toEqual([verdict, 100, true]);
   });
 });

@@ -24,13 +24,13 @@ const smallFault = fc.oneof(
 type Fault = typeof smallFault extends fc.Arbitrary<infer One> ? One : never;
 
 function diskWith(faults: readonly Fault[], fromMs = 0, toMs = Infinity): FormulaDisk {
-  const formula = (figure: Fault['figure'], usualMs: number) => {
+  const formula = (figure: Fault['figure'], medianMs: number) => {
     let step = 0;
     return (atMs: number) => {
-      if (atMs < fromMs || atMs >= toMs) return usualMs;
+      if (atMs < fromMs || atMs >= toMs) return medianMs;
       step += 1;
       const now = faults.filter((one) => one.figure === figure && step % one.every < one.row);
-      return Math.max(usualMs, ...now.map(({ ms }) => ms));
+      return Math.max(medianMs, ...now.map(({ ms }) => ms));
     };
   };
   return { wal: formula('wal', 1), commit: formula('commit', 3) };

@@ -11,10 +11,10 @@ import { slowCalls, type SlowCalls } from '../slow-calls.ts';
 type Reads = Readonly<{ perS: number; slow: number; longestMs: number | undefined }>;
 
 export type ClientCause =
-  | MemberFinding<'flooding-client' | 'apiserver-lists', { measured: number; reads: Reads; isOfWatches: boolean }>
+  | MemberFinding<'flooding-client' | 'apiserver-lists', { measured: number; reads: Reads; isWatchTraffic: boolean }>
   | MemberFinding<
       'large-reads',
-      { count: number; bytes: number; longest: MemberEvent; caller: MemberEvent | undefined; isOfApiserver: boolean }
+      { count: number; bytes: number; longest: MemberEvent; caller: MemberEvent | undefined; isCacheCheck: boolean }
     >
   | MemberFinding<'slow-logins', { logins: SlowCalls; others: SlowCalls[] }>
   | MemberFinding<'slow-watcher', { measured: number; watchers: number }>;
@@ -44,7 +44,7 @@ export function floodingClient(context: DiagnosisContext): ClientCause | undefin
   const slow = countOver(times, limits.slowRange.value);
   const reads = { perS, slow, longestMs: times.count === 0 ? undefined : longestMs(times) };
   const isWatchTraffic = (miss?.watchBytesPerS ?? 0) > measured * DEFAULT_THRESHOLDS.dominantShare.value;
-  const found = { member, measured, needed, reads, isOfWatches: isWatchTraffic };
+  const found = { member, measured, needed, reads, isWatchTraffic };
   if (isWatchTraffic || !isLikeApiserver(measured * seconds, answered.at(-1)?.inUseBytes ?? 0, context))
     return { ...found, id: 'flooding-client', cause: 'clients' };
   return miss && { ...found, id: 'apiserver-lists', cause: 'etcd' };
@@ -77,7 +77,7 @@ export function largeReads({ members, events }: DiagnosisContext): ClientCause |
     bytes,
     longest,
     caller,
-    isOfApiserver: isCacheCheck,
+    isCacheCheck,
   };
 }
 

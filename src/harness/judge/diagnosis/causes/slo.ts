@@ -4,10 +4,10 @@ import { cpuShortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { median, type DiagnosisContext, type ClusterFinding } from '../context.ts';
 
-/** `needed` is the SLO. `usualMs` is set if the typical fsync exceeds it, and `slowShare` is the fraction that certainly did. */
+/** `needed` is the SLO. `medianMs` is set if the typical fsync exceeds it, and `slowShare` is the fraction that certainly did. */
 export type SloCause = ClusterFinding<
   'slo-below-fsync',
-  { needed: number; usualMs: number | undefined; slowShare: number }
+  { needed: number; medianMs: number | undefined; slowShare: number }
 >;
 
 /** Matches if the typical fsync, or enough slow ones to determine the percentile, took longer than the SLO allows for a whole request. */
@@ -15,18 +15,24 @@ export function sloBelowFsync({ miss }: DiagnosisContext): SloCause | undefined 
   if (miss?.slo === undefined) return undefined;
   const { limitMs, allowedShare, writeShare } = miss.slo;
   // The median of the per-second means ignores stalls, and is precise below etcd's first bucket of 1 ms.
-  const usualMs = median((miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []));
+  const medianMs = median((miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []));
   // etcd measures fsyncs in wall-clock time, so CPU waits stretch them, and can directly hit that fraction of them.
   const waitShare = miss.explains(miss.ms.cpu) ? (cpuShortage(miss.waits)?.share ?? 0) : 0;
   const stretchedMs = limitMs / (1 - waitShare);
-  const isUsual = usualMs >= stretchedMs && writeShare > allowedShare;
+  const isTypical = medianMs >= stretchedMs && writeShare > allowedShare;
   const shares = miss
     .whole()
     .members.flatMap(({ syncs }) => (syncs.count ? countOver(syncs, stretchedMs) / syncs.count : []));
   // A write does not wait for the slowest member.
   const slowShare = shares.length === 0 ? 0 : Math.min(...shares);
-  if (!isUsual && (slowShare - waitShare) * writeShare <= allowedShare) return undefined;
-  return { id: 'slo-below-fsync', cause: 'disk', needed: limitMs, usualMs: isUsual ? usualMs : undefined, slowShare };
+  if (!isTypical && (slowShare - waitShare) * writeShare <= allowedShare) return undefined;
+  return {
+    id: 'slo-below-fsync',
+    cause: 'disk',
+    needed: limitMs,
+    medianMs: isTypical ? medianMs : undefined,
+    slowShare,
+  };
 }
 
 /** Ranks the SLO higher as a cause if it is stricter than the limit for a healthy disk. */

@@ -37,5 +37,5 @@ function longestStallMs(members: readonly ObservedMember[]): number {
       ...Object.values(roundTrips ?? {}).map(linkRttOverMs),
     ]),
   ]);
-  return stalls.reduce((most, ms) => Math.max(most, ms), 0);
+  return stalls.reduce((max, ms) => Math.max(max, ms), 0);
 }

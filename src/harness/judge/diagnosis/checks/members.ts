@@ -73,16 +73,16 @@ export const electionTimeout: CheckRule<
 > = {
   id: 'election timeout',
   limit: 'electionDefault',
-  check(context, usualMs) {
+  check(context, medianMs) {
     const known = context.timeline.members.flatMap(({ name, local, electionMs }) =>
       local === undefined && electionMs === undefined
         ? []
-        : [{ member: name, measured: (local ? local.electionMs : electionMs) ?? usualMs }],
+        : [{ member: name, measured: (local ? local.electionMs : electionMs) ?? medianMs }],
     );
     const [shortest] = known.sort((a, b) => a.measured - b.measured);
     const stopgap = stallTimeouts(context);
     if (shortest && stopgap)
       return { verdict: 'fail', ...shortest, needed: stopgap.electionMs, stallMs: stopgap.stallMs };
-    return shortest && { ...passesIf(shortest.measured >= usualMs), ...shortest, needed: usualMs };
+    return shortest && { ...passesIf(shortest.measured >= medianMs), ...shortest, needed: medianMs };
   },
 };
