@@ -15,7 +15,7 @@ export interface Input {
 /** Placeholders that mark an option as an input file. */
 const FILE_PLACEHOLDERS = /\b(FILE|PROFILE|MODEL|BINARY|KUBECONFIG|SIDE)\b/;
 /** Placeholders that mark a stored result. Only its JSON files are inputs, so its reports can be regenerated. */
-const RESULT_PLACEHOLDERS = /\b(RUN|FOLDER)\b/;
+const RESULT_PLACEHOLDERS = /\b(RUN|RUNS_DIR)\b/;
 const PATH_VARIABLES = ['ETCDCTL_CACERT', 'ETCDCTL_CERT', 'ETCDCTL_KEY', 'KUBECONFIG'];
 
 export function collectInputs(typed: ReadonlyMap<Option, readonly string[]>, env: CliContext['env']): Input[] {

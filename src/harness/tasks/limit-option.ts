@@ -15,7 +15,7 @@ import { listOption, oneOf, toggle, type Option } from './options.ts';
 
 /** The dimension and unit of a limit. */
 function limitUnit({ value, unit }: Thresholds[keyof Thresholds]): [Dimension, string] {
-  if (unit === 'an hour') return [RATE_PER_S, '/h'];
+  if (unit === 'per hour') return [RATE_PER_S, '/h'];
   if (unit.startsWith('%')) return [SHARE, '%'];
   const known = [DURATION_MS, SIZE_BYTES, BYTES_PER_S].find(({ factorOf }) => factorOf(unit) !== undefined);
   return known === undefined ? [value < 1 ? SHARE : COUNT, ''] : [known, unit];

@@ -48,5 +48,5 @@ it.each([
   '- metric: total.ratePerS\n  comparison: >=\n  value: 5',
 ])('a comparison without quotes says so: %s', async (threshold) => {
   const text = `schemaVersion: 1\nname: a\ndescription: a\nphases: [{ name: a, kind: hold, duration: 1s }]\nthresholds:\n${threshold}\n`;
-  expect((await runCli(['run', save('a.yaml', text), '--dry-run'])).stderr).toMatch(/with (the )?quotes/);
+  expect((await runCli(['run', save('a.yaml', text), '--dry-run'])).stderr).toMatch(/(with|in) quotes/);
 });

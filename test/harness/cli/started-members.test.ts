@@ -117,8 +117,8 @@ it('runs with other TLS, links or backup are not comparable', () => {
   const snapshot = { sizeBytes: 1024, revision: 7, hash: 'ab', ...times };
   const other = { ...run, target: { ...run.target, tls: true, links: { rttMs: 40 }, snapshot } };
   expect(workloadDifferences(run, other)).toMatchObject([
-    { condition: 'use of TLS', values: [false, true] },
-    { condition: 'round trip of the links', values: [null, 40] },
+    { condition: 'TLS', values: [false, true] },
+    { condition: 'peer RTT', values: [null, 40] },
     { condition: 'backup', values: [null, { sizeBytes: 1024, revision: 7, hash: 'ab' }] },
   ]);
   const again = { ...other, target: { ...other.target, snapshot: { ...snapshot, startS: 2 } } };

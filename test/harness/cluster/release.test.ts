@@ -60,10 +60,13 @@ describe('a released etcd', () => {
     expect(readdirSync(join(work, 'kept'))).toEqual(['9.9.9']);
   });
 
-  it.each(['run', 'assess'])('is what %s --etcd VERSION starts', async (command) => {
+  it.each([
+    ['run', []],
+    ['assess', ['--probe-duration', '1s']],
+  ])('is what %s --etcd VERSION starts', async (command, brief) => {
     const [cache, releases] = [join(work, command), `http://127.0.0.1:${(server.address() as AddressInfo).port}`];
     const flags = ['--profile', 'event-flood', '--etcd', 'v9.9.9', '--releases', releases, '--output', cache];
-    const { stderr } = await runCli([command, ...flags], { env: { XDG_CACHE_HOME: cache } });
+    const { stderr } = await runCli([command, ...brief, ...flags], { env: { XDG_CACHE_HOME: cache } });
     // The downloaded file is only a script, so the check of its version rejects it.
     expect(stderr).toContain(join(cache, 'etcdmark/etcd/9.9.9/etcd'));
   });

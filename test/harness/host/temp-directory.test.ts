@@ -40,7 +40,7 @@ describeOnLinux('a temporary folder', () => {
     const { directory, remove } = makeTempDirectory(root);
     utimesSync(directory, 1, 1);
     mkdirSync(join(root, tempDirectoryName('work')));
-    execFileSync('unshare', [...UNSHARE, ...elsewhere(`own.sweep('.')`)], { cwd: root });
+    execFileSync('unshare', [...UNSHARE, ...elsewhere(`own.removeStaleDirectories('.')`)], { cwd: root });
     expect(readdirSync(root)).toEqual([basename(directory)]);
     remove();
   });
@@ -74,7 +74,7 @@ describeOnLinux('a temporary folder', () => {
 
   it('of a shell is safe until the shell has ended', () => {
     const name = tempDirectoryName('work');
-    expect(shell(`make_own ${name}; "$@"; ls`, ...elsewhere(`own.sweep('.')`))).toBe(`${name}\n`);
+    expect(shell(`make_own ${name}; "$@"; ls`, ...elsewhere(`own.removeStaleDirectories('.')`))).toBe(`${name}\n`);
     removeStaleDirectories(root);
     expect(readdirSync(root)).toEqual([]);
   });

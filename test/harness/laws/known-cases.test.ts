@@ -54,7 +54,7 @@ it('blames no time on etcd while the waits for a CPU are unknown', () => {
 
 it('says what it ruled out before it blames etcd, and how to profile it', () => {
   const text = renderText(runResult(recorded('pauses'))).replace(/\s+/g, ' ');
-  for (const part of ['disk (', 'CPU (', '/debug/pprof/profile']) expect(text).toContain(part);
+  for (const part of ['disk (', 'CPU contention (', '/debug/pprof/profile']) expect(text).toContain(part);
 });
 
 it.each([

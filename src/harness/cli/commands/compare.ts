@@ -26,7 +26,7 @@ export const compareCommand = defineCommand({
     run: required(
       listOption('run', text('RUN'), 'Run directories or run.json files, alternating between baseline and candidate'),
     ),
-    history: option('--history', text('DIRECTORY'), 'Compare one run with the earlier runs in this directory'),
+    history: option('--history', text('RUNS_DIR'), 'Compare one run with the earlier runs in this directory'),
     machineChanged: toggle('--machine-changed', 'Allow different hosts, when the host is the change under test'),
     report: UNSHARED_REPORT_OPTION,
     ...UNSHARED_CI_OPTIONS,

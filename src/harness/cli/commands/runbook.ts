@@ -99,8 +99,8 @@ const OPTIONS_BY_RUNBOOK: Readonly<
     example: '--member etcd-1',
   },
   restore: {
-    options: { snapshot: { ...SPECIFIC_OPTIONS.snapshot, help: 'The backup' } },
-    example: 'Backup file to restore',
+    options: { snapshot: { ...SPECIFIC_OPTIONS.snapshot, help: 'Backup file to restore' } },
+    example: '--snapshot backup.db',
   },
   'renew-certificates': { options: { snapshot: SPECIFIC_OPTIONS.snapshot }, example: '' },
   upgrade: { options: { to: SPECIFIC_OPTIONS.to }, example: '--to 3.6' },

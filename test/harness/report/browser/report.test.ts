@@ -248,7 +248,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
   });
 
   it.each([
-    ['probe-volumes', 'Fsync p99'],
+    ['probe-volumes', 'fsync p99'],
     ['plan', 'Monthly cost, 3 volumes'],
     ['gate', 'Change'],
   ])('%s: the column "%s", which decides, is visible at 390 px', async (name, column) => {
