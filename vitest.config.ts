@@ -44,6 +44,13 @@ const LONG = [
   'test/harness/runner/long-run.test.ts',
   'test/server/api/{gateway/grpc-backend,read-responses}.test.ts',
   'test/server/{auth/cluster,disk/wal/write-ahead-log,member/member}.test.ts',
+  // Whole probes, plans or reports for each case.
+  'test/harness/capacity/{contents,first-page,settings,sizing}.test.ts',
+  'test/harness/cli/{help,settings}.test.ts',
+  'test/harness/cluster/release.test.ts',
+  'test/harness/judge/agreement.test.ts',
+  'test/harness/probe/{from-fio,member,run-probe}.test.ts',
+  'test/harness/store/{json-schema,run-directory}.test.ts',
   // Thousands of random cases, or whole plans and probes for each.
   'test/common/wire/messages/codecs.test.ts',
   'test/harness/capacity/{inputs,pipelines,reach}.test.ts',

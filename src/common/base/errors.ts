@@ -6,7 +6,7 @@ export class UsageError extends Error {
 }
 
 /** A validation error in a user's file. `path` locates the invalid value. */
-export class ValidationError extends UsageError {
+export class MistakeError extends UsageError {
   readonly #path: readonly PropertyKey[];
 
   constructor(path: readonly PropertyKey[], message: string) {
@@ -58,7 +58,7 @@ export function errorCode(error: unknown): string | undefined {
 }
 
 /** The closest known word to a mistyped one, for "did you mean" hints. Undefined if none is close. */
-export function closestMatch(typed: string, known: readonly string[]): string | undefined {
+export function nearest(typed: string, known: readonly string[]): string | undefined {
   const [best] = known.map((word) => ({ word, edits: editDistance(typed, word) })).sort((a, b) => a.edits - b.edits);
   return best !== undefined && best.edits <= Math.max(1, typed.length / 3) ? best.word : undefined;
 }

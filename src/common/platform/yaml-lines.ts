@@ -1,6 +1,6 @@
 /** Finds the line of a mistake in a YAML file. */
 import { isMap, isNode, isScalar, LineCounter, parseDocument } from 'yaml';
-import { ValidationError, UsageError } from '../base/errors.ts';
+import { MistakeError, UsageError } from '../base/errors.ts';
 
 /** A missing key has no node, so its parent tells the line. */
 export function lineOf(text: string, path: readonly PropertyKey[]): number {
@@ -16,12 +16,12 @@ export function lineOf(text: string, path: readonly PropertyKey[]): number {
   return 1;
 }
 
-/** Gives a ValidationError of `read` the file and the line. */
+/** Gives a MistakeError of `read` the file and the line. */
 export function withLines<T>(file: string, text: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (!(error instanceof ValidationError)) throw error;
+    if (!(error instanceof MistakeError)) throw error;
     throw new UsageError(`${file}:${lineOf(text, error.path)}: ${error.message.replace(`${file}: `, '')}`);
   }
 }

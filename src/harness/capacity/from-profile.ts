@@ -103,7 +103,7 @@ function workloadWarnings(kinds: Kinds): string[] {
     growing &&
       `This workload creates more ${growing} than it deletes. The plan includes one run’s surplus; if the workload continues, it fills any quota.`,
     assumed.size > 0
-      ? `Object sizes are assumed, and actual sizes can be several times larger. Specify them with --set (${[...assumed].sort().join(', ')}), or plan from a backup with --snapshot.`
+      ? `Object sizes are assumed, and can be several times larger. Set ${[...assumed].sort().join(', ')} with --set, or use --snapshot.`
       : '',
   ].filter((text) => text !== '');
 }

@@ -1,6 +1,6 @@
 /** Parses a command line with yargs, driven by the option tables. */
 import yargs, { type Argv } from 'yargs';
-import { closestMatch, UsageError } from '../../common/base/errors.ts';
+import { nearest, UsageError } from '../../common/base/errors.ts';
 import { isPositional, type Option, type OptionTable, type Values } from '../tasks/options.ts';
 
 /** Flag names from earlier releases. They still work, but are hidden from the help. */
@@ -126,7 +126,7 @@ function unknownFlagError(word: string, flags: ReadonlyMap<string, Option>, comm
   if (/^--(zones?|regions?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
     return new UsageError(`unknown flag ${typed}: set the peer RTT instead, for example --peer-rtt-ms 2`);
   }
-  const suggestion = closestMatch(typed, [...flags.keys()]);
+  const suggestion = nearest(typed, [...flags.keys()]);
   const hint = suggestion === undefined ? `see etcdmark ${command} --help` : `did you mean ${suggestion}?`;
   return new UsageError(`unknown flag ${typed}: ${hint}`);
 }

@@ -1,6 +1,6 @@
 /** The command-line entry point: dispatches to a command, and maps every outcome to an exit code. */
 import { existsSync } from 'node:fs';
-import { errorCode, errorMessage, closestMatch, OperationError, UsageError } from '../../common/base/errors.ts';
+import { errorCode, errorMessage, nearest, OperationError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
@@ -135,7 +135,7 @@ function readSettings(): string | undefined {
 function findCommand(name: string, commands: CommandLoaders): Promise<Command> {
   if (Object.hasOwn(commands, name)) return commands[name]!();
   const names = Object.keys(commands);
-  const suggestion = closestMatch(name, names);
+  const suggestion = nearest(name, names);
   const hint = suggestion === undefined ? `use ${formatChoices(names)}` : `did you mean ${suggestion}?`;
   throw new UsageError(`unknown command '${name}': ${hint}`);
 }

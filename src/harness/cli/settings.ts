@@ -2,7 +2,7 @@
  * Options from `etcdmark.yaml` in the current directory and from ETCDMARK_* variables. They are converted to
  * command-line arguments, so they get the same validation and appear in a report's command line.
  */
-import { closestMatch, UsageError } from '../../common/base/errors.ts';
+import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
 import { parseYamlAsText } from '../../common/platform/user-file.ts';
 import { isPositional, type Option, type OptionTable } from '../tasks/options.ts';
@@ -160,7 +160,7 @@ function assertVariables(env: SettingsInput['env'], known: readonly string[]): v
   const optionNames = known.map((name) => name.slice('ETCDMARK_'.length));
   for (const name of Object.keys(env)) {
     if (!name.startsWith('ETCDMARK_') || known.includes(name)) continue;
-    const suggestion = closestMatch(name.slice('ETCDMARK_'.length), optionNames);
+    const suggestion = nearest(name.slice('ETCDMARK_'.length), optionNames);
     if (suggestion !== undefined)
       throw new UsageError(`unknown variable ${name}: did you mean ETCDMARK_${suggestion}?`);
   }
@@ -176,7 +176,7 @@ function parseFile(text: string): Readonly<Record<string, unknown>> {
 
 function assertKnown(name: string, known: readonly string[], where: string): void {
   if (known.includes(name)) return;
-  const suggestion = closestMatch(name, known);
+  const suggestion = nearest(name, known);
   const hint = suggestion === undefined ? 'use a flag name without the leading dashes' : `did you mean ${suggestion}?`;
   throw new UsageError(`${SETTINGS_FILE}: ${where}unknown option '${name}': ${hint}`);
 }

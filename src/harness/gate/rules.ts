@@ -1,6 +1,6 @@
 /** Parses the files for `--rules` and `--accepted`. */
 import { z } from 'zod';
-import { ValidationError, UsageError } from '../../common/base/errors.ts';
+import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { formatPercent } from '../results/run/index.ts';
 import {
@@ -84,10 +84,7 @@ export function assertRulesApply(data: unknown, file: string, profiles: readonly
   for (const key of Object.keys(parse(RulesSchema, data, file).metrics)) {
     if (!key.includes('.') || profiles.length === 0) continue;
     const refuse = (what: string, known: readonly string[]): never => {
-      throw new ValidationError(
-        ['metrics', key],
-        `${file}: unknown ${what} in "${key}": use one of ${known.join(', ')}`,
-      );
+      throw new MistakeError(['metrics', key], `${file}: unknown ${what} in "${key}": use one of ${known.join(', ')}`);
     };
     const profile =
       profiles.find(({ name }) => key.startsWith(`${name}.`)) ??
@@ -135,11 +132,8 @@ function parse<Schema extends z.ZodType>(schema: Schema, data: unknown, file: st
   const issue = parsed.error.issues[0]!;
   const place = issue.path.length === 0 ? '' : `${issue.path.map(String).join('.')}: `;
   if (issue.code === 'invalid_key') {
-    throw new ValidationError(
-      issue.path,
-      `${file}: metrics: unknown key "${String(issue.path.at(-1))}": ${METRIC_HINT}`,
-    );
+    throw new MistakeError(issue.path, `${file}: metrics: unknown key "${String(issue.path.at(-1))}": ${METRIC_HINT}`);
   }
-  if (issue.code !== 'unrecognized_keys') throw new ValidationError(issue.path, `${file}: ${place}${issue.message}`);
-  throw new ValidationError([...issue.path, issue.keys[0]!], `${file}: ${place}unknown key "${issue.keys[0]}"`);
+  if (issue.code !== 'unrecognized_keys') throw new MistakeError(issue.path, `${file}: ${place}${issue.message}`);
+  throw new MistakeError([...issue.path, issue.keys[0]!], `${file}: ${place}unknown key "${issue.keys[0]}"`);
 }

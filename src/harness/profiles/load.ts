@@ -1,7 +1,7 @@
 /** Loads profiles by name or from a file. */
 import { existsSync, statSync } from 'node:fs';
 import { basename, extname } from 'node:path';
-import { ValidationError, UsageError, errorMessage, closestMatch } from '../../common/base/errors.ts';
+import { MistakeError, UsageError, errorMessage, nearest } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, parseYaml, readUserBytes } from '../../common/platform/user-file.ts';
 import { lineOf, withLines } from '../../common/platform/yaml-lines.ts';
@@ -44,7 +44,7 @@ export function profileText(nameOrFile: string): string {
   if (isGateProfile || profileNames().includes(nameOrFile)) return projectText(`profiles/${nameOrFile}${EXTENSION}`);
   const looksLikeFile = nameOrFile.includes('/') || ['.yaml', '.yml', '.json'].includes(extname(nameOrFile));
   if (!looksLikeFile && !existsSync(nameOrFile)) {
-    const suggestion = closestMatch(nameOrFile, profileNames());
+    const suggestion = nearest(nameOrFile, profileNames());
     const hint =
       suggestion === undefined
         ? `use a file name or one of ${profileNames().join(', ')}`
@@ -117,7 +117,7 @@ function assertKnownParameters(parameters: readonly string[], names: readonly st
   const all = declared.flatMap(({ known }) => known);
   const unknown = parameters.find((one) => !all.includes(one));
   if (unknown === undefined) return;
-  const suggestion = closestMatch(unknown, all);
+  const suggestion = nearest(unknown, all);
   const others = profileNames().filter((name) => parameterNames(name).includes(unknown));
   const parts = [
     ...(suggestion === undefined ? [] : [`did you mean ${suggestion}?`]),
@@ -160,10 +160,10 @@ function load(nameOrFile: string, size: ClusterSize, set: ProfileSettings['param
       assertProfileLimits(composed, nameOrFile);
       return nameOrFile === STEADY_PROFILE ? markAsBaseCluster(composed) : composed;
     } catch (error) {
-      if (set === undefined || !(error instanceof ValidationError)) throw error;
+      if (set === undefined || !(error instanceof MistakeError)) throw error;
       // Omit the line number, because users cannot edit a shipped profile.
       if (profileNames().includes(nameOrFile)) throw new UsageError(error.message);
-      throw new ValidationError(resolveWhenSetPath(data, error.path), error.message);
+      throw new MistakeError(resolveWhenSetPath(data, error.path), error.message);
     }
   });
 }

@@ -2,7 +2,7 @@
  * Runs a task for the public API. Options are parsed with the command's option table, so the API has the same defaults
  * and validation as the flags.
  */
-import { closestMatch, UsageError } from '../../common/base/errors.ts';
+import { nearest, UsageError } from '../../common/base/errors.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
 import { projectText } from '../../common/platform/process.ts';
@@ -84,7 +84,7 @@ function readOptions<Table extends OptionTable>(
   const known = [...Object.values(table).map(apiOptionName), 'signal', 'onProgress'];
   const unknown = Object.keys(values).find((name) => !known.includes(name));
   if (unknown !== undefined) {
-    const suggestion = closestMatch(unknown, known);
+    const suggestion = nearest(unknown, known);
     const hint = suggestion === undefined ? `use ${formatChoices(known)}` : `did you mean ${suggestion}?`;
     throw new UsageError(`unknown option ${unknown}: ${hint}`);
   }

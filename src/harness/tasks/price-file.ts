@@ -1,6 +1,6 @@
 /** Reads --prices. The file replaces all list prices, so that different currencies or regions are never compared. */
 import { z } from 'zod';
-import { closestMatch, UsageError } from '../../common/base/errors.ts';
+import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DISK_MODELS, isUnlisted, type PriceList } from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
@@ -63,7 +63,7 @@ export function unusedPriceWarnings({ disks }: PriceList, planned: readonly stri
   const known = [...planned, ...DISK_MODELS.map(({ name }) => name)].flatMap((name) => [name, name.split(':')[0]!]);
   const unused = Object.keys(disks).filter((name) => !known.includes(name) && !isUnlisted(name));
   const named = unused.slice(0, MAX_PRICE_WARNINGS).map((name) => {
-    const suggestion = closestMatch(name, known);
+    const suggestion = nearest(name, known);
     return suggestion === undefined
       ? `Ignoring the price of unknown disk ${name}. See etcdmark disks for valid names.`
       : `Ignoring the price of unknown disk ${name}. Did you mean ${suggestion}?`;

@@ -204,7 +204,7 @@ function isShareOfTime({ id, measured, slowShare }: CheckFigures): boolean {
  * target.
  */
 export function warningSuffix({ id, isWarning }: Pick<Check, 'id' | 'isWarning'>): string {
-  return id === 'stall' && isWarning ? '; can delay a heartbeat' : '';
+  return id === 'stall' && isWarning ? '; warning: can delay a heartbeat' : '';
 }
 
 export function checkRow(check: CheckFigures, name = NAMES[check.id].name): NonNullable<Reason['row']> {

@@ -2,7 +2,7 @@
  * Turns a parsed profile into a runnable one: resolves includes, applies the cluster size, stretches, scales and
  * validates it.
  */
-import { ValidationError, UsageError } from '../../common/base/errors.ts';
+import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { PODS_PER_NODE } from './kubernetes.ts';
 import { hasRounds, type Source, modelDefinitionOf } from './models.ts';
@@ -31,7 +31,7 @@ export function composeProfile(profile: Profile, lookup: ProfileLookup, size: Cl
 
 function compose(written: Profile, lookup: ProfileLookup, includeChain: readonly string[], size: ClusterSize): Profile {
   if (includeChain.length > MAX_INCLUDE_DEPTH) {
-    throw new ValidationError(
+    throw new MistakeError(
       ['include'],
       `${includeChain[0]}: includes are nested more than ${MAX_INCLUDE_DEPTH} levels deep: ${includeChain.join(' > ')}`,
     );
@@ -40,13 +40,10 @@ function compose(written: Profile, lookup: ProfileLookup, includeChain: readonly
   let result = profile;
   for (const { profile: name, scale } of profile.include) {
     if (includeChain.includes(name))
-      throw new ValidationError(
-        ['include'],
-        `${includeChain[0]} includes itself: ${[...includeChain, name].join(' > ')}`,
-      );
+      throw new MistakeError(['include'], `${includeChain[0]} includes itself: ${[...includeChain, name].join(' > ')}`);
     const found = lookup(name);
     if (found === undefined)
-      throw new ValidationError(['include'], `${profile.name} includes the unknown profile "${name}"`);
+      throw new MistakeError(['include'], `${profile.name} includes the unknown profile "${name}"`);
     const part = scaleProfile(compose(found, lookup, [...includeChain, name], size), scale);
     result = merge(result, part);
   }
@@ -92,7 +89,7 @@ function expandPipelines(profile: Profile): Profile {
     if (source.model !== 'jobs' || source.system === undefined || source.system === 'pods') return whole;
     checkSource(profile, source, kindLookup(profile));
     if (whole.pipelines === undefined) return withPipelines(whole, source, source.system);
-    throw new ValidationError(
+    throw new MistakeError(
       ['sources', profile.sources.indexOf(source), 'system'],
       `${profile.name}: only one source can use system tekton or argo: merge the jobs of "${source.name}" into the first one`,
     );
@@ -110,7 +107,7 @@ function withRounds(profile: Profile): Profile {
     for (const [name, numbers] of Object.entries(round.objects)) {
       const kind = objects[name]!;
       if (kind.count > 0 || kind.preload > 0) {
-        throw new ValidationError(
+        throw new MistakeError(
           ['objects', name],
           `${profile.name}: source "${source.name}" computes count and preload for object "${name}": remove both keys, or give the source its own object`,
         );
@@ -122,7 +119,7 @@ function withRounds(profile: Profile): Profile {
   });
   if (profile.phases.length > 0) return { ...profile, objects, sources };
   if (roundMs === 0) {
-    throw new ValidationError(
+    throw new MistakeError(
       ['phases'],
       `${profile.name} has no phases: add one, or add a source with model rollout or jobs`,
     );
@@ -136,7 +133,7 @@ function merge(including: Profile, part: Profile): Profile {
   for (const [name, object] of Object.entries(including.objects)) {
     const other = objects[name];
     if (other !== undefined && JSON.stringify(other) !== JSON.stringify(object)) {
-      throw new ValidationError(
+      throw new MistakeError(
         ['objects', name],
         `${including.name}: object "${name}" is defined differently in the included profile "${part.name}"`,
       );
@@ -158,7 +155,7 @@ function merge(including: Profile, part: Profile): Profile {
 function concatUnique<Key extends 'sources' | 'watches'>(including: Profile, part: Profile, key: Key): Profile[Key] {
   const clash = including[key].find((mine) => part[key].some((other) => other.name === mine.name));
   if (clash !== undefined) {
-    throw new ValidationError(
+    throw new MistakeError(
       [key],
       `${including.name}: the included profile "${part.name}" also has "${clash.name}" under ${key}`,
     );
@@ -291,7 +288,7 @@ function kindLookup(profile: Profile): KindLookup {
   return (user, object, path) => {
     const found = profile.objects[object];
     if (found === undefined) {
-      throw new ValidationError(
+      throw new MistakeError(
         path,
         `${profile.name}: ${user} uses the unknown object "${object}": add it to objects` +
           (known.length === 0 ? '' : `, or use ${known.join(', ')}`),
@@ -305,7 +302,7 @@ function kindLookup(profile: Profile): KindLookup {
 function checkProfile(profile: Profile): void {
   const kindOf = kindLookup(profile);
   if (profile.sources.length === 0)
-    throw new ValidationError(
+    throw new MistakeError(
       ['sources'],
       `${profile.name} has no sources: add sources, or include a profile that has them`,
     );
@@ -313,7 +310,7 @@ function checkProfile(profile: Profile): void {
   checkActions(profile);
   for (const [name, object] of Object.entries(profile.objects)) {
     if (object.preload > object.count) {
-      throw new ValidationError(
+      throw new MistakeError(
         ['objects', name, 'preload'],
         `${profile.name}: objects.${name}: preload ${object.preload} must not exceed count ${object.count}`,
       );
@@ -324,7 +321,7 @@ function checkProfile(profile: Profile): void {
     const path = ['watches', profile.watches.indexOf(watch), 'object'];
     const object = kindOf(`watch "${watch.name}"`, watch.object, path);
     if (watch.scope === 'one' && object.count === 0) {
-      throw new ValidationError(
+      throw new MistakeError(
         path,
         `${profile.name}: watch "${watch.name}" with scope one needs a count above 0 for object "${watch.object}"`,
       );
@@ -332,7 +329,7 @@ function checkProfile(profile: Profile): void {
     // Revisions before the preload may be compacted, or belong to another client.
     const preloaded = preloadedObjects(profile);
     if ((watch.behind ?? 0) > preloaded) {
-      throw new ValidationError(
+      throw new MistakeError(
         path.with(-1, 'behind'),
         `${profile.name}: watch "${watch.name}" starts ${watch.behind} revisions behind, but the preload writes only ${preloaded}: preload more objects`,
       );
@@ -360,7 +357,7 @@ function checkNames(profile: Profile, key: 'phases' | 'sources' | 'watches'): vo
   const names = profile[key].map(({ name }) => name);
   const twice = names.find((name, i) => names.indexOf(name) < i);
   if (twice !== undefined)
-    throw new ValidationError(
+    throw new MistakeError(
       [key, names.lastIndexOf(twice)],
       `${profile.name}: the name "${twice}" is used twice under ${key}`,
     );
@@ -371,7 +368,7 @@ function checkActions(profile: Profile): void {
   const endMs = measuredMs(profile);
   const late = profile.actions.find(({ at }) => at >= endMs);
   if (late === undefined) return;
-  throw new ValidationError(
+  throw new MistakeError(
     ['actions', profile.actions.indexOf(late)],
     `${profile.name}: action "${late.do}" at ${late.at / 1_000} s must start before the phases end at ${endMs / 1_000} s`,
   );
@@ -382,8 +379,8 @@ function checkSource(profile: Profile, source: Source, kindOf: KindLookup): void
   const user = `source "${source.name}"`;
   const model = modelDefinitionOf(source);
   if ('object' in source && kindOf(user, source.object, path).count === 0 && model.picks(source).isAmongCount) {
-    throw new ValidationError(path, `${profile.name}: ${user} needs a count above 0 for object "${source.object}"`);
+    throw new MistakeError(path, `${profile.name}: ${user} needs a count above 0 for object "${source.object}"`);
   }
   const wrong = model.check?.(source, (object) => void kindOf(user, object, path));
-  if (wrong !== undefined) throw new ValidationError(path, `${profile.name}: ${user}: ${wrong}`);
+  if (wrong !== undefined) throw new MistakeError(path, `${profile.name}: ${user}: ${wrong}`);
 }

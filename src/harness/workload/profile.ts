@@ -1,6 +1,6 @@
 /** The profile schema, and one-line validation errors. */
 import { z } from 'zod';
-import { ValidationError, UsageError } from '../../common/base/errors.ts';
+import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { isEmptyValue, mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DURATION_MS, NUMBER, parseInUnit, RATE_PER_S, SHARE, SIZE_BYTES } from '../../common/base/units.ts';
 import { SourceSchema } from './models.ts';
@@ -196,13 +196,13 @@ export function parseProfile(data: unknown, where: string, set?: Readonly<Record
   }
   const version = data['schemaVersion'];
   if (typeof version === 'number' && version > PROFILE_SCHEMA_VERSION) {
-    throw new ValidationError(
+    throw new MistakeError(
       ['schemaVersion'],
       `${where}: schemaVersion ${version} is newer than ${PROFILE_SCHEMA_VERSION}, the latest that this version of etcdmark supports`,
     );
   }
   const [first] = validateProfile(data);
-  if (first !== undefined) throw new ValidationError(first.path, `${where}: ${first.text}`);
+  if (first !== undefined) throw new MistakeError(first.path, `${where}: ${first.text}`);
   const filled = substituteParameters(data, set ?? {});
   // The defaults are valid, so any error now comes from a --set value.
   const [wrong] = set === undefined ? [] : validateSchema(filled.data);

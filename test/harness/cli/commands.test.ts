@@ -150,7 +150,7 @@ describe('report', () => {
     const markdown = await runCli(['report', a!, b!, '--format', 'markdown']);
     expect(markdown.stdout).toContain('2 of 2 disks passed');
     const refused = await runCli(['report', a!, stored]);
-    expect([refused.exitCode, refused.stderr]).toEqual([2, expect.stringContaining('cannot be combined')]);
+    expect([refused.exitCode, refused.stderr]).toEqual([2, expect.stringContaining('can combine only runs')]);
   });
 });
 

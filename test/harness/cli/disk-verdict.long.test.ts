@@ -145,7 +145,7 @@ describe('an assessment that ends early', () => {
     useDisk({ wal: (atMs) => (atMs > 20_000 && interruption.abort('SIGTERM'), 1) });
     const { exitCode, stdout, stderr } = await runCli(['assess'], { signal: interruption.signal });
     expect(exitCode).toBe(130);
-    expect(stdout).toMatch(/cut short[^]*WAL fsync p99 +1 ms/);
+    expect(stdout).toMatch(/stopped early[^]*WAL fsync p99 +1 ms/);
     expect(stderr).not.toContain('before anything was measured');
     const [file] = readdirSync('reports/probes');
     expect(await readResult(`reports/probes/${file}`)).toMatchObject({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { closestMatch } from '../../../src/common/base/errors.ts';
+import { nearest } from '../../../src/common/base/errors.ts';
 import { parseOptions } from '../../support/command-lines.ts';
 import { formatCommandLine } from '../../../src/harness/tasks/context.ts';
 import { listOption, option, required, seconds, text, toggle } from '../../../src/harness/tasks/options.ts';
@@ -102,7 +102,7 @@ describe('nearest', () => {
     ['run', undefined],
     ['', undefined],
   ])('finds for %j the word %j', (typed, meant) => {
-    expect(closestMatch(typed, ['event-flood', 'probe', 'assess'])).toBe(meant);
+    expect(nearest(typed, ['event-flood', 'probe', 'assess'])).toBe(meant);
   });
 });
 

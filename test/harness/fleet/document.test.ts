@@ -78,9 +78,9 @@ describe('the answer about a fleet', () => {
     expect(fleetOf(hosts)).not.toHaveProperty('failedLinks');
   });
 
-  it('that was cut short says so within its sentence', () => {
+  it('that was stopped early says so within its sentence', () => {
     const text = renderText(fleetOf([{ host: 'a', probe: buildProbe({ changes: { partial: true } }) }]));
-    expect(text).toMatch(/Tested for .*[^.], cut short/);
+    expect(text).toMatch(/Tested for .*[^.], stopped early/);
   });
 
   const probed = (name: string, writesPerS: number, more: Partial<Probe> = {}): MeasuredHost => {

@@ -135,7 +135,7 @@ describe('the command', () => {
     child.kill('SIGINT');
     const { code, stdout } = await ended;
     expect(code).toBe(130);
-    expect(stdout).toContain('cut short');
+    expect(stdout).toContain('interrupted');
     expect(readdirSync(directory)).toEqual([]);
   });
 

@@ -224,14 +224,14 @@ describe('the summary of a gate', () => {
     expect(text).toMatch(/^✓ PASS.* ! Read latency p50 was up to 10× worse in 1 of 30 pairs\./);
   });
 
-  it('says which value a change is relative to if the baseline is below the noise floor', async () => {
+  it('shows a difference, not a ratio, if the baseline is below the noise floor', async () => {
     const pairs = pairsWith(10, () => ({ slowWriteShare: 0.03 })).map((one) => ({
       ...one,
       baseline: { ...USUAL, slowWriteShare: 0.001 },
     }));
     const text = await summaryOf(documentOf(pairs));
     expect(text).toContain('Slow writes (tail) regressed from 0.1% to 3% of requests.');
-    expect(text).toContain('+500% is relative to the noise floor (0.5%), not to the baseline (0.1%).');
+    expect(text).toMatch(/Slow writes \(tail\) +0\.1% +3% +\+2\.9 points +max 1%/);
   });
 
   it('names the warnings that its table has no room for', async () => {

@@ -65,8 +65,8 @@ describe('writeRunDirectory', () => {
 
   it('marks an incomplete run in every report', async () => {
     const paths = await writeRunDirectory(runResult({ ...run, partial: true }), { root });
-    expect(readFileSync(paths.report, 'utf8')).toContain('cut short');
-    expect(readFileSync(join(paths.directory, 'summary.md'), 'utf8')).toContain('cut short');
+    expect(readFileSync(paths.report, 'utf8')).toContain('stopped early');
+    expect(readFileSync(join(paths.directory, 'summary.md'), 'utf8')).toContain('stopped early');
     expect(readFileSync(join(paths.directory, 'junit.xml'), 'utf8')).toContain('cut short');
     expect(readFileSync(join(paths.directory, 'metrics.prom'), 'utf8')).toContain('etcdmark_run_partial 1');
   });

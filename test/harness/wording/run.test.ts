@@ -84,7 +84,7 @@ it.each([
 it('says first that a disk was simulated, and how far its model can be trusted', () => {
   const target = { kind: 'bundled', diskModel: 'io2', diskModelConfidence: 'low' } as const;
   const run = runResult(loaded({ target, ...syncs({ 32: 1000 }) }));
-  expect(runHeadline(run)).toMatch(/^Simulated disk: io2 \(based on vendor claims/);
+  expect(runHeadline(run)).toMatch(/\. Simulated disk: io2 \(based on vendor claims/);
   expect(JSON.stringify(run.findings)).not.toContain('valid for etcd');
 });
 

@@ -64,7 +64,7 @@ export const compareCommand = defineCommand({
 });
 
 async function compareLatestRun(path: string, named: readonly Run[], isMachineChanged: boolean): Promise<Comparison> {
-  if (named.length > 1) throw new UsageError('--history takes one run: use etcdmark compare --history DIRECTORY RUN');
+  if (named.length > 1) throw new UsageError('--history takes one run: use etcdmark compare --history RUNS_DIR RUN');
   const { results, warnings } = await readHistory(path);
   const runs = results.filter((one) => one.kind === 'run');
   if (runs.length === 0 && results.length > 0) {

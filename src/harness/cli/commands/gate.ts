@@ -1,4 +1,4 @@
-/** `etcdmark gate`: decides whether a candidate is worse than a baseline, from slices measured alternately on this machine. */
+/** `etcdmark gate`: decides whether a candidate is worse than a baseline, from slices measured alternately on this host. */
 import { UsageError } from '../../../common/base/errors.ts';
 import type { GateDocument } from '../../results/gate.ts';
 import { addToGateHistory, checkGateHistory } from '../../store/history.ts';

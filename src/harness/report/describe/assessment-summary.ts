@@ -61,12 +61,13 @@ function workloadRow(run: Run, whole: Verdict): CheckRow {
   const { name } = run.profile;
   const [reason] = workloadReasons(run);
   if (verdict === 'fail' && whole === 'fail' && reason?.row !== undefined) {
-    const { row } = reason;
+    const { row, needed, unit } = reason;
+    const isLatencyCheck = needed !== undefined && unit === 'ms' && reason.measured !== undefined;
     return {
       mark: verdict,
       name,
       value: row.value,
-      limit: `${row.name} ${row.limit}`,
+      limit: isLatencyCheck ? `limit ${formatMs(needed)} (${reason.name ?? row.name})` : `${row.name} ${row.limit}`,
       share: limitUtilization(reason, run),
     };
   }

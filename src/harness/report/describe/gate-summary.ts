@@ -65,10 +65,9 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
       gate.verdict === 'inconclusive' && deciding && noiseText(deciding),
       gate.disk.verdict !== 'pass' && gate.disk.text,
       formatClusterAssumptions(gate.cluster),
-      [...rows].some((one) => metricMark(one) === 'info') && '• marks a warn-only metric that is inconclusive.',
+      warnOnlyText([...rows]),
       [...rows].some(mediansDiffer) &&
         'Change is computed per pair, so it can differ from the ratio of the two medians.',
-      ...[...rows].map(floorText),
       // The coverage list is long, so it only appears in the details.
       ...gate.notes.filter((_, i) => i !== gate.coverageNoteIndex),
     ]),
@@ -152,24 +151,24 @@ function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricRes
   );
 }
 
-/** Explains why a change is smaller than the two values suggest. The ratio of a cluster metric does not use the floor. */
-function floorText(result: MetricResult): string | false {
-  const { metric, baseline = 0, ratio } = result;
-  const { floor = 0 } = metricOf(metric);
-  if (ratio === undefined || baseline >= floor || isClusterMetric(metric) || !isOverThreshold(result)) return false;
-  const { format } = shownMetric(metric);
-  return `${metricLabel(result)}: ${roundedChangeText(ratio)} is relative to the noise floor (${format(floor)}), not to the baseline (${format(baseline)}).`;
+/** Explains the rows that look like regressions but cannot fail the gate. */
+function warnOnlyText(rows: readonly MetricResult[]): string | false {
+  const names = rows.filter((one) => one.action === 'warn' && metricMark(one) !== 'pass').map(metricLabel);
+  return names.length > 0 && `Warn-only (cannot fail the gate): ${names.join('; ')}.`;
 }
 
 function nameWithChange(result: MetricResult): string {
-  return joined([metricLabel(result), ifKnown(result.ratio, roundedChangeText)], ' ');
+  const change = hasAbsoluteThreshold(result) ? differenceText(result) : ifKnown(result.ratio, roundedChangeText);
+  return joined([metricLabel(result), change], ' ');
 }
 
 function summaryRow(result: MetricResult): Cell[] {
   const { metric, ratio, pairs, worseIn } = result;
   const count = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
   const range = boundsText(result) ?? (worseIn ? `${worseIn}/${count}` : count);
-  const change = joined([ifKnown(ratio, roundedChangeText), `(${range})`], ' ');
+  const change = hasAbsoluteThreshold(result)
+    ? joined([differenceText(result), Boolean(worseIn) && `(${worseIn}/${count})`], ' ')
+    : joined([ifKnown(ratio, roundedChangeText), `(${range})`], ' ');
   return [
     { mark: metricMark(result), text: metricLabel(result) },
     ...formatMedians(result),
@@ -178,13 +177,23 @@ function summaryRow(result: MetricResult): Cell[] {
   ];
 }
 
-/** Below its floor, a metric has an absolute threshold. */
+/** A metric whose baseline is below its noise floor is judged by its value, not by its relative change. */
+function hasAbsoluteThreshold(result: MetricResult): boolean {
+  const { baseline = 0, smallestEffect, improved } = result;
+  return !improved && smallestEffect !== undefined && baseline * (1 + smallestEffect) < absoluteThreshold(result);
+}
+
+/** Formats the difference between the medians. A share differs by percentage points. */
+function differenceText({ metric, baseline = 0, candidate = 0 }: MetricResult): string {
+  const difference = shownMetric(metric).format(Math.abs(candidate - baseline));
+  return `${candidate < baseline ? '-' : '+'}${difference.replace('%', ' points')}`;
+}
+
 function thresholdText(result: MetricResult): string {
-  const { metric, baseline = 0, smallestEffect, improved } = result;
+  const { metric, smallestEffect, improved } = result;
   if (improved) return 'improved';
   if (smallestEffect === undefined) return '–';
-  const absolute = absoluteThreshold(result);
-  return baseline * (1 + smallestEffect) < absolute
-    ? `max ${shownMetric(metric).format(absolute)}`
+  return hasAbsoluteThreshold(result)
+    ? `max ${shownMetric(metric).format(absoluteThreshold(result))}`
     : effectText(metric, smallestEffect);
 }

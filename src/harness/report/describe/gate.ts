@@ -48,7 +48,10 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   // A gate read from a history file has results, but no rounds.
   const roundCount = gate.results.find(({ metric }) => isClusterMetric(metric))?.pairs ?? 0;
   const measured = joined(
-    [roundCount > 0 && pluralize(roundCount, 'round'), (pairs > 0 || roundCount === 0) && pluralize(pairs, 'pair')],
+    [
+      roundCount > 0 && pluralize(roundCount, 'round'),
+      (pairs > 0 || roundCount === 0) && pluralize(pairs, 'paired run'),
+    ],
     ' and ',
   );
   const about = `${sideText(gate.candidate)} vs. baseline ${sideText(gate.baseline)}: ${measured} in ${formatSeconds(Math.round(gate.durationS))}`;
@@ -60,7 +63,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const rows = results.map(tableRow);
   const data = { columns, rows: rows.map((row) => row.map((cell) => toItem(cell).text)) };
   const note =
-    'Baseline and Candidate are medians. Change is the geometric mean of the per-pair ratios. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
+    'Baseline and Candidate are medians. Change is the geometric mean of the per-pair ratios, after values below a metric’s noise floor are raised to it. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
   const all = table({ columns, rows, note });
   const labels = formatLabels(environment).join(', ');
   const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';

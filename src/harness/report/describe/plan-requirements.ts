@@ -146,8 +146,7 @@ export function instanceFact(plan: Plan): Fact {
   const sentences = [
     instance ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)})` : hostText(plan),
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
-    addMemoryAtBytes !== undefined &&
-      `This much memory supports a database of up to ${formatBytes(addMemoryAtBytes)}; add memory before it grows larger`,
+    addMemoryAtBytes !== undefined && `Add memory if the database grows beyond ${formatBytes(addMemoryAtBytes)}`,
   ].filter(Boolean);
   return [instance ? 'Instance' : 'Host', sentences.join('. ') + (sentences.length > 1 ? '.' : '')];
 }

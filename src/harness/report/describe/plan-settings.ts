@@ -57,7 +57,7 @@ function quotaFact(plan: Plan, isSummary: boolean): Fact {
   const { sizing, restsOnSizes } = plannedSize(plan).order;
   const { quotaBytes, quotaReason, currentQuotaBytes } = sizing;
   if (restsOnSizes && quotaReason !== 'maximum')
-    return quotaRow(quotaBytes, currentQuotaBytes, 'Whether this is sufficient depends on the actual object sizes.');
+    return quotaRow(quotaBytes, currentQuotaBytes, 'Larger objects than assumed may not fit.');
   if (isSummary && quotaReason === 'custom-resources' && !currentQuotaBytes)
     return ['Quota', `${formatBytes(quotaBytes)}, to leave room for custom resources`];
   const current = currentQuotaText(plan);

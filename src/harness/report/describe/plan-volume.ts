@@ -92,7 +92,7 @@ export function volumeTable(plan: Plan): DataTable {
     ['Recommended', { ...order, sizeBytes: diskSizeBytes }] as const,
     order.minimum && (['Minimum', order.minimum] as const),
     present && ([currentTitle, { ...usableResources(present), ...(!isSizeKnown && { sizeBytes: null }) }] as const),
-    chosen && chosen !== present && chosen.iops !== null && (['To order', usableResources(chosen)] as const),
+    chosen && chosen !== present && chosen.iops !== null && (['Provision', usableResources(chosen)] as const),
   ].flatMap((column) => (column ? [column] : []));
   return {
     columns: ['Per member', ...columns.map(([title]) => title)],

@@ -67,10 +67,14 @@ export function workloadLine(run: Run): string {
 }
 
 export function runHeadline(run: Run): string {
+  return joined([outcomeText(run), conditionsText(run).trim()], ' ');
+}
+
+function outcomeText(run: Run): string {
   const { verdict, reasons = [], cause, total } = run;
   const interrupted = run.isInterrupted && `Interrupted after ${formatSeconds(Math.round(run.durationS))}.`;
   const first = interrupted || headroomSentence(run);
-  const opening = conditionsText(run) + (first ? `${first} ` : '');
+  const opening = first ? `${first} ` : '';
   if (interrupted && verdict !== 'fail') return `${opening}The results are partial.`;
   const isCurrent = reasons[0]?.verdict === verdict;
   if (isCurrent && total.scheduled > 0 && verdict === 'pass') return opening + passedText(run);

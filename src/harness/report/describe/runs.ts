@@ -51,7 +51,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
         targetText(run),
         run.startedAt !== runs.at(i - 1)!.startedAt && formatInstant(run.startedAt),
         ...formatLabels(run.environment),
-        run.partial && 'cut short',
+        run.partial && 'stopped early',
       ],
       ', ',
     ),

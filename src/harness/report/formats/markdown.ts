@@ -63,7 +63,7 @@ function answerText(block: Answer): string {
   return paragraphs([
     `## ${cellText({ mark: verdict, text: verdict && namesVerdict ? `${MARKS[verdict].word}: ${text}` : text })}`,
     second && cellText(second),
-    [escaped(about), startedAt && escaped(formatInstant(startedAt)), partial && '**cut short**']
+    [escaped(about), startedAt && escaped(formatInstant(startedAt)), partial && '**stopped early**']
       .filter(Boolean)
       .join(', '),
     rows.length > 0 ? tableText({ columns: ['Metric', 'Value', ''], rows, words: true }) : '',

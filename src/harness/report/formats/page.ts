@@ -138,7 +138,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const tiles = block.comparison ? tableHtml(block.comparison) : figureTiles;
   return html`<header class="verdict ${verdict ?? 'plain'}">
     <p class="eyebrow">etcdmark · ${prose(subject)}</p>
-    ${chip && html`<p class="chip">${chip}${partial && html` <small>cut short</small>`}</p>`}
+    ${chip && html`<p class="chip">${chip}${partial && html` <small>stopped early</small>`}</p>`}
     ${lead && html`<p class="conditions">${prose(lead.trim())}</p>`}
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}${rest !== undefined && html`<p class="second">${prose(rest)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`}

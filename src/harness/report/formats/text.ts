@@ -157,7 +157,7 @@ function answerLines(block: Answer, options: Layout): string[] {
   const { verdict, text, namesVerdict, partial, second, about, figures, checks, notes, next } = block;
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[verdict].sign} ${word}` : '';
-  const context = (partial ? [about?.replace(/\.$/, ''), 'cut short'] : [about]).filter(Boolean).join(', ');
+  const context = (partial ? [about?.replace(/\.$/, ''), 'stopped early'] : [about]).filter(Boolean).join(', ');
   const lines = [paint(verdict ?? 'bold', head, options) + paint('bold', hanging(text, head.length, options), options)];
   if (second) lines.push((sign(second.mark, options) || '  ') + hanging(second.text, 2, options));
   if (context) lines.push(...renderLines({ type: 'note', text: context }, options));

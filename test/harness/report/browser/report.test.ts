@@ -174,7 +174,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
         const chip = await page.locator('.chip').boundingBox();
         expect(headline!.y + headline!.height).toBeLessThan(HEIGHT);
         expect(chip!.y).toBeLessThan(150);
-        expect(await page.locator('.chip').innerText()).toMatch(name === 'healthy' ? /Pass/ : /Fail\s*cut short/);
+        expect(await page.locator('.chip').innerText()).toMatch(name === 'healthy' ? /Pass/ : /Fail\s*stopped early/);
       });
     }
   });
