@@ -267,7 +267,7 @@ describe('the result of a gate whose candidate stalls now and then', () => {
     expect(line).not.toHaveProperty('rounds');
     for (const one of [gate, line]) {
       expect((await render(one, 'text', PLAIN)).replaceAll(/\s+/g, ' ')).toMatch(
-        /Stall time per minute regressed[^]*: 3 rounds in[^]* 0 ms 1.2 s \(3\/3 rounds\) max 150 ms/,
+        /Stall time per minute regressed[^]*: 3 rounds in[^]* 0 ms 1.2 s \+1.2 s \(3\/3 rounds\) max 150 ms/,
       );
     }
   });
