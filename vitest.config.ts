@@ -68,7 +68,7 @@ const LONG = [
   'test/simulation/simulation.test.ts',
 ];
 
-/** Each takes a minute or so, mostly in other programs. They are left to `.ci/release`, so that CI stays under 25 minutes. */
+/** Each takes 20 s or more, mostly in other programs. They are left to `.ci/release`, so that CI stays under 25 minutes. */
 const SLOWEST = [
   'test/conformance/go-client.test.ts',
   'test/harness/backup/snapshot.long.test.ts',
@@ -88,6 +88,16 @@ const SLOWEST = [
   'test/harness/runner/{long-run,slow-member}.long.test.ts',
   'test/harness/store/every-result.test.ts',
   'test/released/new-results.long.test.ts',
+  'test/harness/backup/backup.test.ts',
+  'test/harness/cli/{neighbour.long,unusable-target}.test.ts',
+  'test/harness/diagnose/prometheus.long.test.ts',
+  'test/harness/gate/candidates.test.ts',
+  'test/harness/laws/plan.test.ts',
+  'test/harness/probe/aged-member.test.ts',
+  'test/harness/runbook/kubeadm.long.test.ts',
+  'test/harness/runner/live/{matrix,secure}.test.ts',
+  'test/server/disk/wal/crash.test.ts',
+  'test/server/e2e/{bad-disk,surface-peer,tls}.test.ts',
   'test/server/e2e/{exit-codes,snapshots}.test.ts',
   'test/server/e2e/clusters/{cluster-kills,membership,snapshot-catch-up}.test.ts',
 ];

@@ -113,7 +113,7 @@ describe('the members of an assessment', () => {
     const { exitCode, text } = await said('assess');
     expect(exitCode).toBe(99);
     expect(text).toMatch(
-      /^✗ Workload \S+ failed on \S+ .* ✗ \S+ 15.9 ms WAL fsync p99 of a must be below 10 ms .* Use a faster disk\./,
+      /^✗ Workload \S+ failed on \S+ .* ✗ \S+ 15.9 ms limit 10 ms \(WAL fsync p99\) .* Use a faster disk\./,
     );
   });
 

@@ -1,5 +1,5 @@
 /** `etcdmark serve` in place of the etcd binary: configuration, log and exit codes. */
-import { chmodSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
@@ -259,7 +259,8 @@ describe('stopping with problems', () => {
       return existsSync(join(member.dataDir, 'member', 'wal', 'next.tmp'));
     });
     control.close();
-    rmSync(member.dataDir, { recursive: true });
+    // A rename is atomic. A recursive delete would race with the files that the member is still creating.
+    renameSync(member.dataDir, `${member.dataDir}.deleted`);
     expect(await member.process.terminate()).toEqual({ code: 1, signal: null });
     expect(member.process.log).toMatch(/"msg":"the member cannot continue","error":".*no such file/);
   });
