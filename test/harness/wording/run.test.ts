@@ -84,8 +84,17 @@ it.each([
 it('says first that a disk was simulated, and how far its model can be trusted', () => {
   const target = { kind: 'bundled', diskModel: 'io2', diskModelConfidence: 'low' } as const;
   const run = runResult(loaded({ target, ...syncs({ 32: 1000 }) }));
-  expect(runHeadline(run)).toMatch(/\. Simulated disk: io2 \(based on vendor claims/);
+  expect(runHeadline(run)).toMatch(/^Simulated disk: io2 \(based on vendor claims/);
   expect(JSON.stringify(run.findings)).not.toContain('valid for etcd');
+});
+
+it('shows the conditions above the complete headline in HTML', async () => {
+  const target = { kind: 'bundled', diskModel: 'io2', diskModelConfidence: 'low' } as const;
+  const run = runResult(loaded({ target }));
+  const page = await render(run, 'html');
+  const textIn = (pattern: RegExp): string => pattern.exec(page)![1]!.replaceAll(/<[^>]*>/g, '');
+  expect(textIn(/<p class="conditions">(.*?)<\/p>/s)).toMatch(/^Simulated disk: io2/);
+  expect(textIn(/<h1>(.*?)<\/h1>/s)).toMatch(new RegExp(`^${run.profile.name} passed: p99 latency`));
 });
 
 const textOf = (run: Run): string => renderText(runResult(run)).replace(/\s+/g, ' ');

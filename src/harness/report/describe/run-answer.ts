@@ -66,15 +66,12 @@ export function workloadLine(run: Run): string {
   return `${MARKS[verdict].sign} ${run.profile.name}: ${text}`;
 }
 
+/** Starts with `conditionsText`, which the HTML report splits off as the answer's `lead`. */
 export function runHeadline(run: Run): string {
-  return joined([outcomeText(run), conditionsText(run).trim()], ' ');
-}
-
-function outcomeText(run: Run): string {
   const { verdict, reasons = [], cause, total } = run;
   const interrupted = run.isInterrupted && `Interrupted after ${formatSeconds(Math.round(run.durationS))}.`;
   const first = interrupted || headroomSentence(run);
-  const opening = first ? `${first} ` : '';
+  const opening = conditionsText(run) + (first ? `${first} ` : '');
   if (interrupted && verdict !== 'fail') return `${opening}The results are partial.`;
   const isCurrent = reasons[0]?.verdict === verdict;
   if (isCurrent && total.scheduled > 0 && verdict === 'pass') return opening + passedText(run);
