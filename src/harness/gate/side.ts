@@ -50,7 +50,7 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
   );
   const dataRoot = settings.get('data-root');
   if (dataRoot !== undefined && statSync(dataRoot, { throwIfNoEntry: false })?.isDirectory() !== true) {
-    throw new UsageError(`${flag}: data-root=${dataRoot} is not an existing directory`);
+    throw new UsageError(`${flag}: data-root=${dataRoot} is not an existing directory: create it, or correct the path`);
   }
   const shared = {
     members: parseMembers(settings.get('members'), flag),
