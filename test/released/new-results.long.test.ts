@@ -1,4 +1,4 @@
-/** What is measured today has every field that a release has stored. released.test.ts checks the fields that judging adds to a run. */
+/** What is measured today has every field that a release has stored. released.long.test.ts checks the fields that judging adds to a run. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** test/conformance/range-stream.test.ts compares the chunks and errors with etcd 3.7. */
+/** test/conformance/range-stream.long.test.ts compares the chunks and errors with etcd 3.7. */
 import { describe, expect, it, vi } from 'vitest';
 import { GrpcCode, type MessageInput } from '../../../src/common/api/index.ts';
 import { codecs } from '../../../src/common/wire/messages/index.ts';

@@ -21,7 +21,7 @@ describe('killed members of a cluster under load', () => {
     'lose no acknowledged write, rejoin, and end with equal hashes',
     async () => {
       const random = seededRandom(2024);
-      // The log is truncated many times. In snapshot-catch-up.test.ts members fall behind it.
+      // The log is truncated many times. In snapshot-catch-up.long.test.ts members fall behind it.
       const flags = [
         '--snapshot-count=200',
         `--snapshot-catchup-entries=${KEPT_ENTRIES}`,

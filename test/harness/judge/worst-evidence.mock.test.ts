@@ -88,7 +88,7 @@ describe.each([
     ),
   );
 
-  // A gross fault fails whatever else is there, so these are near the limits. disk/properties.test.ts does the same for a probe.
+  // A gross fault fails whatever else is there, so these are near the limits. disk/properties.long.test.ts does the same for a probe.
   it('never improves with one more small fault', async () => {
     const rankOf = async (faults: SimulatedMember[]) =>
       VERDICTS.indexOf(await judged(faults, 0, false, ['--strict-commits']));

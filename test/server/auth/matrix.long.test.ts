@@ -18,7 +18,7 @@ async function matrixOf(program: Program): Promise<string> {
 describe('the access matrix', () => {
   it('has every method that the server answers', () => {
     const missing = Object.keys(METHODS).filter((name) => !ROWS.some(({ method }) => method === name));
-    // etcd 3.6 has no RangeStream. test/conformance/range-stream.test.ts checks its permissions.
+    // etcd 3.6 has no RangeStream. test/conformance/range-stream.long.test.ts checks its permissions.
     expect(missing).toEqual(['rangeStream', 'authDisable']);
   });
 
