@@ -28,7 +28,8 @@ const wanted = createHash('sha256')
   .update(process.platform + process.arch)
   .digest('hex');
 const installed = existsSync(stamp) ? readFileSync(stamp, 'utf8') : '';
-const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
+// TypeScript 7. The `typescript` package is version 6, whose JavaScript API the linters need.
+const compiler = join(root, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
 
 // npm runs `prepare` after it has installed the packages itself. With --global or --omit=dev it leaves out the compiler.
 const isPrepare = process.env.npm_lifecycle_event === 'prepare';
@@ -41,8 +42,7 @@ if (!existsSync(compiler) || (installed !== wanted && !isPrepare)) {
   run('npm', ['ci', ...here, '--no-audit', '--no-fund', '--loglevel=error']);
   writeFileSync(stamp, wanted);
 }
-if (!existsSync(join(root, 'dist', 'main.js')))
-  console.error('etcdmark: compiling, which takes half a minute the first time');
+if (!existsSync(join(root, 'dist', 'main.js'))) console.error('etcdmark: compiling');
 // `npm run lint` checks the types.
 run(process.execPath, [compiler, '-b', 'src', '--noCheck']);
 

@@ -64,7 +64,7 @@ describe('docs/api.md', () => {
     writeFileSync(names, (await Promise.all(lines)).join(''));
     const flags = ['--noEmit', '--strict', '--checkJs', '--skipLibCheck', '--module', 'nodenext'];
     const { stdout } = await node([
-      join(ROOT, 'node_modules/typescript/bin/tsc'),
+      join(ROOT, 'node_modules/@typescript/native/bin/tsc'),
       ...flags,
       names,
       ...examples.map(({ file }) => file),

@@ -63,7 +63,7 @@ it('assesses without root, flock and fallocate', async () => {
 });
 
 function isNeeded(path: string): boolean {
-  return !/\/dist\/peers$|\.(map|d\.ts)$|node_modules\/(typescript|@typescript-eslint|prettier|eslint|knip)$/.test(
+  return !/\/dist\/peers$|\.(map|d\.ts)$|node_modules\/(@?typescript|@typescript-eslint|prettier|eslint|knip)$/.test(
     path,
   );
 }

@@ -50,13 +50,13 @@ beforeEach(async () => {
   await execa({ cwd })`git init`;
   first = await commit();
   save('src/main.ts', 'changed');
-  save('node_modules/typescript/bin/tsc', '');
+  save('node_modules/@typescript/native/bin/tsc', '');
 });
 
 afterEach(() => rmSync(cwd, { recursive: true }));
 
 it('fails without history, and for a baseline that is unknown or does not build', async () => {
-  save('node_modules/typescript/bin/tsc', 'process.exit(2)');
+  save('node_modules/@typescript/native/bin/tsc', 'process.exit(2)');
   addFixtures('0000000');
   expect(await gate()).toMatch(/^1 No commit of version 1\.1\.0/);
   expect(await gate('typo')).toMatch(/^2 typo is not a commit/);
