@@ -51,6 +51,7 @@ export function fioResults(
       budget,
       ...(p50Ms !== undefined &&
         p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
+      fioJobs: all.filter((other) => other.syncs !== undefined).length,
       volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
       warnings: [
         ...warnings(job, judged),

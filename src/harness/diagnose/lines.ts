@@ -10,7 +10,7 @@ import { encodingOf } from '../../common/platform/user-file.ts';
 /** Longer lines are truncated. etcd does not log values, so its lines are far shorter. */
 export const MAX_LINE_LENGTH = 1 << 20;
 
-export const HIDDEN = /(^|[/\\])\./;
+const HIDDEN = /(^|[/\\])\./;
 
 export interface InputFile {
   /** `-` means stdin. */
@@ -34,6 +34,10 @@ export function listFiles(path: string, flag: string): string[] {
   }
 }
 
+export function openPath(path: string): Readable {
+  return path === '-' ? process.stdin : createReadStream(path);
+}
+
 interface LineOptions {
   readonly onBytes?: (readBytes: number) => void;
   /** Receives the start of the file, after gunzip. If it returns false, the file yields no lines. */
@@ -47,7 +51,7 @@ export async function* readLineBatches(
   signal: AbortSignal,
   { onBytes, accepts }: LineOptions = {},
 ): AsyncGenerator<string[]> {
-  const input = addAbortSignal(signal, open?.() ?? (path === '-' ? process.stdin : createReadStream(path)));
+  const input = addAbortSignal(signal, open?.() ?? openPath(path));
   let readBytes = 0;
   async function* counted(): AsyncGenerator<Buffer> {
     for await (const chunk of input as AsyncIterable<Buffer>) {
@@ -85,11 +89,11 @@ function decoderFor(encoding: string): (chunk: Buffer) => string {
   return encoding === 'utf-8' ? (chunk) => utf8.write(chunk) : (chunk) => other.decode(chunk, { stream: true });
 }
 
-/** Returns at least the first two bytes, together with the complete stream. */
-async function peek(stream: AsyncIterable<Buffer>): Promise<[Buffer, AsyncIterable<Buffer>]> {
+/** Returns at least the first `minBytes` of a stream that is long enough, together with the complete stream. */
+export async function peek(stream: AsyncIterable<Buffer>, minBytes = 2): Promise<[Buffer, AsyncIterable<Buffer>]> {
   const iterator = stream[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
-  while (head.length < 2) {
+  while (head.length < minBytes) {
     const next = await iterator.next();
     if (next.done === true) break;
     head = Buffer.concat([head, next.value]);

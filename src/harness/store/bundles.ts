@@ -12,10 +12,10 @@ export function bundleAssessment(runs: readonly Run[]): ResultOf<'assessment'> {
   return { schemaVersion: 1, kind: 'assessment', verdict: decision.verdict, decision, disk, runs };
 }
 
-/** Bundles probes into one result. A single probe is returned unwrapped. */
+/** Bundles probes into one result. A single probe is returned unwrapped, unless it comes from fio output with several jobs. */
 export function bundleProbes(probes: readonly Probe[]): ResultOf<'probe' | 'probes'> & { readonly verdict: Verdict } {
   const verdict = worstVerdict(probes.map((probe) => probe.verdict));
-  if (probes.length === 1) return probes[0]!;
+  if (probes.length === 1 && (probes[0]!.fioJobs ?? 1) === 1) return probes[0]!;
   // Scripts expect a fio file's metrics at the top level, however many jobs it has.
   const top = probes[0]?.recipe === 'fio' && worstProbe(probes);
   return { ...top, ...(top && { text: undefined }), schemaVersion: 1, kind: 'probes', verdict, probes };

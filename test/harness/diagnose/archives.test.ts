@@ -1,8 +1,11 @@
 /** An archive is read, or it is named and prevents a pass. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { execa } from 'execa';
 import { create } from 'tar';
 import { afterAll, expect, it } from 'vitest';
 import { zipOf as zipOfList } from '../../support/zip.ts';
@@ -16,7 +19,10 @@ type Files = Record<string, string | Buffer>;
 function folderOf(files: Files): string {
   const folder = join(mkdtempSync(join(root, 'case-')), 'logs');
   mkdirSync(folder);
-  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), content);
+  }
   return folder;
 }
 
@@ -42,6 +48,37 @@ it.each<[string, Buffer]>([
 ])('reads %s in a folder', async (name, archive) => {
   const log = folderOf({ 'm1.log': HEALTHY, [name]: archive });
   expect(await offline({ log })).toMatchObject({ cause: 'disk', member: 'm2' });
+});
+
+const MEMBERS = { 'm1.log': HEALTHY, 'm2.log': SLOW };
+const ARCHIVERS = Object.entries({ tar: tarOf, 'tar.gz': (files: Files) => gzipSync(tarOf(files)), zip: zipOf });
+
+it.each(ARCHIVERS)('reads a %s archive of a dot directory', async (extension, pack) => {
+  const files = { 'm1.log': HEALTHY, '.minikube/logs/m2.log': SLOW, '.minikube/logs/._m3.log': SLOW };
+  const log = join(folderOf({ [`logs.${extension}`]: pack(files) }), `logs.${extension}`);
+  const { cause, member, members } = await offline({ log });
+  expect([cause, member, members.length]).toEqual(['disk', 'm2', 2]);
+});
+
+it.each(ARCHIVERS)('reads a %s archive from a named pipe', async (_, pack) => {
+  const log = join(folderOf({}), 'pipe');
+  execFileSync('mkfifo', [log]);
+  const [{ cause, member, members }] = await Promise.all([offline({ log }), writeFile(log, pack(MEMBERS))]);
+  expect([cause, member, members.length]).toEqual(['disk', 'm2', 2]);
+});
+
+it.each([
+  ['a tar.gz archive', gzipSync(tarOf(MEMBERS)), 99],
+  ['a truncated tar archive', tarOf({ 'm1.log': HEALTHY.repeat(20) }).subarray(0, 2_500), 3],
+])('reads %s from standard input, and leaves no copy', async (_, input, expected) => {
+  const main = join(import.meta.dirname, '../../../dist/main.js');
+  const env = { TMPDIR: folderOf({}) };
+  const { exitCode } = await execa({
+    input,
+    env,
+    reject: false,
+  })`${process.execPath} ${main} diagnose --offline --log -`;
+  expect([exitCode, readdirSync(env.TMPDIR)]).toEqual([expected, []]);
 });
 
 it('reads each log of a tar.gz as its own member', async () => {

@@ -36,6 +36,12 @@ it.each([
   expect(exitCode).toBe(code);
 });
 
+it('keeps the list of probes if all jobs but one are skipped', async () => {
+  const { stdout } = await runCli(['probe', '--from-fio', pathOf('wal-and-bulk.txt'), '--json']);
+  const judgedJob = { verdict: 'pass', fio: { p99Ms: expect.closeTo(1.43) } };
+  expect(JSON.parse(stdout)).toMatchObject({ ...judgedJob, kind: 'probes', reason: 'ok', probes: [judgedJob] });
+});
+
 it.each([
   [9.99, 'inconclusive'],
   [10.01, 'fail'],

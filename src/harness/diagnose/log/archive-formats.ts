@@ -48,7 +48,7 @@ export function explainSkippedArchive(format: ArchiveFormat | undefined): SkipRe
   }
   if (format === 'zip' || format === 'tar') {
     return {
-      why: `is a ${format} archive, which cannot be read from a pipe or from inside another archive`,
+      why: `is a ${format} archive, which cannot be read from inside another archive`,
       next: 'Save the archive as a separate file, and pass that to --log.',
     };
   }

@@ -1,15 +1,14 @@
 /** Expands the --log paths into files, including those in directories and in zip and tar archives. */
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
-import { constants, gunzipSync } from 'node:zlib';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 import { tarredFiles } from '../../host/tar.ts';
-import { attempt } from '../../host/tree.ts';
 import { openZip } from '../../host/zip.ts';
-import { listFiles, HIDDEN, type InputFile } from '../lines.ts';
-import { detectArchiveFormat, EXTRACT_STEP, type SkipReason } from './archive-formats.ts';
+import { listFiles, type InputFile } from '../lines.ts';
+import { EXTRACT_STEP, type SkipReason } from './archive-formats.ts';
+import { type Closers, inspectInput } from './inspect-input.ts';
 
 export interface LogFile extends InputFile {
   /** The path that the user passed: this file, or a directory or archive that contains it. */
@@ -21,9 +20,6 @@ export interface LogFile extends InputFile {
   /** Set for an archive that could not be opened. */
   readonly unread?: SkipReason | undefined;
 }
-
-/** The functions that close the open archives. */
-type Closers = (() => unknown)[];
 
 /** `use` receives each file once, and must read the files in order. */
 export async function withLogFiles<T>(
@@ -37,7 +33,7 @@ export async function withLogFiles<T>(
     for (const file of distinct(paths.flatMap(filesOnDisk))) listed.push(await expandArchive(file, closers, signal));
     return await use(assignTalosNodes(listed.flat()));
   } finally {
-    for (const close of closers) await close();
+    for (const close of closers.toReversed()) await close();
   }
 }
 
@@ -51,10 +47,10 @@ function filesOnDisk(given: string): LogFile[] {
 
 /** Lists the files in an archive, or else the file itself. An unreadable archive is an error only if it is a zip that the user named. */
 async function expandArchive(file: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
-  const format = archiveFormat(file.path);
-  if (format === undefined) return [file];
+  const { format, location = file.path, open } = await inspectInput(file.path, closers, signal);
+  if (format === undefined) return [{ ...file, ...(open && { open }) }];
   try {
-    return format === 'zip' ? await filesInZip(file, closers) : await filesInTar(file, closers, signal);
+    return await (format === 'zip' ? filesInZip(file, location, closers) : filesInTar(file, location, closers, signal));
   } catch (error) {
     if (format === 'tar' || file.path !== file.given) {
       const why = `is a ${format} archive that could not be read (${errorMessage(error)})`;
@@ -67,36 +63,19 @@ async function expandArchive(file: LogFile, closers: Closers, signal: AbortSigna
   }
 }
 
-/** Enough for the first tar header, even if the archive is gzipped. */
-const HEAD_BYTES = 4_096;
-
-/** Returns undefined for a pipe, because reading its first bytes would consume them. */
-function archiveFormat(path: string): 'zip' | 'tar' | undefined {
-  const descriptor = attempt(() => (path !== '-' && statSync(path).isFile() ? openSync(path, 'r') : undefined));
-  if (descriptor === undefined) return undefined;
-  const buffer = Buffer.alloc(HEAD_BYTES);
-  const head = buffer.subarray(0, attempt(() => readSync(descriptor, buffer)) ?? 0);
-  closeSync(descriptor);
-  const format = detectArchiveFormat(head);
-  if (format === 'zip' || format === 'tar') return format;
-  const inner = format === 'gzip' && attempt(() => gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH }));
-  return inner && detectArchiveFormat(inner) === 'tar' ? 'tar' : undefined;
-}
-
-function isHidden(name: string): boolean {
-  return HIDDEN.test(name.replace(/^(?:\.\.?\/)+/, ''));
-}
+/** The macOS tar and Finder add these files to an archive. They hold file attributes, and never a log. */
+const MACOS_METADATA = /(^|\/)(\._[^/]*|\.DS_Store)$/;
 
 /** Checks the size limits before any file is extracted. */
-async function filesInZip({ path, given }: LogFile, closers: Closers): Promise<LogFile[]> {
+async function filesInZip({ path, given }: LogFile, location: string, closers: Closers): Promise<LogFile[]> {
   const name = `--log ${path}`;
   const files: LogFile[] = [];
-  const zip = await openZip(path);
+  const zip = await openZip(location);
   closers.push(() => zip.close());
   assertWithin(INPUT_LIMITS.zippedFiles, zip.fileCount, name);
   let totalBytes = 0;
   for await (const file of zip.files()) {
-    if (file.name.endsWith('/') || isHidden(file.name)) continue;
+    if (file.name.endsWith('/') || MACOS_METADATA.test(file.name)) continue;
     if (!file.isReadable)
       throw new UsageError(
         `${name} is encrypted, or uses a compression method that etcdmark cannot read: unzip it first`,
@@ -112,8 +91,13 @@ async function filesInZip({ path, given }: LogFile, closers: Closers): Promise<L
 }
 
 /** A tar archive has no index. The first pass lists and checks it, and the second one advances as its files are opened. */
-async function filesInTar({ path, given }: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
-  const secondPass = tarredFiles(path, signal);
+async function filesInTar(
+  { path, given }: LogFile,
+  location: string,
+  closers: Closers,
+  signal: AbortSignal,
+): Promise<LogFile[]> {
+  const secondPass = tarredFiles(location, signal);
   closers.push(() => secondPass.return());
   let passed = 0;
   async function* chunksAt(position: number): AsyncGenerator<Buffer> {
@@ -124,13 +108,13 @@ async function filesInTar({ path, given }: LogFile, closers: Closers, signal: Ab
   }
   const files: LogFile[] = [];
   let [count, totalBytes] = [0, 0];
-  for await (const { name, sizeBytes } of tarredFiles(path, signal)) {
+  for await (const { name, sizeBytes } of tarredFiles(location, signal)) {
     const position = ++count;
     totalBytes += sizeBytes;
     assertWithin(INPUT_LIMITS.zippedFiles, count, `--log ${path}`);
     assertWithin(INPUT_LIMITS.zippedLogs, totalBytes, `--log ${path}`);
     const open = (): Readable => Readable.from(chunksAt(position));
-    if (!isHidden(name)) files.push({ path: join(path, name), given, sizeBytes, open });
+    if (!MACOS_METADATA.test(name)) files.push({ path: join(path, name), given, sizeBytes, open });
   }
   if (files.length === 0) throw new Error('the archive is empty');
   return files;

@@ -131,7 +131,7 @@ function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOp
   if (files.length === 0 || files.some(({ used }) => used.length > 0)) return;
   const packed = files.find(({ unread }) => unread !== undefined);
   if (packed?.unread !== undefined) {
-    // An archive that could not be opened, or a tar archive in a pipe, leaves the diagnosis inconclusive.
+    // An archive that could not be opened, or a nested tar archive, leaves the diagnosis inconclusive.
     if (packed.format === 'tar' || (packed.format ?? packed.first) === undefined) return;
     throw new UsageError(`--log ${packed.path} ${packed.unread.why}. ${packed.unread.next}`);
   }

@@ -318,6 +318,8 @@ export const ProbeSchema = storedObject({
   /** The advice that follows from `peers`. Early releases did not store it. */
   timeouts: z.array(RecommendationSchema).optional(),
   fio: FioFiguresSchema.optional(),
+  /** The number of jobs with fsyncs in the imported fio output, including skipped jobs. */
+  fioJobs: quantity.optional(),
   cluster: StatedClusterSchema.optional(),
   plan: PlannedNeedsSchema.optional(),
   load: ProbeLoadSchema.optional(),
