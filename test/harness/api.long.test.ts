@@ -5,6 +5,7 @@ import { execa } from 'execa';
 import { afterAll, describe, expect, it } from 'vitest';
 import * as api from '../../src/harness/index.ts';
 import { runCli } from '../support/cli.ts';
+import { typeErrors } from '../support/type-errors.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const project = mkdtempSync(join(tmpdir(), 'etcdmark-api-'));
@@ -62,14 +63,7 @@ describe('docs/api.md', () => {
     });
     const names = join(project, 'names.mts');
     writeFileSync(names, (await Promise.all(lines)).join(''));
-    const flags = ['--noEmit', '--strict', '--checkJs', '--skipLibCheck', '--module', 'nodenext'];
-    const { stdout } = await node([
-      join(ROOT, 'node_modules/@typescript/native/bin/tsc'),
-      ...flags,
-      names,
-      ...examples.map(({ file }) => file),
-    ]);
-    expect(stdout).toBe('');
+    expect(await typeErrors([names, ...examples.map(({ file }) => file)])).toBe('');
   });
 });
 

@@ -1,5 +1,5 @@
-/** The types of the options in release c777666. The compiler checks that each option still has its type. */
-import type * as api from '../../src/harness/index.ts';
+/** The types of the options in release c777666. types.long.test.ts compiles this file, to check that each option still has its type. */
+import type * as api from 'etcdmark';
 
 type Same<A, B> = [A, B] extends [B, A] ? true : false;
 type Changed<Then, Now> = {

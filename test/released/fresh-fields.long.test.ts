@@ -2,17 +2,20 @@
  * A call still prints every JSON field that a release printed for it, including optional fields.
  * With RECORD_RELEASE set to a built checkout, this file records that release's fields instead.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
-import { runCli } from '../support/cli.ts';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { startCluster } from '../../src/harness/index.ts';
+import type { CliOutcome } from '../support/cli.ts';
+import { COMMANDS } from '../support/commands.ts';
+import { hasSshd, startSshHosts } from '../support/ssh-hosts.ts';
 import { keyedFieldsOf, missingFields, RELEASES } from './fields.ts';
 import {
   expectRecordedFields,
   listRecordings,
-  type Recording,
+  RECORDED,
   SHARED_CALLS,
   toArgv,
   VERDICT_EXIT_CODES,
@@ -23,38 +26,53 @@ import { stableFields } from './unstable-fields.ts';
 const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-fresh-fields-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
+let endpoint: string;
+let env: Record<string, string> | undefined;
+beforeAll(async () => {
+  const cluster = await startCluster({ members: 1 });
+  const body = JSON.stringify({ key: btoa('/registry/pods/default/web'), value: btoa('pod') });
+  await fetch(`${cluster.members[0]!.clientUrl}/v3/kv/put`, { method: 'POST', body });
+  const hosts = hasSshd ? await startSshHosts(['node-1']) : undefined;
+  [endpoint, env] = [cluster.endpoints[0]!, hosts?.env];
+  return () => Promise.all([cluster.stop(), hosts?.stop()]);
+});
+
+async function runCall(checkout: string, release: string, call: string): Promise<CliOutcome> {
+  const cwd = mkdtempSync(join(scratch, 'call-'));
+  const argv = [resolve(checkout, 'dist/main.js'), ...toArgv({ release, call }, cwd, endpoint)];
+  const running = execa(process.execPath, argv, { cwd, env, reject: false });
+  // A cluster runs until it is interrupted.
+  if (call.startsWith('cluster')) running.stdout.once('data', () => running.kill('SIGINT'));
+  const { exitCode = -1, stdout, stderr } = await running;
+  return { exitCode, stdout, stderr };
+}
+
 const allRecordings = readdirSync(RELEASES).flatMap(listRecordings);
 
-async function check(call: string, recordings: readonly Recording[]): Promise<void> {
-  expect(new Set(recordings.map((recording) => recording.call)), 'The call must match its recordings').toEqual(
-    new Set([call]),
-  );
-  const outcome = await runCli(toArgv(recordings[0]!, scratch));
-  for (const recording of recordings) expectRecordedFields(recording, outcome);
-}
-
-/** To keep the files small, a recording omits the fields that another release has recorded for the same call. */
-function record(checkout: string, name: string, call: string, recordings: readonly Recording[]): void {
-  const release = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: checkout, encoding: 'utf8' }).slice(0, 7);
-  if (recordings.some((recording) => recording.release === release)) return;
-  const argv = [resolve(checkout, 'dist/main.js'), ...toArgv({ release, call }, scratch)];
-  const { status, stdout, stderr } = spawnSync(process.execPath, argv, { cwd: scratch, encoding: 'utf8' });
-  // The call is newer than the release.
-  if (stderr.includes('unknown flag')) return;
-  expect(VERDICT_EXIT_CODES, stderr).toContain(status);
-  const known = new Set(recordings.flatMap(({ fields }) => fields));
-  const fields = stableFields(call, [...new Set(keyedFieldsOf(JSON.parse(stdout)))]).filter(
-    (field) => !known.has(field),
-  );
-  writeRecording({ release, name, call, exitCode: status!, fields: fields.sort() });
-}
-
-it.each(Object.entries(SHARED_CALLS))('%s prints the fields of earlier releases', async (name, command) => {
+it.for(Object.entries(SHARED_CALLS))('%s prints the fields of earlier releases', async ([name, command], { skip }) => {
+  skip(command.startsWith('fleet') && !hasSshd, 'sshd is not installed');
   const call = `${command} --json --quiet`;
   const recordings = allRecordings.filter((recording) => recording.name === name);
-  const checkout = process.env['RECORD_RELEASE'];
-  if (checkout) record(checkout, name, call, recordings);
-  else await check(call, recordings);
+  if (RECORDED === undefined) {
+    expect(new Set(recordings.map((recording) => recording.call))).toEqual(new Set([call]));
+    const outcome = await runCall(join(import.meta.dirname, '../..'), recordings[0]!.release, call);
+    for (const recording of recordings) expectRecordedFields(recording, outcome);
+    return;
+  }
+  const { checkout, release } = RECORDED;
+  if (recordings.some((recording) => recording.release === release)) return;
+  const { exitCode, stdout, stderr } = await runCall(checkout, release, call);
+  skip(stderr.includes('unknown flag'), 'the call is newer than the release');
+  expect(VERDICT_EXIT_CODES, stderr).toContain(exitCode);
+  // To keep the files small, omit the fields that another release has recorded for the same call.
+  const known = new Set(recordings.flatMap(({ fields }) => fields));
+  const fields = stableFields(call, [...new Set(keyedFieldsOf(JSON.parse(stdout)))]);
+  writeRecording({ release, name, call, exitCode, fields: fields.filter((field) => !known.has(field)).sort() });
+});
+
+it('covers every command that prints JSON', () => {
+  const covered = Object.values(SHARED_CALLS).map((call) => call.split(' ')[0]);
+  expect(COMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual(['completion', 'serve']);
 });
 
 describe('missingFields', () => {

@@ -1,4 +1,5 @@
 /** The files in each release's `fields` directory. Each has a call, its exit code, and the JSON paths and types that it printed. */
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
@@ -6,9 +7,9 @@ import type { CliOutcome } from '../support/cli.ts';
 import { missingFields, RELEASES } from './fields.ts';
 import { isMeasurement, stableFields } from './unstable-fields.ts';
 
-// Other tests run members on the same disk.
 const SHORT = '--duration 1s --live-etcd-at-risk';
 const SHORT_LOAD = `--profile event-flood --rate-scale 0.05 --members 1 --generators 1 ${SHORT} --output SCRATCH`;
+const SHORT_GATE = '--profile gate/one-writer --time-budget 1s';
 
 /** The calls to record for every release, by file name. To change a call that has been recorded, add it under a new name. */
 export const SHARED_CALLS: Readonly<Record<string, string>> = {
@@ -24,7 +25,34 @@ export const SHARED_CALLS: Readonly<Record<string, string>> = {
   run: `run ${SHORT_LOAD}`,
   assess: `assess SCRATCH --probe-duration 1s ${SHORT_LOAD}`,
   probe: `probe SCRATCH ${SHORT}`,
+  'probe-fio-jobs': 'probe --from-fio ../../fio/fio-two-jobs.json',
+  'fleet-probe': `fleet probe SCRATCH --hosts node-1 --duration 1s`,
+  'disk-list': 'disks',
+  'disk-model': 'disks gp3',
+  'run-dry': 'run ci-200-jobs --nodes 100 --dry-run',
+  'learn-live': 'learn --endpoints ETCD --for 1s --output SCRATCH/learned.yaml',
+  'gate-bundled': `gate --baseline bundled --candidate bundled ${SHORT_GATE}`,
+  'gate-self-test': `gate --baseline bundled --self-test 1 ${SHORT_GATE}`,
+  'diagnose-log': 'diagnose --offline --log ../2722733/inputs/etcd.log',
+  'diagnose-live': 'diagnose --endpoints ETCD --for 2s',
+  'backup-check': 'backup check ../2722733/snapshot.db.gz',
+  'runbook-list': 'runbook',
+  'runbook-defragment': 'runbook defragment --endpoints ETCD',
+  'alert-list': 'alerts',
+  'compare-runs': 'compare ../9c4d3be/run ../2722733/run',
+  'profile-list': 'profiles',
+  'profile-steady-state': 'profiles show steady-state',
+  'profile-check': 'profiles check event-flood',
+  'report-runs': 'report ../9c4d3be/run ../2722733/run',
+  'report-history': 'report ../2722733/gate-history.jsonl',
+  'local-cluster': 'cluster --members 1',
 };
+
+const checkout = process.env['RECORD_RELEASE'];
+/** The built checkout whose fields and types the tests record, instead of checking them. */
+export const RECORDED = checkout
+  ? { checkout, release: execFileSync('git', ['rev-parse', 'HEAD'], { cwd: checkout, encoding: 'utf8' }).slice(0, 7) }
+  : undefined;
 
 /** The exit codes for pass, inconclusive and fail. */
 export const VERDICT_EXIT_CODES = [0, 3, 99];
@@ -52,12 +80,15 @@ export function writeRecording({ release, name, call, exitCode, fields }: Record
   writeFileSync(join(directory, `${name}.txt`), [call, `exit ${exitCode}`, ...fields, ''].join('\n'), { flag: 'wx' });
 }
 
-/** Input paths are relative to the release's directory. `SCRATCH` stands for a directory that the call may write to. */
-export function toArgv({ release, call }: Pick<Recording, 'release' | 'call'>, scratch: string): string[] {
-  const input = /^\.\.\/.+|[\w/]+\.(?:json|yaml|txt|log)\b/g;
-  return call
-    .split(' ')
-    .map((arg) => (arg === 'SCRATCH' ? scratch : arg.replaceAll(input, (path) => join(RELEASES, release, path))));
+/** Input paths are relative to the release's directory. `SCRATCH` stands for a writable directory, and `ETCD` for an endpoint. */
+export function toArgv({ release, call }: Pick<Recording, 'release' | 'call'>, scratch: string, etcd = ''): string[] {
+  const input = /^\.\.\/.+|^(?:run|assess)$|[\w/-]+(?:\.\w+)*\.(?:json|yaml|txt|log|zip|gz)\b/g;
+  const [command, ...args] = call.split(' ');
+  const expand = (arg: string): string =>
+    /^(SCRATCH|ETCD)/.test(arg)
+      ? arg.replace(/^ETCD/, etcd).replace(/^SCRATCH/, scratch)
+      : arg.replaceAll(input, (path) => join(RELEASES, release, path));
+  return [command!, ...args.map(expand)];
 }
 
 /** New fields are allowed, and a measurement may end with any verdict. */

@@ -41,9 +41,7 @@ async function outputOf(...argv: string[]): Promise<string> {
 }
 
 // Some releases have only recorded fields.
-const withStoredResults = readdirSync(RELEASES).filter((release) =>
-  readdirSync(join(RELEASES, release)).some((name) => name !== 'fields'),
-);
+const withStoredResults = readdirSync(RELEASES).filter((release) => existsSync(join(RELEASES, release, 'run')));
 
 describe.each(withStoredResults)('release %s', (release) => {
   const at = (name: string): string => join(RELEASES, release, name);
@@ -95,7 +93,7 @@ describe.each(withStoredResults)('release %s', (release) => {
     await outputOf('backup', 'check', file);
   });
 
-  it.each(present('gate.json', 'plan.json', 'diagnosis.json', 'diagnosis-live.json', 'backup.json'))(
+  it.each(readdirSync(at('.')).filter((name) => /^(gate|plan|diagnosis|backup|fleet|probe).*\.json$/.test(name)))(
     'gives back every value of %s',
     async (name) => {
       expect(lostValues(readJson(at(name)), JSON.parse(await outputOf('report', at(name), '--json')))).toEqual([]);

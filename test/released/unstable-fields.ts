@@ -40,9 +40,22 @@ const ENVIRONMENT = ['instanceType', 'cpuLimit', 'memoryLimitBytes'].map((field)
 const RUN = [...UNSTABLE_IN_SHORT_RUN, ...ENVIRONMENT];
 const PROBE = [...UNSTABLE_IN_SHORT_PROBE, ...ENVIRONMENT];
 
+const HOST = ['environment.virtualization', 'environment.os', ...ENVIRONMENT];
+const GATE = [
+  ...HOST,
+  // These depend on the verdict, and on the number of pairs that fit into the time budget.
+  ...['disk', 'explanation', 'results[].interval', 'results[].member', 'results[].outliers', 'results[].doubt'],
+  // A busy host may not finish a commit in one slice.
+  ...['baseline', 'candidate'].map((side) => `pairs[].${side}.backendCommitP99Ms`),
+];
+
 const UNSTABLE_BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
   run: RUN,
   probe: PROBE,
+  fleet: [...HOST, 'warnings', 'next', 'reasons', 'timeouts', ...PROBE.map((path) => `hosts[].probe.${path}`)],
+  gate: [...GATE, ...GATE.map((path) => `documents[].${path}`)],
+  diagnose: [...HOST, 'steps', 'members[].local.disks', 'checks[].isLimited', 'checks[].next'],
+  backup: HOST,
   assess: [
     'decision',
     ...PROBE.map((path) => `disk.${path}`),
@@ -53,7 +66,7 @@ const UNSTABLE_BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
 
 /** The unstable paths of a call. Undefined if the call measures nothing, so that its output is the same on every host. */
 function unstablePaths(call: string): readonly string[] | undefined {
-  return /--from-fio|--dry-run/.test(call) ? undefined : UNSTABLE_BY_COMMAND[call.split(' ')[0]!];
+  return /--from-fio|--dry-run|--offline/.test(call) ? undefined : UNSTABLE_BY_COMMAND[call.split(' ')[0]!];
 }
 
 export function isMeasurement(call: string): boolean {

@@ -1,4 +1,4 @@
-import { describe, expect, expectTypeOf, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   API_ERRORS,
   ENUMS,
@@ -7,12 +7,6 @@ import {
   apiError,
   apiErrorFrom,
   type FieldRow,
-  type KeyValue,
-  type MessageInput,
-  type RangeRequest,
-  type RangeResponse,
-  type TxnRequest,
-  type TxnResponse,
 } from '../../../src/common/api/index.ts';
 
 const SCALARS = ['key', 'bytes', 'string', 'bool', 'uint32', 'int64', 'uint64', 'bigInt64', 'bigUint64'];
@@ -34,31 +28,6 @@ describe('the schema', () => {
       const numbers = Object.values(fields).map(([number]) => number);
       expect(new Set(numbers).size, message).toBe(numbers.length);
     }
-  });
-});
-
-describe('the types', () => {
-  it('follow from the schema', () => {
-    expectTypeOf<KeyValue>().toEqualTypeOf<{
-      key: string;
-      createRevision: number;
-      modRevision: number;
-      version: number;
-      value: Uint8Array;
-      lease: bigint;
-    }>();
-    expectTypeOf<RangeRequest['sortOrder']>().toEqualTypeOf<number>();
-    expectTypeOf<RangeResponse['kvs']>().toEqualTypeOf<KeyValue[]>();
-    expectTypeOf<RangeResponse<Uint8Array>['kvs']>().toEqualTypeOf<Uint8Array[]>();
-    expectTypeOf<TxnResponse<Uint8Array>['responses'][number]['responseRange']>().toEqualTypeOf<
-      RangeResponse<Uint8Array> | undefined
-    >();
-    expectTypeOf<TxnRequest['compare'][number]['version']>().toEqualTypeOf<number | undefined>();
-    expectTypeOf<TxnRequest['success'][number]['requestTxn']>().toEqualTypeOf<TxnRequest | undefined>();
-    expectTypeOf<{ key: string; value: Uint8Array }>().toExtend<MessageInput<'PutRequest'>>();
-    expectTypeOf<TxnRequest>().toExtend<MessageInput<'TxnRequest'>>();
-    expectTypeOf<TxnResponse<Uint8Array>>().toExtend<MessageInput<'TxnResponse'>>();
-    expectTypeOf<{ kay: string }>().not.toExtend<MessageInput<'PutRequest'>>();
   });
 });
 

@@ -1,0 +1,59 @@
+/**
+ * Code that was written against the types of a release still compiles.
+ * With RECORD_RELEASE set to a built checkout, this file first records that release's types.
+ */
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { typeErrors } from '../support/type-errors.ts';
+import { filesIn, RELEASES } from './fields.ts';
+import { RECORDED } from './recordings.ts';
+import { consumerOf, listTypePaths } from './type-paths.ts';
+
+const FILE = 'types.txt.gz';
+const releasedPaths = (): string[] =>
+  filesIn(RELEASES, FILE).flatMap((file) => String(gunzipSync(readFileSync(file))).match(/.+/g) ?? []);
+
+const project = mkdtempSync(join(tmpdir(), 'etcdmark-types-'));
+afterAll(() => rmSync(project, { recursive: true }));
+
+beforeAll(() => {
+  mkdirSync(join(project, 'node_modules'));
+  symlinkSync(join(import.meta.dirname, '../..'), join(project, 'node_modules/etcdmark'));
+  if (RECORDED === undefined || existsSync(join(RELEASES, RECORDED.release, FILE))) return;
+  const known = new Set(releasedPaths());
+  const added = listTypePaths(RECORDED.checkout).filter((path) => !known.has(path));
+  mkdirSync(join(RELEASES, RECORDED.release), { recursive: true });
+  writeFileSync(join(RELEASES, RECORDED.release, FILE), gzipSync(added.join('\n'), { level: 9 }));
+});
+
+function compile(paths: readonly string[]): Promise<string> {
+  writeFileSync(join(project, 'consumer.mts'), consumerOf(paths));
+  return typeErrors([join(project, 'consumer.mts')]);
+}
+
+it('compiles a program that reads every released field', async () => {
+  expect(releasedPaths()).toContain('EtcdmarkResult.usualObjects[] string');
+  expect(await compile(releasedPaths())).toBe('');
+});
+
+it('reports a field that is gone or has another type', async () => {
+  const errors = await compile(['PlanResult.nodes number', 'PlanResult.nodez number', 'PlanResult.nodes string']);
+  expect(errors.match(/PlanResult[\w. ]+/g)).toEqual(['PlanResult.nodez number', 'PlanResult.nodes string']);
+});
+
+it('keeps the types of the released options', async () => {
+  copyFileSync(join(import.meta.dirname, 'api-options.ts'), join(project, 'options.mts'));
+  expect(await typeErrors([join(project, 'options.mts')])).toBe('');
+});
