@@ -6,59 +6,24 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { serializeModel } from '../../../src/common/disk-models/index.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
-import { probeResult } from '../../../src/harness/assemble/probe.ts';
 import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
 import { plan as planOf, probe as probeOf, render } from '../../../src/harness/index.ts';
 import { assertOwnMount } from '../../../src/harness/probe/own-mount.ts';
 import { plannedChains } from '../../../src/harness/probe/recipes/planned-load.ts';
 import { answered } from '../../../src/harness/report/index.ts';
-import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
-import type { Probe, Resources } from '../../../src/harness/results/run/index.ts';
 import { sum } from '../../../src/harness/results/stats/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { buildProbe } from '../../support/run-builder.ts';
-import { observed } from '../judge/disk/observations.ts';
 import { fileSaver, planned } from './planned.ts';
+import { NEEDS, PLAN, probed } from './probed-volume.ts';
 import { itOnLinux } from '../../support/linux.ts';
 
 const save = fileSaver();
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-acceptance-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const OBSERVED = observed('aws-nitro-ebs');
-const PLAN = await planned('--nodes=300', '--disk=gp3');
-const NEEDS = plannedNeeds(PLAN);
 const FILE = save('plan.json', JSON.stringify(PLAN));
-
-/** A volume with fast syncs, as it is judged after a probe under the plan. */
-function probed(
-  { sizeBytes, iops, mibPerS }: Resources,
-  mountOptions: string[] = [],
-  longestMs = 1,
-  cpuWaitShare = 0,
-): Probe {
-  const syncs = latencyFromDurations([...Array<number>(6000).fill(1), longestMs]);
-  const { path, volume, schemaVersion } = buildProbe();
-  const document = {
-    ...{
-      schemaVersion,
-      kind: 'probe' as const,
-      path,
-      volume,
-      durationS: 60,
-      confidence: 0.95,
-      budgetMs: 10,
-      warnings: [],
-    },
-    ...{ walFsyncMs: syncs, backendCommitMs: syncs, p99IntervalMs: [1, 1] as [number, number], plan: NEEDS },
-    database: { sizeBytes: NEEDS.databaseBytes, isGiven: true, roomBytes: sizeBytes },
-    traits: { busySyncMs: syncs, idleSyncMs: syncs, idleMs: 50, iops, bytesPerS: mibPerS * 2 ** 20 },
-  };
-  const facts = { ...OBSERVED.facts, mount: { filesystem: 'ext4', options: mountOptions } };
-  const duration = { givenS: 60, flag: '--duration' };
-  return probeResult({ document, observations: { ...OBSERVED, facts, cpuWaitShare }, windows: [document], duration });
-}
 
 describe.each([
   ['the minimum', {}, [], 'pass', 'ok'],

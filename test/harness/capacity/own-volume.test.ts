@@ -59,6 +59,7 @@ it('calls the minimum computed, and marks an order only where there is one', asy
   expect(page).toContain('Below the minimum, the estimated workload fails');
   expect(page).toMatch(/commit latency by IOPS.*>minimum<.*>recommended</s);
   expect(page).not.toContain('>to order<');
+  expect(await render(RAISED, 'html')).toContain('>to order<');
 });
 
 it('holds for the size of --what-if, and names that of today beside it', async () => {

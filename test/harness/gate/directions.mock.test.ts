@@ -1,0 +1,71 @@
+/** The real gate fails each metric in which a simulated candidate is worse, and passes it if the candidate is better. */
+import { describe, expect, it, vi } from 'vitest';
+import { gate } from '../../../src/harness/index.ts';
+import { METRIC_NAMES } from '../../../src/harness/judge/gate/metrics.ts';
+import { SliceTarget } from '../../../src/harness/runner/index.ts';
+import { fileSaver } from '../capacity/planned.ts';
+import { CUSTOM_METRICS, SimulatedServer } from './simulated-server.ts';
+
+const time = vi.hoisted(() => ({ nowMs: 0 }));
+vi.mock(import('../../../src/common/platform/clock.ts'), async (load) => {
+  const real = await load();
+  return { ...real, realClock: () => ({ ...real.realClock(), nowMs: () => time.nowMs }) };
+});
+vi.mock('../../../src/harness/cluster/index.ts', async (load) => ({
+  ...(await load<object>()),
+  startTarget: () => ({}),
+}));
+vi.mock('../../../src/harness/runner/slice-loads.ts', () => ({
+  SliceLoads: class {
+    readonly onSecond: unknown;
+    constructor(_clock: unknown, _options: unknown, onSecond: unknown) {
+      this.onSecond = onSecond;
+    }
+    interrupt(): void {}
+    stop(): void {}
+    quit(): void {}
+  },
+}));
+vi.mock('../../../src/harness/gate/profiler.ts', async (load) => ({
+  ...(await load<object>()),
+  measureLiveHeap: async ({ url: server }: { url: SimulatedServer }) => ({ bytes: server.heapBytes }),
+}));
+
+const rules = fileSaver()('rules.yaml', 'schemaVersion: 1\nmetrics: { failoverMs: { action: fail } }\n');
+// The gate only checks that the program exists.
+const side = `${process.execPath} members=3`;
+
+async function runGate(metric: string, worseSide: 'baseline' | 'candidate') {
+  vi.spyOn(SliceTarget, 'connect').mockImplementation(async (_, prefix) => {
+    return new SimulatedServer(prefix.endsWith(worseSide) ? metric : undefined, time) as unknown as SliceTarget;
+  });
+  const profile = CUSTOM_METRICS.includes(metric) ? ['event-flood'] : [];
+  const { verdict, results } = await gate({ baseline: side, candidate: side, profile, rules, explain: false });
+  const result = results.find((one) => one.metric === metric);
+  expect(result, `${metric} is declared, but was not measured`).toBeDefined();
+  const isHigher = result!.candidate! > result!.baseline!;
+  return {
+    verdict,
+    failed: results.filter((one) => one.verdict === 'fail').map((one) => one.metric),
+    metricVerdict: result!.verdict,
+    betterSide: isHigher === (metric === 'maxRatePerS') ? 'candidate' : 'baseline',
+  };
+}
+
+const WARNINGS = ['writeP99Ms', 'compactionMs', 'event-flood.p99Ms'];
+
+describe.each([...METRIC_NAMES, ...CUSTOM_METRICS])('%s', (metric) => {
+  it('fails if the candidate is worse', async () => {
+    expect(await runGate(metric, 'candidate')).toEqual({
+      verdict: WARNINGS.includes(metric) ? 'pass' : 'fail',
+      failed: [metric],
+      metricVerdict: 'fail',
+      betterSide: 'baseline',
+    });
+  });
+
+  it('passes if the candidate is better', async () => {
+    const expected = { verdict: 'pass', failed: [], metricVerdict: 'pass', betterSide: 'candidate' };
+    expect(await runGate(metric, 'baseline')).toEqual(expected);
+  });
+});
