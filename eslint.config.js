@@ -76,6 +76,13 @@ export default tseslint.config(
     rules: {
       // Test doubles implement async interfaces without awaiting.
       '@typescript-eslint/require-await': 'off',
+      // Tests need no type annotations.
+      ...Object.fromEntries(
+        ['argument', 'assignment', 'call', 'member-access', 'return'].map((use) => [
+          `@typescript-eslint/no-unsafe-${use}`,
+          'off',
+        ]),
+      ),
     },
   },
   prettier,

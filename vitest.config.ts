@@ -54,7 +54,7 @@ const fromCompiled: Plugin = {
 export default defineConfig(({ mode }) => ({
   test: {
     reporters: ['default', './test/support/skipped-reporter.ts'],
-    globalSetup: ['test/support/temporary-directory.ts'],
+    globalSetup: ['test/support/global-setup.ts'],
     maxWorkers: WORKERS[mode] ?? 2,
     projects: (MODES[mode] ?? [{ name: 'any', include: [ALL] }]).map((files) => ({
       // Their scripts build first. `vi.mock` works only on the sources.

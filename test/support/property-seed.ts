@@ -1,16 +1,11 @@
 /**
- * Sets the seed of random tests. In CI it is always the same, so that a change cannot fail by chance. Elsewhere it is random.
- * If a test fails, fast-check prints the seed, and `PROPERTY_SEED=<seed>` repeats the test.
+ * Seeds the property tests, so that they try the same cases on every host. `PROPERTY_SEED=random` tries new cases. If one fails,
+ * fast-check prints its seed, and `PROPERTY_SEED=<seed>` repeats it.
  */
 import fc from 'fast-check';
 
-const CI_SEED = 20_261_120;
+const DEFAULT_SEED = '20261120';
 
-const given = process.env['PROPERTY_SEED'];
-if (given !== undefined) {
-  const seed = Number(given);
-  if (given === '' || !Number.isInteger(seed)) throw new Error(`PROPERTY_SEED=${given} must be a whole number`);
-  fc.configureGlobal({ seed });
-} else if (process.env['CI']) {
-  fc.configureGlobal({ seed: CI_SEED });
-}
+const seed = process.env['PROPERTY_SEED'] || DEFAULT_SEED;
+if (!/^(random|-?\d+)$/.test(seed)) throw new Error(`PROPERTY_SEED=${seed} must be an integer or "random"`);
+if (seed !== 'random') fc.configureGlobal({ seed: Number(seed) });

@@ -6,6 +6,8 @@ import { tmpdir, userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
 
 const SSHD = '/usr/sbin/sshd';
+/** The variables that make own-processes.cjs apply to an SSH session. */
+const ISOLATION = ['NODE_OPTIONS', 'TEST_OWNER_PROCESS'];
 
 export const hasSshd = existsSync(SSHD);
 
@@ -38,8 +40,8 @@ export async function startSshHosts(names: readonly string[], refused: readonly 
       'UsePAM no',
       'PermitRootLogin yes',
       'MaxStartups 100',
-      // So that a test sees what is left there.
-      `SetEnv TMPDIR=${at('tmp')}`,
+      // With its own temporary directory, a test sees what is left there.
+      `SetEnv TMPDIR=${at('tmp')} ${ISOLATION.map((name) => JSON.stringify(`${name}=${process.env[name] ?? ''}`)).join(' ')}`,
     ].join('\n'),
   );
   const entry = (name: string, to: number): string =>

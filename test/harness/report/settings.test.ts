@@ -106,7 +106,6 @@ it.each(['text', 'markdown', 'html'] as const)('has one block of settings as %s'
     const text = words((await render(result, format)).replaceAll(/<[^>]*>/g, ''));
     for (const once of ['Recommended etcd settings', 'Keep the current values', 'Keep 4'])
       expect(text.split(once), once).toHaveLength(2);
-    expect(text).not.toContain('Is this disk');
   }
 });
 

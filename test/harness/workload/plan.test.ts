@@ -137,7 +137,8 @@ function timesOf(arrivals: Arrivals, levels = steadyLevels(10_000), seed = 1): n
 }
 
 const duration = fc.integer({ min: 1, max: 20_000 });
-const level = fc.double({ min: 0, max: 10, noNaN: true });
+// The load of a subnormal level has too few digits to be mapped back to a time.
+const level = fc.oneof({ arbitrary: fc.double({ min: 1e-100, max: 10, noNaN: true }), weight: 4 }, fc.constant(0));
 const phase: fc.Arbitrary<Phase> = fc.oneof(
   fc.record({ kind: fc.constant('hold' as const), name: fc.constant('h'), duration, level }),
   fc.record({ kind: fc.constant('ramp' as const), name: fc.constant('r'), duration, from: level, to: level }),
