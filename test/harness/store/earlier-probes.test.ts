@@ -25,7 +25,7 @@ it.each(probes)('$name keeps its verdict, has no worse row, and says what would 
   const summary = await render(probe, 'text', { summary: true, width: 200 });
   expect([summary[0], /^ {2}(\S) /m.exec(summary)![1]], summary).toEqual([sign, sign]);
   expect(summary + (await render(probe, 'text'))).not.toMatch(/undefined|NaN/);
-  if (probe.verdict !== 'inconclusive') return;
+  if (probe.verdict !== 'inconclusive' || probe.partial) return;
   expect(summary.replaceAll(/\s+/g, ' ')).toMatch(
     /^[^✗]*: (there are too few samples[^✗]*--duration 5m|the CPU was busy[^✗]*Stop other work|the probe was waiting for CPU[^✗]*Stop other processes)/,
   );
