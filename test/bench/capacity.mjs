@@ -59,7 +59,7 @@ for (let load = 1; load <= LOADS; load++) {
     members: 1,
     catchUpEntries: LOG_ENTRIES,
     isPacked: true,
-    compactEveryS: scenario.compactEveryS,
+    compaction: { mode: 'interval', everyS: scenario.compactEveryS },
     syncMs: measured('time of a WAL sync', truth.syncMs, 'metrics of etcd', 1.2),
     kinds: scenario.kinds.map((kind) => ({
       name: kind.name,

@@ -9,6 +9,7 @@ import { peerPath } from './peers.ts';
 export interface RealEtcd {
   /** host:port of the client port. */
   readonly endpoint: string;
+  readonly pid: number;
   stop(): Promise<void>;
 }
 
@@ -56,7 +57,7 @@ export async function startRealEtcd(flags: readonly string[] = [], scheme = 'htt
     await stop();
     throw error;
   }
-  return { endpoint, stop };
+  return { endpoint, pid: child.pid!, stop };
 }
 
 /** Returns a free port. */

@@ -2,7 +2,7 @@
 import type { ComputedPlan, JudgedDiskOption } from '../judge/plan/computed.ts';
 import type { DiskOption, Plan } from '../results/plan.ts';
 import { fitText } from '../wording/disk-models.ts';
-import { remedyText } from '../wording/remedies.ts';
+import { toStoredRemedy } from '../wording/remedies.ts';
 
 export function planResult({ target, ...plan }: ComputedPlan): Plan {
   const { carries } = plan;
@@ -11,11 +11,11 @@ export function planResult({ target, ...plan }: ComputedPlan): Plan {
     ...plan,
     disks: plan.disks.map(addDiskMessages),
     carries: { ...carries, nodes: { ...carries.nodes, ...because }, pods: { ...carries.pods, ...because } },
-    remedies: plan.remedies.map((one) => ({
-      id: one.id,
-      text: remedyText(one, undefined),
-      savesBytes: one.savesBytes,
+    remedies: plan.remedies.map(toStoredRemedy).map(({ command, ...remedy }) => ({
+      ...remedy,
+      text: command === undefined ? remedy.text : `${remedy.text} Use: ${command}`,
     })),
+    outlook: { ...plan.outlook, steps: plan.outlook.steps.map(toStoredRemedy) },
     ...(target && { target: { ...target, disks: target.disks.map(addDiskMessages) } }),
   };
 }

@@ -140,6 +140,14 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
   const bytes = byKind(metrics, 'objectBytes');
   const requests = countRequests(metrics, counts);
   const [started, another] = metrics.get(STARTED) ?? [];
+  const present = {
+    fileBytes: largest(
+      findSamples(metrics, 'fileBytes').map(({ value }) => value),
+      0,
+    ),
+  };
+  if (counts.size + requests.size === 0 && present.fileBytes > 0)
+    return { present, source: 'kube-apiserver’s database size metric', sizeSpread: 1, rateSpread: 1, kinds: [] };
   const hasOnlyCounts = requests.size === 0 && counts.size > 0;
   if (!hasOnlyCounts && (started === undefined || counts.size === 0 || requests.size === 0)) {
     throw new OperationError(
@@ -176,12 +184,7 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
     };
   });
   return {
-    present: {
-      fileBytes: largest(
-        findSamples(metrics, 'fileBytes').map(({ value }) => value),
-        0,
-      ),
-    },
+    present,
     source: `kube-apiserver metrics${knownS === undefined ? '' : ` covering ${formatSeconds(knownS)} of uptime`}`,
     sizeSpread: 1.15,
     rateSpread: knownS === undefined || isShort ? 2 : 1.35,

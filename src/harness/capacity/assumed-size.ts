@@ -9,10 +9,10 @@ import { hasAssumedSizes } from './jobs-fit.ts';
 const MAX_SIZE_ERROR = 10;
 
 /** The resource type that takes the most space, with its share of all objects and history. */
-export function largestKind({ kinds }: Needs): Plan['largest'] {
+export function largestKind({ kinds }: Pick<Needs, 'kinds'>): Plan['largest'] | undefined {
   const bytesOf = ({ liveBytes, historyBytes }: KindNeeds): number => liveBytes + historyBytes;
   const [first] = kinds.toSorted((a, b) => bytesOf(b) - bytesOf(a));
-  return { ...first!, share: bytesOf(first!) / Math.max(1, sum(kinds, bytesOf)) };
+  return first && { ...first, share: bytesOf(first) / Math.max(1, sum(kinds, bytesOf)) };
 }
 
 /** `restsOnSizes` is set if the real sizes could take the database beyond `limitBytes`. */
@@ -21,7 +21,7 @@ export function checkAssumedSizes(
   needs: Needs,
   limitBytes: number,
 ): Pick<ClusterNeeds['order'], 'assumedSize' | 'restsOnSizes'> {
-  const { name: kind, valueBytes, share } = largestKind(needs);
+  const { name: kind, valueBytes, share } = largestKind(needs)!;
   // Only custom resources keep their API group in their name.
   const isDominant =
     cluster.measured === undefined && share > 0.5 && kind.includes('.') && isSizeAssumed(cluster, kind);
@@ -37,7 +37,7 @@ function worstCaseBytes(cluster: Cluster, { value, high }: Estimate, assumedShar
   // The range of a pipeline's sizes already covers such an error.
   if (hasAssumedSizes(cluster)) return high;
   if (assumedShare > 0) return Math.max(high, value * (1 + (MAX_SIZE_ERROR - 1) * assumedShare));
-  return cluster.present?.isManaged && cluster.measured === undefined ? high : 0;
+  return cluster.present?.managed && cluster.measured === undefined ? high : 0;
 }
 
 function isSizeAssumed({ kinds }: Cluster, name: string): boolean {

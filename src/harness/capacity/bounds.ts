@@ -6,6 +6,7 @@ import { sum } from '../results/stats/index.ts';
 import { resizeCluster, type Cluster, type Size } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import type { GivenObjects } from './given-objects.ts';
+import { historyAgeS } from './needs.ts';
 import { DEFAULT_HORIZON } from './sizing.ts';
 
 const { plannedParts, plannedGrowth, plannedBytes, plannedWrites } = INPUT_LIMITS;
@@ -45,11 +46,12 @@ export function assertPlannable(options: PlanRequest): void {
   if (target !== undefined) assertWithinLimits(resizeCluster(today, target), growth);
 }
 
-function assertWithinLimits({ kinds, compactEveryS, measured }: Cluster, growth: number): void {
+function assertWithinLimits(cluster: Cluster, growth: number): void {
+  const { kinds, measured } = cluster;
   const writeRate = (kind: Cluster['kinds'][number]): number =>
     kind.updatesPerS(readValue) + kind.createsPerS(readValue);
   const bytes = sum(kinds, (kind) => {
-    const revisions = Math.max(1, kind.count(readValue) + 2 * compactEveryS * writeRate(kind));
+    const revisions = Math.max(1, kind.count(readValue) + historyAgeS(cluster, readValue) * writeRate(kind));
     return revisions * Math.max(MIN_OBJECT_BYTES, kind.valueBytes(readValue));
   });
   const figures = [

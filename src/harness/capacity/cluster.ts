@@ -5,6 +5,7 @@ import { defaultSnapshotCount, isBefore36 } from '../judge/wal.ts';
 import type { LoadObjects, Settings } from '../results/run/index.ts';
 import type { Contents, Plan } from '../results/plan.ts';
 import { PODS_PER_NODE } from '../workload/index.ts';
+import { type Compaction, APISERVER_COMPACTION } from '../judge/plan/compaction.ts';
 
 /** A number computed from figures. It reads them through `read`, so that an estimate can vary them. */
 export type Quantity = (read: Read) => number;
@@ -33,9 +34,19 @@ export interface ObjectKind {
   readonly isFinished?: boolean | undefined;
   readonly most?: number | undefined;
   /** Returns this resource type at another cluster size, if it does not scale proportionally. */
-  readonly at?: (nodes: number, pods: number) => ObjectKind;
+  readonly at?: ((nodes: number, pods: number) => ObjectKind) | undefined;
   /** Page bytes per content byte, if this resource type is not in the cluster's `mix`. */
   readonly pageFactor?: number;
+}
+
+export interface MeasuredFile {
+  readonly fileBytes: number;
+  readonly inUseBytes?: number | undefined;
+  /** The object sizes were measured too. */
+  readonly hasSizes: boolean;
+  readonly isGiven?: boolean;
+  /** No compaction has happened yet, so the file has not reached its final size. */
+  readonly isFilling?: boolean;
 }
 
 export interface Cluster {
@@ -45,12 +56,10 @@ export interface Cluster {
   readonly pods: number;
   readonly kinds: readonly ObjectKind[];
   readonly members: number;
-  /** kube-apiserver's compaction interval. Each compaction keeps one interval of history. */
-  readonly compactEveryS: number;
-  /** `compactEveryS` was measured, and not stated or assumed. */
-  readonly isCompactionMeasured?: boolean | undefined;
-  /** Nothing is known to compact the history. `compactEveryS` is then the auto-compaction retention to set. */
-  readonly isUncompacted?: boolean | undefined;
+  readonly compaction: Compaction;
+  readonly compactionOrigin?: Input['origin'];
+  /** The cluster's current compaction, if `compaction` is the one that is recommended instead. */
+  readonly replacedCompaction?: Compaction;
   /** The database growth measured during a run. */
   readonly measuredGrowth?: Readonly<Record<'usedBytes' | 'growthBytesPerS', number>> | undefined;
   /** The objects are in addition to the user's real database. */
@@ -67,17 +76,15 @@ export interface Cluster {
   readonly settings?: Settings;
   /** The peak write rate as a multiple of the average. */
   readonly burstFactor?: number | undefined;
-  /** The measured file size, and whether the object sizes were measured too. */
-  readonly measured?:
-    { readonly fileBytes: number; readonly hasSizes: boolean; readonly isGiven?: boolean } | undefined;
+  readonly measured?: MeasuredFile | undefined;
+  /** The size of the existing file, which never shrinks by itself. */
+  readonly fileBytes?: number | undefined;
   /** A correction factor for the estimate of live data and history. */
   readonly sizeFactor?: Quantity;
   /** A constant allowance for the sparser pages of a small cluster. */
   readonly sparseBytes?: number;
-  /** Space in the file that the objects and their history do not account for. */
-  readonly otherBytes?: number;
-  /** The part of `otherBytes` that may be objects, and the factor by which those would have grown. */
-  readonly unexplained?: { readonly bytes: number; readonly factor: number };
+  /** Used space that the objects and their history do not account for. `nodeBytes` of it may grow with the nodes, by `nodeFactor`. */
+  readonly unexplained?: Readonly<Record<'bytes' | 'nodeBytes' | 'nodeFactor', number>> | undefined;
   /** The observed breakdown of the file. */
   readonly contents?: Contents | undefined;
   readonly jobs?: LoadObjects['jobs'];
@@ -95,11 +102,9 @@ export interface Cluster {
 
 /** Raft log entries that etcd 3.6 and later keep in memory. Source: etcd, --snapshot-catchup-entries. */
 const LOG_ENTRIES = 5_000;
-/** Sources: kube-apiserver, --etcd-compaction-interval and --event-ttl; kubelet, nodeLeaseDurationSeconds. */
-export const COMPACT_EVERY_S = 300;
+export const COMPACT_EVERY_S = APISERVER_COMPACTION.everyS;
+/** Sources: kube-apiserver, --event-ttl; kubelet, nodeLeaseDurationSeconds. */
 export const EVENT_TTL_S = 3600;
-/** The retention assumed for an etcd without Kubernetes. Source: etcd's maintenance guide. */
-export const UNKNOWN_RETENTION_S = 3600;
 export const RENEW_LEASE_S = 10;
 export const NODE_LEASES = 'kube-node-lease';
 /** etcd deletes these itself, many at a time, when their shared lease expires. */
@@ -134,20 +139,9 @@ export function resizeCluster(cluster: Cluster, size: Size, restFactor = 1): Clu
     load: restFactor,
     nothing: 1,
   };
-  const kinds = cluster.kinds.map((kind) => {
-    if (kind.at !== undefined) return { ...kind.at(nodes, pods), at: kind.at };
-    const factor = factors[kind.growsWith];
-    const times =
-      (quantity: Quantity): Quantity =>
-      (read) =>
-        factor * quantity(read);
-    return {
-      ...kind,
-      count: times(kind.count),
-      updatesPerS: times(kind.updatesPerS),
-      createsPerS: times(kind.createsPerS),
-    };
-  });
+  const kinds = cluster.kinds.map((kind) =>
+    kind.at ? { ...kind.at(nodes, pods), at: kind.at } : scaleKind(kind, factors[kind.growsWith]),
+  );
   // A file that is smaller than estimated may just be new, so added objects count in full.
   const { sizeFactor: present = () => 1 } = cluster;
   const growth = Math.max(1, factors.nodes, factors.pods, factors.jobs);
@@ -155,7 +149,7 @@ export function resizeCluster(cluster: Cluster, size: Size, restFactor = 1): Clu
     const factor = present(read);
     return Math.max(factor, 1 - (1 - Math.min(1, factor)) / growth);
   };
-  const { unexplained, otherBytes = 0, jobs } = cluster;
+  const { unexplained, jobs } = cluster;
   return {
     ...cluster,
     nodes,
@@ -163,14 +157,24 @@ export function resizeCluster(cluster: Cluster, size: Size, restFactor = 1): Clu
     kinds,
     sizeFactor,
     ...(jobs && { jobs: { ...jobs, atOnce } }),
-    otherBytes: otherBytes * restFactor,
     ...(unexplained && {
       unexplained: {
         bytes: unexplained.bytes * restFactor,
-        factor: (unexplained.factor * Math.max(factors.nodes, factors.pods)) / (restFactor || 1),
+        nodeBytes: unexplained.nodeBytes * restFactor,
+        nodeFactor: (unexplained.nodeFactor * Math.max(factors.nodes, factors.pods)) / (restFactor || 1),
       },
     }),
   };
+}
+
+/** Scales the count and the write rates of a resource type. */
+export function scaleKind(kind: ObjectKind, factor: number): ObjectKind {
+  const times =
+    (quantity: Quantity): Quantity =>
+    (read) =>
+      factor * quantity(read);
+  const [count, updatesPerS, createsPerS] = [times(kind.count), times(kind.updatesPerS), times(kind.createsPerS)];
+  return { ...kind, at: undefined, count, updatesPerS, createsPerS };
 }
 
 /** Scales nodes, pods, jobs and other workloads alike, as growth over time does. */
@@ -252,7 +256,7 @@ const MIX_SIZE = { nodes: 100, pods: 100 * PODS_PER_NODE };
 export const TYPICAL_MIX = typicalObjects({ ...MIX_SIZE, eventTtlS: EVENT_TTL_S });
 
 /** Models a typical cluster from its node and pod counts alone. */
-export function typicalCluster(sizes: ClusterSizes): Omit<Cluster, 'members' | 'compactEveryS'> {
+export function typicalCluster(sizes: ClusterSizes): Omit<Cluster, 'members' | 'compaction'> {
   // All sizes use the same mix. Otherwise, simulation noise could make a larger cluster need less space.
   const isTypical = sizes.podsPerS === undefined && sizes.eventTtlS === EVENT_TTL_S;
   const mix = isTypical ? TYPICAL_MIX : typicalObjects({ ...sizes, ...MIX_SIZE });

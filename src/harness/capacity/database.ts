@@ -7,10 +7,17 @@ import type { Kind } from '../cluster/resource-counts.ts';
 import type { ValueName } from '../cluster/metrics/names.ts';
 import { parseReading } from '../cluster/metrics/readings.ts';
 import { formatSeconds } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from './cluster.ts';
 import { measureCompactionS } from './compaction-interval.ts';
-import { addToSample, type FileUsage, estimateContents, type Sample } from './contents/running.ts';
+import {
+  addToSample,
+  type FileUsage,
+  estimateContents,
+  type Sample,
+  representativeSizes,
+  sampleMean,
+  type WeightedObject,
+} from './contents/running.ts';
 import { Tally } from './contents/tally.ts';
 import { type Observed, type ObservedKind, sampledRateSpread } from './observed.ts';
 import { resourceFromPath } from '../cluster/resources.ts';
@@ -24,12 +31,11 @@ import {
   type Store,
 } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
-import type { CurrentDatabase } from '../judge/index.ts';
 import { httpGet, startTarget } from '../cluster/index.ts';
 
 const OBJECTS_PER_POSITION = 10;
-/** The default number of key positions to sample per resource type. */
-const SAMPLE_POSITIONS = 5;
+/** The default number of key positions to sample per resource type. Without Kubernetes, all keys can count as one type. */
+const SAMPLE_POSITIONS = { kubernetes: 5, other: 20 };
 /** Long enough for every kubelet to renew its Lease once. */
 const WATCH_S = 10;
 /** The watch stops early after receiving this much data. */
@@ -47,29 +53,30 @@ interface ObserveOptions {
   readonly compactEveryS?: number | undefined;
 }
 
-/** Counts the objects in a running etcd, samples up to 50 per resource type, and measures write rates with a watch. */
+/** Counts the objects in a running etcd, samples each resource type, and measures write rates with a watch. */
 export async function observeEtcd(control: Control, clock: Clock, reading: ObserveOptions = {}): Promise<Observed> {
-  const { places = SAMPLE_POSITIONS, store = await findStore(control), file } = reading;
+  const { store = await findStore(control), file } = reading;
   const { root, isKubernetes } = store;
+  const { places = SAMPLE_POSITIONS[isKubernetes ? 'kubernetes' : 'other'] } = reading;
   const samples = new Map<string, Sample>();
   const tally = new Tally({ root: resourceRoot(store), isKubernetes });
   for (const kind of store.kinds) {
     const name = resourceFromPath(kind.name);
-    const sample = samples.get(name) ?? { count: 0, lengths: [], keyBytes: 0, encrypted: 0, hasNamespaces: false };
+    const sample = samples.get(name) ?? { count: 0, objects: [], hasNamespaces: false };
     samples.set(name, sample);
     sample.count += kind.count;
-    for await (const kv of sampleObjects(control, kind, places)) addToSample(sample, kv, store, tally, name);
+    for (const one of await sampleObjects(control, kind, places)) addToSample(sample, one, store, tally, name);
   }
   const { writes, watchedS, first, revisions } = await countWrites(control, clock, store, tally);
   const kinds = [...new Set([...samples.keys(), ...writes.keys()])].map((name): ObservedKind => {
-    const { count = 0, lengths = [] } = samples.get(name) ?? {};
+    const { count = 0, objects = [] } = samples.get(name) ?? {};
     const { update = 0, create = 0, bytes = 0 } = writes.get(name) ?? {};
     return {
       name,
       count,
-      valueBytes: (lengths.length > 0 ? sum(lengths) / lengths.length : bytes / (update + create)) || undefined,
+      valueBytes: sampleMean(objects, 'valueBytes') || bytes / (update + create) || undefined,
       writeBytes: bytes / (update + create) || undefined,
-      lengths,
+      lengths: representativeSizes(objects),
       // A kubelet updates its node only every few minutes, so a short watch of a small cluster can miss it.
       updatesPerS: name === 'nodes' && update === 0 && isKubernetes ? undefined : update / watchedS,
       createsPerS: create / watchedS,
@@ -122,28 +129,29 @@ async function countWrites(control: Control, clock: Clock, store: Store, tally: 
 
 const METRICS_TIMEOUT_MS = 5_000;
 
-/** The largest file size and quota among the endpoints. The quota is unknown unless every endpoint's metrics report it. */
+/** The largest sizes and quota among the endpoints, and the flags of local members. The quota is unknown unless every endpoint reports it. */
 export async function readCurrentDatabase(
-  control: Pick<ControlClient, 'status'>,
+  status: FileUsage,
   connection: ControlOptions,
   clock: Clock,
-): Promise<CurrentDatabase> {
-  const fileBytes = (await control.status({}).catch(() => undefined))?.dbSize ?? 0;
+): Promise<Pick<Observed, 'present' | 'settings'>> {
   try {
-    const { members, isBehindProxy } = await startTarget({ kind: 'endpoints', connection }, { clock });
-    if (isBehindProxy) return { fileBytes };
+    const { members, isBehindProxy, settings } = await startTarget({ kind: 'endpoints', connection }, { clock });
+    if (isBehindProxy) return { present: status };
     const answers = members.map(({ metricsUrl }) =>
-      httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection.tls),
+      httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection.tls).catch(() => ({ body: '' })),
     );
     const metrics = (await Promise.all(answers)).map(({ body }) => parseReading('', 0, body).values);
     const each = (name: ValueName): number[] => metrics.map((one) => one[name] ?? 0);
     const quotas = each('quotaBytes');
-    return {
-      fileBytes: Math.max(fileBytes, ...each('dbSizeBytes')),
+    const present = {
+      fileBytes: Math.max(status.fileBytes, ...each('dbSizeBytes')),
+      inUseBytes: Math.max(status.inUseBytes, ...each('dbInUseBytes')) || undefined,
       quotaBytes: Math.min(...quotas) > 0 ? Math.max(...quotas) : undefined,
     };
+    return { present, settings };
   } catch {
-    return { fileBytes };
+    return { present: status };
   }
 }
 
@@ -152,23 +160,33 @@ async function readRevision(control: Pick<ControlClient, 'range'>, root: string)
   return header?.revision ?? 0;
 }
 
-/** Samples a few objects per namespace, because objects in one namespace are similar. With few namespaces, samples more from each. */
-async function* sampleObjects(
+/**
+ * Samples a few objects per directory, because the objects in a directory, such as a namespace, are similar. With few directories, samples
+ * more from each. An object's weight is the number of keys that it stands for.
+ */
+async function sampleObjects(
   control: Pick<ControlClient, 'range'>,
   kind: Kind,
   places: number,
-): AsyncGenerator<KeyValue> {
+): Promise<WeightedObject[]> {
+  const directoryOf = (key: string): string => key.slice(0, key.indexOf('/', kind.prefix.length) + 1);
+  const sampled: KeyValue[] = [];
+  const unreadKeys = new Map<string, number>();
   const unread = [prefixRange(kind.prefix)];
-  for (let place = 0; place < places; place++) {
-    const one = unread.shift();
-    if (one === undefined) break;
+  for (let place = 0; place < places && unread.length > 0; place++) {
+    const one = unread.shift()!;
     const { kvs } = await control.range({ ...one, limit: OBJECTS_PER_POSITION, serializable: true });
-    yield* kvs;
+    sampled.push(...kvs);
+    for (const { key } of kvs) unreadKeys.delete(directoryOf(key));
     const last = kvs.at(-1)?.key;
     if (last === undefined || kvs.length < OBJECTS_PER_POSITION) continue;
-    const slash = last.indexOf('/', kind.prefix.length);
-    const namespaceEnd = slash === -1 ? one.rangeEnd : prefixEnd(last.slice(0, slash + 1));
-    if (namespaceEnd < one.rangeEnd) unread.unshift({ key: namespaceEnd, rangeEnd: one.rangeEnd });
-    unread.push({ key: `${last}\0`, rangeEnd: namespaceEnd });
+    const rest = { key: `${last}\0`, rangeEnd: directoryOf(last) ? prefixEnd(directoryOf(last)) : one.rangeEnd };
+    if (rest.rangeEnd !== one.rangeEnd) unread.unshift({ key: rest.rangeEnd, rangeEnd: one.rangeEnd });
+    unread.push(rest);
+    unreadKeys.set(directoryOf(last), (await control.range({ ...rest, countOnly: true, serializable: true })).count);
   }
+  return sampled.map((kv) => {
+    const neighbors = sampled.filter(({ key }) => directoryOf(key) === directoryOf(kv.key));
+    return { kv, weight: 1 + (unreadKeys.get(directoryOf(kv.key)) ?? 0) / neighbors.length };
+  });
 }

@@ -104,7 +104,7 @@ export function observeBackup(
   return {
     ...(!isKubernetes && { retention, warnings: [...warnings, NO_RATES] }),
     source: historyS ? `an etcd backup with ${span} of write history` : 'an etcd backup',
-    present: { fileBytes },
+    present: { fileBytes, inUseBytes },
     compactEveryS: measuredEveryS,
     sizeSpread: 1.05,
     rateSpread: Math.max(RATE_SPREAD, sampledRateSpread(historyS ?? Infinity)),

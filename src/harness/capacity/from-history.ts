@@ -49,7 +49,7 @@ export function computeTrend({ members, stepS, warnings }: History): Trend {
   const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_DAYS} days.`;
   return {
     source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
-    present: { fileBytes, quotaBytes: now('quotaBytes') },
+    present: { fileBytes, inUseBytes: now('dbInUseBytes'), quotaBytes: now('quotaBytes') },
     members: latest.length,
     writesPerS: total('writes') / total('seconds'),
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
@@ -127,12 +127,14 @@ export function withTrend(observed: Observed | undefined, trend: Trend): Observe
     rateSpread: 1.1,
     present: {
       fileBytes: Math.max(present.fileBytes ?? 0, observed?.present?.fileBytes ?? 0),
+      inUseBytes: observed?.present?.inUseBytes ?? present.inUseBytes,
       quotaBytes: observed?.present?.quotaBytes ?? present.quotaBytes,
     },
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],
     contents: observed?.contents,
     compactEveryS: observed?.compactEveryS,
+    settings: observed?.settings,
     ...(observed?.retention && { retention: observed.retention }),
   };
 }

@@ -20,7 +20,7 @@ import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from './cluster.ts';
 import type { Input } from './estimate.ts';
 import { type Observed, sampledRateSpread } from './observed.ts';
 import { isBuiltInResource, resourceFromPath } from '../cluster/resources.ts';
-import { NO_COMPACTION } from './store.ts';
+import { UNSEEN_RETENTION } from './store.ts';
 
 /** The number of object sizes to sample for the mean. */
 const SIZE_SAMPLES = 4_000;
@@ -79,7 +79,7 @@ export function observedLoad(objects: LoadObjects, source: string): Observed {
     jobs,
     usualCluster,
     ...(!isKubernetesLoad(objects) && {
-      retention: objects.compactEveryS ? { everyS: objects.compactEveryS, isSeen: true } : NO_COMPACTION,
+      retention: objects.compactEveryS ? { everyS: objects.compactEveryS, isSeen: true } : UNSEEN_RETENTION,
     }),
     eventTtlS,
     source,

@@ -1,65 +1,59 @@
 /** Builds the cluster model and the sizing for a run. */
-import { DURATION_MS, parseQuantity } from '../../common/base/units.ts';
 import { sizingWithoutWorkload } from '../judge/capacity.ts';
 import { combineSizings } from '../judge/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../results/run/index.ts';
-import { COMPACT_EVERY_S, type Cluster, UNKNOWN_RETENTION_S } from './cluster.ts';
+import { type Cluster } from './cluster.ts';
 import { measured } from './estimate.ts';
 import { isKubernetesLoad, observedLoad } from './from-profile.ts';
 import { databaseSize, computeOverhead } from './needs.ts';
-import { observedCluster } from './observed.ts';
-import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention } from './sizing.ts';
+import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
+import { resolveSpace } from './remedies.ts';
+import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, withShorterRetention } from './sizing.ts';
+import { UNSEEN_RETENTION } from './store.ts';
 
-/** `statedEveryS` is a compaction interval that the user has stated. */
-export function clusterFromRun(run: Run, objects: LoadObjects, statedEveryS?: number): Cluster {
+export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCompaction): Cluster {
   const { kind, members, version, settings = {}, snapshot, fill } = run.target;
   const { dbSizeBytes, dbSizeStartBytes, walFsyncMs } = run.server;
+  const firstInUseBytes = run.samples?.find(({ metrics }) => metrics['dbInUseBytes'])?.metrics['dbInUseBytes'];
   const { hasKubernetesData } = run.facts ?? {};
   const hasKubernetes =
     isKubernetesLoad(objects) || hasKubernetesData === true || (run.cluster?.nodes ?? run.cluster?.pods) !== undefined;
-  const everyS =
-    statedEveryS ??
-    (hasKubernetes
-      ? (objects.learned?.compactEveryS ?? COMPACT_EVERY_S)
-      : (objects.compactEveryS ?? targetCompactsEveryS(run)));
   const load = observedLoad(objects, `the profile ${run.profile.name}`);
+  const retention = hasKubernetes ? undefined : load.retention?.isSeen ? load.retention : observedRetention(run);
+  const compaction = resolveCompaction(
+    retention ? { retention, settings } : { compactEveryS: load.compactEveryS },
+    stated,
+  );
   // A test etcd without Kubernetes data says nothing about the size of a Kubernetes cluster.
   const isUsersDatabase =
     kind === 'endpoints' && Boolean(dbSizeBytes) && !(hasKubernetes && hasKubernetesData === false);
   return {
-    ...observedCluster(load, { members, compactEveryS: everyS ?? UNKNOWN_RETENTION_S }),
+    ...observedCluster(load, { members, ...compaction }),
     hasKubernetes,
-    isUncompacted: everyS === undefined,
     measuredGrowth: measuredGrowth(run),
     hasRealDatabase: isUsersDatabase || (snapshot ?? fill ?? run.cluster?.databaseBytes) !== undefined,
-    ...(snapshot && { otherBytes: snapshot.sizeBytes, leftOut: undefined }),
+    ...(snapshot && { unexplained: existingData(snapshot.sizeBytes), leftOut: undefined }),
     // Members started for the run do not have the user's settings. A run is also too short for its file size to reflect the workload.
     ...(kind === 'endpoints' && {
       present: { fileBytes: dbSizeBytes ?? undefined, quotaBytes: settings.quotaBackendBytes },
       settings,
-      otherBytes: dbSizeStartBytes ?? 0,
+      fileBytes: dbSizeBytes ?? undefined,
+      unexplained: existingData(Math.min(dbSizeStartBytes ?? 0, firstInUseBytes ?? Infinity)),
     }),
     ...(kind !== 'bundled' && { version }),
     ...(isMeasured(walFsyncMs) && { syncMs: measured('WAL fsync latency', walFsyncMs.p50, 'this run', 1.3) }),
   };
 }
 
-/** Source: etcd's v3compactor. It compacts once per retention, but at least hourly; in revision mode, every five minutes. */
-const COMPACTOR = { maxIntervalS: 3600, revisionIntervalS: 300 };
+/** A run does not look into the data that was there before it. */
+function existingData(bytes: number): NonNullable<Cluster['unexplained']> {
+  return { bytes, nodeBytes: 0, nodeFactor: 1 };
+}
 
-/**
- * The equivalent compaction interval: half of the longest history that the target keeps. Undefined unless its flags or metrics show
- * compaction.
- */
-function targetCompactsEveryS({ target, total, events = [], facts }: Run): number | undefined {
-  const { autoCompactionMode, autoCompactionRetention: text = '0' } = target.settings ?? {};
-  if (autoCompactionMode === 'revision' && Number(text) > 0)
-    return (Number(text) / Math.max(1, total.ratePerS) + COMPACTOR.revisionIntervalS) / 2;
-  // A number without a unit is in hours.
-  const retentionS = 3600 * Number(text) || (parseQuantity(text, DURATION_MS) ?? 0) / 1000;
-  if (retentionS > 0) return (retentionS + Math.min(retentionS, COMPACTOR.maxIntervalS)) / 2;
-  const isSeen = target.kind === 'endpoints' && events.some(({ kind }) => kind === 'compaction');
-  return isSeen && !facts?.mayCompact ? UNKNOWN_RETENTION_S : undefined;
+/** A compaction that the run did not cause shows that a client compacts the target. */
+function observedRetention({ target, events = [], facts }: Run): NonNullable<Observed['retention']> {
+  const hasCompacted = target.kind === 'endpoints' && events.some(({ kind }) => kind === 'compaction');
+  return { ...UNSEEN_RETENTION, isSeen: hasCompacted && !facts?.mayCompact };
 }
 
 /** How fast the used part of the file grew on the fullest member. Undefined if that was not sampled, or a compaction hid it. */
@@ -76,8 +70,12 @@ function measuredGrowth({ samples = [], events = [] }: Run): Cluster['measuredGr
 
 /** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. */
 export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing): Facts {
-  const cluster = withRetention(clusterFromRun(run, objects), DEFAULT_GROWTH_FACTOR);
-  const overhead = computeOverhead(cluster);
+  const current = withRetention(clusterFromRun(run, objects), DEFAULT_GROWTH_FACTOR);
+  const overhead = computeOverhead(current);
+  // Of a plan's steps, a run recommends only those that are etcd settings.
+  const { steps } = resolveSpace(current, overhead, DEFAULT_GROWTH_FACTOR, 0);
+  const isTooLong = steps.some(({ id }) => id === 'shorter-retention');
+  const cluster = isTooLong ? withShorterRetention(current, overhead, DEFAULT_GROWTH_FACTOR) : current;
   const sizing = sizeCluster(cluster, overhead, DEFAULT_GROWTH_FACTOR);
   return {
     objects,

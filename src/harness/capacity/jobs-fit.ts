@@ -6,9 +6,10 @@ import { cappedHighEstimate } from '../judge/sizing.ts';
 import { scaleAll, resizeCluster, type Cluster, type ObjectKind } from './cluster.ts';
 import type { Estimate, Plan } from '../results/plan.ts';
 import { databaseSize, type Overhead } from './needs.ts';
+import { withoutSlack } from './file-parts.ts';
 
 /** Source: the shortest retention in the manual of Tekton's pruner. */
-const PRUNED_AFTER_S = 300;
+export const PRUNED_AFTER_S = 300;
 
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
@@ -28,7 +29,7 @@ export function jobsFit(
 ): Plan['jobsFit'] {
   if (cluster.jobs === undefined || !cluster.kinds.some(({ growsWith }) => growsWith === 'jobs')) return undefined;
   const { atOnce, durationS, keptS = 0, parts } = cluster.jobs;
-  const kept = { ...cluster, present: undefined };
+  const kept = withoutSlack(cluster);
   const pruned = keptS > PRUNED_AFTER_S ? withFewerFinished(kept, PRUNED_AFTER_S / keptS) : undefined;
   // Assumed sizes and parameters can be ten times too low, so the worst case is reported separately.
   const hasWideRange =
@@ -58,7 +59,7 @@ export function jobsFit(
   };
 }
 
-function withFewerFinished(cluster: Cluster, share: number): Cluster {
+export function withFewerFinished(cluster: Cluster, share: number): Cluster {
   const kinds = cluster.kinds.map((kind): ObjectKind =>
     kind.isFinished ? { ...kind, count: (read) => share * kind.count(read) } : kind,
   );

@@ -1,12 +1,16 @@
 /** The recommended memory for a member, and the database size up to which it is sufficient. */
-import { instanceMemoryBytes, peakMemoryBytes } from '../judge/plan/instance.ts';
+import { memorySizes, peakMemoryBytes, SYSTEM_BYTES } from '../judge/plan/instance.ts';
 import { DATABASE_COPIES } from '../judge/sizing.ts';
 import { isBefore36 } from '../judge/wal.ts';
 import type { ClusterNeeds, Needs } from '../results/plan.ts';
 import { scaleAll, type Cluster } from './cluster.ts';
+import { withoutSlack } from './file-parts.ts';
 import { estimateUsage, type Overhead } from './needs.ts';
 
-interface Memory extends Pick<ClusterNeeds, 'machineMemoryBytes'>, Pick<ClusterNeeds['order'], 'newerMemoryBytes'> {
+interface Memory
+  extends
+    Pick<ClusterNeeds, 'machineMemoryBytes'>,
+    Pick<ClusterNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes' | 'newerMemoryBytes'> {
   /** The database size at which a host with this much memory runs out of it. */
   readonly maxDatabaseBytesWith: (memoryBytes: number) => number;
 }
@@ -30,15 +34,16 @@ export function planMemory(cluster: Cluster, overhead: Overhead): Memory {
     };
   };
   const planned = memoryUsage(cluster);
-  const machineMemoryBytes = instanceMemoryBytes(planned.peakBytes);
-  const newerMemoryBytes = instanceMemoryBytes(memoryUsage(cluster, '3.6').peakBytes);
+  const { limitBytes, hostBytes } = memorySizes(planned.peakBytes);
+  const newer = memorySizes(memoryUsage(cluster, '3.6').peakBytes);
   // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
-  const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll({ ...cluster, present: undefined }, factor)));
+  const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll(withoutSlack(cluster), factor)));
   const slope = (double!.peakBytes - single!.peakBytes) / (double!.databaseBytes - single!.databaseBytes);
   return {
-    machineMemoryBytes,
-    ...(isBefore36(cluster.version) && { newerMemoryBytes }),
+    machineMemoryBytes: hostBytes,
+    memoryLimitBytes: limitBytes,
+    ...(isBefore36(cluster.version) && { newerMemoryLimitBytes: newer.limitBytes, newerMemoryBytes: newer.hostBytes }),
     maxDatabaseBytesWith: (memoryBytes) =>
-      planned.databaseBytes + (memoryBytes - planned.peakBytes) / Math.max(DATABASE_COPIES, slope || 0),
+      planned.databaseBytes + (memoryBytes - SYSTEM_BYTES - planned.peakBytes) / Math.max(DATABASE_COPIES, slope || 0),
   };
 }

@@ -15,6 +15,7 @@ import {
 } from './cluster.ts';
 import { type PageUse, simulatePageUse } from './pages.ts';
 import type { Estimate, Needs } from '../results/plan.ts';
+import { maxHistoryS } from '../judge/plan/compaction.ts';
 
 /** The typical length of `/registry/pods/NAMESPACE/NAME`. */
 const KEY_BYTES = 60;
@@ -55,8 +56,9 @@ const DEVICE_WRITES_PER_SYNC = assumed(
 );
 const RESTORE_S_PER_GB = assumed('restore time per GB', [2, 4, 10], 'a restore reads, verifies and writes the file');
 export const NETWORK_BYTES_PER_S = assumed('network bandwidth', [60e6, 120e6, 1e9], 'etcd hardware guide: 1 GbE');
-/** Only the high estimate treats unaccounted space as objects that grow with the cluster. */
-const UNEXPLAINED_GROWS = assumed('unaccounted database space', [0, 0, 1], 'may be history, free pages or objects');
+/** The share of the unexplained space that is live data, and the share of that which belongs to nodes and pods. */
+const UNEXPLAINED_IS_LIVE = assumed('unexplained database space', [0, 1, 1], 'may be history, free pages or objects');
+const UNEXPLAINED_PER_NODE = assumed('unexplained space per node', [0, 0, 1], 'may belong to nodes and pods');
 /** Assumed: the fixed cost of syncing new files, regardless of their size. */
 const MIN_MAINTENANCE_S = 0.1;
 
@@ -79,7 +81,8 @@ const MAX_OVERHEADS = 1_000;
 const TYPICAL_PAGE_USE = { used: 1.2270521228082056, file: 1.279676490440075 };
 
 export function computeOverhead(cluster: Cluster): Overhead {
-  const { kinds, mix = kinds, compactEveryS, isPacked = false } = cluster;
+  const { kinds, mix = kinds, isPacked = false } = cluster;
+  const compactEveryS = historyAgeS(cluster, readValue) / 2;
   if (mix === TYPICAL_MIX && compactEveryS === COMPACT_EVERY_S && !isPacked) return overheadFrom(TYPICAL_PAGE_USE);
   const figures = mix.map((kind) => [
     ...[kind.valueBytes, kind.updatesPerS, kind.createsPerS].map((quantity) => quantity(readValue)),
@@ -87,11 +90,11 @@ export function computeOverhead(cluster: Cluster): Overhead {
   ]);
   const key = JSON.stringify([figures, compactEveryS, isPacked]);
   if (overheads.size >= MAX_OVERHEADS) overheads.clear();
-  if (!overheads.has(key)) overheads.set(key, simulatedOverhead(cluster));
+  if (!overheads.has(key)) overheads.set(key, simulatedOverhead(cluster, compactEveryS));
   return overheads.get(key)!;
 }
 
-function simulatedOverhead({ kinds, mix = kinds, compactEveryS, isPacked = false }: Cluster): Overhead {
+function simulatedOverhead({ kinds, mix = kinds, isPacked = false }: Cluster, compactEveryS: number): Overhead {
   const written = mix.map((kind) => ({
     count: keptCount(kind, readValue),
     storedBytes: (random: Random) => sampleStoredBytes(kind, random),
@@ -119,8 +122,14 @@ interface Sizes extends Readonly<Record<'live' | 'history' | 'database', Quantit
   readonly historyOf: (kind: ObjectKind, read: Read) => number;
 }
 
+/** The age of the oldest revision just before a compaction. */
+export function historyAgeS({ compaction, kinds }: Pick<Cluster, 'compaction' | 'kinds'>, read: Read): number {
+  return maxHistoryS(compaction, compaction.mode === 'revision' ? writeRate(kinds, read) : 0);
+}
+
 /** The modeled database size, before the `sizeFactor` correction. */
-export function modelSizes({ kinds, compactEveryS }: Cluster, overhead: Overhead): Sizes {
+export function modelSizes(cluster: Cluster, overhead: Overhead): Sizes {
+  const { kinds } = cluster;
   const pageFactorFor = (kind: ObjectKind, read: Read): number =>
     kind.pageFactor === undefined
       ? read(overhead.pages)
@@ -129,8 +138,7 @@ export function modelSizes({ kinds, compactEveryS }: Cluster, overhead: Overhead
     pageFactorFor(kind, read) * keptCount(kind, read) * storedBytes(kind, read);
   const historyOf: Sizes['historyOf'] = (kind, read) =>
     pageFactorFor(kind, read) *
-    2 *
-    compactEveryS *
+    historyAgeS(cluster, read) *
     ((kind.updatesPerS(read) + deletesPerS(kind, read)) * storedBytes(kind, read, kind.writeFactor) +
       deletesPerS(kind, read) * keyBytesOf(kind));
   const live: Quantity = (read) => sum(kinds, (kind) => liveOf(kind, read));
@@ -141,10 +149,12 @@ export function modelSizes({ kinds, compactEveryS }: Cluster, overhead: Overhead
 /** The database file size. The file never shrinks, so this is at least its current size. */
 export function modelDatabaseSize(cluster: Cluster, overhead: Overhead): Quantity {
   const { database } = modelSizes(cluster, overhead);
-  const { sizeFactor = () => 1, otherBytes = 0, sparseBytes = 0, unexplained, present } = cluster;
-  const moreBytes = unexplained ? unexplained.bytes * Math.max(0, unexplained.factor - 1) : 0;
-  const other: Quantity = (read) => sparseBytes + otherBytes + moreBytes * read(UNEXPLAINED_GROWS);
-  return (read) => Math.max(present?.fileBytes ?? 0, sizeFactor(read) * database(read) + other(read));
+  const { sizeFactor = () => 1, sparseBytes = 0, fileBytes = 0, unexplained } = cluster;
+  const { bytes = 0, nodeBytes = 0, nodeFactor = 1 } = unexplained ?? {};
+  const addedBytes = nodeBytes * Math.max(0, nodeFactor - 1);
+  const other: Quantity = (read) =>
+    bytes && read(UNEXPLAINED_IS_LIVE) * (bytes + addedBytes * read(UNEXPLAINED_PER_NODE));
+  return (read) => Math.max(fileBytes, sizeFactor(read) * database(read) + sparseBytes + other(read));
 }
 
 export function databaseSize(cluster: Cluster, overhead: Overhead): Estimate {
@@ -161,7 +171,7 @@ export function modelWalWrites({ kinds, syncMs = SYNC_MS }: Cluster): Record<'wr
 
 /** `overhead` can be passed in, because it is slow to compute. Maintenance times assume a disk throughput of `diskBytesPerS`. */
 export function estimateUsage(cluster: Cluster, overhead = computeOverhead(cluster), diskBytesPerS = Infinity): Needs {
-  const { kinds, members, compactEveryS, sizeFactor = () => 1 } = cluster;
+  const { kinds, members, sizeFactor = () => 1 } = cluster;
   const { liveOf, historyOf, live, history } = modelSizes(cluster, overhead);
   const database = modelDatabaseSize(cluster, overhead);
   const inUse: Quantity = (read) => database(read) / read(overhead.file);
@@ -180,7 +190,7 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
   const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
   const memory = (read: Read): number => {
     const keys = sum(kinds, (kind) => keptCount(kind, read));
-    const revisions = (writes(read) + sum(kinds, (kind) => expiriesPerS(kind, read))) * 2 * compactEveryS;
+    const revisions = (writes(read) + sum(kinds, (kind) => expiriesPerS(kind, read))) * historyAgeS(cluster, read);
     const entryBytes = loggedBytesPerS(mix, read) / Math.max(1e-9, writeRate(mix, read));
     const heap =
       2 * indexBytes(keys, keys + revisions, KEY_BYTES) + read(LOG_COPIES) * logEntriesInMemory(cluster) * entryBytes;

@@ -14,6 +14,8 @@ import {
   type Quantity,
 } from './cluster.ts';
 import { addToTypicalCluster, withJobsMix } from './loads.ts';
+import type { Settings } from '../results/run/index.ts';
+import { type Compaction, parseAutoCompaction, NO_COMPACTION, maxHistoryS } from '../judge/plan/compaction.ts';
 
 export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
   /** Inferred from the name by default. */
@@ -59,21 +61,40 @@ export interface Observed extends Pick<
   readonly rateWarnings?: readonly string[];
   /** How long history is retained, and whether that was observed. Set only for an etcd without Kubernetes. */
   readonly retention?: { readonly everyS: number; readonly isSeen: boolean };
+  /** The known flags of a running etcd. */
+  readonly settings?: Settings | undefined;
 }
 
-/** The compaction interval: as given by the user, else as observed, else kube-apiserver's default. */
+/** kube-apiserver's --etcd-compaction-interval and etcd's own auto-compaction, as far as the user has stated them. */
+export interface StatedCompaction {
+  readonly everyS?: number | undefined;
+  readonly auto?: Compaction | undefined;
+}
+
+type KnownCompaction = Pick<Cluster, 'compaction' | 'compactionOrigin'>;
+
+/** What the user has stated takes precedence over etcd's flags, and those over an observed compaction. */
 export function resolveCompaction(
-  { retention, compactEveryS }: Pick<Observed, 'retention' | 'compactEveryS'>,
-  statedEveryS?: number,
-): Compaction {
-  return {
-    compactEveryS: statedEveryS ?? retention?.everyS ?? compactEveryS ?? COMPACT_EVERY_S,
-    isCompactionMeasured: statedEveryS === undefined && retention === undefined && compactEveryS !== undefined,
-    isUncompacted: statedEveryS === undefined && retention?.isSeen === false,
-  };
+  { retention, compactEveryS, settings = {} }: Pick<Observed, 'retention' | 'compactEveryS' | 'settings'>,
+  stated: StatedCompaction = {},
+): KnownCompaction {
+  const flags = parseAutoCompaction(settings);
+  const auto = stated.auto ?? (flags?.mode === 'none' ? undefined : flags);
+  const ownOrigin = stated.auto ? 'given' : 'measured';
+  if (retention === undefined) {
+    const everyS = stated.everyS ?? compactEveryS ?? COMPACT_EVERY_S;
+    // If both compact, the shorter history applies.
+    if (auto?.mode === 'periodic' && auto.retentionS < everyS) return { compaction: auto, compactionOrigin: ownOrigin };
+    const compactionOrigin = stated.everyS ? 'given' : compactEveryS ? 'measured' : 'assumed';
+    return { compaction: { mode: 'interval', everyS }, compactionOrigin };
+  }
+  if (stated.everyS && !stated.auto)
+    return { compaction: { mode: 'periodic', retentionS: stated.everyS }, compactionOrigin: 'given' };
+  if (auto !== undefined) return { compaction: auto, compactionOrigin: ownOrigin };
+  return retention.isSeen
+    ? { compaction: { mode: 'periodic', retentionS: retention.everyS }, compactionOrigin: 'measured' }
+    : { compaction: NO_COMPACTION, compactionOrigin: 'assumed' };
 }
-
-type Compaction = Pick<Cluster, 'compactEveryS' | 'isCompactionMeasured' | 'isUncompacted'>;
 
 /** Source: under a steady Tekton workload of 99 writes/s, samples of 10 s gave 58 to 178. The bounds are assumed. */
 const SAMPLE = { durationS: 10, spread: 2, minSpread: 1.2, maxSpread: 4 };
@@ -106,7 +127,7 @@ const FIXED =
 /** Only the largest resource types are varied individually, because varying each of a thousand custom resources would take minutes. */
 const MAX_VARIED_KINDS = 12;
 
-export function observedCluster(observed: Observed, settings: Pick<Cluster, 'members'> & Compaction): Cluster {
+export function observedCluster(observed: Observed, settings: Pick<Cluster, 'members'> & KnownCompaction): Cluster {
   const {
     kinds,
     source,
@@ -131,9 +152,9 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
   const hasSizes = kinds.every(
     ({ name, count, valueBytes }) => count === 0 || name === 'events' || valueBytes !== undefined,
   );
+  const historyS = maxHistoryS(settings.compaction, sum(kinds, writesOf));
   const spaceWeight = (kind: ObservedKind): number =>
-    sizeFigure(kind, observed).value *
-    (kind.count + 2 * settings.compactEveryS * ((kind.updatesPerS ?? 0) + (kind.createsPerS ?? 0)));
+    sizeFigure(kind, observed).value * (kind.count + historyS * writesOf(kind));
   const largest = new Set(kinds.toSorted((a, b) => spaceWeight(b) - spaceWeight(a)).slice(0, MAX_VARIED_KINDS));
   const inputs: Input[] = [
     ...(observed.inputs ?? []),
@@ -154,11 +175,16 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
       .flatMap(({ assumedInputs = [] }) => assumedInputs)
       .map(({ name, low, high }) => [name, assumed(name, [low, 1, high], 'profile default')]),
   );
+  const { fileBytes, inUseBytes } = present ?? {};
   const cluster: Cluster = {
     ...size,
     ...settings,
     present,
-    measured: present?.fileBytes ? { fileBytes: present.fileBytes, hasSizes } : undefined,
+    fileBytes,
+    measured: fileBytes
+      ? { fileBytes, inUseBytes: inUseBytes || undefined, hasSizes, isFilling: observed.retention?.isSeen === false }
+      : undefined,
+    ...(observed.settings && { settings: observed.settings }),
     burstFactor,
     warnings: [...warnings, ...rateWarnings],
     hasKubernetes: observed.retention === undefined,
@@ -198,6 +224,10 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     }),
   };
   return observed.usualCluster ? addToTypicalCluster(cluster, observed.usualCluster) : withJobsMix(cluster);
+}
+
+function writesOf({ updatesPerS = 0, createsPerS = 0 }: ObservedKind): number {
+  return updatesPerS + createsPerS;
 }
 
 /** Adds one Lease per new node. Leader election Leases, which cause most writes in a small cluster, do not scale. */
@@ -244,7 +274,6 @@ const MAX_PLANNED_KINDS = 100;
 
 export function mergeSmallKinds(kinds: readonly ObservedKind[]): readonly ObservedKind[] {
   const bytesOf = ({ count, valueBytes = OTHER_BYTES[1] }: ObservedKind): number => count * valueBytes;
-  const writesOf = ({ updatesPerS = 0, createsPerS = 0 }: ObservedKind): number => updatesPerS + createsPerS;
   const writeBytesOf = ({ valueBytes = OTHER_BYTES[1], writeBytes = valueBytes }: ObservedKind): number => writeBytes;
   const spaceWeight = (kind: ObservedKind): number =>
     bytesOf(kind) + 2 * COMPACT_EVERY_S * writesOf(kind) * writeBytesOf(kind);

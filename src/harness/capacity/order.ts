@@ -37,6 +37,7 @@ import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { sizeCluster } from './sizing.ts';
 import { computeIopsSteps } from './iops-steps.ts';
 import type { ClusterNeeds } from '../results/plan.ts';
+import { growthUntil } from './scaling.ts';
 
 /** The minimum burst factor, used because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
 export const MIN_BURST_FACTOR = 3;
@@ -66,18 +67,38 @@ interface OrderOptions {
   readonly tested?: { readonly cluster: Cluster; readonly headroom: Headroom } | undefined;
 }
 
-export function recommendResources(given: Cluster, overhead: Overhead, options: OrderOptions): ComputedNeeds {
+/** `after` is the cluster after the plan's steps. The sizes are for that database, and the disk's speed for the write load as it is. */
+export function recommendResources(
+  given: Cluster,
+  after: Cluster,
+  overhead: Overhead,
+  options: OrderOptions,
+): ComputedNeeds {
   const { growth, disks, prices, isStrict } = options;
-  const databaseBytes = databaseSize(scaleAll(given, growth), overhead);
-  const sizing = withVolumeSizes({ ...sizeCluster(given, overhead, growth), databaseBytes: databaseBytes.value });
+  const needed = sizeCluster(after, overhead, growth);
   // The estimates assume that the recommended settings are applied.
-  const cluster = { ...given, settings: { ...given.settings, snapshotCount: sizing.snapshotCount } };
+  const settings = { ...given.settings, snapshotCount: needed.snapshotCount };
+  const [cluster, stored] = [
+    { ...given, settings },
+    { ...after, settings },
+  ];
+  // etcd rejects writes at the quota, so the database never grows beyond it.
+  const storedAtHorizon = scaleAll(
+    stored,
+    Math.min(growth, growthUntil(stored, overhead, needed.quotaBytes, scaleAll).value),
+  );
+  const databaseBytes = databaseSize(storedAtHorizon, overhead);
+  const sizing = withVolumeSizes({ ...needed, databaseBytes: databaseBytes.value });
   const atHorizon = scaleAll(cluster, growth);
+  const loadOf = (resize: (one: Cluster) => Cluster, fixed?: Sizing): DiskLoad => ({
+    ...computeDiskLoad(resize(stored), overhead, isStrict, fixed),
+    ...computeWriteLoad(resize(cluster), isStrict),
+  });
   // The quota is set today, so the volume must hold it from today on.
   const grownLoad = (factor: number): DiskLoad =>
-    computeDiskLoad(scaleAll(cluster, factor), overhead, isStrict, factor <= growth ? sizing : undefined);
-  const load = grownLoad(growth);
-  const resizedLoad = (factor: number): DiskLoad => computeDiskLoad(scaleNodes(cluster, factor), overhead, isStrict);
+    loadOf((one) => scaleAll(one, factor), factor <= growth ? sizing : undefined);
+  const load = { ...grownLoad(growth), databaseBytes: databaseBytes.value };
+  const resizedLoad = (factor: number): DiskLoad => loadOf((one) => scaleNodes(one, factor));
   const resizedWrites = (factor: number): WriteLoad => computeWriteLoad(scaleNodes(cluster, factor), isStrict);
   const demand = { resizedWrites, load, members: cluster.members, prices };
   const hasCurrentVolume = disks.length === 1 && describesExistingVolume(disks[0]!);
@@ -90,8 +111,8 @@ export function recommendResources(given: Cluster, overhead: Overhead, options: 
   const volume = chosen ? volumes[offers.indexOf(chosen)] : hasCurrentVolume ? volumes[0] : undefined;
   const { sizeBytes, ...need } = diskNeed(load, volume?.savedS);
   const diskBytesPerS = (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20;
-  const uses = estimateUsage(atHorizon, overhead, diskBytesPerS);
-  const { machineMemoryBytes, maxDatabaseBytesWith, ...memory } = planMemory(atHorizon, overhead);
+  const uses = estimateUsage(storedAtHorizon, overhead, diskBytesPerS);
+  const { machineMemoryBytes, maxDatabaseBytesWith, ...memory } = planMemory(storedAtHorizon, overhead);
   const cpus = cpusFor(need.burstWritesPerS, largestListBytes(uses));
   // Each fsync rewrites the last page of the WAL.
   const writtenBytesPerYear = (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
@@ -106,9 +127,14 @@ export function recommendResources(given: Cluster, overhead: Overhead, options: 
   const addMemoryAtBytes = maxDatabaseBytesWith(machine?.instance?.memoryBytes ?? machineMemoryBytes);
   const volumeLimit = disks.length === 1 ? findVolumeLimit(volumes[0]!, cluster.nodes, resizedLoad) : undefined;
   const quotaVolume = hasCurrentVolume ? volumes[0] : volume;
-  const sizes = checkAssumedSizes(cluster, uses, maxDatabaseBytes(sizing));
+  const sizes = checkAssumedSizes(
+    cluster,
+    after === given ? uses : estimateUsage(atHorizon, overhead),
+    maxDatabaseBytes(sizing),
+  );
   const headroom = options.tested && scaleHeadroom(cluster, options.tested, growth);
-  const isInDoubt = exceedsLimit(nearestSizeLimit(atHorizon, sizing), 1) || (sizes.restsOnSizes ?? headroom?.isShort);
+  const isInDoubt =
+    exceedsLimit(nearestSizeLimit(atHorizon, overhead, sizing), 1) || (sizes.restsOnSizes ?? headroom?.isShort);
   const now = diskNeed(grownLoad(1), volume?.savedS);
   return {
     nodes: cluster.nodes,
@@ -169,7 +195,7 @@ function computeWriteLoad(cluster: Cluster, isStrict?: boolean): WriteLoad {
   return {
     writesPerS: writes(readValue),
     walBytesPerS: bytes(readValue),
-    pods: cluster.pods,
+    pods: cluster.hasKubernetes === false ? undefined : cluster.pods,
     burstFactor: Math.max(MIN_BURST_FACTOR, cluster.burstFactor ?? 0),
     isStrict,
   };
@@ -208,9 +234,13 @@ function assessCurrentVolume(
 }
 
 /** The nearest size limit. The node and pod limits do not apply without Kubernetes, and managed services set their own. */
-export function nearestSizeLimit({ nodes, pods, hasKubernetes = true, present }: Cluster, sizing: Sizing): SizeLimit {
-  const size = hasKubernetes && !present?.isManaged ? { nodes, pods } : { nodes: 0, pods: 0 };
-  return nearestLimit({ ...size, databaseBytes: sizing.databaseBytes }, maxDatabaseBytes(sizing));
+export function nearestSizeLimit(cluster: Cluster, overhead: Overhead, sizing: Sizing): SizeLimit {
+  const { nodes, pods, hasKubernetes = true, present } = cluster;
+  const size = hasKubernetes && !present?.managed ? { nodes, pods } : { nodes: 0, pods: 0 };
+  return nearestLimit(
+    { ...size, databaseBytes: modelDatabaseSize(cluster, overhead)(readValue) },
+    maxDatabaseBytes(sizing),
+  );
 }
 
 /**

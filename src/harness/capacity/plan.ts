@@ -1,16 +1,17 @@
 /** Computes a plan: resource requirements, suitable disks, scaling limits, and ways to free space. */
 import { UsageError } from '../../common/base/errors.ts';
 import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
-import { retentionValue } from '../judge/capacity.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota, plannedTimeouts } from '../judge/index.ts';
 import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
-import { type DiskLoad, exceedsLimit, remediesForManaged } from '../judge/plan/index.ts';
+import { type DiskLoad, exceedsLimit } from '../judge/plan/index.ts';
 import { alertThresholdBytes, MAX_DATABASE_BYTES } from '../judge/sizing.ts';
 import {
   formatBytes,
   formatMs,
   formatNumber,
+  formatRetention,
   formatSeconds,
+  pluralize,
   type Headroom,
   type Sizing,
 } from '../results/run/index.ts';
@@ -21,14 +22,16 @@ import { scaleAll, resizeCluster, type Cluster, type Size } from './cluster.ts';
 import type { Candidate } from './disks.ts';
 import { estimate, type Figure, type Input } from './estimate.ts';
 import { withObjects, type GivenObjects } from './given-objects.ts';
-import { maxClusterSize, computeSizeCurve, growthUntil, sizeAt } from './scaling.ts';
+import { maxClusterSize, computeSizeCurve, sizeAt } from './scaling.ts';
 import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
-import { withMeasuredSize } from './measured-size.ts';
 import { modelDatabaseSize, databaseSize, NETWORK_BYTES_PER_S, type Overhead, computeOverhead } from './needs.ts';
 import { computeDiskLoad, nearestSizeLimit, recommendResources, MIN_BURST_FACTOR } from './order.ts';
-import { remediesFor } from './remedies.ts';
-import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention } from './sizing.ts';
-import type { Estimate, ManagedProvider, Plan } from '../results/plan.ts';
+import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './sizing.ts';
+import type { ManagedProvider, Plan } from '../results/plan.ts';
+import { decideOutlook } from '../judge/plan/outlook.ts';
+import { splitFile, withMeasuredFile } from './file-parts.ts';
+import { MONTH_S, Forecast } from './forecast.ts';
+import { resolveSpace, listRemedies } from './remedies.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;
@@ -50,14 +53,11 @@ export interface PlanOptions {
   readonly nowMs: number;
   readonly target?: Size | undefined;
   readonly isJobDurationGiven?: boolean;
-  readonly isCompactionGiven?: boolean;
   /** The quota of the members that a run started; null if etcdmark chose it. It is stored, but does not count as the current quota. */
   readonly testedQuotaBytes?: number | null | undefined;
   /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;
 }
-
-type Dates = Plan['quotaReached'];
 
 const { quotaFullShare, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
@@ -69,79 +69,86 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const listed = PROVIDERS[provider ?? 'aws'].prices;
   // For compatibility, a plan for named disks always has a price list's region and date, even if none of the disks is on that list.
   const { prices = (listed.region ?? options.provider) ? listed : PROVIDERS.aws.prices } = options;
-  const growthAfter = (month: number): number => (1 + growthPerMonth) ** month;
-  const compacted = withRetention(options.cluster, growthAfter(months));
+  const growth = (1 + growthPerMonth) ** months;
+  const compacted = withRetention(options.cluster, growth);
   const overheadNow = computeOverhead(compacted);
   const cluster = calibrateCluster(compacted, objects, overheadNow);
   const nothing = `${source}: no objects or writes to plan for`;
   if (cluster.kinds.length === 0) throw new UsageError(nothing);
   const ordering = {
-    growth: growthAfter(months),
+    growth,
     disks,
     prices,
     provider,
     isStrict: options.isStrict,
     tested: headroom && { cluster, headroom },
   };
-  const now = recommendResources(cluster, overheadNow, ordering);
-  if (!(now.databaseBytes.value > 0)) throw new UsageError(nothing);
+  if (!(databaseSize(cluster, overheadNow).value > 0)) throw new UsageError(nothing);
+  const resolvedNow = resolveSpace(cluster, overheadNow, growth, months * MONTH_S);
+  const now = recommendResources(cluster, resolvedNow.after, overheadNow, ordering);
   // All forecasts apply to the --what-if cluster, which may have more pods per node.
-  const planned = target === undefined ? cluster : resizeCluster(cluster, target);
-  const overhead = target === undefined ? overheadNow : computeOverhead(planned);
-  const plannedNeeds = target === undefined ? now : recommendResources(planned, overhead, ordering);
+  const planned = target ? resizeCluster(cluster, target) : cluster;
+  const overhead = target ? computeOverhead(planned) : overheadNow;
+  const resolved = target ? resolveSpace(planned, overhead, growth, months * MONTH_S) : resolvedNow;
+  const plannedNeeds = target ? recommendResources(planned, resolved.after, overhead, ordering) : now;
   const { currency, region, asOf, sources } = prices;
-  const forecastDay = (factor: number): string | null =>
-    dayOfGrowth(factor, growthPerMonth, nowMs, MAX_FORECAST_MONTHS);
-  const distantForecastDay = (factor: number): string | null =>
-    dayOfGrowth(factor, growthPerMonth, nowMs, MAX_PRINTABLE_MONTHS);
-  const growthTo = (bytes: number): Estimate => growthUntil(planned, overhead, bytes, scaleAll);
-  const reaches = (bytes: number): Dates => {
-    const { value, low, high } = growthTo(bytes);
-    const expected = forecastDay(value);
-    // An expected date comes with both ends of its range, however far away the best case is.
-    return { value: expected, low: forecastDay(low), high: expected && distantForecastDay(high) };
-  };
-  const { sizing } = plannedNeeds.order;
-  const limit = nearestSizeLimit(scaleAll(planned, ordering.growth), sizing);
-  const untilLimit = limit.id === 'databaseBytes' ? growthTo(limit.needed).value : limit.needed / planned[limit.id];
+  const forecast = new Forecast(planned, overhead, { growthPerMonth, nowMs, months });
+  const { sizing, present, restsOnSizes = false } = plannedNeeds.order;
+  const limit = nearestSizeLimit(scaleAll(planned, growth), overhead, sizing);
+  const untilLimit =
+    limit.id === 'databaseBytes' ? forecast.growthTo(limit.needed).value : limit.needed / planned[limit.id];
   const alertBytes = alertThresholdBytes(sizing);
   // A quota below the maximum is sufficient only while the high estimate stays under its alert threshold.
-  const untilQuota = alertBytes < MAX_DATABASE_BYTES ? growthTo(alertBytes).low : Infinity;
-  const fit = jobsFit(planned, overhead, ordering.growth, [plannedNeeds.quotaBytes.value, sizing.quotaBytes]);
+  const untilQuota = alertBytes < MAX_DATABASE_BYTES ? forecast.growthTo(alertBytes).low : Infinity;
+  const fit = jobsFit(planned, overhead, growth, [plannedNeeds.quotaBytes.value, sizing.quotaBytes]);
   const { currentQuotaBytes } = sizing;
   const presentQuotaBytes = currentQuotaBytes === undefined ? options.testedQuotaBytes : currentQuotaBytes;
   const isQuotaFull = isNearQuota(now.databaseBytes.value, currentQuotaBytes ?? 0) || undefined;
-  const beyond = exceedsLimit(limit, 1)
-    ? {
-        figure: limit.id,
-        most: limit.needed,
-        day: forecastDay(Math.min(untilLimit, ordering.growth)) ?? dayAfter(nowMs, months),
-      }
-    : undefined;
-  const largest = largestKind(plannedNeeds);
+  const beyond = exceedsLimit(limit, 1) && { figure: limit.id, most: limit.needed, day: forecast.dueDay(untilLimit) };
+  const assumptions = listAssumptions(planned, overhead, options.isJobDurationGiven);
+  const { quotaBytes, limitBytes, steps, after } = resolved;
+  const dueDay = steps.length === 0 ? undefined : forecast.dayAtSize(limitBytes);
+  const outlook = decideOutlook({
+    quotaBytes,
+    isQuotaKnown: Boolean(currentQuotaBytes),
+    todayBytes: now.databaseBytes.value,
+    planned: plannedNeeds.databaseBytes,
+    dueDay,
+    onlyNeedsQuota: steps.every(({ id }) => id === 'raise-quota') && dueDay !== forecast.today,
+    restsOnSizes,
+  });
+  const isAssumed =
+    outlook.state === 'uncertain' ||
+    (outlook.verdict === 'inconclusive' &&
+      (restsOnSizes || (!sizing.isMeasured && plannedNeeds.databaseBytes.high >= quotaBytes)));
   return {
     schemaVersion: 1,
     kind: 'plan',
-    verdict: overallPlanVerdict({ ...plannedNeeds, isQuotaFull, managed, beyond }),
+    verdict: overallPlanVerdict({ ...plannedNeeds, managed }, outlook),
+    outlook: {
+      ...outlook,
+      forecast: { alert: forecast.reaches(limitBytes), full: forecast.reaches(quotaBytes) },
+      ...(isAssumed && { assumption: assumptions.slice(0, 2).join(' and the ') || 'write rate' }),
+      steps,
+      ...(steps.some(({ savesBytes }) => savesBytes > 0) && { byMonth: forecast.byMonth(after) }),
+    },
+    file: splitFile(cluster, now),
     source,
     ...(managed && { managed }),
     members: cluster.members,
     ...(presentQuotaBytes !== undefined && { presentQuotaBytes }),
-    ...(currentQuotaBytes && { presentQuotaLasts: reaches(quotaFullShare.value * currentQuotaBytes) }),
+    ...(currentQuotaBytes && { presentQuotaLasts: forecast.reaches(quotaFullShare.value * currentQuotaBytes) }),
     ...(isQuotaFull && { isQuotaFull }),
-    mainAssumption: mainAssumption(planned, overhead, options.isJobDurationGiven),
+    mainAssumption: assumptions[0],
     ...now,
-    horizon: { from: dayAfter(nowMs, 0), until: dayAfter(nowMs, months), months },
-    byMonth: Array.from({ length: months + 1 }, (_, month) => {
-      const { low, value, high } = databaseSize(scaleAll(planned, growthAfter(month)), overhead);
-      return { month: dayAfter(nowMs, month).slice(0, 7), lowBytes: low, bytes: value, highBytes: high };
-    }),
-    quotaReached: reaches(plannedNeeds.quotaBytes.value),
-    alertReached: reaches(quotaFullShare.value * plannedNeeds.quotaBytes.value),
-    forecast: { alert: reaches(alertBytes), full: reaches(sizing.quotaBytes) },
-    ...(plannedNeeds.order.present && {
-      enoughUntil: distantForecastDay(
-        isQuotaFull ? 1 : Math.min(plannedNeeds.order.present.growthFactor ?? Infinity, untilQuota, untilLimit),
+    horizon: { from: forecast.today, until: forecast.horizonDay, months },
+    byMonth: forecast.byMonth(planned),
+    quotaReached: forecast.reaches(plannedNeeds.quotaBytes.value),
+    alertReached: forecast.reaches(quotaFullShare.value * plannedNeeds.quotaBytes.value),
+    forecast: { alert: forecast.reaches(alertBytes), full: forecast.reaches(sizing.quotaBytes) },
+    ...(present && {
+      enoughUntil: forecast.distantDay(
+        isQuotaFull ? 1 : Math.min(present.growthFactor ?? Infinity, untilQuota, untilLimit),
       ),
     }),
     ...(beyond && { beyond }),
@@ -154,10 +161,8 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     warnings: cluster.warnings ?? [],
     growthPerMonth,
     carries: maxClusterSize(planned, overhead, plannedNeeds),
-    largest,
-    remedies: managed
-      ? remediesForManaged(plannedNeeds.kinds, plannedNeeds.databaseBytes.value, planned.otherBytes ?? 0)
-      : remediesFor(planned, overhead, largest.name),
+    largest: largestKind(plannedNeeds)!,
+    remedies: listRemedies(planned, overhead, growth),
     curve: computeSizeCurve(planned, overhead, cluster.nodes / Math.max(1, planned.nodes)),
     ...(target === undefined ? {} : { target: plannedNeeds }),
   };
@@ -178,17 +183,18 @@ export function defaultSizing(given: Cluster): Sizing {
 }
 
 /**
- * The assumed input with the largest effect. The job duration is a special case: it has no range, but determines the job rate and can be a
- * hundred times the default.
+ * The assumed inputs, largest effect first. The job duration is a special case: it determines the job rate, and can be a hundred times
+ * the default.
  */
-function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = false): string | undefined {
+function listAssumptions(cluster: Cluster, overhead: Overhead, isDurationGiven = false): string[] {
   const inputs: Figure[] = [];
   const { value } = estimate(modelDatabaseSize(cluster, overhead), (figure) => inputs.push(figure));
+  const names = inputs.flatMap(({ name, origin }) => (origin === 'assumed' ? name : []));
   const { durationS } = cluster.jobs ?? {};
   const isMostlyJobs = databaseSize(resizeCluster(cluster, { jobs: 0 }), overhead).value < value / 2;
-  if (durationS && isMostlyJobs && !isDurationGiven && !hasAssumedSizes(cluster))
-    return `job duration of ${formatSeconds(durationS)}`;
-  return inputs.find(({ origin }) => origin === 'assumed')?.name;
+  return durationS && isMostlyJobs && !isDurationGiven && !hasAssumedSizes(cluster)
+    ? [`job duration of ${formatSeconds(durationS)}`, ...names.filter((name) => name !== 'job duration')]
+    : names;
 }
 
 /**
@@ -198,10 +204,10 @@ function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = 
 function calibrateCluster(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
   const whole = withObjects(cluster, objects);
   const exceedsFile = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
-  return exceedsFile ? whole : withMeasuredSize(whole, overhead);
+  return exceedsFile ? whole : withMeasuredFile(whole, overhead);
 }
 
-function listInputs({ cluster, objects = [], peerRttMs, isCompactionGiven }: PlanOptions): Input[] {
+function listInputs({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
   const { inputs = [], measured, burstFactor = 0, ratesOrigin = 'assumed' } = cluster;
   // Only a profile or Prometheus data can show larger bursts than the default, so such bursts have the same origin as the rates.
   const burstOrigin = burstFactor < MIN_BURST_FACTOR ? 'assumed' : ratesOrigin;
@@ -216,8 +222,8 @@ function listInputs({ cluster, objects = [], peerRttMs, isCompactionGiven }: Pla
       : []),
     ...inputs,
     {
-      name: `a compaction every ${formatSeconds(cluster.compactEveryS)}`,
-      origin: isCompactionGiven ? 'given' : cluster.isCompactionMeasured ? 'measured' : 'assumed',
+      name: compactionName(cluster),
+      origin: cluster.replacedCompaction ? 'assumed' : (cluster.compactionOrigin ?? 'assumed'),
     },
     ...objects.map(({ name }): Input => ({ name: `number and size of ${name}`, origin: 'given' })),
     {
@@ -237,6 +243,12 @@ function listInputs({ cluster, objects = [], peerRttMs, isCompactionGiven }: Pla
   ];
 }
 
+function compactionName(cluster: Cluster): string {
+  const { compaction } = cluster;
+  if (compaction.mode === 'interval') return `a compaction every ${formatSeconds(compaction.everyS)}`;
+  return `a retention of ${compaction.mode === 'revision' ? pluralize(compaction.revisions, 'revision') : formatSeconds(retentionOf(cluster))}`;
+}
+
 /** For an existing cluster, a snippet sets a value only if the current value is known. */
 function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
   const onlyDisk = needs.disks.length === 1 ? needs.disks[0] : undefined;
@@ -252,7 +264,7 @@ function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedN
     ['quota-backend-bytes', quotaBytes, present?.quotaBytes],
   ] as const;
   const others = [
-    autoCompaction && { setting: 'auto-compaction-retention', recommended: retentionValue(autoCompaction.retentionS) },
+    autoCompaction && { setting: 'auto-compaction-retention', recommended: formatRetention(autoCompaction.retentionS) },
     replacedSnapshotCount && { setting: 'snapshot-count', recommended: snapshotCount },
   ];
   return [
@@ -262,25 +274,4 @@ function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedN
     }),
     ...others.flatMap((other) => (other ? ({ ...other, answer: 'change' } as const) : [])),
   ];
-}
-
-const MONTH_MS = (365.25 / 12) * 86_400_000;
-/** Twice the longest plan. */
-const MAX_FORECAST_MONTHS = 240;
-/** 1,000 years, which keeps a date's year at four digits. */
-const MAX_PRINTABLE_MONTHS = 12_000;
-
-/** The date `months` from now. Whole months are calendar months. */
-function dayAfter(nowMs: number, months: number): string {
-  const now = new Date(nowMs);
-  const [year, month] = [now.getUTCFullYear(), now.getUTCMonth() + Math.floor(months)];
-  const dayMs = Math.min(Date.UTC(year, month, now.getUTCDate()), Date.UTC(year, month + 1, 0));
-  return new Date(dayMs + (months % 1) * MONTH_MS).toISOString().slice(0, 10);
-}
-
-/** The date on which the cluster has grown by `factor`. */
-function dayOfGrowth(factor: number, growthPerMonth: number, nowMs: number, maxMonths: number): string | null {
-  if (factor <= 1) return dayAfter(nowMs, 0);
-  const months = Math.log(factor) / Math.log(1 + growthPerMonth);
-  return months > 0 && months <= maxMonths ? dayAfter(nowMs, months) : null;
 }

@@ -1,53 +1,222 @@
-/** Estimates how much space each remedy frees. */
-import { type Remedy, filterWorthwhile } from '../judge/plan/index.ts';
-import { EVENT_TTL_S, none, type Cluster, type ObjectKind } from './cluster.ts';
+/** Finds the steps that bring a database back within its quota, and the state of the database after them. */
+import {
+  isWorthwhile,
+  largerQuota,
+  filterWorthwhile,
+  removalRemedy,
+  canChange,
+  isSystemKind,
+  type Remedy,
+} from '../judge/plan/remedies.ts';
+import { alertThresholdBytes, maxDatabaseBytes } from '../judge/sizing.ts';
+import type { Sizing } from '../results/run/index.ts';
+import { largestKind } from './assumed-size.ts';
+import { scaleAll, type ObjectKind, EVENTS, scaleKind, EVENT_TTL_S, type Cluster } from './cluster.ts';
 import { readValue } from './estimate.ts';
-import { modelDatabaseSize, type Overhead } from './needs.ts';
+import { withoutSlack, splitFile } from './file-parts.ts';
+import { PRUNED_AFTER_S, withFewerFinished } from './jobs-fit.ts';
+import { type Overhead, modelDatabaseSize, estimateUsage } from './needs.ts';
+import { sizeCluster, secondsUntilUsed, retentionOf, withShorterRetention } from './sizing.ts';
 
 /** Assumed lower bounds: events must last until someone reads them, and a paginated list must finish before its revision is compacted. */
 const MIN_SETTINGS = { eventTtlS: 900, compactEveryS: 60 };
+/** Assumed: the size of a Node whose status lists ten images. */
+const SMALL_NODE_BYTES = 8_000;
+/** Assumed: a removal leaves this share of the size limit in use, so that a small error does not trigger the alert. */
+const TARGET_SHARE = 0.95;
+/** Assumed: users can do without this share of a resource type, for at most this many types. */
+const MAX_REMOVAL = { share: 0.75, kinds: 2 };
 
-/** Ways to reduce the database size, easiest first: flags before application changes. */
-export function remediesFor(cluster: Cluster, overhead: Overhead, largest: string): Remedy[] {
-  const databaseBytesFor = (one: Cluster): number =>
-    modelDatabaseSize({ ...one, present: undefined }, overhead)(readValue);
-  const before = databaseBytesFor(cluster);
-  const changed = (name: string, change: (kind: ObjectKind) => Partial<ObjectKind>): Cluster => ({
-    ...cluster,
-    kinds: cluster.kinds.map((kind) => (kind.name === name ? { ...kind, ...change(kind) } : kind)),
-  });
-  // A setting that is already this short saves nothing, and is filtered out below.
-  const ttlS = inferEventTtlS(cluster);
-  const keptShare = Math.min(1, MIN_SETTINGS.eventTtlS / ttlS);
-  const compactEveryS = Math.max(MIN_SETTINGS.compactEveryS, Math.ceil(cluster.compactEveryS / 2));
-  const savedBy = (after: Cluster): number => before - databaseBytesFor(after);
-  const withShorterTtl = changed('events', (kind) => ({ count: (read) => keptShare * kind.count(read) }));
-  const withFewerImages = changed('nodes', (kind) => ({
-    valueBytes: (read) => Math.min(kind.valueBytes(read), 8_000),
+/** A remedy whose effect the plan can model. */
+interface Change extends Omit<Remedy, 'savesBytes'> {
+  readonly apply: (cluster: Cluster) => Cluster;
+}
+
+export interface Resolution {
+  /** The quota that the database is compared with before any step: the current one, or else the one that its contents need. */
+  readonly quotaBytes: number;
+  /** The database is too large at this size. */
+  readonly limitBytes: number;
+  /** Empty if the database has room through the horizon. */
+  readonly steps: readonly Remedy[];
+  readonly after: Cluster;
+}
+
+/** `growth` is the cluster's growth factor at the horizon, which is `horizonS` away. */
+export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: number, horizonS: number): Resolution {
+  const sizingOf = (one: Cluster): Sizing => sizeCluster(one, overhead, growth);
+  const bytesAt = (one: Cluster, factor: number): number => expectedBytes(scaleAll(one, factor), overhead);
+  let after = withoutSlack(cluster);
+  const needed = sizingOf(after);
+  const quotaBytes = needed.currentQuotaBytes || needed.quotaBytes;
+  const limitBytes = alertThresholdBytes({ ...needed, quotaBytes });
+  const fillsUp = (secondsUntilUsed(cluster, overhead, limitBytes) ?? Infinity) <= horizonS && cluster.measured;
+  if (bytesAt(cluster, growth) < limitBytes && !fillsUp) return { quotaBytes, limitBytes, steps: [], after: cluster };
+
+  const steps: Remedy[] = [];
+  const take = ({ apply, ...remedy }: Change): void => {
+    steps.push({ ...remedy, savesBytes: bytesAt(after, 1) - bytesAt(apply(after), 1) });
+    after = apply(after);
+  };
+  const settings = listSettings(cluster, overhead, growth).filter(({ apply }) =>
+    isWorthwhile(bytesAt(after, 1) - bytesAt(apply(after), 1), bytesAt(after, 1)),
+  );
+  // A setting is changed only if that avoids a larger quota, or the removal of objects.
+  const smallest = sizingOf(settings.reduce((one, { apply }) => apply(one), after));
+  const fits = (one: Cluster): boolean =>
+    bytesAt(one, growth) < alertThresholdBytes(smallest) && sizingOf(one).quotaBytes <= smallest.quotaBytes;
+  for (const setting of settings) if (!fits(after)) take(setting);
+  const maxBytes = maxDatabaseBytes(smallest);
+  const removals: Change[] = [];
+  let reduced = after;
+  while (removals.length < MAX_REMOVAL.kinds && bytesAt(reduced, growth) >= maxBytes) {
+    const share = 1 - (TARGET_SHARE * maxBytes) / bytesAt(reduced, growth);
+    const removal = removeLargest(
+      reduced,
+      overhead,
+      share,
+      removals.map(({ kind }) => kind),
+    );
+    if (removal === undefined) break;
+    removals.push(removal);
+    reduced = removal.apply(reduced);
+  }
+  if (bytesAt(reduced, growth) < maxBytes) removals.forEach(take);
+  else steps.push({ id: 'split-data', savesBytes: 0, needed: maxBytes });
+  const sizing = sizingOf(after);
+  const larger = largerQuota(quotaBytes, sizing, cluster.present?.managed);
+  const reclaiming = reclaimSteps(cluster, after, overhead);
+  const explained = { ...after, unexplained: undefined };
+  const isConditional = reclaiming.some((step) => step.isUpperBound) && bytesAt(explained, growth) < limitBytes;
+  const others = [...steps, ...larger].map((step) => ({ ...step, isConditional }));
+  return { quotaBytes, limitBytes, steps: [...reclaiming, ...others], after };
+}
+
+function expectedBytes(cluster: Cluster, overhead: Overhead): number {
+  return modelDatabaseSize(cluster, overhead)(readValue);
+}
+
+/** Compaction and defragmentation of an existing file. kube-apiserver compacts its own history, and a provider maintains its own etcd. */
+function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead): Remedy[] {
+  if (cluster.measured === undefined || cluster.present?.managed) return [];
+  const { fileBytes, historyBytes, freeBytes, unexplainedBytes } = splitFile(cluster, estimateUsage(cluster, overhead));
+  const isUpperBound = isWorthwhile(unexplainedBytes, fileBytes);
+  const compactedBytes = (after.replacedCompaction ? historyBytes : 0) + (isUpperBound ? unexplainedBytes : 0);
+  const savesBytes = compactedBytes + freeBytes;
+  const reclaiming: Remedy[] = [
+    { id: 'compact', savesBytes: compactedBytes, isUpperBound },
+    { id: 'defragment', savesBytes, isUpperBound, leavesBytes: fileBytes - savesBytes },
+  ];
+  const isUncompacted = cluster.replacedCompaction?.mode === 'none';
+  return [
+    ...reclaiming.filter((step) => isWorthwhile(step.savesBytes, fileBytes)),
+    ...(isUncompacted ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) } as const] : []),
+  ];
+}
+
+/** Ways to reduce the database size, each on its own and whether or not it is needed. Only the JSON lists them. */
+export function listRemedies(cluster: Cluster, overhead: Overhead, growth: number): Remedy[] {
+  const before = withoutSlack(cluster);
+  const bytes = expectedBytes(before, overhead);
+  const changes = [...listSettings(before, overhead, growth), removeLargest(before, overhead, 0.25) ?? []].flat();
+  const all = changes.map(({ apply, ...remedy }) => ({
+    ...remedy,
+    savesBytes: bytes - expectedBytes(apply(before), overhead),
   }));
-  const trimmed = changed(largest, (kind) => ({ valueBytes: (read) => 0.75 * kind.valueBytes(read) }));
-  const withoutEvents = changed('events', () => ({ count: none, createsPerS: none, updatesPerS: none }));
-  const all: Remedy[] = [
-    { id: 'free-unexplained', savesBytes: cluster.unexplained ? savedBy({ ...cluster, otherBytes: 0 }) : 0 },
+  return filterWorthwhile(all, bytes);
+}
+
+function changeKinds(
+  matches: (kind: ObjectKind) => boolean | undefined,
+  change: (kind: ObjectKind) => ObjectKind,
+): Change['apply'] {
+  return (cluster) => ({ ...cluster, kinds: cluster.kinds.map((kind) => (matches(kind) ? change(kind) : kind)) });
+}
+
+/** The settings that this cluster's user can change, easiest first. One that is already low enough saves nothing. */
+function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Change[] {
+  const { compaction, eventTtlS, jobs, kinds, present } = cluster;
+  if (cluster.hasKubernetes === false) {
+    const apply = (one: Cluster): Cluster => withShorterRetention(one, overhead, growth);
+    return cluster.replacedCompaction ? [] : [{ id: 'shorter-retention', needed: retentionOf(apply(cluster)), apply }];
+  }
+  const isEvent = ({ name }: ObjectKind): boolean => name === EVENTS;
+  const keptShare = Math.min(1, MIN_SETTINGS.eventTtlS / inferEventTtlS(cluster));
+  const everyS = Math.max(
+    MIN_SETTINGS.compactEveryS,
+    Math.ceil(compaction.mode === 'interval' ? compaction.everyS / 2 : 0),
+  );
+  const runs = kinds.find(({ name, isFinished }) => isFinished && name.includes('.'));
+  const all: (Change | false | undefined)[] = [
+    runs && {
+      id: removalRemedy(runs.name),
+      kind: runs.name,
+      needed: PRUNED_AFTER_S,
+      apply: (one) => withFewerFinished(one, Math.min(1, PRUNED_AFTER_S / (jobs?.keptS ?? 0))),
+    },
     {
       id: 'shorter-event-ttl',
-      measured: cluster.eventTtlS,
+      measured: eventTtlS,
       needed: MIN_SETTINGS.eventTtlS,
-      savesBytes: savedBy(withShorterTtl),
+      managed: present?.managed,
+      apply: changeKinds(isEvent, (kind) => ({
+        ...kind,
+        at: undefined,
+        count: (read) => keptShare * kind.count(read),
+      })),
     },
-    { id: 'compact-sooner', needed: compactEveryS, savesBytes: savedBy({ ...cluster, compactEveryS }) },
-    { id: 'fewer-images', savesBytes: savedBy(withFewerImages) },
-    { id: 'smaller-objects', kind: largest, savesBytes: savedBy(trimmed) },
-    { id: 'move-events', savesBytes: savedBy(withoutEvents) },
+    compaction.mode === 'interval' && {
+      id: 'compact-sooner',
+      needed: everyS,
+      apply: (one) => ({ ...one, compaction: { mode: 'interval', everyS } }),
+    },
+    {
+      id: 'fewer-images',
+      apply: changeKinds(
+        ({ name }) => name === 'nodes',
+        (kind) => ({ ...kind, at: undefined, valueBytes: (read) => Math.min(kind.valueBytes(read), SMALL_NODE_BYTES) }),
+      ),
+    },
+    { id: 'move-events', apply: changeKinds(isEvent, (kind) => scaleKind(kind, 0)) },
   ];
-  return filterWorthwhile(all, before).filter(
-    ({ id }) => cluster.hasKubernetes !== false || id === 'free-unexplained' || id === 'smaller-objects',
-  );
+  return all.flatMap((change) => (change && canChange(change.id, present?.managed) ? change : []));
+}
+
+/** Removes `share` of the whole database from its largest part that users control, other than the `reduced` resource types. */
+function removeLargest(
+  cluster: Cluster,
+  overhead: Overhead,
+  share: number,
+  reduced: readonly Remedy['kind'][] = [],
+): Change | undefined {
+  const { unexplained, contents, present } = cluster;
+  const { kinds, databaseBytes } = estimateUsage(cluster, overhead);
+  const bytes = share * databaseBytes.value;
+  const largest = largestKind({ kinds: kinds.filter(({ name }) => !isSystemKind(name) && !reduced.includes(name)) });
+  const kindBytes = largest ? largest.liveBytes + largest.historyBytes : 0;
+  if (unexplained !== undefined && unexplained.bytes > kindBytes) {
+    const left = Math.max(0, 1 - bytes / unexplained.bytes);
+    const rest = { ...unexplained, bytes: left * unexplained.bytes, nodeBytes: left * unexplained.nodeBytes };
+    return { id: 'find-objects', managed: present?.managed, apply: (one) => ({ ...one, unexplained: rest }) };
+  }
+  if (largest === undefined || kindBytes === 0) return undefined;
+  const { name, liveBytes, historyBytes } = largest;
+  const writer = contents?.kinds.find((kind) => kind.name === name)?.writer;
+  const removed = Math.min(MAX_REMOVAL.share, bytes / (kindBytes * overhead.file.value));
+  return {
+    id: historyBytes > liveBytes ? 'fewer-writes' : removalRemedy(name, writer, cluster.hasKubernetes),
+    kind: name,
+    share: removed,
+    apply: changeKinds(
+      (kind) => kind.name === name,
+      (kind) => scaleKind(kind, 1 - removed),
+    ),
+  };
 }
 
 /** The event TTL. If it is unknown, a low event count relative to the event rate shows that it is below the default. */
 function inferEventTtlS({ eventTtlS, kinds }: Cluster): number {
-  const events = kinds.find(({ name }) => name === 'events');
+  const events = kinds.find(({ name }) => name === EVENTS);
   const lifeS = events && events.count(readValue) / events.createsPerS(readValue);
   return eventTtlS ?? Math.min(EVENT_TTL_S, lifeS || Infinity);
 }

@@ -10,6 +10,7 @@ import { scaleNodes, type Cluster } from './cluster.ts';
 import type { Estimate, Plan } from '../results/plan.ts';
 import { scaleEstimate } from './estimate.ts';
 import { databaseSize, type Overhead } from './needs.ts';
+import { withoutSlack } from './file-parts.ts';
 
 const CURVE_POINTS = 24;
 /** Assumed: the uncertainty factor of a volume's scaling limit. */
@@ -52,7 +53,7 @@ export function maxClusterSize(
 }
 
 export function sizeAt(cluster: Cluster, overhead: Overhead, factor: number, resize = scaleNodes): Estimate {
-  return databaseSize(resize({ ...cluster, present: undefined }, factor), overhead);
+  return databaseSize(resize(withoutSlack(cluster), factor), overhead);
 }
 
 /** The growth factor at which the database reaches `bytes`. */

@@ -1,4 +1,5 @@
 /** Applies the sizing rules to a cluster. */
+import { definedOf } from '../../common/base/defined.ts';
 import { chooseRetention, cappedHighEstimate, sizeEtcd } from '../judge/sizing.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { scaleAll, type Cluster } from './cluster.ts';
@@ -11,6 +12,7 @@ import {
   type Overhead,
   computeOverhead,
   modelSizes,
+  historyAgeS,
 } from './needs.ts';
 
 export const DEFAULT_HORIZON = { months: 24, growthPerMonth: 0.02 };
@@ -21,13 +23,14 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
   const atHorizon = scaleAll(cluster, growth);
   const { writes, bytes } = modelWalWrites(atHorizon);
   const { present, measured, hasKubernetes = true } = cluster;
-  return sizeEtcd({
+  const sizing = sizeEtcd({
     databaseBytes: modelDatabaseSize(cluster, overhead)(readValue),
     peakBytes: cappedHighEstimate(databaseSize(atHorizon, overhead)),
     isKubernetes: hasKubernetes,
     isMeasured: measured !== undefined || cluster.hasRealDatabase === true,
     present,
-    statedFileBytes: measured?.fileBytes,
+    fileBytes: cluster.fileBytes ?? 0,
+    currentFileBytes: Math.max(measured?.fileBytes ?? 0, present?.fileBytes ?? 0),
     writesPerS: writes(readValue),
     walBytesPerS: bytes(readValue),
     objects: atHorizon.kinds.map((kind) => ({
@@ -36,27 +39,48 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     })),
     version: cluster.version,
     snapshotCount: cluster.settings?.snapshotCount,
-    uncompacted: cluster.isUncompacted
-      ? { retentionS: cluster.compactEveryS, ...(cluster.measuredGrowth ?? estimatedGrowth(cluster, overhead)) }
-      : undefined,
   });
+  const { replacedCompaction: compaction } = cluster;
+  if (compaction === undefined) return sizing;
+  const current =
+    compaction.mode === 'none'
+      ? { fillsInS: secondsUntilUsed(cluster, overhead, present?.quotaBytes ?? sizing.quotaBytes) }
+      : { replacedBytes: databaseSize({ ...cluster, compaction }, overhead).value };
+  return { ...sizing, autoCompaction: { retentionS: retentionOf(cluster), ...definedOf(current) } };
 }
 
-/** Without compaction, every write stays in the file. */
-function estimatedGrowth(cluster: Cluster, overhead: Overhead): NonNullable<Cluster['measuredGrowth']> {
+/** The time until a database that nothing compacts uses `bytes`. Undefined if it is compacted, or has no writes. */
+export function secondsUntilUsed(cluster: Cluster, overhead: Overhead, bytes: number): number | undefined {
   const { live, history } = modelSizes(cluster, overhead);
-  return {
-    usedBytes: Math.max(live(readValue), cluster.present?.fileBytes ?? 0),
-    growthBytesPerS: history(readValue) / (2 * cluster.compactEveryS),
+  const { inUseBytes, fileBytes = 0 } = cluster.measured ?? {};
+  const { usedBytes, growthBytesPerS } = cluster.measuredGrowth ?? {
+    usedBytes: Math.max(live(readValue), inUseBytes ?? fileBytes),
+    growthBytesPerS: history(readValue) / historyAgeS(cluster, readValue),
   };
+  const isGrowing = cluster.replacedCompaction?.mode === 'none' && growthBytesPerS > 0;
+  return isGrowing ? Math.max(0, bytes - usedBytes) / growthBytesPerS : undefined;
 }
 
-/** A cluster that nothing compacts is sized with the auto-compaction retention that is recommended for it. */
+export function retentionOf({ compaction }: Cluster): number {
+  return compaction.mode === 'periodic' ? compaction.retentionS : 0;
+}
+
+/** A cluster that nothing compacts is sized with the retention that is recommended for it. */
 export function withRetention(cluster: Cluster, growth: number): Cluster {
-  if (!cluster.isUncompacted) return cluster;
-  const overhead = computeOverhead(cluster);
-  const atHorizon = scaleAll(cluster, growth);
-  const peakWith = (compactEveryS: number): number =>
-    cappedHighEstimate(databaseSize({ ...atHorizon, compactEveryS }, overhead));
-  return { ...cluster, compactEveryS: chooseRetention(peakWith, cluster.present) };
+  return cluster.compaction.mode === 'none' ? withShorterRetention(cluster, computeOverhead(cluster), growth) : cluster;
+}
+
+/** Replaces the compaction of an etcd without Kubernetes by the recommended retention, unless that would keep more history. */
+export function withShorterRetention(cluster: Cluster, overhead: Overhead, growth: number): Cluster {
+  const { compaction: replacedCompaction, present } = cluster;
+  const retaining = (retentionS: number): Cluster => ({
+    ...cluster,
+    compaction: { mode: 'periodic', retentionS },
+    replacedCompaction,
+  });
+  const peakWith = (retentionS: number): number =>
+    cappedHighEstimate(databaseSize(scaleAll({ ...retaining(retentionS), fileBytes: 0 }, growth), overhead));
+  const shorter = retaining(chooseRetention(peakWith, present?.quotaBytes));
+  const isShorter = historyAgeS(shorter, readValue) < historyAgeS(cluster, readValue);
+  return isShorter || replacedCompaction.mode === 'none' ? shorter : cluster;
 }

@@ -6,9 +6,9 @@ import type { ControlClient } from '../cluster/control/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import { countObjectsByType, type Kind, resourceTypePrefix } from '../cluster/resource-counts.ts';
 import { formatSeconds } from '../results/run/index.ts';
-import { UNKNOWN_RETENTION_S } from './cluster.ts';
 import type { Observed } from './observed.ts';
 import { areKubernetesPaths, resourceFromPath, decodeKey } from '../cluster/resources.ts';
+import { RETENTIONS_S } from '../judge/plan/compaction.ts';
 
 type Ranges = Pick<ControlClient, 'range'>;
 
@@ -117,8 +117,8 @@ export async function compactedRevision(control: Ranges, root: ByteString, newes
   return lastCompacted === 0 ? 0 : kept;
 }
 
-/** The retention to assume when no compaction was observed. */
-export const NO_COMPACTION = { everyS: UNKNOWN_RETENTION_S, isSeen: false };
+/** The retention of an etcd without Kubernetes in which no compaction was observed. */
+export const UNSEEN_RETENTION = { everyS: RETENTIONS_S[0], isSeen: false };
 /** Assumed: a history older than this was compacted manually, not periodically. */
 const MAX_RETENTION_S = 7 * 86_400;
 const MIN_RETENTION_S = 60;
@@ -135,5 +135,5 @@ export function inferRetention(
     const text = `This etcd retains about ${formatSeconds(everyS)} of history. Check that it is compacted at that interval, for example by --auto-compaction-retention.`;
     return { retention: { everyS, isSeen: true }, warnings: [text] };
   }
-  return { retention: NO_COMPACTION, warnings: [] };
+  return { retention: UNSEEN_RETENTION, warnings: [] };
 }

@@ -1,5 +1,5 @@
 /** The quota, auto-compaction retention and snapshot count that a run recommends. All three follow from its sizing. */
-import type { Sizing } from '../results/run/index.ts';
+import { formatRetention, type Sizing } from '../results/run/index.ts';
 import type { AdviceInput } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
@@ -97,11 +97,6 @@ export function quotaForRetry({ run, facts }: AdviceInput): number {
   return minQuotaFor(facts.expectedDbBytes ?? 0, { fileBytes });
 }
 
-/** The value of `--auto-compaction-retention`, such as `1h` or `30m`. */
-export function retentionValue(retentionS: number): string {
-  return retentionS % 3600 === 0 ? `${retentionS / 3600}h` : `${retentionS / 60}m`;
-}
-
 function adviseRetention({ run }: AdviceInput, sizing: Sizing): CapacityAdvice {
   const id = 'auto-compaction-retention';
   const { autoCompactionMode, autoCompactionRetention: current = null } = run.target.settings ?? {};
@@ -112,7 +107,7 @@ function adviseRetention({ run }: AdviceInput, sizing: Sizing): CapacityAdvice {
       id,
       answer,
       current,
-      recommended: retentionValue(need.needed),
+      recommended: formatRetention(need.needed),
       need,
       because: [need],
       isByRevision: false,

@@ -5,7 +5,9 @@
  * etcd recommends (`quotaMax`).
  */
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
+import type { ManagedProvider } from '../results/plan.ts';
 import type { Sizing } from '../results/run/index.ts';
+import { RETENTIONS_S } from './plan/compaction.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { sizeWal, type WalInput } from './wal.ts';
 
@@ -19,47 +21,41 @@ export const MAX_DATABASE_BYTES = quotaFullShare.value * quotaMax.value;
 export interface CurrentDatabase {
   /** The file size, including free pages. etcd compares this with the quota. */
   readonly fileBytes?: number | undefined;
+  /** The file size without free pages. */
+  readonly inUseBytes?: number | undefined;
   readonly quotaBytes?: number | undefined;
-  /** A managed service runs this etcd, so the user cannot change `quotaBytes`. */
-  readonly isManaged?: boolean;
+  /** The service that runs this etcd. The user then cannot change `quotaBytes`. */
+  readonly managed?: ManagedProvider | undefined;
 }
 
 export interface SizingInput
   extends Pick<Sizing, 'databaseBytes' | 'peakBytes' | 'isKubernetes' | 'isMeasured'>, WalInput {
   /** Undefined for a new cluster. */
   readonly present?: CurrentDatabase | undefined;
-  /** The size of the database file if it was stated instead of read. The quota must hold it too. */
-  readonly statedFileBytes?: number | undefined;
-  /** Set only if nothing compacts the history, which then grows at this rate from `usedBytes`. */
-  readonly uncompacted?: Readonly<Record<'retentionS' | 'usedBytes' | 'growthBytesPerS', number>> | undefined;
+  /** The size of the database file, unless it will be defragmented first. The quota must leave room above it. */
+  readonly fileBytes?: number | undefined;
+  /** The size of the file before that. An unknown quota is at least this large. */
+  readonly currentFileBytes?: number | undefined;
+  readonly autoCompaction?: Sizing['autoCompaction'];
 }
 
 export function sizeEtcd(input: SizingInput): Sizing {
-  const { databaseBytes, peakBytes, isKubernetes, isMeasured, present, uncompacted } = input;
-  const quota = chooseQuota(input);
-  const wal = sizeWal(input);
-  const freeBytes = Math.max(0, (present?.quotaBytes ?? quota.quotaBytes) - (uncompacted?.usedBytes ?? 0));
+  const { databaseBytes, peakBytes, isKubernetes, isMeasured, present, autoCompaction } = input;
   return withVolumeSizes({
     databaseBytes,
     peakBytes,
     isKubernetes,
     isMeasured,
-    ...quota,
+    ...chooseQuota(input),
     ...(present && { currentQuotaBytes: present.quotaBytes ?? null }),
-    ...wal,
-    ...(uncompacted && {
-      autoCompaction: {
-        retentionS: uncompacted.retentionS,
-        ...(uncompacted.growthBytesPerS > 0 && { fillsInS: freeBytes / uncompacted.growthBytesPerS }),
-      },
-    }),
+    ...sizeWal(input),
+    ...(autoCompaction && { autoCompaction }),
   });
 }
 
 /** Sizes a Kubernetes cluster from its database size alone. */
 export function sizeDatabase(databaseBytes: number, isMeasured: boolean): Sizing {
-  const statedFileBytes = isMeasured ? databaseBytes : undefined;
-  const sizes = { databaseBytes, peakBytes: databaseBytes, statedFileBytes };
+  const sizes = { databaseBytes, peakBytes: databaseBytes, fileBytes: isMeasured ? databaseBytes : 0 };
   return sizeEtcd({ ...sizes, isKubernetes: true, isMeasured, writesPerS: 0, walBytesPerS: 0 });
 }
 
@@ -69,14 +65,26 @@ export function sizeDatabase(databaseBytes: number, isMeasured: boolean): Sizing
  * file always fits. A managed etcd keeps its quota.
  */
 function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReason'> {
-  const { peakBytes, isKubernetes, isMeasured, present, statedFileBytes = 0 } = input;
-  if (present?.isManaged && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
-  const existing = { ...present, fileBytes: Math.max(present?.fileBytes ?? 0, statedFileBytes) };
-  const minQuotaBytes = minQuotaFor(peakBytes, existing);
-  const targetQuotaBytes = isKubernetes && !isMeasured ? quotaMax.value : Math.min(minQuotaBytes, quotaMax.value);
-  const quotaBytes = Math.max(targetQuotaBytes, minQuotaFor(0, existing));
-  if (quotaBytes === minQuotaBytes) return { quotaBytes, quotaReason: 'database' };
-  return { quotaBytes, quotaReason: quotaBytes > minQuotaBytes ? 'custom-resources' : 'maximum' };
+  const {
+    isKubernetes,
+    isMeasured,
+    present,
+    fileBytes = present?.fileBytes ?? 0,
+    currentFileBytes = fileBytes,
+  } = input;
+  if (present?.managed && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
+  const bytes = Math.max(input.peakBytes, fileBytes);
+  const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: present?.quotaBytes }));
+  const holdsFileBytes = minQuotaFor(
+    quotaFullShare.value * Math.max(fileBytes, present?.quotaBytes ? 0 : currentFileBytes),
+    {
+      quotaBytes: present?.quotaBytes,
+    },
+  );
+  const minQuotaBytes = Math.max(neededBytes, holdsFileBytes);
+  const quotaBytes = Math.max(minQuotaBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
+  if (bytes >= MAX_DATABASE_BYTES) return { quotaBytes, quotaReason: 'maximum' };
+  return { quotaBytes, quotaReason: quotaBytes > minQuotaBytes ? 'custom-resources' : 'database' };
 }
 
 /** The smallest standard quota whose alert threshold is above `databaseBytes` and the current file. A current quota that qualifies is kept. */
@@ -112,13 +120,10 @@ export function alertThresholdBytes(sizing: Pick<Sizing, 'quotaBytes' | 'quotaRe
   return Math.min(quotaFullShare.value * sizing.quotaBytes, maxDatabaseBytes(sizing));
 }
 
-/** Assumed: shorter histories break clients that resume a watch or page through a list. kube-apiserver keeps five minutes. */
-const RETENTIONS_S = [3600, 1800, 600, 300];
-
 /** The longest auto-compaction retention that needs no larger quota than the shortest one does. */
-export function chooseRetention(peakBytesWith: (retentionS: number) => number, present?: CurrentDatabase): number {
-  const quotas = RETENTIONS_S.map((retentionS) => minQuotaFor(peakBytesWith(retentionS), present));
-  return RETENTIONS_S[quotas.findIndex((quotaBytes) => quotaBytes <= quotas.at(-1)!)]!;
+export function chooseRetention(peakBytesWith: (retentionS: number) => number, quotaBytes?: number): number {
+  const quotas = RETENTIONS_S.map((retentionS) => minQuotaFor(peakBytesWith(retentionS), { quotaBytes }));
+  return RETENTIONS_S[quotas.findIndex((quota) => quota <= quotas.at(-1)!)]!;
 }
 
 /** Defragmentation and snapshot transfer each write a second copy of the database. */

@@ -58,7 +58,8 @@ function planReason(plan: Plan): string {
   if (plan.isQuotaFull) return 'quota-full';
   if (disk === null && plan.managed === undefined) return 'no-disk';
   if (plan.beyond !== undefined) return 'beyond-limits';
-  if (restsOnSizes) return 'measure-first';
+  if (restsOnSizes || plan.outlook.state === 'uncertain') return 'measure-first';
+  if (plan.outlook.verdict !== 'pass') return 'shrink-database';
   return present?.lacks.some(({ isAssumed }) => !isAssumed) ? 'raise-disk' : 'probe-first';
 }
 

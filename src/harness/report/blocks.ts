@@ -23,6 +23,8 @@ export interface Item {
   readonly text: string;
   /** Shown in small print after the text. */
   readonly aside?: string;
+  /** A command or setting to copy, shown after the text. It must not contain user input. */
+  readonly code?: string | undefined;
   /** In HTML, the link target of the title, or of the text if there is no title. */
   readonly href?: string | undefined;
 }
@@ -82,8 +84,8 @@ export interface AnswerBlock {
   readonly lead?: string;
   /** Prints the verdict word (such as PASS) before the text. */
   readonly namesVerdict?: boolean;
-  /** True for an estimate. The HTML badge then must not say "Pass". */
-  readonly isComputed?: boolean;
+  /** The HTML badge then says that the verdict is an estimate. */
+  readonly isEstimate?: boolean;
   readonly partial?: boolean | undefined;
   readonly second?: Item | undefined;
   /** The target and host that were measured. */

@@ -182,10 +182,14 @@ ${restart('etcd')}${lines((name, value) => `${variable(name).toLowerCase()}: ${q
 /** Source: OpenShift documentation, "Performance considerations for etcd". No profile has longer timeouts. */
 const OPENSHIFT_SLOWER = { heartbeatMs: 500, electionMs: 2500 };
 
+/** Source: Red Hat, "Selectable etcd database size for large clusters". */
+const OPENSHIFT_MAX_QUOTA_GIB = 16;
+
 /** OpenShift's operator takes a profile instead of timeout flags. `Standard` is never set, because it could lower the timeouts. */
 function openShiftText(values: Values): string {
   const { heartbeatMs, electionMs } = OPENSHIFT_SLOWER;
   const isRaised = (name: string): boolean => Number(values[name]) > defaultsOf('openshift')[name]!;
+  const quotaGiB = Math.ceil(Number(values[QUOTA]) / 2 ** 30);
   const lines = [
     (isRaised(HEARTBEAT) || isRaised(ELECTION)) &&
       `# OpenShift sets the timeouts through a profile. "Slower" uses a ${heartbeatMs} ms heartbeat and a ${electionMs} ms election timeout.
@@ -194,8 +198,13 @@ oc patch etcd/cluster --type=merge -p '{"spec": {"controlPlaneHardwareSpeed": "S
     Number(values[ELECTION]) > electionMs &&
       `# This is not sufficient: no profile provides the required ${values[ELECTION]} ms election timeout. Use a faster disk or network.`,
     isRaised(QUOTA) &&
-      `# The quota must be ${Number(values[QUOTA]) / 2 ** 30} GiB, and OpenShift sets 8. Shrink the database instead: spec.backendQuotaGiB of etcd/cluster
-# goes up to 16, cannot be lowered again, and may need a feature set that forbids upgrades.`,
+      quotaGiB > OPENSHIFT_MAX_QUOTA_GIB &&
+      `# The quota must be ${quotaGiB} GiB, and OpenShift supports at most ${OPENSHIFT_MAX_QUOTA_GIB}. Shrink the database.`,
+    isRaised(QUOTA) &&
+      quotaGiB <= OPENSHIFT_MAX_QUOTA_GIB &&
+      `# The quota must be ${quotaGiB} GiB, and OpenShift sets 8. On 4.x, shrink the database instead: a larger quota needs a feature set that forbids upgrades.
+# On OpenShift 5.0 or later, run this command. The quota cannot be lowered again.
+# oc patch etcd/cluster --type=merge -p '{"spec": {"backendQuotaGiB": ${quotaGiB}}}'`,
     Number(values[SNAPSHOT_COUNT]) < DEFAULT_THRESHOLDS.snapshotCount.value &&
       `# The WAL needs a snapshot count of ${values[SNAPSHOT_COUNT]}, and OpenShift has no setting for that. Leave more free space on the volume.`,
   ].filter((line) => line !== false);

@@ -25,7 +25,14 @@ export const REMEDY_IDS = [
   'shorter-event-ttl',
   'fewer-images',
   'smaller-objects',
+  'auto-compact',
+  'shorter-retention',
+  'find-objects',
+  'split-data',
+  'raise-quota',
+  'larger-tier',
 ] as const;
+export type RemedyId = (typeof REMEDY_IDS)[number];
 
 export const MANAGED_PROVIDERS = ['eks', 'gke', 'aks'] as const;
 export type ManagedProvider = (typeof MANAGED_PROVIDERS)[number];
@@ -90,7 +97,7 @@ const SizedClusterSchema = NeedsSchema.extend({
 /** The modeled WAL fsync p99 in a burst, and the slowest commit during a compaction. */
 const PREDICTED_LATENCY = fields(number, 'iops', 'burstSyncMs', 'compactionCommitMs');
 
-/** A member's current resource usage, and the recommendation for the horizon. */
+/** A member's current resource usage, and the recommendation for the horizon. The recommendation assumes the steps of the outlook. */
 const ClusterNeedsSchema = SizedClusterSchema.extend({
   disks: listOf(DiskOptionSchema),
   order: object({
@@ -121,8 +128,10 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     restsOnSizes: z.literal(true).optional(),
     /** The custom resource that is most of the database, if its size was assumed. */
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
-    /** The memory to order for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
-    newerMemoryBytes: number.optional(),
+    /** etcd's peak memory, for use as a container's limit. `machineMemoryBytes` adds the system and rounds up. */
+    memoryLimitBytes: number.optional(),
+    /** The same two figures for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
+    ...fields(number.optional(), 'newerMemoryLimitBytes', 'newerMemoryBytes'),
     steps: listOf(object({ ...PREDICTED_LATENCY, pricePerMonth: number.nullable() }), 1).optional(),
     byIops: listOf(object(PREDICTED_LATENCY), 1).optional(),
     /** The disks that rank equally with `disk`. */
@@ -199,6 +208,39 @@ const ContentsSchema = object({
 });
 export type Contents = z.infer<typeof ContentsSchema>;
 
+const FilePartsSchema = object(
+  fields(number, 'fileBytes', 'liveBytes', 'historyBytes', 'freeBytes', 'unexplainedBytes'),
+);
+export type FileParts = z.infer<typeof FilePartsSchema>;
+
+/** Whether the database fits its quota as it is, and what to do if it does not. */
+const OutlookSchema = object({
+  /** `uncertain`: only the high estimate is too large. `outgrows`: the estimate is too large on `day`. `full`: the quota is in danger now. */
+  state: z.enum(['fits', 'uncertain', 'outgrows', 'full']),
+  verdict,
+  /** The current quota, or else the one that the database's contents need. */
+  quotaBytes: number,
+  day: text.optional(),
+  /** When the database triggers the alert of that quota, and when it fills it. */
+  forecast: object({ alert: dates, full: dates }).optional(),
+  /** The input to check. Set only if it could change the outlook. */
+  assumption: text.optional(),
+  /** In order. `leavesBytes` is the file size after a defragmentation. Empty if the database has room through the horizon. */
+  steps: listOf(
+    object({
+      id: z.enum(REMEDY_IDS).optional(),
+      text,
+      command: text.optional(),
+      savesBytes: number,
+      leavesBytes: number.optional(),
+      isUpperBound: flag.optional(),
+    }),
+  ),
+  /** `byMonth` after the steps. Set only if a step shrinks the database. */
+  byMonth: listOf(object({ month: text, ...SIZES })).optional(),
+});
+export type Outlook = z.infer<typeof OutlookSchema>;
+
 /** The plan schema of early releases. */
 export const PlanWithoutOrderSchema = documentSchema('plan', {
   source: text,
@@ -217,7 +259,7 @@ export const PlanWithoutOrderSchema = documentSchema('plan', {
     nodesInQuota: number.optional(),
   }),
   largest: KindSchema.extend({ share: number }),
-  /** Ways to free space, easiest first. */
+  /** Ways to free space, easiest first, even if none is needed. `outlook.steps` has the ones to take. */
   remedies: listOf(object({ text, savesBytes: number, id: z.enum(REMEDY_IDS).optional() })),
   /** Database size by node count, at the planned number of pods per node. */
   curve: listOf(object({ nodes: number, pods: number, ...SIZES }), 1),
@@ -227,8 +269,12 @@ export const PlanWithoutOrderSchema = documentSchema('plan', {
 
 export const PlanSchema = PlanWithoutOrderSchema.extend({
   ...ClusterNeedsSchema.shape,
-  /** The verdict of the current volume, or else of the recommended disk; `fail` if every disk fails. It does not affect the exit code. */
+  /** The worse of the outlook's verdict and the disk's. It does not affect the exit code. */
   verdict: verdict.optional(),
+  /** Releases up to 1.3.0 did not store the outlook. It is added when such a plan is read, so its type is not optional. */
+  outlook: OutlookSchema.optional() as unknown as typeof OutlookSchema,
+  /** The parts of today's database file. */
+  file: FilePartsSchema.optional(),
   /** From --label. The label `cluster` is the cluster's name. */
   labels: z.record(z.string(), z.string()).optional(),
   /** Set if the growth was given as a yearly rate. `growthPerMonth` compounds to it. */

@@ -1,11 +1,39 @@
 /** Upgrades a plan from an earlier release to the current schema, without changing its figures. */
+import { definedOf } from '../../common/base/defined.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
+import { largerQuota } from '../judge/plan/remedies.ts';
 import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
 import { defaultSnapshotCount } from '../judge/wal.ts';
-import type { ClusterNeeds, Plan } from '../results/plan.ts';
+import type { ClusterNeeds, Outlook, Plan } from '../results/plan.ts';
 import { formatBytes, type Sizing } from '../results/run/index.ts';
+import { toStoredRemedy } from '../wording/remedies.ts';
 
 export function upgradePlan(stored: Plan): Plan {
+  const plan = withSizings(stored);
+  return Object.hasOwn(plan, 'outlook') ? plan : { ...plan, outlook: reconstructOutlook(plan) };
+}
+
+/** Releases up to 1.3.0 stored the facts of the outlook in separate fields, and listed remedies without an order. */
+function reconstructOutlook(plan: Plan): Outlook {
+  const { isQuotaFull, beyond, horizon, presentQuotaLasts, forecast, mainAssumption } = plan;
+  const { sizing, restsOnSizes } = plannedSize(plan).order;
+  const alertDay = isQuotaFull ? horizon.from : presentQuotaLasts?.value;
+  const quotaDay = alertDay && alertDay <= horizon.until ? alertDay : undefined;
+  const isTooLarge = beyond?.figure === 'databaseBytes';
+  const day = quotaDay ?? (isTooLarge ? beyond.day : undefined);
+  const quotaBytes = (quotaDay && sizing.currentQuotaBytes) || sizing.quotaBytes;
+  const raise = largerQuota(quotaBytes, sizing, plan.managed).map(toStoredRemedy);
+  return {
+    state: isQuotaFull ? 'full' : day ? 'outgrows' : restsOnSizes ? 'uncertain' : 'fits',
+    verdict: isQuotaFull ? 'fail' : isTooLarge || restsOnSizes ? 'inconclusive' : 'pass',
+    quotaBytes,
+    ...definedOf({ day, assumption: restsOnSizes && mainAssumption }),
+    ...(forecast && quotaBytes === sizing.quotaBytes && { forecast }),
+    steps: day === undefined ? [] : [...(isTooLarge || raise.length === 0 ? plan.remedies : []), ...raise],
+  };
+}
+
+function withSizings(stored: Plan): Plan {
   const plan = { ...stored, inputs: stored.inputs.map(withInputId) };
   if (Object.hasOwn(plan.order, 'sizing')) return plan;
   const withSizing = <Needs extends ClusterNeeds>(needs: Needs): Needs => ({

@@ -55,6 +55,8 @@ type ApiTypes = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudg
   } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
     whatIf: string | Optional<{ nodes: number; pods: number; jobs: number }>;
     quota: number | string;
+    databaseInUse: number | string;
+    autoCompactionRetention: number | string;
   };
 
 type ApiName<Key> = Key extends keyof ApiNames ? ApiNames[Key] : Key;

@@ -8,11 +8,10 @@ import { estimateFilePassS } from '../backup/time-estimate.ts';
 import { withUnpacked } from '../backup/unpack.ts';
 import {
   clusterFromRun,
-  COMPACT_EVERY_S,
   resolveCompaction,
   EVENT_TTL_S,
   findStore,
-  NO_COMPACTION,
+  UNSEEN_RETENTION,
   deriveObjects,
   observeApiserver,
   observeBackup,
@@ -27,6 +26,7 @@ import {
   type Cluster,
   type Observed,
   type PlanOptions,
+  type StatedCompaction,
 } from '../capacity/index.ts';
 import { controlOptions, withControl } from '../cluster/control/index.ts';
 import { findProxies, withoutCache } from '../cluster/non-members.ts';
@@ -48,6 +48,9 @@ import {
   loadSelectedProfiles,
   dropUnusableOptions,
 } from './your-cluster.ts';
+import { definedOf } from '../../common/base/defined.ts';
+import { parseAutoCompaction } from '../judge/plan/compaction.ts';
+import { isManagedProvider } from '../judge/plan/managed.ts';
 
 /** The cluster model, and any other measurements from its source. */
 interface ClusterDescription extends Pick<
@@ -70,7 +73,13 @@ export function resolveInputSource(args: PlanArguments, context: TaskContext): P
   const [first, second] = [...(real.length > 0 ? real : givenFlagsFor('prometheus')), ...givenFlagsFor('run')];
   if (second !== undefined) throw new UsageError(`${first} and ${second} cannot be combined: remove one of them`);
   const hasOnlyObjects = args.object.length > 0 && givenFlagsFor('pods', 'churn', 'eventTtl').length === 0;
-  const described = args.nodes !== undefined ? '--nodes' : hasOnlyObjects ? '--object' : undefined;
+  const hasOnlySize = isManagedProvider(args.provider) && Boolean(args.databaseBytes);
+  const described =
+    args.nodes !== undefined ? '--nodes' : hasOnlyObjects ? '--object' : hasOnlySize ? '--database-size' : undefined;
+  if (args.databaseInUse !== undefined && args.databaseInUse > (args.databaseBytes ?? 0))
+    throw new UsageError(
+      '--database-in-use is the used part of the database file: add a --database-size that is at least as large',
+    );
   const source = first ?? (hasProfile(args) ? '--profile' : described);
   if (source === undefined) {
     throw new UsageError('no cluster specified: add --apiserver URL, --endpoints HOST:PORT, or --nodes N --pods N');
@@ -118,24 +127,49 @@ export async function describeCluster(
 ): Promise<ClusterDescription> {
   const history = await readPrometheusHistory(args, context, HISTORY_S);
   const trend = history && computeTrend(history);
-  if (args.run !== undefined) return describeRunCluster(await loadRun(args.run), args.compactionInterval);
-  if (args.nodes !== undefined && profile === undefined) return assumedCluster(args, args.nodes);
+  const stated = statedCompaction(args);
+  if (args.run !== undefined) return describeRunCluster(await loadRun(args.run), stated);
+  if (args.nodes !== undefined && profile === undefined) return assumedCluster(args, args.nodes, stated);
   const seen: ObservedEtcd | undefined =
     profile === undefined
       ? await observe(args, context)
       : observeProfile(profile, { compactEveryS: args.compactionInterval, eventTtlS: args.eventTtl });
-  if (seen === undefined && trend === undefined) return clusterFromObjects(args);
-  const observed = trend === undefined ? seen! : withTrend(seen, trend);
+  if (trend === undefined && isManagedProvider(args.provider) && !seen?.kinds.length)
+    return clusterFromFileSize(seen, stated);
+  if (seen === undefined && trend === undefined) return clusterFromObjects(args, stated);
+  if (trend === undefined && seen!.kinds.length + args.object.length === 0 && args.apiserver !== undefined) {
+    throw new UsageError(
+      '--apiserver: the metrics have only the database size: use the full output of kubectl get --raw /metrics, or --nodes N with --database-size',
+    );
+  }
+  // etcd's metrics do not show whether it serves Kubernetes, but its own auto-compaction suggests that it does not.
+  const withoutApiserver = seen === undefined && stated.auto && { retention: UNSEEN_RETENTION };
+  const observed = { ...(trend === undefined ? seen! : withTrend(seen, trend)), ...withoutApiserver };
   const { version, members = trend?.members ?? DEFAULT_MEMBERS } = seen ?? {};
   return {
     source: `From ${observed.source}`,
     cluster: {
-      ...observedCluster(observed, { members, ...resolveCompaction(observed, args.compactionInterval) }),
+      ...observedCluster(observed, { members, ...resolveCompaction(observed, stated) }),
       version,
     },
     version,
     growthPerMonth: trend?.growthPerMonth,
   };
+}
+
+function statedCompaction({
+  compactionInterval,
+  autoCompactionMode,
+  autoCompactionRetention,
+}: PlanArguments): StatedCompaction {
+  const auto = parseAutoCompaction(definedOf({ autoCompactionMode, autoCompactionRetention }));
+  if (auto !== undefined || (autoCompactionMode ?? autoCompactionRetention) === undefined)
+    return { everyS: compactionInterval, auto };
+  throw new UsageError(
+    autoCompactionMode === 'revision'
+      ? '--auto-compaction-mode revision needs a number of revisions: write --auto-compaction-retention 10000'
+      : '--auto-compaction-retention needs a duration or a number of hours: write 30m, 24h or 0',
+  );
 }
 
 /** The cluster model that `plan` assumes for these node and pod counts. */
@@ -151,20 +185,24 @@ export function clusterFromProfile(profile: Profile, databaseBytes: number | und
   return withGivenSize(observedCluster(observed, settings), databaseBytes);
 }
 
-export function withGivenSize(cluster: Cluster, fileBytes: number | undefined): Cluster {
-  return fileBytes ? { ...cluster, measured: { fileBytes, hasSizes: true, isGiven: true } } : cluster;
+export function withGivenSize(cluster: Cluster, fileBytes: number | undefined, inUseBytes?: number): Cluster {
+  const isFilling = cluster.hasKubernetes === false;
+  return fileBytes
+    ? { ...cluster, measured: { fileBytes, inUseBytes, hasSizes: true, isGiven: true, isFilling } }
+    : cluster;
 }
 
 function assumedCluster(
-  { pods, churn, eventTtl = EVENT_TTL_S, compactionInterval = COMPACT_EVERY_S }: Partial<PlanArguments>,
+  { pods, churn, eventTtl = EVENT_TTL_S }: Partial<PlanArguments>,
   nodes: number,
+  stated?: StatedCompaction,
 ): ClusterDescription {
   return {
     source: 'Assumes typical object sizes and write rates',
     cluster: {
       ...typicalCluster({ nodes, pods: pods ?? PODS_PER_NODE * nodes, podsPerS: churn, eventTtlS: eventTtl }),
       members: DEFAULT_MEMBERS,
-      compactEveryS: compactionInterval,
+      ...resolveCompaction({}, stated),
       leftOut: 'operators',
       inputs: [
         { name: 'number of nodes', origin: 'given' },
@@ -176,15 +214,27 @@ function assumedCluster(
   };
 }
 
+/** Models a managed cluster of which only the database size, and possibly some --object types, are known. */
+function clusterFromFileSize(seen: Observed | undefined, stated: StatedCompaction): ClusterDescription {
+  const { cluster } = assumedCluster({ pods: 0 }, 0, stated);
+  const { present } = seen ?? {};
+  // Only the Leases of a typical cluster exist without nodes and pods.
+  const kinds = cluster.kinds.filter(({ name }) => name !== 'leases');
+  return {
+    source: seen ? `From ${seen.source}` : 'From the command line',
+    cluster: withGivenSize({ ...cluster, kinds, present, inputs: [], leftOut: 'all-but-load' }, present?.fileBytes),
+  };
+}
+
 /** Models an etcd without Kubernetes. `makePlan` adds the objects later; here they only determine the page overhead. */
-function clusterFromObjects({ object, compactionInterval }: PlanArguments): ClusterDescription {
+function clusterFromObjects({ object }: PlanArguments, stated: StatedCompaction): ClusterDescription {
   const kinds = object.map(({ updatesPerS = 0, ...kind }) => ({ ...kind, updatesPerS, createsPerS: 0 }));
   const warnings = ['The plan includes only the objects given with --object. For a Kubernetes cluster, add --nodes.'];
   const source = 'From --object';
   const exact = { origin: 'given', sizeSpread: 1, rateSpread: 1 } as const;
   const ratesOrigin = object.every(({ updatesPerS }) => updatesPerS !== undefined) ? 'given' : 'assumed';
-  const given: Observed = { kinds, source, ratesOrigin, warnings, retention: NO_COMPACTION, ...exact };
-  const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(given, compactionInterval) };
+  const given: Observed = { kinds, source, ratesOrigin, warnings, retention: UNSEEN_RETENTION, ...exact };
+  const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(given, stated) };
   return { source, cluster: observedCluster(given, settings) };
 }
 
@@ -225,12 +275,13 @@ async function observe(
       progress.note(`${proxy} is an etcd grpc-proxy, which hides the member count: add --members N`);
     const reader = proxy === undefined ? control : withoutCache(control);
     const { version, dbSize = 0, dbSizeInUse = 0 } = (await control.status({}).catch(() => undefined)) ?? {};
-    const present = await readCurrentDatabase(control, connection, clock);
+    const usage = { fileBytes: dbSize, inUseBytes: dbSizeInUse };
+    const current = await readCurrentDatabase(usage, connection, clock);
     const store = await findStore(reader, connection.keyPrefix);
-    const file = dbSizeInUse > 0 ? { fileBytes: dbSize, inUseBytes: dbSizeInUse } : undefined;
+    const file = dbSizeInUse > 0 ? usage : undefined;
     return {
       ...(await observeEtcd(reader, clock, { store, file, compactEveryS })),
-      present,
+      ...current,
       ...(proxy === undefined && { members: members.length }),
       version,
     };
@@ -238,13 +289,13 @@ async function observe(
 }
 
 /** Builds the cluster model from a stored run, including its probed disk and its headroom. */
-export function describeRunCluster(run: Run, compactEveryS?: number): ClusterDescription {
+export function describeRunCluster(run: Run, stated?: StatedCompaction): ClusterDescription {
   const { profile, target, knee, disk, facts } = run;
   return {
     source: `From the ${profile.name} run on ${run.startedAt.slice(0, 10)}`,
     stated: run.cluster,
     cluster: withGivenSize(
-      clusterFromRun(run, storedObjects(run), compactEveryS),
+      clusterFromRun(run, storedObjects(run), stated),
       target.snapshot ? undefined : (run.cluster?.databaseBytes ?? target.fill?.sizeBytes),
     ),
     version: target.kind === 'bundled' ? undefined : target.version,

@@ -96,7 +96,7 @@ export const PLAN_OPTIONS = {
     snapshot: option('--snapshot', text('FILE'), 'Read objects from an etcd snapshot and show a space breakdown'),
     run: option('--run', text('RUN'), 'Use the workload of a stored run, and its --find-knee result if any'),
   }),
-  ...grouped('Running etcd (counts all objects, samples 50 per resource type)', CONNECTION_OPTIONS),
+  ...grouped('Running etcd (counts all objects, and samples their sizes)', CONNECTION_OPTIONS),
   ...PROMETHEUS_OPTIONS,
   // A --since configured for `diagnose` is too short to measure growth, so it is not shared.
   sinceS: { ...PROMETHEUS_OPTIONS.sinceS, isUnshared: true },
@@ -113,6 +113,11 @@ export const PLAN_OPTIONS = {
   label: listOption('--label', clusterLabel, 'Cluster name for the report, or a label such as team=ci'),
   whatIf: option('--what-if', target, 'Plan for the same cluster at this size'),
   quota: option('--quota', bytes, 'Current quota, such as 2GiB; shows when it fills up'),
+  databaseInUse: option(
+    '--database-in-use',
+    bytes,
+    'Part of --database-size that is in use, as etcdctl endpoint status prints it; the rest is free pages',
+  ),
   growth: option(
     '--growth',
     growth,
@@ -129,6 +134,16 @@ export const PLAN_OPTIONS = {
     '--compaction-interval',
     seconds,
     'kube-apiserver’s --etcd-compaction-interval (default: measured if possible, otherwise 5m)',
+  ),
+  autoCompactionMode: option(
+    '--auto-compaction-mode',
+    oneOf(['periodic', 'revision']),
+    'etcd’s --auto-compaction-mode (default: periodic)',
+  ),
+  autoCompactionRetention: option(
+    '--auto-compaction-retention',
+    text('VALUE'),
+    'etcd’s --auto-compaction-retention: a duration, hours, a number of revisions, or 0 (default: read from a local etcd)',
   ),
   provider: option(
     '--provider',

@@ -25,9 +25,10 @@ import {
 import { readModel } from '../cluster/index.ts';
 import { recommendedDisk, plannedSize } from '../judge/plan/chosen.ts';
 import { isManagedProvider, MANAGED_SERVICES } from '../judge/plan/managed.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { ResultOf } from '../report/index.ts';
-import type { ManagedProvider } from '../results/plan.ts';
-import { clusterField, formatBytes, type StatedCluster } from '../results/run/index.ts';
+import type { ManagedProvider, Plan } from '../results/plan.ts';
+import { clusterField, formatBytes, formatMs, type StatedCluster } from '../results/run/index.ts';
 import { growthText } from '../wording/sizing.ts';
 import { computePace } from '../workload/index.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
@@ -48,6 +49,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const cluster = withNodes(known.cluster, args);
   const stated = { ...known.stated, ...definedOf(statedCluster(args, load ? [load.profile] : [])) };
   const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
+  const peerRttMs = args.peerRttMs ?? known.peerRttMs;
   const growthPerYear = args.growth?.perYear;
   const version = args.etcdVersion ?? known.version ?? '3.6 (the recommended memory also covers 3.5)';
   const inputs: Input[] = [
@@ -61,7 +63,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const plan = makePlan({
     ...known,
     cluster: {
-      ...withGivenSize(cluster, args.databaseBytes),
+      ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
       ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
       ...(managed && { present: managedDatabase(cluster, managed, args.quota) }),
       inputs,
@@ -76,10 +78,9 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     growthPerMonth,
     months: args.months,
     isStrict: args.strictCommits,
-    peerRttMs: args.peerRttMs ?? known.peerRttMs,
+    peerRttMs,
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(cluster, args.whatIf, stated),
-    isCompactionGiven: args.compactionInterval !== undefined,
     isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
   });
   const planned = plannedSize(plan).disks.map(({ name }) => name);
@@ -89,6 +90,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...definedOf({ growthPerYear }),
     warnings: [
       ...oversizedObjectWarnings(args),
+      ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(peerRttMs)),
       ...plan.warnings,
       ...(prices ? unusedPriceWarnings(prices, planned) : []),
       ...(prices?.warnings ?? []),
@@ -103,7 +105,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
 /** A quota that was given or observed replaces the documented one. */
 function managedDatabase({ present }: Cluster, provider: ManagedProvider, givenBytes = 0): Cluster['present'] {
   const quotaBytes = givenBytes || (present?.quotaBytes ?? MANAGED_SERVICES[provider].quotaBytes);
-  return { ...present, quotaBytes, isManaged: true };
+  return { ...present, quotaBytes, managed: provider };
 }
 
 /** The disks selected by --disk or --provider. Returns undefined if neither is set. */
@@ -127,6 +129,18 @@ function selectCandidateDisks(
     }
     return candidate;
   });
+}
+
+function peerRttWarnings(rttMs = 0): string[] {
+  const limitMs = DEFAULT_THRESHOLDS.peerRttP99.value;
+  const text = `The peer RTT of ${formatMs(rttMs)} is at or above the ${formatMs(limitMs)} limit for etcd. Every write waits that long, and the EtcdNetworkSlow alert fires. Place the members closer together.`;
+  return rttMs >= limitMs ? [text] : [];
+}
+
+function managedQuotaWarnings({ file }: Plan, provider: ManagedProvider, { quota }: PlanArguments): string[] {
+  const { title, quotaBytes } = MANAGED_SERVICES[provider];
+  const text = `The database is larger than the quota that ${title} documents. If this cluster has a larger one, set --quota.`;
+  return quota === undefined && (file?.fileBytes ?? 0) > quotaBytes ? [text] : [];
 }
 
 function oversizedObjectWarnings({ object }: PlanArguments): string[] {

@@ -1,53 +1,113 @@
 /** Instructions for reducing the database size. */
-import type { Remedy } from '../judge/plan/index.ts';
-import { formatBytes, formatSeconds } from '../results/run/index.ts';
-import { lookUpWording, type Wording } from './wording.ts';
+import { definedOf } from '../../common/base/defined.ts';
+import type { Remedy } from '../judge/plan/remedies.ts';
+import type { Outlook } from '../results/plan.ts';
+import { formatBytes, formatRetention, formatSeconds } from '../results/run/index.ts';
+import { type Wording, lookUpWording } from './wording.ts';
 
-const aboutSaving = ({ savesBytes }: Remedy): string => `about ${formatBytes(savesBytes)}`;
-const maxSaving = ({ savesBytes }: Remedy): string => `up to ${formatBytes(savesBytes)}`;
+const saving = ({ savesBytes, isUpperBound }: Remedy): string =>
+  `${isUpperBound ? 'up to' : 'about'} ${formatBytes(savesBytes)}`;
+const share = (remedy: Remedy): string => `${Math.ceil(100 * (remedy.share ?? 1))}%`;
 
 /** Source: Argo's manual, "Running at Massive Scale" and "Environment Variables". */
 const ARGO_WRITE_ADVICE =
   ' Increase DEFAULT_REQUEUE_TIME in the Argo controller, or set ALWAYS_OFFLOAD_NODE_STATUS if Argo has a database.';
+const TEKTON_ADVICE =
+  'archive them, and set ttlSecondsAfterFinished in Tekton’s event-based pruner. If you use the Tekton operator, disable its daily pruner first.';
+const EKS_UPDATE = 'aws eks update-cluster-config --name CLUSTER';
 
-const MIN_INTERVAL_ADVICE = 'Keep it at 1 min or more, so that slow list requests can finish.';
+function pruneText(remedy: Remedy, how: string): string {
+  return remedy.needed === undefined
+    ? `Keep ${share(remedy)} fewer ${remedy.kind} to free ${saving(remedy)}: ${how}`
+    : `Delete finished runs after ${formatSeconds(remedy.needed)} to free ${saving(remedy)}: ${how}`;
+}
 
-/** The context is the client that writes the resource type, if known. */
-const REMEDIES: Wording<Remedy, string, string | undefined> = {
-  defragment: (remedy) =>
-    `Defragment to reclaim ${aboutSaving(remedy)} until new history reuses the space: etcdmark runbook defragment`,
-  compact: (remedy) =>
-    `Compact the history to free ${maxSaving(remedy)}. It has never been compacted, so first check that no client reads old revisions.`,
-  'compact-sooner': (remedy) =>
-    remedy.needed
-      ? `Set --etcd-compaction-interval=${remedy.needed}s on kube-apiserver to free ${aboutSaving(remedy)}. ${MIN_INTERVAL_ADVICE}`
-      : `Halve --etcd-compaction-interval on kube-apiserver to free ${aboutSaving(remedy)}. ${MIN_INTERVAL_ADVICE}`,
-  'fewer-writes': (remedy, writer) =>
-    `Halve the update rate of ${remedy.kind}${writer === undefined ? '' : ` (written by ${writer})`} to free ${aboutSaving(remedy)}.${remedy.kind === 'workflows.argoproj.io' ? ARGO_WRITE_ADVICE : ''}`,
-  'move-events': (remedy) =>
-    `Lower --event-ttl on kube-apiserver, or move events to a separate etcd (--etcd-servers-overrides), to free ${maxSaving(remedy)}.`,
-  'prune-tekton': (remedy) =>
-    `Delete finished ${remedy.kind} to free ${maxSaving(remedy)}: archive them, and set ttlSecondsAfterFinished in Tekton’s event-based pruner. If you use the Tekton operator, disable its daily pruner first.`,
-  'prune-argo': (remedy) =>
-    `Delete finished ${remedy.kind} to free ${maxSaving(remedy)}: archive them, and set ttlStrategy and podGC.`,
-  'prune-jobs': (remedy) => `Delete finished Jobs to free ${maxSaving(remedy)}: set ttlSecondsAfterFinished.`,
-  'fewer-replicasets': (remedy) =>
-    `Lower revisionHistoryLimit on Deployments to free ${maxSaving(remedy)} of ReplicaSets. This leaves fewer revisions to roll back to.`,
-  'fewer-releases': (remedy) =>
-    `Keep fewer Helm release revisions to free ${maxSaving(remedy)} of Secrets. This leaves fewer revisions to roll back to.`,
-  'fewer-objects': (remedy) => `Reduce the number or size of ${remedy.kind} to free ${maxSaving(remedy)}.`,
-  'free-unexplained': (remedy) =>
-    `Compact and defragment to free ${maxSaving(remedy)}, if the unaccounted space is history or free pages.`,
+function retentionFlags({ needed }: Remedy): string {
+  return `--auto-compaction-mode=periodic --auto-compaction-retention=${formatRetention(needed!)}`;
+}
+
+/** A step's text, and its command or setting if it has one. */
+const REMEDIES: Wording<Remedy, readonly [text: string, command?: string]> = {
+  compact: (remedy) => [
+    `Compact the history to free ${saving(remedy)} inside the file. Clients can then no longer read or watch old revisions.`,
+    'etcdmark runbook recover-space',
+  ],
+  defragment: (remedy) => [
+    `Defragment to shrink the file by ${saving(remedy)}, to ${remedy.isUpperBound ? 'as little as' : 'about'} ${formatBytes(remedy.leavesBytes!)}.`,
+    'etcdmark runbook defragment',
+  ],
+  'auto-compact': (remedy) => [
+    'Enable auto-compaction on each member, so that the history stops growing.',
+    retentionFlags(remedy),
+  ],
+  'shorter-retention': (remedy) => [
+    `Shorten the retention on each member to save ${saving(remedy)} of history.`,
+    retentionFlags(remedy),
+  ],
   'shorter-event-ttl': (remedy) => {
-    const currentTtl = remedy.measured === undefined ? 'longer' : formatSeconds(remedy.measured);
-    return `Set --event-ttl=${remedy.needed! / 60}m on kube-apiserver (eventTTLMinutes on OpenShift) to free ${aboutSaving(remedy)}, assuming the current TTL is ${currentTtl}.`;
+    const [current, ttl] = [formatSeconds(remedy.measured ?? 3600), formatRetention(remedy.needed!)];
+    return remedy.managed
+      ? [
+          `Shorten the event TTL to free ${saving(remedy)}, assuming that it is ${current} now.`,
+          `${EKS_UPDATE} --kube-api-server-config eventTtl=${ttl}`,
+        ]
+      : [
+          `Shorten kube-apiserver’s event TTL (eventTTLMinutes on OpenShift) to free ${saving(remedy)}, assuming that it is ${current} now.`,
+          `--event-ttl=${ttl}`,
+        ];
   },
-  'fewer-images': (remedy) =>
-    `Set nodeStatusMaxImages: 10 in the kubelet configuration to free ${aboutSaving(remedy)} of node status.`,
-  'smaller-objects': (remedy) =>
-    `Reduce the size of ${remedy.kind} by 25% to free ${aboutSaving(remedy)}: look for large annotations and for data that belongs elsewhere.`,
+  'compact-sooner': (remedy) => [
+    `Let kube-apiserver compact more often to free ${saving(remedy)}.`,
+    `--etcd-compaction-interval=${remedy.needed}s`,
+  ],
+  'fewer-images': (remedy) => [
+    `List fewer images in the kubelet’s node status to free ${saving(remedy)}.`,
+    'nodeStatusMaxImages: 10',
+  ],
+  'move-events': (remedy) => [
+    `Let kube-apiserver store events in a second etcd cluster to free ${saving(remedy)}.`,
+    '--etcd-servers-overrides=/events#https://EVENTS-ETCD:2379',
+  ],
+  'fewer-writes': (remedy) => [
+    `Write ${remedy.kind} ${share(remedy)} less often to free ${saving(remedy)}.${remedy.kind === 'workflows.argoproj.io' ? ARGO_WRITE_ADVICE : ''}`,
+  ],
+  'prune-tekton': (remedy) => [pruneText(remedy, TEKTON_ADVICE)],
+  'prune-argo': (remedy) => [pruneText(remedy, 'archive them, and set ttlStrategy and podGC.')],
+  'prune-jobs': (remedy) => [pruneText(remedy, 'set ttlSecondsAfterFinished.')],
+  'fewer-replicasets': (remedy) => [
+    pruneText(remedy, 'lower revisionHistoryLimit on Deployments. This leaves fewer revisions to roll back to.'),
+  ],
+  'fewer-releases': (remedy) => [
+    pruneText(remedy, 'lower Helm’s --history-max. This leaves fewer revisions to roll back to.'),
+  ],
+  'fewer-objects': (remedy) => [
+    `Reduce the number or size of ${remedy.kind} by ${share(remedy)} to free ${saving(remedy)}.`,
+  ],
+  'find-objects': (remedy) =>
+    remedy.managed
+      ? [
+          `Find the resource types that are largest or rewritten most often, and remove ${saving(remedy)}.`,
+          `etcdmark plan --provider ${remedy.managed} --apiserver ~/.kube/config`,
+        ]
+      : [
+          `${remedy.isConditional ? 'If the file does not shrink, find' : 'Find'} the largest resource types in a backup, and remove ${saving(remedy)}.`,
+          'etcdmark plan --snapshot BACKUP --details',
+        ],
+  'split-data': ({ needed }) => [
+    `Split the data across several clusters, or limit its growth. Removing objects cannot keep it below ${formatBytes(needed!)}.`,
+  ],
+  'raise-quota': ({ needed, isConditional }) => [
+    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)} on each member. Its volume needs the recommended size first.`,
+    `--quota-backend-bytes=${needed}`,
+  ],
+  'larger-tier': () => [
+    'Alternatively, move to an EKS Provisioned Control Plane tier, which has a 16 GB quota and costs $1.65 per hour or more.',
+    `${EKS_UPDATE} --control-plane-scaling-config tier=tier-xl`,
+  ],
 };
 
-export function remedyText(remedy: Remedy, writer: string | undefined): string {
-  return lookUpWording(REMEDIES, remedy, writer);
+export function toStoredRemedy(remedy: Remedy): Outlook['steps'][number] {
+  const [text, command] = lookUpWording(REMEDIES, remedy, undefined);
+  const { id, savesBytes, leavesBytes, isUpperBound } = remedy;
+  return { id, text, savesBytes, ...definedOf({ command, leavesBytes, isUpperBound: isUpperBound || undefined }) };
 }

@@ -123,7 +123,8 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
   stall: ({ measured }) =>
     `the election timeout must cover an fsync stall of ${formatMs(measured)}; fix the disk first`,
   quota: ({ sizing }) => uncapitalize(QUOTA_REASONS[sizing.quotaReason]),
-  uncompacted: () => 'no compaction was observed',
+  uncompacted: ({ sizing }) =>
+    sizing.autoCompaction?.replacedBytes ? 'the retention is too long' : 'no compaction was observed',
   wal: () => 'etcd keeps the whole WAL since its last snapshot',
 };
 

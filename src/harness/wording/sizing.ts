@@ -2,7 +2,14 @@
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { SNAPSHOT_COUNT_BEFORE_3_6 } from '../judge/wal.ts';
 import type { Plan } from '../results/plan.ts';
-import { formatBytes, formatCount, formatSeconds, formatPercent, type Sizing } from '../results/run/index.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatSeconds,
+  formatPercent,
+  type Sizing,
+  formatNumber,
+} from '../results/run/index.ts';
 
 const { quotaMax } = DEFAULT_THRESHOLDS;
 
@@ -40,13 +47,18 @@ export function growthText({ growthPerMonth, growthPerYear }: Pick<Plan, 'growth
 
 const DAY_S = 86_400;
 
-/** Warns about missing compaction. Returns undefined if the history is compacted. */
+/** Warns about missing compaction, or a retention that is too long. Returns undefined if the history is compacted soon enough. */
 export function uncompactedText({ autoCompaction, currentQuotaBytes, quotaBytes }: Sizing): string | undefined {
   if (autoCompaction === undefined) return undefined;
-  const { fillsInS } = autoCompaction;
+  const { fillsInS, replacedBytes } = autoCompaction;
+  if (replacedBytes !== undefined)
+    return `The history retention is too long. With it, the database reaches ${formatBytes(replacedBytes)} at this write rate`;
   if (fillsInS === undefined)
     return 'No compaction was observed. Without it, the history grows until the quota is full';
-  const time = fillsInS < 2 * DAY_S ? formatSeconds(Math.round(fillsInS)) : `${formatCount(fillsInS / DAY_S)} days`;
+  const time =
+    fillsInS < 2 * DAY_S
+      ? formatSeconds(Math.round(fillsInS))
+      : `${formatNumber(Number((fillsInS / DAY_S).toPrecision(2)))} days`;
   return `No compaction was observed. Without it, the ${formatBytes(currentQuotaBytes ?? quotaBytes)} quota fills up in about ${time} at this write rate`;
 }
 

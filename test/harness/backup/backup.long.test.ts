@@ -147,7 +147,7 @@ describe('random damage', () => {
       const { stdout } = await runCli(['backup', 'check', path, '--json']);
       expect(JSON.parse(stdout)).toMatchObject({ verdict: 'fail', files: [{ file: path }] });
     });
-    await fc.assert(property, { numRuns: 100, seed: 1 });
+    await fc.assert(property, { numRuns: 100 });
   });
 
   it('of a database without checksum gives no other error than BoltDamage', async () => {
@@ -156,7 +156,7 @@ describe('random damage', () => {
         expect(error).toBeInstanceOf(BoltDamage),
       );
     });
-    await fc.assert(property, { numRuns: 500, seed: 1 });
+    await fc.assert(property, { numRuns: 500 });
   });
 });
 

@@ -6,7 +6,6 @@ import { writeBolt } from '../../../src/common/bolt/writer.ts';
 import { KeyTable } from '../../../src/harness/capacity/contents/key-table.ts';
 import { Writers } from '../../../src/harness/capacity/contents/writer.ts';
 import { observeEtcd } from '../../../src/harness/capacity/index.ts';
-import { contentsFacts } from '../../../src/harness/report/describe/plan-contents.ts';
 import { render } from '../../../src/harness/index.ts';
 import { remediesForFile } from '../../../src/harness/judge/plan/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -215,7 +214,6 @@ describe('a running etcd', () => {
   it('calls the history unknown if the watched writes do not explain the file', async () => {
     const [idle, quiet, busy] = [await observed(100e6, 0), await observed(1e9), await observed(100e6)];
     expect([idle, quiet, busy].map(({ isHistoryUnknown }) => isHistoryUnknown)).toEqual([true, true, undefined]);
-    expect(contentsFacts(idle)[0]![1]).toContain('an unknown amount of history');
   });
 
   it.each([10e6, 1e6])('estimates no more than the %i bytes that are in use', async (inUseBytes) => {

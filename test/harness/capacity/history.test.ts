@@ -1,6 +1,7 @@
 /** Growth and rates from the history of an etcd. */
 import { expect, it } from 'vitest';
 import { observedCluster, computeTrend, withTrend } from '../../../src/harness/capacity/index.ts';
+import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import type { History } from '../../../src/harness/cluster/metrics/history.ts';
 import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 
@@ -28,7 +29,7 @@ function historyOf(days: number): History {
 it('measures growth and the peak, whatever a single incident or restart does', () => {
   const trend = computeTrend(historyOf(30));
   expect(trend.growthPerMonth).toBeCloseTo(0.1, 3);
-  const cluster = observedCluster(withTrend(undefined, trend), { members: 3, compactEveryS: 300 });
+  const cluster = observedCluster(withTrend(undefined, trend), { members: 3, compaction: APISERVER_COMPACTION });
   const { order, databaseBytes } = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
   expect(order.burstWritesPerS).toBeCloseTo(600);
   expect(databaseBytes.value).toBeCloseTo(2e9);

@@ -41,8 +41,11 @@ it('says how full the quota is, when it fills up, what fills it and what frees i
   const plan = await planned('--provider=gke', '--apiserver', REPORTS, '--database-size=4.5GB');
   const summary = (await render(plan, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
   expect(summary).toContain('75% of 5.59 GiB used');
-  expect(summary).toContain(`fills the quota in ${formatMonth(plan.forecast!.full.value!)}`);
-  expect(summary).toMatch(/Resource type.* admissionreports.kyverno.io 1,550,000.*How to free space.*admissionreports/);
+  expect(summary).toContain(`quota in ${formatMonth(plan.outlook.forecast!.full.value!)}`);
+  expect(summary).toMatch(/Resource type.* admissionreports.kyverno.io 1,550,000/);
+  expect(plan.outlook.steps).toMatchObject([
+    { id: 'fewer-objects', text: expect.stringContaining('admissionreports') },
+  ]);
 });
 
 it('fits the resource types of the summary into 80 columns', async () => {

@@ -5,6 +5,7 @@ import { encodeKeyValue } from '../../../src/common/api/key-value.ts';
 import { encodeRevision, writeRevisionKey } from '../../../src/common/api/revision-key.ts';
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
 import { observeMetrics } from '../../../src/harness/capacity/apiserver.ts';
+import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import { measureCompactionS } from '../../../src/harness/capacity/compaction-interval.ts';
 import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
 import { sampledRateSpread, mergeSmallKinds } from '../../../src/harness/capacity/observed.ts';
@@ -40,7 +41,7 @@ describe('the metrics of kube-apiserver', () => {
 
   it('give a plan with ranges below a factor of two, because they are measured', () => {
     const observed = observeMetrics(parseMetrics(METRICS), 5_000_000);
-    const cluster = observedCluster(observed, { members: 3, compactEveryS: 300 });
+    const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
     expect(cluster).toMatchObject({ nodes: 10, pods: 200 });
     const needs = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
     for (const { low, high } of [needs.databaseBytes, needs.memoryBytes, needs.walBytesPerS, needs.walSyncsPerS]) {
@@ -52,7 +53,7 @@ describe('the metrics of kube-apiserver', () => {
     const counts = 'apiserver_storage_objects{resource="ephemeralreports.reports.kyverno.io"} 640000';
     const cluster = observedCluster(observeMetrics(parseMetrics(counts), undefined), {
       members: 3,
-      compactEveryS: 300,
+      compaction: APISERVER_COMPACTION,
     });
     const { databaseBytes, writesPerS, warnings } = makePlan({
       cluster,
@@ -174,7 +175,10 @@ describe('a backup', () => {
 
   it('has assumed rates, with a warning, unless the age of its history is known', () => {
     const clusterOf = (everyS?: number): ReturnType<typeof observedCluster> =>
-      observedCluster(observeBackup(backupOf(OBJECTS), undefined, everyS), { members: 3, compactEveryS: 300 });
+      observedCluster(observeBackup(backupOf(OBJECTS), undefined, everyS), {
+        members: 3,
+        compaction: APISERVER_COMPACTION,
+      });
     expect(clusterOf()).toMatchObject({
       ratesOrigin: 'assumed',
       warnings: [expect.stringContaining('--compaction-interval')],
@@ -236,7 +240,7 @@ describe('a backup that was never compacted', () => {
     ];
     const cluster = observedCluster(
       { kinds, source: 'a backup', sizeSpread: 1, rateSpread: 1 },
-      { members: 3, compactEveryS: 300 },
+      { members: 3, compaction: APISERVER_COMPACTION },
     );
     const { writesPerS } = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
     expect(writesPerS.value).toBeGreaterThan(10);
@@ -245,7 +249,10 @@ describe('a backup that was never compacted', () => {
 
 describe('a workload profile', () => {
   it('of a quiet cluster stands for the usual objects of its size', () => {
-    const { kinds } = observedCluster(observeProfile(loadProfile('steady-state')), { members: 3, compactEveryS: 300 });
+    const { kinds } = observedCluster(observeProfile(loadProfile('steady-state')), {
+      members: 3,
+      compaction: APISERVER_COMPACTION,
+    });
     const growth = Object.fromEntries(kinds.map(({ name, growsWith }) => [name, growsWith]));
     expect(growth).toMatchObject({ leases: 'nodes', 'secrets and configmaps': 'pods', pods: 'pods' });
   });

@@ -68,8 +68,8 @@ it('holds for the size of --what-if, and names that of today beside it', async (
 });
 
 it('says how to choose another disk if this one cannot be raised', async () => {
-  expect(await render(await planned('--nodes=3000', '--disk=azure-p20'), 'markdown')).toMatch(
-    /Replace the volume.*omit --disk/s,
-  );
+  expect(
+    await render(await planned('--nodes=3000', '--disk=azure-p20'), 'text', { summary: true, width: 200 }),
+  ).toMatch(/Probe azure-p20 first, and replace it by.*omit\s+--disk/s);
   expect(await render(RAISED, 'markdown')).not.toContain('omit --disk');
 });

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { typicalCluster } from '../../../src/harness/capacity/cluster.ts';
+import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import { computeOverhead } from '../../../src/harness/capacity/needs.ts';
 import { simulatePageUse, type WrittenKind } from '../../../src/harness/capacity/pages.ts';
 
@@ -45,7 +46,11 @@ describe('simulatePageUse', () => {
 });
 
 it('gives the overhead that plans take for a usual cluster without simulating it', () => {
-  const usual = { ...typicalCluster({ nodes: 7, pods: 90, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
+  const usual = {
+    ...typicalCluster({ nodes: 7, pods: 90, eventTtlS: 3600 }),
+    members: 3,
+    compaction: APISERVER_COMPACTION,
+  };
   const stored = computeOverhead(usual);
   const simulated = computeOverhead({ ...usual, mix: [...usual.mix!] });
   expect(stored.pages).toEqual(simulated.pages);

@@ -1,15 +1,21 @@
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { typicalCluster, type Cluster, type ObjectKind } from '../../../src/harness/capacity/cluster.ts';
+import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate.ts';
 import { indexBytes, estimateUsage } from '../../../src/harness/capacity/needs.ts';
 import { syncsPerS } from '../../../src/harness/judge/disk/writes.ts';
 import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 
-const BARE = { nodes: 1, pods: 1, members: 3, compactEveryS: 300 };
+const BARE = { nodes: 1, pods: 1, members: 3, compaction: APISERVER_COMPACTION };
 
 function cluster(nodes: number, pods: number): Cluster {
-  return { ...typicalCluster({ nodes, pods, eventTtlS: 3600 }), members: 3, compactEveryS: 300, version: '3.6' };
+  return {
+    ...typicalCluster({ nodes, pods, eventTtlS: 3600 }),
+    members: 3,
+    compaction: APISERVER_COMPACTION,
+    version: '3.6',
+  };
 }
 
 function plan(nodes: number, pods: number, target?: { nodes: number; pods: number }) {
@@ -206,7 +212,7 @@ describe('the range of the planned WAL syncs', () => {
     const { walSyncsPerS } = estimateUsage({
       ...BARE,
       kinds: [kind],
-      compactEveryS: 5,
+      compaction: { mode: 'interval', everyS: 5 },
       syncMs: measured('time of a WAL sync', syncMs, 'metrics of etcd'),
     });
     expect(Math.abs(walSyncsPerS.value / syncs - 1)).toBeLessThan(0.1);

@@ -65,7 +65,7 @@ it('by --nodes, --apiserver and --what-if', async () => {
       expectAlike(await planned('--apiserver', metricsOf({ nodes: 3, pods: 90 }), whatIf), direct);
     }),
     // The simulation of pages is noisy, so the cases are fixed.
-    { numRuns: 5, seed: 1, examples: [[{ nodes: 10, pods: 100 }]] },
+    { numRuns: 5, examples: [[{ nodes: 10, pods: 100 }]] },
   );
 });
 

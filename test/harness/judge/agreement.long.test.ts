@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withPeers } from '../../../src/harness/assemble/advice.ts';
+import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import { observedCluster } from '../../../src/harness/capacity/index.ts';
 import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
@@ -104,7 +105,7 @@ it.each([
   }
   const kinds = [{ name: 'pods', count: 10, updatesPerS: 0, createsPerS: 0 }];
   const observed = { kinds, source: '', sizeSpread: 1, rateSpread: 1, present: { fileBytes, quotaBytes } };
-  const cluster = observedCluster(observed, { members: 3, compactEveryS: 300 });
+  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
   expect(makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 }).quotaBytes.value).toBe(
     advised * GIB,
   );

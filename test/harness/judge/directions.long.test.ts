@@ -11,7 +11,8 @@ import { type Formula, probeOf } from './disk/formula-disk.ts';
 import { type Changes, loaded } from './loaded.ts';
 
 const failedChecks = ({ checks = [] }: Probe) => checks.filter(({ verdict }) => verdict === 'fail').map(({ id }) => id);
-const failedReasons = ({ reasons }: Run) => reasons.filter((one) => one.verdict === 'fail').map(({ metric }) => metric);
+const failedReasons = ({ reasons = [] }: Run) =>
+  reasons.filter((one) => one.verdict === 'fail').map(({ metric }) => metric);
 
 describe('a probe', () => {
   const stalls =

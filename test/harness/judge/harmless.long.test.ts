@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { probeTimeouts } from '../../../src/harness/assemble/advice.ts';
+import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import { observeMetrics } from '../../../src/harness/capacity/apiserver.ts';
 import { observedCluster, readCurrentDatabase } from '../../../src/harness/capacity/index.ts';
 import { planSettingsText } from '../../../src/harness/report/index.ts';
@@ -21,7 +22,6 @@ import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 import { runCli } from '../../support/cli.ts';
 import { timeline } from './diagnosis/support.ts';
 import { advise, GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
-import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { startRealEtcd } from '../../support/real-etcd.ts';
@@ -114,7 +114,7 @@ describe('advice does no harm', () => {
         const metrics = parseMetrics(
           `process_start_time_seconds 1\napiserver_storage_objects{resource="pods"} 9\netcd_requests_total 1\napiserver_storage_size_bytes ${fileBytes}\n`,
         );
-        const cluster = observedCluster(observeMetrics(metrics, 1e6), { members: 3, compactEveryS: 300 });
+        const cluster = observedCluster(observeMetrics(metrics, 1e6), { members: 3, compaction: APISERVER_COMPACTION });
         const plan = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
         expect(plan.quotaBytes.low).toBeGreaterThan(fileBytes);
         expect(active(planSettingsText(plan, as))).toEqual([]);
@@ -168,13 +168,12 @@ describeWithPeers(['etcd'], 'a plan for a running etcd', () => {
   it('knows its quota and its file', async () => {
     const etcd = await startRealEtcd([`--quota-backend-bytes=${16 * GIB}`]);
     const connection = { endpoints: [etcd.endpoint] };
-    const control = connectControl(connection);
     try {
-      const { quotaBytes, fileBytes } = await readCurrentDatabase(control, connection, new ManualClock());
+      const { present } = await readCurrentDatabase({ fileBytes: 0, inUseBytes: 0 }, connection, new ManualClock());
+      const { quotaBytes, fileBytes } = present!;
       expect(quotaBytes).toBe(16 * GIB);
       expect(fileBytes).toBeGreaterThan(0);
     } finally {
-      control.close();
       await etcd.stop();
     }
   });

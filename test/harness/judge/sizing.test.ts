@@ -13,8 +13,12 @@ describe('the quota', () => {
     [{ present: { quotaBytes: GIB } }, 2, 'database'],
     [{ present: { quotaBytes: 1.5 * GIB } }, 1.5, 'database'],
     [{ databaseBytes: 12 * GIB }, 8, 'maximum'],
-    [{ present: { fileBytes: 9 * GIB } }, 12, 'database'],
-    [{ statedFileBytes: 9 * GIB }, 12, 'database'],
+    [{ present: { fileBytes: 9 * GIB } }, 10, 'maximum'],
+    [{ fileBytes: 6.5 * GIB }, 8, 'maximum'],
+    [{ databaseBytes: 7.7 * GIB, present: { quotaBytes: 8 * GIB } }, 8, 'maximum'],
+    // The file will be defragmented, but the unknown quota holds it now.
+    [{ fileBytes: 0, currentFileBytes: 1.9 * GIB }, 2, 'database'],
+    [{ fileBytes: 0, currentFileBytes: 9 * GIB }, 10, 'database'],
   ])('for %j is %d GiB', (input, quotaGiB, quotaReason) => {
     expect(sizingOf(input)).toMatchObject({ quotaBytes: quotaGiB * GIB, quotaReason });
   });
@@ -57,14 +61,14 @@ it.each([
   [2e6, undefined, 300],
   [1e8, undefined, 300],
 ])('a history that grows by %d bytes/s, under a quota of %s, is kept for %d s', (bytesPerS, quotaBytes, retentionS) => {
-  expect(chooseRetention((seconds) => 2 * seconds * bytesPerS, { quotaBytes })).toBe(retentionS);
+  expect(chooseRetention((seconds) => 2 * seconds * bytesPerS, quotaBytes)).toBe(retentionS);
 });
 
 it('combines workloads by the largest quota, the lowest snapshot count and the shortest retention', () => {
-  const uncompacted = (retentionS: number) => ({ retentionS, usedBytes: GIB, growthBytesPerS: GIB / 100 });
+  const uncompacted = (retentionS: number) => ({ retentionS, fillsInS: 100 });
   const sizing = combineSizings([
-    sizingOf({ walBytesPerS: 300_000, uncompacted: uncompacted(600) }),
-    sizingOf({ databaseBytes: 5 * GIB, uncompacted: uncompacted(3600) }),
+    sizingOf({ walBytesPerS: 300_000, autoCompaction: uncompacted(600) }),
+    sizingOf({ databaseBytes: 5 * GIB, autoCompaction: uncompacted(3600) }),
   ]);
   expect(sizing).toMatchObject({
     quotaBytes: 8 * GIB,

@@ -41,4 +41,4 @@ export function timesWith(faults: readonly Fault[], figure: Fault['figure']): ()
 }
 
 /** The same cases each time. */
-export const CASES = { numRuns: 24, seed: 57 };
+export const CASES = { numRuns: 24 };

@@ -56,9 +56,7 @@ const gates = fc.constantFrom<Stage>('pairs', 'rounds').chain((stage) =>
 const verdictOf = (stage: Stage, measured: Pair[], rules = RULES) => decide({ [stage]: measured }, rules).verdict;
 
 it('has cases of all three verdicts in both stages', () => {
-  const seen = fc
-    .sample(gates, { seed: 1, numRuns: 60 })
-    .map(({ stage, measured }) => stage + verdictOf(stage, measured));
+  const seen = fc.sample(gates, { numRuns: 60 }).map(({ stage, measured }) => stage + verdictOf(stage, measured));
   expect(new Set(seen).size).toBe(6);
 });
 

@@ -34,7 +34,6 @@ function law(name: string, check: (cluster: Cluster) => Promise<void>): void {
   it(name, () =>
     fc.assert(fc.asyncProperty(clusters, check), {
       numRuns: Number(process.env['LAW_RUNS'] ?? 3),
-      seed: 1,
       examples,
       endOnFailure: true,
     }),

@@ -175,7 +175,7 @@ it('never passes a damaged result of a bad run, and names the file if it refuses
       expect(worstVerdict(probes.map(({ verdict }) => verdict))).not.toBe('pass');
     },
   );
-  fc.assert(property, { numRuns: 3000, seed: 1 });
+  fc.assert(property, { numRuns: 3000 });
 });
 
 it('keeps the names and figures of several results of etcd-perf, also of equal ones', async () => {

@@ -135,8 +135,8 @@ it('has lines to paste only where the defaults of a distribution are too short',
 });
 
 it('has Kubernetes snippets only for Kubernetes', async () => {
-  const uncompacted = { retentionS: 600, usedBytes: 0, growthBytesPerS: 1e6 };
-  const page = await render(started({ sizing: sizingOf({ isKubernetes: false, uncompacted }) }), 'html');
+  const autoCompaction = { retentionS: 600, fillsInS: 2160 };
+  const page = await render(started({ sizing: sizingOf({ isKubernetes: false, autoCompaction }) }), 'html');
   expect(page).not.toMatch(/kubeadm|k3s|Talos|OpenShift/);
   expect(page).toMatch(/fills up in about\D*36.min[^]*ETCD_AUTO_COMPACTION_RETENTION=10m/);
 });

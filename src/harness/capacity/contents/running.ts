@@ -16,20 +16,44 @@ const MAX_WRITTEN_NAMESPACES = 2;
 /** Source: bbolt merges a page that is less than a quarter full, so unused space within pages cannot explain more. */
 const MIN_EXPLAINED_SHARE = 0.25;
 
-/** Statistics of the sampled objects of one resource type. */
+/** A sampled object, and the number of keys that it stands for. */
+export interface WeightedObject {
+  readonly kv: KeyValue;
+  readonly weight: number;
+}
+
+/** The sampled objects of one resource type. */
 export interface Sample {
   count: number;
-  readonly lengths: number[];
-  keyBytes: number;
-  encrypted: number;
+  readonly objects: Record<'weight' | 'keyBytes' | 'valueBytes' | 'encrypted', number>[];
   hasNamespaces: boolean;
 }
 
-/** Sampled objects get a negligible weight, so they determine the writer only if the watch sees no writes of that type. */
-export function addToSample(sample: Sample, { key, value }: KeyValue, store: Store, tally: Tally, kind: string): void {
-  sample.lengths.push(value.length);
-  sample.keyBytes += key.length;
-  sample.encrypted += Number(isEncrypted(value));
+export function sampleMean(objects: Sample['objects'], figure: keyof Sample['objects'][number]): number {
+  return sum(objects, (one) => one.weight * one[figure]) / (sum(objects, ({ weight }) => weight) || 1);
+}
+
+/** The sampled sizes, each repeated in proportion to its weight. */
+export function representativeSizes(objects: Sample['objects']): number[] {
+  const meanWeight = sum(objects, ({ weight }) => weight) / objects.length;
+  return objects.flatMap(({ weight, valueBytes }) => Array<number>(Math.round(weight / meanWeight)).fill(valueBytes));
+}
+
+/** Sampled objects determine the writer only if the watch sees no writes of that type. */
+export function addToSample(
+  sample: Sample,
+  { kv, weight }: WeightedObject,
+  store: Store,
+  tally: Tally,
+  kind: string,
+): void {
+  const { key, value } = kv;
+  sample.objects.push({
+    weight,
+    keyBytes: key.length,
+    valueBytes: value.length,
+    encrypted: Number(isEncrypted(value)),
+  });
   sample.hasNamespaces ||= parseKey(key, store).namespace !== undefined;
   if (!store.isKubernetes) return;
   noteValue(tally.kindOf(kind), value);
@@ -57,10 +81,10 @@ export async function estimateContents(
   file: FileUsage,
 ): Promise<Contents> {
   const { store, samples, tally, watchedS, historyS } = seen;
-  const sampled = (sample: Sample | undefined, total: (sample: Sample) => number): number =>
-    sample?.lengths.length ? (sample.count * total(sample)) / sample.lengths.length : 0;
+  const sampled = (sample: Sample | undefined, figure: 'keyBytes' | 'valueBytes' | 'encrypted'): number =>
+    sample ? sample.count * sampleMean(sample.objects, figure) : 0;
   const estimateLiveBytes = (sample: Sample | undefined): number =>
-    sampled(sample, ({ keyBytes, lengths }) => keyBytes + sum(lengths));
+    sampled(sample, 'keyBytes') + sampled(sample, 'valueBytes');
   // Both estimates are capped at the used size of the file.
   const liveBytes = sum([...samples.values()], estimateLiveBytes);
   const liveFactor = Math.min(1, file.inUseBytes / Math.max(1, liveBytes));
@@ -76,7 +100,7 @@ export async function estimateContents(
       count: sample?.count ?? 0,
       liveBytes: liveFactor * estimateLiveBytes(sample),
       historyBytes: historyFactor * totalBytes(written),
-      encrypted: Math.round(sampled(sample, ({ encrypted }) => encrypted)),
+      encrypted: Math.round(sampled(sample, 'encrypted')),
       namespaces: new Map(),
       hasOnlyObjects: written.hasOnlyObjects,
       writers: written.writers,

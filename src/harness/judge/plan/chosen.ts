@@ -1,11 +1,11 @@
 /** Accessors for a plan's target size, its recommended disk, and the user's current volume. */
 import { chooseBestDisks, planVerdict } from './choice.ts';
-import type { ClusterNeeds, DiskOption, Plan as StoredPlan } from '../../results/plan.ts';
+import type { ClusterNeeds, DiskOption, Outlook, Plan as StoredPlan } from '../../results/plan.ts';
 import type { ComputedNeeds } from './computed.ts';
+import { worstVerdict } from '../../results/run/check.ts';
 
 type Needs = ClusterNeeds | ComputedNeeds;
-type PlanWithOrder = Needs &
-  Pick<StoredPlan, 'isQuotaFull' | 'managed' | 'beyond'> & { readonly target?: Needs | undefined };
+type PlanWithOrder = Needs & Pick<StoredPlan, 'managed'> & { readonly target?: Needs | undefined };
 type DiskOptionIn<Plan extends PlanWithOrder> = Plan['disks'][number];
 
 /** The estimates for the planned cluster, which is the --what-if size if one was given. */
@@ -26,10 +26,8 @@ export function currentVolume<Plan extends PlanWithOrder>(plan: Plan): DiskOptio
   return order.present && disks[0];
 }
 
-export function overallPlanVerdict(plan: PlanWithOrder): DiskOption['verdict'] {
-  if (plan.isQuotaFull) return 'fail';
-  if (plan.managed === undefined) return planDiskVerdict(plan);
-  return (plan.beyond ?? (plan.target ?? plan).order.restsOnSizes) ? 'inconclusive' : 'pass';
+export function overallPlanVerdict(plan: PlanWithOrder, outlook: Pick<Outlook, 'verdict'>): DiskOption['verdict'] {
+  return plan.managed ? outlook.verdict : worstVerdict([outlook.verdict, planDiskVerdict(plan)]);
 }
 
 export function planDiskVerdict(plan: PlanWithOrder): DiskOption['verdict'] {

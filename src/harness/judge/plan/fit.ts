@@ -12,6 +12,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { predictLatency } from './predicted-latency.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
 import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S } from './need.ts';
+import { BACKEND_COMMITS_PER_S } from '../disk/writes.ts';
 
 /** The disk's IOPS and throughput limits, by default without burst credits. A value is Infinity if no limit is known. */
 export function diskSpeed(
@@ -29,7 +30,9 @@ export function diskSpeed(
 export function speedUnderLoad(model: DiskModel, load: WriteLoad): Speed {
   const baseline = diskSpeed(model);
   const { baseShare } = predictLatency({ ...baseline, savedS: 0 }, writeRatesWithBursts(load));
-  return SAFETY_FACTOR * baseShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
+  // The prediction assumes a write in every commit interval, which holds only with Kubernetes' Leases.
+  const busyShare = load.pods === undefined ? Math.min(1, load.writesPerS / BACKEND_COMMITS_PER_S) : 1;
+  return SAFETY_FACTOR * busyShare * baseShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
 }
 
 const UNITS = { sizeBytes: 'bytes', iops: 'IOPS', mibPerS: 'MiB/s' } as const;
@@ -60,7 +63,7 @@ export function isProbablySlow({
 
 export interface DiskJudgement {
   readonly verdict: Verdict;
-  /** The fsync p99 without burst credits. */
+  /** The fsync p99 at the IOPS limit that applies under the load. */
   readonly syncP99Ms: number;
   /** Whether the disk's size and limits are sufficient to recommend it, regardless of latency. */
   readonly meetsOrder: boolean;
@@ -127,10 +130,12 @@ export function judgeFit(
   // The probe's own finding takes precedence.
   const all = isProbed && model.objection ? [judgeModel(model), ...others] : [...others, judgeModel(model)];
   const ruling = worstFirst(all)[0]!;
+  const syncP99Ms = Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speed.iops);
   return {
     verdict: ruling.verdict,
-    ruling,
-    syncP99Ms: Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / diskSpeed(model).iops),
+    // A report shows one fsync p99 per disk, which includes the wait for its IOPS limit.
+    ruling: ruling.id === 'p99' || ruling.id === 'assumed' ? { ...ruling, measured: syncP99Ms } : ruling,
+    syncP99Ms,
     meetsOrder: isProbed ? checks.every((check) => check.verdict !== 'fail') : certain.length === 0,
   };
 }

@@ -32,21 +32,26 @@ export function cpusFor(burstWritesPerS: number, listBytes: number): { minimum: 
 
 /** Source: etcd-io/etcd#21355, where slow watchers raised memory to 2.6 times the normal peak. */
 const PEAK_FACTOR = 2.6;
-/** Assumed: two apiservers list at once, and etcd holds each response both decoded and encoded. */
-const LIST_COPIES = 4;
+/**
+ * Two clients list at once, and etcd holds each response both decoded and encoded. Go's garbage collector lets the heap grow to twice
+ * that before it runs (GOGC=100).
+ */
+const LIST_COPIES = 8;
 /** Assumed: memory for the operating system. */
-const SYSTEM_BYTES = 2 ** 30;
+export const SYSTEM_BYTES = 2 ** 30;
 
-/** Peak memory of a member and the operating system. `usedBytes` includes the memory-mapped database, which has no peaks. */
+/** Peak memory of a member. `usedBytes` includes the memory-mapped database, which has no peaks. */
 export function peakMemoryBytes(usedBytes: number, databaseBytes: number, listBytes: number): number {
   const peakBytes = usedBytes + (PEAK_FACTOR - 1) * Math.max(0, usedBytes - databaseBytes);
   // A member serves no lists during a defragmentation, so only the larger of the two counts.
-  return SYSTEM_BYTES + peakBytes + Math.max(LIST_COPIES * listBytes, databaseBytes);
+  return peakBytes + Math.max(LIST_COPIES * listBytes, databaseBytes);
 }
 
-/** Rounds up to a power of two, as instance sizes are. */
-export function instanceMemoryBytes(peakBytes: number): number {
-  return 2 ** Math.ceil(Math.log2(peakBytes));
+/** The memory limit for etcd's container, and the memory of its host, which is a power of two as instance sizes are. */
+export function memorySizes(peakBytes: number): Record<'limitBytes' | 'hostBytes', number> {
+  const stepBytes = peakBytes < 2 ** 30 ? 2 ** 27 : 2 ** 29;
+  const limitBytes = stepBytes * Math.ceil(peakBytes / stepBytes);
+  return { limitBytes, hostBytes: 2 ** Math.ceil(Math.log2(limitBytes + SYSTEM_BYTES)) };
 }
 
 /** Assumed: the typical warranty period of a drive. */

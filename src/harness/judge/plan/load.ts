@@ -8,7 +8,8 @@ export interface DiskLoad {
   readonly walBytesPerS: number;
   /** The burst rate as a multiple of the average rate. */
   readonly burstFactor: number;
-  readonly pods: number;
+  /** The number of pods, which determines the size of a rollout. Undefined without Kubernetes. */
+  readonly pods: number | undefined;
   readonly databaseBytes: number;
   readonly sizing: Sizing;
   /** Treats the warning limit for commits as a failure (--strict-commits). */
@@ -37,7 +38,8 @@ const STORM = { writesPerS: 420, walBytesPerS: 2.5e6, pods: 1500 };
 
 export function writeRatesWithBursts(load: WriteLoad): Writes {
   const inBurst = (figure: keyof typeof ROLLOUT): number => {
-    const rollout = ROLLOUT[figure] + Math.min(1, load.pods / STORM.pods) * (STORM[figure] - ROLLOUT[figure]);
+    const stormShare = Math.min(1, (load.pods ?? 0) / STORM.pods);
+    const rollout = load.pods === undefined ? 0 : ROLLOUT[figure] + stormShare * (STORM[figure] - ROLLOUT[figure]);
     return Math.max(load.burstFactor * load[figure], load[figure] + rollout);
   };
   const { writesPerS, walBytesPerS } = load;

@@ -7,6 +7,10 @@ interface ManagedService {
   /** The limit as its vendor writes it. GB is read as 10^9 bytes, the lower of its two meanings. */
   readonly documented: string;
   readonly source: string;
+  /** The quota of the service's larger tiers. */
+  readonly largestQuotaBytes?: number;
+  /** Users can set the event TTL. */
+  readonly hasEventTtl?: boolean;
 }
 
 export const MANAGED_SERVICES: Readonly<Record<ManagedProvider, ManagedService>> = {
@@ -14,6 +18,9 @@ export const MANAGED_SERVICES: Readonly<Record<ManagedProvider, ManagedService>>
     title: 'EKS',
     quotaBytes: 8 * 2 ** 30,
     documented: '8 GiB',
+    // Source: AWS Containers blog, "Amazon EKS introduces Provisioned Control Plane".
+    largestQuotaBytes: 16e9,
+    hasEventTtl: true,
     source:
       'AWS, EKS user guide, undated copy, read 2026-12: https://docs.aws.amazon.com/eks/latest/userguide/clusters.html',
   },

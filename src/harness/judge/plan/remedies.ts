@@ -1,19 +1,36 @@
 /** Selects ways to reduce the database size. */
-import type { REMEDY_IDS } from '../../results/plan.ts';
+import type { ManagedProvider, RemedyId } from '../../results/plan.ts';
+import type { Sizing } from '../../results/run/sizing.ts';
 import type { Ruling } from '../ruling.ts';
+import { MANAGED_SERVICES } from './managed.ts';
 
 /** Assumed: savings below this share of the database, or below this size, are not worth reporting. */
 const MIN_SAVING = { share: 0.05, bytes: 20e6 };
 
-export function filterWorthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
-  return remedies.filter(({ savesBytes }) => savesBytes > Math.max(MIN_SAVING.bytes, MIN_SAVING.share * databaseBytes));
+export function isWorthwhile(savesBytes: number, databaseBytes: number): boolean {
+  return savesBytes > MIN_SAVING.share * databaseBytes;
 }
 
-/**
- * For remedies that delete objects, `savesBytes` is an upper bound: the size of all of them. For a setting, `measured` is the current
- * value and `needed` the new one, in seconds.
- */
-export type Remedy = Ruling<(typeof REMEDY_IDS)[number], { savesBytes: number; kind?: string | undefined }>;
+export function filterWorthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
+  return remedies.filter(({ savesBytes }) => savesBytes > MIN_SAVING.bytes && isWorthwhile(savesBytes, databaseBytes));
+}
+
+/** For a setting, `measured` is the current value and `needed` the new one, in seconds or bytes. */
+export type Remedy = Ruling<
+  Exclude<RemedyId, 'free-unexplained' | 'smaller-objects'>,
+  {
+    savesBytes: number;
+    isUpperBound?: boolean;
+    /** The step is needed only if the unexplained space turns out to be live data. */
+    isConditional?: boolean;
+    /** The file size after a defragmentation. */
+    leavesBytes?: number;
+    /** The resource type to reduce, and by which share. */
+    kind?: string | undefined;
+    share?: number;
+    managed?: ManagedProvider | undefined;
+  }
+>;
 
 interface ResourceUsage {
   readonly name: string;
@@ -32,7 +49,6 @@ interface DatabaseFile {
 }
 
 const REMEDY_BY_RESOURCE = new Map<string, Remedy['id']>([
-  ['events', 'move-events'],
   ['pipelineruns.tekton.dev', 'prune-tekton'],
   ['taskruns.tekton.dev', 'prune-tekton'],
   ['workflows.argoproj.io', 'prune-argo'],
@@ -43,27 +59,36 @@ const REMEDY_BY_RESOURCE = new Map<string, Remedy['id']>([
 /** Kubernetes itself decides how many of these exist and how often they are written. */
 const SYSTEM_KINDS = new Set(['nodes', 'leases', 'kube-node-lease', 'masterleases']);
 
-/** The remedies that need no control plane flag, largest saving first. */
-export function remediesForManaged(
-  kinds: readonly ResourceUsage[],
-  databaseBytes: number,
-  unexplainedBytes: number,
-): Remedy[] {
-  const all = kinds
-    .filter(({ name }) => !SYSTEM_KINDS.has(name))
-    .flatMap(({ name: kind, liveBytes, historyBytes }): Remedy[] => [
-      {
-        id: (kind === 'events' ? undefined : REMEDY_BY_RESOURCE.get(kind)) ?? 'fewer-objects',
-        kind,
-        savesBytes: liveBytes,
-      },
-      { id: 'fewer-writes', kind, savesBytes: historyBytes / 2 },
-    ]);
-  all.push({ id: 'free-unexplained', savesBytes: unexplainedBytes });
-  return filterWorthwhile(all, databaseBytes).sort((a, b) => b.savesBytes - a.savesBytes);
+export function isSystemKind(name: string): boolean {
+  return SYSTEM_KINDS.has(name);
 }
 
-/** The remedies for a database whose contents are known, largest saving first. */
+/** How to keep fewer objects of a resource type. `writer` is the client that writes them. */
+export function removalRemedy(name: string, writer = '', isKubernetes = true): Remedy['id'] {
+  if (!isKubernetes) return 'fewer-objects';
+  return name === 'secrets' && /^helm$/i.test(writer)
+    ? 'fewer-releases'
+    : (REMEDY_BY_RESOURCE.get(name) ?? 'fewer-objects');
+}
+
+/** Users of a managed service can delete their own objects, but set only what the service exposes. */
+export function canChange(id: Remedy['id'], managed: ManagedProvider | undefined): boolean {
+  return (
+    !managed ||
+    id.startsWith('prune-') ||
+    (id === 'shorter-event-ttl' && MANAGED_SERVICES[managed].hasEventTtl === true)
+  );
+}
+
+/** The step that replaces a quota of `quotaBytes` with a larger one, if that is needed and possible. */
+export function largerQuota(quotaBytes: number, recommended: Sizing, managed: ManagedProvider | undefined): Remedy[] {
+  const { largestQuotaBytes: needed = 0 } = managed
+    ? MANAGED_SERVICES[managed]
+    : { largestQuotaBytes: recommended.quotaBytes };
+  return needed > quotaBytes ? [{ id: managed ? 'larger-tier' : 'raise-quota', needed, savesBytes: 0 }] : [];
+}
+
+/** The most that each remedy can free in a database whose contents are known, largest saving first. Only the JSON lists them. */
 export function remediesForFile({
   fileBytes,
   freeBytes,
@@ -72,12 +97,8 @@ export function remediesForFile({
   isKubernetes,
   isCompacted,
 }: DatabaseFile): Remedy[] {
-  const forObjects = ({ name, writer = '' }: ResourceUsage): Remedy['id'] => {
-    if (!isKubernetes) return 'fewer-objects';
-    return name === 'secrets' && /^helm$/i.test(writer)
-      ? 'fewer-releases'
-      : (REMEDY_BY_RESOURCE.get(name) ?? 'fewer-objects');
-  };
+  const forObjects = ({ name, writer }: ResourceUsage): Remedy['id'] =>
+    isKubernetes && name === 'events' ? 'move-events' : removalRemedy(name, writer, isKubernetes);
   const all: Remedy[] = [
     { id: 'defragment', savesBytes: freeBytes },
     ...kinds.map((kind): Remedy => ({ id: forObjects(kind), kind: kind.name, savesBytes: kind.liveBytes })),

@@ -2,14 +2,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { alertThresholdBytes } from '../../judge/sizing.ts';
 import type { Plan } from '../../results/plan.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatCount,
-  formatMonth,
-  formatPercent,
-  type Sizing,
-} from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../results/run/index.ts';
 import { layer, limitEntry, linearTop, scaled } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
 import { type TimeMark, withMarks } from './time.ts';
@@ -32,7 +25,7 @@ export function growthChart(plan: Plan): Chart {
     .slice(0, MAX_DISKS)
     .map((limit, i) => ({ ...limit, letter: String.fromCodePoint(65 + i) }));
   const sizes = target === undefined ? [plan] : [plan, target];
-  const points = sizes.map(({ nodes, databaseBytes }) => ({ at: nodes, size: databaseBytes.value / GIB }));
+  const points = sizes.map(({ nodes, databaseBytes }) => ({ at: nodes, bytes: databaseBytes.value }));
   return withMarks(limits, maxX, {
     title: 'Database size by node count',
     caption: `Pods scale in proportion to nodes. The shaded area is the range of the estimate.${limits.length === 0 ? '' : ' Each letter marks the node count at which a disk becomes too slow.'}`,
@@ -55,45 +48,32 @@ export function growthChart(plan: Plan): Chart {
 }
 
 const ALERT_DASH = [7, 4];
-const CURRENT_DASH = [2, 3];
+const RECOMMENDED_DASH = [2, 3];
 
 /** Describes the alert threshold, in the same words for the headline, the text and the chart. */
-export function alertText(sizing: Sizing): string {
+export function alertText({ outlook: { quotaBytes }, managed }: Plan): string {
   const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
-  return alertThresholdBytes(sizing) < quotaFullShare.value * sizing.quotaBytes
+  return quotaBytes > quotaMax.value && !managed
     ? `${formatPercent(quotaFullShare.value)} of etcd’s ${formatBytes(quotaMax.value)} recommended maximum`
-    : `${formatPercent(quotaFullShare.value)} of the ${formatBytes(sizing.quotaBytes)} quota`;
-}
-
-/** The current quota, if the recommended quota is larger. */
-function replacedQuotaBytes(plan: Plan): number | undefined {
-  const { currentQuotaBytes, quotaBytes } = plannedSize(plan).order.sizing;
-  return currentQuotaBytes && currentQuotaBytes < quotaBytes ? currentQuotaBytes : undefined;
-}
-
-/** The day on which the current quota must be raised. Undefined if it is sufficient through the horizon. */
-export function quotaRaiseDay(plan: Plan): string | undefined {
-  const day = plan.isQuotaFull ? plan.horizon.from : plan.presentQuotaLasts?.value;
-  return day && day <= plan.horizon.until && replacedQuotaBytes(plan) ? day : undefined;
+    : `${formatPercent(quotaFullShare.value)} of the ${formatBytes(quotaBytes)} quota`;
 }
 
 /** The days on which the user must act. If there are none before the horizon, the horizon itself is marked. */
 function dateMarks(plan: Plan): TimeMark[] {
-  const { beyond, horizon, forecast, enoughUntil, isQuotaFull } = plan;
-  const { present, databaseBytes } = plannedSize(plan).order;
-  const isVolumeShort = !isQuotaFull && present?.lacks.some(({ isAssumed }) => !isAssumed);
+  const { beyond, horizon, enoughUntil, outlook, byMonth } = plan;
+  const isVolumeShort = plannedSize(plan).order.present?.lacks.some(({ isAssumed }) => !isAssumed);
   const events = [
-    ['raise the quota', quotaRaiseDay(plan)],
-    ['upgrade the volume', isVolumeShort ? enoughUntil : undefined],
-    [beyond?.figure === 'databaseBytes' ? 'alert threshold reached' : 'Kubernetes limit reached', beyond?.day],
-    ['quota full', forecast?.full.value],
+    ['take the steps', outlook.day],
+    ['upgrade the volume', isVolumeShort && outlook.state !== 'full' ? enoughUntil : undefined],
+    ['Kubernetes limit reached', beyond?.figure === 'databaseBytes' ? undefined : beyond?.day],
+    ['quota full without the steps', outlook.forecast?.full.value],
   ] as const;
   const due = events
     .flatMap(([what, day]) =>
       day && day <= horizon.until ? { day, label: `${day === horizon.from ? 'now' : formatMonth(day)}: ${what}` } : [],
     )
     .sort((a, b) => a.day.localeCompare(b.day));
-  const end = { day: horizon.until, label: `${formatMonth(horizon.until)}: ${formatBytes(databaseBytes.value)}` };
+  const end = { day: horizon.until, label: `${formatMonth(horizon.until)}: ${formatBytes(byMonth.at(-1)!.bytes)}` };
   const sinceStartMs = (day: string): number => Date.parse(day) - Date.parse(horizon.from);
   return (due.length > 0 ? due : [end]).map(({ day, label }, i) => ({
     t: (horizon.months * sinceStartMs(day)) / sinceStartMs(horizon.until),
@@ -104,11 +84,20 @@ function dateMarks(plan: Plan): TimeMark[] {
 
 /** Database size through the horizon, with the alert threshold and the quota. */
 export function monthsChart(plan: Plan): Chart {
-  const { byMonth, horizon } = plan;
+  const { byMonth, horizon, outlook } = plan;
   const { sizing } = plannedSize(plan).order;
-  const { quotaBytes } = sizing;
-  const currentBytes = replacedQuotaBytes(plan);
-  const curve = byMonth.map((point, at) => ({ ...point, at }));
+  const { quotaBytes } = outlook;
+  const recommendedBytes = sizing.quotaBytes !== quotaBytes ? sizing.quotaBytes : undefined;
+  const [curve, after] = [byMonth, outlook.byMonth ?? []].map((points) =>
+    points.map((point, at) => ({ ...point, at })),
+  );
+  const afterEntry = { label: 'after the steps', mark: 'line', colorName: 'third' } as const;
+  const recommendedEntry = {
+    label: `recommended ${formatBytes(sizing.quotaBytes)} quota`,
+    mark: 'line',
+    colorName: 'fail',
+    dash: RECOMMENDED_DASH,
+  } as const;
   const axisWith = (ticks: number): object => ({
     values: [...byMonth.keys()].filter((at) => at % Math.ceil(horizon.months / ticks) === 0),
     labelExpr: `${JSON.stringify(byMonth.map(({ month }) => formatMonth(month)))}[datum.value]`,
@@ -118,74 +107,92 @@ export function monthsChart(plan: Plan): Chart {
     caption: 'The shaded area is the range of the estimate. etcd rejects writes once the quota is full.',
     legend: [
       { label: 'database size', mark: 'line', colorName: 'accent' },
-      { label: `alert at ${alertText(sizing)}`, mark: 'line', colorName: 'second', dash: ALERT_DASH },
+      ...(outlook.byMonth ? [afterEntry] : []),
+      { label: `alert at ${alertText(plan)}`, mark: 'line', colorName: 'second', dash: ALERT_DASH },
       limitEntry(`${formatBytes(quotaBytes)} quota`),
-      ...(currentBytes
-        ? [
-            {
-              label: `current ${formatBytes(currentBytes)} quota`,
-              mark: 'line',
-              colorName: 'fail',
-              dash: CURRENT_DASH,
-            } as const,
-          ]
-        : []),
+      ...(recommendedBytes ? [recommendedEntry] : []),
     ],
     description: `From ${formatBytes(byMonth[0]!.bytes)} to ${formatBytes(byMonth.at(-1)!.bytes)} in ${pluralize(horizon.months, 'month')}.`,
     height: 170,
     layers: (width) =>
-      layers(curve, {
+      layers(curve!, {
         quotaBytes,
-        currentBytes,
-        alerts: [alertThresholdBytes(sizing)],
+        recommendedBytes,
+        after: after!,
+        alerts: [alertThresholdBytes({ ...sizing, quotaBytes })],
         axis: axisWith(width === 'wide' ? 8 : 3),
       }),
     table: {
-      columns: ['Month', 'Database size', 'Low estimate', 'High estimate'],
-      rows: curve.map((point) => [formatMonth(point.month), ...sizeCells(point)]),
+      columns: [
+        'Month',
+        'Database size',
+        'Low estimate',
+        'High estimate',
+        ...(outlook.byMonth ? ['After the steps'] : []),
+      ],
+      rows: byMonth.map((point, i) => [
+        formatMonth(point.month),
+        ...sizeCells(point),
+        ...after!.slice(i, i + 1).map(({ bytes }) => formatBytes(bytes)),
+      ]),
     },
   });
 }
 
 type Point = Readonly<Record<'at' | 'lowBytes' | 'bytes' | 'highBytes', number>>;
 
-function sizeCells({ bytes, lowBytes, highBytes }: Point): string[] {
+function sizeCells({ bytes, lowBytes, highBytes }: Omit<Point, 'at'>): string[] {
   return [bytes, lowBytes, highBytes].map(formatBytes);
 }
 
 interface LayerOptions {
   readonly quotaBytes: number;
-  readonly currentBytes?: number | undefined;
+  readonly recommendedBytes?: number | undefined;
+  readonly after?: readonly Point[];
   readonly alerts?: readonly number[];
-  readonly points?: readonly { readonly at: number; readonly size: number }[];
+  readonly points?: readonly { readonly at: number; readonly bytes: number }[];
   readonly axis: object;
 }
 
 function layers(
   curve: readonly Point[],
-  { quotaBytes, currentBytes, alerts = [], points = [], axis }: LayerOptions,
+  { quotaBytes, recommendedBytes, after = [], alerts = [], points = [], axis }: LayerOptions,
 ): object[] {
   const maxX = curve.at(-1)!.at;
-  const top = linearTop([quotaBytes, ...curve.map(({ bytes }) => bytes)].map((bytes) => bytes / GIB));
-  const values = curve.map(({ at, lowBytes, bytes, highBytes }) => ({
-    at,
-    low: Math.min(top, lowBytes / GIB),
-    size: bytes / GIB,
-    high: Math.min(top, highBytes / GIB),
-  }));
+  const maxBytes = Math.max(quotaBytes, recommendedBytes ?? 0, ...curve.map(({ bytes }) => bytes));
+  const [unit, unitBytes] = maxBytes < GIB ? (['MiB', 2 ** 20] as const) : (['GiB', GIB] as const);
+  const top = linearTop([maxBytes / unitBytes]);
+  const valuesOf = (sizes: readonly Point[]): object[] =>
+    sizes.map(({ at, lowBytes, bytes, highBytes }) => ({
+      at,
+      low: Math.min(top, lowBytes / unitBytes),
+      size: bytes / unitBytes,
+      high: Math.min(top, highBytes / unitBytes),
+    }));
+  const values = valuesOf(curve);
   const x = scaled('at', [0, maxX], { ...axis, labelFlush: true }, { nice: false });
-  const y = (field: string): object => scaled(field, [0, top], { tickCount: 5, labelExpr: "datum.value + ' GiB'" });
+  const y = (field: string): object => scaled(field, [0, top], { tickCount: 5, labelExpr: `datum.value + ' ${unit}'` });
   const rules = (sizes: readonly number[], style: object): object => {
-    const lines = sizes.map((bytes) => ({ size: bytes / GIB }));
+    const lines = sizes.map((bytes) => ({ size: bytes / unitBytes }));
     return layer(lines, { type: 'rule', strokeWidth: 1.5, ...style }, { y: y('size') });
   };
   const [color, at] = [COLOR.accent, { x, y: y('size') }];
   return [
     layer(values, { type: 'area', color, fillOpacity: 0.18 }, { x, y: y('low'), y2: { field: 'high' } }),
     rules([quotaBytes], { color: COLOR.fail }),
-    rules(currentBytes ? [currentBytes] : [], { color: COLOR.fail, strokeDash: CURRENT_DASH }),
+    rules(recommendedBytes ? [recommendedBytes] : [], { color: COLOR.fail, strokeDash: RECOMMENDED_DASH }),
     rules(alerts, { color: COLOR.second, strokeDash: ALERT_DASH }),
     layer(values, { type: 'line', color, strokeWidth: 2 }, at),
-    layer(points, { type: 'point', shape: 'triangle-up', filled: true, size: 110, opacity: 1, color }, at),
+    layer(
+      valuesOf(after),
+      { type: 'area', color: COLOR.third, fillOpacity: 0.12 },
+      { x, y: y('low'), y2: { field: 'high' } },
+    ),
+    layer(valuesOf(after), { type: 'line', color: COLOR.third, strokeWidth: 2 }, at),
+    layer(
+      points.map((one) => ({ at: one.at, size: one.bytes / unitBytes })),
+      { type: 'point', shape: 'triangle-up', filled: true, size: 110, opacity: 1, color },
+      at,
+    ),
   ];
 }

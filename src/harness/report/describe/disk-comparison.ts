@@ -1,14 +1,15 @@
 /** The report that compares one workload across several disk models. */
 import { pluralize } from '../../results/run/index.ts';
 import { notMeasuredText } from '../../wording/probe.ts';
-import { answer, type Blocks, list, note, table } from '../blocks.ts';
+import { answer, type Blocks, list, note, table, paragraph, section } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { WORKLOAD_COLUMNS, workloadCells } from './assessment.ts';
 import { byPercentile, reproduceSection } from './parts.ts';
 import { decision } from './plan-decision.ts';
-import { diskComparisonSection } from './plan-disks.ts';
 import { planSettings } from './plan-settings.ts';
 import { runHeadline } from './run-answer.ts';
+import { comparisonTable } from './plan-disks.ts';
+import { pricesText } from './plan-cost.ts';
 
 export function describeDiskComparison({ verdict, disks, plan, notMeasured }: ResultOf<'disk-comparison'>): Blocks {
   const passed = disks.filter((disk) => disk.verdict === 'pass').length;
@@ -37,7 +38,10 @@ export function describeDiskComparison({ verdict, disks, plan, notMeasured }: Re
     neighbour !== undefined &&
       passed < disks.length &&
       note('A dedicated volume may cost less than a faster one. To test that, run again without --neighbour.'),
-    plan && [diskComparisonSection(plan), planSettings(plan)],
+    plan && [
+      section('Disks and storage cost', table(comparisonTable(plan)), paragraph(pricesText(plan))),
+      planSettings(plan),
+    ],
     byPercentile('compare-response', 'Request latency by percentile', '', responses),
     reproduceSection(disks[0]?.run.command, disks[0]?.run.environment),
   ];

@@ -1,20 +1,15 @@
-/** The database contents of a backup or a running etcd: usage, writers, and ways to free space. */
-import type { Contents } from '../../results/plan.ts';
+/** The database contents of a backup or a running etcd: usage by resource type, namespace and writer. */
+import type { Contents, Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatSeconds } from '../../results/run/index.ts';
-import { type Blocks, type DataTable, type Fact, list, note, paragraph, section, table } from '../blocks.ts';
-import { remedyText } from '../../wording/remedies.ts';
+import { type Blocks, type DataTable, type Fact, note, paragraph, section, table } from '../blocks.ts';
 import { joined, roughly } from './parts.ts';
 
 const MAX_ROWS = 8;
 
 type Usage = Contents['namespaces'][number];
 
-export function contentsFacts(contents: Contents): Fact[] {
-  const [first] = contents.kinds;
-  return [
-    ['File', breakdownText(contents)],
-    ['Largest', first && largestText(first)],
-  ];
+export function largestFact({ contents }: Plan): Fact {
+  return ['Largest', contents?.kinds[0] && largestText(contents.kinds[0])];
 }
 
 function breakdownText({ liveBytes, historyBytes, freeBytes, watchedS, isHistoryUnknown }: Contents): string {
@@ -35,7 +30,7 @@ function mainNamespace({ namespace, liveBytes, historyBytes }: Contents['kinds']
 }
 
 export function databaseContentsSection(contents: Contents): Blocks {
-  const { fileBytes, liveBytes, historyBytes, freeBytes, encrypted, watchedS, kinds, namespaces, remedies } = contents;
+  const { fileBytes, liveBytes, historyBytes, freeBytes, encrypted, watchedS, kinds, namespaces } = contents;
   const restBytes = Math.max(0, fileBytes - liveBytes - historyBytes - freeBytes);
   const rest = contents.isHistoryUnknown
     ? 'history, unused space within pages, or objects that the sample missed'
@@ -74,13 +69,6 @@ export function databaseContentsSection(contents: Contents): Blocks {
         ? ''
         : 'These figures are estimated from a sample, and the namespace totals include only the largest resource types. For exact figures, use --snapshot.',
     ),
-    remedies.length > 0 && [
-      paragraph('How to free space (largest saving first). The file shrinks only after defragmentation.'),
-      list(
-        remedies.map((remedy) => remedyText(remedy, kinds.find(({ name }) => name === remedy.kind)?.writer)),
-        'steps',
-      ),
-    ],
   );
 }
 

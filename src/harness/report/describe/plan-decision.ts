@@ -18,28 +18,26 @@ import { comparesAllDisks } from './plan-disks.ts';
 import { horizonText } from './plan-growth.ts';
 import { instanceFigure } from './plan-requirements.ts';
 import { exceededLimitText, extrapolationText } from './plan-limits.ts';
-import { fullQuotaText, requiredSettingsText } from './plan-settings.ts';
+import { requiredSettingsText } from './plan-settings.ts';
 import { basisText, currentVolumeText, speedText } from './plan-volume.ts';
+import { outlookText } from './plan-outlook.ts';
 
 const FSYNC_LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
 
 export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'figures'>> {
   const chosen = recommendedDisk(plan);
   const text = currentVolumeText(plan) ?? (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
-  const limit = plan.isQuotaFull ? fullQuotaText(plan) : exceededLimitText(plan);
+  const limit = exceededLimitText(plan);
+  const outlook = outlookText(plan);
   const { assumedSize } = plannedSize(plan).order;
+  const isUrgent = limit !== undefined || plan.outlook.verdict !== 'pass';
+  const caveats = [assumedSize && `The size of ${assumedSize.kind} is assumed.`, extrapolationText(plan)];
   // A disk failure is reported even if the cluster also exceeds a limit.
-  const sentences =
-    limit === undefined
-      ? [
-          text,
-          requiredSettingsText(plan),
-          assumedSize && `The size of ${assumedSize.kind} is assumed.`,
-          extrapolationText(plan),
-        ]
-      : [planDiskVerdict(plan) === 'fail' && text, limit];
+  const sentences = isUrgent
+    ? [limit, outlook, planDiskVerdict(plan) === 'fail' && text]
+    : [text, requiredSettingsText(plan), outlook, ...caveats];
   return {
-    verdict: overallPlanVerdict(plan),
+    verdict: overallPlanVerdict(plan, plan.outlook),
     text: joined(sentences, ' '),
     figures: [volumeFigure(plan), instanceFigure(plan), costFigure(plan)],
   };

@@ -1,9 +1,9 @@
 /** The disk comparison of a plan. */
-import { DISK_MODELS, throughputText } from '../../../common/disk-models/index.ts';
+import { DISK_MODELS } from '../../../common/disk-models/index.ts';
 import { recommendedDisk, plannedSize, currentVolume } from '../../judge/plan/chosen.ts';
 import { isProbablySlow, isRecommendable } from '../../judge/plan/fit.ts';
 import type { DiskOption, Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
+import { pluralize, formatCount, formatMs } from '../../results/run/index.ts';
 import {
   type Blocks,
   type DataTable,
@@ -18,6 +18,7 @@ import {
 } from '../blocks.ts';
 import { AND, joined } from './parts.ts';
 import { formatMoney, pricesText } from './plan-cost.ts';
+import { volumeTable, volumeReasons, iopsCostDetails } from './plan-volume.ts';
 
 /** When all known disks are compared, rows beyond this number are collapsed. */
 const MAX_CATALOG_ROWS = 4;
@@ -71,11 +72,11 @@ function verdictText(disk: DiskOption, plan: Plan): string {
   return reason === 'objection' && confidence !== 'measured' ? 'varies; probe' : 'probe first';
 }
 
-export function comparisonTable(plan: Plan): DataTable {
+export function comparisonTable(plan: Plan, disks = shownDisks(plan)): DataTable {
   return {
     columns: ['Disk', 'Cost/mo', 'fsync p99', 'Source', 'IOPS, MiB/s', 'Verdict'],
     words: true,
-    rows: shownDisks(plan).map((disk) => [
+    rows: disks.map((disk) => [
       { mark: disk.verdict, text: disk.name },
       formatMoney(disk.pricePerMonth, plan),
       formatMs(disk.syncP99Ms),
@@ -107,14 +108,13 @@ function burstText(plan: Plan): string | undefined {
   return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${AND.format(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
 }
 
-export function diskComparisonSection(plan: Plan): Blocks {
-  const { volume } = plannedSize(plan).order;
-  const notes = [volume?.includes(':') && `The recommended volume is ${volume}.`, burstText(plan), pricesText(plan)];
-  return section('Disks and storage cost', table(comparisonTable(plan)), paragraph(joined(notes, ' ')));
-}
-
-export function diskDetailsSection(plan: Plan): Blocks {
-  const { disks } = plannedSize(plan);
+export function planDiskSection(plan: Plan): Blocks {
+  const { disks, order } = plannedSize(plan);
+  const notes = [
+    order.volume?.includes(':') && `The recommended volume is ${order.volume}.`,
+    burstText(plan),
+    pricesText(plan),
+  ];
   const chosen = recommendedDisk(plan);
   const shown = shownDisks(plan);
   const rest = disks.filter((disk) => !shown.includes(disk));
@@ -130,31 +130,21 @@ export function diskDetailsSection(plan: Plan): Blocks {
     return names.length === 0 ? [] : { mark, text: names.join(', ') };
   });
   return section(
-    'Disk details',
-    table(disksTable(shown, plan)),
+    'Disk',
+    table(volumeTable(plan)),
+    table(comparisonTable(plan)),
     list(shown.map(reason)),
+    paragraph(joined(notes, ' ')),
+    collapsed('How the volume was sized', list(volumeReasons(plan))),
+    iopsCostDetails(plan),
     rest.length > 0 && [
       terminalOnly(paragraph('Other disks (select with --disk):'), list(groups)),
       collapsed(`${pluralize(rest.length, 'other disk')} (select with --disk)`, [
-        table(disksTable(rest, plan)),
+        table(comparisonTable(plan, rest)),
         list(rest.map(reason)),
       ]),
     ],
   );
-}
-
-/** The cost column comes first, so that it is visible on a phone. */
-function disksTable(disks: readonly DiskOption[], plan: Plan): DataTable {
-  return {
-    columns: ['Disk', `Monthly cost, ${pluralize(plan.members, 'volume')}`, 'Size', 'IOPS', 'Throughput'],
-    rows: disks.map(({ name, verdict, sizeGiB, iops, mibPerS, pricePerMonth }) => [
-      { mark: verdict, text: name },
-      formatMoney(pricePerMonth, plan),
-      formatBytes(sizeGiB * 2 ** 30),
-      iops === null ? '–' : formatCount(iops),
-      mibPerS === null ? '–' : throughputText(name, mibPerS),
-    ]),
-  };
 }
 
 function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {

@@ -1,11 +1,12 @@
 /** The size of the planned cluster and its database, today and at the horizon. */
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
 import { type Blocks, chart, type Fact, type Figure, paragraph, section } from '../blocks.ts';
-import { alertText, monthsChart } from '../charts/growth.ts';
+import { monthsChart } from '../charts/growth.ts';
 import { AND, joined, roughly } from './parts.ts';
+import { forecastText } from './plan-outlook.ts';
 
 /** Whether the node count is real. A profile's default node count is only a placeholder. */
 export function hasKnownNodeCount(plan: Plan): boolean {
@@ -87,6 +88,13 @@ export function clusterLine(plan: Plan): string {
   return joined([nameText(plan), joined(parts, ', ')], ': ');
 }
 
+/** The size at the horizon, as a range if it is unknown how much the steps free. */
+function sizeAfterSteps(plan: Plan): string {
+  const { low, value } = plannedSize(plan).order.databaseBytes;
+  const isOpen = plan.outlook.steps.some(({ isUpperBound }) => isUpperBound);
+  return isOpen ? `${formatBytes(low)} to ${formatBytes(value)}` : formatBytes(value);
+}
+
 export function databaseFact(plan: Plan): Fact {
   const { databaseBytes, order } = plannedSize(plan);
   const isComplete = order.sizing.isMeasured || plan.leftOut === undefined;
@@ -94,11 +102,14 @@ export function databaseFact(plan: Plan): Fact {
     plan.leftOut === 'all-but-load'
       ? 'this workload’s objects only'
       : `${plan.jobs?.pipeline ? 'other operators' : 'custom resources'} not included`;
+  const [laterBytes, until] = [plan.byMonth.at(-1)!.bytes, formatMonth(plan.horizon.until)];
+  const isFilling = plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity);
   const sizes = [
-    `${formatBytes(plan.databaseBytes.value)} now`,
+    `${formatBytes(plan.databaseBytes.value)} ${isFilling ? 'at this load' : 'now'}`,
     plan.target && `${formatBytes(databaseBytes.value)} at the planned size`,
-    order.databaseBytes.value > databaseBytes.value &&
-      `${formatBytes(order.databaseBytes.value)} by ${formatMonth(plan.horizon.until)}`,
+    plan.outlook.byMonth
+      ? joined([sizeAfterSteps(plan), growthFactor(plan) > 1 && `by ${until}`, 'after the steps'], ' ')
+      : laterBytes > databaseBytes.value && `${formatBytes(laterBytes)} by ${until}`,
   ];
   return ['Database', joined([joined(sizes, ', '), !isComplete && `(${scope})`], ' ')];
 }
@@ -114,38 +125,18 @@ export function sizeFigures(plan: Plan): Figure[] {
   if (growthFactor(plan) === 1 && plan.target === undefined) return [today];
   const later = {
     label: growthFactor(plan) > 1 ? `By ${formatMonth(plan.horizon.until)}` : 'As planned',
-    value: formatBytes(plannedSize(plan).order.databaseBytes.value),
-    note: countsText(counts, 'later'),
+    value: sizeAfterSteps(plan),
+    note: joined([plan.outlook.byMonth && 'after the steps', countsText(counts, 'later')], ', '),
   };
   return [today, later];
 }
 
-/** When the database reaches the alert threshold, and when it fills the quota. */
-export function forecastText(plan: Plan): string | undefined {
-  const { forecast, growthPerMonth, horizon } = plan;
-  if (growthPerMonth === 0) return 'The plan assumes no growth.';
-  if (forecast === undefined) return undefined;
-  const when = ({ value, low }: Plan['quotaReached']): string => {
-    const month = value && formatMonth(value);
-    const earliest = low && low !== value && (low === horizon.from ? 'now' : formatMonth(low));
-    return joined(
-      [`in ${month ?? 'more than 20 years'}`, earliest && earliest !== month && `(worst case: ${earliest})`],
-      ' ',
-    );
-  };
-  const [rate, alert] = [growthText(plan), alertText(plannedSize(plan).order.sizing)];
-  if (forecast.full.value === horizon.from) return 'The database already fills the quota.';
-  return forecast.alert.value === horizon.from
-    ? `The database is already above ${alert}. Growing at ${rate}, it fills the quota ${when(forecast.full)}.`
-    : `Growing at ${rate}, the database reaches ${alert} ${when(forecast.alert)}, and fills the quota ${when(forecast.full)}.`;
-}
-
 export function growthSection(plan: Plan): Blocks {
-  const { databaseBytes, sizing } = plannedSize(plan).order;
-  const range = `${formatBytes(databaseBytes.low)} to ${formatBytes(databaseBytes.high)}`;
+  const { lowBytes, bytes, highBytes } = plan.byMonth.at(-1)!;
+  const [low, high] = [formatBytes(lowBytes), formatBytes(highBytes)];
   const estimate =
-    databaseBytes.low < databaseBytes.high &&
-    `The estimate for ${formatMonth(plan.horizon.until)} is ${formatPercent(databaseBytes.value / sizing.quotaBytes)} of the quota, with a range of ${range}.`;
+    low !== high &&
+    `The estimate for ${formatMonth(plan.horizon.until)} is ${formatBytes(bytes)}${plan.outlook.byMonth ? ' without the steps' : ''}, with a range of ${low} to ${high}.`;
   return section(
     'Growth',
     paragraph(joined([forecastText(plan), estimate], ' ')),

@@ -5,7 +5,6 @@ import { type ValidatedLimit, exceededValidatedLimit } from '../../judge/plan/in
 import type { Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../results/run/index.ts';
 import type { Fact } from '../blocks.ts';
-import { alertText } from '../charts/growth.ts';
 import { lookUpWording, type Wording } from '../../wording/wording.ts';
 import { headroomText } from '../../wording/load.ts';
 import { roughly } from './parts.ts';
@@ -25,24 +24,14 @@ export function extrapolationText(plan: Plan): string | undefined {
   return limit && lookUpWording(EXTRAPOLATION_TEXTS, limit, undefined);
 }
 
-/** The action to take about a Kubernetes or etcd limit. Undefined if the cluster is known to stay within the limits. */
+/** The action to take about a Kubernetes limit, or a measured throughput. Undefined if the cluster stays within them. */
 export function exceededLimitText(plan: Plan): string | undefined {
   const { beyond, horizon } = plan;
-  const { sizing, restsOnSizes, assumedSize, headroom } = plannedSize(plan).order;
-  if (beyond === undefined) {
-    if (headroom?.isShort)
-      return `Test the new volume first: the run sustained ${headroomText(headroom)}, which does not cover this plan.`;
-    return (
-      restsOnSizes &&
-      `Measure the database first: whether it fits the ${formatBytes(sizing.quotaBytes)} quota depends on the actual size of ${assumedSize?.kind ?? 'your objects'}.`
-    );
-  }
+  const { headroom } = plannedSize(plan).order;
+  if (beyond === undefined && headroom?.isShort)
+    return `Test the new volume first: the run sustained ${headroomText(headroom)}, which does not cover this plan.`;
+  if (beyond === undefined || beyond.figure === 'databaseBytes') return undefined;
   const { figure, most, day } = beyond;
-  if (figure === 'databaseBytes') {
-    if (day === horizon.from) return `Shrink the database now: it exceeds ${alertText(sizing)}.`;
-    const caveat = assumedSize ? ' Object sizes are assumed, so measure the database now: it may already be full.' : '';
-    return `Shrink the database by ${formatMonth(day)}, when it reaches ${alertText(sizing)}.${caveat}`;
-  }
   const limit = `the ${formatCount(most)} ${figure} that Kubernetes supports`;
   return day === horizon.from
     ? `Split the cluster: it exceeds ${limit}.`

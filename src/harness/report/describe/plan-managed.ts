@@ -1,21 +1,15 @@
 /** The result for a managed cluster: quota usage, and when the quota fills up. */
-import { plannedSize, overallPlanVerdict } from '../../judge/plan/chosen.ts';
+import { plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import type { ManagedProvider, Plan } from '../../results/plan.ts';
-import { formatBytes, formatMonth, formatPercent } from '../../results/run/index.ts';
+import { formatBytes, formatPercent } from '../../results/run/index.ts';
 import type { AnswerBlock, Fact } from '../blocks.ts';
 import { joined } from './parts.ts';
 import { horizonText, sizeFigures } from './plan-growth.ts';
-import { exceededLimitText } from './plan-limits.ts';
+import { forecastMonth, outlookText } from './plan-outlook.ts';
 
 function usedShare(plan: Plan): string {
   return formatPercent(plan.databaseBytes.value / plan.order.sizing.quotaBytes);
-}
-
-function fullDate({ forecast, horizon, growthPerMonth }: Plan): string {
-  const day = forecast?.full.value;
-  if (!day) return growthPerMonth === 0 ? 'Never (no growth)' : 'In 20+ years';
-  return day === horizon.from ? 'Now' : formatMonth(day);
 }
 
 export function managedDecision(
@@ -24,7 +18,7 @@ export function managedDecision(
 ): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'figures'>> {
   const { title } = MANAGED_SERVICES[provider];
   const { sizing, assumedSize } = plannedSize(plan).order;
-  const quota = `${formatBytes(sizing.quotaBytes)} quota`;
+  const fullMonth = forecastMonth(plan, plan.outlook.forecast?.full.value);
   const sufficient = joined(
     [
       `The ${formatBytes(sizing.quotaBytes)} ${title} quota is sufficient ${horizonText(plan)}${sizing.isMeasured ? '' : ' (estimated, not measured)'}.`,
@@ -33,18 +27,16 @@ export function managedDecision(
     ' ',
   );
   return {
-    verdict: overallPlanVerdict(plan),
-    text: plan.isQuotaFull
-      ? `Shrink the database now: it is at ${usedShare(plan)} of the ${quota}.`
-      : (exceededLimitText(plan) ?? sufficient),
+    verdict: plan.outlook.verdict,
+    text: outlookText(plan) ?? sufficient,
     figures: [
       ...sizeFigures(plan),
       {
-        label: 'Quota used',
+        label: sizing.isMeasured ? 'Quota used' : 'Quota used (estimated)',
         value: usedShare(plan),
         note: `of ${formatBytes(sizing.quotaBytes)}`,
       },
-      { label: 'Quota full', value: fullDate(plan), note: 'etcd then rejects writes' },
+      ...(fullMonth ? [{ label: 'Quota full', value: fullMonth, note: 'etcd then rejects writes' }] : []),
     ],
   };
 }
@@ -56,10 +48,8 @@ export function managedQuotaFact(plan: Plan, provider: ManagedProvider): Fact {
     own === quotaBytes
       ? `${title} documents ${documented}; --quota overrides it.`
       : `${title} documents ${documented}.`;
-  return ['Quota', `${usedShare(plan)} of ${formatBytes(own)} used. ${source}`];
-}
-
-/** Deleting objects frees pages inside the file, but does not make the file smaller. */
-export function defragmentationText(provider: ManagedProvider): string {
-  return `Freed space is reusable after the next compaction. The reported size drops only when ${MANAGED_SERVICES[provider].title} defragments etcd.`;
+  return [
+    'Quota',
+    `${usedShare(plan)} of ${formatBytes(own)} used${plan.order.sizing.isMeasured ? '' : ' (estimated)'}. ${source}`,
+  ];
 }

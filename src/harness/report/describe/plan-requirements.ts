@@ -27,7 +27,7 @@ import {
   table,
 } from '../blocks.ts';
 import { ifKnown, OR, roughly } from './parts.ts';
-import { formatResource, speedText, volumeReasons } from './plan-volume.ts';
+import { formatResource, speedText } from './plan-volume.ts';
 
 /** Compares the recommendation with current usage and etcd's hardware guide. */
 function usageComparisonTable(plan: Plan): DataTable {
@@ -91,7 +91,6 @@ export function requirementsSection(plan: Plan): Blocks {
         title: 'Workload:',
         text: `Sized for ${pluralize(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member. Assumes a dedicated volume.`,
       },
-      ...volumeReasons(plan),
     ]),
 
     collapsed('Comparison with average usage and the etcd hardware guide', [
@@ -108,23 +107,21 @@ function terabytes(bytes: number): string {
 }
 
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
-function memoryText(plan: Plan): string {
-  const { order, machineMemoryBytes } = plannedSize(plan);
-  const { newerMemoryBytes = machineMemoryBytes } = order;
-  return newerMemoryBytes === machineMemoryBytes
-    ? `${formatBytes(machineMemoryBytes)} of memory dedicated to etcd`
-    : `${formatBytes(machineMemoryBytes)} of memory for etcd 3.5 (${formatBytes(newerMemoryBytes)} for 3.6 or later)`;
+export function memoryFact(plan: Plan): Fact {
+  const { memoryLimitBytes: limitBytes, newerMemoryLimitBytes: newerBytes = limitBytes } = plannedSize(plan).order;
+  const newer = newerBytes && newerBytes !== limitBytes ? ` (${formatBytes(newerBytes)} for etcd 3.6 or later)` : '';
+  return ['Memory', ifKnown(limitBytes, (bytes) => `${formatBytes(bytes)} as a container limit${newer}`)];
 }
 
 /** The host requirements, independent of the instance type. */
 function hostText(plan: Plan): string {
-  const { order } = plannedSize(plan);
+  const { order, machineMemoryBytes } = plannedSize(plan);
   const { enduranceBytes } = order.machine ?? {};
   const disk =
     enduranceBytes === undefined
       ? `sustained disk performance of ${speedText(plan, order.sustained ?? order)}`
       : `a drive with power-loss protection, rated for ${terabytes(enduranceBytes)}W over ${DRIVE_YEARS} years`;
-  return `${order.cpus} vCPUs, ${memoryText(plan)}, and ${disk}`;
+  return `${order.cpus} vCPUs, ${formatBytes(machineMemoryBytes)} of memory, and ${disk}`;
 }
 
 export function instanceFigure(plan: Plan): Figure {

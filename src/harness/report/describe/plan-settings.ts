@@ -5,16 +5,15 @@ import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { minVolumeFor } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Plan } from '../../results/plan.ts';
-import { formatBytes, formatMonth, formatMs, formatPercent } from '../../results/run/index.ts';
+import { formatBytes, formatMs } from '../../results/run/index.ts';
 import {
   CUSTOM_RESOURCES_SOURCE,
   QUOTA_REASONS,
   resizeFirstText,
-  uncompactedText,
   walText,
+  uncompactedText,
 } from '../../wording/sizing.ts';
 import { type Blocks, type Fact, facts, section } from '../blocks.ts';
-import { quotaRaiseDay } from '../charts/growth.ts';
 import type { SettingFormat } from '../settings-text.ts';
 import { joined } from './parts.ts';
 import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
@@ -28,6 +27,7 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
     plan.settings.find(({ setting }) => setting === name)?.recommended;
   const { sizing } = plannedSize(plan).order;
   const retention = recommendedValue('auto-compaction-retention');
+  const isStep = plan.outlook.steps.some(({ id }) => id === 'auto-compact' || id === 'shorter-retention');
   const { peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
   const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
   return [
@@ -46,7 +46,8 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
         : undefined,
     ],
     quotaFact(plan, isSummary),
-    ...(retention ? [compactionRow(String(retention), uncompactedText(sizing))] : []),
+    ...(retention && !isStep ? [compactionRow(String(retention), sizing, true)] : []),
+    ['Compaction', isStep && sizing.autoCompaction?.fillsInS !== undefined ? `${uncompactedText(sizing)}.` : undefined],
     ...(sizing.replacedSnapshotCount
       ? [snapshotRow(sizing.snapshotCount, isSummary ? undefined : walText(sizing))]
       : []),
@@ -54,48 +55,30 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
 }
 
 function quotaFact(plan: Plan, isSummary: boolean): Fact {
-  const { sizing, restsOnSizes } = plannedSize(plan).order;
-  const { quotaBytes, quotaReason, currentQuotaBytes } = sizing;
-  if (restsOnSizes && quotaReason !== 'maximum')
-    return quotaRow(quotaBytes, currentQuotaBytes, 'Larger objects than assumed may not fit.');
-  if (isSummary && quotaReason === 'custom-resources' && !currentQuotaBytes)
+  const { outlook } = plan;
+  const { quotaBytes, quotaReason, currentQuotaBytes } = plannedSize(plan).order.sizing;
+  if (isSummary && outlook.state === 'fits' && quotaReason === 'custom-resources' && !currentQuotaBytes)
     return ['Quota', `${formatBytes(quotaBytes)}, to leave room for custom resources`];
-  const current = currentQuotaText(plan);
-  const isRedundant = current !== undefined && quotaReason === 'database' && currentQuotaBytes === quotaBytes;
-  return quotaRow(quotaBytes, currentQuotaBytes, !isRedundant && `${QUOTA_REASONS[quotaReason]}.`, current);
-}
-
-/** How long the current quota is sufficient. Undefined if the headline says that. */
-function currentQuotaText(plan: Plan): string | undefined {
-  const { presentQuotaLasts: lasts, isQuotaFull, beyond } = plan;
-  if (lasts === undefined || isQuotaFull || beyond?.figure === 'databaseBytes') return undefined;
-  if (lasts.value === null) return 'The estimated database fits the current quota.';
-  const { until } = plan.horizon;
-  const worstCase =
-    lasts.low !== null && lasts.low <= until && lasts.value > until ? ` (worst case: ${formatMonth(lasts.low)})` : '';
-  return `The estimated database fits the current quota until ${formatMonth(lasts.value)}${worstCase}.`;
+  const withSteps =
+    quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
+  const reasons = {
+    fits: QUOTA_REASONS[quotaReason],
+    uncertain: 'The high estimate exceeds it',
+    outgrows: withSteps,
+    full: withSteps,
+  };
+  return quotaRow(quotaBytes, currentQuotaBytes, `${reasons[outlook.state]}.`);
 }
 
 /** Headline sentences for the settings that the plan depends on. */
 export function requiredSettingsText(plan: Plan): string | undefined {
   const { autoCompaction, replacedSnapshotCount, quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
   const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
-  const day = quotaRaiseDay(plan);
   const sentences = [
     autoCompaction && 'This requires auto-compaction, so enable it first.',
     replacedSnapshotCount && wouldOverflow && 'This requires a lower snapshot count, so set that first.',
-    day && `Raise the quota to ${formatBytes(quotaBytes)} by ${formatMonth(day)}.`,
   ];
   return joined(sentences, ' ') || undefined;
-}
-
-/** The headline of a plan whose current quota is full. */
-export function fullQuotaText(plan: Plan): string {
-  const { quotaBytes, currentQuotaBytes } = plannedSize(plan).order.sizing;
-  const action =
-    currentQuotaBytes! < quotaBytes ? `Raise the quota to ${formatBytes(quotaBytes)} now` : 'Shrink the database now';
-  const share = formatPercent(plan.databaseBytes.value / currentQuotaBytes!);
-  return `${action}: the database (${formatBytes(plan.databaseBytes.value)}) is at ${share} of the current ${formatBytes(currentQuotaBytes!)} quota.`;
 }
 
 /** A warning for the snippets about a problem that no setting fixes. Undefined if there is none. */
@@ -109,15 +92,16 @@ export function settingsWarning(plan: Plan): string | undefined {
     // A probed disk's name is a path, and a line break in it would end the snippet's comment.
     return `${disk.name} fails this plan, and etcd settings cannot compensate: ${disk.text}.`.replace(/\s+/g, ' ');
   }
-  return sizing.quotaReason === 'maximum' ? `${QUOTA_REASONS.maximum}.` : undefined;
+  return plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
 }
 
 function buildSnippets(plan: Plan): Snippets {
-  const { currentQuotaBytes, isKubernetes } = plannedSize(plan).order.sizing;
+  const { currentQuotaBytes, isKubernetes, snapshotCount } = plannedSize(plan).order.sizing;
   return {
     settings: plan.settings,
     isNew: currentQuotaBytes === undefined,
     isKubernetes,
+    snapshotCount,
     warning: settingsWarning(plan),
   };
 }

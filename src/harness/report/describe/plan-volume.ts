@@ -5,7 +5,7 @@ import { isProbablySlow, SAFETY_FACTOR, SYNC_MS, UNTHROTTLED_MS } from '../../ju
 import type { DiskOption, Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatMonth, formatMs, type Resources } from '../../results/run/index.ts';
 import { smallVolumeText } from '../../wording/sizing.ts';
-import { type Blocks, chart, type DataTable, type Item, paragraph, section, table } from '../blocks.ts';
+import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
 import { AND, joined, roughly } from './parts.ts';
 import { formatMoney } from './plan-cost.ts';
@@ -55,9 +55,12 @@ export function currentVolumeText(plan: Plan): string | undefined {
     const unit = resource === 'iops' ? ' IOPS' : '';
     return { increase: `from ${from} to ${to}${unit}`, shortfall: `${to}${unit} (it has ${from})` };
   });
-  return ordered || disk.confidence === 'measured' || lacks.every(({ resource }) => resource === 'sizeBytes')
-    ? `Increase the volume ${AND.format(changes.map(({ increase }) => increase))} ${when}.`
-    : `Replace the volume ${when}: it needs ${AND.format(changes.map(({ shortfall }) => shortfall))}.`;
+  if (ordered || disk.confidence === 'measured' || lacks.every(({ resource }) => resource === 'sizeBytes'))
+    return `Increase the volume ${AND.format(changes.map(({ increase }) => increase))} ${when}.`;
+  const needs = AND.format(changes.map(({ shortfall }) => shortfall));
+  return disk.verdict === 'fail'
+    ? `Replace the volume ${when}: it needs ${needs}.`
+    : `Probe ${disk.name} first, and replace it ${when === 'now' ? 'if it fails' : when}: the plan recommends ${needs}.`;
 }
 
 /** Even on a probed disk, the workload is an estimate. */
@@ -174,16 +177,15 @@ function iopsCostTable(plan: Plan): Blocks {
   });
 }
 
-export function iopsCostSection(plan: Plan): Blocks {
+export function iopsCostDetails(plan: Plan): Blocks {
   const { order } = plannedSize(plan);
   const { byIops, steps, minimum } = order;
   if (byIops === undefined || steps === undefined || minimum === undefined) return undefined;
-  return section(
-    'IOPS vs. cost',
+  return collapsed('IOPS vs. cost', [
     iopsCostTable(plan),
     paragraph(
       `Modeled for ${formatMonth(plan.horizon.until)} and ${pluralize(plan.members, 'volume')}, assuming ${formatMs(SYNC_MS)} per unthrottled fsync. A real disk has a higher p99 at any IOPS.`,
     ),
     chart('iops-chart', () => iopsChart(byIops, [{ name: 'minimum', iops: minimum.iops }, markedStep(plan)])),
-  );
+  ]);
 }

@@ -19,10 +19,8 @@ import {
   chart,
   type DataTable,
   reportOnly,
-  type Fact,
   facts,
   collapsed,
-  terminalOnly,
   type Item,
   list,
   note,
@@ -36,26 +34,19 @@ import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { paceText } from './pace.ts';
 import { joined, reasonList, roughly } from './parts.ts';
-import { contentsFacts, databaseContentsSection } from './plan-contents.ts';
+import { databaseContentsSection, largestFact } from './plan-contents.ts';
 import { costFact } from './plan-cost.ts';
 import { decision } from './plan-decision.ts';
-import { comparisonTable, diskComparisonSection, diskFact, diskDetailsSection, shownDisks } from './plan-disks.ts';
-import {
-  clusterLine,
-  databaseFact,
-  forecastText,
-  growthSection,
-  hasKnownNodeCount,
-  nameText,
-  sizeFigures,
-} from './plan-growth.ts';
+import { comparisonTable, diskFact, shownDisks, planDiskSection } from './plan-disks.ts';
+import { clusterLine, databaseFact, growthSection, hasKnownNodeCount, nameText, sizeFigures } from './plan-growth.ts';
 import { jobsFact, jobsSection } from './plan-jobs.ts';
-import { defragmentationText, managedDecision, managedQuotaFact } from './plan-managed.ts';
-import { instanceFact, requirementsSection, verificationSteps } from './plan-requirements.ts';
+import { managedDecision, managedQuotaFact } from './plan-managed.ts';
+import { instanceFact, memoryFact, requirementsSection, verificationSteps } from './plan-requirements.ts';
 import { planSettings, settingsFacts } from './plan-settings.ts';
 import { assumedSizeText, scalingLimitText, notIncludedText, testedFact } from './plan-limits.ts';
-import { volumeTable, iopsCostSection } from './plan-volume.ts';
+import { volumeTable } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
+import { stepsSection, fileFact, forecastText } from './plan-outlook.ts';
 
 const SUBJECT = 'Capacity plan';
 
@@ -76,7 +67,7 @@ function reportHeader(plan: Plan, decided: Decision): Blocks {
   return answer({
     ...decided,
     subject: joined([SUBJECT, nameText(plan)]),
-    isComputed: true,
+    isEstimate: true,
     second: { text: clusterLine(plan) },
     about: joined([plan.source, `planned on ${plan.horizon.from}`]),
   });
@@ -92,55 +83,54 @@ function warningSection(plan: Plan): Blocks {
   return section('Warnings', warningList(plan));
 }
 
-function observedFacts(plan: Plan): Fact[] {
-  return [...(plan.contents ? contentsFacts(plan.contents) : []), testedFact(plan)];
-}
-
 function planSummary(plan: Plan): Blocks {
-  const hasChoice = currentVolume(plan) === undefined && shownDisks(plan).length > 1;
+  const hasSteps = plan.outlook.steps.length > 0;
+  const hasChoice = !hasSteps && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
   return [
     summaryHeader(plan, decision(plan)),
+    stepsSection(plan),
     table(volumeTable(plan)),
     hasChoice && table(comparisonTable(plan)),
     facts([
       databaseFact(plan),
-      ...observedFacts(plan),
+      fileFact(plan),
+      largestFact(plan),
+      testedFact(plan),
       jobsFact(plan),
       ...settingsFacts(plan, true),
       ...(hasChoice ? [] : [diskFact(plan)]),
+      memoryFact(plan),
       instanceFact(plan),
       costFact(plan),
     ]),
     warningSection(plan),
-    verificationSteps(plan, true),
+    !hasSteps && verificationSteps(plan, true),
   ];
 }
 
 function fullReport(plan: ResultOf<'plan'>): Blocks {
   const decided = decision(plan);
   return [
-    // Everything up to the disk comparison forms the first printed page.
     reportHeader(plan, { ...decided, figures: [...sizeFigures(plan), ...decided.figures] }),
+    stepsSection(plan),
     warningList(plan),
     growthSection(plan),
     section(
       'Recommendation',
-      table(volumeTable(plan)),
       facts([
-        ...(currentVolume(plan) && plan.verdict !== 'pass' ? [diskFact(plan)] : []),
+        fileFact(plan),
+        testedFact(plan),
+        memoryFact(plan),
         instanceFact(plan),
         ['Not included', notIncludedText(plan)],
       ]),
     ),
-    diskComparisonSection(plan),
+    planDiskSection(plan),
     planSettings(plan),
-    section('Measurements', facts(observedFacts(plan))),
     section('Workload', plan.target === undefined && paragraph(paceText(plan))),
     jobsSection(plan),
     plan.contents && databaseContentsSection(plan.contents),
     requirementsSection(plan),
-    diskDetailsSection(plan),
-    iopsCostSection(plan),
     section(
       'Scaling limits',
       paragraph(databaseEstimateText(plan)),
@@ -154,7 +144,7 @@ function fullReport(plan: ResultOf<'plan'>): Blocks {
     maintenanceSection(plan),
     plan.contents
       ? collapsed('Objects and write rates used in the plan', table(resourceTypeTable(plan)))
-      : contentsSection(plan),
+      : section('Database contents', table(resourceTypeTable(plan))),
     section(
       'Assumptions',
       list(inputItems(plan)),
@@ -165,7 +155,7 @@ function fullReport(plan: ResultOf<'plan'>): Blocks {
   ];
 }
 
-/** How many resource types and remedies a summary names. */
+/** How many resource types a summary names. */
 const SUMMARY_ROWS = 3;
 
 /** The resource types, plus a row for free pages and other space. */
@@ -173,7 +163,7 @@ function fileTable(plan: Plan, maxRows?: number): DataTable {
   const { databaseBytes, liveBytes, historyBytes } = plannedSize(plan);
   const { columns, rows } = resourceTypeTable(plan, maxRows);
   const restBytes = databaseBytes.value - liveBytes.value - historyBytes.value;
-  const rest = restBytes > 0 ? [['free pages, other', '–', '–', '–', formatBytes(restBytes), '–']] : [];
+  const rest = restBytes > 0 ? [['unexplained or free', '–', '–', '–', formatBytes(restBytes), '–']] : [];
   return { columns, rows: [...rows, ...rest] };
 }
 
@@ -184,19 +174,12 @@ function summaryFileTable(plan: Plan): DataTable {
   return { columns: narrow(columns), rows: rows.map(narrow) };
 }
 
-function managedRemedies(plan: Plan, provider: ManagedProvider, maxCount?: number): Blocks {
-  const remedies = plan.remedies.slice(0, maxCount).map(({ text }) => text);
-  return (
-    remedies.length > 0 && section('How to free space', list(remedies, 'steps'), note(defragmentationText(provider)))
-  );
-}
-
 function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
   return [
     summaryHeader(plan, managedDecision(plan, provider)),
+    stepsSection(plan),
     facts([managedQuotaFact(plan, provider), databaseFact(plan), ['Forecast', forecastText(plan)], jobsFact(plan)]),
     table(summaryFileTable(plan)),
-    managedRemedies(plan, provider, SUMMARY_ROWS),
     warningSection(plan),
   ];
 }
@@ -206,10 +189,10 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
   const inputs = plan.inputs.filter(({ id }) => id === undefined);
   return [
     reportHeader(plan, managedDecision(plan, provider)),
+    stepsSection(plan),
     warningList(plan),
     growthSection(plan),
     section('Database contents', table(fileTable(plan))),
-    managedRemedies(plan, provider),
     jobsSection(plan),
     section(
       'Assumptions',
@@ -233,22 +216,9 @@ function describeLegacyPlan(plan: ResultOf<'plan'>): Blocks {
       about: plan.source,
     }),
     reasonList(disks.map((disk) => ({ verdict: disk.verdict, text: `${disk.name}: ${disk.text}` }))),
-    contentsSection(plan),
+    section('Database contents', table(resourceTypeTable(plan))),
     section('Resource usage per member', allEstimates(plan)),
   ];
-}
-
-function contentsSection(plan: Plan): Blocks {
-  const remedies = list(
-    plan.remedies.map(({ id, text, savesBytes }) => (id ? text : `${text}: saves ${formatBytes(savesBytes)}.`)),
-    'steps',
-  );
-  const title = 'How to free space (easiest first)';
-  return section(
-    'Database contents',
-    table(resourceTypeTable(plan)),
-    remedies && [terminalOnly(paragraph(`${title}:`), remedies), collapsed(title, remedies)],
-  );
 }
 
 function allEstimates(plan: ResultOf<'plan'>): Blocks {
@@ -355,7 +325,9 @@ function usageTable(plan: Plan): DataTable {
 }
 
 function resourceTypeTable(plan: Plan, maxRows = 6): DataTable {
-  const kinds = plannedSize(plan).kinds.toSorted((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes);
+  const all = plannedSize(plan).kinds.filter(({ count, writesPerS }) => count + writesPerS > 0);
+  const kinds = all.sort((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes);
+  const isAssumed = plan.leftOut === 'operators' || (plan.profile !== undefined && plan.leftOut !== undefined);
   const rest = kinds.slice(maxRows);
   const count = sum(rest, (kind) => kind.count);
   const others = {
@@ -368,7 +340,7 @@ function resourceTypeTable(plan: Plan, maxRows = 6): DataTable {
   };
   const shown = kinds.length > maxRows + 1 ? [...kinds.slice(0, maxRows), others] : kinds;
   return {
-    columns: ['Resource type', 'Count', 'Avg size', 'Writes', 'Live data', 'History'],
+    columns: ['Resource type', isAssumed ? 'Count (assumed)' : 'Count', 'Avg size', 'Writes', 'Live data', 'History'],
     rows: shown.map((kind) => [
       kind.name,
       formatCount(kind.count),

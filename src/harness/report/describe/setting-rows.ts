@@ -1,6 +1,7 @@
 /** The rows of "Recommended etcd settings". Plans, runs and probes word each setting in the same way. */
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { formatBytes, formatMs } from '../../results/run/index.ts';
+import { formatBytes, formatMs, type Sizing } from '../../results/run/index.ts';
+import { uncompactedText } from '../../wording/sizing.ts';
 import type { Fact } from '../blocks.ts';
 import { joined } from './parts.ts';
 
@@ -38,9 +39,12 @@ export function quotaRow(quotaBytes: number, currentBytes: number | null | undef
   return ['Quota', joined([action, ...reasons], ' ')];
 }
 
-export function compactionRow(retention: string, reason?: string): Fact {
-  const action = `Set --auto-compaction-retention=${retention}, unless a client already compacts this cluster. Older revisions can then no longer be read.`;
-  return ['Compaction', joined([reason && `${reason}.`, action], ' ')];
+export function compactionRow(retention: string, sizing: Sizing | undefined, hasReason = false): Fact {
+  const condition = sizing?.autoCompaction?.replacedBytes
+    ? ', in periodic mode'
+    : ', unless a client already compacts this cluster';
+  const action = `Set --auto-compaction-retention=${retention}${condition}. Older revisions can then no longer be read.`;
+  return ['Compaction', joined([hasReason && sizing && `${uncompactedText(sizing)}.`, action], ' ')];
 }
 
 export function snapshotRow(count: number, reason: string | undefined): Fact {

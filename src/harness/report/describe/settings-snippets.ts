@@ -14,6 +14,8 @@ export interface Snippets {
   readonly settings: readonly AdvisedSetting[];
   /** The user's settings are unknown, so the snippets are for a cluster with the defaults of its distribution. */
   readonly isNew: boolean;
+  /** The --snapshot-count that the volume size assumes. */
+  readonly snapshotCount?: number | undefined;
   readonly isKubernetes: boolean;
   /** A problem to fix before applying the settings. */
   readonly warning: string | undefined;
@@ -31,8 +33,31 @@ const DISTRIBUTIONS: Readonly<Record<Exclude<SettingFormat, 'flags'>, string>> =
   'etcd-conf': 'etcd configuration file',
 };
 
+/** The distributions that set their own --snapshot-count. Sources: kubeadm's and k3s's etcd arguments; kubespray's defaults since v2.28. */
+const SNAPSHOT_COUNTS: Readonly<Partial<Record<SettingFormat, number>>> = {
+  'kubeadm-v1beta3': 10_000,
+  'kubeadm-v1beta4': 10_000,
+  k3s: 10_000,
+  rke2: 10_000,
+  kubespray: 100_000,
+};
+
+/** Sets the snapshot count if the distribution's default is too high, and omits it if a new cluster already gets that count. */
+function withSnapshotDefault(
+  { settings, isNew, snapshotCount }: Snippets,
+  format: SettingFormat,
+): readonly AdvisedSetting[] {
+  const [setting, preset] = ['snapshot-count', SNAPSHOT_COUNTS[format]];
+  if (preset === undefined || snapshotCount === undefined) return settings;
+  const others = settings.filter((one) => one.setting !== setting);
+  if (preset > snapshotCount) return [...others, { setting, recommended: snapshotCount, answer: 'change' }];
+  return isNew ? others : settings;
+}
+
 /** A list of flags may go straight into a command line, so it gets no warning. */
-export function snippetText({ settings, isNew, warning }: Snippets, format: SettingFormat): string {
+export function snippetText(snippets: Snippets, format: SettingFormat): string {
+  const { isNew, warning } = snippets;
+  const settings = withSnapshotDefault(snippets, format);
   const lines = pasteText(isNew ? aboveDefaults(settings, format) : settings, format);
   return warning === undefined || format === 'flags' ? lines : `# ${warning}\n${lines}`;
 }

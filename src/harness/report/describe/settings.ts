@@ -67,6 +67,7 @@ export function buildSnippets(advice: Advice): Snippets {
     settings: resolveRecommendations(advice),
     isNew: hasStartedMembers(advice),
     isKubernetes: sizing?.isKubernetes ?? true,
+    snapshotCount: sizing?.snapshotCount,
     warning: sizing && roomBytes < sizing.minVolumeBytes ? resizeFirstText(sizing) : undefined,
   };
 }
@@ -137,7 +138,7 @@ function settingRows(advice: Advice): Fact[] {
   const rows = [
     heartbeat && election && timeouts(heartbeat, election, advice),
     quota && quotaFact(quota, advice),
-    retention && compactionRow(String(retention.recommended)),
+    retention && compactionRow(String(retention.recommended), advice.sizing),
     snapshots && snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text),
   ];
   return rows.filter((row) => row !== undefined);

@@ -83,12 +83,13 @@ function tableText({ title, columns, rows, words, note }: DataTable): string {
 }
 
 function cellText(cell: Cell): string {
-  const { mark, title, text, aside, href = '' } = toItem(cell);
+  const { mark, title, text, aside, code, href = '' } = toItem(cell);
   const parts = [
     mark && MARKS[mark].sign,
     title && `**${escaped(title)}**`,
     WEB_ADDRESS.test(href) ? `[${escaped(text)}](${href})` : escaped(text),
     aside && `(${escaped(aside)})`,
+    code && `\`${code}\``,
   ];
   return parts.filter(Boolean).join(' ');
 }

@@ -109,12 +109,13 @@ function sign(mark: Mark | undefined): HtmlValue {
   );
 }
 
-function itemHtml({ title, text, aside, href }: Item): HtmlValue {
+function itemHtml({ title, text, aside, code, href }: Item): HtmlValue {
   const head = title === undefined ? prose(text) : html`<b>${prose(title)}</b>`;
   return [
     href === undefined ? head : html`<a href="${href}">${head}</a>`,
     title !== undefined && [' ', prose(text)],
     aside && html` <small class="source">${prose(aside)}</small>`,
+    code && html`<pre><code>${code}</code></pre>`,
   ];
 }
 
@@ -127,8 +128,8 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const text = block.text.slice(lead.length);
   const [, headline = text, rest] = LONG_ANSWER.exec(text) ?? [];
-  const word = block.isComputed ? 'Estimated, not measured' : verdict && MARKS[verdict].word;
-  const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${word}`;
+  const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
+  const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
   const hasBars = checks.some(({ share }) => share !== undefined);
   const figureTiles =
     figures.length > 0 &&
@@ -138,7 +139,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const tiles = block.comparison ? tableHtml(block.comparison) : figureTiles;
   return html`<header class="verdict ${verdict ?? 'plain'}">
     <p class="eyebrow">etcdmark · ${prose(subject)}</p>
-    ${chip && html`<p class="chip">${chip}${partial && html` <small>stopped early</small>`}</p>`}
+    ${chip && html`<p class="chip">${chip}${qualifier && html` <small>${qualifier}</small>`}</p>`}
     ${lead && html`<p class="conditions">${prose(lead.trim())}</p>`}
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}${rest !== undefined && html`<p class="second">${prose(rest)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`}

@@ -137,7 +137,10 @@ function renderLines(block: Block, options: Layout): string[] {
     case 'cards':
       return block.items.map((item) => `  ${sign(item.mark ?? 'info', options)}${hanging(itemText(item), 4, options)}`);
     case 'steps':
-      return block.items.map((item, i) => `${`${i + 1}.`.padStart(4)} ${hanging(itemText(item), 5, options)}`);
+      return block.items.flatMap((item, i) => [
+        `${`${i + 1}.`.padStart(4)} ${hanging(itemText(item), 5, options)}`,
+        ...(item.code === undefined ? [] : [`       ${printable(item.code)}`]),
+      ]);
     case 'facts': {
       const column = 4 + Math.max(...block.rows.map(([name]) => stringWidth(printable(name))));
       return block.rows.map(

@@ -44,6 +44,11 @@ export function formatMonth(day: string): string {
   return `${MONTHS[Number(day.slice(5, 7)) - 1]} ${day.slice(0, 4)}`;
 }
 
+/** Formats the value of a duration flag, such as `1h` or `30m`. */
+export function formatRetention(retentionS: number): string {
+  return retentionS % 3600 === 0 ? `${retentionS / 3600}h` : `${retentionS / 60}m`;
+}
+
 export function formatRate(perS: number): string {
   return `${formatNumber(perS)}/s`;
 }

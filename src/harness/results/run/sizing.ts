@@ -30,11 +30,13 @@ export const SizingSchema = storedObject({
   minVolumeBytes: bytes,
   /** The recommended volume size. */
   volumeBytes: bytes,
-  /** Set only if nothing is known to compact the history. The sizes above assume this retention. */
+  /** Set only if nothing is known to compact the history, or if the retention is too long. The sizes above assume this retention. */
   autoCompaction: storedObject({
     retentionS: z.number(),
     /** Without compaction, the time until the current quota (or else `quotaBytes`) is full. Absent if no writes were seen. */
     fillsInS: z.number().optional(),
+    /** The database size with the current retention, if there is one. */
+    replacedBytes: bytes.optional(),
   }).optional(),
 });
 export type Sizing = z.infer<typeof SizingSchema>;

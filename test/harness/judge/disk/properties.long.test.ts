@@ -51,7 +51,7 @@ it('never improves a verdict when samples become slower', async () => {
     seen.add(before.verdict);
     expect(rankOf(after)).toBeLessThanOrEqual(rankOf(before));
   });
-  await fc.assert(property, { numRuns: 25, seed: 48 });
+  await fc.assert(property, { numRuns: 25 });
   expect([...seen].sort()).toEqual(VERDICTS);
 });
 
@@ -63,7 +63,7 @@ it('fails a longer probe that contains five minutes which fail', async () => {
     const long = await probeOf(diskWith([one], 1000 * fromS, 1000 * (fromS + 300)), { durationS: 600 });
     expect(long.verdict).toBe('fail');
   });
-  await fc.assert(property, { numRuns: 10, seed: 48 });
+  await fc.assert(property, { numRuns: 10 });
   expect(failed).toBeGreaterThan(3);
 });
 
@@ -97,7 +97,7 @@ it('gives the same next step in one line, in the summary, on the page and in JUn
           .replaceAll('\\', ''),
       ).toContain(probe.next);
   });
-  await fc.assert(property, { numRuns: 15, seed: 48 });
+  await fc.assert(property, { numRuns: 15 });
   expect(steps.size).toBeGreaterThan(3);
 });
 

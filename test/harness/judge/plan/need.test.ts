@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { currentDiskLoad, typicalCluster } from '../../../../src/harness/capacity/index.ts';
+import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
 import {
   diskNeed,
   predictLatency,
@@ -100,7 +101,11 @@ it.each([
 ])(
   'puts the minimum for $nodes nodes between the volumes on which etcd missed and held',
   ({ nodes, pods, ...real }) => {
-    const cluster = { ...typicalCluster({ nodes, pods, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
+    const cluster = {
+      ...typicalCluster({ nodes, pods, eventTtlS: 3600 }),
+      members: 3,
+      compaction: APISERVER_COMPACTION,
+    };
     const { iops } = diskNeed(currentDiskLoad(cluster), 1).minimum;
     expect([iops > real.missedOnIops, iops <= real.heldOnIops]).toEqual([true, true]);
   },

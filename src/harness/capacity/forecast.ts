@@ -1,0 +1,76 @@
+/** Turns a cluster's growth into dates. */
+import type { Estimate, Plan } from '../results/plan.ts';
+import { scaleAll, type Cluster } from './cluster.ts';
+import { scaleEstimate } from './estimate.ts';
+import { type Overhead, databaseSize } from './needs.ts';
+import { growthUntil } from './scaling.ts';
+import { secondsUntilUsed } from './sizing.ts';
+
+export const MONTH_S = (365.25 / 12) * 86_400;
+/** Twice the longest plan. */
+const MAX_FORECAST_MONTHS = 240;
+/** 1,000 years, which keeps a date's year at four digits. */
+const MAX_PRINTABLE_MONTHS = 12_000;
+
+type Horizon = Readonly<Record<'growthPerMonth' | 'nowMs' | 'months', number>>;
+
+export class Forecast {
+  readonly today: string;
+  readonly horizonDay: string;
+  private readonly cluster: Cluster;
+  private readonly overhead: Overhead;
+  private readonly horizon: Horizon;
+
+  constructor(cluster: Cluster, overhead: Overhead, horizon: Horizon) {
+    [this.cluster, this.overhead, this.horizon] = [cluster, overhead, horizon];
+    [this.today, this.horizonDay] = [this.dayAfter(0), this.dayAfter(horizon.months)];
+  }
+
+  /** The growth factor at which the file has `bytes`. */
+  growthTo(bytes: number): Estimate {
+    const growth = growthUntil(this.cluster, this.overhead, bytes, scaleAll);
+    return (this.cluster.fileBytes ?? 0) >= bytes ? scaleEstimate(growth, 0) : growth;
+  }
+
+  reaches(bytes: number): Plan['quotaReached'] {
+    const { value, low, high } = this.growthTo(bytes);
+    const expected = this.distantDay(value, MAX_FORECAST_MONTHS);
+    // An expected date comes with both ends of its range, however far away the best case is.
+    return { value: expected, low: this.distantDay(low, MAX_FORECAST_MONTHS), high: expected && this.distantDay(high) };
+  }
+
+  /** The date on which the cluster has grown by `factor`. */
+  distantDay(factor: number, maxMonths = MAX_PRINTABLE_MONTHS): string | null {
+    if (factor <= 1) return this.today;
+    const months = Math.log(factor) / Math.log(1 + this.horizon.growthPerMonth);
+    return months > 0 && months <= maxMonths ? this.dayAfter(months) : null;
+  }
+
+  /** Like `distantDay`, but the horizon at the latest. */
+  dueDay(factor: number): string {
+    return this.distantDay(factor, this.horizon.months) ?? this.horizonDay;
+  }
+
+  /** The day on which growth, or history that nothing compacts, takes the file to `bytes`. The horizon at the latest. */
+  dayAtSize(bytes: number): string {
+    const fillsInS = (this.cluster.measured && secondsUntilUsed(this.cluster, this.overhead, bytes)) ?? Infinity;
+    const filled = this.dayAfter(Math.min(this.horizon.months, fillsInS / MONTH_S));
+    return [filled, this.dueDay(this.growthTo(bytes).value)].sort()[0]!;
+  }
+
+  byMonth(cluster: Cluster): Plan['byMonth'] {
+    const { months, growthPerMonth } = this.horizon;
+    return Array.from({ length: months + 1 }, (_, month) => {
+      const { low, value, high } = databaseSize(scaleAll(cluster, (1 + growthPerMonth) ** month), this.overhead);
+      return { month: this.dayAfter(month).slice(0, 7), lowBytes: low, bytes: value, highBytes: high };
+    });
+  }
+
+  /** Whole months are calendar months. */
+  private dayAfter(months: number): string {
+    const now = new Date(this.horizon.nowMs);
+    const [year, month] = [now.getUTCFullYear(), now.getUTCMonth() + Math.floor(months)];
+    const dayMs = Math.min(Date.UTC(year, month, now.getUTCDate()), Date.UTC(year, month + 1, 0));
+    return new Date(dayMs + 1000 * (months % 1) * MONTH_S).toISOString().slice(0, 10);
+  }
+}

@@ -1,0 +1,48 @@
+/** How etcd's history is compacted, and how much history that keeps. */
+import { DURATION_MS, parseQuantity } from '../../../common/base/units.ts';
+import type { Settings } from '../../results/run/index.ts';
+
+export type Compaction =
+  /** kube-apiserver compacts once per interval, to the revision of one interval ago. */
+  | { readonly mode: 'interval'; readonly everyS: number }
+  | { readonly mode: 'periodic'; readonly retentionS: number }
+  | { readonly mode: 'revision'; readonly revisions: number }
+  | { readonly mode: 'none' };
+
+/** Source: kube-apiserver, --etcd-compaction-interval. */
+export const APISERVER_COMPACTION = { mode: 'interval', everyS: 300 } as const;
+export const NO_COMPACTION = { mode: 'none' } as const;
+
+/** Source: etcd's v3compactor. It compacts once per retention, but at least hourly; in revision mode, every five minutes. */
+const COMPACTOR = { maxIntervalS: 3600, revisionIntervalS: 300 };
+/** Assumed: shorter histories break clients that resume a watch or page through a list. kube-apiserver keeps five minutes. */
+export const RETENTIONS_S = [3600, 1800, 600, 300] as const;
+
+/** The age of the oldest revision just before a compaction. Without compaction, the age with the longest recommended retention. */
+export function maxHistoryS(compaction: Compaction, writesPerS: number): number {
+  switch (compaction.mode) {
+    case 'interval':
+      return 2 * compaction.everyS;
+    case 'periodic':
+      return compaction.retentionS + Math.min(compaction.retentionS, COMPACTOR.maxIntervalS);
+    case 'revision':
+      return (writesPerS > 0 ? compaction.revisions / writesPerS : 0) + COMPACTOR.revisionIntervalS;
+    case 'none':
+      return 2 * RETENTIONS_S[0];
+  }
+}
+
+/** Reads etcd's two auto-compaction flags. Undefined if the retention is unknown or invalid. */
+export function parseAutoCompaction({
+  autoCompactionMode,
+  autoCompactionRetention: text,
+}: Settings): Compaction | undefined {
+  if (text === undefined) return undefined;
+  const count = /^\d+$/.test(text) ? Number(text) : undefined;
+  if (count === 0) return NO_COMPACTION;
+  if (autoCompactionMode === 'revision')
+    return count === undefined ? undefined : { mode: 'revision', revisions: count };
+  // A number without a unit is in hours.
+  const retentionS = count === undefined ? (parseQuantity(text, DURATION_MS) ?? NaN) / 1000 : 3600 * count;
+  return retentionS > 0 ? { mode: 'periodic', retentionS } : retentionS === 0 ? NO_COMPACTION : undefined;
+}
