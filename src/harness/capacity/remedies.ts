@@ -85,7 +85,7 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   else steps.push({ id: 'split-data', savesBytes: 0, needed: maxBytes });
   const sizing = sizingOf(after);
   const larger = largerQuota(quotaBytes, sizing, cluster.present?.managed);
-  const reclaiming = reclaimSteps(cluster, after, overhead);
+  const reclaiming = reclaimSteps(cluster, after, overhead, limitBytes);
   const explained = { ...after, unexplained: undefined };
   const isConditional = reclaiming.some((step) => step.isUpperBound) && bytesAt(explained, growth) < limitBytes;
   const others = [...steps, ...larger].map((step) => ({ ...step, isConditional }));
@@ -96,10 +96,13 @@ function expectedBytes(cluster: Cluster, overhead: Overhead): number {
   return modelDatabaseSize(cluster, overhead)(readValue);
 }
 
-/** Compaction and defragmentation of an existing file. kube-apiserver compacts its own history, and a provider maintains its own etcd. */
-function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead): Remedy[] {
-  if (cluster.measured === undefined || cluster.present?.managed) return [];
+/** Compaction and defragmentation of an existing file. kube-apiserver compacts its own history, and only a provider can defragment its etcd. */
+function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead, limitBytes: number): Remedy[] {
+  if (cluster.measured === undefined) return [];
   const { fileBytes, historyBytes, freeBytes, unexplainedBytes } = splitFile(cluster, estimateUsage(cluster, overhead));
+  const matters = ({ savesBytes }: Remedy): boolean => isWorthwhile(savesBytes, Math.max(fileBytes, limitBytes));
+  if (cluster.present?.managed)
+    return [{ id: 'ask-provider', savesBytes: fileBytes - (cluster.measured.inUseBytes ?? fileBytes) } as const].filter(matters);
   const isUpperBound = isWorthwhile(unexplainedBytes, fileBytes);
   const compactedBytes = (after.replacedCompaction ? historyBytes : 0) + (isUpperBound ? unexplainedBytes : 0);
   const savesBytes = compactedBytes + freeBytes;
@@ -109,7 +112,7 @@ function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead): Rem
   ];
   const isUncompacted = cluster.replacedCompaction?.mode === 'none';
   return [
-    ...reclaiming.filter((step) => isWorthwhile(step.savesBytes, fileBytes)),
+    ...reclaiming.filter(matters),
     ...(isUncompacted ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) } as const] : []),
   ];
 }

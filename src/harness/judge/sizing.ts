@@ -34,7 +34,7 @@ export interface SizingInput
   readonly present?: CurrentDatabase | undefined;
   /** The size of the database file, unless it will be defragmented first. The quota must leave room above it. */
   readonly fileBytes?: number | undefined;
-  /** The size of the file before that. An unknown quota is at least this large. */
+  /** The size of the file before that. A new quota must hold it, because it may be set first. */
   readonly currentFileBytes?: number | undefined;
   readonly autoCompaction?: Sizing['autoCompaction'];
 }
@@ -75,16 +75,14 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
   if (present?.managed && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
   const bytes = Math.max(input.peakBytes, fileBytes);
   const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: present?.quotaBytes }));
-  const holdsFileBytes = minQuotaFor(
-    quotaFullShare.value * Math.max(fileBytes, present?.quotaBytes ? 0 : currentFileBytes),
-    {
-      quotaBytes: present?.quotaBytes,
-    },
-  );
-  const minQuotaBytes = Math.max(neededBytes, holdsFileBytes);
-  const quotaBytes = Math.max(minQuotaBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
+  const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
+  const heldBytes = Math.max(fileBytes, targetBytes <= (present?.quotaBytes ?? 0) ? 0 : currentFileBytes);
+  const quotaBytes =
+    heldBytes < Math.max(targetBytes, present?.quotaBytes ?? 0)
+      ? Math.max(targetBytes, present?.quotaBytes ?? 0)
+      : minQuotaFor(heldBytes < quotaMax.value ? quotaFullShare.value * heldBytes : heldBytes);
   if (bytes >= MAX_DATABASE_BYTES) return { quotaBytes, quotaReason: 'maximum' };
-  return { quotaBytes, quotaReason: quotaBytes > minQuotaBytes ? 'custom-resources' : 'database' };
+  return { quotaBytes, quotaReason: targetBytes > neededBytes ? 'custom-resources' : 'database' };
 }
 
 /** The smallest standard quota whose alert threshold is above `databaseBytes` and the current file. A current quota that qualifies is kept. */

@@ -31,6 +31,7 @@ export const REMEDY_IDS = [
   'split-data',
   'raise-quota',
   'larger-tier',
+  'ask-provider',
 ] as const;
 export type RemedyId = (typeof REMEDY_IDS)[number];
 

@@ -48,14 +48,13 @@ interface ApiNames {
 
 /** Options whose API type differs from the parsed value that the task receives. */
 type ApiTypes = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'since' | 'until', Quantity> &
-  Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval', Quantity> &
+  Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval' | 'databaseInUse', Quantity> &
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
     plan: string | ResultOf<'plan'>;
     disk: string | Probe | readonly (string | Probe)[];
   } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
     whatIf: string | Optional<{ nodes: number; pods: number; jobs: number }>;
     quota: number | string;
-    databaseInUse: number | string;
     autoCompactionRetention: number | string;
   };
 

@@ -100,6 +100,9 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string]> = {
     `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)} on each member. Its volume needs the recommended size first.`,
     `--quota-backend-bytes=${needed}`,
   ],
+  'ask-provider': ({ savesBytes }) => [
+    `Ask your provider’s support to defragment etcd, which shrinks the file by about ${formatBytes(savesBytes)}.`,
+  ],
   'larger-tier': () => [
     'Alternatively, move to an EKS Provisioned Control Plane tier, which has a 16 GB quota and costs $1.65 per hour or more.',
     `${EKS_UPDATE} --control-plane-scaling-config tier=tier-xl`,

@@ -32,7 +32,7 @@ it('starts from a measured file that its objects do not explain, also in 20 MB o
   expect(plan.databaseBytes.value).toBeCloseTo(5e9);
   expect(plan.quotaBytes.value).toBeGreaterThan(5e9 * 1.02 ** 24);
   expect(plan.memoryBytes.value).toBeGreaterThan(4e9);
-  expect(plan.warnings[0]).toMatch(/^96\.\d% of the 4\.66 GiB database is unaccounted for/);
+  expect(plan.warnings[0]).toMatch(/^96\.\d% of the 4\.66 GiB database is unexplained/);
   expect(plan.inputs).toContainEqual({ name: 'sizes of objects', origin: 'assumed' });
 });
 

@@ -22,7 +22,7 @@ describe('a file that its objects do not explain', () => {
     const plan = await planned('--apiserver', pathOf('apiserver-large-database.txt'), '--what-if=nodes=200,pods=6000');
     const { value, high } = plan.target!.databaseBytes;
     expect([value < 1.1 * plan.databaseBytes.value, high > 9e9]).toEqual([true, true]);
-    expect(plan.warnings[0]).toContain('unaccounted for');
+    expect(plan.warnings[0]).toContain('is unexplained');
   });
 });
 

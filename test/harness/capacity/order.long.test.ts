@@ -19,7 +19,7 @@ it('answers gp3 or io2 for 200 CI jobs', async () => {
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
   const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
   expect(stdout).toMatch(
-    /^✓ Recommended: gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*more\s+per\s+month\s+than\s+gp3.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
+    /^✓ Recommended: gp3.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
   );
 });
 
@@ -32,7 +32,8 @@ it('counts the events of a flood as their rate times an hour', async () => {
 it('orders for the end of the horizon, and passes nothing beyond what one etcd holds', async () => {
   const plan = await planned('--nodes=500', '--pods=20000', '--growth=10%', '--months=36');
   expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value / 1.1 ** 36).toBeCloseTo(1, 1);
-  expect(plan.alertReached.value! >= plan.horizon.until).toBe(true);
+  expect(plan.outlook.day! < plan.horizon.until).toBe(true);
+  expect(plan.order.databaseBytes.value).toBeLessThan(plan.order.sizing.quotaBytes);
   expect([plan.verdict, plan.reason]).toEqual(['inconclusive', 'beyond-limits']);
 });
 

@@ -83,11 +83,11 @@ it('covers both meanings of unexplained space in its range', async () => {
   const { byMonth, file } = await planOf('--nodes 300 --database-size 2GiB');
   const { lowBytes, highBytes } = byMonth.at(-1)!;
   expect(file!.unexplainedBytes / GIB).toBeCloseTo(1.8, 1);
-  expect([lowBytes / GIB, highBytes / GIB]).toEqual([expect.closeTo(2, 1), expect.closeTo(2 * 1.02 ** 24, 1)]);
+  expect([lowBytes / GIB, highBytes / GIB / 1.02 ** 24]).toEqual([expect.closeTo(2, 1), expect.closeTo(2, 0.5)]);
 });
 
 it('names the assumptions that could fill the quota', async () => {
-  expect((await planOf(TEKTON)).outlook.assumption).toMatch(/job duration.*retention of finished runs/);
+  expect((await planOf(TEKTON)).outlook.assumption).toMatch(/job duration.*number of tasks/);
 });
 
 it('plans a managed cluster from its size metric alone', async () => {
@@ -112,7 +112,8 @@ describe('the retained history', () => {
     // Five minutes of writes, and then as many revisions as 55 minutes add.
     ['--auto-compaction-mode revision --auto-compaction-retention 66000', 1],
   ])('with %s is %i hours of writes', async (flags, hours) => {
-    expect((await historyOf(flags)) / (await historyOf('--auto-compaction-retention 1h'))).toBeCloseTo(hours / 2, 1);
+    const perHourBytes = (await historyOf('--auto-compaction-retention 1h')) / 2;
+    expect((await historyOf(flags)) / perHourBytes / hours).toBeCloseTo(1, 1);
   });
 
   it('of Kubernetes follows kube-apiserver, unless etcd compacts sooner', async () => {

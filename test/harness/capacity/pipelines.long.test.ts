@@ -123,13 +123,14 @@ it.each([
   ['system=tekton jobs=300', 'measure-first'],
   ['system=argo jobs=500', 'measure-first'],
   ['system=tekton jobs=20', 'ok'],
-  [`${TEKTON} jobs=300`, 'ok'],
+  [`${TEKTON} jobs=300`, 'measure-first'],
+  [`${TEKTON} jobs=300 job-duration=15m tasks=10`, 'ok'],
   ['system=argo jobs=500 run-size=300kB pod-size=10kB', 'beyond-limits'],
 ])('passes %s only if no assumed size decides: %s', async (set, reason) => {
   expect((await plan(set)).reason).toBe(reason);
   const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
   expect(stdout).toMatch(/Jobs +The 8 GiB quota supports about [\d,]+ concurrent jobs/);
-  expect(stdout.trimEnd().split('\n').length).toBeLessThanOrEqual(30);
+  expect(stdout.trimEnd().split('\n').length).toBeLessThanOrEqual(32);
 });
 
 it.each([

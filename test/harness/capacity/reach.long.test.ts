@@ -44,7 +44,7 @@ describe('what was not counted', () => {
     const [small, large] = await Promise.all([8, 120].map((nodes) => plan(`--nodes=${nodes} --disk=gp3`)));
     const addedBytes = large!.databaseBytes.value - small!.databaseBytes.value;
     expect((target!.databaseBytes.value - databaseBytes.value) / addedBytes).toBeCloseTo(1);
-    expect(warnings.join()).toMatch(/history, free pages/);
+    expect(warnings.join()).toMatch(/is unexplained/);
   });
 
   it('are no deletions and no history, in a load that only creates', async () => {
@@ -130,14 +130,13 @@ describe('an assumption', () => {
     const [unknown, newer] = [await plan(flags), await plan(`${flags} --etcd-version=3.6`)];
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
     expect(newer.order.newerMemoryBytes).toBeUndefined();
-    expect((await render(unknown, 'text')).replaceAll(/\s+/g, ' ')).toContain(
-      '4 GiB of memory for etcd 3.5 (2 GiB for 3.6 or later)',
-    );
+    expect(unknown.order.newerMemoryLimitBytes).toBe(newer.order.memoryLimitBytes);
+    expect(await render(unknown, 'text')).toContain('for etcd 3.6 or later');
   });
 });
 
 it('prints no latency where IOPS are not the limit', async () => {
-  const details = async (flags: string) => (await runCli(['plan', '--details', ...flags.split(' ')])).stdout;
+  const details = async (flags: string) => render(await plan(flags), 'markdown');
   const [idle, busy] = [await details('--nodes=200 --pods=3000 --disk=gp3'), await details('--nodes=1500 --disk=gp3')];
   expect([idle, busy].map((text) => text.includes('does not reduce fsync latency'))).toEqual([true, false]);
   expect(/IOPS vs. cost[^]*?Modeled for/.exec(busy)![0]).not.toMatch(/ [12]\sms/);

@@ -97,6 +97,8 @@ it('more nodes, pods, objects or months never need less', async () => {
     const { order, ...plan } = await planned(...flagsOf({ ...flags, object: `secrets=${secrets}:3kB` }));
     expect(plan.quotaBytes.value).toBeGreaterThan(order.databaseBytes.value);
     const estimates = [plan.databaseBytes, plan.memoryBytes, plan.quotaBytes].map(({ value }) => value);
+    // Resources are sized for the database after the steps, which a larger cluster may have more of.
+    if (plan.outlook.steps.length > 0) return [plan.databaseBytes.value];
     return [...estimates, plan.machineMemoryBytes, plan.diskSizeBytes, order.cpus, order.iops, order.mibPerS];
   };
   await fc.assert(

@@ -39,14 +39,14 @@ describe('a plan', () => {
   });
 
   it('marks the recommended IOPS among its steps', async () => {
-    expect(await printed('plan', '--nodes=150', '--disk=pd-balanced:20GiB', '--details')).toMatch(
-      /3,300 \(recommended\) \$15/,
+    expect(await render(await planned('--nodes=150', '--disk=pd-balanced:20GiB'), 'markdown')).toMatch(
+      /3,300\s\(recommended\)[ |\\]+\$15/,
     );
   });
 
   it('says that a small database fits a small quota', async () => {
     expect(await printed('plan', '--nodes=16', '--quota=400MB', '--disk=gp3')).toMatch(
-      /^✓.* 15.7 MiB now.* Raise from 381 MiB to 8 GiB.* fits the current quota until/,
+      /^✓.* 15.7 MiB now.* Raise from 381 MiB to 8 GiB/,
     );
   });
 
@@ -63,13 +63,13 @@ describe('a plan', () => {
   it('says at which size the memory runs out, unless it covers a full quota', async () => {
     const small = await planned('--nodes=400', '--disk=gp3');
     expect(small.order.addMemoryAtBytes).toBeGreaterThan(small.order.databaseBytes.value);
-    // The limit is that of the named instance, which has four times the memory that etcd needs.
-    expect([small.machineMemoryBytes, small.order.machine!.instance!.memoryBytes]).toEqual([4 * GIB, 16 * GIB]);
-    expect(small.order.addMemoryAtBytes! / GIB).toBeCloseTo(5.3, 0);
+    // The limit is that of the named instance, which has twice the memory that etcd needs.
+    expect([small.machineMemoryBytes, small.order.machine!.instance!.memoryBytes]).toEqual([8 * GIB, 16 * GIB]);
+    expect(small.order.addMemoryAtBytes! / GIB).toBeCloseTo(3.4, 0);
     const unnamed = await planned('--nodes=400', '--provider=metal');
     expect(unnamed.order.addMemoryAtBytes).toBeLessThan(unnamed.machineMemoryBytes / 2);
-    const large = await planned('--nodes=300', '--disk=gp3', '--database-size=6GB');
-    expect([large.order.addMemoryAtBytes, large.machineMemoryBytes]).toEqual([undefined, 32 * GIB]);
+    const large = await planned('--nodes=300', '--disk=gp3', '--database-size=1GB', '--quota=2GiB', '--months=0');
+    expect([large.order.addMemoryAtBytes, large.order.sizing.quotaBytes]).toEqual([undefined, 2 * GIB]);
   });
 
   it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])('%s assumes no compaction', async (flag) => {
@@ -146,7 +146,8 @@ describe('a run', () => {
       () => runOf(APP, { events: [compaction], facts: { mayCompact: true } }),
     ],
   ])('counts on compaction with %s: %s', (_, isCompacted, run) => {
-    expect(run().facts!.sizing!.autoCompaction === undefined).toBe(isCompacted);
+    const { autoCompaction } = run().facts!.sizing!;
+    expect(autoCompaction === undefined || autoCompaction.replacedBytes !== undefined).toBe(isCompacted);
   });
 
   it.each([

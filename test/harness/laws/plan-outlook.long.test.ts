@@ -9,7 +9,9 @@ const optional = <Value>(...values: Value[]) => fc.constantFrom<Value | undefine
 
 const file = fc
   .tuple(optional(0.05, 1.2, 1.9, 4.8, 6.7, 9.3), optional(0.02, 0.6, 1))
-  .map(([gib, share]) => gib && { databaseSize: `${gib}GiB`, databaseInUse: share && Math.floor(share * gib * GIB) });
+  .map(
+    ([gib, share]) => gib && { databaseSize: `${gib}GiB`, databaseInUse: share && `${Math.floor(share * gib * GIB)}B` },
+  );
 const retention = optional<PlanOptions>(
   { autoCompactionRetention: '0' },
   { autoCompactionRetention: '30m' },
@@ -62,7 +64,7 @@ law('the parts add up to the file, and nothing is sized beyond the quota', ({ fi
   expect(Math.min(...Object.values(parts))).toBeGreaterThan(-1);
   expect(Object.values(parts).reduce((a, b) => a + b) / fileBytes).toBeCloseTo(1);
   expect(order.databaseBytes.value).toBeLessThan(1.01 * order.sizing.quotaBytes);
-  const allowed = ['shorter-event-ttl', 'fewer-objects', 'fewer-writes', 'find-objects', 'split-data', 'larger-tier'];
+  const allowed = ['shorter-event-ttl', 'fewer-objects', 'fewer-writes', 'find-objects', 'split-data', 'larger-tier', 'ask-provider'];
   if (managed) expect(allowed).toEqual(expect.arrayContaining(outlook.steps.map(({ id }) => id)));
 });
 
@@ -73,10 +75,10 @@ function afterSteps({ outlook, file }: PlanResult, options: PlanOptions): PlanOp
     const value = command.split('=').at(-1)!;
     if (id === 'auto-compact' || id === 'shorter-retention')
       next = { ...next, autoCompactionMode: 'periodic', autoCompactionRetention: value };
-    else if (id === 'raise-quota') next = { ...next, quota: Number(value) };
+    else if (id === 'raise-quota') next = { ...next, quota: `${value}B` };
     else if (id === 'compact-sooner') next = { ...next, compactionInterval: value };
     else if (id === 'shorter-event-ttl') next = { ...next, eventTtl: value };
-    else if (id === 'defragment') fileBytes -= savesBytes - (isUpperBound ? file!.unexplainedBytes : 0);
+    else if (id === 'defragment' || id === 'ask-provider') fileBytes -= savesBytes - (isUpperBound ? file!.unexplainedBytes : 0);
     else if (id !== 'compact' && id !== 'larger-tier' && id !== 'find-objects') return undefined;
     if (id === 'find-objects' || id === 'compact-sooner' || id === 'shorter-event-ttl') fileBytes -= savesBytes;
   }

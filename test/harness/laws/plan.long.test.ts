@@ -103,9 +103,10 @@ law('the order passes when it is typed back', async (cluster) => {
   for (const disk of ['io2,hdd', 'gp3:4GiB', 'gp2:20GiB']) {
     const { order } = await planOf(cluster, { disk });
     if (order.disk === null) continue;
-    const { verdict, disks } = await planOf(cluster, { disk: order.volume ?? order.disk });
+    const { verdict, disks, outlook } = await planOf(cluster, { disk: order.volume ?? order.disk });
     // The latency of io2 is only promised, so it never passes.
-    expect([disks[0]!.meetsOrder, verdict], disk).toEqual([true, order.disk === 'io2' ? 'inconclusive' : 'pass']);
+    const expected = order.disk === 'io2' ? 'inconclusive' : outlook.verdict;
+    expect([disks[0]!.meetsOrder, verdict], disk).toEqual([true, expected]);
   }
 });
 
@@ -127,8 +128,8 @@ law('the jobs that are said to fit do, and a tenth more do not', async (cluster)
   const { jobsFit } = await planOf({ ...cluster, jobs: cluster.jobs || 200 });
   const { jobs } = jobsFit!.quotas.at(-1)!;
   const planWith = (share: number) => planOf({ ...cluster, jobs: Math.ceil(share * jobs) }, { disk: 'gp3,io2' });
-  expect(await planWith(1)).toMatchObject({ verdict: 'pass', quotaBytes: { value: 8 * GIB } });
-  expect((await planWith(1.1)).verdict).not.toBe('pass');
+  expect(await planWith(1)).toMatchObject({ outlook: { steps: [] }, quotaBytes: { value: 8 * GIB } });
+  expect((await planWith(1.1)).outlook).toMatchObject({ verdict: 'inconclusive', state: 'outgrows' });
 });
 
 law('a run and a plan give the same settings', async (cluster) => {

@@ -8,7 +8,6 @@ import {
   currentVolume,
   overallPlanVerdict,
 } from '../../judge/plan/chosen.ts';
-import { isProbablySlow } from '../../judge/plan/index.ts';
 import type { DiskOption, Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import type { AnswerBlock, Figure } from '../blocks.ts';
@@ -19,7 +18,7 @@ import { horizonText } from './plan-growth.ts';
 import { instanceFigure } from './plan-requirements.ts';
 import { exceededLimitText, extrapolationText } from './plan-limits.ts';
 import { requiredSettingsText } from './plan-settings.ts';
-import { basisText, currentVolumeText, speedText } from './plan-volume.ts';
+import { basisText, currentVolumeText, speedText, probeFirstText } from './plan-volume.ts';
 import { outlookText } from './plan-outlook.ts';
 
 const FSYNC_LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
@@ -68,17 +67,7 @@ function noRecommendationText(plan: Plan): string {
 
 function recommendationText(plan: Plan, chosen: DiskOption): string {
   const { tiedWith = [] } = plannedSize(plan).order;
-  const names = OR.format([chosen.name, ...tiedWith]);
-  if (chosen.verdict === 'pass') {
-    const scope = comparesAllDisks(plan) && /^(gp|io)\d/.test(chosen.name) ? ' on AWS' : '';
-    return `Recommended${scope}: ${names}, sufficient ${horizonText(plan)} ${basisText(chosen)}.`;
-  }
-  if (tiedWith.length > 0) {
-    return isProbablySlow(chosen)
-      ? `Probe ${names} first: they rank equally and are probably too slow for etcd.`
-      : `Probe ${names} first: they rank equally and may be sufficient ${horizonText(plan)}.`;
-  }
-  return isProbablySlow(chosen)
-    ? `Probe ${names} first: it is probably too slow for etcd.`
-    : `Probe ${names} first: it may be sufficient ${horizonText(plan)}.`;
+  if (chosen.verdict !== 'pass') return probeFirstText(plan, chosen, tiedWith);
+  const scope = comparesAllDisks(plan) && /^(gp|io)\d/.test(chosen.name) ? ' on AWS' : '';
+  return `Recommended${scope}: ${OR.format([chosen.name, ...tiedWith])}, sufficient ${horizonText(plan)} ${basisText(chosen)}.`;
 }

@@ -72,7 +72,7 @@ export function clusterLine(plan: Plan): string {
   const later = counts.length > 0 && `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
   const size = joined(
     [
-      countsText(counts, 'planned') || (plan.profile === undefined && 'Workload'),
+      countsText(counts, 'planned') || (plan.profile === undefined && (nameText(plan) ? 'workload' : 'Workload')),
       resized.length > 0 && `(${countsText(resized, 'today')} today)`,
       growthFactor(plan) > 1 ? joined(['growing', later, `at ${growthText(plan)}`], ' ') : 'without growth',
     ],

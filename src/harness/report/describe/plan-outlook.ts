@@ -23,7 +23,6 @@ const ACTIONS: Readonly<Partial<Record<RemedyId, string>>> = {
   defragment: 'Defragment',
   'auto-compact': 'Enable auto-compaction',
   'shorter-retention': 'Shorten the history retention',
-  'raise-quota': 'Raise the quota',
 };
 
 /** The headline of a plan whose database does not simply fit. */
@@ -34,7 +33,8 @@ export function outlookText(plan: Plan): string | undefined {
   const quota = currentQuotaBytes ? `the ${formatBytes(quotaBytes)} quota` : `a quota of ${formatBytes(quotaBytes)}`;
   if (state === 'fits') return undefined;
   if (state === 'uncertain') return `Check the ${assumption} first: the database could already fill ${quota}.`;
-  const action = ACTIONS[steps[0]?.id ?? 'fewer-objects'] ?? 'Shrink the database';
+  const actions = { ...ACTIONS, 'raise-quota': `Raise the quota to ${formatBytes(order.sizing.quotaBytes)}` };
+  const action = actions[steps[0]?.id ?? 'fewer-objects'] ?? 'Shrink the database';
   const caveat = plan.outlook.assumption && `Check the ${assumption}, on which this estimate depends.`;
   if (day !== plan.horizon.from)
     return joined([`${action} by ${formatMonth(day!)}, when the database reaches ${alertText(plan)}.`, caveat], ' ');

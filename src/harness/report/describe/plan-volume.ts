@@ -7,7 +7,7 @@ import { pluralize, formatBytes, formatCount, formatMonth, formatMs, type Resour
 import { smallVolumeText } from '../../wording/sizing.ts';
 import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
-import { AND, joined, roughly } from './parts.ts';
+import { AND, joined, roughly, OR } from './parts.ts';
 import { formatMoney } from './plan-cost.ts';
 import { horizonText } from './plan-growth.ts';
 
@@ -31,9 +31,7 @@ export function currentVolumeText(plan: Plan): string | undefined {
   if (lacks.every(({ isAssumed }) => isAssumed)) {
     if (disk.verdict === 'fail') return undefined;
     if (disk.verdict === 'pass') return `${disk.name} is sufficient ${horizonText(plan)} ${basisText(disk)}.`;
-    return isProbablySlow(disk)
-      ? `Probe ${disk.name} first: it is probably too slow for etcd.`
-      : `Probe ${disk.name} first: it may be sufficient ${horizonText(plan)}.`;
+    return probeFirstText(plan, disk);
   }
   const when = dueText(plan, order.present.growthFactor ?? Infinity);
   const [first, second] = lacks.filter(({ isAssumed }) => !isAssumed);
@@ -61,6 +59,14 @@ export function currentVolumeText(plan: Plan): string | undefined {
   return disk.verdict === 'fail'
     ? `Replace the volume ${when}: it needs ${needs}.`
     : `Probe ${disk.name} first, and replace it ${when === 'now' ? 'if it fails' : when}: the plan recommends ${needs}.`;
+}
+
+export function probeFirstText(plan: Plan, disk: DiskOption, tiedWith: readonly string[] = []): string {
+  const [subject, verb] = tiedWith.length > 0 ? ['they rank equally and', 'are'] : ['it', 'is'];
+  const outlook = isProbablySlow(disk)
+    ? `${verb} probably too slow for etcd`
+    : `may be sufficient ${horizonText(plan)}`;
+  return `Probe ${OR.format([disk.name, ...tiedWith])} first: ${subject} ${outlook}.`;
 }
 
 /** Even on a probed disk, the workload is an estimate. */

@@ -84,8 +84,8 @@ function warningSection(plan: Plan): Blocks {
 }
 
 function planSummary(plan: Plan): Blocks {
-  const hasSteps = plan.outlook.steps.length > 0;
-  const hasChoice = !hasSteps && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
+  const fits = plan.outlook.state === 'fits';
+  const hasChoice = fits && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
   return [
     summaryHeader(plan, decision(plan)),
     stepsSection(plan),
@@ -104,7 +104,7 @@ function planSummary(plan: Plan): Blocks {
       costFact(plan),
     ]),
     warningSection(plan),
-    !hasSteps && verificationSteps(plan, true),
+    fits && verificationSteps(plan, true),
   ];
 }
 
