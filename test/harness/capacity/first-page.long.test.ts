@@ -68,7 +68,7 @@ it('marks the date on which the current quota must be raised, and draws that quo
   const plan = await planned('--nodes=400', '--disk=gp3', '--quota=512MiB');
   const month = formatMonth(plan.presentQuotaLasts!.value!);
   expect(plan.text).toContain(`Raise the quota to 8 GiB by ${month},`);
-  expect(await pageText(plan)).toMatch(new RegExp(`512 MiB quota.*${month}: raise the quota`));
+  expect(await pageText(plan)).toMatch(new RegExp(`512 MiB quota.*${month}: take the steps`));
 });
 
 describe('the disks', () => {
