@@ -53,9 +53,16 @@ it('has the fields of the runs, assessments and probes of every release', async 
     'assess --nodes 10 --members 1 --profile event-flood --profile lease-churn --set events-per-second=100 --duration 1s --rate-scale 0.05 --probe-duration 1s',
     ...[scratch, ...output],
   );
+  // A workload without Kubernetes gets a retention, and one with lists names their method.
+  const plain = await made<ResultOf<'assessment'>>(
+    'assess --members 1 --profile lease-churn --duration 1s --rate-scale 0.05 --probe-duration 1s',
+    ...[scratch, ...output],
+  );
+  const listing = await made<Run>('run steady-state --nodes 5 --members 1 --duration 3s', ...output);
   // Only a probe of ten seconds or more compacts, and times the traits of the disk.
   const probes = [
     assessment.disk,
+    plain.disk,
     await made<Probe>('probe --duration 12s --live-etcd-at-risk --label=rack=3', scratch),
   ];
   for (const flags of [
@@ -68,7 +75,10 @@ it('has the fields of the runs, assessments and probes of every release', async 
     probes.push(await made<Probe>('probe --duration 1s --live-etcd-at-risk', scratch, ...flags));
   }
 
-  const lostOfRuns = lostFields(storedRuns.map(withOneOperation), [run, ...assessment.runs].map(withOneOperation));
+  const lostOfRuns = lostFields(
+    storedRuns.map(withOneOperation),
+    [run, listing, ...assessment.runs, ...plain.runs].map(withOneOperation),
+  );
   expect.soft(without([...OF_RUNS_MACHINE, ...JUDGED], lostOfRuns)).toEqual([]);
   expect.soft(without(OF_PROBES_MACHINE, lostFields(storedProbes, probes))).toEqual([]);
   // A release stored only the runs of an assessment. These are the other fields that it printed.

@@ -25,6 +25,9 @@ import { explain } from '../wording/diagnosis/answer.ts';
 import { wordCheck } from '../wording/diagnosis/checks.ts';
 import { cacheChecksText, slowTailText, unloggedListsText } from '../wording/diagnosis/notes.ts';
 import { atText, dayAndTime, nonEmptyTexts } from '../wording/diagnosis/phrases.ts';
+import { needText } from '../wording/settings.ts';
+import { raiseTimeoutStep } from '../wording/diagnosis/slowness.ts';
+import { diagnoseTimeouts, type DiagnosedTimeouts } from '../judge/diagnosis/timeouts.ts';
 
 type DiagnosisMetadata = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
 
@@ -59,6 +62,7 @@ export function diagnose(
     ],
     checks: checkCluster(context, facts).map((check) => wordCheck(check, context)),
     members: timeline.members,
+    timeouts: toStoredTimeouts(diagnoseTimeouts(context)),
     memberFigures: context.members.map((member) => summarizeMember(member, timeline)),
     series: summarizeSeries(context, (instantMs(startedAt) - instantMs(timeline.startedAt)) / 1_000),
     ...definedOf({
@@ -70,6 +74,12 @@ export function diagnose(
     durationS,
     ...about,
   };
+}
+
+function toStoredTimeouts(found: DiagnosedTimeouts): Diagnosis['timeouts'] {
+  const { current, recommended, isRaised, need, rttMs, syncMs, silencesMs } = found;
+  const optional = definedOf({ current, because: isRaised ? needText(need) : undefined, peerRttMs: rttMs });
+  return { ...optional, recommended, longestFsyncMs: syncMs, silencesMs: [...silencesMs] };
 }
 
 /** Returns only the cause and its text, for `--watch`. */
@@ -115,12 +125,16 @@ export function wordAnswer(found: readonly [Explanation, ...Explanation[]], cont
   const first = explain(found[0], context, isDiskTheCause(found, context) === false);
   const others = found.slice(1).map((one) => explain(one, context));
   const named = [first, ...others].filter(({ cause }) => cause !== 'none' && cause !== 'unknown');
+  const timeouts = diagnoseTimeouts(context);
+  // The cause `timeouts` has this step already.
+  const needsStep = timeouts.isRaised && first.cause !== 'none' && named.every(({ cause }) => cause !== 'timeouts');
+  const steps = [...first.steps, ...others.flatMap((other) => other.steps.slice(0, 1))];
   return {
     cause: first.cause,
     ...definedOf({ member: first.member }),
     text: first.text,
     evidence: [...first.evidence, ...others.map(({ text }) => `Also found: ${text}`)],
-    steps: [...new Set([...first.steps, ...others.flatMap(({ steps }) => steps.slice(0, 1))])],
+    steps: [...new Set(needsStep ? [...steps, raiseTimeoutStep(timeouts)] : steps)],
     causes: named.map(({ cause, member, text }) => ({ cause, ...definedOf({ member }), text })),
   };
 }

@@ -64,7 +64,10 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     { with: '--schema', unused: ['--format', '--details', '--report', '--junit', '--markdown'] },
     { with: '--json', without: ['--schema'], unused: ['--output'] },
   ],
-  advise: [{ with: '--verify', unused: ['--format'] }],
+  advise: [
+    { with: '--verify', unused: ['--format'] },
+    { without: ['--verify'], unused: ['--etcd'] },
+  ],
   completion: [{ with: 'shell', unused: ['--json'] }],
 };
 

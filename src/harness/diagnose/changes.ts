@@ -19,7 +19,7 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
   return (reading, t) => {
     const {
       member,
-      answers: { answerMs = 0, pingMs = 0, readMs = 0 } = {},
+      answers: { answerMs = 0, pingMs = 0, readMs = 0, leaderSilentMs } = {},
       status,
       kernel,
       metricsError,
@@ -38,7 +38,7 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
       statusMs: pingMs,
       readMs,
       ...(status && parseAlarms(status.errors)),
-      ...definedOf({ process }),
+      ...definedOf({ process, leaderSilentMs }),
     };
     if (metricsError === undefined || status === undefined) {
       // The first reading has no deltas yet, but its response time can still reveal a stall.

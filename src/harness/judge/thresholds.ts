@@ -87,12 +87,12 @@ const RUN_THRESHOLDS = {
     source: 'assumed: kube-apiserver retries, but 1% of failures shows in its own error rate',
   },
   electionPerStall: {
-    value: 2,
+    value: 1.5,
     unit: '× the longest time without a heartbeat',
     source: 'assumed: the next stall can be longer than the observed one',
   },
   keptElectionPerStall: {
-    value: 1.5,
+    value: 1.25,
     unit: '× the longest time without a heartbeat',
     source: 'assumed: half the usual margin does not justify restarting all members',
   },

@@ -1,10 +1,22 @@
-/** Recommends the heartbeat interval and election timeout from the peer RTT and the longest fsync. */
+/** Recommends the heartbeat interval and election timeout from the peer RTT and the times for which the leader was silent. */
 import { isMeasured, type PeerRtt, type Probe, type Settings } from '../results/run/index.ts';
-import { diskLatency, isOnOneHost, longestProbedFsync, longestFsync, peerRtt, probedDiskLatency } from './evidence.ts';
-import type { AdviceInput, DiskLatency, TimedEvidence } from './evidence.ts';
+import {
+  diskLatency,
+  isOnOneHost,
+  longestProbedFsync,
+  longestFsync,
+  peerRtt,
+  probedDiskLatency,
+  type AdviceInput,
+  type DiskLatency,
+  type TimedEvidence,
+} from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+import { runSilencesMs } from './silences.ts';
+import { MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
+import { largest } from '../results/stats/index.ts';
 
 const { heartbeatDefault, heartbeatPerRttMin, electionDefault, electionMax } = DEFAULT_THRESHOLDS;
 const { electionPerRtt, electionPerHeartbeat, electionPerStall, keptElectionPerStall } = DEFAULT_THRESHOLDS;
@@ -12,17 +24,20 @@ const { electionPerRtt, electionPerHeartbeat, electionPerStall, keptElectionPerS
 /** Above this heartbeat interval, etcd accepts no election timeout. */
 const MAX_HEARTBEAT_MS = electionMax.value / electionPerHeartbeat.value;
 
+/** A silence of any length between one and two timeouts may or may not cause an election. Source: etcd's Raft, randomizedElectionTimeout. */
+const TIMEOUTS_AFTER_ELECTION = 2;
+
 /** Typical topologies, identified by the threshold that holds their assumed RTT. */
 const TOPOLOGIES = ['rttInOneZone', 'rttAcrossZones', 'rttAcrossRegions'] as const;
 export type Topology = (typeof TOPOLOGIES)[number];
 
 type UnknownRtt = Ruling<'one-member' | 'one-machine' | 'no-rtt'> | Ruling<'local-peers', { port: string }>;
 export type TimeoutEvidence =
-  TimedEvidence | UnknownRtt | Ruling<'fix-disk'> | Ruling<'heartbeat', { measured: number }>;
+  TimedEvidence | UnknownRtt | Ruling<'fix-disk'> | Ruling<'heartbeat' | 'election', { measured: number }>;
 
 /** The value that the measurements require, regardless of the current setting. `measured` is the duration it derives from. */
 export type TimeoutNeed = Ruling<
-  'assumed-rtt' | 'rtt' | 'no-rtt' | 'default' | 'round-trips' | 'heartbeats' | 'stall',
+  'assumed-rtt' | 'rtt' | 'no-rtt' | 'default' | 'round-trips' | 'heartbeats' | 'stall' | 'election' | 'outage',
   { needed: number; measured: number }
 >;
 
@@ -32,12 +47,21 @@ export type TimeoutAdvice = SettingAdvice<'heartbeat-interval' | 'election-timeo
   readonly cases?: readonly { readonly distance: Topology; readonly recommended: number }[];
 };
 
-/** Inputs for the timeout recommendation, from a run or from probes. */
-interface TimeoutInput {
-  /** The settings that the members ran with. */
-  readonly current: Settings;
+/** The input of the rule, whichever command measured it. */
+export interface TimeoutFacts {
   /** The settings that the user chose. These are kept if they are long enough. */
   readonly settings: Settings;
+  readonly rttMs: number | undefined;
+  /** The longest fsync, during which a leader sends no heartbeats. */
+  readonly syncMs: number;
+  /** For each election that the leader survived, how long it was silent; 0 if that was not seen. */
+  readonly silencesMs: readonly number[];
+}
+
+/** The facts of a run or of probes, with their origins. */
+interface TimeoutInput extends Pick<TimeoutFacts, 'settings' | 'silencesMs'> {
+  /** The settings that the members ran with. */
+  readonly current: Settings;
   readonly rtt: TimedEvidence | undefined;
   readonly unknown: UnknownRtt;
   readonly disk: DiskLatency | undefined;
@@ -57,6 +81,7 @@ export function timeouts(context: AdviceInput): TimeoutAdvice[] {
     unknown: { id: run.target.members === 1 ? 'one-member' : isOnOneHost(run) ? 'one-machine' : 'no-rtt' },
     disk: diskLatency(context),
     longest: longestFsync(run),
+    silencesMs: runSilencesMs(run),
   });
 }
 
@@ -71,6 +96,7 @@ export function timeoutsForPeers(probes: readonly Probe[], peers: readonly Probe
   return adviseTimeouts({
     current: {},
     settings: {},
+    silencesMs: [],
     rtt: farthest && { id: 'probed-rtt', measured: farthest.rtt.meanMs, ...farthest, peers: size },
     unknown: { id: 'local-peers', port: peers[0]!.address.split(':').at(-1)! },
     disk: probedDiskLatency(slowest),
@@ -98,18 +124,21 @@ function isLoopback(address: string): boolean {
 }
 
 function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
-  const { current, settings, rtt, unknown, disk, longest } = context;
+  const { current, settings, rtt, unknown, disk, longest, silencesMs } = context;
   const { heartbeatIntervalMs = null, electionTimeoutMs = null } = current;
+  const facts = { settings, rttMs: rtt?.measured, syncMs: longest.measured, silencesMs };
   const heartbeat = { id: 'heartbeat-interval', need: heartbeatNeed(rtt?.measured, settings) } as const;
-  const election = { id: 'election-timeout', need: electionNeed(heartbeat.need.needed, context) } as const;
+  const election = { id: 'election-timeout', need: electionNeed(heartbeat.need.needed, facts) } as const;
   const electionFor = (syncMs: number): number => plannedTimeouts(0, syncMs, settings).electionMs;
   const isRaisedByDisk = electionFor(longest.measured) > electionFor(0);
   const faults: TimeoutEvidence[] = isRaisedByDisk ? [longest] : [];
   if (disk !== undefined && disk.band !== 'healthy' && !disk.isUndecided) faults.push(disk.evidence);
   // Longer timeouts hide a slow disk, so this comes before any advice to raise them.
   if (faults.length > 0) faults.push({ id: 'fix-disk' });
+  const silentMs = longestSilenceMs(silencesMs);
+  if (silentMs !== undefined) faults.push({ id: 'election', measured: silentMs });
   if (rtt !== undefined) {
-    const { heartbeatMs, electionMs } = plannedTimeouts(rtt.measured, longest.measured, settings);
+    const { heartbeatMs, electionMs } = plannedTimeouts(rtt.measured, longest.measured, settings, silencesMs);
     const because: TimeoutEvidence[] = [...faults, rtt, { id: 'heartbeat', measured: heartbeatMs }];
     return [
       { ...heartbeat, ...compareValues(heartbeatIntervalMs, heartbeatMs), because: [...faults, rtt] },
@@ -119,12 +148,13 @@ function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
   const byTopology = TOPOLOGIES.map((distance) => {
     const rttMs = DEFAULT_THRESHOLDS[distance].value;
     const heartbeatMs = Math.max(recommendHeartbeat(rttMs, {}), heartbeatIntervalMs ?? 0);
-    return { distance, heartbeatMs, electionMs: recommendElection(heartbeatMs, rttMs, longest.measured, settings) };
+    return { distance, heartbeatMs, electionMs: recommendElection(heartbeatMs, { ...facts, rttMs }) };
   });
   const cases = (key: keyof Timeouts): NonNullable<TimeoutAdvice['cases']> =>
     byTopology.map((one) => ({ distance: one.distance, recommended: one[key] }));
-  // The minimum that the disk requires is known even without the RTT.
-  const [minElectionMs, because] = isRaisedByDisk ? [byTopology[0]!.electionMs, faults] : [null, [unknown, ...faults]];
+  // The minimum that the silences require is known even without the RTT.
+  const isRaised = isRaisedByDisk || silentMs !== undefined;
+  const [minElectionMs, because] = isRaised ? [byTopology[0]!.electionMs, faults] : [null, [unknown, ...faults]];
   const open = { ...compareValues(heartbeatIntervalMs, null), because: [unknown, ...faults] };
   return [
     { ...heartbeat, ...open, cases: cases('heartbeatMs') },
@@ -132,12 +162,31 @@ function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
   ];
 }
 
-type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
+export type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
 
-/** Computes the timeouts for a measured or planned RTT and longest fsync. */
-export function plannedTimeouts(rttMs: number, syncMs: number, settings: Settings): Timeouts {
+/** Unknown timeouts are assumed to be etcd's defaults. */
+export function timeoutsOf({ heartbeatIntervalMs, electionTimeoutMs }: Settings): Timeouts {
+  return {
+    heartbeatMs: heartbeatIntervalMs ?? heartbeatDefault.value,
+    electionMs: electionTimeoutMs ?? electionDefault.value,
+  };
+}
+
+/** Computes the timeouts for a measured or planned RTT, the longest fsync, and the silences that caused elections. */
+export function plannedTimeouts(
+  rttMs: number,
+  syncMs: number,
+  settings: Settings,
+  silencesMs: readonly number[] = [],
+): Timeouts {
   const heartbeatMs = recommendHeartbeat(rttMs, settings);
-  return { heartbeatMs, electionMs: recommendElection(heartbeatMs, rttMs, syncMs, settings) };
+  return { heartbeatMs, electionMs: recommendElection(heartbeatMs, { settings, rttMs, syncMs, silencesMs }) };
+}
+
+/** The longest silence that a timeout should cover. Undefined if none caused an election. */
+function longestSilenceMs(silencesMs: readonly number[]): number | undefined {
+  const short = silencesMs.filter((ms) => ms <= MAX_SILENCE_MS);
+  return short.length === 0 ? undefined : largest(short);
 }
 
 /**
@@ -157,42 +206,51 @@ function heartbeatNeed(rttMs: number | undefined, settings: Settings): TimeoutNe
 }
 
 /** Keeps a longer current value, because it may be deliberate. */
-function recommendElection(heartbeatMs: number, rttMs: number, syncMs: number, settings: Settings): number {
-  const { electionTimeoutMs } = settings;
+function recommendElection(heartbeatMs: number, facts: TimeoutFacts): number {
+  const { settings, syncMs, silencesMs } = facts;
   const isSufficient =
-    (electionTimeoutMs ?? electionDefault.value) >= (heartbeatMs + syncMs) * keptElectionPerStall.value;
-  const { needed } = minElectionTimeout(heartbeatMs, rttMs, syncMs, isSufficient ? 0 : electionPerStall.value);
-  return Math.max(electionTimeoutMs ?? 0, needed);
+    longestSilenceMs(silencesMs) === undefined &&
+    timeoutsOf(settings).electionMs >= (heartbeatMs + syncMs) * keptElectionPerStall.value;
+  const { needed } = minElectionTimeout(heartbeatMs, facts, isSufficient ? 0 : electionPerStall.value);
+  return Math.max(settings.electionTimeoutMs ?? 0, needed);
 }
 
 /** A timeout that must be raised gets a larger margin than one that is kept. */
-function electionNeed(neededHeartbeatMs: number, { settings, rtt, longest }: TimeoutInput): TimeoutNeed {
-  const rttMs = rtt?.measured ?? 0;
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longest.measured, settings);
+export function electionNeed(neededHeartbeatMs: number, facts: TimeoutFacts): TimeoutNeed {
+  const { settings, rttMs, syncMs, silencesMs } = facts;
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs ?? 0, syncMs, settings, silencesMs);
   const isKept = electionMs === settings.electionTimeoutMs;
   const countedMs = isKept ? Math.min(neededHeartbeatMs, heartbeatMs) : heartbeatMs;
-  const minimum = minElectionTimeout(countedMs, rttMs, longest.measured, keptElectionPerStall.value);
-  if (!isKept) return { ...minimum, needed: electionMs };
-  return { ...minimum, id: rtt === undefined ? 'no-rtt' : minimum.id, needed: Math.min(electionMs, minimum.needed) };
+  const minimum = minElectionTimeout(countedMs, facts, keptElectionPerStall.value);
+  const needed = isKept ? Math.min(electionMs, minimum.needed) : electionMs;
+  if (minimum.id === 'default' && silencesMs.some((ms) => ms > MAX_SILENCE_MS))
+    return { id: 'outage', measured: MAX_SILENCE_MS, needed };
+  return { ...minimum, id: isKept && rttMs === undefined ? 'no-rtt' : minimum.id, needed };
 }
 
-/**
- * Returns the minimum election timeout for the RTT, heartbeat and disk. A leader sends no heartbeats while it waits for its own fsync,
- * so a slow fsync delays the next heartbeat.
- */
-function minElectionTimeout(heartbeatMs: number, rttMs: number, syncMs: number, perStall: number): TimeoutNeed {
+/** Returns the minimum election timeout. A follower waits for a silence plus the heartbeat interval in which it began. */
+function minElectionTimeout(heartbeatMs: number, facts: TimeoutFacts, perStall: number): TimeoutNeed {
+  const { settings, rttMs = 0, syncMs, silencesMs } = facts;
   const needs: TimeoutNeed[] = [
     { id: 'default', measured: syncMs, needed: electionDefault.value },
     { id: 'round-trips', measured: rttMs, needed: rttMs * electionPerRtt.value },
     { id: 'heartbeats', measured: heartbeatMs, needed: heartbeatMs * electionPerHeartbeat.value },
     { id: 'stall', measured: syncMs, needed: (heartbeatMs + syncMs) * perStall },
   ];
-  const largest = needs.reduce((largestSoFar, one) => (one.needed > largestSoFar.needed ? one : largestSoFar));
-  return { ...largest, needed: roundToHeartbeats(largest.needed, heartbeatMs) };
+  const silentMs = longestSilenceMs(silencesMs);
+  if (silentMs !== undefined) {
+    const needed = Math.max(
+      (heartbeatMs + silentMs) * perStall,
+      TIMEOUTS_AFTER_ELECTION * timeoutsOf(settings).electionMs,
+    );
+    needs.unshift({ id: 'election', measured: silentMs, needed });
+  }
+  const need = needs.reduce((largestSoFar, one) => (one.needed > largestSoFar.needed ? one : largestSoFar));
+  return { ...need, needed: roundToHeartbeats(need.needed, heartbeatMs) };
 }
 
 /** etcd rounds its election timeout down to whole heartbeats. Source: ElectionTicks in server/embed/config.go. */
-function roundToHeartbeats(electionMs: number, heartbeatMs: number): number {
+export function roundToHeartbeats(electionMs: number, heartbeatMs: number): number {
   return Math.min(roundUp(electionMs, heartbeatMs), heartbeatMs * Math.floor(electionMax.value / heartbeatMs));
 }
 

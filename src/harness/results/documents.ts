@@ -46,9 +46,12 @@ export const DisksSchema = documentSchema('disks', { disks: listOf(KnownDiskSche
 
 /**
  * The outcome of one timeout trial. `falseElections` counts elections without a member failure. `failoverMs` is the
- * time from killing the leader to the next acknowledged write.
+ * median time from killing the leader to the next acknowledged write. `writes` were sent while no member had failed.
  */
-const TriedSchema = object(fields(number, 'heartbeatMs', 'electionMs', 'falseElections', 'failoverMs'));
+const TriedSchema = object({
+  ...fields(number, 'heartbeatMs', 'electionMs', 'falseElections', 'failoverMs'),
+  ...fields(number.optional(), 'maxFailoverMs', 'writes', 'failedWrites'),
+});
 export type TriedTimeouts = z.infer<typeof TriedSchema>;
 
 export const AdviceSchema = documentSchema('advice', {
@@ -58,6 +61,17 @@ export const AdviceSchema = documentSchema('advice', {
   /** The current timeouts, followed by the recommended ones if they differ. Each pair was observed for `watchS`. */
   tried: listOf(TriedSchema).optional(),
   watchS: number.optional(),
+  /** Other timeouts that were tried in the same way. */
+  alternatives: listOf(TriedSchema).optional(),
+  /** Each round pauses the leader for one of `silencesMs`, and then kills it. */
+  replay: object({
+    server: z.enum(['etcd', 'bundled']),
+    rounds: number,
+    silencesMs: listOf(number),
+    ...fields(flag, 'isSilenceAssumed', 'isCurrentAssumed', 'hasDiskModel'),
+    /** `shortestHeldMs` is absent if every timeout allowed an election. */
+    ...fields(number.optional(), 'peerRttMs', 'shortestHeldMs'),
+  }).optional(),
 });
 
 const AlertSchema = object({

@@ -1,14 +1,20 @@
 /** Manages the processes that send a workload and hold its watches, for a run or for the slices of a gate. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import type { ControlClient } from '../cluster/control/index.ts';
+import { type ControlClient, isTransient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { buildKeyspace, type Keyspace, type LedgerReport } from '../workload/index.ts';
 import type { ClientKind, ConnectOptions } from './client/index.ts';
 import { waitForWatches, planWatches, collectWatchReports } from './watches.ts';
-import { Generator } from './worker/generator.ts';
-import type { LoadReport, LoadTaskConfig, RemoteGenerators, WatchReport } from './worker/generator.ts';
+import {
+  Generator,
+  type LoadReport,
+  type LoadTaskConfig,
+  type RemoteGenerators,
+  type WatchReport,
+} from './worker/generator.ts';
 import type { SecondRecord } from './worker/recorder.ts';
+import { retryWhile } from './retries.ts';
 
 /** Time from the start command to the start of the profile, so that every generator has received the command by then. */
 export const START_AFTER_MS = 200;
@@ -82,7 +88,10 @@ export class Generators {
   async openWatches(control: ControlClient, version: string): Promise<void> {
     const { connect, profile, keyspace, watchers } = this.prepared!;
     if (profile.watches.length === 0) return;
-    const revision = (await control.range({ key: keyspace.prefix, limit: 1 })).header?.revision ?? 0;
+    const { header } = await retryWhile(isTransient, () => control.range({ key: keyspace.prefix, limit: 1 }), {
+      clock: this.clock,
+    });
+    const revision = header?.revision ?? 0;
     const all = planWatches(profile, keyspace, revision, version);
     for (let i = 0; i < Math.min(this.places?.length ?? 1, all.length); i++) {
       watchers.push((this.watchers[i] ??= new Generator(undefined, this.places?.[i]?.start)));

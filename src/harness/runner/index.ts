@@ -35,7 +35,6 @@ export {
   type Observer,
 } from './slices.ts';
 export { assertEndpointsSafe, detectKubernetesData } from './safety.ts';
-export { tryTimeouts } from './try-timeouts.ts';
 export {
   LOAD_PROCESS,
   startLocalGenerator,

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, errorMessage } from '../../common/base/errors.ts';
-import { connectControl, type ControlClient } from '../cluster/control/index.ts';
+import { connectControl, type ControlClient, isTransient } from '../cluster/control/index.ts';
 import { membersWithMetrics, type Target } from '../cluster/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
@@ -29,6 +29,7 @@ import { RunSeries } from './run-series.ts';
 import { ClusterMonitor, assertSafe, cleanUp, chooseRunPrefix } from './safety.ts';
 import { INTERRUPTED, type RunParts, summarize, type RunMeasurements } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
+import { retryWhile } from './retries.ts';
 
 const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
 /** Grace period for operations still in flight at the end of the profile, such as a pod's lifecycle. Source: assumed. */
@@ -118,7 +119,11 @@ class ProfileRun {
     await assertSafe(this.control, target, this.options.allowKubernetes ?? false);
     const others =
       target.kind === 'endpoints'
-        ? await findLeftoverKeys(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection)
+        ? await retryWhile(
+            isTransient,
+            () => findLeftoverKeys(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection),
+            this.options,
+          )
         : [];
     const generators = await this.prepare();
     const status = this.profile.actions.length > 0 ? await this.control.status({}) : undefined;

@@ -12,6 +12,7 @@ import {
   type ControlClient,
   type ControlOptions,
   ignoreCompacted,
+  isTransient,
   withControl,
 } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
@@ -21,6 +22,8 @@ import { withoutCache } from '../cluster/non-members.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { pluralize, type Warning } from '../results/run/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
+import { realClock } from '../../common/platform/clock.ts';
+import { retryWhile } from './retries.ts';
 
 /**
  * Returns the key prefix of a run. The prefix is unique on an external cluster or a backup, so that the cleanup and the
@@ -51,7 +54,7 @@ export async function assertSafe(
 ): Promise<void> {
   if (target.kind !== 'endpoints') return;
   if (!allowKubernetes) await assertNoKubernetes(control, target.connection.keyPrefix);
-  const { alarms } = await control.alarm({});
+  const { alarms } = await retryWhile(isTransient, () => control.alarm({}), { clock: realClock() });
   if (alarms.length > 0) {
     const names = alarms.map(({ alarm }) => (alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT'));
     throw new OperationError(
@@ -178,7 +181,7 @@ export async function cleanUp(
   connection: ControlOptions,
 ): Promise<Warning | undefined> {
   try {
-    await removeKeys(control, prefix);
+    await retryWhile(isTransient, () => removeKeys(control, prefix), { clock: realClock() });
     return undefined;
   } catch (error) {
     const text =

@@ -1,84 +1,140 @@
-/** Tests a heartbeat interval and election timeout on the bundled cluster, simulating another cluster's network and disk. */
+/** Tests a heartbeat interval and an election timeout on three local members, by pausing and killing their leaders. */
 import type { Clock } from '../../common/base/clock.ts';
+import { OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
-import { startTarget } from '../cluster/index.ts';
+import { type StartedSpec, startTarget, type Target } from '../cluster/index.ts';
+import type { Timeouts } from '../judge/timeouts.ts';
 import type { TriedTimeouts } from '../results/documents.ts';
-import { findLeader } from './actions.ts';
-
-export interface Timeouts {
-  readonly heartbeatMs: number;
-  readonly electionMs: number;
-}
+import { median } from '../results/stats/index.ts';
+import { retryWhile } from './retries.ts';
+import { formatMs } from '../results/run/index.ts';
 
 export interface TrialConditions {
-  /** The mean peer RTT. `jitterMs` is how much longer the slow round trips take. */
-  readonly rttMs: number;
-  readonly jitterMs: number;
-  /** The name or file of a disk model. */
-  readonly diskModel?: string | undefined;
-  /** How long the cluster writes before its leader is killed. */
-  readonly watchS: number;
+  readonly spec: StartedSpec;
+  /** For how long the leader is paused in each round, before it is killed. */
+  readonly pausesMs: readonly number[];
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  readonly onRound?: () => void;
 }
 
-const WRITE_EVERY_MS = 20;
-const WRITE_TIMEOUT_MS = 1_000;
-const FAILOVER_TIMEOUT_MS = 120_000;
+/** How long each round keeps writing after the pause, in which an election that has begun can end. */
+export const AFTER_PAUSE_MS = 1_500;
+const WRITE_EVERY_MS = 50;
+/** Source: etcdctl's --command-timeout. */
+const WRITE_TIMEOUT_MS = 5_000;
+/** Assumed: split votes do not repeat for longer. */
+const MAX_FAILOVER_TIMEOUTS = 20;
 
+/** Every kill makes the members draw new random timeouts, so the rounds are independent. */
 export async function tryTimeouts(timeouts: Timeouts, conditions: TrialConditions): Promise<TriedTimeouts> {
-  const { rttMs, jitterMs, diskModel, watchS, clock, signal } = conditions;
-  const target = await startTarget(
-    {
-      kind: 'bundled',
-      members: 3,
-      flags: [
-        `--heartbeat-interval=${timeouts.heartbeatMs}`,
-        `--election-timeout=${timeouts.electionMs}`,
-        `--experiment-peer-delay=${rttMs / 2}ms`,
-        `--experiment-peer-jitter=${jitterMs / 2}ms`,
-      ],
-      ...(diskModel === undefined ? {} : { diskModel }),
-    },
-    { clock, signal },
-  );
+  const { spec, pausesMs, clock, signal, onRound } = conditions;
+  const flags = [`--heartbeat-interval=${timeouts.heartbeatMs}`, `--election-timeout=${timeouts.electionMs}`];
+  const maxWaitMs = Math.max(60_000, MAX_FAILOVER_TIMEOUTS * timeouts.electionMs);
+  const target = await startTarget({ ...spec, flags }, { clock, signal, readyTimeoutMs: maxWaitMs });
   const control = connectControl(target.connection);
   try {
-    const before = await fetchRaftTerm(control);
-    const untilMs = clock.nowMs() + 1000 * watchS;
-    while (clock.nowMs() < untilMs) {
-      signal.throwIfAborted();
-      await write(control);
-      await pause(clock, WRITE_EVERY_MS);
+    const trial = new Trial(target, control, conditions);
+    const [written, failoversMs]: [boolean[], number[]] = [[], []];
+    let falseElections = 0;
+    for (const pauseMs of pausesMs) {
+      const before = await trial.findLeader();
+      written.push(...(await trial.writeDuringPause(before.name, pauseMs)));
+      const after = await trial.findLeader();
+      if (after.term > before.term) falseElections++;
+      failoversMs.push(await trial.timeFailover(after.name, maxWaitMs));
+      await target.faults!.restart(after.name);
+      onRound?.();
     }
-    const falseElections = (await fetchRaftTerm(control)) - before;
-    const leader = await findLeader(target, control);
-    // Read the clock first, because `kill` waits for the process to exit.
-    const killedMs = clock.nowMs();
-    await target.faults!.kill(leader.name);
-    while (!(await write(control)) && clock.nowMs() < killedMs + FAILOVER_TIMEOUT_MS) {
-      signal.throwIfAborted();
-      await pause(clock, WRITE_EVERY_MS);
-    }
-    return { ...timeouts, falseElections, failoverMs: clock.nowMs() - killedMs };
+    return {
+      ...timeouts,
+      falseElections,
+      failoverMs: median(failoversMs),
+      maxFailoverMs: Math.max(...failoversMs),
+      writes: written.length,
+      failedWrites: written.filter((isWritten) => !isWritten).length,
+    };
   } finally {
     control.close();
     await target.stop();
   }
 }
 
-async function fetchRaftTerm(control: ControlClient): Promise<number> {
-  return Number((await control.status({})).raftTerm);
-}
+class Trial {
+  private readonly target: Target;
+  private readonly control: ControlClient;
+  private readonly options: Pick<TrialConditions, 'clock' | 'signal'>;
 
-/** Resolves to false if the write failed, as it does without a leader. */
-function write(control: ControlClient): Promise<boolean> {
-  return control.put({ key: 'trial', value: new Uint8Array(100) }, { timeoutMs: WRITE_TIMEOUT_MS }).then(
-    () => true,
-    () => false,
-  );
-}
+  constructor(target: Target, control: ControlClient, options: Pick<TrialConditions, 'clock' | 'signal'>) {
+    [this.target, this.control, this.options] = [target, control, options];
+  }
 
-/** How long `advise --verify` watches each cluster for false elections. */
-export const WATCH_S = 15;
+  /** Waits until every member accepts writes and names the same leader. */
+  findLeader(): Promise<{ name: string; term: number }> {
+    const { members, endpoints } = this.target;
+    const ask = async (): Promise<{ name: string; term: number }> => {
+      const clients = endpoints.map((endpoint) => this.control.at(endpoint));
+      await Promise.all(clients.map((client) => client.put({ key: 'ready' })));
+      const statuses = await Promise.all(clients.map((client) => client.status({})));
+      const index = statuses.findIndex(({ header }) => statuses.every(({ leader }) => leader === header?.memberId));
+      if (index === -1) throw new OperationError('the members do not agree on a leader');
+      return { name: members[index]!.name, term: Number(statuses[index]!.raftTerm) };
+    };
+    return retryWhile(() => this.target.failure() === undefined, ask, this.options);
+  }
+
+  /** Resolves to the outcome of each write. */
+  async writeDuringPause(leader: string, pauseMs: number): Promise<boolean[]> {
+    const { clock } = this.options;
+    const { faults, endpoints } = this.target;
+    const untilMs = clock.nowMs() + pauseMs + AFTER_PAUSE_MS;
+    if (pauseMs > 0) faults!.pause(leader);
+    const resume = clock.after(pauseMs, () => faults!.resume(leader));
+    try {
+      return await Promise.all(await this.writeUntil(endpoints, () => clock.nowMs() >= untilMs));
+    } finally {
+      resume.cancel();
+    }
+  }
+
+  /** The time from killing the leader to the first acknowledged write. */
+  async timeFailover(leader: string, maxWaitMs: number): Promise<number> {
+    const { clock } = this.options;
+    const { faults, endpoints, members } = this.target;
+    // Read the clock first, because `kill` waits for the process to exit.
+    const killedMs = clock.nowMs();
+    await faults!.kill(leader);
+    let failoverMs: number | undefined;
+    await this.writeUntil(
+      endpoints.filter((_, i) => members[i]!.name !== leader),
+      () => failoverMs !== undefined || clock.nowMs() > killedMs + maxWaitMs,
+      () => (failoverMs ??= clock.nowMs() - killedMs),
+    );
+    if (failoverMs === undefined) throw new OperationError(`no new leader was elected within ${formatMs(maxWaitMs)}`);
+    return failoverMs;
+  }
+
+  /** Writes to the endpoints in turn without waiting for responses, because a write to a lost leader hangs until it times out. */
+  private async writeUntil(
+    endpoints: readonly string[],
+    isDone: () => boolean,
+    onWritten?: () => void,
+  ): Promise<Promise<boolean>[]> {
+    const { clock, signal } = this.options;
+    const writes: Promise<boolean>[] = [];
+    while (!isDone()) {
+      signal.throwIfAborted();
+      const client = this.control.at(endpoints[writes.length % endpoints.length]!);
+      const write = client.put({ key: 'trial', value: new Uint8Array(100) }, { timeoutMs: WRITE_TIMEOUT_MS });
+      writes.push(
+        write.then(onWritten).then(
+          () => true,
+          () => false,
+        ),
+      );
+      await pause(clock, WRITE_EVERY_MS, signal);
+    }
+    return writes;
+  }
+}

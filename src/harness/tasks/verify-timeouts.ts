@@ -1,61 +1,116 @@
-/** Tests the current and the recommended timeouts, each on its own bundled cluster. */
+/** Replays the peer RTT and the leader's silences of a stored result, with several timeouts side by side. */
 import { writeFileSync } from 'node:fs';
+import { setMaxListeners } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { serializeModel } from '../../common/disk-models/index.ts';
 import { modelFromProbe } from '../assemble/disk-model.ts';
-import type { Recommendation, Run } from '../results/run/index.ts';
-import { tryTimeouts } from '../runner/index.ts';
-import { WATCH_S } from '../runner/try-timeouts.ts';
-import type { TriedTimeouts } from '../results/documents.ts';
-import type { TaskContext } from './context.ts';
+import type { StartedSpec } from '../cluster/index.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
+import { longestFsync, peerRtt } from '../judge/evidence.ts';
+import { runSilencesMs } from '../judge/silences.ts';
+import { plannedTimeouts, type TimeoutFacts, timeoutsOf } from '../judge/timeouts.ts';
+import { alternativeTimeouts, ROUNDS, shortestHeldMs, silencesToReplayMs } from '../judge/trials.ts';
+import type { Diagnosis } from '../results/diagnosis/schema.ts';
+import type { ResultOf } from '../results/result.ts';
+import type { Facts, Probe, Run } from '../results/run/index.ts';
+import { AFTER_PAUSE_MS, tryTimeouts } from '../runner/try-timeouts.ts';
+import type { TaskContext } from './context.ts';
+import { sum } from '../results/stats/index.ts';
 
-/** Both clusters simulate the run's peer RTT and its measured disk. */
-export async function verifyTimeouts(
-  run: Run,
-  recommendations: readonly Recommendation[],
-  { clock, signal, progress }: TaskContext,
-): Promise<TriedTimeouts[]> {
-  const rtt = run.facts?.peerRtt;
-  if (rtt === undefined) {
-    throw new UsageError('--verify needs the peer RTT: add --peer-rtt-ms MS or --peer HOST:PORT');
-  }
-  const { heartbeatIntervalMs = 100, electionTimeoutMs = 1000 } = run.target.settings ?? {};
-  const recommended = (setting: string, current: number): number =>
-    Number(recommendations.find((one) => one.setting === setting)?.recommended ?? current);
-  const current = { heartbeatMs: heartbeatIntervalMs, electionMs: electionTimeoutMs };
-  const proposed = {
-    heartbeatMs: recommended('heartbeat-interval', heartbeatIntervalMs),
-    electionMs: recommended('election-timeout', electionTimeoutMs),
+/** What to replay. `probe` is the disk that bundled members simulate. */
+export interface Observation extends TimeoutFacts {
+  readonly probe?: Probe | undefined;
+}
+
+export function observedInRuns(runs: readonly Run[]): Observation {
+  const rttsMs = runs.flatMap((run) => peerRtt({ run, facts: run.facts ?? {} })?.measured ?? []);
+  return {
+    settings: runs[0]!.target.settings ?? {},
+    rttMs: rttsMs.length === 0 ? undefined : Math.max(...rttsMs),
+    syncMs: Math.max(...runs.map((run) => longestFsync(run).measured)),
+    silencesMs: runs.flatMap(runSilencesMs),
+    probe: runs[0]!.disk,
   };
-  const isUnchanged = current.heartbeatMs === proposed.heartbeatMs && current.electionMs === proposed.electionMs;
-  const tempDirectory = makeTempDirectory(tmpdir());
+}
+
+export function observedInDiagnosis({ timeouts }: Pick<Diagnosis, 'timeouts'>, facts: Facts): Observation {
+  if (timeouts === undefined)
+    throw new UsageError('this diagnosis does not record the leader’s silences: run etcdmark diagnose --json again');
+  const { current, peerRttMs, longestFsyncMs, silencesMs } = timeouts;
+  return {
+    settings: definedOf({ heartbeatIntervalMs: current?.heartbeatMs, electionTimeoutMs: current?.electionMs }),
+    rttMs: facts.peerRtt?.meanMs ?? peerRttMs,
+    syncMs: longestFsyncMs,
+    silencesMs,
+  };
+}
+
+type Verification = Pick<ResultOf<'advice'>, 'tried' | 'alternatives' | 'replay' | 'watchS'>;
+
+/** `binary` is a real etcd. Without it, the members are bundled ones. */
+export async function verifyTimeouts(
+  observed: Observation,
+  binary: string | undefined,
+  { clock, signal, progress }: TaskContext,
+): Promise<Verification> {
+  const { settings, rttMs, syncMs, silencesMs } = observed;
+  const current = timeoutsOf(settings);
+  const recommended = plannedTimeouts(rttMs ?? 0, syncMs, settings, silencesMs);
+  const isUnchanged = current.heartbeatMs === recommended.heartbeatMs && current.electionMs === recommended.electionMs;
+  const main = isUnchanged ? [current] : [current, recommended];
+  const candidates = [...main, ...alternativeTimeouts(current, recommended)];
+  const replayedMs = silencesToReplayMs(observed, current);
+  const pausesMs = Array.from({ length: ROUNDS }, (_, i) => replayedMs[i % replayedMs.length] ?? 0);
+  const watchS = sum(pausesMs, (ms) => ms + AFTER_PAUSE_MS) / 1_000;
+  const slowestS = Math.max(...candidates.map(({ electionMs }) => electionMs)) / 1_000;
+  // A failover takes about one and a half timeouts, and a restart about two seconds.
+  const step = { phase: `trying ${candidates.length} timeouts`, aboutS: watchS + ROUNDS * (1.5 * slowestS + 2) };
+  progress.plan([step]);
+  progress.begin(step);
+
+  const temp = makeTempDirectory(tmpdir());
   try {
-    let diskModel: string | undefined;
-    if (run.disk !== undefined) {
-      diskModel = join(tempDirectory.directory, 'disk.json');
-      writeFileSync(diskModel, serializeModel(modelFromProbe(run.disk, 'measured-disk')));
-    }
-    const tried: TriedTimeouts[] = [];
-    const trials = (isUnchanged ? [current] : [current, proposed]).map((timeouts) => ({
-      timeouts,
-      phase: `trying a heartbeat of ${timeouts.heartbeatMs} ms`,
-      // One election starts the cluster, and one replaces its leader.
-      aboutS: WATCH_S + (3 * timeouts.electionMs) / 1_000,
-    }));
-    progress.plan(trials);
-    for (const trial of trials) {
-      const { timeouts } = trial;
-      progress.begin(trial);
-      const jitterMs = Math.max(0, (rtt.p99Ms ?? rtt.meanMs) - rtt.meanMs);
-      tried.push(
-        await tryTimeouts(timeouts, { rttMs: rtt.meanMs, jitterMs, diskModel, watchS: WATCH_S, clock, signal }),
-      );
-    }
-    return tried;
+    const probe = binary === undefined ? observed.probe : undefined;
+    const diskModel = probe && join(temp.directory, 'disk.json');
+    if (probe && diskModel) writeFileSync(diskModel, serializeModel(modelFromProbe(probe, 'measured-disk')));
+    const shared = { members: 3, ...(rttMs && { linkRttMs: rttMs }) };
+    const spec: StartedSpec =
+      binary === undefined
+        ? { kind: 'bundled', ...shared, ...definedOf({ diskModel }) }
+        : { kind: 'etcd', binary, ...shared };
+    const [startMs, failure] = [clock.nowMs(), new AbortController()];
+    let kills = 0;
+    const onRound = (): void =>
+      progress.update({
+        phase: `${step.phase}: ${++kills} of ${ROUNDS * candidates.length} failovers`,
+        elapsedS: (clock.nowMs() - startMs) / 1_000,
+      });
+    const conditions = { spec, pausesMs, clock, signal: AbortSignal.any([signal, failure.signal]), onRound };
+    setMaxListeners(0, conditions.signal);
+    // The clusters are almost idle, so they can run at the same time. If one fails, the others stop before the error is thrown.
+    const results = await Promise.all(
+      candidates.map((timeouts) => tryTimeouts(timeouts, conditions).catch((error: unknown) => failure.abort(error))),
+    );
+    conditions.signal.throwIfAborted();
+    const trials = results.filter((trial) => trial !== undefined);
+    return {
+      tried: trials.slice(0, main.length),
+      alternatives: trials.slice(main.length),
+      watchS,
+      replay: {
+        server: spec.kind,
+        rounds: ROUNDS,
+        silencesMs: replayedMs,
+        isSilenceAssumed: silencesMs.length > 0 && Math.max(...silencesMs) === 0,
+        isCurrentAssumed: settings.electionTimeoutMs === undefined,
+        hasDiskModel: probe !== undefined,
+        ...definedOf({ peerRttMs: rttMs, shortestHeldMs: shortestHeldMs(trials) }),
+      },
+    };
   } finally {
-    tempDirectory.remove();
+    temp.remove();
   }
 }

@@ -13,6 +13,7 @@ import {
   formatSeconds,
   type Evidence,
   type Recommendation,
+  capitalize,
 } from '../results/run/index.ts';
 import { QUOTA_REASONS, quotaCostText, uncompactedText, walText } from './sizing.ts';
 import { lookUpWording, type Wording } from './wording.ts';
@@ -90,6 +91,10 @@ export function failoverText(electionMs: number): string {
   return `${formatMs(electionMs)} to ${formatMs(2 * electionMs)}`;
 }
 
+export function failoverCostText(electionMs: number, currentMs: number): string {
+  return `When a leader fails, writes then stop for ${failoverText(electionMs)} instead of ${failoverText(currentMs)}.`;
+}
+
 /** Source: etcd's ReqTimeout in server/config/config.go, which is this plus two election timeouts. */
 const REQUEST_TIMEOUT_MS = 5_000;
 
@@ -117,16 +122,29 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
   default: ({ measured }) =>
     measured > 0 ? 'etcd’s default covers the longest fsync' : 'etcd’s default is sufficient',
   'round-trips': ({ measured }) =>
-    `the election timeout must be at least ${electionPerRtt.value}× the peer RTT of ${formatMs(measured)}`,
+    `this follows etcd’s tuning guide (${electionPerRtt.value}× the peer RTT of ${formatMs(measured)}) as a precaution, not because of an observed election`,
   heartbeats: ({ measured }) =>
     `the election timeout must be at least ${electionPerHeartbeat.value}× the heartbeat interval of ${formatMs(measured)}`,
   stall: ({ measured }) =>
     `the election timeout must cover an fsync stall of ${formatMs(measured)}; fix the disk first`,
+  election: ({ measured }) => `${silenceText(measured)}; fix the cause first`,
+  outage: ({ measured }) =>
+    `the leader was silent for over ${formatMs(measured)}, and no timeout should cover such an outage`,
   quota: ({ sizing }) => uncapitalize(QUOTA_REASONS[sizing.quotaReason]),
   uncompacted: ({ sizing }) =>
     sizing.autoCompaction?.replacedBytes ? 'the retention is too long' : 'no compaction was observed',
   wal: () => 'etcd keeps the whole WAL since its last snapshot',
 };
+
+export function needText(need: TimeoutNeed): string {
+  return lookUpWording(NEEDS, need, undefined);
+}
+
+function silenceText(ms: number): string {
+  return ms > 0
+    ? `the leader was replaced after it was silent for ${formatMs(ms)}`
+    : 'a running leader was replaced, so it was silent for longer than the timeout, unless it was moved on purpose';
+}
 
 /** Evidence types whose numeric value is stored alongside the text. */
 const EVIDENCE_METRICS: Readonly<Partial<Record<SettingEvidence['id'], Pick<Evidence, 'metric' | 'unit'>>>> = {
@@ -167,6 +185,7 @@ const EVIDENCE_TEXTS: Wording<SettingEvidence, string> = {
     `WAL fsync p99 ${formatMs(measured)}, ${diskModel === undefined ? ORIGINS.metric : `on the simulated disk ${diskModel}`}${isInterpolated ? INTERPOLATED : ''}`,
   'probed-longest': ({ measured, path }) => `An fsync on ${path} took ${formatMs(measured)}`,
   'members-longest': ({ measured }) => `A WAL fsync took up to ${formatMs(measured)}`,
+  election: ({ measured }) => capitalize(silenceText(measured)),
   'fix-disk': () => 'Fix the slow disk first: longer timeouts hide the problem and delay every failover',
   rtt: ({ measured, origin, isInterpolated }) =>
     `Mean peer RTT ${formatMs(measured)}, ${ORIGINS[origin]}${isInterpolated ? INTERPOLATED : ''}`,

@@ -76,9 +76,9 @@ it('opens its page with the growth, the disks and the settings, and no badge of 
 });
 
 it.each([
-  ['flags', 100, 5_400],
-  ['k3s', 500, 6_500],
-  ['kubespray', 250, 5_750],
+  ['flags', 100, 4_100],
+  ['k3s', 500, 5_000],
+  ['kubespray', 250, 5_000],
 ] as const)('a sync of 2.6 s takes whole heartbeats of %s', (format, heartbeat, election) => {
   const { heartbeatMs, electionMs } = plannedTimeouts(1, 2_600, {});
   const text = pasteText(
@@ -102,7 +102,7 @@ async function diagnosed(flag: string, name: string): Promise<Diagnosis> {
 it('a stall of 2.4 s in a log gets the election timeout of a probe', async () => {
   const { cause, checks, steps } = await diagnosed('--log', 'stall-over-timeout.txt');
   expect([cause, checks.find(({ name }) => name === 'election timeout')?.verdict]).toEqual(['disk', 'fail']);
-  expect(steps.join()).toMatch(/--election-timeout to at least 5[01]00 /);
+  expect(steps.join()).toMatch(/--election-timeout to at least 3[89]00 /);
 });
 
 it('a member with a smaller quota is named, and gets that of the others', async () => {

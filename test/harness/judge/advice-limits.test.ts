@@ -13,8 +13,8 @@ it.each<[number, number, Settings, number, number]>([
   [200, 0, { heartbeatIntervalMs: 100 }, 100, 2000],
   [201, 0, { heartbeatIntervalMs: 100 }, 210, 2100],
   [1, 0, { heartbeatIntervalMs: 500 }, 500, 2500],
-  [1, 900, { electionTimeoutMs: 1500 }, 100, 1500],
-  [1, 901, { electionTimeoutMs: 1500 }, 100, 2100],
+  [1, 1100, { electionTimeoutMs: 1500 }, 100, 1500],
+  [1, 1101, { electionTimeoutMs: 1500 }, 100, 1900],
   [1, 60_000, {}, 100, 50_000],
 ])(
   'a round trip of %i ms and a sync of %i ms with %j need %i and %i ms',
@@ -28,7 +28,7 @@ it('takes the timeouts of several probes from the slowest', () => {
   const probes = [2, 1900, 3].map((ms) => ({ ...probe, path: `/${ms}`, walFsyncMs: exactly(ms) }));
   const peers = [{ address: '10.0.0.2:2380', requestMs: exactly(1) }] as NonNullable<Probe['peers']>;
   const [, election] = timeoutsForPeers(probes, peers);
-  expect(election?.recommended).toBe(4000);
+  expect(election?.recommended).toBe(3000);
   expect(election?.because.find(({ id }) => id === 'probed-p99')).toMatchObject({ path: '/1900' });
 });
 

@@ -72,9 +72,9 @@ describe('heartbeat and election', () => {
   it('allow for the slowest syncs of the disk, during which a leader sends no heartbeat', () => {
     const stalling = buildProbe({ medianMs: 60, sigma: 0.8 });
     const values = setting({ ...remote, disk: stalling }, 'election-timeout').cases!.map((one) => one.recommended);
-    const twoGapsMs = 2 * (100 + stalling.walFsyncMs.max!);
-    expect(twoGapsMs).toBeGreaterThan(1000);
-    expect(values[0]).toBe(Math.ceil(twoGapsMs / 100) * 100);
+    const neededMs = 1.5 * (100 + stalling.walFsyncMs.max!);
+    expect(neededMs).toBeGreaterThan(1000);
+    expect(values[0]).toBe(Math.ceil(neededMs / 100) * 100);
   });
 
   it('do not allow for slow syncs of an undecided probe, which can come from other work on the machine', () => {

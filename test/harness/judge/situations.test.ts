@@ -70,7 +70,7 @@ describe('a database of 7.9 GB that refuses writes', () => {
   });
 
   it('does not get a quota above 8 GiB', () => {
-    expect(setting(run, 'quota-backend-bytes')).toMatchObject({ answer: 'keep', recommended: 8 * GIB });
+    expect(setting(run, 'quota-backend-bytes')).toMatchObject({ answer: 'cannot tell', recommended: 8 * GIB });
   });
 
   it('has no alarm to disarm while it accepts writes', () => {

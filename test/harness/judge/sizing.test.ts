@@ -13,12 +13,12 @@ describe('the quota', () => {
     [{ present: { quotaBytes: GIB } }, 2, 'database'],
     [{ present: { quotaBytes: 1.5 * GIB } }, 1.5, 'database'],
     [{ databaseBytes: 12 * GIB }, 8, 'maximum'],
-    [{ present: { fileBytes: 9 * GIB } }, 10, 'maximum'],
+    [{ present: { fileBytes: 9 * GIB } }, 12, 'maximum'],
     [{ fileBytes: 6.5 * GIB }, 8, 'maximum'],
     [{ databaseBytes: 7.7 * GIB, present: { quotaBytes: 8 * GIB } }, 8, 'maximum'],
     // The file will be defragmented, but the unknown quota holds it now.
     [{ fileBytes: 0, currentFileBytes: 1.9 * GIB }, 2, 'database'],
-    [{ fileBytes: 0, currentFileBytes: 9 * GIB }, 10, 'database'],
+    [{ fileBytes: 0, currentFileBytes: 9 * GIB }, 12, 'database'],
   ])('for %j is %d GiB', (input, quotaGiB, quotaReason) => {
     expect(sizingOf(input)).toMatchObject({ quotaBytes: quotaGiB * GIB, quotaReason });
   });

@@ -7,16 +7,17 @@ import { commonFindings } from '../../wording/run/findings.ts';
 import { withAdvice } from '../../assemble/run.ts';
 import { combineAdvice, buildSnippets, snippetText } from '../../report/index.ts';
 import { SETTING_FORMATS } from '../../report/settings-text.ts';
-import { WATCH_S } from '../../runner/try-timeouts.ts';
 import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/live-etcd.ts';
 import { oneOf, option, required, text, toggle } from '../../tasks/options.ts';
 import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
-import { verifyTimeouts } from '../../tasks/verify-timeouts.ts';
+import { verifyTimeouts, observedInRuns, observedInDiagnosis, type Observation } from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
 import { UNSHARED_REPORT_OPTION, print, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { RELEASES_OPTION, resolveEtcd } from '../../tasks/released-etcd.ts';
 
 export const adviseCommand = defineCommand({
   name: 'advise',
@@ -25,8 +26,8 @@ export const adviseCommand = defineCommand({
     ['advise reports/runs/... --peer-rtt-ms 0.8', 'Recommend timeouts for a known peer RTT'],
     ['advise reports/runs/... --format kubeadm-v1beta4', 'Print the settings as a kubeadm ClusterConfiguration'],
     [
-      'advise reports/runs/... --peer-rtt-ms 20 --verify',
-      'Measure spurious elections and failover time with the current and recommended timeouts',
+      'advise diagnosis.json --verify --etcd 3.6.16',
+      'Replay the observed stalls on local members, and compare elections and failover times',
     ],
     [
       'advise reports/runs/... --peer 10.0.0.2:2380',
@@ -34,9 +35,21 @@ export const adviseCommand = defineCommand({
     ],
   ],
   options: {
-    run: required(option('run', text('RUN'), 'Result directory from run or assess, or a run.json file')),
+    run: required(
+      option(
+        'run',
+        text('RUN'),
+        'Result directory from run or assess, or a run.json file; with --verify, also the JSON of diagnose',
+      ),
+    ),
     ...PEER_OPTIONS,
-    verify: toggle('--verify', 'Test the current and recommended timeouts on a bundled cluster (about 1 min)'),
+    verify: toggle('--verify', 'Try the current, recommended and other timeouts on three local members (1 to 5 min)'),
+    etcd: option(
+      '--etcd',
+      text('BINARY'),
+      'Real etcd for --verify: a path, a name in PATH, or a version such as 3.6.16',
+    ),
+    releases: RELEASES_OPTION,
     liveEtcdAtRisk: { ...LIVE_ETCD_OPTION, help: 'Allow --verify on a disk in use by a running etcd' },
     format: option(
       '--format',
@@ -47,23 +60,34 @@ export const adviseCommand = defineCommand({
   },
   run: async (args, context) => {
     const stored = await readResult(args.run);
+    const verify = async (
+      observed: Observation,
+      advice: Pick<ResultOf<'advice'>, 'recommendations' | 'sizing'>,
+    ): Promise<typeof EXIT.done> => {
+      protectLiveEtcd([{ kind: 'bundled' }], args, 'set TMPDIR to a directory on another disk');
+      const binary = args.etcd && (await resolveEtcd(args.etcd, { ...args, snapshot: undefined }, context));
+      const result = {
+        schemaVersion: 1,
+        kind: 'advice',
+        ...advice,
+        ...(await verifyTimeouts(observed, binary, context)),
+      } as const;
+      await print(result, args, context);
+      await saveReports(result, args, context);
+      return EXIT.done;
+    };
+    if (stored.kind === 'diagnosis' && args.verify && !('at' in stored))
+      return verify(observedInDiagnosis(stored, await peerFacts(args, context)), { recommendations: [] });
     if (stored.kind !== 'run' && stored.kind !== 'assessment') {
       const what = stored.kind === 'probe' ? 'disk probe' : `${stored.kind} document`;
-      throw new UsageError(`${args.run} is a ${what}: advise needs a run`);
+      throw new UsageError(`${args.run} is a ${what}: advise needs a run, or a diagnosis with --verify`);
     }
     const facts = await peerFacts(args, context);
     const runs = runsIn(stored).map((run) => withAdvice(run, { ...facts, ...missingSizing(run) }));
     const findings = commonFindings(runs);
     const recommendations = strictestRecommendations(runs.map((run) => run.recommendations));
     const sizing = combineRunSizings(runs);
-    if (args.verify) {
-      protectLiveEtcd([{ kind: 'bundled' }], args, 'set TMPDIR to a directory on another disk');
-      const tried = await verifyTimeouts(runs[0]!, recommendations, context);
-      const advice = { schemaVersion: 1, kind: 'advice', recommendations, sizing, tried, watchS: WATCH_S } as const;
-      await print(advice, args, context);
-      await saveReports(advice, args, context);
-      return EXIT.done;
-    }
+    if (args.verify) return verify(observedInRuns(runs), { recommendations, sizing });
     const updated = stored.kind === 'run' ? runs[0]! : bundleAssessment(runs);
     await saveReports(updated, args, context);
     if (args.format !== undefined && !args.json) {

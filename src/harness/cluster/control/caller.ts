@@ -34,6 +34,9 @@ const RETRYABLE_METHODS: ReadonlySet<Method> = new Set<Method>([
 ]);
 const LOST_CONNECTION: ReadonlySet<EndpointError['problem']> = new Set(['lost', 'refused', 'silent']);
 
+/** Assumed: more elections than this do not fit into the timeout of one call. */
+const MAX_ELECTIONS_PER_CALL = 3;
+
 /** Errors after which etcd's own client authenticates again. */
 const TOKEN_EXPIRED: readonly string[] = ['invalidAuthToken', 'authRevisionOld'];
 
@@ -95,6 +98,9 @@ export class Caller {
         } catch (error) {
           const failure = await translateError(channel, method.path, error, timeoutMs, options.signal);
           if (attempt === 0 && this.#session.renewable(failure)) continue;
+          // etcd fails the reads that wait during an election. Its own client repeats them too.
+          const isLeaderNew = failure instanceof ApiError && failure.name === 'leaderChanged';
+          if (isLeaderNew && RETRYABLE_METHODS.has(method) && attempt < MAX_ELECTIONS_PER_CALL) continue;
           throw failure;
         }
       }

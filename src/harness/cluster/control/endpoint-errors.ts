@@ -9,7 +9,7 @@ import { type ServiceError, status } from '@grpc/grpc-js';
 import { definedOf } from '../../../common/base/defined.ts';
 import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
 import type { Endpoint, TlsOptions } from './settings.ts';
-import { ApiError, apiErrorFrom } from '../../../common/api/index.ts';
+import { ApiError, apiErrorFrom, GrpcCode } from '../../../common/api/index.ts';
 
 type EndpointProblem =
   'refused' | 'unresolved' | 'silent' | 'wants-tls' | 'wants-plain' | 'certificate' | 'not-etcd' | 'lost';
@@ -266,4 +266,10 @@ export function serverError(endpoint: string, path: string, error: ServiceError)
  */
 export function ignoreCompacted(error: unknown): void {
   if (!(error instanceof ApiError && error.name === 'compacted')) throw error;
+}
+
+/** Whether the member is running, but could not answer in time or has no leader. */
+export function isTransient(error: unknown): boolean {
+  if (error instanceof ApiError) return error.code === GrpcCode.UNAVAILABLE;
+  return error instanceof EndpointError && (error.problem === 'deadline' || error.problem === 'silent');
 }

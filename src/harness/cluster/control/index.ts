@@ -8,7 +8,7 @@
  */
 export type { CallOptions } from './caller.ts';
 export { connectControl, withControl, type ControlClient } from './connect.ts';
-export { certificateProblem, EndpointError, ignoreCompacted } from './endpoint-errors.ts';
+export { certificateProblem, EndpointError, ignoreCompacted, isTransient } from './endpoint-errors.ts';
 export {
   controlOptions,
   parseEndpoint,

@@ -12,6 +12,7 @@ import type { ControlClient, TlsOptions } from '../control/index.ts';
 import type { Member } from '../target.ts';
 import { type Reading, parseReading } from './readings.ts';
 import { fetchMetrics } from './source.ts';
+import { LeaderWatch } from './leader-watch.ts';
 
 export const INTERVAL_MS = 1_000;
 /** A sample that is this late is still taken. Timeouts are whole seconds, so each would otherwise cost an extra second. */
@@ -42,7 +43,7 @@ interface MemberSampler {
   readonly kernelAtStart: readonly (KernelCounters | undefined)[];
   /** Resolves when every member has its first reading. */
   readonly started: Promise<unknown>;
-  /** Takes a final reading of every member. */
+  /** Waits for a silent leader, and takes a final reading of every member. */
   finish(): Promise<void>;
   /** Stops without waiting. A member that has been unresponsive for a second gets a reading with `silentMs`. */
   abort(): Promise<void>;
@@ -67,6 +68,15 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
   // Every member loop listens to `ended`, and every call to `aborted`.
   setMaxListeners(0, ended.signal, aborted.signal);
   const limit = { timeoutMs: options.callTimeoutMs, signal: aborted.signal };
+
+  const scrape = (endpoint: string): Promise<Reading | undefined> => {
+    const { name, metricsUrl } = members[endpoints.indexOf(endpoint)]!;
+    return fetchMetrics(metricsUrl, options.metricsTimeoutMs, tls).then(
+      (text) => parseReading(name, clock.nowMs(), text),
+      () => undefined,
+    );
+  };
+  const leader = new LeaderWatch({ control, key, scrape, clock, signal: ended.signal });
 
   /** Times errors too, because an error such as "permission denied" takes as long as a response. */
   async function timed<Value>(ask: () => Promise<Value>): Promise<Timed<Value>> {
@@ -98,10 +108,14 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
     const [ping, confirmed] = await calls;
     const silentMs = aborted.signal.aborted ? clock.nowMs() - askedMs : undefined;
     if (silentMs !== undefined && (silentMs < INTERVAL_MS || (metrics.value ?? ping?.value) !== undefined)) return;
+    const parsed = parseReading(member.name, askedMs + metrics.ms, metrics.value ?? '');
+    const endpoint = members.length > 1 && (metrics.value ?? ping?.value) !== undefined ? endpoints[index] : undefined;
+    if (endpoint !== undefined && parsed.values.isLeader === 1) leader.follow(endpoint);
+    const leaderSilentMs = endpoint === undefined ? undefined : leader.take(endpoint);
     const reading = {
-      ...parseReading(member.name, askedMs + metrics.ms, metrics.value ?? ''),
+      ...parsed,
       ...definedOf({ metricsError: metrics.error, status: ping?.value, kernel: kernel.read(member), silentMs }),
-      answers: definedOf({ pingMs: ping?.ms, readMs: confirmed?.ms, answerMs: metrics.ms }),
+      answers: definedOf({ pingMs: ping?.ms, readMs: confirmed?.ms, answerMs: metrics.ms, leaderSilentMs }),
     };
     onReading(reading, index);
   }
@@ -122,14 +136,15 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
     kernel.stop();
     for (const agent of agents) agent.destroy();
   };
-  const finish = async (): Promise<void> => {
+  const end = async (): Promise<void> => {
     ended.abort();
     await Promise.all(loops).finally(close);
   };
   const abort = (): Promise<void> => {
     aborted.abort();
     close();
-    return finish();
+    return end();
   };
+  const finish = (): Promise<void> => leader.settled().then(end);
   return { kernelAtStart, started: Promise.all(firstReadings), finish, abort };
 }

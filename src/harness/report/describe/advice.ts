@@ -1,6 +1,6 @@
 /** Describes findings and their next steps, for `advise` and as part of other reports. */
 import { isActionable } from '../../judge/index.ts';
-import { pluralize, type Finding, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
+import { pluralize, type Finding, type Probe } from '../../results/run/index.ts';
 import {
   answer,
   type Blocks,
@@ -14,33 +14,21 @@ import {
   note,
   paragraph,
   section,
-  table,
 } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { ifKnown, joined } from './parts.ts';
+import { joined } from './parts.ts';
 import { probeRemarks } from './probe-answer.ts';
 import { settingsSection } from './settings.ts';
+import { describeTrials } from './trials.ts';
 
-export function describeAdvice({ findings = [], recommendations, sizing, tried, watchS }: ResultOf<'advice'>): Blocks {
-  const advice = [
+export function describeAdvice(advice: ResultOf<'advice'>): Blocks {
+  const { findings = [], recommendations, sizing, tried } = advice;
+  const settings = settingsSection({ recommendations, sizing });
+  if (tried !== undefined) return [describeTrials(tried, advice), reportOnly(settings)];
+  return [
     answer({ subject: 'Advice', text: `Recommendations for ${pluralize(recommendations.length, 'etcd setting')}` }),
     section('Findings', cards(findings.map(findingCard))),
-    settingsSection({ recommendations, sizing }),
-  ];
-  if (tried === undefined) return advice;
-  const rows = tried.map(({ heartbeatMs, electionMs, falseElections, failoverMs }, i) => [
-    i === 0 ? (tried.length === 1 ? 'current, no change needed' : 'current') : 'recommended',
-    formatMs(heartbeatMs),
-    formatMs(electionMs),
-    joined([String(falseElections), ifKnown(watchS, formatSeconds)], ' in '),
-    formatMs(failoverMs),
-  ]);
-  return [
-    reportOnly(advice),
-    table({ columns: ['Timeouts', 'Heartbeat', 'Election', 'Spurious elections', 'Failover time'], rows }),
-    note(
-      'Tested on the bundled cluster with the measured peer RTT. Disk latency is simulated only if the result includes a disk probe, as an assessment does.',
-    ),
+    settings,
   ];
 }
 

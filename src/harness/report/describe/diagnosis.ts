@@ -10,6 +10,7 @@ import {
   formatSeconds,
   formatPercent,
   VERDICTS,
+  capitalize,
 } from '../../results/run/index.ts';
 import {
   answer,
@@ -26,6 +27,8 @@ import {
   MARKS,
   section,
   table,
+  facts,
+  flat,
 } from '../blocks.ts';
 import { incidentChart } from '../charts/incident.ts';
 import { syncChart } from '../charts/member-syncs.ts';
@@ -33,6 +36,7 @@ import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { checkLabel } from '../../wording/diagnosis/checks.ts';
 import { reproduceSection, nextStepsSection } from './parts.ts';
+import { verifyRow, timeoutsRow, SETTINGS_TITLE } from './setting-rows.ts';
 
 /** The first sentence states the cause, and the rest has the measurements. */
 const FIRST_SENTENCE = /^(.+?\.) (.+)$/;
@@ -62,7 +66,15 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
   if (summary) {
     const notes = evidence.map((one) => ({ text: one }));
     const next = steps.slice(0, 1).map((step) => `Next: ${uncapitalize(step)}`);
-    return answer({ ...head, partial, about, checks: checkRows(checks), notes, next });
+    return answer({
+      ...head,
+      partial,
+      about,
+      checks: checkRows(checks),
+      settings: flat(timeoutsSection(diagnosis)),
+      notes,
+      next,
+    });
   }
   // The object counts are shown even though that check always passes.
   const passed = checks.filter(
@@ -71,6 +83,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
   return [
     answer({ ...head, partial, about, checks: checkRows(checks, 0), startedAt }),
     toDo,
+    timeoutsSection(diagnosis),
     section(
       'Evidence',
       chart('incident', () => incidentChart(diagnosis)),
@@ -90,6 +103,13 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
     ),
     reproduceSection(diagnosis.command, diagnosis.environment),
   ];
+}
+
+function timeoutsSection({ timeouts }: Diagnosis): Blocks {
+  if (timeouts?.because === undefined) return undefined;
+  const { recommended, current, because } = timeouts;
+  const rows = [timeoutsRow(recommended, current, `${capitalize(because)}.`), verifyRow('DIAGNOSIS.json')];
+  return section(SETTINGS_TITLE, facts(rows));
 }
 
 /** Returns a row for each of the first failed checks, and one summary row per verdict for the rest. */

@@ -4,12 +4,13 @@ import { formatBytes, formatMs, type Sizing } from '../../results/run/index.ts';
 import { uncompactedText } from '../../wording/sizing.ts';
 import type { Fact } from '../blocks.ts';
 import { joined } from './parts.ts';
+import type { Timeouts } from '../../judge/timeouts.ts';
+import { failoverCostText } from '../../wording/settings.ts';
 
 export const SETTINGS_TITLE = 'Recommended etcd settings';
 
 const { heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
 
-type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
 type Sentence = string | false | undefined;
 
 /** `current` is undefined if the user's timeouts are unknown. They may already be longer, as on k3s. */
@@ -22,7 +23,13 @@ export function timeoutsRow(advised: Timeouts, current: Timeouts | undefined, ..
       : current
         ? `Set ${values} (now ${formatMs(heartbeatMs)} and ${formatMs(electionMs)}).`
         : `Set at least ${values}.`;
-  return ['Timeouts', joined([action, ...basis], ' ')];
+  const cost = advised.electionMs > electionMs && failoverCostText(advised.electionMs, electionMs);
+  return ['Timeouts', joined([action, ...basis, cost], ' ')];
+}
+
+/** `result` is a placeholder for the stored result. */
+export function verifyRow(result: string): Fact {
+  return ['Verify', `To try these timeouts on local members: etcdmark advise ${result} --verify`];
 }
 
 export function roundTripText(rttMs: number, isAssumed: boolean): string {

@@ -16,7 +16,15 @@ import { quotaCostText, resizeFirstText, uncompactedText } from '../../wording/s
 import { type Blocks, type Fact, facts, type Item, section, table } from '../blocks.ts';
 import { isTimeout } from '../settings-text.ts';
 import { joined } from './parts.ts';
-import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
+import {
+  compactionRow,
+  quotaRow,
+  roundTripText,
+  SETTINGS_TITLE,
+  snapshotRow,
+  timeoutsRow,
+  verifyRow,
+} from './setting-rows.ts';
 import { type Snippets, snippetsSection } from './settings-snippets.ts';
 
 /** The input for the settings section. A probe supplies only `recommendations`. */
@@ -137,6 +145,7 @@ function settingRows(advice: Advice): Fact[] {
   ];
   const rows = [
     heartbeat && election && timeouts(heartbeat, election, advice),
+    advice.runs && election && mustBeRaised(election) ? verifyRow('RUN') : undefined,
     quota && quotaFact(quota, advice),
     retention && compactionRow(String(retention.recommended), advice.sizing),
     snapshots && snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text),

@@ -124,12 +124,28 @@ const LogSummarySchema = object({
 });
 export type LogSummary = z.infer<typeof LogSummarySchema>;
 
+const timeouts = object(fields(number, 'heartbeatMs', 'electionMs'));
+const TimeoutsSchema = object({
+  /** Absent if unknown. The recommendation then assumes etcd's defaults. */
+  current: timeouts.optional(),
+  recommended: timeouts,
+  /** Why the election timeout must be raised. Absent if it can stay. */
+  because: text.optional(),
+  /** Set only if the network is slow. */
+  peerRttMs: number.optional(),
+  /** 0 unless a disk is too slow. */
+  longestFsyncMs: number,
+  /** For each election that the leader survived, how long it was silent; 0 if that was not seen. */
+  silencesMs: listOf(number),
+});
+
 export const DiagnosisSchema = documentSchema('diagnosis', {
   verdict,
   ...AnswerSchema.shape,
   checks: listOf(CheckSchema),
   members: listOf(MemberInfoSchema),
-  /** `memberFigures` and `series` are absent in results of older releases. */
+  /** `timeouts`, `memberFigures` and `series` are absent in results of older releases. */
+  timeouts: TimeoutsSchema.optional(),
   memberFigures: listOf(MemberFiguresSchema).optional(),
   series: SeriesSchema.optional(),
   /** Absent if no source has timestamps. */

@@ -22,6 +22,8 @@ export interface MemberSample {
   readonly statusMs?: number;
   /** The latency of a linearizable read, or the time until it timed out. */
   readonly readMs?: number;
+  /** The longest wait for a linearizable read while the member was watched as the leader. */
+  readonly leaderSilentMs?: number;
   /** Why the member did not respond. */
   readonly error?: string;
   /** Why /metrics failed although the member responded. The sample then has only the values from its status. */
@@ -148,3 +150,9 @@ export interface Timeline {
 
 /** The timeout of the linearizable read, which hangs while there is no leader. */
 export const READ_TIMEOUT_MS = 2_000;
+
+/** The interval of the reads that watch the leader. A measured silence can be this much too short. */
+export const LEADER_READ_EVERY_MS = 250;
+
+/** A longer silence is an outage, which needs an election. Source: Kubernetes controllers give up their leases after 10 s. */
+export const MAX_SILENCE_MS = 10_000;

@@ -2,7 +2,7 @@
  * Entry point of a load generator process. It follows commands from the runner (generator.ts), and exits when the
  * runner disconnects.
  */
-import { OperationError, errorMessage } from '../../../common/base/errors.ts';
+import { errorMessage } from '../../../common/base/errors.ts';
 import { realClock } from '../../../common/platform/clock.ts';
 import {
   type Ledger,
@@ -10,25 +10,24 @@ import {
   type ModelContext,
   type OperationPlan,
   RevisionChecker,
-  createObject,
   iterateEntries,
   buildKeyspace,
   startModel,
   newLedger,
   planOperations,
   selectShard,
-  createTargetObject,
   writingShards,
 } from '../../workload/index.ts';
-import { type LoadCaller, type LoadClient, connectLoadClient } from '../client/index.ts';
+import { type LoadClient, connectLoadClient } from '../client/index.ts';
 import { everySecond } from '../every-second.ts';
 import { Driver } from './driver.ts';
 import type { FromWorker, LoadReport, LoadTaskConfig, ToWorker, WatchTaskConfig } from './generator.ts';
 import { type Pacer, startPacer } from './pacer.ts';
 import { Recorder, type SecondRecord, phaseEndsMs } from './recorder.ts';
 import { WatchTask } from './watch-task.ts';
-// Import directly, because the distribution functions in index.ts are slow to load.
 import { sum } from '../../results/stats/sum.ts';
+import { preload } from './preload.ts';
+// Import directly, because the distribution functions in index.ts are slow to load.
 
 let clock = realClock();
 let task: LoadTask | WatchTask | undefined;
@@ -105,7 +104,7 @@ class LoadTask {
   private recorder: Recorder | undefined;
   private driver: Driver | undefined;
   private pacer: Pacer | undefined;
-  private closed = false;
+  private readonly closing = new AbortController();
   private cpuBefore = process.cpuUsage();
 
   constructor(config: LoadTaskConfig, client: LoadClient) {
@@ -121,13 +120,14 @@ class LoadTask {
     const { profile, seed, shard, shards, preloaded } = this.config;
     const writers = writingShards(profile, shards);
     const isMine = (object: number): boolean => object % writers === shard;
-    if (preloaded === undefined) await preload(this.client, this.context, isMine);
+    if (preloaded === undefined)
+      await preload(this.client, this.context, isMine, { clock, signal: this.closing.signal });
     else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
     // Plan before the start, because planning a large rollout takes seconds.
     this.plan = selectShard(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
     const pacer = await startPacer(clock);
     // `close` may have been called in the meantime, and an open pacer thread would keep the process alive.
-    if (this.closed) pacer.close();
+    if (this.closing.signal.aborted) pacer.close();
     this.pacer = pacer;
   }
 
@@ -183,7 +183,7 @@ class LoadTask {
   }
 
   close(): void {
-    this.closed = true;
+    this.closing.abort();
     // A closed loop would otherwise continue with calls that fail at once.
     this.driver?.stop();
     this.pacer?.close();
@@ -196,38 +196,4 @@ function adoptPreload(preloaded: LedgerReport, ledger: Ledger, isMine: (object: 
     for (const { object, revision } of iterateEntries(preloaded, space))
       if (isMine(object)) ledger.preloaded({ kind: 'create', space, object }, revision);
   }
-}
-
-/** Source: assumed. High enough for writes to share fsyncs, and too low to fill a server's queues. */
-const PRELOAD_CONCURRENCY = 64;
-
-/** Creates this shard's part of the objects that must exist before the workload starts. */
-async function preload(client: LoadClient, context: ModelContext, isMine: (object: number) => boolean): Promise<void> {
-  const { keyspace, ledger } = context;
-  const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
-  const subjects = keyspace.objects.flatMap((space) =>
-    Array.from({ length: space.kind.preload }, (_, object) => object)
-      .filter(isMine)
-      .map((object) => createTargetObject(context, space, { ...operation, object }, object)),
-  );
-  let next = 0;
-  const worker = async (connection: number): Promise<void> => {
-    for (let subject = subjects[next++]; subject !== undefined; subject = subjects[next++]) {
-      const step = createObject(subject, 0).next(undefined, 0);
-      if (step.kind !== 'send' || step.call.method === 'watch') continue;
-      const { call } = step;
-      await new Promise<void>((resolve, reject) => {
-        const answered: LoadCaller['answered'] = (error, reply) => {
-          if (error !== undefined) reject(new OperationError(`preload failed: ${error.code}: ${error.message}`));
-          else if (!reply.succeeded) reject(new OperationError(`preload failed: ${subject.key} already exists`));
-          else {
-            ledger.preloaded(call.write!, reply.revision);
-            resolve();
-          }
-        };
-        client.call(call, connection, clock.nowMs(), { answered });
-      });
-    }
-  };
-  await Promise.all(Array.from({ length: Math.min(PRELOAD_CONCURRENCY, subjects.length) }, (_, i) => worker(i)));
 }

@@ -2,13 +2,21 @@
 import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { CheckRuling } from '../../judge/diagnosis/checks.ts';
 import type { Check } from '../../results/diagnosis/schema.ts';
-import { pluralize, formatBytes, formatCount, formatMs, formatNumber } from '../../results/run/index.ts';
-import { formatSeconds, formatPercent } from '../../results/run/index.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatCount,
+  formatMs,
+  formatNumber,
+  formatSeconds,
+  formatPercent,
+} from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import { checkText } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { COMMIT_STEP, diskText } from './disk.ts';
 import { namesText, nonEmptyTexts, spanText } from './phrases.ts';
+import { needText } from '../settings.ts';
 
 const MAX_SHOWN_RESOURCE_TYPES = 5;
 
@@ -118,10 +126,10 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
 /** The sentences that follow a failed check. */
 const ADVICE: Partial<Wording<CheckRuling, string>> = {
   'odd number of members': () => 'An even number adds no fault tolerance, so add or remove one member.',
-  'election timeout': ({ needed, stallMs }) =>
-    stallMs === undefined
+  'election timeout': ({ needed, need }) =>
+    need === undefined
       ? `Brief delays can trigger a leader election. etcd's default is ${formatMs(needed)}.`
-      : `Surviving an fsync of up to ${formatMs(stallMs)} requires ${formatMs(needed)}.`,
+      : `It should be ${formatMs(needed)}, because ${needText(need)}.`,
   'equal quotas': () => 'The smallest quota limits the whole cluster, so set the largest on all members.',
   fragmentation: () => 'To reclaim the rest: etcdmark runbook defragment',
   certificates: () => 'To renew it: etcdmark runbook renew-certificates',

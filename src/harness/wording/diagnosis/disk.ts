@@ -55,10 +55,7 @@ export function diskText({ finding, member }: MemberDisk, { timeline }: Diagnosi
 }
 
 export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
-  'slow-disk': (
-    { member, disk, others, neighbour, isPast, changesAfterStalls, doubt, interimElectionMs: stopgapMs },
-    context,
-  ) => {
+  'slow-disk': ({ member, disk, others, neighbour, isPast, changesAfterStalls, doubt }, context) => {
     const stall = `a WAL fsync of over ${formatMs(context.limits.heartbeatDefault.value)} on ${member}`;
     const detail = diskText(disk, context);
     const evidence = [
@@ -80,7 +77,7 @@ export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
       detail: neighbour ? `${writerText(neighbour)} ${detail}` : detail,
       remark: length > 1 && others.length === length - 1 && `All ${length} members are affected.`,
       evidence,
-      steps: [...steps, stopgapMs !== undefined && interimTimeoutStep(stopgapMs)],
+      steps,
     };
   },
   'disk-or-cpu': ({ disk: { member, check } }) => ({
@@ -145,10 +142,6 @@ export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
     };
   },
 };
-
-function interimTimeoutStep(electionMs: number): string {
-  return `Until the disk is fixed, raise --election-timeout to at least ${electionMs} on all members, as a multiple of the heartbeat interval. This avoids leader elections, but makes every failover slower.`;
-}
 
 function sharingText({ disks, bytesPerS, ownBytesPerS }: NoisyNeighbor): string {
   return `Total I/O on ${disks.join(', ')} was ${formatBytes(bytesPerS)}/s, of which etcd wrote ${formatBytes(ownBytesPerS)}/s.`;

@@ -11,8 +11,22 @@ import type { CpuShortage } from '../../judge/cpu-waits.ts';
 import { remedyText, describeCpuShortage } from '../disk-checks.ts';
 import type { Wording } from '../wording.ts';
 import { clusterRunbook, distributionText } from './commands.ts';
-import { atText, beforeChangesText, type CauseText, namesText, quoteText, slowCallsText } from './phrases.ts';
-import { spanText, syncText, syncTexts, timesText, toSentence } from './phrases.ts';
+import {
+  atText,
+  beforeChangesText,
+  type CauseText,
+  namesText,
+  quoteText,
+  slowCallsText,
+  spanText,
+  syncText,
+  syncTexts,
+  timesText,
+  toSentence,
+} from './phrases.ts';
+import { timeoutsOf } from '../../judge/timeouts.ts';
+import type { DiagnosedTimeouts } from '../../judge/diagnosis/timeouts.ts';
+import { failoverCostText } from '../settings.ts';
 
 export const CPU: Wording<CpuCause, CauseText, DiagnosisContext> = {
   'cpu-limit': shortOfCpu,
@@ -268,7 +282,7 @@ function peersText(peers: readonly string[]): string {
 }
 
 export const TIMEOUTS: Wording<TimeoutCause, CauseText, DiagnosisContext> = {
-  'short-timeouts': ({ measured, needed, stallMs }, { timeline, changes }) => ({
+  'short-timeouts': ({ measured, needed, stallMs }, { timeline, changes, limits: { electionDefault } }) => ({
     summary: 'The election timeout is too short.',
     detail:
       stallMs > 0
@@ -277,11 +291,19 @@ export const TIMEOUTS: Wording<TimeoutCause, CauseText, DiagnosisContext> = {
     omitsChanges: true,
     evidence: [
       measured === undefined
-        ? `With etcd's default timeout of ${formatMs(needed)}, such delays do not trigger a leader election.`
-        : `The election timeout is ${formatMs(measured)} (etcd's default is ${formatMs(needed)}).`,
+        ? `With etcd's default timeout of ${formatMs(electionDefault.value)}, such delays do not trigger a leader election.`
+        : `The election timeout is ${formatMs(measured)} (etcd's default is ${formatMs(electionDefault.value)}).`,
     ],
     steps: [
       `Raise --election-timeout to at least ${needed} on all members, one at a time. Keep a longer value where one is set.`,
     ],
   }),
 };
+
+export function raiseTimeoutStep({ current, recommended, settings }: DiagnosedTimeouts): string {
+  const { heartbeatMs, electionMs } = timeoutsOf(settings);
+  const heartbeat =
+    recommended.heartbeatMs > heartbeatMs ? `--heartbeat-interval to ${recommended.heartbeatMs} and ` : '';
+  const unknown = current ? '' : ' This assumes etcd’s defaults: if yours are longer, run diagnose on a member.';
+  return `Until the cause is fixed, raise ${heartbeat}--election-timeout to at least ${recommended.electionMs} on all members, as a multiple of the heartbeat interval.${unknown} ${failoverCostText(recommended.electionMs, electionMs)}`;
+}

@@ -53,7 +53,7 @@ describe('elections on a stalling disk', () => {
   it.each([{}, { diskModel: 'mine' }])('call for a better disk, and a longer timeout until then: %j', (target) => {
     const { cause, recommendations } = on(looping, { members: 3, ...target });
     expect(cause).toMatchObject({ cause: 'disk', code: 'slow-disk' });
-    expect(pasteText(recommendations, 'flags')).toContain('--election-timeout=4300\n');
+    expect(pasteText(recommendations, 'flags')).toContain('--election-timeout=3300\n');
   });
 
   it.each([4_000, 9_000])('leave a timeout of %d ms, which holds', (electionTimeoutMs) => {

@@ -1,13 +1,16 @@
-/** Timeouts of the bundled cluster under the round trip of another one. */
+/** A timeout trial on the bundled cluster. */
 import { expect, it } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import { tryTimeouts } from '../../../../src/harness/runner/index.ts';
+import { tryTimeouts } from '../../../../src/harness/runner/try-timeouts.ts';
 
-it('measures for how long no write succeeds after the leader has failed', async () => {
+it('counts the elections after a pause, and times the failover after a kill', async () => {
+  const spec = { kind: 'bundled', members: 3, linkRttMs: 20 } as const;
   const tried = await tryTimeouts(
     { heartbeatMs: 100, electionMs: 1_000 },
-    { rttMs: 20, jitterMs: 2, watchS: 1, clock: realClock(), signal: new AbortController().signal },
+    { spec, pausesMs: [3_000, 3_000], clock: realClock(), signal: new AbortController().signal },
   );
+  expect(tried.falseElections).toBe(2);
+  expect(tried.writes).toBeGreaterThan(tried.failedWrites!);
   // A follower waits for one to two election timeouts, and its last heartbeat can be two intervals old.
   expect(tried.failoverMs).toBeGreaterThan(800);
 });

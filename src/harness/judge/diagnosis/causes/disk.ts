@@ -12,7 +12,6 @@ import {
   type ClusterFinding,
   type ObservedMember,
 } from '../context.ts';
-import { stallTimeouts } from '../stall-timeouts.ts';
 import { STALL_MS } from './absence.ts';
 import { longestMs, quantileMs, quantileLowerBoundMs } from '../../../results/run/buckets.ts';
 import { loggedSyncs, memberDisks, wasDisturbed, type MemberDisk } from '../member-disk.ts';
@@ -25,11 +24,6 @@ interface SlowDisk {
   readonly isPast: boolean;
   readonly changesAfterStalls: number;
   readonly neighbour: NoisyNeighbor | undefined;
-  /**
-   * An election timeout that would survive the stalls, if the current one would not. Unset for a run, which recommends
-   * its own settings.
-   */
-  readonly interimElectionMs?: number | undefined;
   /** Set if something else delayed the member, so the slow fsyncs may be a side effect. */
   readonly doubt?: 'consequence';
 }
@@ -65,7 +59,6 @@ export function slowDisk(context: DiagnosisContext): DiskCause | undefined {
     neighbour,
     isPast: logged.length > 0 || answered.every(({ source }) => source !== undefined),
     changesAfterStalls: countChangesAfter(stallTimes, context),
-    interimElectionMs: context.miss ? undefined : stallTimeouts(context)?.electionMs,
   };
 }
 

@@ -3,26 +3,31 @@ import { linkRttOverMs } from '../../peer-rtt.ts';
 import type { DiagnosisContext, ClusterFinding, ObservedMember } from '../context.ts';
 import { longestMs, quantileUpperBoundMs } from '../../../results/run/buckets.ts';
 import { filterByKind } from '../../../results/diagnosis/events.ts';
+import { diagnoseTimeouts } from '../timeouts.ts';
+import { largest } from '../../../results/stats/index.ts';
 
 /** `measured` is the timeout, if it is known. */
 export type TimeoutCause = ClusterFinding<'short-timeouts', { needed: number; stallMs: number }>;
 
 /** With etcd's default timeouts, stalls shorter than the limit do not trigger an election. */
-export function shortTimeouts({ members, changes, limits }: DiagnosisContext): TimeoutCause | undefined {
-  const needed = limits.electionDefault.value;
-  const electionMs = Math.min(...members.flatMap(({ info }) => info.local?.electionMs ?? info.electionMs ?? []));
-  const isKnown = electionMs !== Infinity;
-  const stallMs = longestStallMs(members);
+export function shortTimeouts(context: DiagnosisContext): TimeoutCause | undefined {
+  const { members, changes, limits } = context;
+  if (changes.length === 0) return undefined;
+  const defaultMs = limits.electionDefault.value;
+  const { current, recommended, silencesMs } = diagnoseTimeouts(context);
+  const stallMs = Math.max(longestStallMs(members), largest(silencesMs, 0));
   // Only samples at 1 s intervals can rule out a stall.
   const wasWatched = (t: number): boolean =>
     members.every(({ answered }) =>
       answered.some((one) => Math.abs(one.t - t) < 2 && one.seconds > 0 && one.seconds < 2),
     );
-  const isShort = isKnown ? electionMs < needed : changes.length > 1 && changes.every(wasWatched);
+  const isShort = current
+    ? current.electionMs < defaultMs
+    : silencesMs.length === 0 && changes.length > 1 && changes.every(wasWatched);
   // Followers wait for one to two timeouts, but several short delays can add up.
-  const tolerated = isKnown ? needed : needed / 2;
-  if (changes.length === 0 || !isShort || stallMs >= tolerated) return undefined;
-  return { id: 'short-timeouts', cause: 'timeouts', measured: isKnown ? electionMs : undefined, needed, stallMs };
+  if (!isShort || stallMs >= (current ? defaultMs : defaultMs / 2)) return undefined;
+  const needed = Math.max(defaultMs, recommended.electionMs);
+  return { id: 'short-timeouts', cause: 'timeouts', measured: current?.electionMs, needed, stallMs };
 }
 
 /** The longest delay that kept any member from sending or acknowledging a heartbeat. */

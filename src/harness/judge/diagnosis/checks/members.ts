@@ -1,8 +1,9 @@
 /** Checks of the members and their leader. */
 import { earlierChanges, isWatched } from '../context.ts';
 import { coveredS } from '../coverage.ts';
-import { stallTimeouts } from '../stall-timeouts.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
+import { diagnoseTimeouts } from '../timeouts.ts';
+import type { TimeoutNeed } from '../../timeouts.ts';
 
 export const memberCount: CheckRule<'odd number of members', { voting: number; tolerated: number }> = {
   id: 'odd number of members',
@@ -69,7 +70,7 @@ export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: nu
 /** The timeout is known only for local members and from logs. */
 export const electionTimeout: CheckRule<
   'election timeout',
-  { member: string; measured: number; needed: number; stallMs?: number }
+  { member: string; measured: number; needed: number; need?: TimeoutNeed }
 > = {
   id: 'election timeout',
   limit: 'electionDefault',
@@ -80,9 +81,10 @@ export const electionTimeout: CheckRule<
         : [{ member: name, measured: (local ? local.electionMs : electionMs) ?? medianMs }],
     );
     const [shortest] = known.sort((a, b) => a.measured - b.measured);
-    const stopgap = stallTimeouts(context);
-    if (shortest && stopgap)
-      return { verdict: 'fail', ...shortest, needed: stopgap.electionMs, stallMs: stopgap.stallMs };
+    const { need, isRaised } = diagnoseTimeouts(context);
+    // The tuning guide's margin over the RTT is a precaution, so falling short of it is no failure.
+    if (shortest && isRaised && (need.id === 'stall' || need.id === 'election'))
+      return { verdict: 'fail', ...shortest, needed: need.needed, need };
     return shortest && { ...passesIf(shortest.measured >= medianMs), ...shortest, needed: medianMs };
   },
 };

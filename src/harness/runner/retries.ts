@@ -1,0 +1,31 @@
+/** Repeats calls that fail while a cluster stalls or elects a leader. */
+import type { Clock } from '../../common/base/clock.ts';
+import { pause } from '../../common/platform/clock.ts';
+
+/** Assumed: long enough for two writes that each hang for etcd's request timeout of 7 s, and a third attempt. */
+const RETRY_FOR_MS = 20_000;
+/** Assumed: one default heartbeat interval. */
+const RETRY_AFTER_MS = 100;
+
+export interface RetryOptions {
+  readonly clock: Clock;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** `attempt` must be safe to repeat. Rejects with its last error. */
+export async function retryWhile<T>(
+  mayRetry: (error: unknown) => boolean,
+  attempt: () => Promise<T>,
+  { clock, signal }: RetryOptions,
+): Promise<T> {
+  const untilMs = clock.nowMs() + RETRY_FOR_MS;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!mayRetry(error) || clock.nowMs() >= untilMs) throw error;
+    }
+    await pause(clock, RETRY_AFTER_MS, signal);
+    signal?.throwIfAborted();
+  }
+}

@@ -1,0 +1,69 @@
+/** Creates the objects that must exist before a workload starts. */
+import { setMaxListeners } from 'node:events';
+import { OperationError } from '../../../common/base/errors.ts';
+import { retryWhile, type RetryOptions } from '../retries.ts';
+import { createObject, createTargetObject, type ModelContext, type Reply } from '../../workload/index.ts';
+import type { LoadClient } from '../client/index.ts';
+import type { LoadError } from '../client/types.ts';
+
+/** Source: assumed. High enough for writes to share fsyncs, and too low to fill a server's queues. */
+const CONCURRENCY = 64;
+
+class PreloadError extends OperationError {
+  /** etcd answered that it timed out or has no leader. A lost connection has the same code, but no message from etcd. */
+  readonly isTransient: boolean;
+
+  constructor({ code, message }: LoadError) {
+    super(`preload failed: ${code}: ${message}`);
+    this.isTransient = code === 'DEADLINE_EXCEEDED' || (code === 'UNAVAILABLE' && message.startsWith('etcdserver:'));
+  }
+}
+
+/** Creates the objects of one shard, and retries writes that a stall or an election makes fail. */
+export async function preload(
+  client: LoadClient,
+  context: ModelContext,
+  isMine: (object: number) => boolean,
+  options: RetryOptions & { readonly signal: AbortSignal },
+): Promise<void> {
+  const { keyspace, ledger } = context;
+  const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
+  const subjects = keyspace.objects.flatMap((space) =>
+    Array.from({ length: space.kind.preload }, (_, object) => object)
+      .filter(isMine)
+      .map((object) => createTargetObject(context, space, { ...operation, object }, object)),
+  );
+  setMaxListeners(CONCURRENCY, options.signal);
+  const mayRetry = (error: unknown): boolean => error instanceof PreloadError && error.isTransient;
+  let next = 0;
+  const worker = async (connection: number): Promise<void> => {
+    const send = (
+      call: Parameters<LoadClient['call']>[0],
+    ): Promise<Pick<Reply, 'succeeded' | 'revision' | 'modRevision'>> =>
+      new Promise((resolve, reject) => {
+        client.call(call, connection, options.clock.nowMs(), {
+          answered: (error, reply) =>
+            error
+              ? reject(new PreloadError(error))
+              : resolve({ succeeded: reply.succeeded, revision: reply.revision, modRevision: reply.modRevision }),
+        });
+      });
+    for (let subject = subjects[next++]; subject !== undefined; subject = subjects[next++]) {
+      const step = createObject(subject, 0).next(undefined, 0);
+      if (step.kind !== 'send' || step.call.method === 'watch') continue;
+      const { call } = step;
+      const { key } = subject;
+      let attempts = 0;
+      const create = async (): Promise<number> => {
+        const isRepeated = attempts++ > 0;
+        const { succeeded, revision } = await send(call);
+        if (succeeded) return revision;
+        if (!isRepeated) throw new OperationError(`preload failed: ${key} already exists`);
+        // An attempt that timed out was applied after all.
+        return (await send({ method: 'range', request: { key, limit: 1 } })).modRevision;
+      };
+      ledger.preloaded(call.write!, await retryWhile(mayRetry, create, options));
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, subjects.length) }, (_, i) => worker(i)));
+}

@@ -1,0 +1,115 @@
+/** Which elections count as silences of the leader, and the timeouts that follow from them. */
+import { describe, expect, it } from 'vitest';
+import { loggedSilencesMs, sampledSilencesMs } from '../../../src/harness/judge/silences.ts';
+import { electionNeed, plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
+import { alternativeTimeouts, shortestHeldMs, silencesToReplayMs } from '../../../src/harness/judge/trials.ts';
+import type { MemberEvent } from '../../../src/harness/results/diagnosis/events.ts';
+
+describe('samples', () => {
+  const leader = { t: 1, isLeader: true };
+  it.each([
+    [
+      'a measured silence',
+      [
+        { ...leader, leaderSilentMs: 2 },
+        { t: 3, isLeader: false, leaderSilentMs: 1_700 },
+      ],
+      [1_700],
+    ],
+    [
+      'a silence that ends later',
+      [leader, { t: 2, isLeader: false, leaderSilentMs: 900 }, { t: 4, leaderSilentMs: 2_500 }],
+      [2_500],
+    ],
+    ['a leader that is elected again', [leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1_700]],
+    [
+      'a handover',
+      [
+        { ...leader, leaderSilentMs: 2 },
+        { t: 2, isLeader: false, leaderSilentMs: 40 },
+      ],
+      [],
+    ],
+    ['a leader that was not watched', [leader, { t: 31, isLeader: false }], [0]],
+    ['a leader that restarted', [leader, { t: 31, isLeader: false, isRestarted: true }], []],
+    ['a leader that never returned', [leader], []],
+    [
+      'a follower',
+      [
+        { t: 1, isLeader: false },
+        { t: 3, isLeader: false, leaderSilentMs: 1_700 },
+      ],
+      [],
+    ],
+  ])('with %s', (_, samples, expected) => {
+    expect(sampledSilencesMs(samples, [3], {})).toEqual(expected);
+  });
+
+  it('with a slow read but no election', () => {
+    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [], {})).toEqual([]);
+  });
+});
+
+describe('logs', () => {
+  const members = ['a', 'b', 'c'].map((name) => ({ name, endpoint: '', loggedFromT: 0 }));
+  const event = (kind: MemberEvent['kind'], t: number, ms?: number) => ({
+    kind,
+    t,
+    endT: t,
+    ms,
+    member: 'a',
+    count: 1,
+  });
+  it.each([
+    ['a late heartbeat', members.slice(2), [event('late-heartbeat', 101, 1_400)], [1_400]],
+    ['every member running', members, [], [0]],
+    ['a missing log', members.slice(1), [], []],
+    ['a crash', members, [event('crash', 99)], []],
+    ['a log that ends before the election', members, [event('log-end', 60)], []],
+  ])('with %s', (_, logged, events, expected) => {
+    expect(loggedSilencesMs(logged, [...events, event('election', 100)], {})).toEqual(expected);
+  });
+});
+
+it.each([
+  [[], undefined, 1_000, 'default'],
+  [[0], undefined, 2_000, 'election'],
+  [[0], 5_000, 10_000, 'election'],
+  [[900], 1_000, 2_000, 'election'],
+  [[1_200, 1_900], 1_000, 3_000, 'election'],
+  [[11_000], 1_000, 1_000, 'outage'],
+])('silences of %j ms with a timeout of %s ms need %i ms (%s)', (silencesMs, electionTimeoutMs, neededMs, id) => {
+  const settings = electionTimeoutMs ? { electionTimeoutMs } : {};
+  expect(plannedTimeouts(1, 0, settings, silencesMs).electionMs).toBe(neededMs);
+  expect(electionNeed(100, { settings, rttMs: 1, syncMs: 0, silencesMs })).toMatchObject({ id, needed: neededMs });
+});
+
+describe('a replay', () => {
+  const current = { heartbeatMs: 100, electionMs: 1_000 };
+  it.each([
+    [4, [], []],
+    [1_900, [1_200, 0], [1_900, 1_450]],
+    [0, [0], [1_500]],
+    [0, [11_000], []],
+  ])('of an fsync of %i ms and silences of %j ms pauses for %j ms', (syncMs, silencesMs, expected) => {
+    expect(silencesToReplayMs({ syncMs, silencesMs }, current)).toEqual(expected);
+  });
+
+  it('never tries less than the current timeout', () => {
+    expect(alternativeTimeouts(current, current)).toEqual([{ heartbeatMs: 100, electionMs: 1_500 }]);
+  });
+
+  it.each([
+    [[9, 0, 0], 2_000],
+    [[0, 1, 0], 3_000],
+    [[9, 2, 1], undefined],
+  ])('with %j elections marks %s ms', (counts, expected) => {
+    const trials = counts.map((falseElections, i) => ({
+      ...current,
+      electionMs: 1_000 * (i + 1),
+      falseElections,
+      failoverMs: 1,
+    }));
+    expect(shortestHeldMs(trials)).toBe(expected);
+  });
+});

@@ -1,0 +1,93 @@
+/** Three real etcd members whose leader can be paused and whose peer links can be frozen. Elections are counted in their logs. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'vitest';
+import { memberFlags, planMembers } from '../../src/harness/cluster/spawned.ts';
+import { peerPath } from './peers.ts';
+
+export type Stall = 'pause' | 'freeze';
+export type StallingCluster = Awaited<ReturnType<typeof startStallingCluster>>;
+
+const portOf = (url: string) => Number(new URL(url).port);
+
+/** `volumes` has a directory for each member's data. */
+export async function startStallingCluster(electionMs: number, volumes: readonly string[] = []) {
+  const root = mkdtempSync(join(tmpdir(), 'etcdmark-stalling-'));
+  const spec = { kind: 'etcd', binary: '', members: 3, linkRttMs: 0 } as const;
+  const plans = (await planMembers(spec, root, 'http')).map((plan, i) =>
+    volumes[i] ? { ...plan, dataDir: mkdtempSync(join(volumes[i], 'etcd-')) } : plan,
+  );
+  const sockets = new Set<Socket>();
+  let thawed: Promise<unknown> = Promise.resolve();
+  const forward = (from: Socket, to: Socket) => {
+    sockets.add(from);
+    from.on('data', (bytes) => void thawed.then(() => to.write(bytes)));
+    from.on('error', () => undefined).on('close', () => void thawed.then(() => to.end()));
+  };
+  const proxies = plans.map(({ peerUrl, listenPeerUrl }) =>
+    createServer({ noDelay: true }, (caller) => {
+      const member = connect({ port: portOf(listenPeerUrl), host: '127.0.0.1', noDelay: true });
+      forward(caller, member);
+      forward(member, caller);
+    }).listen(portOf(peerUrl), '127.0.0.1'),
+  );
+  const logs = plans.map(() => '');
+  const members = plans.map((plan, i) => {
+    const flags = memberFlags(plan, plans, [`--election-timeout=${electionMs}`]);
+    const child = spawn(peerPath('etcd'), flags, { stdio: ['ignore', 'ignore', 'pipe'], env: {} });
+    child.stderr.on('data', (chunk: Buffer) => (logs[i] += chunk.toString()));
+    return { child, exited: once(child, 'exit') };
+  });
+  const termsLed = () =>
+    logs.map((log) => [...log.matchAll(/became leader at term (\d+)/g)].map(([, term]) => Number(term)));
+  const leader = () => {
+    const latest = termsLed().map((terms) => terms.at(-1) ?? 0);
+    return members[latest.indexOf(Math.max(...latest))]!.child;
+  };
+  await expect.poll(() => logs.every((log) => log.includes('ready to serve client requests'))).toBe(true);
+  return {
+    endpoints: plans.map(({ clientUrl }) => clientUrl).join(','),
+    logs,
+    /** Includes the first election. */
+    elections: () => termsLed().flat().length,
+    async stall(kind: Stall, ms: number) {
+      if (kind === 'freeze') return void (await (thawed = sleep(ms)));
+      const paused = leader();
+      paused.kill('SIGSTOP');
+      await sleep(ms);
+      paused.kill('SIGCONT');
+    },
+    async stop() {
+      for (const { child } of members) child.kill('SIGKILL');
+      await Promise.all(members.map(({ exited }) => exited));
+      for (const socket of sockets) socket.destroy();
+      for (const proxy of proxies) proxy.close();
+      for (const directory of [root, ...plans.map(({ dataDir }) => dataDir)])
+        rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+/** Stalls the cluster for each of `lengthsMs` in turn, with `gapMs` in between, until `task` ends. */
+export async function whileStalling<T>(
+  cluster: StallingCluster,
+  kind: Stall,
+  lengthsMs: number[],
+  gapMs: number,
+  task: Promise<T>,
+) {
+  const ended = new AbortController();
+  const stalls = (async () => {
+    for (let i = 0; await sleep(gapMs, true, ended).catch(() => false); i++)
+      await cluster.stall(kind, lengthsMs[i % lengthsMs.length]!);
+  })();
+  return task.finally(() => {
+    ended.abort();
+    return stalls;
+  });
+}
