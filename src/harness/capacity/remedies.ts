@@ -102,7 +102,9 @@ function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead, limi
   const { fileBytes, historyBytes, freeBytes, unexplainedBytes } = splitFile(cluster, estimateUsage(cluster, overhead));
   const matters = ({ savesBytes }: Remedy): boolean => isWorthwhile(savesBytes, Math.max(fileBytes, limitBytes));
   if (cluster.present?.managed)
-    return [{ id: 'ask-provider', savesBytes: fileBytes - (cluster.measured.inUseBytes ?? fileBytes) } as const].filter(matters);
+    return [{ id: 'ask-provider', savesBytes: fileBytes - (cluster.measured.inUseBytes ?? fileBytes) } as const].filter(
+      matters,
+    );
   const isUpperBound = isWorthwhile(unexplainedBytes, fileBytes);
   const compactedBytes = (after.replacedCompaction ? historyBytes : 0) + (isUpperBound ? unexplainedBytes : 0);
   const savesBytes = compactedBytes + freeBytes;

@@ -106,11 +106,12 @@ class Trial {
     const killedMs = clock.nowMs();
     await faults!.kill(leader);
     let failoverMs: number | undefined;
-    await this.writeUntil(
+    // The writes that still hang went to the dead leader.
+    void (await this.writeUntil(
       endpoints.filter((_, i) => members[i]!.name !== leader),
       () => failoverMs !== undefined || clock.nowMs() > killedMs + maxWaitMs,
       () => (failoverMs ??= clock.nowMs() - killedMs),
-    );
+    ));
     if (failoverMs === undefined) throw new OperationError(`no new leader was elected within ${formatMs(maxWaitMs)}`);
     return failoverMs;
   }

@@ -64,7 +64,15 @@ law('the parts add up to the file, and nothing is sized beyond the quota', ({ fi
   expect(Math.min(...Object.values(parts))).toBeGreaterThan(-1);
   expect(Object.values(parts).reduce((a, b) => a + b) / fileBytes).toBeCloseTo(1);
   expect(order.databaseBytes.value).toBeLessThan(1.01 * order.sizing.quotaBytes);
-  const allowed = ['shorter-event-ttl', 'fewer-objects', 'fewer-writes', 'find-objects', 'split-data', 'larger-tier', 'ask-provider'];
+  const allowed = [
+    'shorter-event-ttl',
+    'fewer-objects',
+    'fewer-writes',
+    'find-objects',
+    'split-data',
+    'larger-tier',
+    'ask-provider',
+  ];
   if (managed) expect(allowed).toEqual(expect.arrayContaining(outlook.steps.map(({ id }) => id)));
 });
 
@@ -78,7 +86,8 @@ function afterSteps({ outlook, file }: PlanResult, options: PlanOptions): PlanOp
     else if (id === 'raise-quota') next = { ...next, quota: `${value}B` };
     else if (id === 'compact-sooner') next = { ...next, compactionInterval: value };
     else if (id === 'shorter-event-ttl') next = { ...next, eventTtl: value };
-    else if (id === 'defragment' || id === 'ask-provider') fileBytes -= savesBytes - (isUpperBound ? file!.unexplainedBytes : 0);
+    else if (id === 'defragment' || id === 'ask-provider')
+      fileBytes -= savesBytes - (isUpperBound ? file!.unexplainedBytes : 0);
     else if (id !== 'compact' && id !== 'larger-tier' && id !== 'find-objects') return undefined;
     if (id === 'find-objects' || id === 'compact-sooner' || id === 'shorter-event-ttl') fileBytes -= savesBytes;
   }

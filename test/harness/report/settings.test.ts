@@ -41,7 +41,7 @@ it.each<[Settings, Facts, RegExp]>([
   [
     timeouts(100, 1000),
     apart(300),
-    /Set 300 ms heartbeat, 3 s election timeout \(now 100 ms and 1 s\).* 10× the peer RTT/,
+    /Set 300 ms heartbeat, 3 s election timeout \(now 100 ms and 1 s\).*10× the peer RTT/,
   ],
   [timeouts(100, 2000), apart(150), /Keep the current values .* Based on a peer RTT of 150 ms/],
   [

@@ -21,8 +21,10 @@ import { loggedSyncs, memberDisks } from './member-disk.ts';
 const { heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
 
 export interface DiagnosedTimeouts extends TimeoutFacts {
-  /** Undefined unless a member runs on this host or logged its start. The rule then assumes etcd's defaults. */
+  /** Undefined unless a member runs on this host or logged its start. */
   readonly current: Timeouts | undefined;
+  /** The current timeouts, or else the defaults. */
+  readonly assumed: Timeouts;
   readonly recommended: Timeouts;
   readonly isRaised: boolean;
   readonly need: TimeoutNeed;
@@ -45,9 +47,10 @@ export function diagnoseTimeouts(context: DiagnosisContext): DiagnosedTimeouts {
   };
   const recommended = plannedTimeouts(facts.rttMs ?? 0, facts.syncMs, settings, facts.silencesMs);
   const need = electionNeed(recommended.heartbeatMs, facts);
+  const assumed = timeoutsOf(settings);
   // A timeout that is merely below etcd's default fails its check, but nothing that was observed calls for a longer one.
-  const isRaised = recommended.electionMs > timeoutsOf(settings).electionMs && !['default', 'outage'].includes(need.id);
-  return { ...facts, current, recommended, isRaised, need };
+  const isRaised = recommended.electionMs > assumed.electionMs && !['default', 'outage'].includes(need.id);
+  return { ...facts, current, assumed, recommended, isRaised, need };
 }
 
 /** The timeouts of the member that calls an election soonest. A local member without the flags has etcd's defaults. */

@@ -24,7 +24,6 @@ import {
   timesText,
   toSentence,
 } from './phrases.ts';
-import { timeoutsOf } from '../../judge/timeouts.ts';
 import type { DiagnosedTimeouts } from '../../judge/diagnosis/timeouts.ts';
 import { failoverCostText } from '../settings.ts';
 
@@ -300,8 +299,8 @@ export const TIMEOUTS: Wording<TimeoutCause, CauseText, DiagnosisContext> = {
   }),
 };
 
-export function raiseTimeoutStep({ current, recommended, settings }: DiagnosedTimeouts): string {
-  const { heartbeatMs, electionMs } = timeoutsOf(settings);
+export function raiseTimeoutStep({ current, assumed, recommended }: DiagnosedTimeouts): string {
+  const { heartbeatMs, electionMs } = assumed;
   const heartbeat =
     recommended.heartbeatMs > heartbeatMs ? `--heartbeat-interval to ${recommended.heartbeatMs} and ` : '';
   const unknown = current ? '' : ' This assumes etcd’s defaults: if yours are longer, run diagnose on a member.';
