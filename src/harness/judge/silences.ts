@@ -69,7 +69,8 @@ export function loggedSilencesMs(
   const late = filterByKind(events, 'late-heartbeat');
   return filterByKind(events, 'election').flatMap(({ t }) => {
     const lateMs = Math.max(0, ...late.flatMap((event) => (isNear(event, t, NEAR_ELECTION_S) ? (event.ms ?? []) : [])));
-    if (lateMs >= minSilenceMs(settings)) return lateMs;
+    // etcd logs by how much the gap exceeded two heartbeat intervals.
+    if (lateMs >= minSilenceMs(settings)) return lateMs + (settings.heartbeatIntervalMs ?? heartbeatDefault.value);
     const hasAllLogs =
       members.length > 2 &&
       members.every(({ loggedFromT = Infinity }) => loggedFromT < t) &&

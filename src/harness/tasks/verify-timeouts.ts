@@ -71,6 +71,9 @@ export async function verifyTimeouts(
   progress.plan([step]);
   progress.begin(step);
 
+  // Each cluster registers exit handlers that remove its members and their data.
+  const maxListeners = process.getMaxListeners();
+  process.setMaxListeners(maxListeners * candidates.length);
   const temp = makeTempDirectory(tmpdir());
   try {
     const probe = binary === undefined ? observed.probe : undefined;
@@ -112,5 +115,6 @@ export async function verifyTimeouts(
     };
   } finally {
     temp.remove();
+    process.setMaxListeners(maxListeners);
   }
 }

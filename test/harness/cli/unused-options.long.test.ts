@@ -67,7 +67,7 @@ const VALUES = new Map(
     --metrics=@inputs/metrics.txt --apiserver=@inputs/apiserver.txt --prices=@prices.yaml --rules=@rules.yaml
     --accepted=@accepted.yaml --executable=@program --object=secrets=7000:7kB --what-if=nodes=70 --provider=gcp
     --until=2020-01-01T00:00:00Z --selector=job=seven --add=e7=http://${address} --format=markdown --turn=0
-    --growth=7% plan--label=seven
+    --auto-compaction-mode=revision --auto-compaction-retention=1m --growth=7% plan--label=seven
     alerts--format=grafana advise--format=flags report--format=text`).map((pair): [string, string] => {
     const [, name, value] = /^(NAME=VALUE|[^=]+)=(.*)$/.exec(pair)!;
     return [name!, value!];

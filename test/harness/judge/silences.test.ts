@@ -61,7 +61,7 @@ describe('logs', () => {
     count: 1,
   });
   it.each([
-    ['a late heartbeat', members.slice(2), [event('late-heartbeat', 101, 1_400)], [1_400]],
+    ['a late heartbeat', members.slice(2), [event('late-heartbeat', 101, 1_400)], [1_500]],
     ['every member running', members, [], [0]],
     ['a missing log', members.slice(1), [], []],
     ['a crash', members, [event('crash', 99)], []],

@@ -92,7 +92,10 @@ function afterSteps({ outlook, file }: PlanResult, options: PlanOptions): PlanOp
     if (id === 'find-objects' || id === 'compact-sooner' || id === 'shorter-event-ttl') fileBytes -= savesBytes;
   }
   const databaseSize = options.databaseSize && `${Math.max(1, Math.round(fileBytes))}B`;
-  return { ...next, databaseSize, databaseInUse: undefined };
+  const isDefragmented = outlook.steps.some(({ id }) => id === 'defragment' || id === 'ask-provider');
+  const freeBytes = isDefragmented ? 0 : file!.freeBytes;
+  const databaseInUse = options.databaseInUse && `${Math.max(1, Math.floor(fileBytes - freeBytes))}B`;
+  return { ...next, databaseSize, databaseInUse };
 }
 
 law('a plan for the state after the steps needs no more steps', async (result, options) => {

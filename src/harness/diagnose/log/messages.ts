@@ -243,6 +243,7 @@ function parseDurationMs(value: unknown): number | undefined {
 }
 
 export interface Identity {
+  hasOldLog?: true | undefined;
   id?: string | undefined;
   name?: string | undefined;
   version?: string | undefined;
@@ -257,7 +258,7 @@ const IDENTITY_MESSAGE =
   /^(?:(?:raft\.node: |(?:re)?starting member )?([\da-f]{12,16}) (?:became|is starting|elected|changed|lost|in cluster)|name = (\S+)|etcd Version: (\S+)|election = (\S+)|data dir = (.+)|dedicated WAL dir = (.+)|(?:peer|Client)TLS: (.+))/;
 
 /** Extracts what a line reveals about the member that wrote it. */
-export function extractIdentity({ message, fields }: Entry): Identity {
+export function extractIdentity({ format, message, fields }: Entry): Identity {
   const found = IDENTITY_MESSAGE.exec(message);
   const dataDirectory = parseDirectory(
     fields['data-dir'] ?? found?.[5] ?? asString(fields['path'])?.split('/member/snap/db', 2).slice(0, -1)[0],
@@ -267,6 +268,7 @@ export function extractIdentity({ message, fields }: Entry): Identity {
     id: asString(fields['local-member-id']) ?? found?.[1],
     name: message === 'starting an etcd server' ? asString(fields['name']) : found?.[2],
     version: asString(fields['etcd-version']) ?? found?.[3],
+    ...(format === 'capnslog' && { hasOldLog: true }),
     heartbeatMs: parseDurationMs(fields['heartbeat-interval']),
     electionMs: parseDurationMs(fields['election-timeout'] ?? found?.[4]),
     distribution:

@@ -56,6 +56,7 @@ export class Writers {
     }
     writer.id ??= id;
     writer.name ??= name;
+    writer.hasOldLog ??= identity.hasOldLog;
     writer.version = version ?? writer.version;
     writer.heartbeatMs = heartbeatMs ?? writer.heartbeatMs;
     writer.electionMs = electionMs ?? writer.electionMs;
@@ -128,6 +129,7 @@ export class Writers {
           ...definedOf({
             id,
             version: lastKnown('version'),
+            hasOldLog: lastKnown('hasOldLog'),
             electionMs: lastKnown('electionMs'),
             heartbeatMs: lastKnown('heartbeatMs'),
           }),

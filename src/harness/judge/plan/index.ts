@@ -20,4 +20,4 @@ export { exceedsLimit, KUBERNETES_LIMITS, nearestLimit, exceededValidatedLimit }
 export type { SizeLimit, ValidatedLimit } from './limits.ts';
 export { type DiskLoad, IDLE_CLUSTER, writeRatesWithBursts } from './load.ts';
 export { diskNeed, minSpeed, SAFETY_FACTOR, MAX_BURST_BUCKET_S } from './need.ts';
-export { remediesForFile, type Remedy, filterWorthwhile } from './remedies.ts';
+export { remediesForFile, type Remedy } from './remedies.ts';

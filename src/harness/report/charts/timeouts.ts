@@ -30,7 +30,11 @@ export function timeoutsChart(trials: readonly TriedTimeouts[], shortestHeldMs: 
     spec: () => ({
       layer: [
         layer(values, { type: 'line', color: COLOR.axis }, position),
-        layer(values, { type: 'point', filled: true, size: 90, opacity: 1 }, { ...position, color: OVER_LIMIT_COLOR }),
+        layer(
+          values,
+          { type: 'point', shape: 'triangle-up', filled: true, size: 90, opacity: 1 },
+          { ...position, color: OVER_LIMIT_COLOR },
+        ),
         layer(values, { ...LABEL, baseline: 'bottom', dy: -9 }, { ...position, text: { field: 'label' } }),
       ],
     }),

@@ -103,7 +103,9 @@ export function databaseFact(plan: Plan): Fact {
       ? 'this workload’s objects only'
       : `${plan.jobs?.pipeline ? 'other operators' : 'custom resources'} not included`;
   const [laterBytes, until] = [plan.byMonth.at(-1)!.bytes, formatMonth(plan.horizon.until)];
-  const isFilling = plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity);
+  const isFilling = order.sizing.isMeasured
+    ? plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity)
+    : plan.outlook.state === 'full';
   const sizes = [
     `${formatBytes(plan.databaseBytes.value)} ${isFilling ? 'at this load' : 'now'}`,
     plan.target && `${formatBytes(databaseBytes.value)} at the planned size`,

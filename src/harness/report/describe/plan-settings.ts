@@ -61,13 +61,14 @@ function quotaFact(plan: Plan, isSummary: boolean): Fact {
     return ['Quota', `${formatBytes(quotaBytes)}, to leave room for custom resources`];
   const withSteps =
     quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
+  const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
   const reasons = {
     fits: QUOTA_REASONS[quotaReason],
     uncertain: 'The high estimate exceeds it',
     outgrows: withSteps,
     full: withSteps,
   };
-  return quotaRow(quotaBytes, currentQuotaBytes, `${reasons[outlook.state]}.`);
+  return quotaRow(quotaBytes, currentQuotaBytes, `${reasons[outlook.state]}.`, keep);
 }
 
 /** Headline sentences for the settings that the plan depends on. */

@@ -16,8 +16,9 @@ export function describeTrials(tried: readonly TriedTimeouts[], { alternatives =
     table(trialTable(all, tried, replay)),
     replay && [
       chart('timeouts-chart', () => timeoutsChart(all, replay.shortestHeldMs)),
+      paragraph(marginText(tried, replay)),
       section('Method', paragraph(methodText(replay))),
-      section('Not reproduced', list(limitTexts(replay))),
+      section('Limitations', list(limitTexts(replay))),
     ],
   ];
 }
@@ -41,6 +42,16 @@ function costText([current, recommended]: readonly TriedTimeouts[]): string {
   return recommended
     ? `When a leader fails, writes stop for ${formatMs(recommended.failoverMs)} instead of ${nowMs}.`
     : `When a leader fails, writes stop for ${nowMs}.`;
+}
+
+function marginText(
+  [current, recommended]: readonly TriedTimeouts[],
+  { shortestHeldMs = Infinity }: Replay,
+): string | undefined {
+  if (recommended === undefined || shortestHeldMs >= recommended.electionMs) return undefined;
+  return shortestHeldMs === current!.electionMs
+    ? 'The current timeout held too, so raising it is only a precaution.'
+    : `${formatMs(shortestHeldMs)} held too, but the recommended timeout leaves a margin for longer stalls.`;
 }
 
 function trialTable(
@@ -69,7 +80,13 @@ function trialTable(
     ];
   });
   return {
-    columns: [hasOneHeartbeat ? 'Timeout' : 'Timeout / heartbeat', 'Elections', 'Failed writes', 'Failover (max)', ''],
+    columns: [
+      hasOneHeartbeat ? 'Timeout' : 'Timeout / heartbeat',
+      'Elections',
+      'Failed writes',
+      'Failover (max)',
+      'Note',
+    ],
     rows,
     words: true,
   };

@@ -55,6 +55,8 @@ const MemberInfoSchema = object({
   /** `id` is in hexadecimal, as etcd prints it. */
   ...fields(text.optional(), 'id', 'version'),
   isLearner: flag.optional(),
+  /** The member logs in the capnslog format, which only etcd 3.4 and older write. */
+  hasOldLog: flag.optional(),
   /** The timeouts, as read from the member's log. */
   ...fields(number.optional(), 'heartbeatMs', 'electionMs'),
   ...fields(text.optional(), 'distribution', 'dataDirectory', 'walDirectory'),

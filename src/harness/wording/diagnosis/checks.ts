@@ -16,7 +16,6 @@ import { checkText } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { COMMIT_STEP, diskText } from './disk.ts';
 import { namesText, nonEmptyTexts, spanText } from './phrases.ts';
-import { needText } from '../settings.ts';
 
 const MAX_SHOWN_RESOURCE_TYPES = 5;
 
@@ -126,10 +125,10 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
 /** The sentences that follow a failed check. */
 const ADVICE: Partial<Wording<CheckRuling, string>> = {
   'odd number of members': () => 'An even number adds no fault tolerance, so add or remove one member.',
-  'election timeout': ({ needed, need }) =>
-    need === undefined
+  'election timeout': ({ needed, isForStalls }) =>
+    isForStalls === undefined
       ? `Brief delays can trigger a leader election. etcd's default is ${formatMs(needed)}.`
-      : `It should be ${formatMs(needed)}, because ${needText(need)}.`,
+      : `To prevent elections during such stalls, it must be ${formatMs(needed)}.`,
   'equal quotas': () => 'The smallest quota limits the whole cluster, so set the largest on all members.',
   fragmentation: () => 'To reclaim the rest: etcdmark runbook defragment',
   certificates: () => 'To renew it: etcdmark runbook renew-certificates',

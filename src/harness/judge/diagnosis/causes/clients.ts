@@ -87,10 +87,10 @@ export function largeReads({ members, events }: DiagnosisContext): ClientCause |
  * etcdserver/v3_server.go.
  */
 export function membersWithUnloggedLists({ members, timeline: { logLines = 0 } }: DiagnosisContext): ObservedMember[] {
-  return members.filter(({ info: { version }, answered, events }) => {
+  return members.filter(({ info: { version, hasOldLog }, answered, events }) => {
     if (logLines === 0 || answered.some(({ sentBytes }) => sentBytes !== undefined)) return false;
     if (version !== undefined) return version.localeCompare('3.7', 'en', { numeric: true }) >= 0;
-    return filterByKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').length > 0;
+    return !hasOldLog && filterByKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').length > 0;
   });
 }
 

@@ -3,7 +3,6 @@ import { earlierChanges, isWatched } from '../context.ts';
 import { coveredS } from '../coverage.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
 import { diagnoseTimeouts } from '../timeouts.ts';
-import type { TimeoutNeed } from '../../timeouts.ts';
 
 export const memberCount: CheckRule<'odd number of members', { voting: number; tolerated: number }> = {
   id: 'odd number of members',
@@ -70,7 +69,7 @@ export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: nu
 /** The timeout is known only for local members and from logs. */
 export const electionTimeout: CheckRule<
   'election timeout',
-  { member: string; measured: number; needed: number; need?: TimeoutNeed }
+  { member: string; measured: number; needed: number; isForStalls?: true }
 > = {
   id: 'election timeout',
   limit: 'electionDefault',
@@ -84,7 +83,7 @@ export const electionTimeout: CheckRule<
     const { need, isRaised } = diagnoseTimeouts(context);
     // The tuning guide's margin over the RTT is a precaution, so falling short of it is no failure.
     if (shortest && isRaised && (need.id === 'stall' || need.id === 'election'))
-      return { verdict: 'fail', ...shortest, needed: need.needed, need };
+      return { verdict: 'fail', ...shortest, needed: need.needed, isForStalls: true };
     return shortest && { ...passesIf(shortest.measured >= medianMs), ...shortest, needed: medianMs };
   },
 };
