@@ -249,7 +249,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
 
   it.each([
     ['probe-volumes', 'fsync p99'],
-    ['plan', 'Monthly cost, 3 volumes'],
+    ['plan', 'Cost/mo'],
     ['gate', 'Change'],
   ])('%s: the column "%s", which decides, is visible at 390 px', async (name, column) => {
     await withPage(name, { width: 390 }, async (page) => {
