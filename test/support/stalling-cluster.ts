@@ -6,7 +6,6 @@ import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect } from 'vitest';
 import { memberFlags, planMembers } from '../../src/harness/cluster/spawned.ts';
 import { peerPath } from './peers.ts';
 
@@ -49,7 +48,9 @@ export async function startStallingCluster(electionMs: number, volumes: readonly
     const latest = termsLed().map((terms) => terms.at(-1) ?? 0);
     return members[latest.indexOf(Math.max(...latest))]!.child;
   };
-  await expect.poll(() => logs.every((log) => log.includes('ready to serve client requests'))).toBe(true);
+  const isStarting = (log: string, i: number) =>
+    !log.includes('ready to serve client requests') && members[i]!.child.exitCode === null;
+  while (logs.some(isStarting)) await sleep(100);
   return {
     endpoints: plans.map(({ clientUrl }) => clientUrl).join(','),
     logs,
