@@ -157,6 +157,11 @@ export function modelDatabaseSize(cluster: Cluster, overhead: Overhead): Quantit
   return (read) => Math.max(fileBytes, sizeFactor(read) * database(read) + sparseBytes + other(read));
 }
 
+/** The expected size alone, which is much faster to compute than its range. */
+export function expectedDatabaseBytes(cluster: Cluster, overhead: Overhead): number {
+  return modelDatabaseSize(cluster, overhead)(readValue);
+}
+
 export function databaseSize(cluster: Cluster, overhead: Overhead): Estimate {
   return estimate(modelDatabaseSize(cluster, overhead));
 }

@@ -32,7 +32,7 @@ import {
 } from './disks.ts';
 import { readValue } from './estimate.ts';
 import { largestListBytes, planMemory } from './memory.ts';
-import { modelDatabaseSize, databaseSize, modelWalWrites, estimateUsage, type Overhead } from './needs.ts';
+import { databaseSize, modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from './needs.ts';
 import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { sizeCluster } from './sizing.ts';
 import { computeIopsSteps } from './iops-steps.ts';
@@ -209,7 +209,7 @@ export function computeDiskLoad(
 ): DiskLoad {
   return {
     sizing,
-    databaseBytes: modelDatabaseSize(cluster, overhead)(readValue),
+    databaseBytes: expectedDatabaseBytes(cluster, overhead),
     ...computeWriteLoad(cluster, isStrict),
   };
 }
@@ -237,10 +237,7 @@ function assessCurrentVolume(
 export function nearestSizeLimit(cluster: Cluster, overhead: Overhead, sizing: Sizing): SizeLimit {
   const { nodes, pods, hasKubernetes = true, present } = cluster;
   const size = hasKubernetes && !present?.managed ? { nodes, pods } : { nodes: 0, pods: 0 };
-  return nearestLimit(
-    { ...size, databaseBytes: modelDatabaseSize(cluster, overhead)(readValue) },
-    maxDatabaseBytes(sizing),
-  );
+  return nearestLimit({ ...size, databaseBytes: expectedDatabaseBytes(cluster, overhead) }, maxDatabaseBytes(sizing));
 }
 
 /**

@@ -15,7 +15,7 @@ import { scaleAll, type ObjectKind, EVENTS, scaleKind, EVENT_TTL_S, type Cluster
 import { readValue } from './estimate.ts';
 import { withoutSlack, splitFile } from './file-parts.ts';
 import { PRUNED_AFTER_S, withFewerFinished } from './jobs-fit.ts';
-import { type Overhead, modelDatabaseSize, estimateUsage } from './needs.ts';
+import { type Overhead, estimateUsage, expectedDatabaseBytes } from './needs.ts';
 import { sizeCluster, secondsUntilUsed, retentionOf, withShorterRetention } from './sizing.ts';
 
 /** Assumed lower bounds: events must last until someone reads them, and a paginated list must finish before its revision is compacted. */
@@ -45,7 +45,7 @@ export interface Resolution {
 /** `growth` is the cluster's growth factor at the horizon, which is `horizonS` away. */
 export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: number, horizonS: number): Resolution {
   const sizingOf = (one: Cluster): Sizing => sizeCluster(one, overhead, growth);
-  const bytesAt = (one: Cluster, factor: number): number => expectedBytes(scaleAll(one, factor), overhead);
+  const bytesAt = (one: Cluster, factor: number): number => expectedDatabaseBytes(scaleAll(one, factor), overhead);
   let after = withoutSlack(cluster);
   const needed = sizingOf(after);
   const quotaBytes = needed.currentQuotaBytes || needed.quotaBytes;
@@ -92,19 +92,14 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   return { quotaBytes, limitBytes, steps: [...reclaiming, ...others], after };
 }
 
-function expectedBytes(cluster: Cluster, overhead: Overhead): number {
-  return modelDatabaseSize(cluster, overhead)(readValue);
-}
-
 /** Compaction and defragmentation of an existing file. kube-apiserver compacts its own history, and only a provider can defragment its etcd. */
 function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead, limitBytes: number): Remedy[] {
   if (cluster.measured === undefined) return [];
-  const { fileBytes, historyBytes, freeBytes, unexplainedBytes } = splitFile(cluster, estimateUsage(cluster, overhead));
+  const { fileBytes, inUseBytes = fileBytes } = cluster.measured;
   const matters = ({ savesBytes }: Remedy): boolean => isWorthwhile(savesBytes, Math.max(fileBytes, limitBytes));
   if (cluster.present?.managed)
-    return [{ id: 'ask-provider', savesBytes: fileBytes - (cluster.measured.inUseBytes ?? fileBytes) } as const].filter(
-      matters,
-    );
+    return [{ id: 'ask-provider', savesBytes: fileBytes - inUseBytes } as const].filter(matters);
+  const { historyBytes, freeBytes, unexplainedBytes } = splitFile(cluster, estimateUsage(cluster, overhead));
   const isUpperBound = isWorthwhile(unexplainedBytes, fileBytes);
   const compactedBytes = (after.replacedCompaction ? historyBytes : 0) + (isUpperBound ? unexplainedBytes : 0);
   const savesBytes = compactedBytes + freeBytes;
@@ -122,11 +117,11 @@ function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead, limi
 /** Ways to reduce the database size, each on its own and whether or not it is needed. Only the JSON lists them. */
 export function listRemedies(cluster: Cluster, overhead: Overhead, growth: number): Remedy[] {
   const before = withoutSlack(cluster);
-  const bytes = expectedBytes(before, overhead);
+  const bytes = expectedDatabaseBytes(before, overhead);
   const changes = [...listSettings(before, overhead, growth), removeLargest(before, overhead, 0.25) ?? []].flat();
   const all = changes.map(({ apply, ...remedy }) => ({
     ...remedy,
-    savesBytes: bytes - expectedBytes(apply(before), overhead),
+    savesBytes: bytes - expectedDatabaseBytes(apply(before), overhead),
   }));
   return filterWorthwhile(all, bytes);
 }

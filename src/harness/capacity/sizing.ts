@@ -5,7 +5,6 @@ import type { Sizing } from '../results/run/index.ts';
 import { scaleAll, type Cluster } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import {
-  modelDatabaseSize,
   databaseSize,
   keptCount,
   modelWalWrites,
@@ -13,7 +12,9 @@ import {
   computeOverhead,
   modelSizes,
   historyAgeS,
+  expectedDatabaseBytes,
 } from './needs.ts';
+import { withoutSlack } from './file-parts.ts';
 
 export const DEFAULT_HORIZON = { months: 24, growthPerMonth: 0.02 };
 export const DEFAULT_GROWTH_FACTOR = (1 + DEFAULT_HORIZON.growthPerMonth) ** DEFAULT_HORIZON.months;
@@ -24,7 +25,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
   const { writes, bytes } = modelWalWrites(atHorizon);
   const { present, measured, hasKubernetes = true } = cluster;
   const sizing = sizeEtcd({
-    databaseBytes: modelDatabaseSize(cluster, overhead)(readValue),
+    databaseBytes: expectedDatabaseBytes(cluster, overhead),
     peakBytes: cappedHighEstimate(databaseSize(atHorizon, overhead)),
     isKubernetes: hasKubernetes,
     isMeasured: measured !== undefined || cluster.hasRealDatabase === true,
@@ -79,7 +80,7 @@ export function withShorterRetention(cluster: Cluster, overhead: Overhead, growt
     replacedCompaction,
   });
   const peakWith = (retentionS: number): number =>
-    cappedHighEstimate(databaseSize(scaleAll({ ...retaining(retentionS), fileBytes: 0 }, growth), overhead));
+    cappedHighEstimate(databaseSize(scaleAll(withoutSlack(retaining(retentionS)), growth), overhead));
   const shorter = retaining(chooseRetention(peakWith, present?.quotaBytes));
   const isShorter = historyAgeS(shorter, readValue) < historyAgeS(cluster, readValue);
   return isShorter || replacedCompaction.mode === 'none' ? shorter : cluster;

@@ -76,10 +76,12 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
   const bytes = Math.max(input.peakBytes, fileBytes);
   const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: present?.quotaBytes }));
   const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
-  const heldBytes = Math.max(fileBytes, targetBytes <= (present?.quotaBytes ?? 0) ? 0 : currentFileBytes);
+  const currentBytes = present?.quotaBytes ?? 0;
+  const heldBytes = Math.max(fileBytes, targetBytes > currentBytes ? currentFileBytes : 0);
+  const leastBytes = Math.max(targetBytes, currentBytes);
   const quotaBytes =
-    heldBytes < Math.max(targetBytes, present?.quotaBytes ?? 0)
-      ? Math.max(targetBytes, present?.quotaBytes ?? 0)
+    heldBytes < leastBytes
+      ? leastBytes
       : minQuotaFor(heldBytes < quotaMax.value ? quotaFullShare.value * heldBytes : heldBytes);
   if (bytes >= MAX_DATABASE_BYTES) return { quotaBytes, quotaReason: 'maximum' };
   return { quotaBytes, quotaReason: targetBytes > neededBytes ? 'custom-resources' : 'database' };
