@@ -14,13 +14,10 @@ export type StallingCluster = Awaited<ReturnType<typeof startStallingCluster>>;
 
 const portOf = (url: string) => Number(new URL(url).port);
 
-/** `volumes` has a directory for each member's data. */
-export async function startStallingCluster(electionMs: number, volumes: readonly string[] = []) {
+export async function startStallingCluster(electionMs: number) {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-stalling-'));
   const spec = { kind: 'etcd', binary: '', members: 3, linkRttMs: 0 } as const;
-  const plans = (await planMembers(spec, root, 'http')).map((plan, i) =>
-    volumes[i] ? { ...plan, dataDir: mkdtempSync(join(volumes[i], 'etcd-')) } : plan,
-  );
+  const plans = await planMembers(spec, root, 'http');
   const sockets = new Set<Socket>();
   let thawed: Promise<unknown> = Promise.resolve();
   const forward = (from: Socket, to: Socket) => {
@@ -53,7 +50,6 @@ export async function startStallingCluster(electionMs: number, volumes: readonly
   while (logs.some(isStarting)) await sleep(100);
   return {
     endpoints: plans.map(({ clientUrl }) => clientUrl).join(','),
-    logs,
     /** Includes the first election. */
     elections: () => termsLed().flat().length,
     async stall(kind: Stall, ms: number) {
@@ -68,8 +64,7 @@ export async function startStallingCluster(electionMs: number, volumes: readonly
       await Promise.all(members.map(({ exited }) => exited));
       for (const socket of sockets) socket.destroy();
       for (const proxy of proxies) proxy.close();
-      for (const directory of [root, ...plans.map(({ dataDir }) => dataDir)])
-        rmSync(directory, { recursive: true, force: true });
+      rmSync(root, { recursive: true, force: true });
     },
   };
 }

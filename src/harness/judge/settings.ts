@@ -1,5 +1,5 @@
 /** Types and helpers shared by the recommendations for all etcd settings. */
-import type { Recommendation } from '../results/run/index.ts';
+import type { Recommendation, Settings } from '../results/run/index.ts';
 import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
@@ -26,4 +26,14 @@ export function mustBeRaised({ setting, answer, need }: Recommendation): boolean
   return (
     (answer === 'change' || answer === 'set') && (need?.value ?? 0) > (NEVER_LOWERED_DEFAULTS[setting] ?? Infinity)
   );
+}
+
+export type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
+
+/** Unknown timeouts are assumed to be etcd's defaults. */
+export function timeoutsOf({ heartbeatIntervalMs, electionTimeoutMs }: Settings): Timeouts {
+  return {
+    heartbeatMs: heartbeatIntervalMs ?? DEFAULT_THRESHOLDS.heartbeatDefault.value,
+    electionMs: electionTimeoutMs ?? DEFAULT_THRESHOLDS.electionDefault.value,
+  };
 }

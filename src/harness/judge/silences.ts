@@ -3,10 +3,8 @@ import { filterByKind, isNear, type MemberEvent } from '../results/diagnosis/eve
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { LEADER_READ_EVERY_MS, type MemberSample } from '../results/diagnosis/timeline.ts';
 import type { MeasuredRun, Settings } from '../results/run/index.ts';
-import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+import { timeoutsOf } from './settings.ts';
 import { definedOf } from '../../common/base/defined.ts';
-
-const { heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
 
 /** The length of a silence that only its election revealed. */
 const UNSEEN_MS = 0;
@@ -18,11 +16,9 @@ const SAMPLE_SKEW_S = 2;
 type LeaderSample = Pick<MemberSample, 't' | 'isLeader' | 'isRestarted' | 'leaderSilentMs'>;
 
 /** The shortest observed delay that can explain an election. A silence can begin before a read, and after a heartbeat was due. */
-function minSilenceMs({
-  heartbeatIntervalMs = heartbeatDefault.value,
-  electionTimeoutMs = electionDefault.value,
-}: Settings): number {
-  return Math.max(electionTimeoutMs / 2, electionTimeoutMs - heartbeatIntervalMs - LEADER_READ_EVERY_MS);
+function minSilenceMs(settings: Settings): number {
+  const { heartbeatMs, electionMs } = timeoutsOf(settings);
+  return Math.max(electionMs / 2, electionMs - heartbeatMs - LEADER_READ_EVERY_MS);
 }
 
 /**
@@ -70,7 +66,7 @@ export function loggedSilencesMs(
   return filterByKind(events, 'election').flatMap(({ t }) => {
     const lateMs = Math.max(0, ...late.flatMap((event) => (isNear(event, t, NEAR_ELECTION_S) ? (event.ms ?? []) : [])));
     // etcd logs by how much the gap exceeded two heartbeat intervals.
-    if (lateMs >= minSilenceMs(settings)) return lateMs + (settings.heartbeatIntervalMs ?? heartbeatDefault.value);
+    if (lateMs >= minSilenceMs(settings)) return lateMs + timeoutsOf(settings).heartbeatMs;
     const hasAllLogs =
       members.length > 2 &&
       members.every(({ loggedFromT = Infinity }) => loggedFromT < t) &&

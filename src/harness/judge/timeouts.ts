@@ -12,7 +12,7 @@ import {
   type TimedEvidence,
 } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
-import { compareValues, type SettingAdvice } from './settings.ts';
+import { compareValues, type SettingAdvice, type Timeouts, timeoutsOf } from './settings.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { runSilencesMs } from './silences.ts';
 import { MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
@@ -160,16 +160,6 @@ function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
     { ...heartbeat, ...open, cases: cases('heartbeatMs') },
     { ...election, ...compareValues(electionTimeoutMs, minElectionMs), because, cases: cases('electionMs') },
   ];
-}
-
-export type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
-
-/** Unknown timeouts are assumed to be etcd's defaults. */
-export function timeoutsOf({ heartbeatIntervalMs, electionTimeoutMs }: Settings): Timeouts {
-  return {
-    heartbeatMs: heartbeatIntervalMs ?? heartbeatDefault.value,
-    electionMs: electionTimeoutMs ?? electionDefault.value,
-  };
 }
 
 /** Computes the timeouts for a measured or planned RTT, the longest fsync, and the silences that caused elections. */

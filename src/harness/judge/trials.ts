@@ -2,7 +2,8 @@
 import { LEADER_READ_EVERY_MS, MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
 import type { TriedTimeouts } from '../results/documents.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
-import { roundToHeartbeats, type TimeoutFacts, type Timeouts } from './timeouts.ts';
+import { roundToHeartbeats, type TimeoutFacts } from './timeouts.ts';
+import type { Timeouts } from './settings.ts';
 
 /** Each round replays one silence and kills one leader. Assumed: ten failovers give a stable median. */
 export const ROUNDS = 10;

@@ -4,7 +4,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
 import { type StartedSpec, startTarget, type Target } from '../cluster/index.ts';
-import type { Timeouts } from '../judge/timeouts.ts';
+import type { Timeouts } from '../judge/settings.ts';
 import type { TriedTimeouts } from '../results/documents.ts';
 import { median } from '../results/stats/index.ts';
 import { retryWhile } from './retries.ts';
@@ -78,7 +78,8 @@ class Trial {
       await Promise.all(clients.map((client) => client.put({ key: 'ready' })));
       const statuses = await Promise.all(clients.map((client) => client.status({})));
       const index = statuses.findIndex(({ header }) => statuses.every(({ leader }) => leader === header?.memberId));
-      if (index === -1) throw new OperationError('the members do not agree on a leader');
+      if (index === -1)
+        throw new OperationError('the local test members elected no stable leader: try again on a less busy host');
       return { name: members[index]!.name, term: Number(statuses[index]!.raftTerm) };
     };
     return retryWhile(() => this.target.failure() === undefined, ask, this.options);
@@ -112,7 +113,10 @@ class Trial {
       () => failoverMs !== undefined || clock.nowMs() > killedMs + maxWaitMs,
       () => (failoverMs ??= clock.nowMs() - killedMs),
     ));
-    if (failoverMs === undefined) throw new OperationError(`no new leader was elected within ${formatMs(maxWaitMs)}`);
+    if (failoverMs === undefined)
+      throw new OperationError(
+        `the local test members elected no new leader within ${formatMs(maxWaitMs)}: try again on a less busy host`,
+      );
     return failoverMs;
   }
 

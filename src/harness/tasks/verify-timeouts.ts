@@ -11,7 +11,8 @@ import type { StartedSpec } from '../cluster/index.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
 import { longestFsync, peerRtt } from '../judge/evidence.ts';
 import { runSilencesMs } from '../judge/silences.ts';
-import { plannedTimeouts, type TimeoutFacts, timeoutsOf } from '../judge/timeouts.ts';
+import { plannedTimeouts, type TimeoutFacts } from '../judge/timeouts.ts';
+import { timeoutsOf } from '../judge/settings.ts';
 import { alternativeTimeouts, ROUNDS, shortestHeldMs, silencesToReplayMs } from '../judge/trials.ts';
 import type { Diagnosis } from '../results/diagnosis/schema.ts';
 import type { ResultOf } from '../results/result.ts';
@@ -38,7 +39,9 @@ export function observedInRuns(runs: readonly Run[]): Observation {
 
 export function observedInDiagnosis({ timeouts }: Pick<Diagnosis, 'timeouts'>, facts: Facts): Observation {
   if (timeouts === undefined)
-    throw new UsageError('this diagnosis does not record the leader’s silences: run etcdmark diagnose --json again');
+    throw new UsageError(
+      'this diagnosis is from an earlier release, which stored too little to replay: create a new one with etcdmark diagnose --json',
+    );
   const { current, peerRttMs, longestFsyncMs, silencesMs } = timeouts;
   return {
     settings: definedOf({ heartbeatIntervalMs: current?.heartbeatMs, electionTimeoutMs: current?.electionMs }),

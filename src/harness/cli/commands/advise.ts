@@ -80,7 +80,9 @@ export const adviseCommand = defineCommand({
       return verify(observedInDiagnosis(stored, await peerFacts(args, context)), { recommendations: [] });
     if (stored.kind !== 'run' && stored.kind !== 'assessment') {
       const what = stored.kind === 'probe' ? 'disk probe' : `${stored.kind} document`;
-      throw new UsageError(`${args.run} is a ${what}: advise needs a run, or a diagnosis with --verify`);
+      throw new UsageError(
+        `${args.run} is a ${what}: advise needs a run. With --verify, it also takes the output of diagnose --json without --watch`,
+      );
     }
     const facts = await peerFacts(args, context);
     const runs = runsIn(stored).map((run) => withAdvice(run, { ...facts, ...missingSizing(run) }));

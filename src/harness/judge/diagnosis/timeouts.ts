@@ -6,14 +6,8 @@ import type { Settings } from '../../results/run/index.ts';
 import { longestMs } from '../disk/bounds.ts';
 import { loggedSilencesMs, sampledSilencesMs } from '../silences.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import {
-  electionNeed,
-  plannedTimeouts,
-  type Timeouts,
-  type TimeoutFacts,
-  type TimeoutNeed,
-  timeoutsOf,
-} from '../timeouts.ts';
+import { electionNeed, plannedTimeouts, type TimeoutFacts, type TimeoutNeed } from '../timeouts.ts';
+import { type Timeouts, timeoutsOf } from '../settings.ts';
 import { slowNetwork, slowRoundTrips } from './causes/network.ts';
 import type { DiagnosisContext, ObservedMember } from './context.ts';
 import { loggedSyncs, memberDisks } from './member-disk.ts';
@@ -30,7 +24,15 @@ export interface DiagnosedTimeouts extends TimeoutFacts {
   readonly need: TimeoutNeed;
 }
 
+/** Caches the result, because the cause, the check, the steps and the stored result all need it. */
+const timeoutsCache = new WeakMap<DiagnosisContext, DiagnosedTimeouts>();
+
 export function diagnoseTimeouts(context: DiagnosisContext): DiagnosedTimeouts {
+  if (!timeoutsCache.has(context)) timeoutsCache.set(context, applyRule(context));
+  return timeoutsCache.get(context)!;
+}
+
+function applyRule(context: DiagnosisContext): DiagnosedTimeouts {
   const { timeline, members, events, changes } = context;
   const current = currentTimeouts(context);
   const settings: Settings = definedOf({

@@ -4,7 +4,7 @@ import { formatBytes, formatMs, type Sizing } from '../../results/run/index.ts';
 import { uncompactedText } from '../../wording/sizing.ts';
 import type { Fact } from '../blocks.ts';
 import { joined } from './parts.ts';
-import type { Timeouts } from '../../judge/timeouts.ts';
+import type { Timeouts } from '../../judge/settings.ts';
 import { failoverCostText } from '../../wording/settings.ts';
 
 export const SETTINGS_TITLE = 'Recommended etcd settings';
@@ -27,7 +27,7 @@ export function timeoutsRow(advised: Timeouts, current: Timeouts | undefined, ..
   return ['Timeouts', joined([action, ...basis, cost], ' ')];
 }
 
-/** `result` is a placeholder for the stored result. */
+/** A report does not know where its result is stored, so `result` is a name such as RUN that the user replaces. */
 export function verifyRow(result: string): Fact {
   return ['Verify', `To try these timeouts on local members: etcdmark advise ${result} --verify`];
 }

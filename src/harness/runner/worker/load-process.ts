@@ -25,9 +25,9 @@ import type { FromWorker, LoadReport, LoadTaskConfig, ToWorker, WatchTaskConfig 
 import { type Pacer, startPacer } from './pacer.ts';
 import { Recorder, type SecondRecord, phaseEndsMs } from './recorder.ts';
 import { WatchTask } from './watch-task.ts';
+// Import directly, because the distribution functions in index.ts are slow to load.
 import { sum } from '../../results/stats/sum.ts';
 import { preload } from './preload.ts';
-// Import directly, because the distribution functions in index.ts are slow to load.
 
 let clock = realClock();
 let task: LoadTask | WatchTask | undefined;
