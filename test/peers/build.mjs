@@ -1,7 +1,7 @@
 /**
- * Builds real etcds, for tests that compare the bundled server with them, and etcd's own load tool, for the benchmark:
+ * Builds real etcds, for tests that compare the bundled server with them, etcd's own load tool, and the HTTP/2 conformance suite:
  *
- *     npm run peers [-- VERSION|load-tool...]
+ *     npm run peers [-- VERSION|load-tool|h2spec...]
  *
  * The result is in dist/peers/. Needs Go and access to a Go module proxy. What exists already is skipped.
  */
@@ -15,24 +15,32 @@ import { isVersion, PEERS_FOLDER, VERSIONS } from './peers.mjs';
 const MAIN = fileURLToPath(new URL('main.go', import.meta.url));
 /** The programs and the Go packages that they are built from. etcd itself is main.go. */
 const PROGRAMS = { etcd: '.', etcdctl: 'go.etcd.io/etcd/etcdctl/v3', etcdutl: 'go.etcd.io/etcd/etcdutl/v3' };
-const BENCHMARK = { benchmark: 'go.etcd.io/etcd/v3/tools/benchmark' };
 const MODULES = ['server', 'etcdctl', 'etcdutl'].map((name) => `go.etcd.io/etcd/${name}/v3`);
 
-const LOAD_TOOL = 'load-tool';
-/** The load tool works with every version of the server. */
-const LOAD_TOOL_VERSION = '3.7.3';
+/** The module and the programs of each tool. The load tool works with every version of the server. */
+const TOOLS = new Map([
+  ['load-tool', [['go.etcd.io/etcd/v3@v3.7.3'], { benchmark: 'go.etcd.io/etcd/v3/tools/benchmark' }]],
+  [
+    'h2spec',
+    [
+      ['github.com/summerwind/h2spec@v2.2.1+incompatible', 'golang.org/x/net@v0.65.0'],
+      { h2spec: 'github.com/summerwind/h2spec/cmd/h2spec' },
+    ],
+  ],
+]);
 
 const asked = process.argv.slice(2);
-const wanted = asked.length > 0 ? asked : [...VERSIONS, LOAD_TOOL];
-const wrong = wanted.find((name) => name !== LOAD_TOOL && !isVersion(name));
-if (wrong !== undefined) fail(`'${wrong}' is neither a version of etcd, such as ${VERSIONS[0]}, nor ${LOAD_TOOL}`);
+const wanted = asked.length > 0 ? asked : [...VERSIONS, ...TOOLS.keys()];
+const wrong = wanted.find((name) => !TOOLS.has(name) && !isVersion(name));
+if (wrong !== undefined)
+  fail(`'${wrong}' is neither a version of etcd, such as ${VERSIONS[0]}, nor ${[...TOOLS.keys()].join(' or ')}`);
 try {
   execFileSync('go', ['version'], { stdio: 'ignore' });
 } catch {
   fail('Go is not installed');
 }
 for (const name of wanted) {
-  if (name === LOAD_TOOL) build(name, [`go.etcd.io/etcd/v3@v${LOAD_TOOL_VERSION}`], BENCHMARK);
+  if (TOOLS.has(name)) build(name, ...TOOLS.get(name));
   else
     build(
       name,
@@ -43,7 +51,7 @@ for (const name of wanted) {
 
 function build(name, modules, programs) {
   const folder = join(PEERS_FOLDER, name);
-  const title = name === LOAD_TOOL ? "etcd's load tool" : `etcd ${name}`;
+  const title = TOOLS.has(name) ? name : `etcd ${name}`;
   if (existsSync(folder)) {
     console.log(`${title}: ${folder}`);
     return;

@@ -27,9 +27,6 @@ export type Peer =
   | 'zsh'
   | 'go';
 
-/** Debian's Go is too old for etcd's client library, and Debian has no h2spec, so CI cannot install them. */
-const NOT_INSTALLABLE: readonly Peer[] = ['go', 'h2spec'];
-
 /** The path of a program, from $ETCD, $ETCDCTL and so on, or from PATH. Undefined if it is not installed. */
 function findPeer(peer: Peer): string | undefined {
   const named = process.env[peer.toUpperCase()];
@@ -58,7 +55,7 @@ export function describeWithPeers(peers: readonly Peer[], name: string, body: ()
   const missing = peers.filter((peer) => findPeer(peer) === undefined);
   if (missing.length === 0) {
     describe(name, body);
-  } else if (process.env['REQUIRE_PEERS'] && missing.some((peer) => !NOT_INSTALLABLE.includes(peer))) {
+  } else if (process.env['REQUIRE_PEERS']) {
     describe(name, () => {
       it(`needs ${missing.join(', ')}`, () => {
         throw new Error(`not installed: ${missing.join(', ')}`);
