@@ -69,6 +69,11 @@ it('gives the same answer with any lines of other programs in between', () => {
   return fc.assert(property, { numRuns: 60 });
 });
 
+it('does not count the time until a journal line of an unknown year as downtime', async () => {
+  const log = caseText('log-restart-loop.log').replaceAll('2026-', '2020-');
+  expect((await fromFiles('log', `${log}${OTHERS[2]}\n`)).evidence).toEqual((await fromFiles('log', log)).evidence);
+});
+
 function folderOf(files: Readonly<Record<string, string | Uint8Array>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-bundle-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
+import { assertWithDefaultCases } from '../../support/property-seed.ts';
 import { type Command, traceOf, verdictsOn } from './commands.ts';
 import { CASES, fault } from './disks.ts';
 
@@ -30,7 +31,7 @@ it('makes no pass of a doubt, or of missing evidence', async () => {
       excused += Number(after[command] !== before[command]);
     }
   });
-  await fc.assert(property, CASES);
+  await assertWithDefaultCases(property, CASES);
   expect(excused).toBeGreaterThan(10);
 });
 

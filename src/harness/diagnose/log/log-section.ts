@@ -128,7 +128,7 @@ export class LogSection {
       this.#report(found, entry, { kind: 'state-end', wait: { awaited: 'etcd', ...this.#placeOfWait(found) } }, true);
     }
     const journal = this.#lastOfJournal;
-    const endMs = journal && (this.#roughMs(journal) ?? journal.atMs);
+    const endMs = journal && (this.#comparableMs(journal) ?? journal.atMs);
     for (const { last } of this.#streams.values()) {
       if (last !== undefined && last.atMs !== UNDATED_MS) this.#into.addEnd(last.writer, last.atMs, endMs);
     }
@@ -216,6 +216,11 @@ export class LogSection {
     return ms === undefined ? undefined : ms + (this.#shiftMs ?? 0);
   }
 
+  /** A timestamp without year and zone can be compared with etcd's exact ones only once its offset is known. */
+  #comparableMs(found: Unwrapped): number | undefined {
+    return this.#hasExactTimes && this.#shiftMs === undefined ? undefined : this.#roughMs(found);
+  }
+
   #learnShift(found: Unwrapped, atMs: number | undefined): void {
     if (atMs === undefined || this.#shiftMs !== undefined) return;
     const roughMs = this.#roughMs(found);
@@ -225,8 +230,7 @@ export class LogSection {
   #timeOfOwn(found: Unwrapped, { atMs, format }: Entry): number {
     this.#hasExactTimes ||= atMs !== undefined;
     this.#learnShift(found, atMs);
-    const isComparable = !this.#hasExactTimes || this.#shiftMs !== undefined;
-    const stampMs = atMs ?? (isComparable ? this.#roughMs(found) : undefined) ?? this.#atMs;
+    const stampMs = atMs ?? this.#comparableMs(found) ?? this.#atMs;
     // Raft in etcd 3.4 and the journal log whole seconds. Such a line must still sort after the previous one.
     const isWhole = format !== 'zap' || atMs === undefined;
     const isSameSecond = stampMs !== UNDATED_MS && isWhole && stampMs === this.#atMs - (this.#atMs % 1_000);

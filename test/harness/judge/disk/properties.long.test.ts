@@ -5,6 +5,7 @@ import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { renderJUnit } from '../../../../src/harness/report/junit.ts';
 import { render } from '../../../../src/harness/report/index.ts';
 import { type Probe, VERDICTS } from '../../../../src/harness/results/run/index.ts';
+import { assertWithDefaultCases } from '../../../support/property-seed.ts';
 import { buildRun } from '../../../support/run-builder.ts';
 import { type FormulaDisk, hiccups, probeOf } from './formula-disk.ts';
 
@@ -51,7 +52,7 @@ it('never improves a verdict when samples become slower', async () => {
     seen.add(before.verdict);
     expect(rankOf(after)).toBeLessThanOrEqual(rankOf(before));
   });
-  await fc.assert(property, { numRuns: 25 });
+  await assertWithDefaultCases(property, { numRuns: 25 });
   expect([...seen].sort()).toEqual(VERDICTS);
 });
 
@@ -63,7 +64,7 @@ it('fails a longer probe that contains five minutes which fail', async () => {
     const long = await probeOf(diskWith([one], 1000 * fromS, 1000 * (fromS + 300)), { durationS: 600 });
     expect(long.verdict).toBe('fail');
   });
-  await fc.assert(property, { numRuns: 10 });
+  await assertWithDefaultCases(property, { numRuns: 10 });
   expect(failed).toBeGreaterThan(3);
 });
 
@@ -97,7 +98,7 @@ it('gives the same next step in one line, in the summary, on the page and in JUn
           .replaceAll('\\', ''),
       ).toContain(probe.next);
   });
-  await fc.assert(property, { numRuns: 15 });
+  await assertWithDefaultCases(property, { numRuns: 15 });
   expect(steps.size).toBeGreaterThan(3);
 });
 
