@@ -6,6 +6,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withControl } from '../../src/harness/cluster/control/index.ts';
 import { memberFlags, planMembers } from '../../src/harness/cluster/spawned.ts';
 import { peerPath } from './peers.ts';
 
@@ -14,16 +15,17 @@ export type StallingCluster = Awaited<ReturnType<typeof startStallingCluster>>;
 
 const portOf = (url: string) => Number(new URL(url).port);
 
-export async function startStallingCluster(electionMs: number) {
+export async function startStallingCluster(electionMs: number, rttMs = 0) {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-stalling-'));
   const spec = { kind: 'etcd', binary: '', members: 3, linkRttMs: 0 } as const;
   const plans = await planMembers(spec, root, 'http');
   const sockets = new Set<Socket>();
   let thawed: Promise<unknown> = Promise.resolve();
+  const delivered = () => (rttMs === 0 ? thawed : sleep(rttMs / 2).then(() => thawed));
   const forward = (from: Socket, to: Socket) => {
     sockets.add(from);
-    from.on('data', (bytes) => void thawed.then(() => to.write(bytes)));
-    from.on('error', () => undefined).on('close', () => void thawed.then(() => to.end()));
+    from.on('data', (bytes) => void delivered().then(() => to.write(bytes)));
+    from.on('error', () => undefined).on('close', () => void delivered().then(() => to.end()));
   };
   const proxies = plans.map(({ peerUrl, listenPeerUrl }) =>
     createServer({ noDelay: true }, (caller) => {
@@ -58,6 +60,13 @@ export async function startStallingCluster(electionMs: number) {
       paused.kill('SIGSTOP');
       await sleep(ms);
       paused.kill('SIGCONT');
+    },
+    async moveLeader() {
+      const from = plans[members.findIndex(({ child }) => child === leader())]!;
+      await withControl({ endpoints: [new URL(from.clientUrl).host] }, async (control) => {
+        const { members: listed } = await control.memberList({});
+        await control.moveLeader({ targetId: listed.find(({ name }) => name !== from.name)!.id });
+      });
     },
     async stop() {
       for (const { child } of members) child.kill('SIGKILL');

@@ -17,7 +17,7 @@ import {
 } from '../results/run/index.ts';
 import { largestKind } from './assumed-size.ts';
 import { assertPlannable } from './bounds.ts';
-import { recommendedDisk, currentVolume, overallPlanVerdict } from '../judge/plan/chosen.ts';
+import { longestPlannedSyncMs, overallPlanVerdict } from '../judge/plan/chosen.ts';
 import { scaleAll, resizeCluster, type Cluster, type Size } from './cluster.ts';
 import type { Candidate } from './disks.ts';
 import { estimate, type Figure, type Input } from './estimate.ts';
@@ -251,12 +251,7 @@ function compactionName(cluster: Cluster): string {
 
 /** For an existing cluster, a snippet sets a value only if the current value is known. */
 function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
-  const onlyDisk = needs.disks.length === 1 ? needs.disks[0] : undefined;
-  const { heartbeatMs, electionMs } = plannedTimeouts(
-    rttMs,
-    (currentVolume(needs) ?? recommendedDisk(needs) ?? onlyDisk)?.longestSyncMs ?? 0,
-    settings,
-  );
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
   const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
   const raised = [
     ['heartbeat-interval', heartbeatMs, settings.heartbeatIntervalMs],

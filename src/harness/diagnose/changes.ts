@@ -84,6 +84,7 @@ export function sampleBetween(before: Reading, after: Reading): Omit<MemberSampl
     failedProposals: values.proposalsFailed,
     slowRequests: values.slowApplies,
     leaderChanges: values.leaderChanges,
+    handovers: values.handovers || undefined,
     lateHeartbeats: values.heartbeatFailures,
     sentBytes: values.clientSentBytes,
     ranges: values.ranges,

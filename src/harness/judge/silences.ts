@@ -13,7 +13,7 @@ const NEAR_ELECTION_S = 15;
 /** Members are sampled at different times, so one can report a change this much later than another. */
 const SAMPLE_SKEW_S = 2;
 
-type LeaderSample = Pick<MemberSample, 't' | 'isLeader' | 'isRestarted' | 'leaderSilentMs'>;
+type LeaderSample = Pick<MemberSample, 't' | 'isLeader' | 'isRestarted' | 'leaderSilentMs' | 'handovers'>;
 
 /** The shortest observed delay that can explain an election. A silence can begin before a read, and after a heartbeat was due. */
 function minSilenceMs(settings: Settings): number {
@@ -22,8 +22,8 @@ function minSilenceMs(settings: Settings): number {
 }
 
 /**
- * The silences in one member's answered samples. `changes` are the times of all leader changes. A leader that was watched and kept
- * answering handed over on purpose, or exited.
+ * The silences in one member's answered samples. `changes` are the times of all leader changes. A leader that was asked to hand over
+ * was not silent, however slow its reads were. One that was watched and kept answering shut down or exited.
  */
 export function sampledSilencesMs(
   samples: readonly LeaderSample[],
@@ -35,6 +35,7 @@ export function sampledSilencesMs(
     const isDeposed = before.isLeader === true && after.isLeader === false;
     const hadChange = before.isLeader === true && changes.some((t) => t > before.t && t <= after.t + SAMPLE_SKEW_S);
     if (!isDeposed && !hadChange) return [];
+    if (samples.some(({ t, handovers }) => handovers && t >= before.t && t <= after.t + SAMPLE_SKEW_S)) return [];
     const watched = samples.flatMap(({ t, leaderSilentMs }) =>
       t >= before.t - SAMPLE_SKEW_S && t <= after.t + NEAR_ELECTION_S ? (leaderSilentMs ?? []) : [],
     );
@@ -81,11 +82,13 @@ export function runSilencesMs({ samples = [], events = [], target }: MeasuredRun
   const changes = events.flatMap(({ kind, t }) => (kind === 'leader-change' ? t : []));
   if (changes.length === 0) return [];
   const found = [...new Set(samples.map(({ member }) => member))].flatMap((name) => {
-    const own = samples.flatMap(({ t, member, metrics: { isLeader, leaderSilentMs } }): LeaderSample[] =>
-      member === name ? [{ t, isLeader: isLeader === 1, ...definedOf({ leaderSilentMs }) }] : [],
+    const own = samples.flatMap(({ t, member, metrics: { isLeader, leaderSilentMs, handovers } }): LeaderSample[] =>
+      member === name ? [{ t, isLeader: isLeader === 1, ...definedOf({ leaderSilentMs, handovers }) }] : [],
     );
     return sampledSilencesMs(own, changes, target.settings ?? {}).filter((ms) => ms !== UNSEEN_MS);
   });
+  const isExplained =
+    events.some(({ kind }) => kind === 'member-down') || samples.some(({ metrics }) => metrics['handovers']);
   // A run stops at the first election, whose silence may have begun before the run did.
-  return found.length > 0 || events.some(({ kind }) => kind === 'member-down') ? found : [UNSEEN_MS];
+  return found.length > 0 || isExplained ? found : [UNSEEN_MS];
 }

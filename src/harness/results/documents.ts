@@ -69,6 +69,8 @@ export const AdviceSchema = documentSchema('advice', {
     rounds: number,
     silencesMs: listOf(number),
     ...fields(flag, 'isSilenceAssumed', 'isCurrentAssumed', 'hasDiskModel'),
+    /** The leader was also silent for longer than any timeout should cover, which was not replayed. */
+    hadOutage: flag.optional(),
     /** `shortestHeldMs` is absent if every timeout allowed an election. */
     ...fields(number.optional(), 'peerRttMs', 'shortestHeldMs'),
   }).optional(),

@@ -3,8 +3,10 @@ import { availableParallelism } from 'node:os';
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, errorMessage } from '../../common/base/errors.ts';
+import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient, isTransient } from '../cluster/control/index.ts';
 import { membersWithMetrics, type Target } from '../cluster/index.ts';
+import type { Reading } from '../cluster/metrics/readings.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
@@ -37,6 +39,12 @@ const TAIL_MS = 60_000;
 /** Open-loop arrivals are skipped beyond this many in flight. Source: assumed; at 10,000/s the server has then stalled for 4 s. */
 const MAX_IN_FLIGHT = 40_000;
 
+/**
+ * A run that a silent leader stopped keeps sampling for this long, within its duration, because one silence says little about the
+ * next. Source: assumed.
+ */
+const WATCH_SILENCES_MS = 30_000;
+
 /** Time from the start command to the start of the profile, for remote generators. Source: assumed. */
 const REMOTE_START_AFTER_MS = 1_000;
 
@@ -67,6 +75,7 @@ export interface RunProfileOptions extends GeneratorPlacement {
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
+type OnRound = (latest: readonly Reading[]) => void;
 type OnPartial = (parts: RunParts) => Promise<void>;
 
 /** Rejects with OperationError if the run cannot be done. A run that `signal` interrupts resolves and is marked partial. */
@@ -125,10 +134,11 @@ class ProfileRun {
             this.options,
           )
         : [];
-    const generators = await this.prepare();
+    const generators = await this.prepareOrExplain();
+    if (!(generators instanceof Generators)) return { ...generators, warnings: [...generators.warnings, ...others] };
     const status = this.profile.actions.length > 0 ? await this.control.status({}) : undefined;
     const startMs = clock.nowMs() + (this.options.remote === undefined ? START_AFTER_MS : REMOTE_START_AFTER_MS);
-    this.sampler = await this.startSampler(startMs);
+    this.sampler = await this.startSampler(startMs, this.createMonitor(startMs));
     await this.drive(generators, startMs, status?.header?.revision ?? 0);
     const endMs = clock.nowMs();
     await this.stopSampling();
@@ -187,6 +197,28 @@ class ProfileRun {
     return cleanUp(this.control, this.prefix, this.options.target.connection);
   }
 
+  /** If elections or stalls keep a running cluster from accepting the preload, resolves with a result that shows them. */
+  private async prepareOrExplain(): Promise<Generators | RunParts> {
+    const { target, clock } = this.options;
+    if (target.kind !== 'endpoints') return this.prepare();
+    const startMs = clock.nowMs();
+    const sampler = (this.sampler = await this.startSampler(startMs, () => undefined));
+    try {
+      return await this.prepare().finally(() => sampler.stop());
+    } catch (error) {
+      const trouble = sampler.log.events().find(({ kind }) => kind === 'leader-change' || kind === 'slow-fsync');
+      if (trouble === undefined) throw error;
+      this.stopReason = `${errorMessage(error)} (${trouble.member}: ${trouble.text})`;
+      return this.summary({
+        loads: [],
+        watches: undefined,
+        audit: undefined,
+        startMs,
+        elapsedMs: clock.nowMs() - startMs,
+      });
+    }
+  }
+
   private async prepare(): Promise<Generators> {
     const { options, control, profile, prefix } = this;
     const { target, seed, clock, client } = options;
@@ -199,14 +231,26 @@ class ProfileRun {
     return this.generators;
   }
 
-  private startSampler(startMs: number): Promise<Sampler> {
+  /** Returns a function that checks the members after each round of samples, and stops the run if it must not continue. */
+  private createMonitor(startMs: number): OnRound {
     const { target, clock } = this.options;
     const monitor = target.kind === 'endpoints' && new ClusterMonitor(this.control, (reason) => this.stopEarly(reason));
+    return (latest) => {
+      this.emitPartialIfDue(startMs);
+      if (monitor) return monitor.onRound(latest, clock.nowMs());
+      const failure = target.failure();
+      if (failure !== undefined) this.stopEarly(failure);
+    };
+  }
+
+  private startSampler(startMs: number, onRound: OnRound): Promise<Sampler> {
+    const { target, clock } = this.options;
     const members = membersWithMetrics(target);
     return startSampler({
-      members: monitor
-        ? members.map((one) => ({ ...one, pid: installationAt(hostTree(), one.clientUrl)?.pid }))
-        : members,
+      members:
+        target.kind === 'endpoints'
+          ? members.map((one) => ({ ...one, pid: installationAt(hostTree(), one.clientUrl)?.pid }))
+          : members,
       tls: target.connection.tls,
       control: this.control,
       key: this.prefix,
@@ -215,12 +259,7 @@ class ProfileRun {
       countedThreads: target.kind === 'bundled' ? 'main thread' : 'all threads',
       clock,
       startMs,
-      onRound: (latest) => {
-        this.emitPartialIfDue(startMs);
-        if (monitor) return monitor.onRound(latest, clock.nowMs());
-        const failure = target.failure();
-        if (failure !== undefined) this.stopEarly(failure);
-      },
+      onRound,
     });
   }
 
@@ -248,6 +287,8 @@ class ProfileRun {
       // A generator ignores a stop that arrives before its start, so an earlier stop is sent again.
       if (this.stopReason !== undefined) this.stopLoad();
       await Promise.all([running, actions.done]);
+      if (this.stopReason !== undefined && this.sampler!.log.hasSilentLeader())
+        await pause(clock, Math.max(0, Math.min(WATCH_SILENCES_MS, lastMs - TAIL_MS - clock.nowMs())), signal);
       this.reportProgress(Math.max(0, clock.nowMs() - startMs) / 1_000);
     } catch (error) {
       throw error instanceof OperationError ? error : new OperationError(errorMessage(error));

@@ -53,8 +53,10 @@ export async function assertSafe(
   allowKubernetes: boolean,
 ): Promise<void> {
   if (target.kind !== 'endpoints') return;
-  if (!allowKubernetes) await assertNoKubernetes(control, target.connection.keyPrefix);
-  const { alarms } = await retryWhile(isTransient, () => control.alarm({}), { clock: realClock() });
+  const retried = <T>(attempt: () => Promise<T>): Promise<T> =>
+    retryWhile(isTransient, attempt, { clock: realClock() });
+  if (!allowKubernetes) await retried(() => assertNoKubernetes(control, target.connection.keyPrefix));
+  const { alarms } = await retried(() => control.alarm({}));
   if (alarms.length > 0) {
     const names = alarms.map(({ alarm }) => (alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT'));
     throw new OperationError(

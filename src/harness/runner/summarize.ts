@@ -141,7 +141,7 @@ function collectWarnings({
   return [
     ...(isUnfinished || stopReason !== undefined ? [{ code: 'cut-short', text: cutShort }] : []),
     ...errorTexts(loads).map((text) => ({ code: 'request-error', text })),
-    ...(audit === undefined ? [{ code: 'no-audit', text: noAudit }] : []),
+    ...(audit === undefined && loads.length > 0 ? [{ code: 'no-audit', text: noAudit }] : []),
     ...(target.kind === 'endpoints' && unseen.length > 0 ? [{ code: 'no-metrics', text: noMetrics }] : []),
     ...(log.omittedEvents > 0 ? [{ code: 'events-omitted', text: omitted }] : []),
   ];
@@ -157,7 +157,7 @@ function generatorStats(measured: RunMeasurements, elapsedS: number, total: Run[
   const { loads, profile } = measured;
   const lag = latencyFromCounts(loads.flatMap((load) => load.scheduleLag.slice(profile.warmup > 0 ? 1 : 0)));
   const loopDelay = latencyFromCounts(loads.map((load) => load.loopDelay));
-  const cpuShare = shareOfTime(Math.max(...loads.map((load) => load.cpuUs)) / 1e6, elapsedS);
+  const cpuShare = shareOfTime(Math.max(0, ...loads.map((load) => load.cpuUs)) / 1e6, elapsedS);
   const because = saturation(lag, loopDelay, cpuShare, total.responseMs);
   const requests = sum(loads, (load) => load.requests);
   const cpuUs = sum(loads, (load) => load.cpuUs);

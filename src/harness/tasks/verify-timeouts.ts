@@ -9,14 +9,16 @@ import { serializeModel } from '../../common/disk-models/index.ts';
 import { modelFromProbe } from '../assemble/disk-model.ts';
 import type { StartedSpec } from '../cluster/index.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
-import { longestFsync, peerRtt } from '../judge/evidence.ts';
+import { longestFsync, longestProbedFsync, peerRtt } from '../judge/evidence.ts';
+import { longestPlannedSyncMs } from '../judge/plan/chosen.ts';
 import { runSilencesMs } from '../judge/silences.ts';
-import { plannedTimeouts, type TimeoutFacts } from '../judge/timeouts.ts';
+import { farthestPeer, plannedTimeouts, type TimeoutFacts } from '../judge/timeouts.ts';
 import { timeoutsOf } from '../judge/settings.ts';
 import { alternativeTimeouts, ROUNDS, shortestHeldMs, silencesToReplayMs } from '../judge/trials.ts';
 import type { Diagnosis } from '../results/diagnosis/schema.ts';
-import type { ResultOf } from '../results/result.ts';
-import type { Facts, Probe, Run } from '../results/run/index.ts';
+import { MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
+import type { Result, ResultOf } from '../results/result.ts';
+import type { Probe, Run } from '../results/run/index.ts';
 import { AFTER_PAUSE_MS, tryTimeouts } from '../runner/try-timeouts.ts';
 import type { TaskContext } from './context.ts';
 import { sum } from '../results/stats/index.ts';
@@ -37,7 +39,29 @@ export function observedInRuns(runs: readonly Run[]): Observation {
   };
 }
 
-export function observedInDiagnosis({ timeouts }: Pick<Diagnosis, 'timeouts'>, facts: Facts): Observation {
+/** What to replay for a result without runs. Undefined if it recommends no timeouts. */
+export function observedIn(stored: Result): Observation | undefined {
+  if (stored.kind === 'diagnosis' && !('at' in stored)) return observedInDiagnosis(stored);
+  if (stored.kind === 'probe') return observedInProbes([stored]);
+  if (stored.kind === 'probes') return observedInProbes(stored.probes);
+  if (stored.kind === 'fleet') {
+    const rttMs = Math.max(0, ...stored.rttMs.map(({ meanMs }) => meanMs)) || undefined;
+    return { ...observedInProbes(stored.hosts.flatMap(({ probe }) => probe ?? [])), rttMs };
+  }
+  if (stored.kind !== 'plan') return undefined;
+  return { settings: {}, rttMs: stored.cluster?.peerRttMs, syncMs: longestPlannedSyncMs(stored), silencesMs: [] };
+}
+
+function observedInProbes(probes: readonly Probe[]): Observation {
+  return {
+    settings: {},
+    rttMs: farthestPeer(probes.flatMap(({ peers = [] }) => peers))?.rtt.meanMs,
+    syncMs: Math.max(0, ...probes.map((probe) => longestProbedFsync(probe).measured)),
+    silencesMs: [],
+  };
+}
+
+function observedInDiagnosis({ timeouts }: Pick<Diagnosis, 'timeouts'>): Observation {
   if (timeouts === undefined)
     throw new UsageError(
       'this diagnosis is from an earlier release, which stored too little to replay: create a new one with etcdmark diagnose --json',
@@ -45,7 +69,7 @@ export function observedInDiagnosis({ timeouts }: Pick<Diagnosis, 'timeouts'>, f
   const { current, peerRttMs, longestFsyncMs, silencesMs } = timeouts;
   return {
     settings: definedOf({ heartbeatIntervalMs: current?.heartbeatMs, electionTimeoutMs: current?.electionMs }),
-    rttMs: facts.peerRtt?.meanMs ?? peerRttMs,
+    rttMs: peerRttMs,
     syncMs: longestFsyncMs,
     silencesMs,
   };
@@ -112,6 +136,7 @@ export async function verifyTimeouts(
         silencesMs: replayedMs,
         isSilenceAssumed: silencesMs.length > 0 && Math.max(...silencesMs) === 0,
         isCurrentAssumed: settings.electionTimeoutMs === undefined,
+        hadOutage: silencesMs.some((ms) => ms > MAX_SILENCE_MS),
         hasDiskModel: probe !== undefined,
         ...definedOf({ peerRttMs: rttMs, shortestHeldMs: shortestHeldMs(trials) }),
       },

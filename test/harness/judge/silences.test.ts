@@ -30,6 +30,12 @@ describe('samples', () => {
       ],
       [],
     ],
+    [
+      'a requested handover on a slow host',
+      [leader, { t: 2, isLeader: false, leaderSilentMs: 1_150, handovers: 1 }],
+      [],
+    ],
+    ['a requested handover in Prometheus', [leader, { t: 31, isLeader: false, handovers: 1 }], []],
     ['a leader that was not watched', [leader, { t: 31, isLeader: false }], [0]],
     ['a leader that restarted', [leader, { t: 31, isLeader: false, isRestarted: true }], []],
     ['a leader that never returned', [leader], []],

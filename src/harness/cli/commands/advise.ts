@@ -12,7 +12,7 @@ import { readResult } from '../../store/read-result.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/live-etcd.ts';
 import { oneOf, option, required, text, toggle } from '../../tasks/options.ts';
 import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
-import { verifyTimeouts, observedInRuns, observedInDiagnosis, type Observation } from '../../tasks/verify-timeouts.ts';
+import { verifyTimeouts, observedInRuns, observedIn, type Observation } from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
 import { UNSHARED_REPORT_OPTION, print, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -39,7 +39,7 @@ export const adviseCommand = defineCommand({
       option(
         'run',
         text('RUN'),
-        'Result directory from run or assess, or a run.json file; with --verify, also the JSON of diagnose',
+        'Result directory from run or assess, or a run.json file; with --verify, also the JSON of diagnose, plan or probe',
       ),
     ),
     ...PEER_OPTIONS,
@@ -76,12 +76,15 @@ export const adviseCommand = defineCommand({
       await saveReports(result, args, context);
       return EXIT.done;
     };
-    if (stored.kind === 'diagnosis' && args.verify && !('at' in stored))
-      return verify(observedInDiagnosis(stored, await peerFacts(args, context)), { recommendations: [] });
+    const observed = args.verify && observedIn(stored);
+    if (observed) {
+      const { peerRtt } = await peerFacts(args, context);
+      return verify({ ...observed, rttMs: peerRtt?.meanMs ?? observed.rttMs }, { recommendations: [] });
+    }
     if (stored.kind !== 'run' && stored.kind !== 'assessment') {
       const what = stored.kind === 'probe' ? 'disk probe' : `${stored.kind} document`;
       throw new UsageError(
-        `${args.run} is a ${what}: advise needs a run. With --verify, it also takes the output of diagnose --json without --watch`,
+        `${args.run} is a ${what}: advise needs a run. With --verify, it also takes the JSON of plan, probe, fleet probe, and diagnose without --watch`,
       );
     }
     const facts = await peerFacts(args, context);

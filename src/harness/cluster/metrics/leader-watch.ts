@@ -13,7 +13,7 @@ import { type ControlClient, EndpointError, isTransient } from '../control/index
 /** How often a silent member is asked. This limits by how much a measured silence is too long. */
 const POLL_EVERY_MS = 100;
 /** Half of the default election timeout. A shorter wait causes no election, and is not worth a scrape. */
-const SCRAPE_AFTER_MS = 500;
+export const MIN_SILENCE_MS = 500;
 
 interface Options {
   readonly control: ControlClient;
@@ -94,7 +94,7 @@ export class LeaderWatch {
     };
     const reading = poll(() => client.range({ key, countOnly: true }, call).then(() => true));
     // If no link worked, the read also waits for the next election, although the silence ends when the peers are heard again.
-    await pause(clock, SCRAPE_AFTER_MS, ended.signal);
+    await pause(clock, MIN_SILENCE_MS, ended.signal);
     let firstHeardBytes: number | undefined;
     void poll(async () => {
       const { values, peers = {} } = (await scrape(endpoint)) ?? {};

@@ -7,11 +7,9 @@ export const COUNTERS = {
   heartbeatFailures: 'etcd_server_heartbeat_send_failures_total',
   slowApplies: 'etcd_server_slow_apply_total',
   requests: 'grpc_server_started_total',
-  /**
-   * Filtered to `RANGE_METHODS`. etcd_mvcc_range_total would also count transaction compares and each chunk of a
-   * stream.
-   */
+  /** etcd_mvcc_range_total would also count transaction compares and each chunk of a stream. */
   ranges: 'grpc_server_started_total',
+  handovers: 'grpc_server_started_total',
   putBytes: 'etcd_debugging_mvcc_total_put_size_in_bytes',
   clientSentBytes: 'etcd_network_client_grpc_sent_bytes_total',
   clientReceivedBytes: 'etcd_network_client_grpc_received_bytes_total',
@@ -20,7 +18,11 @@ export const COUNTERS = {
   cpuSeconds: 'process_cpu_seconds_total',
 } as const;
 
-export const RANGE_METHODS: readonly string[] = ['Range', 'RangeStream'];
+/** The counters that count only calls of these gRPC methods. */
+export const COUNTED_METHODS: Readonly<Partial<Record<ValueName, readonly string[]>>> = {
+  ranges: ['Range', 'RangeStream'],
+  handovers: ['MoveLeader'],
+};
 
 export const GAUGES = {
   hasLeader: 'etcd_server_has_leader',

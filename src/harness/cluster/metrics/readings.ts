@@ -1,7 +1,7 @@
 /** A sample of a member's /metrics, and the difference between two samples. */
 import type { Message } from '../../../common/api/index.ts';
 import { mapDefined } from '../../../common/base/defined.ts';
-import { COUNTERS, GAUGES, HISTOGRAMS, RANGE_METHODS, type HistogramName, type ValueName } from './names.ts';
+import { COUNTERS, GAUGES, HISTOGRAMS, COUNTED_METHODS, type HistogramName, type ValueName } from './names.ts';
 import { bucketsBetween, extractBuckets, byLabel, parseMetrics, sumMetric, type Metrics } from './text.ts';
 import type { KernelCounters } from '../../host/processes.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
@@ -58,14 +58,15 @@ function extractCallLatencies(metrics: Metrics): Pick<Figures, 'calls'> {
 }
 
 function extractFigures(metrics: Metrics): Figures {
-  const ranges = metrics
-    .get(COUNTERS.ranges)
-    ?.filter(({ labels }) => RANGE_METHODS.includes(labels['grpc_method'] ?? ''));
+  const readValue = (metric: string, name: ValueName): number | undefined => {
+    const methods = COUNTED_METHODS[name];
+    if (methods === undefined) return sumMetric(metrics, metric);
+    const calls = metrics.get(metric)?.filter(({ labels }) => methods.includes(labels['grpc_method'] ?? ''));
+    return calls && sum(calls, ({ value }) => value);
+  };
   return {
     ...mapDefined(HISTOGRAMS, (metric) => extractBuckets(metrics, metric)),
-    values: mapDefined({ ...COUNTERS, ...GAUGES }, (metric, name) =>
-      name === 'ranges' ? ranges && sum(ranges, ({ value }) => value) : sumMetric(metrics, metric),
-    ),
+    values: mapDefined({ ...COUNTERS, ...GAUGES }, readValue),
   };
 }
 

@@ -9,7 +9,7 @@ import { corruptData, failingDisk } from './causes/damage.ts';
 import { inconclusiveDisk, longSyncs, slowDisk } from './causes/disk.ts';
 import { addedLinks, distantGenerator, insideEtcd, lateGenerator, plannedFault } from './causes/load.ts';
 import { coldDatabases } from './causes/memory.ts';
-import { slowNetwork, slowRoundTrips, unreachablePeer } from './causes/network.ts';
+import { frozenLinks, slowNetwork, slowRoundTrips, unreachablePeer } from './causes/network.ts';
 import { defragmentation, pausedMember } from './causes/pause.ts';
 import { nearQuota, noSpace, wasFull } from './causes/quota.ts';
 import { sloBelowFsync, unreachableSlo } from './causes/slo.ts';
@@ -34,6 +34,7 @@ const ORDER = [
   { rule: plannedFault },
   { rule: absentMember, isOutage: true },
   { rule: restartedMember },
+  { rule: frozenLinks },
   { rule: slowDisk, places: ['wal', 'apply'] },
   { rule: throttledMember, places: ['cpu'], slowsFsyncs: true },
   { rule: unreachableSlo },

@@ -34,7 +34,7 @@ export function diagnoseTimeouts(context: DiagnosisContext): DiagnosedTimeouts {
 
 function applyRule(context: DiagnosisContext): DiagnosedTimeouts {
   const { timeline, members, events, changes } = context;
-  const current = currentTimeouts(context);
+  const { timeouts: current } = shortestTimeouts(context) ?? {};
   const settings: Settings = definedOf({
     heartbeatIntervalMs: current?.heartbeatMs,
     electionTimeoutMs: current?.electionMs,
@@ -56,13 +56,13 @@ function applyRule(context: DiagnosisContext): DiagnosedTimeouts {
 }
 
 /** The timeouts of the member that calls an election soonest. A local member without the flags has etcd's defaults. */
-function currentTimeouts({ timeline }: DiagnosisContext): Timeouts | undefined {
+export function shortestTimeouts({ timeline }: DiagnosisContext): { member: string; timeouts: Timeouts } | undefined {
   const known = timeline.members.flatMap((member) => {
     if (member.local === undefined && member.electionMs === undefined) return [];
     const { heartbeatMs = heartbeatDefault.value, electionMs = electionDefault.value } = member.local ?? member;
-    return { heartbeatMs, electionMs };
+    return { member: member.name, timeouts: { heartbeatMs, electionMs } };
   });
-  return known.sort((a, b) => a.electionMs - b.electionMs)[0];
+  return known.sort((a, b) => a.timeouts.electionMs - b.timeouts.electionMs)[0];
 }
 
 /** A busy member or a slow disk also delays round trips, so the RTT counts only if the network is known to be slow. */

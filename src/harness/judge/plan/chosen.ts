@@ -33,3 +33,11 @@ export function overallPlanVerdict(plan: PlanWithOrder, outlook: Pick<Outlook, '
 export function planDiskVerdict(plan: PlanWithOrder): DiskOption['verdict'] {
   return planVerdict(currentVolume(plan) ?? recommendedDisk(plan), (plan.target ?? plan).disks);
 }
+
+/** The longest fsync of the disk that the plan's timeouts are for. */
+export function longestPlannedSyncMs(plan: PlanWithOrder): number {
+  const { disks } = plan.target ?? plan;
+  return (
+    (currentVolume(plan) ?? recommendedDisk(plan) ?? (disks.length === 1 ? disks[0] : undefined))?.longestSyncMs ?? 0
+  );
+}

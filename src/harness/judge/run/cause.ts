@@ -9,6 +9,7 @@ import {
   type Place,
 } from '../diagnosis/context.ts';
 import { type CauseRuling, rankCauses } from '../diagnosis/cause.ts';
+import { runSilencesMs } from '../silences.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
 import { isMiss, type JudgedMetric } from './reasons.ts';
@@ -29,11 +30,14 @@ const COMPONENT_BY_DOUBT: Readonly<Record<string, Place>> = {
   shared: 'wal',
 };
 
-/** Returns undefined unless the workload measurably missed a limit or stopped at the quota. */
+/** Returns undefined unless the workload measurably missed a limit, or stopped at the quota or for a silent leader. */
 export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]): RunCauses | undefined {
-  const isStoppedAtQuota = isAtQuota(run) && reasons.some(({ metric }) => metric === 'partial');
+  const isStopped = reasons.some(({ metric }) => metric === 'partial');
+  const isStoppedAtQuota = isStopped && isAtQuota(run);
+  const isStoppedBySilence = isStopped && runSilencesMs(run).length > 0;
   const missed = reasons.filter(isMiss);
-  if ((missed.length === 0 && !isStoppedAtQuota) || fullVolumeText(run) !== undefined) return undefined;
+  if ((missed.length === 0 && !isStoppedAtQuota && !isStoppedBySilence) || fullVolumeText(run) !== undefined)
+    return undefined;
   const metrics = missed.map(({ metric }) => metric);
   const spent = estimateWaits(run, metrics);
   const { slowMs, isSlow, ms } = spent;
@@ -59,7 +63,11 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
     waits,
     whole: () => buildDiagnosisContext(runTimeline(run, run.samples ?? []), limits),
   };
-  const context = { ...buildDiagnosisContext(runTimeline(run, spent.samples), limits), miss };
+  // The members are also sampled while no workload runs, so a silence can lie outside the slow seconds.
+  const context = {
+    ...(isStoppedBySilence ? miss.whole() : buildDiagnosisContext(runTimeline(run, spent.samples), limits)),
+    miss,
+  };
   return { causes: rankCauses(context), context };
 }
 

@@ -59,7 +59,7 @@ export function runWaits(run: MeasuredRun): CpuWait[] {
 }
 
 function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run: MeasuredRun): MemberSample {
-  const { answerMs = 0, pingMs, readMs, isLeader } = metrics;
+  const { answerMs = 0, pingMs, readMs, isLeader, leaderSilentMs, handovers } = metrics;
   const counted = (name: string): number => (metrics[`${name}PerS`] ?? 0) * seconds;
   return {
     member,
@@ -67,7 +67,7 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
     seconds,
     // Metrics are scraped after the other calls.
     answerMs: answerMs + (pingMs ?? 0),
-    ...definedOf({ statusMs: pingMs, readMs, process: processStats(metrics, seconds, run) }),
+    ...definedOf({ statusMs: pingMs, readMs, leaderSilentMs, handovers, process: processStats(metrics, seconds, run) }),
     isLeader: isLeader === 1,
     lateHeartbeats: Math.round(counted('heartbeatFailures')),
     slowRequests: Math.round(counted('slowApplies')),

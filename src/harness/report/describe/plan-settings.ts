@@ -16,10 +16,18 @@ import {
 import { type Blocks, type Fact, facts, section } from '../blocks.ts';
 import type { SettingFormat } from '../settings-text.ts';
 import { joined } from './parts.ts';
-import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
+import {
+  compactionRow,
+  quotaRow,
+  roundTripText,
+  SETTINGS_TITLE,
+  snapshotRow,
+  timeoutsRow,
+  verifyRow,
+} from './setting-rows.ts';
 import { type Snippets, snippetsSection, snippetText } from './settings-snippets.ts';
 
-const { quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
+const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
 /** A summary leaves out the caveats. */
 export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
@@ -30,15 +38,17 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
   const isStep = plan.outlook.steps.some(({ id }) => id === 'auto-compact' || id === 'shorter-retention');
   const { peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
   const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
+  const electionMs = Number(recommendedValue('election-timeout'));
   return [
     timeoutsRow(
       {
         heartbeatMs: Number(recommendedValue('heartbeat-interval')),
-        electionMs: Number(recommendedValue('election-timeout')),
+        electionMs,
       },
       undefined,
       !isSummary && isRttAssumed && roundTripText(rttAcrossZones.value, true),
     ),
+    ...(electionMs > electionDefault.value ? [verifyRow('plan.json')] : []),
     [
       'Latency',
       leastWriteMs

@@ -145,7 +145,7 @@ function settingRows(advice: Advice): Fact[] {
   ];
   const rows = [
     heartbeat && election && timeouts(heartbeat, election, advice),
-    advice.runs && election && mustBeRaised(election) ? verifyRow('RUN') : undefined,
+    election && mustBeRaised(election) ? verifyRow(advice.runs ? 'RUN' : 'RESULT.json') : undefined,
     quota && quotaFact(quota, advice),
     retention && compactionRow(String(retention.recommended), advice.sizing),
     snapshots && snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text),

@@ -1,4 +1,5 @@
 /** The result of `advise --verify`: what each timeout prevents, and what it costs. */
+import { MAX_SILENCE_MS } from '../../results/diagnosis/timeline.ts';
 import type { TriedTimeouts } from '../../results/documents.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { formatCount, formatMs, pluralize } from '../../results/run/index.ts';
@@ -100,7 +101,7 @@ function methodText({ server, rounds, silencesMs, peerRttMs }: Replay): string {
       `Each timeout ran on three local ${server === 'etcd' ? 'etcd' : 'bundled'} members${peerRttMs ? ` with a peer RTT of ${formatMs(peerRttMs)}` : ''}.`,
       pause
         ? `In each of ${rounds} rounds, the leader was paused for ${pause}, as long as it was silent in your cluster, and later killed.`
-        : `No silent leader was observed in your cluster, so each of ${rounds} rounds only wrote and then killed the leader.`,
+        : `There was no silent leader to replay, so each of ${rounds} rounds only wrote and then killed the leader.`,
       'Elections and failed writes are counted before the kill. The failover time is the median from the kill to the next successful write.',
     ],
     ' ',
@@ -114,10 +115,13 @@ function limitTexts({
   isSilenceAssumed,
   isCurrentAssumed,
   hasDiskModel,
+  hadOutage = false,
 }: Replay): string[] {
   return [
     isSilenceAssumed &&
       'The leader lost an election, but the length of its silence was not seen, so the pause is assumed.',
+    hadOutage &&
+      `The leader was silent for over ${formatMs(MAX_SILENCE_MS)}. Such an outage needs an election, so it is not replayed.`,
     isCurrentAssumed && 'Your current timeouts are unknown, so etcd’s defaults stand in for them.',
     silencesMs.length > 0 &&
       'Slow fsyncs and frozen links are replayed as pauses of the leader, and more often than they occurred.',

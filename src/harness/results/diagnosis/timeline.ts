@@ -36,6 +36,8 @@ export interface MemberSample {
   /** For each alarm, the hexadecimal ID of a member that raised it. */
   readonly alarmedIds?: Readonly<Record<string, string>>;
   readonly leaderChanges?: number;
+  /** Requests to move the leadership, such as `etcdctl move-leader`. */
+  readonly handovers?: number;
   /** The number of leaders seen since the process started, including the first. */
   readonly leadersSeen?: number;
   readonly hasLeader?: boolean;

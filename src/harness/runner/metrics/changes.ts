@@ -55,6 +55,7 @@ export function sampleBetween(before: Reading, after: Reading, t: number, proces
     const counted = values[name];
     if (counted !== undefined && seconds > 0) metrics[rateName] = counted / seconds;
   }
+  if (values.handovers) metrics['handovers'] = values.handovers;
   const cpu = values.cpuSeconds;
   if (cpu !== undefined && processors !== undefined && after.isRemote !== true && seconds > 0) {
     metrics['cpuPercent'] = 100 * shareOfTime(cpu / processors, seconds);

@@ -1,4 +1,5 @@
 /** Stores the members' metrics and events during a run, in bounded memory. */
+import { MIN_SILENCE_MS } from '../../cluster/metrics/leader-watch.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
 import { MAX_SERIES_POINTS } from '../../results/merged-series.ts';
 import type { RunSample, RunEvent } from '../../results/run/index.ts';
@@ -58,6 +59,14 @@ export class MemberLog {
   hasCurrentFsyncMetrics(member: string): boolean {
     const list = this.readings.get(member) ?? [];
     return list.length > 1 && list.at(-1)!.walFsync !== undefined && !this.unresponsive.has(member);
+  }
+
+  /** Whether a leader was silent and the leadership was lost, although all members are running. */
+  hasSilentLeader(): boolean {
+    const wasSilent = [...this.readings.values()]
+      .flat()
+      .some(({ answers }) => (answers?.leaderSilentMs ?? 0) >= MIN_SILENCE_MS);
+    return wasSilent && this.eventsByKind.has('leader-change') && this.unresponsive.size === 0;
   }
 
   events(): RunEvent[] {

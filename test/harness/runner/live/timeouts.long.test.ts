@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, it } from 'vitest';
+import { withControl } from '../../../../src/harness/cluster/control/index.ts';
+import { runSilencesMs } from '../../../../src/harness/judge/silences.ts';
 import type { Diagnosis } from '../../../../src/harness/results/diagnosis/schema.ts';
 import type { ResultOf } from '../../../../src/harness/results/result.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
@@ -23,23 +25,34 @@ async function json<Result>(...args: string[]): Promise<Result> {
   return JSON.parse(stdout) as Result;
 }
 
-async function withCluster<T>(electionMs: number, use: (cluster: StallingCluster) => Promise<T>): Promise<T> {
-  const cluster = await startStallingCluster(electionMs);
+async function withCluster<T>(
+  electionMs: number,
+  use: (cluster: StallingCluster) => Promise<T>,
+  rttMs = 0,
+): Promise<T> {
+  const cluster = await startStallingCluster(electionMs, rttMs);
   return use(cluster).finally(() => cluster.stop());
 }
 
 const diagnose = ({ endpoints }: StallingCluster, seconds: number) =>
   json<Diagnosis>('diagnose', `--endpoints=${endpoints}`, `--for=${seconds}s`);
-const run = ({ endpoints }: StallingCluster) =>
+const run = ({ endpoints }: StallingCluster, nodes = 5) =>
   json<Run>(
     'run',
     'steady-state',
-    '--nodes=5',
+    `--nodes=${nodes}`,
     '--duration=60s',
     `--endpoints=${endpoints}`,
     `--output=${scratch}`,
     '--live-etcd-at-risk',
   );
+
+/** Waits until a new cluster has applied this many writes. */
+function written({ endpoints }: StallingCluster, writes: number) {
+  return withControl({ endpoints: endpoints.split(',') }, async (control) => {
+    while ((await control.status({})).header!.revision < writes) await sleep(20);
+  });
+}
 
 describeWithPeers(['etcd'], 'the recommended election timeout', () => {
   it.concurrent.for(['pause', 'freeze'] as const)('prevents the elections after a %s', async (kind, { expect }) => {
@@ -59,6 +72,34 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
   it.concurrent('is the default for a healthy cluster', async ({ expect }) => {
     const { timeouts } = await withCluster(1_000, (cluster) => diagnose(cluster, 3));
     expect(timeouts!.recommended).toEqual({ heartbeatMs: 100, electionMs: 1_000 });
+  });
+
+  it.concurrent('is not raised by a requested handover', async ({ expect }) => {
+    const result = await withCluster(1_000, async (cluster) => {
+      const running = run(cluster);
+      // The run may still be preloading, so repeat the handover until it stops the run.
+      while (await Promise.race([running.then(() => false), sleep(5_000, true)])) await cluster.moveLeader();
+      return running;
+    });
+    expect(result.server.leaderChanges).toBeGreaterThan(0);
+    expect(runSilencesMs(result)).toEqual([]);
+  });
+
+  it.concurrent('finds no silence on a steady slow link', async ({ expect }) => {
+    const { timeouts } = await withCluster(2_000, (cluster) => diagnose(cluster, 12), 150);
+    expect(timeouts!.silencesMs).toEqual([]);
+  });
+
+  it.concurrent('comes with a stored result if the preload cannot finish', async ({ expect }) => {
+    const result = await withCluster(1_000, async (cluster) => {
+      const running = run(cluster, 1_000);
+      await Promise.race([running, written(cluster, 100)]);
+      await cluster.stall('freeze', 35_000);
+      return running;
+    });
+    expect(result).toMatchObject({ partial: true, total: { completed: 0 } });
+    expect(result.verdict).not.toBe('pass');
+    expect(result.events!.map(({ kind }) => kind)).toContain('leader-change');
   });
 
   it.concurrent('holds in the replay of a diagnosis, in which the current one does not', async ({ expect }) => {

@@ -25,6 +25,8 @@ import {
   quantileLowerBoundMs,
   quantileUpperBoundMs,
 } from '../../../results/run/buckets.ts';
+import { largest } from '../../../results/stats/index.ts';
+import { sampledSilencesMs } from '../../silences.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { hasFastFsyncs } from './disk.ts';
@@ -41,6 +43,7 @@ export type NetworkCause =
       { measured: number; needed: number; quick: RoundTrip[]; slow: RoundTrip[] }
     >
   | MemberFinding<'slow-round-trips', { measured: number; slow: RoundTrip[]; doubt: 'slow-member' | undefined }>
+  | MemberFinding<'frozen-links', { measured: number; responseMs: number }>
   | MemberFinding<'unreachable-peer', Failures>
   | MemberFinding<'rejected-peer', Failures & { remedy: 'cluster-id' | 'certificates' }>;
 
@@ -83,6 +86,30 @@ export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined
       .map((link) => ({ member: link.member.info.name, ms: link.delayMs })),
     slow: measuredRoundTrips(members, limitMs),
   };
+}
+
+/** Members are sampled once per second, so a pause delays one of their responses by all but this much of its length. */
+const UNSAMPLED_MS = 1_000;
+
+/** Detects a leader that lost an election because it could not reach its peers, while every process and disk kept responding. */
+export function frozenLinks(context: DiagnosisContext): NetworkCause | undefined {
+  const { members, changes } = context.miss?.whole() ?? context;
+  const found = members.flatMap(({ info, answered }) =>
+    sampledSilencesMs(answered, changes, {}).flatMap((measured) => {
+      const end = answered.find(({ leaderSilentMs }) => leaderSilentMs === measured);
+      if (end === undefined) return [];
+      const slowestMs = members.map(({ samples, syncs, maxDiskMs }) => {
+        const during = samples.filter(({ t }) => t >= end.t - (measured + UNSAMPLED_MS) / 1_000 && t <= end.t + 1);
+        const isDiskRuledOut = syncs.count > 0 && maxDiskMs < measured / 4;
+        if (during.length === 0 || !isDiskRuledOut) return Infinity;
+        return largest(during.map(({ answerMs, statusMs = 0 }) => Math.max(answerMs ?? Infinity, statusMs)));
+      });
+      const responseMs = largest(slowestMs);
+      return responseMs < (measured - UNSAMPLED_MS) / 2 ? { member: info.name, measured, responseMs } : [];
+    }),
+  );
+  const [longest] = found.sort((a, b) => b.measured - a.measured);
+  return longest && { id: 'frozen-links', cause: 'network', ...longest };
 }
 
 /** Uses etcd's RTT metrics when there are no live reads. These include the peer's response time. */

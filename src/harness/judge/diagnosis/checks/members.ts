@@ -2,7 +2,7 @@
 import { earlierChanges, isWatched } from '../context.ts';
 import { coveredS } from '../coverage.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
-import { diagnoseTimeouts } from '../timeouts.ts';
+import { diagnoseTimeouts, shortestTimeouts } from '../timeouts.ts';
 
 export const memberCount: CheckRule<'odd number of members', { voting: number; tolerated: number }> = {
   id: 'odd number of members',
@@ -73,17 +73,14 @@ export const electionTimeout: CheckRule<
 > = {
   id: 'election timeout',
   limit: 'electionDefault',
-  check(context, medianMs) {
-    const known = context.timeline.members.flatMap(({ name, local, electionMs }) =>
-      local === undefined && electionMs === undefined
-        ? []
-        : [{ member: name, measured: (local ? local.electionMs : electionMs) ?? medianMs }],
-    );
-    const [shortest] = known.sort((a, b) => a.measured - b.measured);
+  check(context, minMs) {
+    const known = shortestTimeouts(context);
+    if (known === undefined) return undefined;
+    const shortest = { member: known.member, measured: known.timeouts.electionMs };
     const { need, isRaised } = diagnoseTimeouts(context);
     // The tuning guide's margin over the RTT is a precaution, so falling short of it is no failure.
-    if (shortest && isRaised && (need.id === 'stall' || need.id === 'election'))
+    if (isRaised && (need.id === 'stall' || need.id === 'election'))
       return { verdict: 'fail', ...shortest, needed: need.needed, isForStalls: true };
-    return shortest && { ...passesIf(shortest.measured >= medianMs), ...shortest, needed: medianMs };
+    return { ...passesIf(shortest.measured >= minMs), ...shortest, needed: minMs };
   },
 };
