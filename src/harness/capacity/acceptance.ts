@@ -1,6 +1,6 @@
 /** The requirements that `probe --plan` checks a volume against. */
 import { plannedSize } from '../judge/plan/chosen.ts';
-import { diskNeed, MAX_BURST_BUCKET_S } from '../judge/plan/index.ts';
+import { diskNeed } from '../judge/plan/index.ts';
 import type { PlannedNeeds } from '../results/run/index.ts';
 import type { Plan } from '../results/plan.ts';
 
@@ -15,7 +15,7 @@ export function plannedNeeds(plan: Plan): PlannedNeeds {
   };
   const burstFactor = load.writesPerS > 0 ? order.burstWritesPerS / load.writesPerS : 1;
   const { sizeBytes, iops, mibPerS } =
-    order.minimum ?? diskNeed({ ...load, burstFactor, pods, sizing: order.sizing }, MAX_BURST_BUCKET_S).minimum;
+    order.minimum ?? diskNeed({ ...load, burstFactor, pods, sizing: order.sizing }).minimum;
   return {
     ...load,
     burstWritesPerS: order.burstWritesPerS,

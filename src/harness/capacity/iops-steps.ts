@@ -13,7 +13,7 @@ const CURVE_POINTS = 40;
 export function computeIopsSteps(disk: SizedDisk | undefined, demand: Demand): Pick<Order, 'steps' | 'byIops'> {
   const { load } = demand;
   const savedS = disk?.savedS ?? 0;
-  const need = diskNeed(load, savedS);
+  const need = diskNeed(load, disk?.savedS);
   const provisioned = disk && provisionVolume(disk, disk.sized)?.sized;
   const order = { iops: (provisioned ?? need).iops, mibPerS: (provisioned ?? need).mibPerS };
   const latencyAt = (speed: Speed): NonNullable<Order['byIops']>[number] => {

@@ -73,3 +73,21 @@ it('says how to choose another disk if this one cannot be raised', async () => {
   ).toMatch(/Probe azure-p20 first, and replace it by.*omit\s+--disk/s);
   expect(await render(RAISED, 'markdown')).not.toContain('omit --disk');
 });
+
+it.each(['--nodes=30', '--object=locks=200:500B:200/s'])(
+  'fails a volume exactly below the minimum of %s',
+  async (flag) => {
+    const planWith = (iops: number) => planned(flag, `--disk=ceph-rbd:50GiB:${iops}iops`);
+    const { minimum } = (await planWith(1000)).order;
+    expect(await planWith(minimum!.iops - 1)).toMatchObject({
+      verdict: 'fail',
+      order: { minimum },
+      disks: [{ reason: 'below-minimum' }],
+    });
+    expect(await planWith(minimum!.iops)).toMatchObject({
+      verdict: 'inconclusive',
+      order: { minimum },
+      disks: [{ reason: 'below-recommended' }],
+    });
+  },
+);

@@ -101,12 +101,7 @@ export function shortfallsWithNeeds(model: DiskModel, load: DiskLoad, sizeBytes:
   return shortfalls(model, load, sizeBytes, speed).map((one) => ({ ...one, needs: need[one.resource] }));
 }
 
-/** The minimum for this disk. If its burst allowance is unknown, assumes the largest, so that an assumption never fails a disk. */
-function minResources({ savedS = MAX_BURST_BUCKET_S }: DiskModel, load: DiskLoad): Resources {
-  return diskNeed(load, savedS).minimum;
-}
-
-/** Judges a disk against a load. A disk below the minimum fails, as it would in a probe. */
+/** Judges a disk against a load. A disk below the minimum fails. */
 export function judgeFit(
   model: DiskModel,
   load: DiskLoad,
@@ -115,11 +110,13 @@ export function judgeFit(
 ): DiskJudgement & { readonly ruling: FitRuling } {
   const isProbed = model.confidence === 'measured';
   const has = knownResources(model, speed, sizeBytes);
-  const checks = judgeDisk([{ has, minimum: minResources(model, load), doubts: isProbed ? probeDoubts(model) : [] }]);
+  const { minimum } = diskNeed(load, model.savedS);
+  const checks = judgeDisk([{ has, minimum, doubts: isProbed ? probeDoubts(model) : [] }]);
   const lacks = shortfallsWithNeeds(model, load, sizeBytes, speed);
   const others: FitRuling[] = [];
   for (const check of checks) {
-    const { verdict } = check;
+    // The checks allow for a probe's measurement error, but a product's limits are exact.
+    const verdict = !isProbed && (check.measured ?? Infinity) < (check.needed ?? 0) ? 'fail' : check.verdict;
     if (verdict !== 'pass') others.push({ id: verdict === 'fail' ? 'below-minimum' : 'undecided', verdict, check });
   }
   const certain = lacks.filter(({ isAssumed }) => !isAssumed);
@@ -149,7 +146,7 @@ function probeDoubts({ objection }: DiskModel): Doubt[] {
 /** Whether the disk was probed under a load at least as demanding as this one. */
 function wasProbedFor(model: DiskModel, load: DiskLoad): boolean {
   const { probedFor } = model.volume ?? {};
-  const { iops, mibPerS } = minResources(model, load);
+  const { iops, mibPerS } = diskNeed(load, model.savedS).minimum;
   return probedFor !== undefined && probedFor.iops >= iops && probedFor.mibPerS >= mibPerS;
 }
 

@@ -1,4 +1,4 @@
-/** Volume requirements for a workload. At the minimum, the modeled writes just pass the disk checks. The recommendation is twice that. */
+/** Volume requirements for a workload. At the minimum, the modeled writes just pass the disk checks. The recommendation adds a margin. */
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
 import { firstTrue } from '../../results/stats/index.ts';
@@ -30,18 +30,22 @@ const COPY_TARGETS = { targetS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 const STEPS = { iops: 50, mibPerS: 1 };
 const MAX_STEPS = 1e8;
 
-/** Computes the requirements. An unknown burst allowance counts as zero. */
-export function diskNeed(load: DiskLoad, savedS = 0): DiskNeed {
+/**
+ * Computes the requirements. An unknown burst allowance counts as zero for the recommendation and as the largest one for the minimum, so
+ * that an assumption neither passes nor fails a disk.
+ */
+export function diskNeed(load: DiskLoad, savedS?: number): DiskNeed {
   const { minVolumeBytes, volumeBytes } = load.sizing;
   const writes = writeRatesWithBursts(load);
   const { burstWritesPerS, burstWalBytesPerS } = writes;
-  const minimum = minSpeed(writes, { savedS, isStrict: load.isStrict });
+  const minimum = minSpeed(writes, { savedS: savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict });
+  const sufficient = minSpeed(writes, { savedS: savedS ?? 0, isStrict: load.isStrict });
   return {
     burstWritesPerS,
     burstBytesPerS: 2 * burstWalBytesPerS,
     sizeBytes: volumeBytes,
-    iops: SAFETY_FACTOR * minimum.iops,
-    mibPerS: Math.max(SAFETY_FACTOR * minimum.mibPerS, copyMiBPerS(load)),
+    iops: SAFETY_FACTOR * sufficient.iops,
+    mibPerS: Math.max(SAFETY_FACTOR * sufficient.mibPerS, copyMiBPerS(load)),
     minimum: { sizeBytes: minVolumeBytes, ...minimum },
   };
 }

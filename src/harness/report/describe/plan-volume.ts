@@ -121,13 +121,13 @@ export function volumeReasons(plan: Plan): Item[] {
     isLarger && 'The volume to order is larger than that, because its performance scales with its size.',
   ];
   const speed = [
-    `Below the minimum, the estimated workload fails the disk checks. The recommendation is ${SAFETY_FACTOR} times the minimum, with enough throughput to copy the database during maintenance.`,
+    `Below the minimum, the estimated workload fails the disk checks. The recommendation is at least ${SAFETY_FACTOR} times the minimum, with enough throughput to copy the database during maintenance.`,
     order.iops > (order.sustained?.iops ?? Infinity) &&
       'The instance’s baseline IOPS can be lower, because the peaks last less than a second.',
   ];
   const burst = [
     savedS === undefined
-      ? `No burst allowance is published for ${title}, so the plan assumes none.`
+      ? `No burst allowance is published for ${title}, so the recommendation and the modeled latencies assume none.`
       : `The plan assumes that ${title} accumulates ${formatMs(1000 * savedS)} of unused IOPS, as it does in published tests.`,
     (chosen ?? present)?.withCredits &&
       'Burst credits are included, because the average load stays below half of the baseline.',

@@ -33,8 +33,8 @@ it.each([
   [NEED.iops, NEED.mibPerS, 9, 'inconclusive'],
   // It may save up more than is assumed.
   [LEAST.iops, LEAST.mibPerS, 10, 'inconclusive'],
-  [LEAST.iops / 2, NEED.mibPerS, 10, 'fail'],
-  [NEED.iops, LEAST.mibPerS / 2, 10, 'fail'],
+  [LEAST.iops - 1, NEED.mibPerS, 10, 'fail'],
+  [NEED.iops, LEAST.mibPerS - 1, 10, 'fail'],
   [NEED.iops, NEED.mibPerS, 2, 'fail'],
 ])('a product with %i IOPS, %i MiB/s and %i GiB: %s', (iops, mibPerS, sizeGiB, verdict) => {
   const judged = judgeFit({ ...limited(iops, mibPerS), confidence: 'high' }, LOAD, sizeGiB * GIB);
@@ -45,6 +45,7 @@ it.each([
   [{ sizeBytes: 5 * GIB, iops: NEED.iops }, 'pass'],
   [{ sizeBytes: 600 * MIB, iops: NEED.iops }, 'fail'],
   [{ sizeBytes: 5 * GIB, iops: LEAST.iops }, 'inconclusive'],
+  [{ sizeBytes: 5 * GIB, iops: LEAST.iops - 1 }, 'inconclusive'],
   [{ sizeBytes: 5 * GIB, iops: LEAST.iops, probedFor: LEAST }, 'pass'],
   [{ sizeBytes: 5 * GIB, iops: LEAST.iops, probedFor: { ...LEAST, iops: 400 } }, 'inconclusive'],
   // As earlier releases saved it.
