@@ -116,11 +116,9 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     dueDay,
     onlyNeedsQuota: steps.every(({ id }) => id === 'raise-quota') && dueDay !== forecast.today,
     restsOnSizes,
+    isMeasured: sizing.isMeasured,
+    assumption: assumptions.slice(0, 2).join(' and the ') || 'write rate',
   });
-  const isAssumed =
-    outlook.state === 'uncertain' ||
-    (outlook.verdict === 'inconclusive' &&
-      (restsOnSizes || (!sizing.isMeasured && plannedNeeds.databaseBytes.high >= quotaBytes)));
   return {
     schemaVersion: 1,
     kind: 'plan',
@@ -128,7 +126,6 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     outlook: {
       ...outlook,
       forecast: { alert: forecast.reaches(limitBytes), full: forecast.reaches(quotaBytes) },
-      ...(isAssumed && { assumption: assumptions.slice(0, 2).join(' and the ') || 'write rate' }),
       steps,
       ...(steps.some(({ savesBytes }) => savesBytes > 0) && { byMonth: forecast.byMonth(after) }),
     },

@@ -15,21 +15,22 @@ export interface OutlookInput {
   readonly onlyNeedsQuota: boolean;
   /** Objects of an assumed size could be large enough to fill the quota. */
   readonly restsOnSizes: boolean;
+  readonly isMeasured: boolean;
+  /** The assumed inputs that affect the size most. The outlook names them if its verdict depends on them. */
+  readonly assumption: string;
 }
 
-export function decideOutlook(input: OutlookInput): Pick<Outlook, 'state' | 'verdict' | 'quotaBytes' | 'day'> {
-  const { quotaBytes, isQuotaKnown, todayBytes, planned, dueDay: day } = input;
+export function decideOutlook(input: OutlookInput): Omit<Outlook, 'steps' | 'forecast' | 'byMonth'> {
+  const { quotaBytes, isQuotaKnown, todayBytes, planned, dueDay: day, restsOnSizes, assumption } = input;
   if ((isQuotaKnown && isNearQuota(todayBytes, quotaBytes)) || planned.low >= quotaBytes)
     return { state: 'full', verdict: 'fail', quotaBytes, day };
-  const isUncertain = input.restsOnSizes || planned.high >= quotaBytes;
-  if (day !== undefined)
-    return {
-      state: 'outgrows',
-      verdict: input.onlyNeedsQuota && !isUncertain ? 'pass' : 'inconclusive',
-      quotaBytes,
-      day,
-    };
+  const isUncertain = restsOnSizes || planned.high >= quotaBytes;
+  if (day !== undefined) {
+    const verdict = input.onlyNeedsQuota && !isUncertain ? 'pass' : 'inconclusive';
+    const isAssumed = restsOnSizes || (isUncertain && !input.isMeasured);
+    return { state: 'outgrows', verdict, quotaBytes, day, ...(isAssumed && { assumption }) };
+  }
   return isUncertain
-    ? { state: 'uncertain', verdict: 'inconclusive', quotaBytes }
+    ? { state: 'uncertain', verdict: 'inconclusive', quotaBytes, assumption }
     : { state: 'fits', verdict: 'pass', quotaBytes };
 }
