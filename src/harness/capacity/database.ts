@@ -34,6 +34,8 @@ import { watchWrites } from './watch-writes.ts';
 import { httpGet, startTarget } from '../cluster/index.ts';
 
 const OBJECTS_PER_POSITION = 10;
+/** Limits the count requests after each read, which takes one per directory level. */
+const MAX_DEPTH = 8;
 /** The default number of key positions to sample per resource type. Without Kubernetes, all keys can count as one type. */
 const SAMPLE_POSITIONS = { kubernetes: 5, other: 20 };
 /** Long enough for every kubelet to renew its Lease once. */
@@ -161,32 +163,39 @@ async function readRevision(control: Pick<ControlClient, 'range'>, root: string)
 }
 
 /**
- * Samples a few objects per directory, because the objects in a directory, such as a namespace, are similar. With few directories, samples
- * more from each. An object's weight is the number of keys that it stands for.
+ * Samples a few objects per directory, because the objects in a directory, such as a namespace, are similar. Each read splits the unread
+ * keys at the directories of its last key. An object's weight is the number of keys that it stands for.
  */
-async function sampleObjects(
-  control: Pick<ControlClient, 'range'>,
-  kind: Kind,
-  places: number,
-): Promise<WeightedObject[]> {
-  const directoryOf = (key: string): string => key.slice(0, key.indexOf('/', kind.prefix.length) + 1);
-  const sampled: KeyValue[] = [];
-  const unreadKeys = new Map<string, number>();
-  const unread = [prefixRange(kind.prefix)];
+async function sampleObjects(control: Control, kind: Kind, places: number): Promise<WeightedObject[]> {
+  const sampled: { kv: KeyValue; weight: number; directory: string }[] = [];
+  // Each range is the rest of a directory, starting at `key`.
+  const unread = [{ directory: kind.prefix, key: prefixRange(kind.prefix).key, count: kind.count }];
+  const directlyIn = (directory: string) => sampled.filter((one) => one.directory === directory);
+  const keysPerSample = ({ directory, count }: (typeof unread)[number]) => count / (1 + directlyIn(directory).length);
   for (let place = 0; place < places && unread.length > 0; place++) {
-    const one = unread.shift()!;
-    const { kvs } = await control.range({ ...one, limit: OBJECTS_PER_POSITION, serializable: true });
-    sampled.push(...kvs);
-    for (const { key } of kvs) unreadKeys.delete(directoryOf(key));
-    const last = kvs.at(-1)?.key;
-    if (last === undefined || kvs.length < OBJECTS_PER_POSITION) continue;
-    const rest = { key: `${last}\0`, rangeEnd: directoryOf(last) ? prefixEnd(directoryOf(last)) : one.rangeEnd };
-    if (rest.rangeEnd !== one.rangeEnd) unread.unshift({ key: rest.rangeEnd, rangeEnd: one.rangeEnd });
-    unread.push(rest);
-    unreadKeys.set(directoryOf(last), (await control.range({ ...rest, countOnly: true, serializable: true })).count);
+    const next = unread.sort((a, b) => keysPerSample(a) - keysPerSample(b)).pop()!;
+    const range = { key: next.key, rangeEnd: prefixEnd(next.directory), serializable: true };
+    const { kvs } = await control.range({ ...range, limit: OBJECTS_PER_POSITION });
+    sampled.push(...kvs.map((kv) => ({ kv, weight: 1, directory: listDirectories(kv.key, next.directory)[0]! })));
+    if (kvs.length < OBJECTS_PER_POSITION) continue;
+    let [key, left] = [`${kvs.at(-1)!.key}\0`, next.count - kvs.length];
+    for (const directory of listDirectories(key, next.directory)) {
+      const rest = { key, rangeEnd: prefixEnd(directory), countOnly: true, serializable: true };
+      const count = directory === next.directory ? left : (await control.range(rest)).count;
+      if (count > 0) unread.push({ directory, key, count });
+      [key, left] = [rest.rangeEnd, left - count];
+    }
   }
-  return sampled.map((kv) => {
-    const neighbors = sampled.filter(({ key }) => directoryOf(key) === directoryOf(kv.key));
-    return { kv, weight: 1 + (unreadKeys.get(directoryOf(kv.key)) ?? 0) / neighbors.length };
-  });
+  for (const { directory, key, count } of unread) {
+    // A range that continues after a key resembles that key's siblings. After a subdirectory, it resembles the whole directory.
+    const alike = key.endsWith('\0') ? directlyIn(directory) : sampled.filter(({ kv }) => kv.key.startsWith(directory));
+    for (const one of alike) one.weight += count / alike.length;
+  }
+  return sampled;
+}
+
+/** The directories that contain `key`, from the deepest up to `root`. */
+function listDirectories(key: string, root: string): string[] {
+  const names = key.slice(root.length).split('/', MAX_DEPTH).slice(0, -1);
+  return names.reduce((parents, name) => [`${parents[0]!}${name}/`, ...parents], [root]);
 }

@@ -21,7 +21,7 @@ function etcd(keys: readonly string[], compactedAt = 0, clock = new ManualClock(
     const found = keys.toSorted().filter((one) => one >= key && (rangeEnd === '\0' || one < rangeEnd));
     const kvs = found.slice(0, countOnly ? 0 : limit).map((one) => ({
       key: one,
-      value: new Uint8Array(100),
+      value: new Uint8Array(one.includes('large') ? 20_000 : 100),
       version: 9,
       createRevision: 1,
     }));
@@ -71,4 +71,22 @@ it.each([
   clock.advance(10_000);
   const { retention, warnings = [] } = await observing;
   expect([retention, warnings.join()]).toEqual([expected, expect.stringMatching(warning)]);
+});
+
+it.each([
+  ['/app/a/#', '/app/large/#'],
+  ['/app/v1/data/a/#', '/app/v1/data/large/#'],
+  ['/app/v1/data/z/#', '/app/v1/data/large/#'],
+  ['/app/v1/a/#', '/app/v1/large-#'],
+  ['/app/v1/a/#/lock', '/app/v1/large/#/body'],
+  ['/apisix/routes/v1/a/#', '/apisix/routes/v1/large/#'],
+  ['/registry/pods/a/#', '/registry/pods/large/#'],
+])('finds the mean size of 30 small keys %s and 1,000 large keys %s', async (small, large) => {
+  const numbered = (key: string, length: number) => Array.from({ length }, (_, i) => key.replace('#', `${i}`));
+  const clock = new ManualClock();
+  const observing = observeEtcd(etcd([...numbered(small, 30), ...numbered(large, 1000)], 0, clock), clock);
+  await new Promise(setImmediate);
+  clock.advance(10_000);
+  const { count, valueBytes } = (await observing).kinds[0]!;
+  expect(count * valueBytes!).toBeCloseTo(30 * 100 + 1000 * 20_000, -3);
 });
