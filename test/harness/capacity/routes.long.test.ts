@@ -96,10 +96,10 @@ it('more nodes, pods, objects or months never need less', async () => {
   const needs = async ({ secrets, ...flags }: Record<string, number>): Promise<number[]> => {
     const { order, ...plan } = await planned(...flagsOf({ ...flags, object: `secrets=${secrets}:3kB` }));
     expect(plan.quotaBytes.value).toBeGreaterThan(order.databaseBytes.value);
-    const estimates = [plan.databaseBytes, plan.memoryBytes, plan.quotaBytes].map(({ value }) => value);
-    // Resources are sized for the database after the steps, which a larger cluster may have more of.
-    if (plan.outlook.steps.length > 0) return [plan.databaseBytes.value];
-    return [...estimates, plan.machineMemoryBytes, plan.diskSizeBytes, order.cpus, order.iops, order.mibPerS];
+    const forLoad = [plan.databaseBytes.value, plan.memoryBytes.value, order.iops, order.minimum!.mibPerS];
+    // The other resources are sized for the database after the steps, which a larger cluster may have more of.
+    if (plan.outlook.steps.length > 0) return forLoad;
+    return [...forLoad, plan.quotaBytes.value, plan.machineMemoryBytes, plan.diskSizeBytes, order.cpus, order.mibPerS];
   };
   await fc.assert(
     fc.asyncProperty(

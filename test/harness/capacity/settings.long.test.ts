@@ -16,7 +16,7 @@ it.each([
     '--nodes=400 --disk=gp3:10GiB',
     /^✗ This volume \(10 GiB\) is too small for the recommended 8 GiB quota. Resize it to 20 GiB/,
   ],
-  ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /Raise from 2 GiB to 8 GiB/],
+  ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /fills the 2 GiB quota in \w{3} 20\d\d.* Raise from 2 GiB to 8 GiB/],
   [
     '--nodes=10 --disk=gp2:20GiB --months=0',
     /Resize the volume from 20 to [4-6]0 GiB now, or switch to gp3.* burst credits/,

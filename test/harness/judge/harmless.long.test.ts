@@ -65,8 +65,9 @@ function expectHarmless(flags: string, { target: { settings = {} }, server }: Ru
     '--quota-backend-bytes': Math.max(settings.quotaBackendBytes ?? Infinity, server.dbSizeBytes!),
   };
   for (const [flag, value] of active(flags).map((line) => line.split('='))) {
-    // A plan keeps a full quota if its steps make the database fit.
-    if (flag === '--quota-backend-bytes' && Number(value) === settings.quotaBackendBytes) continue;
+    // Only a plan keeps a full quota, and its snippet must then say that the steps come first.
+    const isKept = flag === '--quota-backend-bytes' && Number(value) === settings.quotaBackendBytes;
+    if (isKept && flags.includes('first take the plan’s steps')) continue;
     expect(Number(value), flag).toBeGreaterThanOrEqual(least[flag!]!);
   }
 }

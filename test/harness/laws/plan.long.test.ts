@@ -126,9 +126,11 @@ law('no volume of a third of the order passes', async (cluster) => {
 
 law('the jobs that are said to fit do, and a tenth more do not', async (cluster) => {
   const { jobsFit } = await planOf({ ...cluster, jobs: cluster.jobs || 200 });
-  const { jobs } = jobsFit!.quotas.at(-1)!;
+  const { jobs, leastJobs = jobs } = jobsFit!.quotas.at(-1)!;
   const planWith = (share: number) => planOf({ ...cluster, jobs: Math.ceil(share * jobs) }, { disk: 'gp3,io2' });
   expect(await planWith(1)).toMatchObject({ outlook: { steps: [] }, quotaBytes: { value: 8 * GIB } });
+  // With assumed job parameters, only the count for the worst case is certain to fit.
+  expect((await planOf({ ...cluster, jobs: leastJobs }, { disk: 'gp3,io2' })).verdict).toBe('pass');
   expect((await planWith(1.1)).outlook).toMatchObject({ verdict: 'inconclusive', state: 'outgrows' });
 });
 

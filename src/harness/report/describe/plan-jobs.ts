@@ -25,7 +25,9 @@ function jobsGrowth(plan: Plan): number {
   return plan.jobsFit?.atOnce === undefined ? 1 : growthFactor(plan);
 }
 
-export function jobsFact(plan: Plan): Fact {
+/** A summary does not repeat the pruning that is one of its steps. */
+export function jobsFact(plan: Plan, isSummary = true): Fact {
+  const isRepeated = isSummary && plan.outlook.steps.some(({ id }) => id?.startsWith('prune-'));
   const { pruning, durationS } = plan.jobsFit ?? {};
   const fit = jobsForRecommendedQuota(plan);
   if (fit === undefined) return ['Jobs', undefined];
@@ -38,6 +40,7 @@ export function jobsFact(plan: Plan): Fact {
     growth > 1 && `To leave room for growth, run at most ${formatJobCount(jobs)} today.`,
     leastJobs !== undefined && `In the worst case, the quota supports only ${atHorizon(leastJobs)}.`,
     pruning &&
+      !isRepeated &&
       `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} raises the estimate to ${atHorizon(prunedJobs)}.`,
   ];
   return ['Jobs', joined(sentences, ' ')];
@@ -53,5 +56,5 @@ export function jobsSection(plan: Plan): Blocks {
     jobs?.pipeline &&
       'Check that keep-finished matches your setup. The Tekton operator prunes once a day (keep-finished=24h). Plain Tekton and Argo keep finished runs by default, which eventually fills any quota.',
   ];
-  return section('Concurrent jobs', paragraph(jobsFact(plan)[1] ?? ''), paragraph(joined(sentences, ' ')));
+  return section('Concurrent jobs', paragraph(jobsFact(plan, false)[1] ?? ''), paragraph(joined(sentences, ' ')));
 }

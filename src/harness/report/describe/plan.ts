@@ -85,6 +85,7 @@ function warningSection(plan: Plan): Blocks {
 
 function planSummary(plan: Plan): Blocks {
   const fits = plan.outlook.state === 'fits';
+  const raisesQuota = plan.outlook.quotaBytes < plannedSize(plan).order.sizing.quotaBytes;
   const hasChoice = fits && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
   return [
     summaryHeader(plan, decision(plan)),
@@ -93,6 +94,7 @@ function planSummary(plan: Plan): Blocks {
     hasChoice && table(comparisonTable(plan)),
     facts([
       databaseFact(plan),
+      ['Forecast', fits && raisesQuota ? forecastText(plan) : undefined],
       fileFact(plan),
       largestFact(plan),
       testedFact(plan),
