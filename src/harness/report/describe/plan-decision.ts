@@ -8,9 +8,10 @@ import {
   currentVolume,
   overallPlanVerdict,
 } from '../../judge/plan/chosen.ts';
-import type { DiskOption, Plan } from '../../results/plan.ts';
-import { formatBytes, formatMs } from '../../results/run/index.ts';
-import type { AnswerBlock, Figure } from '../blocks.ts';
+import type { DiskOption, Plan, ManagedProvider } from '../../results/plan.ts';
+import { formatBytes, formatMs, formatPercent } from '../../results/run/index.ts';
+import type { AnswerBlock, Figure, Fact } from '../blocks.ts';
+import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { joined, OR } from './parts.ts';
 import { costFigure } from './plan-cost.ts';
 import { comparesAllDisks } from './plan-disks.ts';
@@ -19,18 +20,19 @@ import { instanceFigure } from './plan-requirements.ts';
 import { exceededLimitText, extrapolationText } from './plan-limits.ts';
 import { requiredSettingsText } from './plan-settings.ts';
 import { basisText, currentVolumeText, speedText, probeFirstText } from './plan-volume.ts';
-import { outlookText } from './plan-outlook.ts';
+import { outlookText, forecastMonth } from './plan-outlook.ts';
 
 const FSYNC_LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
 
-export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'figures'>> {
+type Decision = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'figures'>>;
+
+export function decision(plan: Plan): Decision {
   const chosen = recommendedDisk(plan);
   const text = currentVolumeText(plan) ?? (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
   const limit = exceededLimitText(plan);
   const outlook = outlookText(plan);
-  const { assumedSize } = plannedSize(plan).order;
   const isUrgent = limit !== undefined || plan.outlook.verdict !== 'pass';
-  const caveats = [assumedSize && `The size of ${assumedSize.kind} is assumed.`, extrapolationText(plan)];
+  const caveats = [sizeCaveat(plan), extrapolationText(plan)];
   // A disk failure is reported even if the cluster also exceeds a limit.
   const sentences = isUrgent
     ? [limit, outlook, planDiskVerdict(plan) === 'fail' && text]
@@ -70,4 +72,46 @@ function recommendationText(plan: Plan, chosen: DiskOption): string {
   if (chosen.verdict !== 'pass') return probeFirstText(plan, chosen, tiedWith);
   const scope = comparesAllDisks(plan) && /^(gp|io)\d/.test(chosen.name) ? ' on AWS' : '';
   return `Recommended${scope}: ${OR.format([chosen.name, ...tiedWith])}, sufficient ${horizonText(plan)} ${basisText(chosen)}.`;
+}
+
+function sizeCaveat(plan: Plan): string | undefined {
+  const { assumedSize } = plannedSize(plan).order;
+  return assumedSize && `The size of ${assumedSize.kind} is assumed.`;
+}
+
+function usedShare(plan: Plan): string {
+  return formatPercent(plan.databaseBytes.value / plan.order.sizing.quotaBytes);
+}
+
+/** The result for a managed cluster: quota usage, and when the quota fills up. */
+export function managedDecision(plan: Plan, provider: ManagedProvider): Decision {
+  const { title } = MANAGED_SERVICES[provider];
+  const { sizing } = plannedSize(plan).order;
+  const fullMonth = forecastMonth(plan, plan.outlook.forecast?.full.value);
+  const sufficient = `The ${formatBytes(sizing.quotaBytes)} ${title} quota is sufficient ${horizonText(plan)}${sizing.isMeasured ? '' : ' (estimated, not measured)'}.`;
+  return {
+    verdict: plan.outlook.verdict,
+    text: outlookText(plan) ?? joined([sufficient, sizeCaveat(plan)], ' '),
+    figures: [
+      {
+        label: sizing.isMeasured ? 'Quota used' : 'Quota used (estimated)',
+        value: usedShare(plan),
+        note: `of ${formatBytes(sizing.quotaBytes)}`,
+      },
+      ...(fullMonth ? [{ label: 'Quota full', value: fullMonth, note: 'etcd then rejects writes' }] : []),
+    ],
+  };
+}
+
+export function managedQuotaFact(plan: Plan, provider: ManagedProvider): Fact {
+  const { title, quotaBytes, documented } = MANAGED_SERVICES[provider];
+  const own = plan.order.sizing.quotaBytes;
+  const source =
+    own === quotaBytes
+      ? `${title} documents ${documented}; --quota overrides it.`
+      : `${title} documents ${documented}.`;
+  return [
+    'Quota',
+    `${usedShare(plan)} of ${formatBytes(own)} used${plan.order.sizing.isMeasured ? '' : ' (estimated)'}. ${source}`,
+  ];
 }

@@ -1,13 +1,20 @@
-/** The limits of a plan: what the cluster outgrows, what is not included, and what is extrapolated. */
+/** The limits of a plan: what the cluster outgrows, how many CI jobs fit, what is not included, and what is extrapolated. */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { type ValidatedLimit, exceededValidatedLimit } from '../../judge/plan/index.ts';
 import type { Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../results/run/index.ts';
-import type { Fact } from '../blocks.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatPercent,
+  formatSeconds,
+} from '../../results/run/index.ts';
+import { type Fact, type Blocks, paragraph, section } from '../blocks.ts';
 import { lookUpWording, type Wording } from '../../wording/wording.ts';
 import { headroomText } from '../../wording/load.ts';
-import { roughly } from './parts.ts';
+import { roughly, joined } from './parts.ts';
 import { growthFactor, hasKnownNodeCount } from './plan-growth.ts';
 
 const EXTRAPOLATION_TEXTS: Wording<ValidatedLimit, string> = {
@@ -95,4 +102,56 @@ export function scalingLimitText(plan: Plan): string | undefined {
   return isQuotaReachedFirst
     ? `The ${formatBytes(order.sizing.quotaBytes)} quota supports about ${round(nodesInQuota)} nodes. With a larger quota and enough volume space, the cluster can grow to ${size}. ${bottleneck} These limits are estimated, not measured.`
     : `The cluster can grow to ${size}. ${bottleneck} This limit is estimated, not measured.`;
+}
+
+/** Rounds down to two significant digits, so that the printed number still fits the quota. */
+function formatJobCount(jobs: number): string {
+  const step = 10 ** Math.max(0, String(jobs).length - 2);
+  return formatCount(jobs - (jobs % step));
+}
+
+type QuotaJobs = NonNullable<Plan['jobsFit']>['quotas'][number];
+
+/** The job counts for the recommended quota. Undefined if that exceeds etcd's recommended maximum. */
+function jobsForRecommendedQuota(plan: Plan): QuotaJobs | undefined {
+  return plan.jobsFit?.quotas.find(({ quotaBytes }) => quotaBytes === plannedSize(plan).order.sizing.quotaBytes);
+}
+
+/** A plan stores how many jobs can run today and still fit after its growth. Plans up to 1.1.0 counted them without growth. */
+function jobsGrowth(plan: Plan): number {
+  return plan.jobsFit?.atOnce === undefined ? 1 : growthFactor(plan);
+}
+
+/** A summary does not repeat the pruning that is one of its steps. */
+export function jobsFact(plan: Plan, isSummary = true): Fact {
+  const isRepeated = isSummary && plan.outlook.steps.some(({ id }) => id?.startsWith('prune-'));
+  const { pruning, durationS } = plan.jobsFit ?? {};
+  const fit = jobsForRecommendedQuota(plan);
+  if (fit === undefined) return ['Jobs', undefined];
+  const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
+  const growth = jobsGrowth(plan);
+  const atHorizon = (count: number): string => formatJobCount(Math.floor(growth * count));
+  const assumption = durationS === undefined ? '' : ` (assuming ${formatSeconds(durationS)} per job)`;
+  const sentences = [
+    `The ${formatBytes(quotaBytes)} quota supports about ${atHorizon(jobs)} concurrent jobs${assumption}.`,
+    growth > 1 && `To leave room for growth, run at most ${formatJobCount(jobs)} today.`,
+    leastJobs !== undefined && `In the worst case, the quota supports only ${atHorizon(leastJobs)}.`,
+    pruning &&
+      !isRepeated &&
+      `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} raises the estimate to ${atHorizon(prunedJobs)}.`,
+  ];
+  return ['Jobs', joined(sentences, ' ')];
+}
+
+export function jobsSection(plan: Plan): Blocks {
+  const { jobsFit, jobs } = plan;
+  if (jobsFit === undefined || jobsForRecommendedQuota(plan) === undefined) return undefined;
+  const { pruning } = jobsFit;
+  const sentences = [
+    `At these job counts, the database can reach the alert threshold (${formatPercent(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota).`,
+    pruning && `Deleting finished runs sooner would free ${formatBytes(pruning.savesBytes)} today.`,
+    jobs?.pipeline &&
+      'Check that keep-finished matches your setup. The Tekton operator prunes once a day (keep-finished=24h). Plain Tekton and Argo keep finished runs by default, which eventually fills any quota.',
+  ];
+  return section('Concurrent jobs', paragraph(jobsFact(plan, false)[1] ?? ''), paragraph(joined(sentences, ' ')));
 }

@@ -4,101 +4,33 @@ import { PROVIDERS } from '../../../common/disk-models/index.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { DRIVE_YEARS } from '../../judge/plan/instance.ts';
 import type { Plan } from '../../results/plan.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatCount,
-  formatNumber,
-  formatRate,
-  type Resources,
-} from '../../results/run/index.ts';
-import {
-  type Blocks,
-  type DataTable,
-  type Fact,
-  facts,
-  type Figure,
-  collapsed,
-  line,
-  list,
-  note,
-  paste,
-  section,
-  table,
-} from '../blocks.ts';
-import { ifKnown, OR, roughly } from './parts.ts';
-import { formatResource, speedText } from './plan-volume.ts';
-
-/** Compares the recommendation with current usage and etcd's hardware guide. */
-function usageComparisonTable(plan: Plan): DataTable {
-  const { order, ...one } = plannedSize(plan);
-  const { guide } = order;
-  const withoutGrowth = (key: keyof Resources): string => formatResource(plan, key, plan.order.today?.[key]);
-  return {
-    columns: [
-      'Per member',
-      'Recommended',
-      'Without growth',
-      plan.target ? 'Average usage' : 'Current average',
-      'etcd hardware guide',
-    ],
-    rows: [
-      [
-        'Volume size',
-        formatBytes(one.diskSizeBytes),
-        withoutGrowth('sizeBytes'),
-        formatBytes(one.databaseBytes.value),
-        '–',
-      ],
-      [
-        'IOPS',
-        formatCount(order.iops),
-        withoutGrowth('iops'),
-        ...[one.diskWritesPerS.value, guide.iops].map(formatCount),
-      ],
-      [
-        'Throughput',
-        formatResource(plan, 'mibPerS', order.mibPerS),
-        withoutGrowth('mibPerS'),
-        `${formatBytes(one.diskBytesPerS.value)}/s`,
-        `${formatCount(guide.megabytesPerS)} MB/s`,
-      ],
-      ['CPUs', `${order.cpus}`, '–', '–', `${guide.cpus}`],
-      ['Memory', formatBytes(one.machineMemoryBytes), '–', formatBytes(one.memoryBytes.value), `${guide.memoryGB} GB`],
-    ],
-  };
-}
+import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../results/run/index.ts';
+import { type Blocks, type Fact, facts, type Figure, collapsed, line, note, paste, section } from '../blocks.ts';
+import { ifKnown, OR, roughly, joined } from './parts.ts';
+import { speedText } from './plan-volume.ts';
 
 export function requirementsSection(plan: Plan): Blocks {
   const { order, writesPerS } = plannedSize(plan);
   const { guide, writtenBytesPerYear, machine } = order;
+  const { today } = plan.order;
+  const wearText = (bytes: number): string =>
+    `At least ${terabytes(bytes)} written per year at the average write rate. A probe reports more, because it runs a burst every minute.`;
+  const basis = `Sized for ${pluralize(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member. Assumes a dedicated volume.`;
+  const comparisons = [
+    today && `Without growth, the recommended volume has ${formatBytes(today.sizeBytes)}, ${speedText(plan, today)}.`,
+    `For ${pluralize(guide.nodes, 'node')}, etcd’s hardware guide suggests an entire ${guide.machine} instance (${guide.cpus} vCPUs, ${guide.memoryGB} GB, ${formatCount(guide.iops)} IOPS, ${formatCount(guide.megabytesPerS)} MB/s).`,
+  ];
   return section(
     'Requirements per member',
     facts([
-      ['Host', hostText(plan)],
+      memoryFact(plan),
+      ['Host', machine?.instance && hostText(plan)],
+      instanceFact(plan),
       ['Instance types', OR.format(machine?.types ?? [])],
-      [
-        'Drive wear',
-        ifKnown(
-          writtenBytesPerYear,
-          (bytes) =>
-            `At least ${terabytes(bytes)} written per year at the average write rate. A probe reports more, because it runs a burst every minute.`,
-        ),
-      ],
+      ['Drive wear', ifKnown(writtenBytesPerYear, wearText)],
+      ['Workload', basis],
     ]),
-    list([
-      {
-        title: 'Workload:',
-        text: `Sized for ${pluralize(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member. Assumes a dedicated volume.`,
-      },
-    ]),
-
-    collapsed('Comparison with average usage and the etcd hardware guide', [
-      table(usageComparisonTable(plan)),
-      note(
-        `The hardware guide’s figures are for an entire ${guide.machine} instance, its example for ${pluralize(guide.nodes, 'node')}.`,
-      ),
-    ]),
+    collapsed('Comparison with today’s size and the etcd hardware guide', note(joined(comparisons, ' '))),
   );
 }
 

@@ -36,14 +36,19 @@ import { paceText } from './pace.ts';
 import { joined, reasonList, roughly } from './parts.ts';
 import { databaseContentsSection, largestFact } from './plan-contents.ts';
 import { costFact } from './plan-cost.ts';
-import { decision } from './plan-decision.ts';
+import { decision, managedDecision, managedQuotaFact } from './plan-decision.ts';
 import { comparisonTable, diskFact, shownDisks, planDiskSection } from './plan-disks.ts';
 import { clusterLine, databaseFact, growthSection, hasKnownNodeCount, nameText, sizeFigures } from './plan-growth.ts';
-import { jobsFact, jobsSection } from './plan-jobs.ts';
-import { managedDecision, managedQuotaFact } from './plan-managed.ts';
+import {
+  jobsFact,
+  jobsSection,
+  assumedSizeText,
+  scalingLimitText,
+  notIncludedText,
+  testedFact,
+} from './plan-limits.ts';
 import { instanceFact, memoryFact, requirementsSection, verificationSteps } from './plan-requirements.ts';
 import { planSettings, settingsFacts } from './plan-settings.ts';
-import { assumedSizeText, scalingLimitText, notIncludedText, testedFact } from './plan-limits.ts';
 import { volumeTable } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
 import { stepsSection, fileFact, forecastText } from './plan-outlook.ts';
@@ -52,35 +57,28 @@ const SUBJECT = 'Capacity plan';
 
 export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
   if (!Object.hasOwn(plan, 'order')) return describeLegacyPlan(plan);
-  if (plan.managed !== undefined)
-    return summary ? managedSummary(plan, plan.managed) : managedReport(plan, plan.managed);
-  return summary ? planSummary(plan) : fullReport(plan);
-}
-
-type Decision = ReturnType<typeof decision>;
-
-function summaryHeader(plan: Plan, { verdict, text }: Decision): Blocks {
-  return answer({ subject: SUBJECT, verdict, text, second: { text: clusterLine(plan) } });
-}
-
-function reportHeader(plan: Plan, decided: Decision): Blocks {
-  return answer({
-    ...decided,
-    subject: joined([SUBJECT, nameText(plan)]),
-    isEstimate: true,
-    second: { text: clusterLine(plan) },
-    about: joined([plan.source, `planned on ${plan.horizon.from}`]),
-  });
-}
-
-function warningList(plan: Plan): Blocks {
-  const texts = [assumedSizeText(plan) ?? [], plan.warnings].flat();
-  return list(texts.map((text) => ({ mark: 'warning', text })));
-}
-
-/** Wraps the warnings in a section, because a long summary truncates its lists but not its sections. */
-function warningSection(plan: Plan): Blocks {
-  return section('Warnings', warningList(plan));
+  const { managed } = plan;
+  const { figures, ...decided } = managed ? managedDecision(plan, managed) : decision(plan);
+  const header = { ...decided, subject: SUBJECT, second: { text: clusterLine(plan) } };
+  const warnings = list([assumedSizeText(plan) ?? [], plan.warnings].flat().map((text) => ({ mark: 'warning', text })));
+  if (summary) {
+    return [
+      answer(header),
+      stepsSection(plan),
+      managed ? managedSummary(plan, managed) : planSummary(plan),
+      // A long summary truncates its lists, but not its sections.
+      section('Warnings', warnings),
+      !managed && plan.outlook.state === 'fits' && verificationSteps(plan, true),
+    ];
+  }
+  const subject = joined([SUBJECT, nameText(plan)]);
+  const about = joined([plan.source, `planned on ${plan.horizon.from}`]);
+  return [
+    answer({ ...header, subject, about, figures: [...sizeFigures(plan), ...figures], isEstimate: true }),
+    stepsSection(plan),
+    warnings,
+    managed ? managedReport(plan, managed) : fullReport(plan),
+  ];
 }
 
 function planSummary(plan: Plan): Blocks {
@@ -88,8 +86,6 @@ function planSummary(plan: Plan): Blocks {
   const raisesQuota = plan.outlook.quotaBytes < plannedSize(plan).order.sizing.quotaBytes;
   const hasChoice = fits && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
   return [
-    summaryHeader(plan, decision(plan)),
-    stepsSection(plan),
     table(volumeTable(plan)),
     hasChoice && table(comparisonTable(plan)),
     facts([
@@ -105,28 +101,13 @@ function planSummary(plan: Plan): Blocks {
       instanceFact(plan),
       costFact(plan),
     ]),
-    warningSection(plan),
-    fits && verificationSteps(plan, true),
   ];
 }
 
 function fullReport(plan: ResultOf<'plan'>): Blocks {
-  const decided = decision(plan);
   return [
-    reportHeader(plan, { ...decided, figures: [...sizeFigures(plan), ...decided.figures] }),
-    stepsSection(plan),
-    warningList(plan),
+    facts([fileFact(plan), testedFact(plan), ['Not included', notIncludedText(plan)]]),
     growthSection(plan),
-    section(
-      'Recommendation',
-      facts([
-        fileFact(plan),
-        testedFact(plan),
-        memoryFact(plan),
-        instanceFact(plan),
-        ['Not included', notIncludedText(plan)],
-      ]),
-    ),
     planDiskSection(plan),
     planSettings(plan),
     section('Workload', plan.target === undefined && paragraph(paceText(plan))),
@@ -178,11 +159,8 @@ function summaryFileTable(plan: Plan): DataTable {
 
 function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
   return [
-    summaryHeader(plan, managedDecision(plan, provider)),
-    stepsSection(plan),
     facts([managedQuotaFact(plan, provider), databaseFact(plan), ['Forecast', forecastText(plan)], jobsFact(plan)]),
     table(summaryFileTable(plan)),
-    warningSection(plan),
   ];
 }
 
@@ -190,9 +168,6 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
   // The network inputs do not apply, because the provider runs the members.
   const inputs = plan.inputs.filter(({ id }) => id === undefined);
   return [
-    reportHeader(plan, managedDecision(plan, provider)),
-    stepsSection(plan),
-    warningList(plan),
     growthSection(plan),
     section('Database contents', table(fileTable(plan))),
     jobsSection(plan),
@@ -282,14 +257,10 @@ function rangeText({ low, high }: Estimate, format: (value: number) => string): 
   return from === to ? from : `${from} to ${to}`;
 }
 
-/** The range in parentheses, or an empty string if both ends are equal. */
-function rangeAside(range: Estimate, format: (value: number) => string): string {
-  return format(range.low) === format(range.high) ? '' : ` (${rangeText(range, format)})`;
-}
-
 function databaseEstimateText(plan: Plan): string {
   const { databaseBytes, ...size } = plannedSize(plan);
-  const estimate = `${formatBytes(databaseBytes.value)}${rangeAside(databaseBytes, formatBytes)}`;
+  const [likely, range] = [formatBytes(databaseBytes.value), rangeText(databaseBytes, formatBytes)];
+  const estimate = range === likely ? likely : `${likely} (${range})`;
   return hasKnownNodeCount(plan)
     ? `With ${pluralize(size.nodes, 'node')} and ${pluralize(size.pods, 'pod')}, the estimated database size is ${estimate}.`
     : `The estimated database size is ${estimate}.`;
