@@ -286,7 +286,7 @@ function sampleStoredBytes(kind: ObjectKind, random: Random): number {
   const { sizeSigma = 0 } = kind;
   if (sizeSigma === 0) return storedBytes(kind, readValue);
   const factor = Math.exp(sizeSigma * normalQuantile(random.float() || 0.5) - sizeSigma ** 2 / 2);
-  return storedBytes({ ...kind, valueBytes: (read) => factor * kind.valueBytes(read) }, readValue);
+  return storedBytes(kind, readValue, factor);
 }
 
 /** Baseline memory of etcd 3.6.16 with 2,000 small objects and 100 writes/s, excluding its objects and Raft log. */

@@ -78,10 +78,8 @@ export function recommendResources(
   const needed = sizeCluster(after, overhead, growth);
   // The estimates assume that the recommended settings are applied.
   const settings = { ...given.settings, snapshotCount: needed.snapshotCount };
-  const [cluster, stored] = [
-    { ...given, settings },
-    { ...after, settings },
-  ];
+  const cluster = { ...given, settings };
+  const stored = { ...after, settings };
   // etcd rejects writes at the quota, so the database never grows beyond it.
   const storedAtHorizon = scaleAll(
     stored,
@@ -91,7 +89,7 @@ export function recommendResources(
   const sizing = withVolumeSizes({ ...needed, databaseBytes: databaseBytes.value });
   const atHorizon = scaleAll(cluster, growth);
   const loadOf = (resize: (one: Cluster) => Cluster, fixed?: Sizing): DiskLoad => ({
-    ...computeDiskLoad(resize(stored), overhead, isStrict, fixed),
+    ...computeDiskLoad(resize(stored), overhead, fixed),
     ...computeWriteLoad(resize(cluster), isStrict),
   });
   // The quota is set today, so the volume must hold it from today on.
@@ -204,14 +202,9 @@ function computeWriteLoad(cluster: Cluster, isStrict?: boolean): WriteLoad {
 export function computeDiskLoad(
   cluster: Cluster,
   overhead: Overhead,
-  isStrict?: boolean,
-  sizing: Sizing = sizeCluster(cluster, overhead, 1),
+  sizing = sizeCluster(cluster, overhead, 1),
 ): DiskLoad {
-  return {
-    sizing,
-    databaseBytes: expectedDatabaseBytes(cluster, overhead),
-    ...computeWriteLoad(cluster, isStrict),
-  };
+  return { sizing, databaseBytes: expectedDatabaseBytes(cluster, overhead), ...computeWriteLoad(cluster) };
 }
 
 function assessCurrentVolume(

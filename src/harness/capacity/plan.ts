@@ -73,17 +73,9 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const compacted = withRetention(options.cluster, growth);
   const overheadNow = computeOverhead(compacted);
   const cluster = calibrateCluster(compacted, objects, overheadNow);
-  const nothing = `${source}: no objects or writes to plan for`;
-  if (cluster.kinds.length === 0) throw new UsageError(nothing);
-  const ordering = {
-    growth,
-    disks,
-    prices,
-    provider,
-    isStrict: options.isStrict,
-    tested: headroom && { cluster, headroom },
-  };
-  if (!(databaseSize(cluster, overheadNow).value > 0)) throw new UsageError(nothing);
+  if (cluster.kinds.length === 0 || !(databaseSize(cluster, overheadNow).value > 0))
+    throw new UsageError(`${source}: no objects or writes to plan for`);
+  const ordering = { ...options, growth, prices, provider, tested: headroom && { cluster, headroom } };
   const resolvedNow = resolveSpace(cluster, overheadNow, growth, months * MONTH_S);
   const now = recommendResources(cluster, resolvedNow.after, overheadNow, ordering);
   // All forecasts apply to the --what-if cluster, which may have more pods per node.
@@ -208,15 +200,9 @@ function listInputs({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] 
   const { inputs = [], measured, burstFactor = 0, ratesOrigin = 'assumed' } = cluster;
   // Only a profile or Prometheus data can show larger bursts than the default, so such bursts have the same origin as the rates.
   const burstOrigin = burstFactor < MIN_BURST_FACTOR ? 'assumed' : ratesOrigin;
+  const origin: Input['origin'] = measured?.isGiven ? 'given' : 'measured';
   return [
-    ...(measured
-      ? [
-          {
-            name: `a database file of ${formatBytes(measured.fileBytes)}`,
-            origin: measured.isGiven ? 'given' : 'measured',
-          } as const,
-        ]
-      : []),
+    ...(measured ? [{ name: `a database file of ${formatBytes(measured.fileBytes)}`, origin }] : []),
     ...inputs,
     {
       name: compactionName(cluster),

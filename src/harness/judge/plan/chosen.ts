@@ -1,8 +1,10 @@
-/** Accessors for a plan's target size, its recommended disk, and the user's current volume. */
-import { chooseBestDisks, planVerdict } from './choice.ts';
+/** Chooses the disk to recommend, and finds a plan's target size, its recommended disk, and the user's current volume. */
+import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
+import type { Verdict } from '../../results/run/index.ts';
 import type { ClusterNeeds, DiskOption, Outlook, Plan as StoredPlan } from '../../results/plan.ts';
-import type { ComputedNeeds } from './computed.ts';
+import type { ComputedNeeds, JudgedDiskOption } from './computed.ts';
 import { worstVerdict } from '../../results/run/check.ts';
+import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
 
 type Needs = ClusterNeeds | ComputedNeeds;
 type PlanWithOrder = Needs & Pick<StoredPlan, 'managed'> & { readonly target?: Needs | undefined };
@@ -30,8 +32,36 @@ export function overallPlanVerdict(plan: PlanWithOrder, outlook: Pick<Outlook, '
   return plan.managed ? outlook.verdict : worstVerdict([outlook.verdict, planDiskVerdict(plan)]);
 }
 
-export function planDiskVerdict(plan: PlanWithOrder): DiskOption['verdict'] {
-  return planVerdict(currentVolume(plan) ?? recommendedDisk(plan), (plan.target ?? plan).disks);
+/** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */
+export function planDiskVerdict(plan: PlanWithOrder): Verdict {
+  const allFail = (plan.target ?? plan).disks.every(({ verdict }) => verdict === 'fail');
+  return (currentVolume(plan) ?? recommendedDisk(plan))?.verdict ?? (allFail ? 'fail' : 'inconclusive');
+}
+
+type PricedDisk = DiskJudgement & Pick<DiskModel, 'name' | 'confidence'> & { readonly pricePerMonth: number | null };
+
+/**
+ * The cheapest disks that pass, or else the cheapest that are inconclusive. Disks that are probably too slow rank last. Returns several
+ * disks if they tie; an assumed latency within the limit does not break a tie.
+ */
+export function chooseBestDisks<Offer extends PricedDisk>(offers: readonly Offer[]): Offer[] {
+  const rankingKey = ({ verdict, pricePerMonth: price, confidence, syncP99Ms }: Offer): number[] => [
+    verdict === 'pass' ? 0 : isProbablySlow({ confidence, syncP99Ms }) ? 2 : 1,
+    price ?? Infinity,
+    confidence === 'low' ? Infinity : syncP99Ms,
+  ];
+  let best = offers.filter((offer) => isRecommendable(offer) && !isUnlisted(offer.name));
+  for (const i of [0, 1, 2]) {
+    const bestRank = Math.min(...best.map((offer) => rankingKey(offer)[i]!));
+    best = best.filter((offer) => rankingKey(offer)[i] === bestRank);
+  }
+  return best.sort((a, b) => a.name.localeCompare(b.name, 'en'));
+}
+
+/** Downgrades a pass to inconclusive, for a cluster that may exceed the Kubernetes or etcd limits. */
+export function downgradePass(offer: JudgedDiskOption): JudgedDiskOption {
+  const verdict = 'inconclusive';
+  return offer.verdict === 'pass' ? { ...offer, verdict, ruling: { id: 'beyond-limits', verdict } } : offer;
 }
 
 /** The longest fsync of the disk that the plan's timeouts are for. */

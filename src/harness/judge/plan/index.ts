@@ -4,7 +4,7 @@
  * `predicted-latency.ts` models the latency of the probe's writes under a volume's limits, and `need.ts` finds the lowest limits that pass the disk
  * checks. `fit.ts` compares a known disk with those limits.
  */
-export { chooseBestDisks, downgradePass } from './choice.ts';
+export { chooseBestDisks, downgradePass } from './chosen.ts';
 export { predictLatency, SYNC_MS, UNTHROTTLED_MS } from './predicted-latency.ts';
 export {
   growthFactor,

@@ -1,5 +1,5 @@
 /** Selects ways to reduce the database size. */
-import type { ManagedProvider, RemedyId } from '../../results/plan.ts';
+import type { ManagedProvider, RemedyId, Contents } from '../../results/plan.ts';
 import type { Sizing } from '../../results/run/sizing.ts';
 import type { Ruling } from '../ruling.ts';
 import { MANAGED_SERVICES } from './managed.ts';
@@ -32,18 +32,7 @@ export type Remedy = Ruling<
   }
 >;
 
-interface ResourceUsage {
-  readonly name: string;
-  readonly liveBytes: number;
-  readonly historyBytes: number;
-  readonly writer?: string | undefined;
-}
-
-interface DatabaseFile {
-  readonly fileBytes: number;
-  readonly freeBytes: number;
-  readonly historyBytes: number;
-  readonly kinds: readonly ResourceUsage[];
+interface DatabaseFile extends Pick<Contents, 'fileBytes' | 'freeBytes' | 'historyBytes' | 'kinds'> {
   readonly isKubernetes: boolean;
   readonly isCompacted: boolean;
 }
@@ -97,7 +86,7 @@ export function remediesForFile({
   isKubernetes,
   isCompacted,
 }: DatabaseFile): Remedy[] {
-  const forObjects = ({ name, writer }: ResourceUsage): Remedy['id'] =>
+  const forObjects = ({ name, writer }: Contents['kinds'][number]): Remedy['id'] =>
     isKubernetes && name === 'events' ? 'move-events' : removalRemedy(name, writer, isKubernetes);
   const all: Remedy[] = [
     { id: 'defragment', savesBytes: freeBytes },
