@@ -130,7 +130,7 @@ it.each([
   expect((await plan(set)).reason).toBe(reason);
   const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
   expect(stdout).toMatch(/Jobs +The 8 GiB quota supports about [\d,]+ concurrent jobs/);
-  expect(stdout.trimEnd().split('\n').length).toBeLessThanOrEqual(30);
+  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
 });
 
 it.each([

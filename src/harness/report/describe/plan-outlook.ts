@@ -35,7 +35,7 @@ export function outlookText(plan: Plan): string | undefined {
   if (state === 'uncertain') return `Check the ${assumption} first: the database could already fill ${quota}.`;
   const actions = { ...ACTIONS, 'raise-quota': `Raise the quota to ${formatBytes(order.sizing.quotaBytes)}` };
   const action = actions[steps[0]?.id ?? 'fewer-objects'] ?? 'Shrink the database';
-  const caveat = plan.outlook.assumption && `Check the ${assumption}, on which this estimate depends.`;
+  const caveat = plan.outlook.assumption && `Check the assumed ${assumption}.`;
   if (day !== plan.horizon.from)
     return joined([`${action} by ${formatMonth(day!)}, when the database reaches ${alertText(plan)}.`, caveat], ' ');
   const [size, share] = [formatBytes(databaseBytes.value), formatPercent(databaseBytes.value / quotaBytes)];

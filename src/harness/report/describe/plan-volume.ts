@@ -57,7 +57,7 @@ export function currentVolumeText(plan: Plan): string | undefined {
     return `Increase the volume ${AND.format(changes.map(({ increase }) => increase))} ${when}.`;
   const needs = AND.format(changes.map(({ shortfall }) => shortfall));
   return disk.verdict === 'fail'
-    ? `Replace the volume ${when}: it needs ${needs}.`
+    ? `Replace the volume ${when}: it is below the minimum, and the plan recommends ${needs}.`
     : `Probe ${disk.name} first, and replace it ${when === 'now' ? 'if it fails' : when}: the plan recommends ${needs}.`;
 }
 
