@@ -41,6 +41,9 @@ inputs:
   comment-id:
     description: Identifies this gate's comment within the workflow. By default, each job, matrix entry and step has its own comment
     default: ''
+  pull-request:
+    description: Number of the pull request to comment on. Needed for events such as issue_comment and workflow_run
+    default: ${{ github.event.pull_request.number }}
   token:
     description: "Token for the comment. Needs the permission 'pull-requests: write'"
     default: ${{ github.token }}
@@ -131,6 +134,6 @@ runs:
         COMMENT_TOKEN: ${{ inputs.token }}
         SUMMARY: ${{ steps.gate.outputs.summary }}
         VERDICT: ${{ steps.gate.outputs.verdict }}
-        PULL_REQUEST: ${{ github.event.pull_request.number }}
+        PULL_REQUEST: ${{ inputs.pull-request }}
         HEAD_SHA: ${{ github.event.pull_request.head.sha }}
         MATRIX_INDEX: ${{ strategy.job-index }}

@@ -2,44 +2,75 @@
 // API errors are only warnings, because the gate alone decides whether the job fails.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EnvHttpProxyAgent, fetch, setGlobalDispatcher } from 'undici';
 
 /** GitHub rejects comments over 65,536 characters. The remainder is for the marker and the link to the run. */
 const MAX_SUMMARY_LENGTH = 64_000;
 const TIMEOUT_MS = 30_000;
+/** The waits before each retry, unless GitHub asks for another. */
+const RETRY_AFTER_S = [1, 4];
+/** GitHub asks for a wait of one minute after a rate limit that names no time. A job should not wait much longer. */
+const RATE_LIMIT_WAIT_S = { default: 60, max: 120 };
+const OUTCOMES = { pass: 'passed', inconclusive: 'was inconclusive' };
 
 const { env } = process;
 const token = env.COMMENT_TOKEN.trim();
 const repository = `/repos/${env.GITHUB_REPOSITORY}`;
 
 class ApiError extends Error {
-  constructor(status, detail) {
+  constructor({ status, headers }, detail) {
     super(`GitHub returned ${status}${detail ? ` (${detail})` : ''}`);
-    this.status = status;
+    const isExhausted = headers.get('x-ratelimit-remaining') === '0';
+    // A secondary rate limit may differ from a missing permission only in its message.
+    const isLimited =
+      status === 429 || (status === 403 && (isExhausted || headers.has('retry-after') || /rate limit/i.test(detail)));
+    const resetS = isExhausted ? headers.get('x-ratelimit-reset') - Date.now() / 1_000 : RATE_LIMIT_WAIT_S.default;
+    this.waitS = Number(headers.get('retry-after') ?? (isLimited ? resetS : 0)) || 0;
+    this.isTemporary = isLimited || status >= 500;
+    this.isDenied = !isLimited && [403, 404].includes(status);
   }
 }
 
 try {
   // Node's own `fetch` ignores the proxy variables of self-hosted runners.
   setGlobalDispatcher(new EnvHttpProxyAgent({ headersTimeout: TIMEOUT_MS, bodyTimeout: TIMEOUT_MS }));
-  console.log(await syncComment());
+  console.log(await withRetries(syncComment));
 } catch (error) {
-  const hint = [403, 404].includes(error.status)
+  const hint = error.isDenied
     ? " The token needs 'pull-requests: write'. On pull requests from forks, the default token is read-only."
     : '';
   const message = redact(`Could not post the pull request comment: ${error.cause?.message || error.message}.${hint}`);
   console.log(`::warning title=etcdmark gate::${message.replaceAll(/[%\r\n]/g, encodeURIComponent)}`);
 }
 
+/** Repeats the whole exchange and not one request, because GitHub may have created the comment despite an error. */
+async function withRetries(attempt) {
+  for (const minWaitS of RETRY_AFTER_S) {
+    try {
+      return await attempt();
+    } catch (error) {
+      // A failed connection is the cause of the error that `fetch` throws.
+      const { isTemporary = error.cause !== undefined, waitS = 0 } = error;
+      if (!isTemporary || waitS > RATE_LIMIT_WAIT_S.max) throw error;
+      await sleep(1_000 * Math.max(minWaitS, waitS));
+    }
+  }
+  return attempt();
+}
+
 /** Returns a line for the job's log. */
 async function syncComment() {
-  if (!env.PULL_REQUEST) return 'No comment posted: this run was not triggered by a pull request.';
+  if (!env.PULL_REQUEST)
+    return "No comment posted: this run has no pull request. To name one, set the input 'pull-request'.";
+  if (!/^\d+$/.test(env.PULL_REQUEST)) throw new Error("the input 'pull-request' must be a number, such as 42");
   if (token === '') throw new Error("the input 'token' is empty");
   const marker = `<!-- etcdmark gate ${gateId()} run `;
   const body = `${marker}${env.GITHUB_RUN_NUMBER} -->\n\n${commentText()}`;
   const existing = await findComment(marker);
   if (existing === undefined) {
-    if (env.COMMENT !== 'always' && env.VERDICT !== 'fail') return 'No comment posted: no regression was found.';
+    if (env.COMMENT !== 'always' && env.VERDICT !== 'fail')
+      return `No comment posted: the gate ${OUTCOMES[env.VERDICT] ?? 'did not complete'}.`;
     const { data } = await request('POST', `${repository}/issues/${env.PULL_REQUEST}/comments`, { body });
     return `Posted ${data.html_url}`;
   }
@@ -64,7 +95,7 @@ function gateId() {
 
 function commentText() {
   const runUrl = `${env.GITHUB_SERVER_URL}/${env.GITHUB_REPOSITORY}/actions/runs/${env.GITHUB_RUN_ID}`;
-  const source = `etcdmark gate for ${env.HEAD_SHA} ([workflow run](${runUrl}))`;
+  const source = `etcdmark gate${env.HEAD_SHA ? ` for ${env.HEAD_SHA}` : ''} ([workflow run](${runUrl}))`;
   const summary = existsSync(env.SUMMARY)
     ? redact(readFileSync(env.SUMMARY, 'utf8'))
     : '## The gate did not complete\n\nSee the job log for the error.\n';
@@ -91,7 +122,7 @@ async function authenticatedLogin() {
   try {
     return (await request('GET', '/user')).data.login;
   } catch (error) {
-    if (error.status === 403) return undefined;
+    if (error.isDenied) return undefined;
     throw error;
   }
 }
@@ -110,7 +141,7 @@ async function request(method, path, payload) {
   if (!response.ok) {
     // A proxy's error page is not JSON.
     const details = await response.json().catch(() => undefined);
-    throw new ApiError(response.status, details?.message);
+    throw new ApiError(response, details?.message);
   }
   return { data: await response.json(), hasNextPage: response.headers.get('link')?.includes('rel="next"') };
 }

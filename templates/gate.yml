@@ -42,12 +42,13 @@ spec:
 '$[[ inputs.job-name ]]':
   stage: $[[ inputs.stage ]]
   image: node:22
+  # A project's variables override those of a job, so these have a prefix.
   variables:
-    ETCDMARK: $[[ inputs.etcdmark ]]
+    GATE_REPOSITORY: $[[ inputs.etcdmark ]]
     GATE_REF: $[[ inputs.ref ]]
-    BASELINE: $[[ inputs.baseline ]]
-    CANDIDATE: $[[ inputs.candidate ]]
-    TIME_BUDGET: $[[ inputs.time-budget ]]
+    GATE_BASELINE: $[[ inputs.baseline ]]
+    GATE_CANDIDATE: $[[ inputs.candidate ]]
+    GATE_TIME_BUDGET: $[[ inputs.time-budget ]]
     GATE_PROFILES: $[[ inputs.profiles ]]
     GATE_RULES: $[[ inputs.rules ]]
     GATE_ACCEPTED: $[[ inputs.accepted ]]
@@ -55,18 +56,21 @@ spec:
     GATE_LIVE_ETCD_AT_RISK: '$[[ inputs.live-etcd-at-risk ]]'
     GATE_FAIL_ON_INCONCLUSIVE: '$[[ inputs.fail-on-inconclusive ]]'
   before_script:
-    - git clone -q --depth 1 "$ETCDMARK" /tmp/etcdmark
+    # A shell runner keeps its files from one job to the next.
+    - gate_checkout=$(mktemp -d)
+    - trap 'rm -rf "$gate_checkout"' EXIT
+    - git clone -q --depth 1 "$GATE_REPOSITORY" "$gate_checkout"
     # git clone --branch does not accept a commit SHA.
     - |
       if [ -n "$GATE_REF" ]; then
-        git -C /tmp/etcdmark fetch -q --depth 1 origin "$GATE_REF"
-        git -C /tmp/etcdmark checkout -q FETCH_HEAD
+        git -C "$gate_checkout" fetch -q --depth 1 origin "$GATE_REF"
+        git -C "$gate_checkout" checkout -q FETCH_HEAD
       fi
-    - npm --prefix /tmp/etcdmark run -s setup
+    - npm --prefix "$gate_checkout" run -s setup
   script:
     - |
-      set -- --baseline "$BASELINE" --candidate "$CANDIDATE"
-      if [ -n "$TIME_BUDGET" ]; then set -- "$@" --time-budget "$TIME_BUDGET"; fi
+      set -- --baseline "$GATE_BASELINE" --candidate "$GATE_CANDIDATE"
+      if [ -n "$GATE_TIME_BUDGET" ]; then set -- "$@" --time-budget "$GATE_TIME_BUDGET"; fi
       if [ -n "$GATE_RULES" ]; then set -- "$@" --rules "$GATE_RULES"; fi
       if [ -n "$GATE_ACCEPTED" ]; then set -- "$@" --accepted "$GATE_ACCEPTED"; fi
       if [ -n "$GATE_RELEASES" ]; then set -- "$@" --releases "$GATE_RELEASES"; fi
@@ -78,7 +82,7 @@ spec:
       END
     - |
       code=0
-      node /tmp/etcdmark/dist/main.js gate "$@" --junit gate.xml --markdown gate.md --report gate.html --force || code=$?
+      node "$gate_checkout/dist/main.js" gate "$@" --junit gate.xml --markdown gate.md --report gate.html --force || code=$?
       if [ "$code" = 3 ] && [ "$GATE_FAIL_ON_INCONCLUSIVE" = true ]; then code=1; fi
       if [ "$code" != 0 ]; then exit "$code"; fi
   # Exit code 3 means inconclusive, which GitLab then shows as a warning.
@@ -86,6 +90,6 @@ spec:
     exit_codes: 3
   artifacts:
     when: always
-    paths: [gate.md, gate.html]
+    paths: [gate.md, gate.html, 'reports/runs/*.pprof']
     reports:
       junit: gate.xml

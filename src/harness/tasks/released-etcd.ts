@@ -12,13 +12,13 @@ export const RELEASES_OPTION = option(
   RELEASES_URL,
 );
 
-/** Resolves with the path of the release if `binary` is a version such as 3.6.16, and otherwise with `binary` itself. */
+/** Resolves with the path of the release if `binary` is a version such as 3.6.16 or 3.7.0-rc.0, and otherwise with `binary` itself. */
 export async function resolveEtcd(
   binary: string,
   { releases, snapshot }: { readonly releases: string; readonly snapshot: string | undefined },
   { env, signal, progress }: TaskContext,
 ): Promise<string> {
-  const version = /^v?(\d+\.\d+\.\d+)$/.exec(binary)?.[1];
+  const version = /^v?(\d+\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)$/.exec(binary)?.[1];
   if (version === undefined) return binary;
   return releasedEtcd(version, {
     dir: join(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'etcdmark', 'etcd'),

@@ -71,6 +71,13 @@ describe('a released etcd', () => {
     expect(stderr).toContain(join(cache, 'etcdmark/etcd/9.9.9/etcd'));
   });
 
+  it.each(['9.9.0-alpha.0', 'v9.9.0-beta.1', '9.9.0-rc.10'])('can be the pre-release %s', async (version) => {
+    const releases = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const args = ['gate', '--baseline', 'bundled', '--candidate', version, '--releases', releases];
+    const { stderr } = await runCli(args, { env: { XDG_CACHE_HOME: work } });
+    expect(stderr).toContain(`${releases}/v${version.replace(/^v/, '')}/`);
+  });
+
   it('comes from a mirror with a password, which no output has', async () => {
     rmSync(join(work, 'kept'), { recursive: true, force: true });
     const downloads: string[] = [];

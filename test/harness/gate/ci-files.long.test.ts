@@ -1,6 +1,15 @@
 /** The GitHub action and the GitLab component: their form, and their steps run as scripts. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
@@ -323,6 +332,42 @@ describe('the pull request comment', () => {
     expect(summary).toContain('./first');
   });
 
+  it.each([
+    ['POST', 502, {}],
+    ['GET', 403, { 'retry-after': '1' }],
+    ['GET', 429, { 'x-ratelimit-remaining': '0', 'x-ratelimit-reset': '1' }],
+  ])('is posted once although a %s returned %i', async (method, status, headers) => {
+    const github = await startMockGitHub();
+    github.nextReplies.set(method, [status, {}, headers]);
+    const { log } = await runGate(github, PASS, { comment: 'always' });
+    expect([github.comments.length, log.includes('::warning')]).toEqual([1, false]);
+  });
+
+  it('neither waits for a long rate limit, nor blames the token for it', async () => {
+    const github = await startMockGitHub();
+    github.nextReplies.set('GET', [403, { message: 'API rate limit exceeded' }, { 'retry-after': '3600' }]);
+    const { log } = await runGate(github, PASS, { comment: 'always' });
+    expect([github.requests.length, log]).toEqual([1, expect.stringMatching(/\(API rate limit exceeded\)\.$/)]);
+  });
+
+  it.each([
+    ['7', 1],
+    ['7/../7', 0],
+  ])('for the input pull-request: %s is posted %i times', async (number, count) => {
+    const github = await startMockGitHub();
+    const otherEvent = { 'github.event.pull_request.number': '', 'github.event.pull_request.head.sha': '' };
+    await runGate(github, FAIL, { comment: 'always', 'pull-request': number }, otherEvent);
+    expect(github.comments).toHaveLength(count);
+  });
+
+  it('is skipped with a different message for each outcome', async () => {
+    const github = await startMockGitHub();
+    const runs = await Promise.all(
+      [PASS, INCONCLUSIVE, USAGE_ERROR].map((code) => runGate(github, code, { comment: 'on-regression' })),
+    );
+    expect(new Set(runs.map(({ log }) => /No comment.*/.exec(log)![0])).size).toBe(3);
+  });
+
   it('only warns if the API is down', async () => {
     const github = await startMockGitHub();
     github.isDown = true;
@@ -358,6 +403,10 @@ describe('the GitLab component', () => {
     return { PATH: process.env['PATH'], ...Object.fromEntries(variables) };
   }
 
+  it('prefixes its variables, which those of a project would override', () => {
+    expect(Object.keys(job.variables).filter((name) => !name.startsWith('GATE_'))).toEqual([]);
+  });
+
   it('keeps its released job name by default', () => {
     expect(spec.inputs['job-name']?.default).toBe('etcdmark-gate');
   });
@@ -376,12 +425,12 @@ describe('the GitLab component', () => {
     });
     git('tag', '-a', '-m', 'release', 'v1.3.0', tagged!);
     git('branch', 'stable', branched!);
+    const TMPDIR = mkdtempSync(join(folder, 'runner-'));
     const builtCommit = (ref: string): string => {
-      const checkout = join(mkdtempSync(join(folder, 'job-')), 'etcdmark');
       const script = ['npm() { git -C "$2" rev-parse HEAD; }', ...job.before_script].join('\n');
       const env = jobEnvironment({ etcdmark: `file://${origin}`, ref });
-      const { status, stdout } = spawnSync('sh', ['-ec', script.replaceAll('/tmp/etcdmark', checkout)], {
-        env,
+      const { status, stdout } = spawnSync('sh', ['-ec', script], {
+        env: { ...env, TMPDIR },
         encoding: 'utf8',
       });
       return status === 0 ? stdout.trim() : 'failed';
@@ -393,6 +442,7 @@ describe('the GitLab component', () => {
       newest,
       'failed',
     ]);
+    expect(readdirSync(TMPDIR)).toEqual([]);
   });
 
   it.each([
@@ -411,7 +461,7 @@ describe('the GitLab component', () => {
       rules: 'upgrade',
       ...(code === 3 && { 'live-etcd-at-risk': 'true' }),
     };
-    const script = job.script.join('\n').replaceAll('/tmp/etcdmark', etcdmarkThatExits(code));
+    const script = [`gate_checkout=${etcdmarkThatExits(code)}`, ...job.script].join('\n');
     const { status } = spawnSync('sh', ['-ec', script], { cwd: place, env: jobEnvironment(inputs) });
     expect(status).toBe(expected);
     expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(`${PROFILE_FLAGS} --junit`);

@@ -26,6 +26,8 @@ export interface MockGitHub {
   readonly comments: Comment[];
   readonly requests: string[];
   isDown: boolean;
+  /** Replaces the next reply to a request with this method, after the request has taken effect. */
+  readonly nextReplies: Map<string, Reply>;
   bodies(): string[];
 }
 
@@ -39,7 +41,9 @@ export async function startMockGitHub(): Promise<MockGitHub> {
     void text(request).then((payload) => {
       github.requests.push(`${request.method} ${request.url}`);
       if (github.isDown) return response.writeHead(502).end('<h1>Bad Gateway</h1>');
-      const [status, body, headers] = route(github, request, payload);
+      const reply = route(github, request, payload);
+      const [status, body, headers] = github.nextReplies.get(request.method!) ?? reply;
+      github.nextReplies.delete(request.method!);
       return response.writeHead(status, headers).end(JSON.stringify(body));
     });
   });
@@ -50,6 +54,7 @@ export async function startMockGitHub(): Promise<MockGitHub> {
     comments: [],
     requests: [],
     isDown: false,
+    nextReplies: new Map(),
     bodies: () => github.comments.map(({ body }) => body),
   };
   return github;
