@@ -61,7 +61,7 @@ describe.each([
 
   it.each([
     ['probe . --duration=1s', 'WAL fsync p99'],
-    ['gate --baseline=bundled --candidate=bundled --profile=gate/one-writer --time-budget=1s', /: \d+ paired runs? in/],
+    ['gate --baseline=bundled --candidate=bundled --profile=gate/one-writer --time-budget=1s', /: \d+ pairs? in/],
     ['plan --nodes=400 --disk=gp3 --output=plan.html', 'Report: plan.html'],
   ])('runs %s', async (line, expected) => {
     const { exitCode, stdout, stderr } = await etcdmark(...line.split(' '));

@@ -96,14 +96,27 @@ export const DEFAULT_EXTRACTORS: ReadonlyMap<string, MetricExtractor> = new Map<
   ],
 ]);
 
-type Probe = (side: SliceTarget, clock: Clock, hasRunningSide: boolean) => Promise<MetricValues<keyof typeof METRICS>>;
+export type Probe = (
+  side: SliceTarget,
+  clock: Clock,
+  hasRunningSide: boolean,
+) => Promise<MetricValues<keyof typeof METRICS>>;
 
 /** Extra measurements taken on each side after a scenario's workload. */
 export const PROBES: ReadonlyMap<string, Probe> = new Map<string, Probe>([
   ['gate/watches', async (side, clock) => ({ watchProgressMs: await side.timeWatchProgress(clock) })],
-  // A running cluster's database also holds other clients' data.
-  ['gate/compaction', async (side, _, hasRunningSide) => (hasRunningSide ? {} : side.compactedSizes())],
+  // A running cluster's database also holds other clients' data, and a defragmentation would block those clients.
+  [
+    'gate/compaction',
+    async (side, clock, hasRunningSide) =>
+      hasRunningSide ? {} : { ...(await side.compactedSizes()), ...(await side.timeDefragmentation(clock)) },
+  ],
 ]);
+
+/** An event's latency includes its write, so the cutoff allows for that. Otherwise the metric would mostly count backend commits. */
+export function watchTailMetrics(slice: Slice, other: Slice): MetricValues<keyof typeof METRICS> {
+  return { slowWatchShare: slowShare(slice.deliveryMs.sorted, other.deliveryMs.sorted, slice.total.serviceMs.p99) };
+}
 
 function slowRequestShare(slice: Slice, other: Slice, kind: string): MetricValue {
   return slowShare(slice.operations[kind]?.serviceMs.sorted, other.operations[kind]?.serviceMs.sorted);

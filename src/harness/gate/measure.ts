@@ -1,7 +1,7 @@
 /** Runs a gate until it has a verdict or runs out of time: first the pairs, then the cluster rounds. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { decide, isUndecided, type Decision } from '../judge/gate/decide.ts';
+import { decide, type Decision } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type Pair, type Round } from '../results/gate.ts';
 import type { ProgressReporter } from '../results/progress.ts';
 import { isCausedBySide } from '../judge/gate/faults.ts';
@@ -12,7 +12,7 @@ import { coverageNotes } from './coverage.ts';
 import { explainPairs, explainRounds, maxExplainS, type ExplainResult, type ExplainOptions } from './explain.ts';
 import { PairRunner } from './pairs.ts';
 import { RoundRunner } from './rounds.ts';
-import { measurePairs, sourceScenarios, type Schedule } from './schedule.ts';
+import { measurePairs, measureRounds, sourceScenarios, type RoundSchedule, type Schedule } from './schedule.ts';
 
 export interface GateOptions extends ExplainOptions {
   readonly mayExplain: boolean;
@@ -43,6 +43,8 @@ const UNPROFILED_METRICS: readonly MetricName[] = [
   'watchProgressMs',
   'dbInUseBytes',
   'dbSizeBytes',
+  'defragMs',
+  'defragStallMs',
 ];
 
 /** Throws UsageError if the rules ask for a metric that a side cannot provide. */
@@ -98,8 +100,8 @@ class Gate {
     const { roundMeter } = this;
     const { plan, progress, isExhaustive } = this.options;
     const stageS = roundMeter?.stage.budgetS ?? 0;
-    const pairs = { phase: 'running paired measurements', aboutS: plan.budgetS - stageS, mayEndEarly: true };
-    const rounds = { phase: 'measuring 3-member clusters', aboutS: stageS };
+    const pairs = { phase: 'measuring pairs', aboutS: plan.budgetS - stageS, mayEndEarly: true };
+    const rounds = { phase: 'measuring 3-member clusters', aboutS: stageS, mayEndEarly: true };
     progress.plan([...(plan.scenarios.length > 0 ? [pairs] : []), ...(roundMeter ? [rounds] : [])]);
     if (plan.scenarios.length > 0) {
       progress.begin(pairs);
@@ -161,24 +163,23 @@ class Gate {
     }
   }
 
-  /** Runs the planned rounds, and adds more while metrics are inconclusive and time remains. */
-  private async measureRounds(meter: RoundRunner): Promise<void> {
+  private measureRounds(meter: RoundRunner): Promise<void> {
     const { plan, isExhaustive } = this.options;
-    const { budgetS } = plan;
-    const planned = meter.stage.rounds;
-    for (let number = 1; ; number++) {
-      const beforeS = this.elapsedS();
-      const reportRound = (): void =>
-        this.reportProgress(`3-member clusters, round ${number} of ${Math.max(number, planned)}`);
-      reportRound();
-      const round = await this.withRetries(() => meter.measure(number, reportRound), budgetS);
-      if (round === undefined) return;
-      this.rounds.push(round);
-      const { verdict, results } = decide({ rounds: this.rounds }, this.stageRules());
-      if (verdict === 'fail' && !isExhaustive) return;
-      const nextEndS = 2 * this.elapsedS() - beforeS;
-      if (number >= planned && (nextEndS > budgetS || !results.some(isUndecided))) return;
-    }
+    const { stage } = meter;
+    const schedule: RoundSchedule<Round> = {
+      stage,
+      budgetS: plan.budgetS,
+      isExhaustive,
+      rules: () => this.stageRules(),
+      elapsedS: () => this.elapsedS(),
+      measure: (number, loadS) => {
+        const report = (): void =>
+          this.reportProgress(`3-member clusters, round ${number} of ${Math.max(number, stage.rounds)}`);
+        report();
+        return this.withRetries(() => meter.measure(number, loadS, report), plan.budgetS);
+      },
+    };
+    return measureRounds(schedule, this.rounds);
   }
 
   /** Resolves with false if a side failed to serve the workload. */

@@ -6,7 +6,7 @@ import type { MetricName } from '../judge/gate/metrics.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../runner/index.ts';
 import { BothSides, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
 import { measureFsyncMs } from './fsync-sample.ts';
-import { dropIncomparable, DISK_HISTOGRAMS, PROBES, slowestMember, type MetricValues } from './figures.ts';
+import { dropIncomparable, DISK_HISTOGRAMS, slowestMember, type MetricValues } from './figures.ts';
 import { PROFILER_FLAG } from './profiler.ts';
 import { measuresDisk, type Scenario } from './scenarios.ts';
 import { groupByStart } from './schedule.ts';
@@ -77,7 +77,7 @@ export class PairRunner {
           if (measuresDisk(scenario)) writing[side].push(slices[side]);
           const other = side === 'baseline' ? slices.candidate : slices.baseline;
           keep(side, scenario, scenario.figuresOf(dropIncomparable(slices[side], other, hasRunningSide), other));
-          const probe = PROBES.get(scenario.name);
+          const { probe } = scenario;
           if (probe)
             keep(
               side,

@@ -68,6 +68,7 @@ function computeRoundMetrics(
     followerLagMs: lagMs(seconds, readings),
     replicatedWatchP50Ms: slice.deliveryMs.p50,
     clusterP99Ms: slice.total.serviceMs.p99,
+    replicatedWatchP99Ms: slice.deliveryMs.p99,
     keptBytesPerWrite: hasMemory && countWrites(slice) > 0 ? Math.max(0, keptBytes) / countWrites(slice) : undefined,
   } satisfies Record<keyof typeof CLUSTER_METRICS, number | undefined>);
 }

@@ -3,11 +3,11 @@ import type { Target, TargetSpec } from '../cluster/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { SIDES, type Round, type Side } from '../results/gate.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type SecondRecord, type Slice } from '../runner/index.ts';
-import { measuredMs } from '../workload/index.ts';
+import { measuredMs, type Profile } from '../workload/index.ts';
 import { BothSides, extractSideFailures, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
 import { measureLiveHeap, PROFILER_FLAG, type Heap } from './profiler.ts';
 import { summarizeRound, type RoundRecording } from './round-figures.ts';
-import { CLUSTER_STAGE_MEMBERS, type ClusterStage } from './scenarios.ts';
+import { CLUSTER_STAGE_MEMBERS, type ClusterStage, withLoadTime } from './scenarios.ts';
 
 export class RoundRunner {
   readonly stage: ClusterStage;
@@ -26,7 +26,8 @@ export class RoundRunner {
   }
 
   /** Measures one round. `onSecond` is called for each second of the workload. */
-  async measure(seed: number, onSecond: () => void): Promise<Round> {
+  async measure(seed: number, loadS: number, onSecond: () => void): Promise<Round> {
+    const profile = withLoadTime(this.stage.profile, loadS);
     const seconds: Record<Side, SecondRecord[]> = { baseline: [], candidate: [] };
     const seen: Partial<Record<Side, Omit<RoundRecording, 'slice' | 'seconds'>>> = {};
     const samplers: { abort: () => Promise<void> }[] = [];
@@ -44,27 +45,27 @@ export class RoundRunner {
         };
       };
     };
-    const slices = await this.send(seed, watch, (side, record) => {
+    const slices = await this.send(profile, seed, watch, (side, record) => {
       seconds[side].push(record);
       onSecond();
     }).finally(() => Promise.all(samplers.map((sampler) => sampler.abort())));
     const of = (side: Side): RoundRecording => ({ ...seen[side]!, slice: slices[side], seconds: seconds[side] });
-    return summarizeRound({ baseline: of('baseline'), candidate: of('candidate') }, this.stage.profile);
+    return summarizeRound({ baseline: of('baseline'), candidate: of('candidate') }, profile);
   }
 
   /** Runs an extra round that does not count toward the verdict. */
   repeat(createObserver: ObserverFactory): Promise<Record<Side, Slice>> {
-    return this.send(0, createObserver, () => undefined);
+    return this.send(this.stage.profile, 0, createObserver, () => undefined);
   }
 
   /** Runs one round on new generators and members, so that a difference between two processes does not carry over to the next round. */
   private async send(
+    profile: Profile,
     seed: number,
     createObserver: ObserverFactory,
     onSecond: (side: Side, record: SecondRecord) => void,
   ): Promise<Record<Side, Slice>> {
     const { clock, signal, generators: workers } = this.options;
-    const { profile } = this.stage;
     // Alternate the order, so that any effect of going first does not always hit the same side.
     const order = seed % 2 === 0 ? SIDES : SIDES.toReversed();
     const sides = await this.start(order);

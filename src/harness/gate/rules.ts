@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
+import { type Dimension, DURATION_MS, parseQuantity, SHARE, SIZE_BYTES } from '../../common/base/units.ts';
 import { formatPercent } from '../results/run/index.ts';
 import {
   defaultLimits,
@@ -10,6 +11,7 @@ import {
   metricOf,
   type MetricName,
   type Rule,
+  type Unit,
 } from '../judge/gate/metrics.ts';
 import { dryRun, PercentSchema, type Profile } from '../workload/index.ts';
 
@@ -38,22 +40,46 @@ const RulesSchema = z.strictObject({
   ),
 });
 
+/** The units of the metrics that can have an absolute limit. */
+const MAX_UNITS: Partial<Record<Unit, { dimension: Dimension; example: string }>> = {
+  ms: { dimension: DURATION_MS, example: '250ms' },
+  bytes: { dimension: SIZE_BYTES, example: '4KiB' },
+  share: { dimension: SHARE, example: '5%' },
+};
+
 const AcceptedSchema = z.strictObject({
   schemaVersion: z.literal(1, 'must be 1, without quotes'),
   accepted: z.array(
-    z.strictObject({
-      metric: MetricSchema,
-      /** The gate still fails if the metric regresses by more than this. */
-      upTo: ShareSchema,
-      reason: z.string().min(1),
-      /** The commit that caused the regression, if any. */
-      commit: z
-        .string()
-        .regex(/^[0-9a-f]{7,64}$/, 'must be a quoted commit hash of 7 to 64 hex digits')
-        .optional(),
-      /** The last day on which the regression is accepted. */
-      until: z.iso.date('must be a date such as 2027-03-31'),
-    }),
+    z
+      .strictObject({
+        metric: MetricSchema,
+        /** The gate still fails if the metric regresses by more than this. */
+        upTo: ShareSchema.optional(),
+        /** Replaces `upTo` by a value in the metric's unit, such as 3s. */
+        max: z.union([z.string(), z.number()]).optional(),
+        reason: z.string().min(1),
+        /** The commit that caused the regression, if any. */
+        commit: z
+          .string()
+          .regex(/^[0-9a-f]{7,64}$/, 'must be a quoted commit hash of 7 to 64 hex digits')
+          .optional(),
+        /** The last day on which the regression is accepted. */
+        until: z.iso.date('must be a date such as 2027-03-31'),
+      })
+      .transform(({ max, ...entry }, context) => {
+        const reject = (key: string, message: string): never => {
+          context.addIssue({ code: 'custom', path: [key], message });
+          return z.NEVER;
+        };
+        if ((max === undefined) === (entry.upTo === undefined)) return reject('upTo', 'set either upTo or max');
+        if (max === undefined) return { ...entry, max, maxText: '' };
+        const unit = MAX_UNITS[metricOf(entry.metric).unit];
+        if (unit === undefined) return reject('max', `${entry.metric} has no absolute limit: use upTo`);
+        const value = parseQuantity(String(max), unit.dimension, 'max');
+        return value
+          ? { ...entry, max: value, maxText: String(max) }
+          : reject('max', `must be above zero and have a unit, such as ${unit.example}`);
+      }),
   ),
 });
 
@@ -108,21 +134,21 @@ export function acceptRegressions(rules: readonly Rule[], data: unknown, file: s
   const { accepted } = parse(AcceptedSchema, data, file);
   const valid = accepted.filter(({ until }) => today <= until);
   return {
-    rules: rules.map((rule) => {
-      const [widest] = valid
-        .filter(({ metric, upTo }) => metric === rule.metric && upTo > rule.smallestEffect)
-        .sort((a, b) => b.upTo - a.upTo);
-      if (widest === undefined) return rule;
-      const { upTo, until } = widest;
-      return { ...rule, smallestEffect: upTo, margin: Math.max(rule.margin, upTo), acceptedUntil: until };
-    }),
-    notes: accepted.map(({ metric, upTo, reason, commit, until }) => {
+    rules: rules.map((rule) => valid.filter(({ metric }) => metric === rule.metric).reduce(widenRule, rule)),
+    notes: accepted.map(({ metric, upTo, maxText, reason, commit, until }) => {
+      const extent = upTo === undefined ? `to at most ${maxText}` : `of up to ${formatPercent(upTo)}`;
       const source = commit === undefined ? '' : ` (${commit.slice(0, 12)})`;
       return today <= until
-        ? `A regression of up to ${formatPercent(upTo)} in ${metric} is accepted until ${until}: ${reason}${source}`
+        ? `A regression ${extent} in ${metric} is accepted until ${until}: ${reason}${source}`
         : `The accepted regression in ${metric} expired after ${until}: ${reason}${source}`;
     }),
   };
+}
+
+function widenRule(rule: Rule, { upTo = 0, max = 0, until }: z.infer<typeof AcceptedSchema>['accepted'][number]): Rule {
+  if (max > (rule.acceptedMax ?? 0)) return { ...rule, acceptedMax: max, acceptedUntil: until };
+  if (upTo <= rule.smallestEffect) return rule;
+  return { ...rule, smallestEffect: upTo, margin: Math.max(rule.margin, upTo), acceptedUntil: until };
 }
 
 function parse<Schema extends z.ZodType>(schema: Schema, data: unknown, file: string): z.infer<Schema> {

@@ -9,6 +9,9 @@ import {
   DEFAULT_EXTRACTORS,
   customProfileExtractor,
   streamedListMetrics,
+  PROBES,
+  watchTailMetrics,
+  type Probe,
   writeCosts,
   writeRate,
   type MetricExtractor,
@@ -23,6 +26,7 @@ export interface Scenario {
   /** The workload for one side in one slice. */
   readonly profile: Profile;
   readonly figuresOf: MetricExtractor;
+  readonly probe?: Probe | undefined;
   /** Whether the scenario runs on an empty database. All later scenarios then do too. */
   readonly isOnEmpty?: boolean;
   /** Whether both sides restart first, for example to be pinned to a CPU or to reset their peak memory. */
@@ -36,7 +40,7 @@ export interface Scenario {
   readonly streaming?: 'preferred' | 'required';
 }
 
-/** The cluster stage. Its profile describes one round. */
+/** The cluster stage. Its profile describes one round of full length. */
 export interface ClusterStage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
   readonly rounds: number;
   /** The stage's share of the time budget. */
@@ -83,6 +87,7 @@ const EMPTY_DATABASE_SCENARIOS = ['gate/one-writer', 'gate/many-writers', 'gate/
 const LAGGING = 'gate/lagging-watches';
 const WRITERS = 'gate/many-writers';
 const READS = 'gate/reads';
+const WATCHES = 'gate/watches';
 const COMPACTION = 'gate/compaction';
 
 export const CLUSTER_PROFILE = 'gate/cluster';
@@ -114,12 +119,17 @@ export function planGate(request: GateRequest, sides: readonly TargetSpec[]): Ga
   const { budgetS = defaultBudgetS } = request;
   const stageBudgetS = (budgetS * BUDGET_S.stage) / defaultBudgetS;
   const { count, loadS } = planRounds(stageBudgetS);
-  const profile = { ...whole, phases: whole.phases.map((phase) => ({ ...phase, duration: 1_000 * loadS })) };
+  const profile = withLoadTime(whole, loadS);
   return {
     ...pairs,
     budgetS,
     stage: { name: CLUSTER_PROFILE, subject, profile, rounds: count, budgetS: stageBudgetS },
   };
+}
+
+/** Sets the duration of a profile that has a single phase. */
+export function withLoadTime(profile: Profile, loadS: number): Profile {
+  return { ...profile, phases: profile.phases.map((phase) => ({ ...phase, duration: 1_000 * loadS })) };
 }
 
 function findClusterSkipReason(
@@ -158,6 +168,7 @@ function planPairs(request: GateRequest, hasRunningSide: boolean): Omit<GatePlan
       // Restart after the reads. Each extra pair of a scenario repeats the earlier ones in its group, and the reads would triple that time.
       const followsReads = !hasRunningSide && scenarios.at(-1)?.name === READS;
       scenarios.push(...(name === READS ? splitBySource(scenario) : [{ ...scenario, isOnFresh: followsReads }]));
+      if (name === WATCHES) scenarios.push(watchTail(scenario));
     } else if (request.profile.includes(name) || (request.profile.length > 0 && !DEFAULT_EXTRACTORS.has(name)))
       throw new UsageError(`--profile ${name}: ${obstacle}`);
     else leftOut.push(`${scenario.subject} (${obstacle})`);
@@ -215,6 +226,23 @@ function splitBySource({ name, profile, figuresOf }: Scenario): Scenario[] {
   }));
 }
 
+/** Assumed: enough for a few hundred writes. */
+const WATCH_TAIL_S = 0.5;
+
+/** Repeats the watched updates with a single client, so that one slow fsync delays one write's events and not those of a whole queue. */
+function watchTail({ name, profile }: Scenario): Scenario {
+  const updates = profile.sources.find((source) => source.model === 'update')!;
+  const sources = [{ ...updates, arrivals: { kind: 'closed', clients: 1 } } as const];
+  // With all watchers, the events of a fast disk would saturate the generator.
+  const watches = profile.watches.map((group) => (group.scope === 'all' ? { ...group, count: 1 } : group));
+  return {
+    name,
+    subject: 'the tail of watch latency',
+    profile: { ...withLoadTime(profile, WATCH_TAIL_S), sources, watches },
+    figuresOf: watchTailMetrics,
+  };
+}
+
 function collectScenarios({ profile: names, loads }: GateRequest): Map<string, Scenario> {
   const wanted = new Set(names.length === 0 ? DEFAULT_EXTRACTORS.keys() : names);
   const scenarios = new Map<string, Scenario>();
@@ -246,7 +274,7 @@ function collectScenarios({ profile: names, loads }: GateRequest): Map<string, S
   for (const [name, figuresOf] of DEFAULT_EXTRACTORS) {
     if (!wanted.has(name)) continue;
     const profile = loadProfile(name);
-    scenarios.set(name, { name, subject: profile.description, profile, figuresOf });
+    scenarios.set(name, { name, subject: profile.description, profile, figuresOf, probe: PROBES.get(name) });
   }
   return scenarios;
 }

@@ -1,9 +1,12 @@
-/** Schedules a gate's pairs: which scenarios each pair runs, which of them share processes, and when to stop. */
+/** Schedules a gate's pairs and rounds: which scenarios each pair runs, which of them share processes, and when to stop. */
+import { decide, isUndecided } from '../judge/gate/decide.ts';
 import type { MetricName, Rule } from '../judge/gate/metrics.ts';
 import { metricStatuses, nextPair, type MetricStatus, type NextPair } from '../judge/gate/next-pair.ts';
+import { nextRoundLoadS } from '../judge/gate/rounds.ts';
 import type { Pair } from '../results/gate.ts';
+import { measuredMs } from '../workload/index.ts';
 import { DISK_HISTOGRAMS } from './figures.ts';
-import { measuresDisk, type Scenario } from './scenarios.ts';
+import { measuresDisk, type ClusterStage, type Scenario } from './scenarios.ts';
 
 export interface Schedule {
   readonly scenarios: readonly Scenario[];
@@ -18,30 +21,58 @@ export interface Schedule {
   readonly measure: (scenarios: readonly Scenario[], number: number, next: NextPair) => Promise<Pair | undefined>;
 }
 
+/** A long gate tests again only after this share of further pairs, because each test is another chance of an error. */
+const RETEST_SHARE = 0.1;
+
 /** Appends to `pairs` until the gate has a verdict or runs out of time. Resolves with false if a side failed to serve the workload. */
 export async function measurePairs(schedule: Schedule, pairs: Pair[]): Promise<boolean> {
   const { budgetS, scenarioOf, rules, elapsedS } = schedule;
   let { scenarios } = schedule;
   let next: NextPair | undefined = { step: 'screening', metrics: rules().map(({ metric }) => metric) };
   const statuses = new Map<MetricName, MetricStatus>();
-  for (let number = 1; ; number++) {
+  for (let number = 1, testAt = 1; ; number++) {
     const beforeS = elapsedS();
     const pair = await schedule.measure(scenarios, number, next);
     if (pair === undefined) return false;
     const durationS = elapsedS() - beforeS;
     pairs.push({ ...pair, durationS });
+    // The first pair also prefills the databases, so its duration does not predict the next one's.
+    const timeShare = (elapsedS() + (number === 1 ? 0 : durationS)) / budgetS;
+    if (number < testAt && timeShare <= 1) continue;
+    testAt = Math.floor(number * (1 + RETEST_SHARE));
     const measured = rules().filter(({ metric }) => metric in pair.baseline || metric in pair.candidate);
     for (const status of metricStatuses(pairs, measured)) statuses.set(status.metric, status);
-    // The first pair also prefills the databases, so its duration does not predict the next one's.
-    next = nextPair(
-      [...statuses.values()],
-      number,
-      (elapsedS() + (number === 1 ? 0 : durationS)) / budgetS,
-      schedule.isExhaustive,
-    );
+    next = nextPair([...statuses.values()], number, timeShare, schedule.isExhaustive);
     if (next === undefined) return true;
     const sources = next.metrics.flatMap((metric) => sourceScenarios(metric, schedule.scenarios, scenarioOf));
     scenarios = withPredecessors(sources, schedule.scenarios);
+  }
+}
+
+export interface RoundSchedule<Round> extends Pick<Schedule, 'budgetS' | 'isExhaustive' | 'rules' | 'elapsedS'> {
+  readonly stage: ClusterStage;
+  /** Measures one round. Resolves with undefined if a side failed to serve the workload. */
+  readonly measure: (number: number, loadS: number) => Promise<Round | undefined>;
+}
+
+/** Appends the planned rounds to `rounds`, and more while metrics are inconclusive and time remains. */
+export async function measureRounds<Round extends Pair>(
+  schedule: RoundSchedule<Round>,
+  rounds: Round[],
+): Promise<void> {
+  const { stage, budgetS, rules, elapsedS } = schedule;
+  const fullLoadS = measuredMs(stage.profile) / 1_000;
+  for (let number = 1, loadS = fullLoadS; ; number++) {
+    const beforeS = elapsedS();
+    const round = await schedule.measure(number, loadS);
+    if (round === undefined) return;
+    const durationS = elapsedS() - beforeS;
+    rounds.push({ ...round, durationS });
+    const { verdict, results } = decide({ rounds }, rules());
+    if (verdict === 'fail' && !schedule.isExhaustive) return;
+    const overheadS = durationS - loadS;
+    loadS = nextRoundLoadS(fullLoadS, results);
+    if (number >= stage.rounds && (elapsedS() + overheadS + loadS > budgetS || !results.some(isUndecided))) return;
   }
 }
 

@@ -40,6 +40,10 @@ function decidingReasonCode(result: Result): string {
     }
     case 'gate':
       return decidingResult(result)?.metric ?? 'not-measured';
+    case 'gates':
+      return result.notMeasured.length > 0 && result.verdict !== 'fail'
+        ? 'partial'
+        : decidingReasonCode(worstFirst(result.documents)[0]!);
     case 'plan':
       return planReason(result);
     case 'diagnosis':

@@ -3,7 +3,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { isProbeReason, workloadReasons, missingWorkloadReasons } from '../judge/index.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
 import { answered } from './answer.ts';
-import type { Result } from '../results/result.ts';
+import type { Result, ResultOf } from '../results/result.ts';
 import { withNext } from '../wording/run/reasons.ts';
 
 interface TestCase {
@@ -27,13 +27,15 @@ function buildSuites(result: Result): string[] {
       return result.runs.flatMap(buildSuites);
     case 'assessment':
       return assessmentSuites(result.runs);
-    case 'gate': {
-      // A metric that only warns is never a failure.
-      const cases = result.results.map((one): TestCase =>
-        one.action === 'warn' && one.verdict === 'fail' ? { ...one, verdict: 'inconclusive' } : one,
-      );
-      return [suite('etcdmark gate', 'etcdmark.gate', cases, durationOf(result))];
-    }
+    case 'gate':
+      return [gateSuite(result, 'etcdmark gate', 'etcdmark.gate')];
+    case 'gates':
+      return [
+        suite('etcdmark gates', 'etcdmark.gates', [verdictCase(result)], 0),
+        ...result.documents.map((gate, i) =>
+          gateSuite(gate, `etcdmark gate: ${gate.candidate.target}`, `etcdmark.gate.${i + 1}`),
+        ),
+      ];
     case 'probe': {
       const cases = (result.checks ?? []).map((check) => ({ ...check, metric: check.id }));
       return [suite(`etcdmark ${result.path}`, 'etcdmark.probe', [verdictCase(result), ...cases], durationOf(result))];
@@ -65,6 +67,14 @@ function assessmentSuites(runs: readonly Run[]): string[] {
   const loads = runs.map((run) => runSuite(run, [...workloadReasons(run), ...missingWorkloadReasons([run])]));
   if (disk.length === 0) return loads;
   return [suite('etcdmark disk', 'etcdmark.disk', disk, durationOf(runs[0]?.disk)), ...loads];
+}
+
+function gateSuite({ results, durationS }: ResultOf<'gate'>, name: string, className: string): string {
+  // A metric that only warns is never a failure.
+  const cases = results.map((one): TestCase =>
+    one.action === 'warn' && one.verdict === 'fail' ? { ...one, verdict: 'inconclusive' } : one,
+  );
+  return suite(name, className, cases, durationS);
 }
 
 function runSuite(run: Run, cases: readonly TestCase[]): string {

@@ -13,6 +13,7 @@ import { describeDisks } from './describe/disks.ts';
 import { describeDryRun } from './describe/dry-run.ts';
 import { describeFleet } from './describe/fleet.ts';
 import { describeGate, describeSelfTest } from './describe/gate.ts';
+import { describeGates } from './describe/gates.ts';
 import { describeHistory } from './describe/history.ts';
 import { describePlan } from './describe/plan.ts';
 import { describeProbe } from './describe/probe.ts';
@@ -39,6 +40,7 @@ const DESCRIPTIONS: { readonly [Kind in Result['kind']]: Describe<ResultOf<Kind>
   fleet: describeFleet,
   plan: describePlan,
   gate: describeGate,
+  gates: describeGates,
   'gate-self-test': describeSelfTest,
   comparison: describeComparison,
   history: describeHistory,

@@ -28,7 +28,7 @@ const MetricResultSchema = object({
   text,
   /** The number of pairs, or the number of rounds for a cluster metric. */
   pairs: number,
-  /** The median of each side. */
+  /** The geometric mean of each side, or the medians if one is below the metric's noise floor. Up to release 1.3, always medians. */
   ...fields(number.optional(), ...SIDES),
   /** The mean candidate / baseline ratio per pair, with its 95% confidence interval. */
   ratio: number.optional(),
@@ -52,6 +52,8 @@ const MetricResultSchema = object({
   improved: flag.optional(),
   /** The expiry date of an accepted regression that raised the threshold. */
   acceptedUntil: text.optional(),
+  /** The value up to which that regression is accepted, if its entry has `max`. */
+  acceptedMax: number.optional(),
   /** The `--profile` value that runs only this metric's scenario. */
   profile: text.optional(),
   /** The candidate's slowest member. Set only for disk metrics. */
@@ -133,6 +135,7 @@ export const GateSchema = documentSchema('gate', {
   disk: object({ verdict, text, moved: number.optional() }),
   ...fields(SideSchema, ...SIDES),
   ...MEASUREMENT,
+  budgetS: number.optional(),
   /** Coverage, warnings and manual cleanup steps. */
   notes: texts,
   /** The index of the coverage note in `notes`. */
@@ -160,6 +163,17 @@ export const SelfTestSchema = documentSchema('gate-self-test', {
   /** The total number of gates, and the number per verdict. */
   ...fields(number, 'gates', ...verdict.options),
   documents: listOf(GateSchema),
+});
+
+/** Several candidates, each gated against the same baseline. The verdict is the worst one. */
+export const GatesSchema = documentSchema('gates', {
+  verdict,
+  /** One gate per candidate, in the order given. */
+  documents: listOf(GateSchema, 1),
+  /** For each metric in which one candidate is significantly better than all others, its index in `documents`. */
+  best: z.record(text, z.int().nonnegative()),
+  /** The candidates that an interruption left without a gate. */
+  notMeasured: texts,
 });
 
 export const ComparisonSchema = documentSchema('comparison', {

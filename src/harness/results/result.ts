@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { FleetSchema } from './fleet.ts';
 import { PlanSchema } from './plan.ts';
 import { CauseChangeSchema, DiagnosisSchema } from './diagnosis/schema.ts';
-import { ComparisonSchema, GateSchema, HistorySchema, SelfTestSchema, type GateDocument } from './gate.ts';
+import { ComparisonSchema, GateSchema, GatesSchema, HistorySchema, SelfTestSchema, type GateDocument } from './gate.ts';
 import * as documents from './documents.ts';
 import { documentSchema, listOf, text, texts, verdict } from './run/fields.ts';
 import { ProbeSchema } from './run/probe.ts';
@@ -28,6 +28,7 @@ export const RESULT_SCHEMAS = {
   backup: documents.BackupSchema,
   plan: PlanSchema,
   gate: GateSchema,
+  gates: GatesSchema,
   'gate-self-test': SelfTestSchema,
   comparison: ComparisonSchema,
   history: HistorySchema,

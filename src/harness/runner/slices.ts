@@ -13,6 +13,7 @@ import { formatBytes } from '../results/run/index.ts';
 import { dryRun, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { findLeader } from './actions.ts';
+import { timeDefragmentation } from './defrag-stall.ts';
 import { fillDatabase } from './fill.ts';
 import { finalAudit } from './final-audit.ts';
 import type { Reports } from './generators.ts';
@@ -299,6 +300,12 @@ export class SliceTarget {
         Math.max(...counters.map(({ reading }) => reading.values[name] ?? NaN)) || undefined;
       return { dbInUseBytes: highest('dbInUseBytes'), dbSizeBytes: highest('dbSizeBytes') };
     });
+  }
+
+  /** Defragments the first member. */
+  timeDefragmentation(clock: Clock): ReturnType<typeof timeDefragmentation> {
+    const member = this.control.at(this.target.endpoints[0]!);
+    return this.attempt(undefined, () => timeDefragmentation(member, `${this.prefix}/defrag`, clock));
   }
 
   private async attempt<T>(loads: SliceLoads | undefined, action: () => Promise<T>): Promise<T> {

@@ -24,12 +24,10 @@ import {
 import { changesBetween, parseSide } from '../gate/side.ts';
 import { collectEnvironment } from '../host/environment.ts';
 import { pinningLauncher } from '../host/pinning.ts';
-import { selfTestVerdict } from '../judge/gate/decide.ts';
-import { SIDES, type GateDocument, type Side } from '../results/gate.ts';
+import { type GateDocument, type Side } from '../results/gate.ts';
 import { defaultRules, METRIC_NAMES } from '../judge/gate/metrics.ts';
 import { DEFAULT_BUDGET_S } from '../judge/gate/rounds.ts';
 import { UPGRADE_PRESET, upgradeRules } from '../judge/gate/upgrade.ts';
-import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertEndpointsSafe, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../runner/index.ts';
@@ -37,7 +35,6 @@ import { storeProfiles } from '../store/profiles.ts';
 import { describeDecision } from '../assemble/gate.ts';
 import { faultText } from '../wording/gate.ts';
 import { dryRun, type Profile } from '../workload/index.ts';
-import { asRepetition } from '../results/progress.ts';
 import { CandidateError } from './candidate-error.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
@@ -93,15 +90,31 @@ export const GATE_OPTIONS = {
 };
 
 /** Without `output`, pprof files go to a temporary directory. */
-type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & { readonly output: string | undefined };
+export type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & { readonly output: string | undefined };
 
-export async function gateTask(given: GateArgs, context: TaskContext): Promise<GateDocument> {
-  const { baseline, candidate } = given;
+/** Measures one candidate, whose arguments have been checked. */
+export type PreparedGate = (progress: TaskContext['progress']) => Promise<GateDocument>;
+
+export function gateTask(given: GateArgs, context: TaskContext): Promise<GateDocument> {
+  const candidates = given.candidate === undefined ? [] : [given.candidate];
+  return withPreparedGates(given, candidates, context, ([gate]) => gate!(context.progress));
+}
+
+/** Checks all candidates before any is measured, so that a mistake in the last one costs no time. */
+export async function withPreparedGates<T>(
+  given: Omit<GateArgs, 'candidate'>,
+  candidates: readonly string[],
+  context: TaskContext,
+  use: (gates: readonly PreparedGate[]) => Promise<T>,
+): Promise<T> {
+  const { baseline } = given;
   if (baseline === undefined)
     throw new UsageError('--baseline is missing: specify the known-good etcd, such as --baseline 3.6.16');
-  if (candidate === undefined)
+  if (candidates.length === 0)
     throw new UsageError('--candidate is missing: specify the etcd under test, such as --candidate ./bin/etcd');
-  const stored = [baseline, candidate].find((side) => /^\S+\.json$/.test(side) || existsSync(join(side, 'run.json')));
+  const stored = [baseline, ...candidates].find(
+    (side) => /^\S+\.json$/.test(side) || existsSync(join(side, 'run.json')),
+  );
   if (stored !== undefined) {
     throw new OperationError(
       `${stored} is a stored result, but the gate runs its own measurements: use etcdmark compare BASELINE CANDIDATE`,
@@ -109,7 +122,7 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
   }
   const typed = [
     parseSide(baseline, '--baseline', context.env),
-    parseSide(candidate, '--candidate', context.env),
+    ...candidates.map((candidate) => parseSide(candidate, '--candidate', context.env)),
   ] as const;
   const started = typed.filter((side) => side.kind !== 'endpoints');
   if (given.snapshot !== undefined && started.some(({ auth }) => auth !== undefined)) {
@@ -131,17 +144,31 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
   const completed = (side: TargetSpec): TargetSpec =>
     side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) };
   protectLiveEtcd(typed, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
-  return withSnapshot({ ...args, baseline, candidate }, started[0]?.dataRoot, context, (checked) =>
-    runGate([completed(typed[0]), completed(typed[1])], checked, context),
-  );
+  return withSnapshot({ ...args, baseline }, started[0]?.dataRoot, context, async (checked) => {
+    const gates: PreparedGate[] = [];
+    for (const [i, candidate] of candidates.entries()) {
+      const sides = [completed(typed[0]), completed(typed[i + 1]!)] as const;
+      gates.push(await prepareGate(sides, { ...checked, candidate, hasRivals: candidates.length > 1 }, context));
+    }
+    return use(gates);
+  });
 }
 
-async function runGate(
+/** With `hasRivals`, a regression does not stop the gate, so that all metrics can be compared with those of the other candidates. */
+type CheckedArgs = GateArgs & WithBackup & Record<Side, string> & { readonly hasRivals: boolean };
+
+/** Everything that is known before a gate measures. */
+interface Setup extends Pick<GateOptions, Side | 'plan' | 'generators' | 'rulesFor'> {
+  readonly loads: readonly Profile[];
+  readonly notes: readonly string[];
+  readonly isUpgrade: boolean;
+}
+
+async function prepareGate(
   parsed: readonly [TargetSpec, TargetSpec],
-  args: GateArgs & WithBackup & Record<Side, string>,
+  args: CheckedArgs,
   context: TaskContext,
-): Promise<GateDocument> {
-  const { clock, signal, progress } = context;
+): Promise<PreparedGate> {
   const own = [...new Set(args.profile)].filter((name) => !isBuiltInScenario(name));
   const loads = loadSelectedProfiles({ ...args, profile: own }, context);
   const plan = planGate({ ...args, loads, launcher: await pinningLauncher() }, parsed);
@@ -164,15 +191,21 @@ async function runGate(
   const candidate = await ready(parsed[1]).catch((error: unknown) => {
     throw error instanceof OperationError ? new CandidateError(error.message, { cause: error.cause }) : error;
   });
+  const setup = { baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade };
+  return (progress) => runGate(setup, args, { ...context, progress });
+}
+
+async function runGate(
+  { loads, notes, isUpgrade, ...options }: Setup,
+  args: CheckedArgs,
+  context: TaskContext,
+): Promise<GateDocument> {
+  const { clock, signal, progress } = context;
   const startedAt = new Date(clock.wallMs()).toISOString();
   const { versions, snapshots, explained, decision, coverage, warnings, ...measured } = await measureGate({
-    baseline,
-    candidate,
-    plan,
-    generators,
-    rulesFor,
+    ...options,
     allowKubernetes: args.allowKubernetes,
-    isExhaustive: isUpgrade,
+    isExhaustive: isUpgrade || args.hasRivals,
     mayExplain: args.explain !== false,
     isExplainAsked: args.explain === true,
     clock,
@@ -185,7 +218,7 @@ async function runGate(
   const decisionText = describeDecision(decision, measured.pairs.length);
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
   const describeSide = (side: Side): GateDocument[Side] => {
-    const spec = parsed[SIDES.indexOf(side)]!;
+    const spec = options[side];
     const { tls, linkRttMs } = spec.kind === 'endpoints' ? {} : spec;
     const own = definedOf({ tls, linkRttMs, snapshot: snapshots[side] });
     return { target: withoutSecrets(args[side]), version: versions[side], ...own };
@@ -201,6 +234,7 @@ async function runGate(
     ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     ...(isUpgrade && { preset: UPGRADE_PRESET }),
     startedAt,
+    budgetS: options.plan.budgetS,
     notes: [
       ...notes,
       ...coverage,
@@ -266,34 +300,6 @@ function diskSpaceHint({ backup, databaseBytes }: GatePlan): string {
 /** Downloads etcd if the side names a version. */
 async function withBinary(side: TargetSpec, args: GateArgs, context: TaskContext): Promise<TargetSpec> {
   return side.kind === 'etcd' ? { ...side, binary: await resolveEtcd(side.binary, args, context) } : side;
-}
-
-export async function selfTest(
-  gates: number,
-  args: GateArgs,
-  context: TaskContext,
-  onGate: (document: GateDocument) => Promise<void>,
-): Promise<ResultOf<'gate-self-test'>> {
-  if (args.candidate !== undefined)
-    throw new UsageError('--self-test compares the baseline with itself: remove --candidate');
-  const { progress, signal } = context;
-  const documents: GateDocument[] = [];
-  while (documents.length < gates && !signal.aborted) {
-    const document = await gateTask(
-      { ...args, candidate: args.baseline, seed: args.seed + documents.length, explain: false },
-      { ...context, progress: asRepetition(progress, 'gate', documents.length, gates) },
-    );
-    documents.push(document);
-    const failed = document.results.filter(({ verdict, action }) => verdict === 'fail' && action === 'fail');
-    const reasons = failed.map(({ text: reason }) => ` ${reason}`).join('');
-    progress.note(`gate ${documents.length} of ${gates}: ${document.verdict}${reasons}`);
-    await onGate(document);
-  }
-  const count = (verdict: GateDocument['verdict']): number =>
-    documents.filter((document) => document.verdict === verdict).length;
-  const counts = { pass: count('pass'), fail: count('fail'), inconclusive: count('inconclusive') };
-  const verdict = selfTestVerdict(counts, signal.aborted);
-  return { schemaVersion: 1, kind: 'gate-self-test', verdict, gates: documents.length, ...counts, documents };
 }
 
 function loadRules(

@@ -7,15 +7,7 @@ import type { Metric, Unit } from '../judge/gate/metrics.ts';
 import type { NextStep } from '../judge/gate/next-step.ts';
 import type { PairedMetric } from '../judge/gate/regression-test.ts';
 import type { MetricResult, Side } from '../results/gate.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatMs,
-  formatNumber,
-  formatRate,
-  formatSeconds,
-  formatPercent,
-} from '../results/run/index.ts';
+import { pluralize, formatBytes, formatMs, formatNumber, formatRate, formatPercent } from '../results/run/index.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 
 export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
@@ -136,10 +128,7 @@ const STEP_MESSAGES: Wording<NextStep, string> = {
   'one-sided': ({ metrics }) =>
     `Make both sides report the same metrics, or set action: off for ${ruleKeys(metrics)} in --rules`,
   quieter: ({ metrics }) => `Use a quieter host, or set a wider margin for ${ruleKeys(metrics)} in --rules`,
-  'more-rounds': ({ minutes, profile }) =>
-    `More rounds are needed. Rerun with ${profile === undefined ? '' : `--profile ${profile} `}--time-budget ${minutes}m`,
-  'more-pairs': ({ minutes, morePairs, moreS }) =>
-    `A verdict needs about ${pluralize(morePairs, 'more pair')} (${formatSeconds(Math.ceil(moreS))}). Rerun with --time-budget ${minutes}m`,
+  'more-time': ({ minutes }) => `A verdict needs more time. Rerun with --time-budget ${minutes}m`,
 };
 
 const MAX_KEYS = 4;

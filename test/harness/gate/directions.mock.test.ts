@@ -2,7 +2,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import { gate } from '../../../src/harness/index.ts';
 import { METRIC_NAMES } from '../../../src/harness/judge/gate/metrics.ts';
+import type { ResultOf } from '../../../src/harness/results/result.ts';
 import { SliceTarget } from '../../../src/harness/runner/index.ts';
+import { runCli } from '../../support/cli.ts';
 import { fileSaver } from '../capacity/planned.ts';
 import { CUSTOM_METRICS, SimulatedServer } from './simulated-server.ts';
 
@@ -67,5 +69,55 @@ describe.each([...METRIC_NAMES, ...CUSTOM_METRICS])('%s', (metric) => {
   it('passes if the candidate is better', async () => {
     const expected = { verdict: 'pass', failed: [], metricVerdict: 'pass', betterSide: 'candidate' };
     expect(await runGate(metric, 'baseline')).toEqual(expected);
+  });
+});
+
+describe('several candidates', () => {
+  const args = [
+    'gate',
+    `--baseline=${side}`,
+    '--no-explain',
+    '--json',
+    '--profile=gate/one-writer',
+    '--profile=gate/many-writers',
+  ];
+
+  /** Each candidate is worse in one metric, or equal. `onStart` gets the index of each candidate that starts. */
+  async function compare(worse: (string | undefined)[], onStart = (_: number, _stop: AbortController) => {}) {
+    const stop = new AbortController();
+    let started = 0;
+    vi.spyOn(SliceTarget, 'connect').mockImplementation(async (_, prefix) => {
+      const isCandidate = prefix.endsWith('candidate');
+      if (isCandidate) onStart(started, stop);
+      return new SimulatedServer(isCandidate ? worse[started++] : undefined, time) as unknown as SliceTarget;
+    });
+    const { exitCode, stdout } = await runCli([...args, ...worse.map(() => `--candidate=${side}`)], stop);
+    const result = JSON.parse(stdout) as ResultOf<'gates'>;
+    return { ...result, exitCode, verdicts: result.documents.map(({ verdict }) => verdict) };
+  }
+
+  it('are all measured after a regression, and each can be the best in one metric', async () => {
+    const { best, ...result } = await compare(['writeP50Ms', 'maxRatePerS']);
+    expect(result).toMatchObject({ exitCode: 99, verdicts: ['fail', 'fail'], reason: 'writeP50Ms' });
+    expect(best).toEqual({ writeP50Ms: 1, maxRatePerS: 0 });
+  });
+
+  it('get the worst exit code, and no winner between equals', async () => {
+    const { exitCode, verdicts, best } = await compare([undefined, 'maxRatePerS', undefined]);
+    expect([exitCode, verdicts, best]).toEqual([99, ['pass', 'fail', 'pass'], {}]);
+  });
+
+  it('keep their finished gates after an interrupt, and do not pass', async () => {
+    const result = await compare([undefined, undefined], (index, stop) => index === 1 && stop.abort());
+    expect(result).toMatchObject({ exitCode: 130, verdict: 'inconclusive', verdicts: ['pass'], notMeasured: [side] });
+  });
+
+  it.each([
+    ['--candidate=./missing-etcd', 1],
+    [`--candidate=${side} typo`, 2],
+  ])('are not measured if the last one is %s', async (last, expected) => {
+    const connect = vi.spyOn(SliceTarget, 'connect').mockClear();
+    const { exitCode } = await runCli([...args, `--candidate=${side}`, last]);
+    expect([exitCode, connect.mock.calls.length]).toEqual([expected, 0]);
   });
 });

@@ -1,16 +1,16 @@
-/** The error rates of whole gates, which look at their metrics after every pair. The table in docs/gate.md comes from here. */
+/** The error rates of whole gates, which look at their metrics again and again. The tables in docs/gate.md come from here. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, type Rule } from '../../../src/harness/judge/gate/metrics.ts';
-import type { Verdict } from '../../../src/harness/results/run/index.ts';
-import { BUSY, IDLE, simulatePairs, simulateRounds, type Candidate } from './simulated-gate.ts';
+import { BUSY, IDLE, RECORDED_METRICS, simulateGate, type Candidate, type Machine } from './simulated-gate.ts';
 
 const MANUAL = readFileSync(new URL('../../../docs/gate.md', import.meta.url), 'utf8');
 const RULES = defaultRules();
 /** As in a rules file that sets only `smallestEffect`. With no gap between the two, repeated looks do the most harm. */
-const ONE_LIMIT: Rule[] = [{ metric: 'maxRatePerS', smallestEffect: 0.05, margin: 0.05, action: 'fail' }];
+const oneLimit = (metric: string, limit: number): Rule[] => [
+  { metric, smallestEffect: limit, margin: limit, action: 'fail' },
+];
 
 const always = (metric: string, factor: number): Candidate => ({ metric, factor: () => factor });
 const SLOW_STARTS: Candidate = { metric: 'readP50Ms', factor: ({ luck }) => (luck < 0.2 ? 10 : 1) };
@@ -19,31 +19,35 @@ const AFTER_WRITES: Candidate = {
   factor: ({ ran }) => (ran.includes('gate/many-writers') ? 4 : 1),
 };
 
-type Shares = Record<Verdict, number>;
+/** Returns a function that simulates gates, and compares their counts with the row of the manual that starts with `title`. */
+function simulator(machine: Machine, column: number, budgetS?: number) {
+  return async (title: string, gates: number, candidate: Candidate, rules = RULES) => {
+    const random = seededRandom(1);
+    const decisions: Awaited<ReturnType<typeof simulateGate>>[] = [];
+    while (decisions.length < gates) decisions.push(await simulateGate(random, machine, candidate, rules, budgetS));
+    const [pass = 0, inconclusive = 0, fail = 0] = ['pass', 'inconclusive', 'fail'].map(
+      (verdict) => decisions.filter((one) => one.verdict === verdict).length,
+    );
+    const cells = MANUAL.split('\n')
+      .map((line) => line.split('|').map((cell) => cell.trim()))
+      .find((row) => row[1] === title);
+    expect
+      .soft([cells?.[2], cells?.[3 + column]], `${title}, column ${column}`)
+      .toEqual([`${gates}`, `${pass} / ${inconclusive} / ${fail}`]);
+    return { pass: pass / gates, fail: fail / gates, decisions };
+  };
+}
+
+it('has recorded noise for every metric that one member of etcd 3.6 reports', () => {
+  const missing = RULES.map(({ metric }) => metric).filter((metric) => !RECORDED_METRICS.includes(metric));
+  expect(missing).toEqual(['peerBytesPerWrite', 'streamedListP50Ms']);
+});
 
 describe.each([
   { name: 'idle', machine: IDLE, column: 0, minPassShare: 0.95 },
-  { name: 'busy', machine: BUSY, column: 1, minPassShare: 2 / 3 },
+  { name: 'busy', machine: BUSY, column: 1, minPassShare: 0.9 },
 ])('gates on the $name machine', ({ machine, column, minPassShare }) => {
-  /** Also compares the counts with the row of the manual that starts with `title`. */
-  function sharesOf(title: string, verdicts: readonly Verdict[]): Shares {
-    const [pass = 0, inconclusive = 0, fail = 0] = ['pass', 'inconclusive', 'fail'].map(
-      (verdict) => verdicts.filter((one) => one === verdict).length,
-    );
-    const row = MANUAL.split('\n').find((line) => line.startsWith(`| ${title} `));
-    const cells = row?.split('|').map((cell) => cell.trim());
-    const { length } = verdicts;
-    expect.soft([cells?.[2], cells?.[3 + column]], title).toEqual([`${length}`, `${pass} / ${inconclusive} / ${fail}`]);
-    return { pass: pass / length, inconclusive: inconclusive / length, fail: fail / length };
-  }
-
-  async function simulate(title: string, gates: number, candidate: Candidate, rules = RULES) {
-    const random = seededRandom(1);
-    const decisions = [];
-    while (decisions.length < gates) decisions.push(await simulatePairs(random, machine, candidate, rules));
-    const verdicts = decisions.map(({ verdict }) => verdict);
-    return { ...sharesOf(title, verdicts), decisions };
-  }
+  const simulate = simulator(machine, column);
 
   it('fail at most 1% of equal candidates, and pass most', async () => {
     const { pass, fail } = await simulate('Equal', 100, always('cpuMsPerWrite', 1));
@@ -64,17 +68,6 @@ describe.each([
     expect((await simulate(title, 20, candidate)).pass).toBeLessThanOrEqual(0.05);
   });
 
-  it('pass at most 5% at a margin that equals the threshold', async () => {
-    const { pass, fail } = await simulate(
-      'Throughput at threshold = margin',
-      400,
-      always('maxRatePerS', 1 / 1.05),
-      ONE_LIMIT,
-    );
-    expect(pass).toBeLessThanOrEqual(0.05);
-    expect(fail).toBeLessThanOrEqual(0.025);
-  });
-
   it('never pass after two slow starts, and report a single one', async () => {
     const { decisions, fail } = await simulate('Reads 10× slower in one start of five', 15, SLOW_STARTS);
     expect(fail).toBeGreaterThan(0);
@@ -88,16 +81,32 @@ describe.each([
   it('fail a candidate that is slow only after an earlier scenario', async () => {
     expect((await simulate('Reads 4× slower only after heavy writes', 5, AFTER_WRITES)).fail).toBe(1);
   });
+});
+
+describe.each([
+  { minutes: 8, column: 0 },
+  { minutes: 30, column: 1 },
+  { minutes: 120, column: 2 },
+])('gates of up to $minutes minutes', ({ minutes, column }) => {
+  const simulate = simulator(BUSY, column, 60 * minutes);
+  const LARGE = 'largeWriteP50Ms';
 
   it.each([
-    ['Rounds, equal', 1, 'fail', 0.01],
-    ['Rounds, large writes at their margin', 2, 'pass', 0.05],
-  ] as const)('%s', (title, factor, wrong, maxShare) => {
-    const random = seededRandom(1);
-    const verdicts = Array.from(
-      { length: 200 },
-      () => decide({ rounds: simulateRounds(random, machine, 'largeWriteP50Ms', factor) }, RULES).verdict,
-    );
-    expect(sharesOf(title, verdicts)[wrong]).toBeLessThanOrEqual(maxShare);
+    ['Equal in all metrics', 20, always(LARGE, 1), RULES, 1, 0.05],
+    [
+      'Pairs: throughput at threshold = margin',
+      400,
+      always('maxRatePerS', 1 / 1.05),
+      oneLimit('maxRatePerS', 0.05),
+      0.05,
+      0.025,
+    ],
+    ['Rounds: large writes at their threshold', 400, always(LARGE, 1.5), defaultRules([LARGE]), 1, 0.17],
+    ['Rounds: large writes at their margin', 100, always(LARGE, 2), defaultRules([LARGE]), 0.05, 1],
+    ['Rounds: large writes at threshold = margin', 800, always(LARGE, 1.5), oneLimit(LARGE, 0.5), 0.17, 0.17],
+  ])('%s', async (title, gates, candidate, rules, maxPassShare, maxFailShare) => {
+    const { pass, fail } = await simulate(title, gates, candidate, rules);
+    expect(pass).toBeLessThanOrEqual(maxPassShare);
+    expect(fail).toBeLessThanOrEqual(maxFailShare);
   });
 });

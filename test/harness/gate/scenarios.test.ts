@@ -20,7 +20,10 @@ const names = ({ scenarios }: GatePlan): string[] => scenarios.map(({ profile })
 describe('the scenarios of a gate', () => {
   it('neither fill nor compact a running cluster without permission', () => {
     const plan = planGate(WISHES, RUNNING);
-    expect([plan.databaseBytes, names(plan)]).toEqual([0, ['watches', 'one-writer', 'many-writers', 'many-readers']]);
+    expect([plan.databaseBytes, names(plan)]).toEqual([
+      0,
+      ['watches', 'watches', 'one-writer', 'many-writers', 'many-readers'],
+    ]);
     expect(names(planGate({ ...WISHES, allowFill: true }, RUNNING))).not.toContain('compaction');
     expect(names(planGate({ ...WISHES, allowFill: true, allowCompaction: true }, RUNNING))).toContain('compaction');
   });
@@ -76,7 +79,7 @@ describe('the scenarios of a gate', () => {
     const plan = planGate(WISHES, RUNNING);
     const scenarioOf = new Map([
       ['watchP50Ms', plan.scenarios[0]!],
-      ['writeP50Ms', plan.scenarios[1]!],
+      ['writeP50Ms', plan.scenarios[2]!],
     ]);
     const result = { verdict: 'pass', text: '', pairs: 9 } as const;
     const [covered, missing, warnOnly] = coverageNotes(plan, scenarioOf, [

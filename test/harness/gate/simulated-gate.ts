@@ -1,13 +1,13 @@
-/** The pairs of a default gate, scheduled and judged by the real code, between simulated sides with recorded noise. */
+/** The pairs and rounds of a default gate, scheduled and judged by the real code, between simulated sides with recorded noise. */
 import { readFileSync } from 'node:fs';
 import type { Random } from '../../../src/common/base/random.ts';
 import { DISK_HISTOGRAMS } from '../../../src/harness/gate/figures.ts';
 import { measuresDisk, planGate, type Scenario } from '../../../src/harness/gate/scenarios.ts';
-import { groupByStart, measurePairs } from '../../../src/harness/gate/schedule.ts';
+import { groupByStart, measurePairs, measureRounds } from '../../../src/harness/gate/schedule.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import { decide, type Decision } from '../../../src/harness/judge/gate/decide.ts';
-import type { Rule } from '../../../src/harness/judge/gate/metrics.ts';
-import { BUDGET_S } from '../../../src/harness/judge/gate/rounds.ts';
+import { isClusterMetric, type Rule } from '../../../src/harness/judge/gate/metrics.ts';
+import { DEFAULT_BUDGET_S } from '../../../src/harness/judge/gate/rounds.ts';
 import type { Pair } from '../../../src/harness/results/gate.ts';
 import { hasCompaction } from '../../../src/harness/runner/index.ts';
 import { measuredMs } from '../../../src/harness/workload/index.ts';
@@ -25,11 +25,13 @@ export interface Machine {
   readonly overheadS: number;
 }
 
-/** The times add up to those of a real pair of all scenarios: about 19 s when idle, and 25 s beside a busy loop. */
-export const IDLE: Machine = { recording: 'idle', restartS: 1.2, overheadS: 0.2 };
-export const BUSY: Machine = { recording: 'beside a busy CPU', restartS: 2, overheadS: 0.45 };
-/** One compaction of the default database, in the recordings. */
-const COMPACTION_S = 0.6;
+/** The times add up to those of a real pair of all scenarios: about 25 s when idle, and 30 s beside a busy loop. */
+export const IDLE: Machine = { recording: 'idle', restartS: 1.3, overheadS: 0.3 };
+export const BUSY: Machine = { recording: 'beside a busy CPU', restartS: 1.8, overheadS: 0.45 };
+/** From the recordings: compacting and defragmenting the default database, prefilling it, and starting and checking a round. */
+const COMPACTION_S = 1.1;
+const PREFILL_S = 10;
+const ROUND_OVERHEAD_S = 6;
 
 /** One start of the candidate. `luck` is drawn for each start, from 0 to 1. `ran` names the scenarios that it has served. */
 export interface Start {
@@ -44,16 +46,17 @@ export interface Candidate {
 
 const SIDE = parseSide('etcd', '--baseline', {});
 const REQUEST = { profile: [], loads: [], databaseBytes: undefined, allowFill: false, allowCompaction: false };
+const planFor = (budgetS: number) => planGate({ ...REQUEST, budgetS, launcher: ['taskset'] }, [SIDE, SIDE]);
+const STAGES = new Map([DEFAULT_BUDGET_S, 1_800, 7_200].map((budgetS) => [budgetS, planFor(budgetS).stage!]));
 /** The recorded etcd has no RangeStream. */
-const SCENARIOS = planGate({ ...REQUEST, launcher: ['taskset'] }, [SIDE, SIDE]).scenarios.filter(
-  ({ streaming }) => streaming !== 'required',
-);
+const SCENARIOS = planFor(DEFAULT_BUDGET_S).scenarios.filter(({ streaming }) => streaming !== 'required');
 
 /** A gate splits gate/reads by source. Its other metrics come from the paged lists. */
 const READ_SOURCES: Readonly<Record<string, string>> = {
   keysOnlyP50Ms: 'keys-only-lists',
   countP50Ms: 'count-only-lists',
   readP50Ms: 'reads',
+  slowReadShare: 'reads',
   serializableReadP50Ms: 'serializable-reads',
 };
 
@@ -61,6 +64,7 @@ function findScenario(metric: string, profile: string | undefined): Scenario | u
   const named = SCENARIOS.filter(({ name }) => name === profile);
   // The costs of a write come from the pinned run of gate/many-writers.
   if (profile === 'gate/many-writers') return named.at(metric === 'maxRatePerS' ? 0 : -1);
+  if (metric === 'slowWatchShare') return named.at(-1);
   return named.find((one) => one.profile.sources[0]!.name === READ_SOURCES[metric]) ?? named[0];
 }
 
@@ -70,31 +74,43 @@ function draw(random: Random, pairs: readonly Pair[]): Pair {
   return random.below(2) === 0 ? { baseline, candidate } : { baseline: candidate, candidate: baseline };
 }
 
-export async function simulatePairs(
+/** The metrics that the recordings have. */
+export const RECORDED_METRICS = RECORDINGS[IDLE.recording]![0]!.results.map(({ metric }) => metric);
+
+/** A stage without rules is skipped, as if it had passed at once. */
+export async function simulateGate(
   random: Random,
   { recording, restartS, overheadS }: Machine,
   { metric: changed, factor }: Candidate,
   rules: readonly Rule[],
+  budgetS = DEFAULT_BUDGET_S,
 ): Promise<Decision & { readonly pairs: readonly Pair[] }> {
   const gates = RECORDINGS[recording]!;
-  const recorded = gates.flatMap(({ pairs }) => pairs);
+  const recorded = gates.flatMap(({ pairs, rounds }) => [...pairs, ...rounds]);
+  const judged = gates[0]!.results.filter(({ metric }) => rules.some((rule) => rule.metric === metric));
+  const metricsWhere = (isWanted: (metric: string) => boolean) => judged.map(({ metric }) => metric).filter(isWanted);
   const scenarioOf = new Map(
-    gates[0]!.results.flatMap(({ metric, profile }) => {
+    judged.flatMap(({ metric, profile }) => {
       const scenario = findScenario(metric, profile);
       return scenario === undefined ? [] : [[metric, scenario] as const];
     }),
   );
-  let elapsedS = 0;
-  const measure = (scenarios: readonly Scenario[]): Promise<Pair> => {
+  /** Metrics that are measured together come from the same recorded pair, which keeps their correlation. */
+  const add = (pair: Pair, metrics: readonly string[], slowdown: number): Pair => {
+    if (metrics.length === 0) return pair;
+    const { baseline, candidate } = draw(
+      random,
+      recorded.filter((one) => metrics.every((metric) => metric in one.baseline)),
+    );
+    for (const metric of metrics) {
+      pair.baseline[metric] = baseline[metric];
+      pair.candidate[metric] = candidate[metric]! * (metric === changed ? slowdown : 1);
+    }
+    return pair;
+  };
+  let elapsedS = PREFILL_S;
+  const measurePair = async (scenarios: readonly Scenario[]) => {
     const pair: Pair = { baseline: {}, candidate: {} };
-    const add = (metrics: readonly string[], slowdown: number): void => {
-      const usable = recorded.filter(({ baseline }) => metrics[0]! in baseline);
-      const { baseline, candidate } = draw(random, usable);
-      for (const metric of metrics) {
-        pair.baseline[metric] = baseline[metric];
-        pair.candidate[metric] = candidate[metric]! * (metric === changed ? slowdown : 1);
-      }
-    };
     for (const group of groupByStart(scenarios)) {
       elapsedS += restartS;
       const luck = random.float();
@@ -102,25 +118,28 @@ export async function simulatePairs(
         const { profile, launcher } = scenario;
         const loadS = hasCompaction(profile) ? COMPACTION_S : measuredMs(profile) / 1_000;
         elapsedS += overheadS + (launcher === undefined ? 2 : 1) * loadS;
-        const metrics = [...scenarioOf.keys()].filter((metric) => scenarioOf.get(metric) === scenario);
-        add(metrics, factor({ luck, ran: group.slice(0, i).map(({ name }) => name) }));
+        const metrics = metricsWhere((metric) => scenarioOf.get(metric) === scenario);
+        add(pair, metrics, factor({ luck, ran: group.slice(0, i).map(({ name }) => name) }));
       }
     }
-    const diskMetrics = DISK_HISTOGRAMS.map(([metric]) => metric);
-    if (SCENARIOS.filter(measuresDisk).every((one) => scenarios.includes(one))) add(diskMetrics, 1);
-    return Promise.resolve(pair);
+    const hasAllWrites = SCENARIOS.filter(measuresDisk).every((one) => scenarios.includes(one));
+    return add(
+      pair,
+      metricsWhere((metric) => hasAllWrites && DISK_HISTOGRAMS.some(([name]) => name === metric)),
+      1,
+    );
   };
-  const pairs: Pair[] = [];
-  const schedule = { scenarios: SCENARIOS, budgetS: BUDGET_S.pairs, scenarioOf, measure };
-  await measurePairs({ ...schedule, rules: () => rules, elapsedS: () => elapsedS }, pairs);
-  return { ...decide({ pairs }, rules), pairs };
-}
-
-/** Three recorded rounds, as a default gate has them. */
-export function simulateRounds(random: Random, { recording }: Machine, metric: string, factor: number): Pair[] {
-  const recorded = RECORDINGS[recording]!.flatMap(({ rounds }) => rounds);
-  return Array.from({ length: 3 }, () => {
-    const { baseline, candidate } = draw(random, recorded);
-    return { baseline, candidate: { ...candidate, [metric]: candidate[metric]! * factor } };
-  });
+  const clusterMetrics = metricsWhere(isClusterMetric);
+  const measureRound = async (_: number, loadS: number) => {
+    elapsedS += ROUND_OVERHEAD_S + loadS;
+    return add({ baseline: {}, candidate: {} }, clusterMetrics, factor({ luck: random.float(), ran: [] }));
+  };
+  const [pairs, rounds]: [Pair[], Pair[]] = [[], []];
+  const stage = STAGES.get(budgetS)!;
+  const schedule = { scenarios: SCENARIOS, scenarioOf, stage, budgetS, rules: () => rules, elapsedS: () => elapsedS };
+  if (scenarioOf.size > 0)
+    await measurePairs({ ...schedule, budgetS: budgetS - stage.budgetS, measure: measurePair }, pairs);
+  if (clusterMetrics.length > 0) await measureRounds({ ...schedule, measure: measureRound }, rounds);
+  const evidence = { ...(pairs.length > 0 && { pairs }), ...(rounds.length > 0 && { rounds }) };
+  return { ...decide(evidence, rules), pairs };
 }

@@ -37,7 +37,7 @@ const SCENARIOS: Readonly<Record<string, { classes: Causes; values?: Causes }>> 
       'grant lease': 'leaseGrantP50Ms',
       'keep lease': 'leaseRenewalP50Ms',
     },
-    values: { ...perRequest('Change'), delivery: 'watchP50Ms' },
+    values: { ...perRequest('Change'), delivery: 'watchP50Ms', tail: 'slowWatchShare' },
   },
   compaction: {
     classes: { 'update leases': '' },
@@ -68,7 +68,7 @@ const SCENARIOS: Readonly<Record<string, { classes: Causes; values?: Causes }>> 
       'watch deployments': 'watchOpenP50Ms',
       'update customresources': 'largeWriteP50Ms',
     },
-    values: { delivery: 'replicatedWatchP50Ms', serviceP99: 'clusterP99Ms' },
+    values: { delivery: 'replicatedWatchP50Ms', deliveryP99: 'replicatedWatchP99Ms', serviceP99: 'clusterP99Ms' },
   },
   'event-flood': {
     classes: { 'create events': 'event-flood.create events.p50Ms' },
@@ -109,6 +109,10 @@ export class SimulatedServer {
   supportsRangeStream = (): boolean => true;
   renew = (): number => this.cost('startMs', 1_000);
   timeWatchProgress = (): number => this.cost('watchProgressMs', 10);
+  timeDefragmentation = () => ({
+    defragMs: this.cost('defragMs', 400),
+    defragStallMs: this.cost('defragStallMs', 400),
+  });
   failOver = (): number => this.cost('failoverMs', 1_000);
   compactedSizes = () => ({ dbInUseBytes: this.cost('dbInUseBytes', 1e7), dbSizeBytes: this.cost('dbSizeBytes', 1e8) });
 
@@ -174,7 +178,7 @@ export class SimulatedServer {
     return {
       operations: Object.fromEntries(Object.entries(classes).map(([name, metric]) => [name, requestsOf(metric)])),
       total: requestsOf(),
-      deliveryMs: { p50: value('delivery', 2) },
+      deliveryMs: { p50: value('delivery', 2), p99: value('deliveryP99', 15), sorted },
       use: {
         members: [member],
         cpuMs: count * value('cpuMs', 0.1),

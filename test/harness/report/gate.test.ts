@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
+import { bestCandidates } from '../../../src/harness/judge/gate/best.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { flameChart } from '../../../src/harness/report/charts/flame.ts';
@@ -8,6 +9,7 @@ import { diffProfiles, type Stack } from '../../../src/harness/judge/gate/growth
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderJUnit } from '../../../src/harness/report/index.ts';
 import { describeDecision } from '../../../src/harness/assemble/gate.ts';
+import { expectGolden } from '../../support/golden.ts';
 import { markdownOf } from '../../support/reports.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { buildRun } from '../../support/run-builder.ts';
@@ -39,6 +41,29 @@ function documentOf(pairs: readonly Pair[], changes: Partial<GateDocument> = {})
 }
 
 const PLAIN = { color: false, width: 100 };
+
+it('shows several candidates in one table, with their trade-offs', async () => {
+  const documents = [
+    [1, 1],
+    [1.5, 0.5],
+    [1.01, 2],
+  ].map(([cpu, p50], i) => {
+    const pair = { baseline: { cpuMsPerWrite: 1, writeP50Ms: 1 }, candidate: { cpuMsPerWrite: cpu, writeP50Ms: p50 } };
+    return documentOf(new Array<Pair>(10).fill(pair), { candidate: { target: `./old --name=<b>${i}` } });
+  });
+  const gates = {
+    schemaVersion: 1,
+    kind: 'gates',
+    verdict: 'fail',
+    documents,
+    best: bestCandidates(documents),
+    notMeasured: [],
+  } as const;
+  expectGolden('report/gates.txt', await render(gates, 'text', { ...PLAIN, summary: true }));
+  expectGolden('report/gates.xml', renderJUnit(gates));
+  const page = await render(gates, 'html');
+  expect([page.includes('<svg'), page.includes('=<b>')]).toEqual([true, false]);
+});
 
 describe('the result of a gate', () => {
   it('has the verdict first, then one row for each metric with what to do', async () => {
@@ -84,7 +109,7 @@ describe('the result of a gate', () => {
   it('asks for more time if nothing can be decided', async () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
     expect(text).toMatch(/^\? INCONCLUSIVE {2}Too few pairs/);
-    expect(text).toContain('A verdict needs about 4 more pairs (8 min). Rerun with --time-budget 24m');
+    expect(text).toContain('--time-budget 8m');
     expect(text).toContain('too few pairs');
   });
 

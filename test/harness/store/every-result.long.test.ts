@@ -44,6 +44,7 @@ describe('the output of', () => {
     'plan --profile event-flood',
     'plan --endpoints ETCD',
     'learn --endpoints ETCD --for 1s --output FOLDER/learned.yaml',
+    'gate --baseline bundled --candidate bundled --candidate bundled --profile gate/one-writer --time-budget 1s',
     'gate --baseline bundled --self-test 1 --profile gate/one-writer --time-budget 1s',
     'diagnose --endpoints ETCD --for 2s',
     'backup check FOLDER/wrong.yaml',

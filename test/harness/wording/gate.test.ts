@@ -30,7 +30,7 @@ it.each<[NextStep, RegExp]>([
   [{ id: 'bisect', metrics: ['a', 'b'], profile: 'my load' }, /--profile 'my load' --bisect$/],
   [{ id: 'one-sided', metrics: ['a', 'b'], profile: undefined }, /action: off for a, b in --rules$/],
   [{ id: 'quieter', metrics: ['a', 'b', 'c', 'd', 'e'], profile: undefined }, /quieter .* for 5 metrics in --rules$/],
-  [{ id: 'more-pairs', minutes: 20, morePairs: 3, moreS: 30 }, /3 more pairs \(30 s\).*--time-budget 20m$/],
+  [{ id: 'more-time', minutes: 20 }, /--time-budget 20m$/],
 ])('words the step %j', (step, text) => {
   expect(nextStepText(step)).toMatch(text);
 });

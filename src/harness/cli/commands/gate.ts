@@ -2,8 +2,9 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import type { GateDocument } from '../../results/gate.ts';
 import { addToGateHistory, checkGateHistory } from '../../store/history.ts';
-import { GATE_OPTIONS, gateTask, selfTest } from '../../tasks/gate.ts';
-import { option, text, toggle, wholeNumber } from '../../tasks/options.ts';
+import { GATE_OPTIONS, gateTask } from '../../tasks/gate.ts';
+import { gateCandidates, selfTest } from '../../tasks/gate-series.ts';
+import { listOption, option, text, toggle, wholeNumber } from '../../tasks/options.ts';
 import { bisectExitCode } from '../bisect.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { writes } from '../outputs.ts';
@@ -22,6 +23,7 @@ export const gateCommand = defineCommand({
   ],
   options: {
     ...GATE_OPTIONS,
+    candidate: listOption('--candidate', text('SIDE'), `${GATE_OPTIONS.candidate.help}; repeat to compare several`),
     details: DETAILS_OPTION,
     selfTest: option(
       '--self-test',
@@ -48,7 +50,15 @@ export const gateCommand = defineCommand({
       await saveReports(result, args, context);
       return verdictExitCode(result.verdict, context.signal.aborted);
     }
-    const document = await gateTask(args.bisect ? { ...args, explain: args.explain ?? false } : args, context);
+    if (args.candidate.length > 1) {
+      if (args.bisect) throw new UsageError('--bisect tests one commit: use only one --candidate');
+      const result = await gateCandidates(args, context, record);
+      await print(result, args, context, detailOptions(args));
+      await saveReports(result, args, context);
+      return verdictExitCode(result.verdict, context.signal.aborted);
+    }
+    const explain = args.bisect ? (args.explain ?? false) : args.explain;
+    const document = await gateTask({ ...args, candidate: args.candidate[0], explain }, context);
     await print(document, args, context, detailOptions(args));
     await record(document);
     await saveReports(document, args, context);

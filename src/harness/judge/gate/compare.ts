@@ -10,7 +10,7 @@ import {
   ERROR_RATES,
   judgeMetric,
   minPValue,
-  outliers,
+  judgeOutliers,
   type ErrorRates,
   type Excesses,
   type PairedMetric,
@@ -106,7 +106,13 @@ function judgeMetrics(metrics: readonly ComparedMetric[], errorRates: ErrorRates
     if (measured < MIN_COMPARED_PAIRS)
       return { id: 'few-pairs', verdict: 'inconclusive', metric, measured, needed: MIN_COMPARED_PAIRS };
     const verdict = judgeMetric(metric, alpha);
-    return { id: 'ratio', verdict, metric, ...ratioOf(metric.pairs), ...(verdict !== 'pass' && outliers(metric)) };
+    return {
+      id: 'ratio',
+      verdict,
+      metric,
+      ...ratioOf(metric.pairs),
+      ...(verdict !== 'pass' && judgeOutliers(metric).intermittent),
+    };
   });
 }
 

@@ -1,24 +1,22 @@
 /** Computes a gate's verdict from its measurements so far. */
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
-import type { Pair, Side } from '../../results/gate.ts';
+import { SIDES, type Pair, type Side } from '../../results/gate.ts';
 import { worstVerdict, type Verdict } from '../../results/run/index.ts';
-import { logRatios, median, ratioOf, type PairedFigure } from '../../results/stats/index.ts';
+import { geometricMean, logRatios, median, ratioOf, type PairedFigure } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { judgeDiskStability, type DiskRuling } from './disk-noise.ts';
 import { judgeFaults, type FaultRuling, type SideFault } from './faults.ts';
-import { MIN_PAIRS, pairsAlpha, ROUNDS_ALPHA, SCREENING_PAIRS } from './levels.ts';
+import { MIN_PAIRS, SCREENING_PAIRS, significanceLevels, type Stage } from './levels.ts';
 import { metricOf, type Rule } from './metrics.ts';
-import type { MetricFigures } from './ranking.ts';
+import { isBelowFloor, type MetricFigures } from './ranking.ts';
 import { MIN_ROUNDS } from './rounds.ts';
 import {
   excesses,
   applyFloor,
   judgeMetric,
   judgeOutliers,
-  meanExcess,
   swapSides,
-  outliers,
   pWithin,
   pWorse,
   type Alpha,
@@ -26,7 +24,7 @@ import {
 } from './regression-test.ts';
 
 /** Returns how many standard errors a change must be from a bound for the test to have 90% power. */
-export function zForPower(alpha: number): number {
+function zForPower(alpha: number): number {
   return normalQuantile(0.9) - normalQuantile(alpha);
 }
 
@@ -54,8 +52,8 @@ export interface Decision {
 export function decide(evidence: Evidence, rules: readonly Rule[]): Decision {
   const { pairs = [], rounds = [] } = evidence;
   const results = [
-    ...measuredRules(pairs, rules).map((rule) => judgePairs(rule, pairs)),
-    ...measuredRules(rounds, rules).map((rule) => judgeRounds(rule, rounds)),
+    ...measuredRules(pairs, rules).map((rule) => judgeStage(rule, pairs, 'pairs')),
+    ...measuredRules(rounds, rules).map((rule) => judgeStage(rule, rounds, 'rounds')),
   ];
   const faults = judgeFaults(evidence.faults ?? [], evidence.isCutShort);
   const stage = (['pairs', 'rounds'] as const).find((name) => evidence[name]?.length === 0);
@@ -78,10 +76,11 @@ export function isUndecided({ action, verdict, obstacle }: MetricFigures): boole
 export type TestOutcome = Pick<MetricFigures, 'verdict' | 'ruledOut' | 'obstacle'> & { readonly count: number };
 
 /** Computes only the verdict, without the descriptive statistics. */
-export function testPairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): TestOutcome {
+export function testMetric(rule: Rule & PairedMetric, pairs: readonly Pair[], stage: Stage): TestOutcome {
   const count = logRatios(flooredPairs(rule)).length;
-  const alpha = pairsAlpha(count);
-  const verdict = worstVerdict([judgeMetric(rule, alpha, SCREENING_PAIRS), judgeOutliers(rule)]);
+  const alpha = significanceLevels(stage, count);
+  const screened = stage === 'pairs' ? SCREENING_PAIRS : 0;
+  const verdict = worstVerdict([judgeMetric(rule, alpha, screened), judgeOutliers(rule).verdict]);
   if (count === 0) {
     const hasVanished =
       Boolean(sideMedian(pairs, 'baseline', rule.metric)) && sideMedian(pairs, 'candidate', rule.metric) === 0;
@@ -93,45 +92,34 @@ export function testPairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): Te
   return { verdict, count, ...(verdict === 'pass' && { ruledOut: narrowestRuledOut(rule, alpha) }) };
 }
 
-function judgePairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): MetricRuling {
-  const { count, ...tested } = testPairs(rule, pairs);
-  const figures = { ...ruleFigures(rule, pairs), ...tested, pairs: count };
+function judgeStage(rule: Rule & PairedMetric, pairs: readonly Pair[], stage: Stage): MetricRuling {
+  const { metric, action, smallestEffect, margin, acceptedUntil, acceptedMax } = rule;
+  const { count, ...tested } = testMetric(rule, pairs, stage);
+  const limits = { smallestEffect, margin, acceptedUntil, acceptedMax };
+  const figures = { metric, action, ...typicalValues(rule, pairs), ...limits, ...tested, pairs: count };
   if (count === 0) return { id: 'no-ratio', ...figures };
+  const alpha = significanceLevels(stage, count);
   const { ratio, interval, noise } = ratioOf(flooredPairs(rule));
-  const result = { ...figures, ratio, interval };
+  const result = { ...figures, ratio, interval, ...improvement(rule, tested.verdict, alpha) };
+  if (stage === 'rounds') return { id: 'rounds', ...result, ...(count >= MIN_ROUNDS && { noise }), ...excesses(rule) };
   if (tested.obstacle === 'generator') return { id: 'generator', ...result };
   if (count < MIN_PAIRS.pass) return { id: 'ratio', ...result, doubt: 'few-pairs' };
-  const alpha = pairsAlpha(count);
   const standardError = noise / Math.sqrt(count - SCREENING_PAIRS);
-  const couldHaveSeen = Math.expm1(Math.log1p(rule.smallestEffect) + zForPower(alpha.fail) * standardError);
-  const described = { noise, couldHaveSeen, ...outliers(rule), ...improvement(rule, tested.verdict, alpha) };
-  return { id: 'ratio', ...result, ...described, doubt: 'noise' };
+  const couldHaveSeen = Math.expm1(Math.log1p(smallestEffect) + zForPower(alpha.fail) * standardError);
+  return { id: 'ratio', ...result, noise, couldHaveSeen, ...judgeOutliers(rule).intermittent, doubt: 'noise' };
 }
 
-function judgeRounds(rule: Rule & PairedMetric, rounds: readonly Pair[]): MetricRuling {
-  const count = rule.pairs.filter(
-    ({ baseline, candidate }) => baseline !== undefined && candidate !== undefined,
-  ).length;
-  // Three rounds all fall within the margin by chance in one of eight gates, so a pass also needs their mean to be within the threshold.
-  const isMeanOver = meanExcess(rule) > 0;
-  const verdict = worstVerdict([
-    judgeMetric(rule, ROUNDS_ALPHA),
-    judgeOutliers(rule),
-    isMeanOver ? 'inconclusive' : 'pass',
-  ]);
-  const ruledOut = verdict === 'pass' && { ruledOut: narrowestRuledOut(rule, ROUNDS_ALPHA) };
-  const figures = { ...ruleFigures(rule, rounds), verdict, ...ruledOut, pairs: count };
-  if (count === 0) return { id: 'no-ratio', ...figures, obstacle: 'one-sided' };
-  const { ratio, noise } = logRatios(rule.pairs).length === count ? ratioOf(rule.pairs) : {};
-  const described = { ...excesses(rule), ...improvement(rule, verdict, ROUNDS_ALPHA) };
-  return { id: 'rounds', ...figures, ratio, ...(count >= MIN_ROUNDS && { noise }), ...described };
-}
-
-function ruleFigures(rule: Rule, pairs: readonly Pair[]): Omit<MetricFigures, 'pairs' | 'verdict'> {
-  const { metric, action, smallestEffect, margin, acceptedUntil } = rule;
-  const baseline = sideMedian(pairs, 'baseline', metric);
-  const candidate = sideMedian(pairs, 'candidate', metric);
-  return { metric, action, baseline, candidate, smallestEffect, margin, acceptedUntil };
+/**
+ * The geometric mean of each side over the same pairs, so that their quotient is the ratio. Below the noise floor a ratio means
+ * nothing, and the values are medians.
+ */
+function typicalValues(rule: Rule & PairedMetric, pairs: readonly Pair[]): Pick<MetricFigures, Side> {
+  const [baseline, candidate] = SIDES.map((side) => sideMedian(pairs, side, rule.metric));
+  const complete = flooredPairs(rule).filter((pair) => pair.baseline && pair.candidate);
+  if (complete.length === 0 || isBelowFloor({ metric: rule.metric, baseline, candidate }))
+    return { baseline, candidate };
+  const meanOf = (side: Side): number => geometricMean(complete.map((pair) => pair[side]!));
+  return { baseline: meanOf('baseline'), candidate: meanOf('candidate') };
 }
 
 function flooredPairs(metric: PairedMetric): PairedFigure[] {

@@ -26,6 +26,7 @@ export const CLUSTER_METRICS = {
   followerLagMs: cost('Follower lag', 1, { floor: 50 }),
   replicatedWatchP50Ms: cost('Cluster watch p50', 0.3),
   clusterP99Ms: cost('Cluster latency p99', 1, { floor: 10 }),
+  replicatedWatchP99Ms: cost('Cluster watch p99', 1, { floor: 10 }),
   keptBytesPerWrite: cost('Retained heap per write', 0.05, { unit: 'bytes', floor: 1_000 }),
 } as const satisfies Readonly<Record<string, Metric>>;
 
@@ -66,6 +67,7 @@ export const METRICS = {
   cpuMsPerPage: cost('CPU time per list page', 0.3),
   memoryBytes: cost('Memory', 0.15, { unit: 'bytes' }),
   watchP50Ms: cost('Watch latency p50', 0.25, { dependsOnDisk: true }),
+  slowWatchShare: tail('Late watch events', { dependsOnDisk: true }),
   watchProgressMs: cost('Watch progress p50', 1, { floor: 5 }),
   cpuMsPerChange: cost('CPU per watched write', 0.2),
   updateP50Ms: cost('Watched update p50', 0.25, { dependsOnDisk: true }),
@@ -79,6 +81,8 @@ export const METRICS = {
   compactionMs: cost('Compaction duration', 0.5, { dependsOnDisk: true, action: 'warn' }),
   dbInUseBytes: cost('Database size in use', 0.2, { unit: 'bytes' }),
   dbSizeBytes: cost('Database file size', 0.2, { unit: 'bytes' }),
+  defragStallMs: cost('Defragmentation stall', 0.5, { dependsOnDisk: true, floor: 25 }),
+  defragMs: cost('Defragmentation time', 0.5, { dependsOnDisk: true, floor: 25 }),
   crowdedReadP50Ms: cost('Read p50, 1,000 clients', 0.5),
   cpuMsPerRead: cost('CPU time per read', 0.25),
   peakMemoryBytes: cost('Peak memory', 0.2, { unit: 'bytes' }),
@@ -92,6 +96,9 @@ export const METRICS = {
 /** A key of METRICS, or a profile name followed by a dot and a metric: `mine.memoryBytes`, `mine.update pods.p50Ms`. */
 export type MetricName = string;
 export const METRIC_NAMES = Object.keys(METRICS) as (keyof typeof METRICS)[];
+
+/** The metrics that a summary always shows, if they were measured. */
+export const KEY_METRICS: readonly MetricName[] = ['writeP50Ms', 'writeP99Ms', 'maxRatePerS', 'readP50Ms'];
 
 const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
   ['cpuMsPerRequest', cost('CPU time per request', 0.1)],
@@ -152,6 +159,11 @@ export function metricOf(key: MetricName): Metric {
   return knownMetric(key) ?? cost(key, 0.25, { unit: 'count' });
 }
 
+/** The metrics by which candidates are compared with each other: latency, throughput, CPU time and memory. */
+export function isHeadlineMetric(key: MetricName): boolean {
+  return KEY_METRICS.includes(key) || /(^|\.)(p99Ms|watchP50Ms|cpuMsPerWrite|cpuMsPerRequest|memoryBytes)$/.test(key);
+}
+
 export function isMemory(key: MetricName): boolean {
   return /memoryBytes$/i.test(key) || key === 'keptBytesPerWrite';
 }
@@ -174,6 +186,7 @@ export interface Rule extends Limits {
   readonly action: 'fail' | 'warn';
   /** The expiry date of an accepted regression that raised the threshold. */
   readonly acceptedUntil?: string | undefined;
+  readonly acceptedMax?: number | undefined;
 }
 
 /**

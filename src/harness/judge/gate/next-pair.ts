@@ -1,9 +1,9 @@
 /** Chooses what the next pair measures, so that time is spent where it can change the verdict. */
 import type { Pair } from '../../results/gate.ts';
-import { measuredRules, testPairs, type TestOutcome } from './decide.ts';
+import { measuredRules, testMetric, type TestOutcome } from './decide.ts';
 import { MIN_PAIRS, SCREENING_PAIRS } from './levels.ts';
 import type { MetricName, Rule } from './metrics.ts';
-import { countOutliers, judgeOutliers, meanExcess, minPValue, pWorse } from './regression-test.ts';
+import { judgeOutliers, meanExcess, minPValue, pWorse } from './regression-test.ts';
 
 /** A metric is a suspect if all screening pairs exceeded its threshold, or if more pairs give equally strong evidence. */
 const SUSPECT_ALPHA = minPValue(SCREENING_PAIRS);
@@ -31,15 +31,15 @@ export interface MetricStatus extends Pick<Rule, 'metric' | 'action'>, TestOutco
 export function metricStatuses(pairs: readonly Pair[], rules: readonly Rule[]): MetricStatus[] {
   return measuredRules(pairs, rules).map((rule) => {
     const { metric, action, smallestEffect, margin } = rule;
-    const tested = testPairs(rule, pairs);
-    const outliers = countOutliers(rule);
-    const mayRecur = outliers.candidate > outliers.baseline && tested.count < MAX_PRIORITY_PAIRS;
+    const tested = testMetric(rule, pairs, 'pairs');
+    const outliers = judgeOutliers(rule);
+    const mayRecur = outliers.intermittent !== undefined && tested.count < MAX_PRIORITY_PAIRS;
     const change = meanExcess(rule) + Math.log1p(smallestEffect);
     return {
       metric,
       action,
       isSuspect: pWorse(rule) <= SUSPECT_ALPHA,
-      isRecurring: judgeOutliers(rule) !== 'pass',
+      isRecurring: outliers.verdict !== 'pass',
       isSettled: tested.ruledOut === smallestEffect && !mayRecur,
       severity: change > Math.log1p(margin) ? change / Math.log1p(smallestEffect) : 0,
       ...tested,

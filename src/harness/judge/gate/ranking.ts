@@ -1,9 +1,14 @@
 /** Ranks a gate's results for its headline, `reason`, table and chart. */
-import type { MetricResult } from '../../results/gate.ts';
+import type { MetricResult, Side } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { isClusterMetric, METRIC_NAMES, metricOf } from './metrics.ts';
 
 export type MetricFigures = Omit<MetricResult, 'text'>;
+
+/** Whether a side's value is so small that only the difference between the sides has a meaning, and not their ratio. */
+export function isBelowFloor({ metric, baseline = 0, candidate = 0 }: Pick<MetricFigures, 'metric' | Side>): boolean {
+  return Math.min(baseline, candidate) < (metricOf(metric).floor ?? 0);
+}
 
 /** Returns the change relative to the threshold. A value above 1 exceeds the threshold. */
 export function changeOverThreshold({

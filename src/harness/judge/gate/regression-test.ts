@@ -4,7 +4,6 @@
  * against the margin.
  */
 import type { Verdict } from '../../results/run/index.ts';
-import type { Side } from '../../results/gate.ts';
 import { binomialUpperTail, largest, pAboveZero, sum, type PairedFigure } from '../../results/stats/index.ts';
 
 /** Relative changes, where 0.05 is 5%. */
@@ -20,6 +19,8 @@ export interface PairedMetric extends Limits {
   readonly better: 'lower' | 'higher';
   /** An absolute disk latency limit. Changes below this limit are ignored. */
   readonly limitMs?: number;
+  /** The value up to which a regression is accepted, in the metric's unit. */
+  readonly acceptedMax?: number | undefined;
   /** The noise floor, in the metric's unit. Smaller values are raised to it, because users do not notice when a tiny value doubles. */
   readonly floor?: number;
   readonly pairs: readonly PairedFigure[];
@@ -36,7 +37,12 @@ export interface ErrorRates {
 export const ERROR_RATES: ErrorRates = { falseAlarms: 0.01, missed: 0.05 };
 
 /** The largest p-value that gives each verdict. */
-export type Alpha = Readonly<Record<'fail' | 'pass', number>>;
+export interface Alpha {
+  readonly fail: number;
+  readonly pass: number;
+  /** Evidence of a regression at this level prevents a pass, although it is too weak for a fail. Defaults to `pass`. */
+  readonly doubt?: number;
+}
 
 /** Assumed: a pair at over twice the allowed value is not ordinary noise. */
 const OUTLIER_EXCESS = Math.log(2);
@@ -46,7 +52,7 @@ const MIN_EXCESS = Math.log(0.001);
 /** Tests one metric. The first `screeningPairs` pairs do not count toward a fail. */
 export function judgeMetric(metric: PairedMetric, alpha: Alpha, screeningPairs = 0): Verdict {
   if (pWorse({ ...metric, pairs: metric.pairs.slice(screeningPairs) }) <= alpha.fail) return 'fail';
-  const awaitsConfirmation = pWorse(metric) <= alpha.pass;
+  const awaitsConfirmation = pWorse(metric) <= (alpha.doubt ?? alpha.pass);
   return !awaitsConfirmation && pWithin(metric, metric.margin) <= alpha.pass ? 'pass' : 'inconclusive';
 }
 
@@ -109,9 +115,9 @@ export function applyFloor(
 /** The highest cost that is within the threshold for this baseline. */
 export function maxAllowedCost(
   baseline: number,
-  { floor = 0, smallestEffect, limitMs = 0 }: Omit<PairedMetric, 'pairs'>,
+  { floor = 0, smallestEffect, limitMs = 0, acceptedMax = 0 }: Omit<PairedMetric, 'pairs'>,
 ): number {
-  return Math.max(Math.max(baseline, floor) * (1 + smallestEffect), limitMs);
+  return Math.max(Math.max(baseline, floor) * (1 + smallestEffect), limitMs, acceptedMax);
 }
 
 /** How many pairs exceeded the threshold, and the largest ratio. These values are descriptive and do not affect the verdict. */
@@ -123,33 +129,27 @@ export function excesses(metric: PairedMetric, minExcess = 0): Excesses {
   return { worseIn, worstRatio: Math.exp(largest(all)) * (1 + metric.smallestEffect) };
 }
 
-/** Describes the outliers if most pairs are within the threshold and a few are far above it, which a mean would hide. */
-export function outliers(metric: PairedMetric): Excesses | undefined {
-  const far = excesses(metric, OUTLIER_EXCESS);
-  return far.worseIn > 0 && 2 * excesses(metric).worseIn < logExcesses(metric).length ? far : undefined;
-}
-
 /** Swaps the sides of a metric, to test whether the baseline is the worse one. */
 export function swapSides(metric: PairedMetric): PairedMetric {
   const pairs = metric.pairs.map(({ baseline, candidate }) => ({ baseline: candidate, candidate: baseline }));
   return { ...metric, pairs };
 }
 
-/** Counts, for each side, the pairs in which its cost was over twice what the threshold allows. */
-export function countOutliers(metric: PairedMetric): Record<Side, number> {
-  const count = (one: PairedMetric): number =>
-    logExcesses(one).filter((excess) => excess > OUTLIER_EXCESS && excess < Infinity).length;
-  return { baseline: count(swapSides(metric)), candidate: count(metric) };
-}
-
 /** A slowdown that occurs twice is not a one-off, unless the baseline has it about as often. Assumed: at least half as often. */
 const RECURRING = { minOutliers: 2, factor: 2 };
-/** How many outliers fail a candidate if the baseline has none: seven. */
-export const OUTLIERS_TO_FAIL = Math.ceil(-Math.log2(ERROR_RATES.falseAlarms));
+
+export interface Outliers {
+  readonly verdict: Verdict;
+  /** Set if the candidate has clearly more outliers than the baseline, while most of its pairs are within the threshold. */
+  readonly intermittent?: Excesses;
+}
 
 /** Applies a sign test to the outliers, to catch a slowdown that affects only some starts of the candidate and that a mean would hide. */
-export function judgeOutliers(metric: PairedMetric): Verdict {
-  const { baseline, candidate } = countOutliers(metric);
-  if (candidate < RECURRING.minOutliers || candidate <= RECURRING.factor * baseline) return 'pass';
-  return binomialUpperTail(baseline + candidate, 0.5, candidate) <= ERROR_RATES.falseAlarms ? 'fail' : 'inconclusive';
+export function judgeOutliers(metric: PairedMetric): Outliers {
+  const own = excesses(metric, OUTLIER_EXCESS);
+  const [candidate, baseline] = [own.worseIn, excesses(swapSides(metric), OUTLIER_EXCESS).worseIn];
+  if (candidate <= RECURRING.factor * baseline) return { verdict: 'pass' };
+  const isSignificant = binomialUpperTail(baseline + candidate, 0.5, candidate) <= ERROR_RATES.falseAlarms;
+  const verdict = isSignificant ? 'fail' : candidate < RECURRING.minOutliers ? 'pass' : 'inconclusive';
+  return 2 * excesses(metric).worseIn < logExcesses(metric).length ? { verdict, intermittent: own } : { verdict };
 }

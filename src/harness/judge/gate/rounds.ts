@@ -1,4 +1,5 @@
 /** Splits a gate's time budget between the pairs and the cluster rounds. */
+import type { MetricResult } from '../../results/gate.ts';
 
 /** With fewer rounds, chance alone would decide the verdict too often. */
 export const MIN_ROUNDS = 3;
@@ -19,10 +20,15 @@ export function planRounds(budgetS: number): { count: number; loadS: number } {
   };
 }
 
-export function budgetForRoundsS(count: number): number {
-  return SHORTEST_ROUND_S * count ** 2;
+/**
+ * The workload time of the next round. A rare stall shows in any round of full length, so after rounds without a sign of a
+ * regression, half the length is enough to confirm them.
+ */
+export function nextRoundLoadS(fullLoadS: number, results: readonly Pick<MetricResult, 'worseIn'>[]): number {
+  const isClean = results.length > 0 && results.every(({ worseIn }) => !worseIn);
+  return isClean ? Math.max(LOAD_S.min, Math.ceil(fullLoadS / 2)) : fullLoadS;
 }
 
 /** The default time budgets. A `--time-budget` is split in the same proportion. */
-export const BUDGET_S = { stage: budgetForRoundsS(MIN_ROUNDS), pairs: 300 };
+export const BUDGET_S = { stage: SHORTEST_ROUND_S * MIN_ROUNDS ** 2, pairs: 300 };
 export const DEFAULT_BUDGET_S = BUDGET_S.stage + BUDGET_S.pairs;

@@ -1,11 +1,12 @@
 /** Describes a failed gate's profile diff, and how to accept the regression. */
 import { shellWord } from '../../../common/base/shell.ts';
 import { failedMetrics } from '../../judge/gate/ranking.ts';
-import type { CostKind, Explanation, GateDocument } from '../../results/gate.ts';
+import type { CostKind, Explanation, GateDocument, MetricResult } from '../../results/gate.ts';
 import { metricOf } from '../../judge/gate/metrics.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { type Blocks, chart, list, paragraph, paste, section } from '../blocks.ts';
 import { flameChart } from '../charts/flame.ts';
+import { hasAbsoluteThreshold } from './gate-metric.ts';
 import type { ResultOf } from '../../results/result.ts';
 
 const COSTS: Readonly<Record<CostKind, { name: string; heading: string; format: (value: number) => string }>> = {
@@ -24,8 +25,8 @@ const COSTS: Readonly<Record<CostKind, { name: string; heading: string; format: 
   allocations: { name: 'allocated bytes', heading: 'Largest increases in allocated bytes:', format: formatBytes },
 };
 
-export function profileDiffSection({ explanation }: ResultOf<'gate'>): Blocks {
-  return explanation && section('Profile diff', profileDiffBlocks(explanation));
+export function profileDiffSection({ explanation }: ResultOf<'gate'>, chartName = 'flame'): Blocks {
+  return explanation && section('Profile diff', profileDiffBlocks(explanation, chartName));
 }
 
 export function acceptSection(gate: ResultOf<'gate'>): Blocks {
@@ -43,18 +44,33 @@ export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 
   const until = new Date(Date.parse(gate.startedAt) + ACCEPTED_DAYS * 86_400_000);
   if (Number.isNaN(until.getTime())) return undefined;
   const reason = JSON.stringify(`Expected with ${gate.candidate.target}`);
-  const entries = failedMetrics(gate.results).map(({ metric, ratio = 1, interval = [ratio, ratio], worstRatio }) => {
-    const { better, margin } = metricOf(metric);
-    // The next gate only passes if it is clearly within the bound, so add the usual margin.
-    const worst = (worstRatio ?? (better === 'lower' ? interval[1] : 1 / interval[0])) * (1 + margin);
-    const key = metric.includes('.') ? JSON.stringify(metric) : metric;
-    const upTo = `${5 * Math.ceil(20 * (worst - 1))}%`;
-    return `  - { metric: ${key}, upTo: ${upTo}, until: ${until.toISOString().slice(0, 10)}, reason: ${reason} }`;
+  const entries = failedMetrics(gate.results).map((result) => {
+    const key = result.metric.includes('.') ? JSON.stringify(result.metric) : result.metric;
+    return `  - { metric: ${key}, ${acceptedLimit(result)}, until: ${until.toISOString().slice(0, 10)}, reason: ${reason} }`;
   });
   return entries.length === 0 ? undefined : ['schemaVersion: 1', 'accepted:', ...entries].join('\n');
 }
 
-function profileDiffBlocks({ metric, skipped, cost = 'cpu', functions = [], frames = [], files }: Explanation): Blocks {
+/** Assumed: an absolute value also changes with the speed of the runner. */
+const ABSOLUTE_HEADROOM = 1.5;
+
+/** The limit has the unit of the metric's row. The next gate only passes if it is clearly within the limit, so it includes headroom. */
+function acceptedLimit(result: MetricResult): string {
+  const { metric, baseline = 0, candidate = 0, ratio = 1, interval = [ratio, ratio], worstRatio } = result;
+  const { better, margin, unit, floor = 0 } = metricOf(metric);
+  const worst = worstRatio ?? (better === 'lower' ? interval[1] : 1 / interval[0]);
+  if (!hasAbsoluteThreshold(result)) return `upTo: ${5 * Math.ceil(20 * (worst * (1 + margin) - 1))}%`;
+  const max = ABSOLUTE_HEADROOM * Math.max(candidate, worst * Math.max(baseline, floor));
+  const rounded = (value: number): number => Number(value.toPrecision(2));
+  if (unit === 'share') return `max: ${rounded(100 * Math.min(1, max))}%`;
+  if (unit === 'bytes') return `max: ${rounded(max / 1_024)}KiB`;
+  return max < 1_000 ? `max: ${rounded(max)}ms` : `max: ${rounded(max / 1_000)}s`;
+}
+
+function profileDiffBlocks(
+  { metric, skipped, cost = 'cpu', functions = [], frames = [], files }: Explanation,
+  chartName: string,
+): Blocks {
   if (skipped !== undefined) return paragraph(`Not profiled: ${skipped}.`);
   const { name, heading, format } = COSTS[cost];
   const repeated = `The scenario for “${metricOf(metric).name}” was rerun with pprof.`;
@@ -66,7 +82,7 @@ function profileDiffBlocks({ metric, skipped, cost = 'cpu', functions = [], fram
   return [
     paragraph(`${repeated} ${items.length > 0 ? heading : 'No function stands out.'}`),
     list(items, 'steps'),
-    chart('flame', () => flameChart(frames, name, functions)),
+    chart(chartName, () => flameChart(frames, name, functions)),
     files && paste(`go tool pprof${index} -diff_base ${shellWord(files.baseline)} ${shellWord(files.candidate)}`),
   ];
 }

@@ -1,6 +1,6 @@
 /** Formats one gate metric for the summary, the table and the chart. */
 import { isClusterMetric, metricOf } from '../../judge/gate/metrics.ts';
-import { bySeverity, changeOverThreshold } from '../../judge/gate/ranking.ts';
+import { bySeverity, changeOverThreshold, isBelowFloor } from '../../judge/gate/ranking.ts';
 import { MIN_ROUNDS } from '../../judge/gate/rounds.ts';
 import { maxAllowedCost } from '../../judge/gate/regression-test.ts';
 import type { MetricResult } from '../../results/gate.ts';
@@ -23,8 +23,26 @@ export function missingSamples({ metric, pairs, couldHaveSeen }: MetricResult): 
 }
 
 /** Returns the absolute value below which a metric cannot regress, or 0 if it has none. */
-export function absoluteThreshold({ metric, smallestEffect = 0 }: MetricResult): number {
-  return maxAllowedCost(0, { ...metricOf(metric), smallestEffect });
+export function absoluteThreshold({ metric, smallestEffect = 0, acceptedMax }: MetricResult): number {
+  return maxAllowedCost(0, { ...metricOf(metric), smallestEffect, acceptedMax });
+}
+
+/** A metric whose baseline is below its noise floor or limit is judged by its value, not by its relative change. */
+export function hasAbsoluteThreshold(result: MetricResult): boolean {
+  const { baseline = 0, smallestEffect } = result;
+  return smallestEffect !== undefined && baseline * (1 + smallestEffect) < absoluteThreshold(result);
+}
+
+export function showsDifference(result: MetricResult): boolean {
+  return hasAbsoluteThreshold(result) || isBelowFloor(result);
+}
+
+/** The change from the baseline's value to the candidate's, in every table and chart. A share differs by percentage points. */
+export function metricChangeText(result: MetricResult): string {
+  const { metric, baseline = 0, candidate = 0, ratio } = result;
+  if (ratio !== undefined && !showsDifference(result)) return roundedChangeText(ratio);
+  const difference = shownMetric(metric).format(Math.abs(candidate - baseline));
+  return `${candidate < baseline ? '-' : '+'}${difference.replace('%', ' points')}`;
 }
 
 export function isOverThreshold(result: MetricResult): boolean {
@@ -53,7 +71,7 @@ export function metricLabel({ metric, verdict, member }: MetricResult): string {
   return metricOf(metric).name + (member === undefined || verdict === 'pass' ? '' : ` (${member})`);
 }
 
-export function formatMedians({ metric, baseline = 0, candidate = 0 }: MetricResult): [string, string] {
+export function formatSides({ metric, baseline = 0, candidate = 0 }: MetricResult): [string, string] {
   const { format } = shownMetric(metric);
   return [format(baseline), format(candidate)];
 }
@@ -78,9 +96,10 @@ export function roundedChangeText(ratio: number): string {
   return changeText(Math.abs(ratio - 1) < 0.1 ? ratio : Math.round(100 * ratio) / 100);
 }
 
-/** The confidence interval, without its unit. Undefined with too few pairs. */
-export function boundsText({ interval, couldHaveSeen }: MetricResult): string | undefined {
-  if (couldHaveSeen === undefined) return undefined;
+/** The confidence interval, without its unit. Undefined with too few pairs, or if the change is not a ratio. */
+export function boundsText(result: MetricResult): string | undefined {
+  const { interval, couldHaveSeen } = result;
+  if (couldHaveSeen === undefined || showsDifference(result)) return undefined;
   return interval?.map((ratio) => roundedChangeText(ratio).replace('%', '')).join(' to ');
 }
 

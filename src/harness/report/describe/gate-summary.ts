@@ -1,5 +1,5 @@
 /** The summary of a gate: the verdict, key metrics, regressions, improvements and next steps. */
-import { isClusterMetric, metricOf } from '../../judge/gate/metrics.ts';
+import { isClusterMetric, KEY_METRICS, metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
 import { decidingResult, isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
 import { differInMinorVersion, UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
@@ -13,7 +13,10 @@ import {
   absoluteThreshold,
   boundsText,
   effectText,
-  formatMedians,
+  formatSides,
+  hasAbsoluteThreshold,
+  metricChangeText,
+  showsDifference,
   hasValues,
   hasOutliers,
   isOverThreshold,
@@ -23,12 +26,10 @@ import {
   missingSamples,
   worstMetricsFirst,
 } from './gate-metric.ts';
-import { ifKnown, joined } from './parts.ts';
+import { joined } from './parts.ts';
 
 type Gate = ResultOf<'gate'>;
 
-/** These metrics are always shown if they were measured. */
-const KEY_METRICS = ['writeP50Ms', 'writeP99Ms', 'maxRatePerS', 'readP50Ms'];
 /** The row limit, not counting the key metrics. Further regressions, warnings and improvements are listed below the table. */
 const MAX_NOTABLE_ROWS = 7;
 /** Unless the gate failed, a shorter table is padded with the metrics closest to their thresholds. */
@@ -106,7 +107,7 @@ function headline({ verdict }: Gate, deciding: MetricResult | undefined, warning
 
 function regressionText(result: MetricResult): string {
   const { metric, ratio } = result;
-  const [baseline, candidate] = formatMedians(result);
+  const [baseline, candidate] = formatSides(result);
   if (metricOf(metric).unit === 'share')
     return `${metricLabel(result)} regressed from ${baseline} to ${candidate} of requests.`;
   return ratio === undefined || metricOf(metric).floor !== undefined
@@ -144,7 +145,7 @@ function noiseText(result: MetricResult): string | undefined {
   return `${metricLabel(result)} varied by ${formatPercent(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
 }
 
-/** Assumed: a reader who divides the two medians would notice a 5% discrepancy. */
+/** Gates up to release 1.3 stored medians. Assumed: a reader who divides the two medians would notice a 5% discrepancy. */
 function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricResult): boolean {
   return (
     ratio !== undefined && metricOf(metric).floor === undefined && Math.abs(candidate / baseline / ratio - 1) > 0.05
@@ -158,35 +159,21 @@ function warnOnlyText(rows: readonly MetricResult[]): string | false {
 }
 
 function nameWithChange(result: MetricResult): string {
-  const change = hasAbsoluteThreshold(result) ? differenceText(result) : ifKnown(result.ratio, roundedChangeText);
-  return joined([metricLabel(result), change], ' ');
+  return `${metricLabel(result)} ${metricChangeText(result)}`;
 }
 
 function summaryRow(result: MetricResult): Cell[] {
-  const { metric, ratio, pairs, worseIn } = result;
+  const { metric, pairs, worseIn } = result;
   const count = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
   const range = boundsText(result) ?? (worseIn ? `${worseIn}/${count}` : count);
-  const change = hasAbsoluteThreshold(result)
-    ? joined([differenceText(result), Boolean(worseIn) && `(${worseIn}/${count})`], ' ')
-    : joined([ifKnown(ratio, roundedChangeText), `(${range})`], ' ');
+  const hasRange = Boolean(worseIn) || !showsDifference(result);
+  const change = joined([metricChangeText(result), hasRange && `(${range})`], ' ');
   return [
     { mark: metricMark(result), text: metricLabel(result) },
-    ...formatMedians(result),
+    ...formatSides(result),
     change,
     thresholdText(result),
   ];
-}
-
-/** A metric whose baseline is below its noise floor is judged by its value, not by its relative change. */
-function hasAbsoluteThreshold(result: MetricResult): boolean {
-  const { baseline = 0, smallestEffect, improved } = result;
-  return !improved && smallestEffect !== undefined && baseline * (1 + smallestEffect) < absoluteThreshold(result);
-}
-
-/** Formats the difference between the medians. A share differs by percentage points. */
-function differenceText({ metric, baseline = 0, candidate = 0 }: MetricResult): string {
-  const difference = shownMetric(metric).format(Math.abs(candidate - baseline));
-  return `${candidate < baseline ? '-' : '+'}${difference.replace('%', ' points')}`;
 }
 
 function thresholdText(result: MetricResult): string {

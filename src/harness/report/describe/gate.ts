@@ -23,15 +23,15 @@ import {
 import { type Change, changesChart } from '../charts/changes.ts';
 import { memoryChart, maxLatencyChart } from '../charts/rounds.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { changeText } from '../../wording/gate.ts';
 import type { ReportOptions } from '../options.ts';
 import { acceptSection, profileDiffSection } from './gate-cause.ts';
 import {
   effectText,
-  formatMedians,
+  formatSides,
   hasValues,
   intervalText,
   fullThresholdText,
+  metricChangeText,
   metricMark,
   metricLabel,
   missingSamples,
@@ -48,10 +48,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   // A gate read from a history file has results, but no rounds.
   const roundCount = gate.results.find(({ metric }) => isClusterMetric(metric))?.pairs ?? 0;
   const measured = joined(
-    [
-      roundCount > 0 && pluralize(roundCount, 'round'),
-      (pairs > 0 || roundCount === 0) && pluralize(pairs, 'paired run'),
-    ],
+    [roundCount > 0 && pluralize(roundCount, 'round'), (pairs > 0 || roundCount === 0) && pluralize(pairs, 'pair')],
     ' and ',
   );
   const about = `${sideText(gate.candidate)} vs. baseline ${sideText(gate.baseline)}: ${measured} in ${formatSeconds(Math.round(gate.durationS))}`;
@@ -63,7 +60,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const rows = results.map(tableRow);
   const data = { columns, rows: rows.map((row) => row.map((cell) => toItem(cell).text)) };
   const note =
-    'Baseline and Candidate are medians. Change is the geometric mean of the per-pair ratios, after values below a metric’s noise floor are raised to it. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
+    'Baseline and Candidate are geometric means, or medians if one is below the metric’s noise floor. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
   const all = table({ columns, rows, note });
   const labels = formatLabels(environment).join(', ');
   const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
@@ -94,7 +91,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   ];
 }
 
-function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline']): string {
+export function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline']): string {
   const links = ifKnown(linkRttMs, (ms) => `peer RTT ${formatMs(ms)}`);
   const known = joined([version !== target && version, tls && 'TLS', links], ', ');
   return joined([target, known && `(${known})`], ' ');
@@ -111,15 +108,15 @@ export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
 }
 
 function tableRow(result: MetricResult): Cell[] {
-  const { ratio, couldHaveSeen } = result;
+  const { couldHaveSeen } = result;
   const seen =
     ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatPercent(share))) ??
     (isClusterMetric(result.metric) ? '–' : 'too few pairs');
   return [
     { mark: metricMark(result), text: metricLabel(result) },
-    ifKnown(ratio, changeText) ?? '–',
+    metricChangeText(result),
     intervalText(result) ?? '–',
-    ...formatMedians(result),
+    ...formatSides(result),
     fullThresholdText(result) ?? '–',
     ifKnown(result.ruledOut, (effect) => effectText(result.metric, effect)) ?? '–',
     seen,
@@ -127,7 +124,7 @@ function tableRow(result: MetricResult): Cell[] {
 }
 
 /** Skips metrics with too few pairs for an interval, except the one in the headline. */
-function toChartChange(result: MetricResult, rounds: readonly Round[], isDeciding: boolean): Change[] {
+export function toChartChange(result: MetricResult, rounds: readonly Round[], isDeciding: boolean): Change[] {
   const { metric, verdict, baseline = 0, candidate = 0 } = result;
   if (missingSamples(result) === 'pairs' && verdict === 'inconclusive' && !isDeciding) return [];
   const known = metricOf(metric);
@@ -141,8 +138,12 @@ function toChartChange(result: MetricResult, rounds: readonly Round[], isDecidin
   const base = Math.max(baseline, known.floor ?? 0);
   if (!ratio || !base || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
   const worse =
-    maxAllowedCost(base, { ...known, smallestEffect: result.smallestEffect ?? known.smallestEffect }) / base;
-  const change = known.floor === undefined ? changeText(result.ratio ?? ratio) : formatMedians(result).join(' → ');
+    maxAllowedCost(base, {
+      ...known,
+      acceptedMax: result.acceptedMax,
+      smallestEffect: result.smallestEffect ?? known.smallestEffect,
+    }) / base;
+  const change = known.floor === undefined ? metricChangeText(result) : formatSides(result).join(' → ');
   const label = `${MARKS[verdict === 'pass' ? metricMark(result) : verdict].sign} ${metricLabel(result)}: ${change}`;
   return [{ label, verdict, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
 }

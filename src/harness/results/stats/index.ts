@@ -12,4 +12,4 @@ export { changePoints, steadyState, type ChangePoint } from './change-points.ts'
 export { fitScalabilityLaw } from './scalability-law.ts';
 export { largest, smallest } from './extremes.ts';
 export { shareOfTime } from './share-of-time.ts';
-export { sum, sumIfKnown } from './sum.ts';
+export { geometricMean, sum, sumIfKnown } from './sum.ts';

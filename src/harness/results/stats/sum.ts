@@ -10,3 +10,9 @@ export function sum<Item>(items: readonly Item[], of: (item: Item, index: number
 export function sumIfKnown(values: readonly (number | undefined)[]): number | undefined {
   return values.length > 0 && values.every((value) => value !== undefined) ? sum(values) : undefined;
 }
+
+/** Needs at least one value, and only positive ones. Dividing by the first keeps the mean of equal values exact. */
+export function geometricMean(values: readonly number[]): number {
+  const first = values[0]!;
+  return first * Math.exp(sum(values, (value) => Math.log(value / first)) / values.length);
+}

@@ -156,6 +156,7 @@ describe('the limits of a gate', () => {
     [1, 0, 'pass'],
     [2, 0, 'inconclusive'],
     [2, 1, 'pass'],
+    [2, 4, 'pass'],
     [6, 0, 'inconclusive'],
     [7, 0, 'fail'],
     [7, 1, 'inconclusive'],
@@ -164,7 +165,8 @@ describe('the limits of a gate', () => {
       baseline: { readP50Ms: i >= 60 - others ? 3 : 1 },
       candidate: { readP50Ms: i < own ? 3 : 1 },
     }));
-    expect(decide(pairs).results).toMatchObject([{ verdict, worseIn: own }]);
+    const [result] = decide(pairs).results;
+    expect([result!.verdict, result!.worseIn]).toEqual([verdict, own > 2 * others ? own : undefined]);
   });
 
   it.each([
@@ -235,12 +237,7 @@ it.each<[Partial<MetricResult>, object[]]>([
   [{ metric: 'candidate' }, [{ id: 'run-again' }]],
   [{ obstacle: 'generator' }, [{ id: 'generator' }]],
   [{ obstacle: 'one-sided' }, [{ id: 'one-sided' }]],
-  [{}, [{ id: 'more-pairs', morePairs: 1, minutes: 7 }]],
-  [{ pairs: 1 }, [{ id: 'more-pairs', morePairs: 5, minutes: 60 }]],
-  [{ noise: 0.2 }, [{ id: 'more-pairs', minutes: 99 }]],
-  [{ noise: 0.2, margin: 0.3 }, [{ id: 'more-pairs', morePairs: 1 }]],
-  [{ noise: 0.2, ratio: 2 }, [{ id: 'more-pairs', morePairs: 1 }]],
-  [{ noise: 0.5 }, [{ id: 'quieter' }]],
+  [{}, [{ id: 'more-time', minutes: 10 }]],
 ])('the next step after five minutes with %j is %j', (changes, step) => {
   const result: MetricResult = {
     metric: 'writeP50Ms',
@@ -252,18 +249,31 @@ it.each<[Partial<MetricResult>, object[]]>([
     ...changes,
   };
   const after = (verdict: 'fail' | 'inconclusive') => nextSteps({ verdict, durationS: 300, results: [result] });
-  expect(after('inconclusive')).toMatchObject(step);
-  expect(after('fail')).toMatchObject(result.verdict === 'fail' ? step : []);
+  const isRegression = result.verdict === 'fail' && result.action === 'fail';
+  expect(after(isRegression ? 'fail' : 'inconclusive')).toMatchObject(step);
+  expect(after('fail')).toMatchObject(isRegression ? step : []);
 });
 
-it('asks only for the time that confirms a clear regression, although another metric is far from decided', () => {
-  const pairs = Array.from({ length: 7 }, (_, i) => ({
-    baseline: { readP50Ms: 1, cpuMsPerWrite: 1 },
-    candidate: { readP50Ms: 1.7, cpuMsPerWrite: i % 2 ? 1.3 : 0.8 },
-    durationS: 10,
+it.each([
+  [10, { id: 'more-time', minutes: 8 }],
+  [480, { id: 'more-time', minutes: 16 }],
+  [3_600, { id: 'more-time', minutes: 120 }],
+  [3_660, { id: 'quieter' }],
+])('the step after an inconclusive gate with a budget of %i s is %j', (budgetS, step) => {
+  expect(nextSteps({ ...decide(pairsOf(5)), durationS: 5, budgetS })).toMatchObject([step]);
+});
+
+it.each(['pairs', 'rounds'])('reports values whose quotient is the ratio of the %s', (stage) => {
+  const metric = stage === 'pairs' ? 'writeP99Ms' : 'largeWriteP50Ms';
+  const measured = [
+    [1, 8],
+    [4, 4],
+    [16, 16],
+    [100, undefined],
+  ].map(([baseline, candidate]) => ({
+    baseline: { [metric]: baseline },
+    candidate: { [metric]: candidate },
   }));
-  const { verdict, results } = decide(pairs);
-  expect(nextSteps({ verdict, durationS: 70, pairs, results: results.map((one) => ({ ...one, text: '' })) })).toEqual([
-    { id: 'more-pairs', morePairs: 3, moreS: 30, minutes: 3 },
-  ]);
+  const { baseline, candidate, ratio } = decideGate({ [stage]: measured }, defaultRules()).results[0]!;
+  expect([baseline, candidate, ratio]).toEqual([expect.closeTo(4), expect.closeTo(8), expect.closeTo(2)]);
 });

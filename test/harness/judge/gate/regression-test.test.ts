@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { judgeMetric, outliers, type PairedMetric } from '../../../../src/harness/judge/gate/regression-test.ts';
+import { judgeMetric, judgeOutliers, type PairedMetric } from '../../../../src/harness/judge/gate/regression-test.ts';
 import { holmAdjusted, ratioOf, type PairedFigure } from '../../../../src/harness/results/stats/index.ts';
 
 const metric = (pairs: PairedFigure[], better: PairedMetric['better'] = 'lower'): PairedMetric => ({
@@ -123,7 +123,8 @@ describe('the limits', () => {
   ])('of %i pairs, %i ten times slower and %i ten times faster: %s', (count, slower, faster, verdict) => {
     const pairs = [...times(count - slower - faster, 100), ...times(slower, 1_000), ...times(faster, 10)];
     expect(verdictsOf(metric(pairs))).toEqual([verdict]);
-    expect(outliers(metric(pairs))).toEqual({ worseIn: slower, worstRatio: expect.closeTo(10) as number });
+    const own = { worseIn: slower, worstRatio: expect.closeTo(10) as number };
+    expect(judgeOutliers(metric(pairs)).intermittent).toEqual(slower > 2 * faster ? own : undefined);
   });
 
   it('count a rate that collapses in some pairs', () => {

@@ -2,9 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { decide } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, CLUSTER_METRICS } from '../../../../src/harness/judge/gate/metrics.ts';
-import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
 import { failedMetrics } from '../../../../src/harness/judge/gate/ranking.ts';
-import { budgetForRoundsS, planRounds } from '../../../../src/harness/judge/gate/rounds.ts';
+import { nextRoundLoadS } from '../../../../src/harness/judge/gate/rounds.ts';
 import type { Pair } from '../../../../src/harness/results/gate.ts';
 
 const RULES = defaultRules(Object.keys(CLUSTER_METRICS));
@@ -29,12 +28,15 @@ it.each([
   [3, 1, 1, 'inconclusive'],
   [3, 2, 1, 'inconclusive'],
   [3, 3, 0, 'fail'],
-  [6, 1, 0, 'pass'],
+  [8, 1, 0, 'inconclusive'],
+  [9, 1, 0, 'pass'],
   [6, 3, 0, 'inconclusive'],
   [6, 3, 3, 'inconclusive'],
   [6, 5, 0, 'fail'],
-  [12, 6, 0, 'fail'],
-  [12, 5, 4, 'pass'],
+  [12, 6, 0, 'inconclusive'],
+  [12, 7, 0, 'fail'],
+  [12, 5, 4, 'inconclusive'],
+  [12, 2, 2, 'pass'],
 ])('%i rounds, of which %i are worse and %i better: %s', (count, worse, better, verdict) => {
   expect(verdictOf(rounds(count, worse, better))).toBe(verdict);
 });
@@ -65,16 +67,14 @@ it.each([
   expect(verdictOf([round, round, round])).toBe(verdict);
 });
 
-it('asks for the time of twice as many rounds, and gets them', () => {
-  const results = decide({ rounds: rounds(3, 1) }, RULES).results.map((one) => ({
-    ...one,
-    text: '',
-    profile: 'gate/cluster',
-  }));
-  expect(nextSteps({ verdict: 'inconclusive', durationS: 480, results })).toEqual([
-    { id: 'more-rounds', minutes: 12, profile: 'gate/cluster' },
-  ]);
-  expect(planRounds(budgetForRoundsS(6)).count).toBe(6);
+it.each([
+  [0, 0, 0, 52],
+  [1, 0, 0, 26],
+  [2, 0, 1, 26],
+  [1, 1, 0, 52],
+  [2, 1, 0, 52],
+])('after %i rounds, of which %i are worse and %i better, the next takes %i s', (count, worse, better, loadS) => {
+  expect(nextRoundLoadS(52, decide({ rounds: rounds(count, worse, better) }, RULES).results)).toBe(loadS);
 });
 
 describe('the recorded rounds of real etcds', () => {

@@ -1,0 +1,177 @@
+/** Describes several candidates that were gated against one baseline: one column for each, and their trade-offs. */
+import { compareWithBaseline } from '../../judge/gate/best.ts';
+import { isHeadlineMetric, metricOf, type MetricName } from '../../judge/gate/metrics.ts';
+import { nextSteps } from '../../judge/gate/next-step.ts';
+import { failedMetrics } from '../../judge/gate/ranking.ts';
+import type { GateDocument, MetricResult } from '../../results/gate.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { formatSeconds, pluralize, type Verdict } from '../../results/run/index.ts';
+import { median, sum } from '../../results/stats/index.ts';
+import { changeText, nextStepText } from '../../wording/gate.ts';
+import {
+  answer,
+  type Blocks,
+  type Cell,
+  chart,
+  collapsed,
+  type DataTable,
+  type Item,
+  section,
+  table,
+  terminalOnly,
+} from '../blocks.ts';
+import { changesChart } from '../charts/changes.ts';
+import { shownMetric } from '../metric.ts';
+import type { ReportOptions } from '../options.ts';
+import { acceptSection, profileDiffSection } from './gate-cause.ts';
+import { hasValues, metricChangeText, metricMark } from './gate-metric.ts';
+import { gateSummary } from './gate-summary.ts';
+import { sideText, toChartChange } from './gate.ts';
+import { joined, reproduceSection } from './parts.ts';
+
+type Gates = ResultOf<'gates'>;
+
+/** The summary adds this many regressions, warnings and improvements of each candidate to the headline metrics. */
+const MAX_NOTABLE = 2;
+const LEGEND =
+  'In the table, ✗ is a regression, ? is inconclusive, ! is a warning, and ~ is within the noise or the threshold. Best names a candidate only if it significantly beats all others.';
+const LIST = new Intl.ListFormat('en-GB');
+
+export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Blocks {
+  const { verdict, documents, notMeasured } = gates;
+  const { baseline, startedAt, command, environment } = documents[0]!;
+  const metrics = [
+    ...new Set(documents.flatMap(({ results }) => results.filter(hasValues).map(({ metric }) => metric))),
+  ];
+  const notable = documents.flatMap(({ results }) =>
+    [
+      failedMetrics(results),
+      results.filter((one) => metricMark(one) === 'warning'),
+      results.filter(({ improved }) => improved),
+    ].flatMap((some) => some.slice(0, MAX_NOTABLE)),
+  );
+  const chosen = metrics.filter((metric) => isHeadlineMetric(metric) || notable.some((one) => one.metric === metric));
+  const shown = chosen.length > 0 ? chosen : metrics;
+  const durationS = Math.round(sum(documents, (gate) => gate.durationS));
+  const steps = documents.flatMap(nextSteps).filter(({ id }) => id !== 'bisect' && id !== 'look');
+  const head = answer({
+    subject: 'Gate',
+    verdict,
+    namesVerdict: true,
+    text: headline(documents),
+    partial: notMeasured.length > 0 || documents.some(({ partial }) => partial),
+    about: `${pluralize(documents.length, 'candidate')} vs. baseline ${sideText(baseline)} in ${formatSeconds(durationS)}`,
+    startedAt,
+    comparison: shown.length > 0 ? candidateTable(gates, shown) : undefined,
+    notes: [
+      ...documents.map((gate, i) => candidateNote(gate, i, shown)),
+      ...notMeasured.map((target): Item => ({ mark: 'inconclusive', text: `Not measured: ${target}` })),
+      { text: LEGEND },
+      ...[...new Set(documents.flatMap((gate) => gate.notes.filter((_, i) => i !== gate.coverageNoteIndex)))].map(
+        (text) => ({ text }),
+      ),
+    ],
+    next: [...new Set(steps.map((step) => nextStepText(step)))],
+  });
+  if (summary) return head;
+  const all = table(candidateTable(gates, metrics));
+  return [
+    head,
+    section(
+      'Metrics',
+      chart('changes', () => candidatesChart(documents, shown)),
+      terminalOnly(all),
+      collapsed(`All ${pluralize(metrics.length, 'metric')}`, all),
+    ),
+    documents.map((gate, i) =>
+      collapsed(`Candidate ${label(i)}: ${gate.candidate.target}`, [
+        table(gateSummary(gate).comparison),
+        profileDiffSection(gate, `flame-${i + 1}`),
+        acceptSection(gate),
+      ]),
+    ),
+    reproduceSection(command, environment),
+  ];
+}
+
+/** Targets are too long for column headers. */
+function label(index: number): string {
+  return 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'[index] ?? String(index + 1);
+}
+
+function headline(documents: readonly GateDocument[]): string {
+  const sentence = (verdict: Verdict, singular: string, plural = singular): string | false => {
+    const labels = documents.flatMap((gate, i) => (gate.verdict === verdict ? label(i) : []));
+    if (labels.length === 0) return false;
+    return labels.length === 1 ? `Candidate ${labels[0]} ${singular}.` : `Candidates ${LIST.format(labels)} ${plural}.`;
+  };
+  return joined(
+    [
+      sentence('fail', 'failed'),
+      sentence('inconclusive', 'is inconclusive', 'are inconclusive'),
+      sentence('pass', 'passed'),
+    ],
+    ' ',
+  );
+}
+
+function findResult({ results }: GateDocument, metric: MetricName): MetricResult | undefined {
+  return results.find((one) => one.metric === metric && hasValues(one));
+}
+
+/** Each gate measures the baseline anew, so a candidate's column shows its change and not a value. */
+function candidateTable({ documents, best }: Gates, metrics: readonly MetricName[]): DataTable {
+  const rows = metrics.map((metric): Cell[] => {
+    const { name, format } = shownMetric(metric);
+    const results = documents.map((gate) => findResult(gate, metric));
+    const winner = best[metric];
+    return [
+      name,
+      format(median(results.flatMap((one) => one?.baseline ?? []))),
+      ...results.map(changeCell),
+      winner === undefined ? '–' : label(winner),
+    ];
+  });
+  return { columns: ['Metric', 'Baseline', ...documents.map((_, i) => label(i)), 'Best'], rows };
+}
+
+function changeCell(result: MetricResult | undefined): Cell {
+  if (result === undefined) return '–';
+  const [mark, text] = [metricMark(result), metricChangeText(result)];
+  if (mark !== 'pass' && mark !== 'info') return { mark, text };
+  return compareWithBaseline(result) ? text : `~ ${text}`;
+}
+
+function candidateNote(gate: GateDocument, index: number, metrics: readonly MetricName[]): Item {
+  const [better, worse] = (['better', 'worse'] as const).map((direction) =>
+    gate.results
+      .filter((one) => metrics.includes(one.metric) && compareWithBaseline(one) === direction)
+      .map(({ metric }) => `“${metricOf(metric).name}”`),
+  );
+  const tradeOff =
+    better!.length > 0 &&
+    worse!.length > 0 &&
+    `Trade-off: better in ${LIST.format(better!)}, but worse in ${LIST.format(worse!)}.`;
+  return {
+    mark: gate.verdict,
+    title: `${label(index)} (${gate.candidate.target}):`,
+    text: joined([gateSummary(gate).text, tradeOff], ' '),
+  };
+}
+
+function candidatesChart(
+  documents: readonly GateDocument[],
+  metrics: readonly MetricName[],
+): ReturnType<typeof changesChart> {
+  const changes = metrics.flatMap((metric) =>
+    documents.flatMap((gate, i) => {
+      const result = findResult(gate, metric);
+      return (result ? toChartChange(result, gate.rounds ?? [], false) : []).map((change) => ({
+        ...change,
+        label: `${label(i)} ${change.label}`,
+      }));
+    }),
+  );
+  const rows = changes.map(({ label: name, interval }) => [name, interval.map(changeText).join(' to ')]);
+  return changesChart(changes, { columns: ['Candidate and change', '95% CI'], rows });
+}

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { seededRandom } from '../../../../src/common/base/random.ts';
+import { bestCandidates } from '../../../../src/harness/judge/gate/best.ts';
+import { decide } from '../../../../src/harness/judge/gate/decide.ts';
+import { defaultRules } from '../../../../src/harness/judge/gate/metrics.ts';
+
+function gatesOf(metric: string, factors: number[], { noise = 0.02, length = 6, seed = 1 } = {}) {
+  const random = seededRandom(seed);
+  const value = (factor: number) => ({ [metric]: factor * Math.exp(noise * (random.float() - 0.5)) });
+  return factors.map((factor) =>
+    decide({ pairs: Array.from({ length }, () => ({ baseline: value(1), candidate: value(factor) })) }, defaultRules()),
+  );
+}
+
+it.each([
+  ['writeP50Ms', [1, 0.5, 2], 1],
+  ['maxRatePerS', [1, 0.5, 2], 2],
+  ['writeP50Ms', [1, 1, 2], undefined],
+  ['readP50Ms', [1, 0.9], undefined],
+])('the best %s of %j is %s', (metric, factors, index) => {
+  expect(bestCandidates(gatesOf(metric, factors))[metric]).toBe(index);
+});
+
+it('names none after too few pairs', () => {
+  expect(bestCandidates(gatesOf('writeP50Ms', [1, 0.5], { length: 5 }))).toEqual({});
+});
+
+it('does not name a candidate that failed for a fault', () => {
+  const [unsafe, ...others] = gatesOf('writeP50Ms', [0.1, 2, 1]);
+  const results = [{ metric: 'candidate', verdict: 'fail' }, ...unsafe!.results];
+  expect(bestCandidates([{ results }, ...others])).toEqual({ writeP50Ms: 2 });
+});
+
+it('names a winner between two noisy equals in at most 1% of gates', () => {
+  const named = Array.from({ length: 1_000 }, (_, seed) =>
+    bestCandidates(gatesOf('writeP50Ms', [1, 1], { noise: 1, seed })),
+  );
+  expect(named.filter((best) => 'writeP50Ms' in best).length).toBeLessThanOrEqual(10);
+});
