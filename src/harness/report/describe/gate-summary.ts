@@ -115,6 +115,10 @@ function regressionText(result: MetricResult): string {
     : `${metricLabel(result)} regressed by ${roundedChangeText(ratio).replace(/^[+-]/, '')}.`;
 }
 
+export function warningText(result: MetricResult): string {
+  return hasOutliers(result) ? outlierText(result) : `${metricLabel(result)} changed by ${metricChangeText(result)}.`;
+}
+
 function outlierText(result: MetricResult): string {
   const { worstRatio = NaN, worseIn, pairs } = result;
   return `${metricLabel(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}.`;

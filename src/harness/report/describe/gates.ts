@@ -25,16 +25,16 @@ import { shownMetric } from '../metric.ts';
 import type { ReportOptions } from '../options.ts';
 import { acceptSection, profileDiffSection } from './gate-cause.ts';
 import { hasValues, metricChangeText, metricMark } from './gate-metric.ts';
-import { gateSummary } from './gate-summary.ts';
+import { gateSummary, warningText } from './gate-summary.ts';
 import { sideText, toChartChange } from './gate.ts';
-import { joined, reproduceSection } from './parts.ts';
+import { ifKnown, joined, reproduceSection } from './parts.ts';
 
 type Gates = ResultOf<'gates'>;
 
-/** The summary adds this many regressions, warnings and improvements of each candidate to the headline metrics. */
+/** The summary adds this many regressions and improvements of each candidate to the headline metrics. */
 const MAX_NOTABLE = 2;
 const LEGEND =
-  'In the table, ✗ is a regression, ? is inconclusive, ! is a warning, and ~ is within the noise or the threshold. Best names a candidate only if it significantly beats all others.';
+  'In the table, ✗ is a regression, ? is inconclusive, ! is a warning, and ~ is within the noise or the threshold.';
 const LIST = new Intl.ListFormat('en-GB');
 
 export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Blocks {
@@ -44,11 +44,7 @@ export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Bl
     ...new Set(documents.flatMap(({ results }) => results.filter(hasValues).map(({ metric }) => metric))),
   ];
   const notable = documents.flatMap(({ results }) =>
-    [
-      failedMetrics(results),
-      results.filter((one) => metricMark(one) === 'warning'),
-      results.filter(({ improved }) => improved),
-    ].flatMap((some) => some.slice(0, MAX_NOTABLE)),
+    [failedMetrics(results), results.filter(({ improved }) => improved)].flatMap((some) => some.slice(0, MAX_NOTABLE)),
   );
   const chosen = metrics.filter((metric) => isHeadlineMetric(metric) || notable.some((one) => one.metric === metric));
   const shown = chosen.length > 0 ? chosen : metrics;
@@ -67,6 +63,11 @@ export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Bl
       ...documents.map((gate, i) => candidateNote(gate, i, shown)),
       ...notMeasured.map((target): Item => ({ mark: 'inconclusive', text: `Not measured: ${target}` })),
       { text: LEGEND },
+      {
+        text: hasBest(gates, shown)
+          ? 'Best names a candidate only if it clearly beats all others.'
+          : 'No candidate clearly beats all others in these metrics.',
+      },
       ...[...new Set(documents.flatMap((gate) => gate.notes.filter((_, i) => i !== gate.coverageNoteIndex)))].map(
         (text) => ({ text }),
       ),
@@ -119,20 +120,21 @@ function findResult({ results }: GateDocument, metric: MetricName): MetricResult
   return results.find((one) => one.metric === metric && hasValues(one));
 }
 
+function hasBest({ best }: Gates, metrics: readonly MetricName[]): boolean {
+  return metrics.some((metric) => metric in best);
+}
+
 /** Each gate measures the baseline anew, so a candidate's column shows its change and not a value. */
-function candidateTable({ documents, best }: Gates, metrics: readonly MetricName[]): DataTable {
+function candidateTable(gates: Gates, metrics: readonly MetricName[]): DataTable {
+  const { documents, best } = gates;
+  const bestColumn = (cell: string): string[] => (hasBest(gates, metrics) ? [cell] : []);
   const rows = metrics.map((metric): Cell[] => {
     const { name, format } = shownMetric(metric);
     const results = documents.map((gate) => findResult(gate, metric));
-    const winner = best[metric];
-    return [
-      name,
-      format(median(results.flatMap((one) => one?.baseline ?? []))),
-      ...results.map(changeCell),
-      winner === undefined ? '–' : label(winner),
-    ];
+    const baseline = median(results.flatMap((one) => one?.baseline ?? []));
+    return [name, format(baseline), ...results.map(changeCell), ...bestColumn(ifKnown(best[metric], label) ?? '–')];
   });
-  return { columns: ['Metric', 'Baseline', ...documents.map((_, i) => label(i)), 'Best'], rows };
+  return { columns: ['Metric', 'Baseline', ...documents.map((_, i) => label(i)), ...bestColumn('Best')], rows };
 }
 
 function changeCell(result: MetricResult | undefined): Cell {
@@ -148,6 +150,7 @@ function candidateNote(gate: GateDocument, index: number, metrics: readonly Metr
       .filter((one) => metrics.includes(one.metric) && compareWithBaseline(one) === direction)
       .map(({ metric }) => `“${metricOf(metric).name}”`),
   );
+  const warnings = gate.results.filter((one) => gate.verdict === 'pass' && metricMark(one) === 'warning');
   const tradeOff =
     better!.length > 0 &&
     worse!.length > 0 &&
@@ -155,7 +158,7 @@ function candidateNote(gate: GateDocument, index: number, metrics: readonly Metr
   return {
     mark: gate.verdict,
     title: `${label(index)} (${gate.candidate.target}):`,
-    text: joined([gateSummary(gate).text, tradeOff], ' '),
+    text: joined([gateSummary(gate).text, ...warnings.map(warningText), tradeOff], ' '),
   };
 }
 
