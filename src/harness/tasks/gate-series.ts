@@ -22,6 +22,7 @@ export async function gateCandidates(
   const documents = await withPreparedGates(args, args.candidate, context, (gates) =>
     runSeries(gates, context, onGate),
   );
+  if (documents.length === 0) context.signal.throwIfAborted();
   const notMeasured = args.candidate.slice(documents.length).map((target) => withoutSecrets(target));
   const verdict = worstVerdict(args.candidate.map((_, i) => documents[i]?.verdict ?? 'inconclusive'));
   return { schemaVersion: 1, kind: 'gates', verdict, documents, best: bestCandidates(documents), notMeasured };
@@ -54,6 +55,7 @@ async function runSeries(
 ): Promise<GateDocument[]> {
   const documents: GateDocument[] = [];
   for (const [i, gate] of gates.entries()) {
+    if (signal.aborted) break;
     const document = await gate(asRepetition(progress, 'gate', i, gates.length)).catch((error: unknown) => {
       if (!signal.aborted || i === 0) throw error;
     });
@@ -64,7 +66,6 @@ async function runSeries(
       `gate ${i + 1} of ${gates.length}: ${document.verdict}${deciding?.verdict === 'fail' ? ` ${deciding.text}` : ''}`,
     );
     await onGate(document);
-    if (signal.aborted) break;
   }
   return documents;
 }
