@@ -13,12 +13,17 @@ const NEAR_ELECTION_S = 15;
 /** Members are sampled at different times, so one can report a change this much later than another. */
 const SAMPLE_SKEW_S = 2;
 
-type LeaderSample = Pick<MemberSample, 't' | 'isLeader' | 'isRestarted' | 'leaderSilentMs' | 'handovers'>;
+type LeaderSample = Pick<MemberSample, 't' | 'isLeader' | 'isRestarted' | 'leaderSilentMs'>;
 
 /** The shortest observed delay that can explain an election. A silence can begin before a read, and after a heartbeat was due. */
 function minSilenceMs(settings: Settings): number {
   const { heartbeatMs, electionMs } = timeoutsOf(settings);
   return Math.max(electionMs / 2, electionMs - heartbeatMs - LEADER_READ_EVERY_MS);
+}
+
+/** The times at which any member was asked to hand over the leadership. Only that member counts the request. */
+export function handoverTimes(samples: readonly Pick<MemberSample, 't' | 'handovers'>[]): number[] {
+  return samples.flatMap(({ t, handovers }) => (handovers ? t : []));
 }
 
 /**
@@ -29,13 +34,14 @@ export function sampledSilencesMs(
   samples: readonly LeaderSample[],
   changes: readonly number[],
   settings: Settings,
+  handovers: readonly number[],
 ): number[] {
   const found = samples.slice(1).flatMap((after, i) => {
     const before = samples[i]!;
     const isDeposed = before.isLeader === true && after.isLeader === false;
     const hadChange = before.isLeader === true && changes.some((t) => t > before.t && t <= after.t + SAMPLE_SKEW_S);
     if (!isDeposed && !hadChange) return [];
-    if (samples.some(({ t, handovers }) => handovers && t >= before.t && t <= after.t + SAMPLE_SKEW_S)) return [];
+    if (handovers.some((t) => t >= before.t - SAMPLE_SKEW_S && t <= after.t + 2 * SAMPLE_SKEW_S)) return [];
     const watched = samples.flatMap(({ t, leaderSilentMs }) =>
       t >= before.t - SAMPLE_SKEW_S && t <= after.t + NEAR_ELECTION_S ? (leaderSilentMs ?? []) : [],
     );
@@ -81,14 +87,14 @@ export function runSilencesMs({ samples = [], events = [], target }: MeasuredRun
   if (events.some(({ kind }) => kind === 'fault')) return [];
   const changes = events.flatMap(({ kind, t }) => (kind === 'leader-change' ? t : []));
   if (changes.length === 0) return [];
+  const handovers = handoverTimes(samples.map(({ t, metrics }) => ({ t, handovers: metrics['handovers'] ?? 0 })));
   const found = [...new Set(samples.map(({ member }) => member))].flatMap((name) => {
-    const own = samples.flatMap(({ t, member, metrics: { isLeader, leaderSilentMs, handovers } }): LeaderSample[] =>
-      member === name ? [{ t, isLeader: isLeader === 1, ...definedOf({ leaderSilentMs, handovers }) }] : [],
+    const own = samples.flatMap(({ t, member, metrics: { isLeader, leaderSilentMs } }): LeaderSample[] =>
+      member === name ? [{ t, isLeader: isLeader === 1, ...definedOf({ leaderSilentMs }) }] : [],
     );
-    return sampledSilencesMs(own, changes, target.settings ?? {}).filter((ms) => ms !== UNSEEN_MS);
+    return sampledSilencesMs(own, changes, target.settings ?? {}, handovers).filter((ms) => ms !== UNSEEN_MS);
   });
-  const isExplained =
-    events.some(({ kind }) => kind === 'member-down') || samples.some(({ metrics }) => metrics['handovers']);
+  const isExplained = events.some(({ kind }) => kind === 'member-down') || handovers.length > 0;
   // A run stops at the first election, whose silence may have begun before the run did.
   return found.length > 0 || isExplained ? found : [UNSEEN_MS];
 }

@@ -1,6 +1,6 @@
 /** Which elections count as silences of the leader, and the timeouts that follow from them. */
 import { describe, expect, it } from 'vitest';
-import { loggedSilencesMs, sampledSilencesMs } from '../../../src/harness/judge/silences.ts';
+import { handoverTimes, loggedSilencesMs, sampledSilencesMs } from '../../../src/harness/judge/silences.ts';
 import { electionNeed, plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
 import { alternativeTimeouts, shortestHeldMs, silencesToReplayMs } from '../../../src/harness/judge/trials.ts';
 import type { MemberEvent } from '../../../src/harness/results/diagnosis/events.ts';
@@ -48,11 +48,21 @@ describe('samples', () => {
       [],
     ],
   ])('with %s', (_, samples, expected) => {
-    expect(sampledSilencesMs(samples, [3], {})).toEqual(expected);
+    expect(sampledSilencesMs(samples, [3], {}, handoverTimes(samples))).toEqual(expected);
+  });
+
+  it.each([
+    [0.9, []],
+    [5.1, []],
+    [20, [1_700]],
+  ])('with a slow read, and a handover that another sample shows at %d s', (t, expected) => {
+    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], {}, [t])).toEqual(
+      expected,
+    );
   });
 
   it('with a slow read but no election', () => {
-    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [], {})).toEqual([]);
+    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [], {}, [])).toEqual([]);
   });
 });
 

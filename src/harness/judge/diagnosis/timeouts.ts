@@ -4,7 +4,7 @@ import { longestEvent } from '../../results/diagnosis/events.ts';
 import { latencyFromBuckets } from '../../results/run/buckets.ts';
 import type { Settings } from '../../results/run/index.ts';
 import { longestMs } from '../disk/bounds.ts';
-import { loggedSilencesMs, sampledSilencesMs } from '../silences.ts';
+import { handoverTimes, loggedSilencesMs, sampledSilencesMs } from '../silences.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { electionNeed, plannedTimeouts, type TimeoutFacts, type TimeoutNeed } from '../timeouts.ts';
 import { type Timeouts, timeoutsOf } from '../settings.ts';
@@ -40,7 +40,8 @@ function applyRule(context: DiagnosisContext): DiagnosedTimeouts {
     electionTimeoutMs: current?.electionMs,
   });
   const faulty = memberDisks(context).filter(({ isFault }) => isFault);
-  const sampled = members.flatMap(({ answered }) => sampledSilencesMs(answered, changes, settings));
+  const handovers = handoverTimes(timeline.samples);
+  const sampled = members.flatMap(({ answered }) => sampledSilencesMs(answered, changes, settings, handovers));
   const facts = {
     settings,
     rttMs: slowRttMs(context),

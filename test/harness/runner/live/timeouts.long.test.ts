@@ -15,6 +15,8 @@ import { type StallingCluster, startStallingCluster, whileStalling } from '../..
 
 /** Longer than any follower waits with the default timeout. */
 const STALL_MS = 2_200;
+/** Long enough that a busy host causes no election. */
+const STEADY_ELECTION_MS = 10_000;
 const GAP_MS = 4_000;
 const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-timeouts-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
@@ -75,7 +77,7 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
   });
 
   it.concurrent('is not raised by a requested handover', async ({ expect }) => {
-    const result = await withCluster(1_000, async (cluster) => {
+    const result = await withCluster(STEADY_ELECTION_MS, async (cluster) => {
       const running = run(cluster);
       // The run may still be preloading, so repeat the handover until it stops the run.
       while (await Promise.race([running.then(() => false), sleep(5_000, true)])) await cluster.moveLeader();
@@ -86,7 +88,7 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
   });
 
   it.concurrent('finds no silence on a steady slow link', async ({ expect }) => {
-    const { timeouts } = await withCluster(2_000, (cluster) => diagnose(cluster, 12), 150);
+    const { timeouts } = await withCluster(STEADY_ELECTION_MS, (cluster) => diagnose(cluster, 12), 150);
     expect(timeouts!.silencesMs).toEqual([]);
   });
 

@@ -26,7 +26,7 @@ import {
   quantileUpperBoundMs,
 } from '../../../results/run/buckets.ts';
 import { largest } from '../../../results/stats/index.ts';
-import { sampledSilencesMs } from '../../silences.ts';
+import { handoverTimes, sampledSilencesMs } from '../../silences.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { hasFastFsyncs } from './disk.ts';
@@ -93,9 +93,10 @@ const UNSAMPLED_MS = 1_000;
 
 /** Detects a leader that lost an election because it could not reach its peers, while every process and disk kept responding. */
 export function frozenLinks(context: DiagnosisContext): NetworkCause | undefined {
-  const { members, changes } = context.miss?.whole() ?? context;
+  const { members, changes, timeline } = context.miss?.whole() ?? context;
+  const handovers = handoverTimes(timeline.samples);
   const found = members.flatMap(({ info, answered }) =>
-    sampledSilencesMs(answered, changes, {}).flatMap((measured) => {
+    sampledSilencesMs(answered, changes, {}, handovers).flatMap((measured) => {
       const end = answered.find(({ leaderSilentMs }) => leaderSilentMs === measured);
       if (end === undefined) return [];
       const slowestMs = members.map(({ samples, syncs, maxDiskMs }) => {
