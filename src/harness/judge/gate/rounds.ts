@@ -21,7 +21,7 @@ export function planRounds(budgetS: number): { count: number; loadS: number } {
 }
 
 /**
- * The workload time of the next round. A rare stall shows in any round of full length, so after rounds without a sign of a
+ * The workload time of the next round. A periodic stall shows in any round of full length, so after rounds without a sign of a
  * regression, half the length is enough to confirm them.
  */
 export function nextRoundLoadS(fullLoadS: number, results: readonly Pick<MetricResult, 'worseIn'>[]): number {

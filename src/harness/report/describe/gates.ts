@@ -27,7 +27,7 @@ import { acceptSection, profileDiffSection } from './gate-cause.ts';
 import { hasValues, metricChangeText, metricMark } from './gate-metric.ts';
 import { gateSummary, warningText } from './gate-summary.ts';
 import { sideText, toChartChange } from './gate.ts';
-import { ifKnown, joined, reproduceSection } from './parts.ts';
+import { AND, ifKnown, joined, reproduceSection } from './parts.ts';
 
 type Gates = ResultOf<'gates'>;
 
@@ -35,7 +35,6 @@ type Gates = ResultOf<'gates'>;
 const MAX_NOTABLE = 2;
 const LEGEND =
   'In the table, ✗ is a regression, ? is inconclusive, ! is a warning, and ~ is within the noise or the threshold.';
-const LIST = new Intl.ListFormat('en-GB');
 
 export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Blocks {
   const { verdict, documents, notMeasured } = gates;
@@ -104,7 +103,7 @@ function headline(documents: readonly GateDocument[]): string {
   const sentence = (verdict: Verdict, singular: string, plural = singular): string | false => {
     const labels = documents.flatMap((gate, i) => (gate.verdict === verdict ? label(i) : []));
     if (labels.length === 0) return false;
-    return labels.length === 1 ? `Candidate ${labels[0]} ${singular}.` : `Candidates ${LIST.format(labels)} ${plural}.`;
+    return labels.length === 1 ? `Candidate ${labels[0]} ${singular}.` : `Candidates ${AND.format(labels)} ${plural}.`;
   };
   return joined(
     [
@@ -154,7 +153,7 @@ function candidateNote(gate: GateDocument, index: number, metrics: readonly Metr
   const tradeOff =
     better!.length > 0 &&
     worse!.length > 0 &&
-    `Trade-off: better in ${LIST.format(better!)}, but worse in ${LIST.format(worse!)}.`;
+    `Trade-off: better in ${AND.format(better!)}, but worse in ${AND.format(worse!)}.`;
   return {
     mark: gate.verdict,
     title: `${label(index)} (${gate.candidate.target}):`,
