@@ -18,7 +18,9 @@ it('never improves a verdict when samples become slower', async () => {
     for (const command of commands(before))
       expect(VERDICTS.indexOf(after[command]), command).toBeLessThanOrEqual(VERDICTS.indexOf(before[command]));
   });
-  await fc.assert(property, CASES);
+  // The sum of these fsyncs is the lowest that fio's percentiles allow.
+  const lowestSum = { figure: 'syncs', every: 1492, row: 2, ms: 127 };
+  await fc.assert(property, { numRuns: CASES.numRuns + 1, examples: [[lowestSum, 111]] });
 });
 
 const share = (mostPercent: number) => fc.integer({ min: 0, max: mostPercent }).map((percent) => percent / 100);

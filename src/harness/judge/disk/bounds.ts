@@ -42,6 +42,9 @@ function binsFromSamples(latency: Latency): LatencyBin[] {
   return filled.map(({ highestUs, count }) => ({ fromMs: highestUs / 1000, toMs: highestUs / 1000, count }));
 }
 
+/** Source: assumed; far above the relative error of a floating-point sum, and far below the resolution of any histogram. */
+const ROUNDING_SHARE = 1e-9;
+
 /** Bounds the total duration of all samples. Pasted metrics may lack a sum, or have one that contradicts their buckets. */
 export function totalMs(latency: Latency): Bounds {
   let minMs = 0;
@@ -51,7 +54,8 @@ export function totalMs(latency: Latency): Bounds {
     maxMs += count * toMs;
   }
   const givenMs = (latency.mean ?? 0) * latency.count;
-  return givenMs > minMs && givenMs <= maxMs ? [givenMs, givenMs] : [minMs, maxMs];
+  const nearestMs = Math.min(maxMs, Math.max(minMs, givenMs));
+  return Math.abs(nearestMs - givenMs) < ROUNDING_SHARE * givenMs ? [nearestMs, nearestMs] : [minMs, maxMs];
 }
 
 /** Bounds the total duration of one bucket's samples by subtracting the other buckets from the sum. */
