@@ -61,13 +61,14 @@ it('fails a longer probe that contains five minutes which fail', async () => {
   const property = fc.asyncProperty(smallFault, fc.integer({ min: 0, max: 300 }), async (one, fromS) => {
     if ((await probeOf(diskWith([one]), { durationS: 300 })).verdict !== 'fail') return;
     failed += 1;
-    // Windows advance in steps, so the worst one can miss a few slow samples. That decides a fault that barely fails.
+    // The worst window can miss the slow samples at either end of the five minutes. That decides a fault that barely fails.
     const moreFrequent = { ...one, every: Math.floor(0.95 * one.every) };
     const long = await probeOf(diskWith([moreFrequent], 1000 * fromS, 1000 * (fromS + 300)), { durationS: 600 });
     expect(long.verdict).toBe('fail');
   });
-  const barelyFails = { figure: 'wal', every: 171, row: 2, ms: 10 };
-  await assertWithDefaultCases(property, { numRuns: 11, examples: [[barelyFails, 83]] });
+  const betweenSteps = [{ figure: 'wal', every: 171, row: 2, ms: 10 }, 83];
+  const lastSampleOutside = [{ figure: 'commit', every: 141, row: 2, ms: 101 }, 0];
+  await assertWithDefaultCases(property, { numRuns: 12, examples: [betweenSteps, lastSampleOutside] });
   expect(failed).toBeGreaterThan(3);
 });
 
