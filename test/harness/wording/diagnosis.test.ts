@@ -73,6 +73,10 @@ const TIMELINES: Record<string, Timeline> = {
     members: LOCAL,
     machine: () => ({ pressure: { cpu: 0.9 } }),
   }),
+  'a busy machine with an idle member': watch(() => ({ readMs: 100, answerMs: 100, syncs: undefined }), {
+    members: LOCAL.slice(0, 1),
+    machine: () => ({ pressure: { cpu: 0.9 } }),
+  }),
   'page faults': once({ process: { isStopped: false, majorFaults: 5_000 }, slowRequests: 2 }),
   'slow syncs of a member that waits for CPU': watch(() => ({
     syncs: addBuckets([durations(97, 2), durations(3, 16)]),

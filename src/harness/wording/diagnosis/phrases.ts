@@ -36,7 +36,7 @@ export function toSentence(clause: string, member: string): string {
   return `${clause.startsWith(member) ? clause : capitalize(clause)}.`;
 }
 
-export function syncText({ info, syncs }: ObservedMember): string {
+function syncText({ info, syncs }: ObservedMember): string {
   const under = quantileUpperBoundMs(syncs, 0.99);
   const p99 = under === undefined ? `over ${formatMs(quantileLowerBoundMs(syncs, 0.99))}` : `under ${formatMs(under)}`;
   const max = longestMs(syncs) === 0 ? '' : `, max over ${formatMs(longestMs(syncs))}`;

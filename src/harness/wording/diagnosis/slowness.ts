@@ -19,7 +19,6 @@ import {
   quoteText,
   slowCallsText,
   spanText,
-  syncText,
   syncTexts,
   timesText,
   toSentence,
@@ -49,11 +48,11 @@ export const CPU: Wording<CpuCause, CauseText, DiagnosisContext> = {
     evidence: [`${member} kept running, but was slow to serve /metrics, which needs no disk I/O.`],
     steps: [`Check the CPU limit of ${member}, and whether its host was overloaded or swapping.`],
   }),
-  'busy-machine': ({ member, measured, readMs }, { members }) => ({
+  'busy-machine': ({ member, measured, readMs }, context) => ({
     summary: 'This host is overloaded.',
     because: 'this host is overloaded',
     detail: `Processes were waiting for CPU ${formatPercent(measured)} of the time. Median read latency on ${member} was ${formatMs(readMs)}.`,
-    evidence: members.map(syncText),
+    evidence: syncTexts(context),
     steps: [`Move other processes off the host of ${member}, or add CPUs.`],
   }),
 };
