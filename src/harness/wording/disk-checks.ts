@@ -56,7 +56,7 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   'not-measured': ['some metrics were not measured'],
   'few-samples': ['there are too few samples'],
   'near-limit': ['the result is too close to a limit'],
-  bucket: ['the limit lies inside a bucket of etcd’s histogram'],
+  bucket: ['the limit lies inside a histogram bucket'],
   memory: ['the directory is on an in-memory filesystem', PROBE_DATA_VOLUME],
   overlay: ['the directory is on a container’s overlay filesystem', PROBE_DATA_VOLUME],
   'network-filesystem': ['the directory is on a network filesystem', 'Use a block device for etcd.'],
@@ -248,7 +248,7 @@ function because(check: DiskCheck): string | undefined {
   const { doubt, outside, slowShare, bound, measured } = check;
   if (outside?.shortage) return describeCpuShortage(outside.shortage).detail;
   if (outside?.members) return sharedDiskText(outside.members);
-  if (doubt === 'bucket' && isShareOfTime(check)) return 'etcd’s histogram does not show queueing time';
+  if (doubt === 'bucket' && isShareOfTime(check)) return 'a latency histogram does not show queueing time';
   // Give the share of slow samples, because the p99 itself can be far from the limit.
   if (doubt === 'near-limit' && slowShare !== undefined && measured !== undefined)
     return `${bound ? `${bound} ` : ''}${formatPercent(slowShare)} of samples exceeded the limit, too close to the allowed 1%`;

@@ -14,7 +14,7 @@
       <failure message="The cluster had 1 unplanned leader election.">The cluster had 1 unplanned leader election.</failure>
     </testcase>
     <testcase classname="etcdmark.ci-200-jobs" name="server.writeWaitMs.p99" time="0">
-      <skipped message="Disk wait over 150 ms: up to 18% of the time (must be at most 1%). That is inconclusive, because etcd’s histogram does not show queueing time. For exact fsync latencies, run etcdmark probe on that member’s disk.">Disk wait over 150 ms: up to 18% of the time (must be at most 1%). That is inconclusive, because etcd’s histogram does not show queueing time. For exact fsync latencies, run etcdmark probe on that member’s disk.</skipped>
+      <skipped message="Disk wait over 150 ms: up to 18% of the time (must be at most 1%). That is inconclusive, because a latency histogram does not show queueing time. For exact fsync latencies, run etcdmark probe on that member’s disk.">Disk wait over 150 ms: up to 18% of the time (must be at most 1%). That is inconclusive, because a latency histogram does not show queueing time. For exact fsync latencies, run etcdmark probe on that member’s disk.</skipped>
     </testcase>
     <testcase classname="etcdmark.ci-200-jobs" name="total.completedShare" time="0"/>
     <testcase classname="etcdmark.ci-200-jobs" name="total.errorShare" time="0"/>

@@ -19,7 +19,7 @@ it.each([
   [timed(200, 3, 60), 'there are too few samples'],
   [timed(1000, 11, 60), '1.1% of samples exceeded the limit, too close to the allowed 1%'],
   [bucketed({ 2: 989, 16: 11 }), 'up to 1.1% of samples exceeded the limit, too close to the allowed 1%'],
-  [bucketed({ 2: 970, 16: 30 }), 'the limit lies inside a bucket of etcd’s histogram'],
+  [bucketed({ 2: 970, 16: 30 }), 'the limit lies inside a histogram bucket'],
   [emptyLatency(), 'some metrics were not measured'],
 ])('says why a p99 is inconclusive: %#', (walFsyncMs, because) => {
   expect(worded({ walFsyncMs }).because).toBe(because);
