@@ -54,7 +54,12 @@ const UNSTABLE_BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
   probe: PROBE,
   fleet: [...HOST, 'warnings', 'next', 'reasons', 'timeouts', ...PROBE.map((path) => `hosts[].probe.${path}`)],
   gate: [...GATE, ...GATE.map((path) => `documents[].${path}`)],
-  diagnose: [...HOST, 'steps', 'members[].local.disks', 'checks[].isLimited', 'checks[].next'],
+  diagnose: [
+    ...HOST,
+    ...['members[].local.disks', 'checks[].isLimited', 'checks[].next'],
+    // These depend on the verdict.
+    ...['causes', 'evidence', 'member', 'steps'],
+  ],
   backup: HOST,
   assess: [
     'decision',
