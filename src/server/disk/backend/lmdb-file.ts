@@ -3,6 +3,9 @@
  * without an error message. So the file is checked here before LMDB opens it. The check visits every page of the trees
  * once and verifies its number, its type and all offsets on it. The records have their own checksums.
  *
+ * Two kinds of damage go unnoticed, because no checksum covers them: a revision's key that stays in order, which changes the
+ * result of HashKV, and the transaction of a meta page, which can make the previous commit the valid one.
+ *
  * Format (lmdb-js 3.5, data version 2, little-endian, 64-bit, without overlapping sync; offsets in bytes):
  *
  *     page      u64 number, u64 transaction, u16 pad, u16 flags (1 branch, 2 leaf, 4 overflow, 8 meta),
@@ -74,6 +77,8 @@ export class LmdbFile {
       const { pageBytes, meta } = this.newestMeta();
       this.pageBytes = pageBytes;
       this.pageCount = this.number(meta, 120, 'the last page') + 1;
+      if (this.pageCount * pageBytes > meta.getBigUint64(16, true))
+        throw this.damaged('its last page is outside the map');
       this.storedPages = Math.min(this.pageCount, Math.floor(fstatSync(this.fd).size / pageBytes));
       this.lastTransaction = meta.getBigUint64(128, true);
       this.freeTree = this.tree(meta, 24);

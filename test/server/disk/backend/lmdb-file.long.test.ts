@@ -23,7 +23,7 @@ import {
 
 let directory = '';
 let path = '';
-let good: Uint8Array;
+let good: Buffer;
 
 /** A file with a tree of three levels, large values, freed pages, and a small bucket. */
 beforeAll(async () => {
@@ -46,7 +46,7 @@ beforeAll(async () => {
     });
   }
   await root.close();
-  good = new Uint8Array(readFileSync(path));
+  good = readFileSync(path);
 });
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -70,6 +70,28 @@ function contents(file: string): string[] {
   } finally {
     opened.close();
   }
+}
+
+const KEY_BYTES = 12;
+const [PAGE_SIZE_OFFSET, LAST_PAGE_OFFSET, TRANSACTION_OFFSET] = [48, 144, 152];
+
+/** The positions of a field in the two meta pages. */
+const metaOffsets = (offset: number) => [offset, good.readUInt32LE(PAGE_SIZE_OFFSET) + offset];
+
+/** The stored key of a revision that `contents` lists. */
+function keyOf(line: string): Uint8Array {
+  const [main, sub] = line.split(/[/ ]/).map(Number);
+  const key = new Uint8Array(KEY_BYTES);
+  revisionKeys.writeKey({ main, sub }, key, 0);
+  return key;
+}
+
+/** Returns the path of a copy in which `length` bytes are flipped. */
+function damaged(at: number, flip: number, length: number): string {
+  const [copy, bytes] = [join(directory, 'damaged.mdb'), Buffer.from(good)];
+  for (let i = at; i < Math.min(at + length, bytes.length); i++) bytes[i] ^= flip;
+  writeFileSync(copy, bytes);
+  return copy;
 }
 
 describe('LmdbFile', () => {
@@ -98,35 +120,36 @@ describe('LmdbFile', () => {
     file.close();
   });
 
-  it('names every damage, or it was none', () => {
+  it('refuses damage that changes the contents, apart from the two kinds that no checksum covers', () => {
     const expected = contents(path);
-    const other = join(directory, 'damaged.mdb');
-    const outcomes = { refused: 0, harmless: 0 };
-    fc.assert(
-      fc.property(
-        fc.nat(good.length - 1),
-        fc.integer({ min: 1, max: 255 }),
-        fc.integer({ min: 1, max: 64 }),
-        (at, flip, length) => {
-          const bytes = good.slice();
-          for (let i = at; i < Math.min(at + length, bytes.length); i++) bytes[i]! ^= flip;
-          writeFileSync(other, bytes);
-          let found: string[] | undefined;
-          try {
-            found = contents(other);
-            outcomes.harmless++;
-          } catch (error) {
-            expect(error).toBeInstanceOf(OperationError);
-            expect((error as Error).message).toMatch(/damaged: .*; remove|LMDB format/);
-            outcomes.refused++;
-          }
-          // Damage to free pages, or to the older meta page, reaches nothing.
-          if (found !== undefined) expect(found).toEqual(expected);
-        },
-      ),
-      { numRuns: 120 },
-    );
-    expect(outcomes.refused).toBeGreaterThan(40);
+    let refused = 0;
+    const damage = [fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 }), fc.integer({ min: 1, max: 64 })];
+    const property = fc.property(...damage, (at, flip, length) => {
+      fc.pre(metaOffsets(TRANSACTION_OFFSET).every((start) => at + length <= start || start + 8 <= at));
+      let found: string[];
+      try {
+        found = contents(damaged(at, flip, length));
+      } catch (error) {
+        expect(error).toBeInstanceOf(OperationError);
+        expect((error as Error).message).toMatch(/damaged: .*; remove|LMDB format/);
+        refused++;
+        return;
+      }
+      // Damage to free pages, or to the older meta page, reaches nothing. Only a key that was hit can change.
+      const withoutKey = (line: string) => line.slice(line.indexOf(' '));
+      expect(found.map(withoutKey)).toEqual(expected.map(withoutKey));
+      const hit = good.subarray(Math.max(0, at - KEY_BYTES + 1), at + length + KEY_BYTES - 1);
+      expect(expected.filter((line, i) => line !== found[i] && !hit.includes(keyOf(line)))).toEqual([]);
+    });
+    const keyStaysInOrder = [good.indexOf(keyOf('1773/0')) + 7, 1, 2];
+    fc.assert(property, { numRuns: 121, examples: [keyStaysInOrder] });
+    expect(refused).toBeGreaterThan(40);
+  });
+
+  it('refuses a last page beyond the map', () => {
+    const [first, second] = metaOffsets(TRANSACTION_OFFSET).map((at) => good.readBigUInt64LE(at));
+    const at = metaOffsets(LAST_PAGE_OFFSET)[first > second ? 0 : 1];
+    for (const byte of [4, 5]) expect(() => contents(damaged(at + byte, 1, 1))).toThrow(OperationError);
   });
 
   it('refuses a file that was cut', () => {
