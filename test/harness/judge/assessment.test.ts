@@ -158,3 +158,10 @@ describe('the findings of several runs', () => {
     expect(merged([finding('disk-a')], [])).toEqual(['warning disk-a (one)']);
   });
 });
+
+it('does not take the verdict of a probe for that of a workload without requests', () => {
+  const { total } = loaded();
+  const reasons = [{ metric: 'disk.walFsyncMs.p99', verdict: 'pass' }];
+  const idle = { ...run({ disk }), total: { ...total, scheduled: 0 }, reasons, verdict: 'pass' };
+  expect(workloadVerdict(idle)).toBe('inconclusive');
+});

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { judgeByThresholds, judgeRun } from '../../../src/harness/judge/run/reasons.ts';
+import { emptyLatency, VOLUME_FULL } from '../../../src/harness/results/run/index.ts';
+import { GENERATOR_LOST } from '../../../src/harness/results/run/run.ts';
 import { recorded } from './diagnosis/recorded-runs.ts';
+import { loaded } from './loaded.ts';
 
 const run = recorded('none');
 
@@ -17,4 +20,37 @@ it('does not pass a run without requests on its audit', () => {
   expect(empty.audit).toBeDefined();
   for (const [first] of [judgeRun(empty), judgeByThresholds(empty).deciding])
     expect(first).toMatchObject({ id: 'nothing-measured', verdict: 'inconclusive' });
+});
+
+it.each([
+  [{ partial: true }, 'cut-short'],
+  [{ warnings: [{ code: VOLUME_FULL, text: 'full' }] }, 'volume-full'],
+])('gives one reason for a run without requests that ended with %j', (changes, id) => {
+  const rulings = judgeRun({ ...run, total: { ...run.total, scheduled: 0 }, ...changes });
+  expect(rulings.filter(({ verdict }) => verdict !== 'pass')).toMatchObject([{ id }]);
+});
+
+it.each([
+  [[], 'fail'],
+  [[{ code: GENERATOR_LOST, text: 'lost' }], 'inconclusive'],
+])('judges missing responses with the warnings %j: %s', (warnings, verdict) => {
+  expect(judgeRun(loaded({ total: { completed: 500 }, warnings }))[0]).toMatchObject({ id: 'limit', verdict });
+});
+
+it('does not pass a run without thresholds if only they decide', () => {
+  expect(judgeByThresholds(loaded({ audit: undefined })).deciding).toMatchObject([{ id: 'nothing-measured' }]);
+});
+
+it.each([
+  ['no-fsyncs', { walFsyncMs: emptyLatency() }, false],
+  ['no-metrics', { walFsyncMs: emptyLatency() }, true],
+  ['no-metrics', { walFsyncMs: emptyLatency(), unseenMembers: ['m1'] }, false],
+  ['no-metrics', { unseenMembers: ['m2'] }, false],
+  ['metrics-end', { unseenMembers: ['m1'] }, false],
+])('gives the reason %s for missing metrics: %#', (id, server, isBehindProxy) => {
+  const members = [{ ...loaded().server, name: 'm1' }];
+  const rulings = judgeRun(loaded({ server: { members, ...server }, target: { isBehindProxy } }));
+  expect(rulings.filter(({ metric }) => metric === 'server.unseenMembers')).toMatchObject([
+    { id, verdict: 'inconclusive' },
+  ]);
 });

@@ -34,6 +34,12 @@ describe('an interruption', () => {
     expect(text).toMatch(/^\? 1 of 2 disks passed.*Not measured: \/c\./);
   });
 
+  it('before the next step keeps a failure, and the checks that passed', () => {
+    expect(markInterrupted(judged(SLOW), ['/b'])).toMatchObject({ verdict: 'fail', partial: true });
+    const open = markInterrupted(judged(), ['/b']).checks!.filter(({ verdict }) => verdict !== 'pass');
+    expect(open).toMatchObject([{ id: 'wal-fsync', doubt: 'interrupted' }]);
+  });
+
   it('keeps a failure, which --accept then does not cover', () => {
     const probe = judged({ ...SLOW, partial: true });
     const fleet = buildFleetResult(

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ClusterFacts, EndpointFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import type { Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
-import { checksOf, MIB } from './support.ts';
+import { checksOf, durations, MIB } from './support.ts';
 
 const DAY_S = 86_400;
 const healthy = watch(() => ({}));
@@ -31,6 +31,11 @@ const timeouts = (...all: number[]): Timeline => ({
   ...healthy,
   members: MEMBERS.map((member, i) => ({ ...member, electionMs: all[i] ?? 5000 })),
 });
+/** One fsync takes one to two seconds. */
+const stalled = (electionMs: number): Timeline =>
+  watch((t) => (t === 6 ? { syncs: durations(1, 2048) } : {}), {
+    members: MEMBERS.map((member) => ({ ...member, electionMs })),
+  });
 const learner = { name: 'm4', endpoint: 'm4:2379', isLearner: true };
 
 it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
@@ -63,7 +68,16 @@ it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
   ['stable leader', 'inconclusive', 'pass', up(3599, 1), up(3600, 1)],
   ['stable leader', 'pass', 'inconclusive', up(7200, 4), up(7200, 5)],
   ['stable leader', undefined, 'inconclusive', { ...healthy, members: MEMBERS.slice(0, 1) }, healthy],
+  ['stable leader', 'pass', 'fail', { ...up(3600, 4), durationS: 3600 }, { ...up(3600, 5), durationS: 3600 }],
+  [
+    'stable leader',
+    'pass',
+    'inconclusive',
+    { ...up(7200, 5), durationS: 3600 },
+    { ...up(7200, 1), events: [event('election', 1)] },
+  ],
   ['election timeout', 'pass', 'fail', timeouts(5000, 1000), timeouts(5000, 999)],
+  ['election timeout', 'pass', 'fail', stalled(5000), stalled(1000)],
   ['odd number of members', undefined, 'pass', logs(), { ...healthy, members: [...MEMBERS, learner] }],
   [
     'clocks',
@@ -73,6 +87,13 @@ it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
     logs(event('clock-drift', 1, { ms: 1001 })),
   ],
   ['quick disk', 'pass', 'inconclusive', healthy, last({ syncs: undefined })],
+  [
+    'quick disk',
+    'inconclusive',
+    'fail',
+    last({ syncs: undefined }),
+    last({ syncs: undefined }, { syncs: durations(100, 64) }),
+  ],
 ])('%s turns from %s to %s (%#)', (name, before, after, ...sides) => {
   expect(sides.map((timeline) => verdictOf(name, timeline))).toEqual([before, after]);
 });

@@ -179,6 +179,13 @@ describe('a stall', () => {
     ]);
   });
 
+  it.each([
+    [[256, 512], { verdict: 'pass', measured: 512, bound: 'up to' }],
+    [[1024, 2048], { verdict: 'fail', measured: 1024, bound: 'over' }],
+  ])('between %j ms is reported by the bound that proves its verdict', (bounds, check) => {
+    expect(judgeDisk([{ longestMs: bounds }])).toMatchObject([check]);
+  });
+
   it('follows the timeouts that are set', () => {
     const timeouts = { heartbeatIntervalMs: 250, electionTimeoutMs: 2500 };
     expect(judgeDisk([{ longestMs: [2000, 2000] }], { timeouts })).toMatchObject([{ verdict: 'pass', needed: 2250 }]);

@@ -102,3 +102,11 @@ it.each([
   const [probe] = judged(syncs(3, p99, p995, { samples: undefined }));
   expect(probe!.fio?.samples).toBe(samples);
 });
+
+it.each([
+  ['fast', good()],
+  ['slow', syncs(10, 20, 30)],
+])('neither passes nor fails a %s job that does not resemble the WAL', (_, figures) => {
+  const [probe] = judged({ ...figures, workload: { writers: 8 } });
+  expect(probe!.checks).toMatchObject([{ verdict: 'inconclusive', doubt: 'fio-unlike-wal' }]);
+});

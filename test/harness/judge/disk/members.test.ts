@@ -37,6 +37,13 @@ describe('waiting for a CPU', () => {
     expect(codes({ ...stalls, samples })).toContain('disk-stalls');
   });
 
+  it('does not excuse a stall with many short waits that add up to its length', () => {
+    const samples = cpuSamples('m1', ...Array.from({ length: 60 }, () => [10, 30] as const));
+    const server = { walFsyncMs: bucketed({ 1: 10_000, 8192: 1 }) };
+    const checks = memberChecks(loaded({ durationS: 60, samples, server }));
+    expect(checks.find(({ id }) => id === 'stall')).toMatchObject({ verdict: 'fail' });
+  });
+
   it('excuses slow syncs on a good disk', () => {
     expect(runResult(busy).verdict).toBe('inconclusive');
     expect(codes(busy)).toContain('busy-machine');

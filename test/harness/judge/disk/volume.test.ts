@@ -4,6 +4,7 @@ import { findBlockingCheck } from '../../../../src/harness/judge/disk/stored.ts'
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { judgeDisk } from '../../../../src/harness/judge/disk/checks.ts';
 import type { Observations } from '../../../../src/harness/judge/disk/warnings.ts';
+import { emptyLatency } from '../../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../../support/run-builder.ts';
 import { judged, observed } from './observations.ts';
 
@@ -65,4 +66,20 @@ it.each([
   const checks = judgeDisk([{ minimum: MINIMUM, has: { ...MINIMUM, ...has } as typeof MINIMUM }]);
   const verdictOf = (id: string) => checks.find((check) => check.id === id)?.verdict;
   expect(['size', 'throughput', 'iops'].map(verdictOf).join(' ')).toBe(verdicts);
+});
+
+it.each([
+  ['size', { minimum: { sizeBytes: 1 } }],
+  ['iops', { minimum: { iops: 1 } }],
+  ['throughput', { minimum: { mibPerS: 1 } }],
+  ['write-wait', { writeWaitMs: emptyLatency() }],
+])('does not pass the %s check without a measurement', (id, subject) => {
+  expect(judgeDisk([subject])).toMatchObject([{ id, verdict: 'inconclusive', doubt: 'not-measured' }]);
+});
+
+it.each([
+  [null, [{ id: 'safety', verdict: 'pass' }]],
+  [undefined, []],
+])('passes durability only if it was examined: %s', (unsafe, checks) => {
+  expect(judgeDisk([{ unsafe }])).toMatchObject(checks);
 });

@@ -5,6 +5,7 @@ import {
   isUndecided,
   type MetricRuling,
   selfTestVerdict,
+  testMetric,
 } from '../../../../src/harness/judge/gate/decide.ts';
 import type { MetricResult, Pair } from '../../../../src/harness/results/gate.ts';
 import { defaultRules, type Rule } from '../../../../src/harness/judge/gate/metrics.ts';
@@ -276,4 +277,22 @@ it.each(['pairs', 'rounds'])('reports values whose quotient is the ratio of the 
   }));
   const { baseline, candidate, ratio } = decideGate({ [stage]: measured }, defaultRules()).results[0]!;
   expect([baseline, candidate, ratio]).toEqual([expect.closeTo(4), expect.closeTo(8), expect.closeTo(2)]);
+});
+
+it.each([
+  ['equal sides', {}, false, 'inconclusive', ['not-run']],
+  ['a regression', { syncsPerWrite: 2 }, false, 'fail', []],
+  ['an interrupt', {}, true, 'inconclusive', ['cut-short']],
+])('judges a gate whose planned rounds did not run, after %s', (_, figures, isCutShort, verdict, ids) => {
+  const decision = decideGate({ pairs: pairsOf(100, { figures }), rounds: [], isCutShort }, defaultRules());
+  expect([decision.verdict, decision.faults.map(({ id }) => id)]).toEqual([verdict, ids]);
+});
+
+it.each([
+  [1, undefined],
+  [undefined, 'one-sided'],
+])('tells a count of %s that fell to zero from one that only the candidate has', (syncsPerWrite, obstacle) => {
+  const pairs = Array.from({ length: 10 }, () => ({ baseline: { syncsPerWrite }, candidate: { syncsPerWrite: 0 } }));
+  const rule = { ...defaultRules().find(({ metric }) => metric === 'syncsPerWrite')!, pairs: [] };
+  expect(testMetric(rule, pairs, 'pairs').obstacle).toBe(obstacle);
 });

@@ -56,3 +56,17 @@ it.each([
   expect(cpuNoise(run)?.id).toBe(why);
   expect(compareStored([night(1), run]).notes).toMatchObject(why ? [{ id: 'noisy', noise: { id: why } }] : []);
 });
+
+it('does not excuse a running cluster with the speed of this host', () => {
+  const slower = (day: number, slowdown: number, kind: string): Run => {
+    const { total, target, ...run } = timed(day, slowdown);
+    const ms = (10 + Math.sin(day) / 10) * slowdown;
+    const latency = { ...total.responseMs, p50: ms };
+    return { ...run, target: { ...target, kind }, total: { ...total, responseMs: latency, serviceMs: latency } };
+  };
+  const verdicts = ['etcd', 'endpoints'].map((kind) => {
+    const history = Array.from({ length: 12 }, (_, i) => slower(i + 1, 1, kind));
+    return compareWithHistory(history, slower(20, 2, kind)).verdict;
+  });
+  expect(verdicts).toEqual(['inconclusive', 'fail']);
+});

@@ -106,6 +106,7 @@ it.each<[DiskModel, string, object]>([
   [{ ...probed(10), confidence: 'low' }, 'inconclusive', { id: 'assumed', measured: 10, needed: 10 }],
   [probed(2, 99, 899), 'pass', { id: 'p99' }],
   [probed(2, 100), 'inconclusive', { id: 'hiccups' }],
+  [{ ...probed(2, 100), volume: { probedFor: LEAST } }, 'pass', { id: 'p99' }],
   [probed(2, 2, 900), 'fail', { id: 'stall', measured: 900 }],
   [{ ...probed(), stalls: { everyS: 60, lengthMs: 900 } }, 'fail', { id: 'stall', measured: 900 }],
   [
@@ -131,3 +132,23 @@ it.each([
   expect(judgeRunOnModel({ ...run, verdict: 'fail' }, model).verdict).toBe(verdict);
   expect(judgeRunOnModel(run, model).verdict).toBe('pass');
 });
+
+it.each([
+  ['measured', undefined, 0.8, 'inconclusive', 'undecided', true],
+  ['high', undefined, 0.8, 'fail', 'below-minimum', false],
+  ['measured', undefined, 0.7, 'fail', 'below-minimum', false],
+  ['measured', 'fail', 0.7, 'fail', 'objection', false],
+  ['measured', 'inconclusive', 0.7, 'inconclusive', 'objection', true],
+])(
+  'judges a %s model with the objection %s and %d of the minimum IOPS: %s',
+  (confidence, objection, share, ...expected) => {
+    const model = {
+      ...limited(share * LEAST.iops, NEED.mibPerS),
+      confidence,
+      savedS: 1,
+      ...(objection && { objection: { verdict: objection, text: '' } }),
+    };
+    const { verdict, ruling, meetsOrder } = judgeFit(model, LOAD);
+    expect([verdict, ruling.id, meetsOrder]).toEqual(expected);
+  },
+);

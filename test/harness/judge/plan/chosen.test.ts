@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import { downgradePass, planDiskVerdict } from '../../../../src/harness/judge/plan/chosen.ts';
+
+it.each([
+  [['fail', 'fail'], 'fail'],
+  [['fail', 'inconclusive'], 'inconclusive'],
+])('judges a plan that recommends none of the disks %j: %s', (verdicts, verdict) => {
+  const disks = verdicts.map((own, i) => ({ name: `disk-${i}`, verdict: own }));
+  expect(planDiskVerdict({ disks, order: {} })).toBe(verdict);
+});
+
+it.each([
+  ['pass', 'inconclusive'],
+  ['fail', 'fail'],
+])('turns a disk’s %s into %s beyond the limits of Kubernetes', (verdict, expected) => {
+  expect(downgradePass({ verdict }).verdict).toBe(expected);
+});
