@@ -97,3 +97,10 @@ it.each([
     expect(saturation(exactly(lag), exactly(delay), cpu, exactly(p99)).map(({ measured }) => measured)).toEqual(values);
   },
 );
+
+it.each([
+  ['disk-degraded', 'warning', { walFsyncMs: bucketed({ 10: 0, 16: 1000 }) }],
+  ['disk-failed-check', 'critical', { backendCommitMs: bucketed({ 256: 1000 }) }],
+])('gives the finding %s the severity %s', (code, severity, server) => {
+  expect(found(loaded({ server }), code)?.severity).toBe(severity);
+});

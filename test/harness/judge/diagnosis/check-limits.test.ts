@@ -1,5 +1,6 @@
 /** Each check on both sides of its limits. */
 import { expect, it } from 'vitest';
+import type { MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import type { Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
@@ -34,6 +35,15 @@ const timeouts = (...all: number[]): Timeline => ({
 /** One fsync takes one to two seconds. */
 const stalled = (electionMs: number): Timeline =>
   watch((t) => (t === 6 ? { syncs: durations(1, 2048) } : {}), {
+    members: MEMBERS.map((member) => ({ ...member, electionMs })),
+  });
+const silenced = (...more: MemberEvent[]): Timeline => ({
+  ...logs(event('late-heartbeat', 10, { ms: 1500 }), ...more),
+  members: MEMBERS.map((member) => ({ ...member, endpoint: '', electionMs: 1000 })),
+});
+/** Its RTT calls for a longer timeout, but only as a precaution. */
+const distant = (electionMs: number): Timeline =>
+  watch(() => ({ roundTrips: { a1: durations(1, 512) } }), {
     members: MEMBERS.map((member) => ({ ...member, electionMs })),
   });
 const learner = { name: 'm4', endpoint: 'm4:2379', isLearner: true };
@@ -78,6 +88,8 @@ it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
   ],
   ['election timeout', 'pass', 'fail', timeouts(5000, 1000), timeouts(5000, 999)],
   ['election timeout', 'pass', 'fail', stalled(5000), stalled(1000)],
+  ['election timeout', 'pass', 'fail', silenced(), silenced(event('election', 11))],
+  ['election timeout', 'pass', 'fail', distant(1000), distant(999)],
   ['odd number of members', undefined, 'pass', logs(), { ...healthy, members: [...MEMBERS, learner] }],
   [
     'clocks',
