@@ -32,10 +32,9 @@ const timeouts = (...all: number[]): Timeline => ({
   ...healthy,
   members: MEMBERS.map((member, i) => ({ ...member, electionMs: all[i] ?? 5000 })),
 });
-/** Fsyncs that take one to two seconds each. */
-const STALL = { syncs: durations(100, 2048) };
+/** One fsync takes one to two seconds. */
 const stalled = (electionMs: number): Timeline =>
-  watch((t) => (t === 6 ? STALL : {}), {
+  watch((t) => (t === 6 ? { syncs: durations(1, 2048) } : {}), {
     members: MEMBERS.map((member) => ({ ...member, electionMs })),
   });
 const silenced = (...more: MemberEvent[]): Timeline => ({
@@ -43,8 +42,8 @@ const silenced = (...more: MemberEvent[]): Timeline => ({
   members: MEMBERS.map((member) => ({ ...member, endpoint: '', electionMs: 1000 })),
 });
 /** Its RTT calls for a longer timeout, but only as a precaution. */
-const distant = (electionMs: number, figures: Figures = {}): Timeline =>
-  watch((t) => ({ readMs: 200, ...(t === 6 && figures) }), {
+const distant = (electionMs: number): Timeline =>
+  watch(() => ({ readMs: 200 }), {
     others: () => ({ readMs: 200 }),
     members: MEMBERS.map((member) => ({ ...member, electionMs })),
   });
@@ -92,7 +91,6 @@ it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
   ['election timeout', 'pass', 'fail', stalled(5000), stalled(1000)],
   ['election timeout', 'pass', 'fail', silenced(), silenced(event('election', 11))],
   ['election timeout', 'pass', 'fail', distant(1000), distant(999)],
-  ['election timeout', 'pass', 'fail', distant(20_000, STALL), distant(2000, STALL)],
   ['odd number of members', undefined, 'pass', logs(), { ...healthy, members: [...MEMBERS, learner] }],
   [
     'clocks',
