@@ -14,10 +14,10 @@ import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { serverStats } from '../../../src/harness/runner/metrics/changes.ts';
 import { MemberLog } from '../../../src/harness/runner/metrics/member-log.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
-import { probeOf } from '../judge/disk/formula-disk.ts';
+import { type Fault, faultyDisk, type Formula, probeOf } from '../judge/disk/formula-disk.ts';
 import { observed } from '../judge/disk/observations.ts';
 import { loaded } from '../judge/loaded.ts';
-import { DURATION_S, type Fault, timesWith } from './disks.ts';
+import { DURATION_S } from './disks.ts';
 
 type Calls = { endMs: number; ms: number }[];
 
@@ -30,15 +30,14 @@ export interface Trace {
 
 export async function traceOf(faults: readonly Fault[]): Promise<Trace> {
   const calls = { syncs: [] as Calls, commits: [] as Calls };
-  const recorded = (figure: Fault['figure']) => {
-    const next = timesWith(faults, figure);
-    return (atMs: number) => {
-      const ms = next();
-      calls[figure].push({ endMs: atMs + ms, ms });
-      return ms;
-    };
+  const recorded = (formula: Formula, all: Calls) => (atMs: number) => {
+    const ms = formula(atMs);
+    all.push({ endMs: atMs + ms, ms });
+    return ms;
   };
-  const probe = await probeOf({ wal: recorded('syncs'), commit: recorded('commits') }, { durationS: DURATION_S });
+  const { wal, commit } = faultyDisk(faults, 0, 1000 * DURATION_S);
+  const disk = { wal: recorded(wal, calls.syncs), commit: recorded(commit, calls.commits) };
+  const probe = await probeOf(disk, { durationS: DURATION_S });
   return {
     probe,
     syncs: calls.syncs.slice(0, probe.walFsyncMs.count),

@@ -1,15 +1,8 @@
 /** Disks with one small fault, so that their verdicts lie on both sides of each limit. */
 import fc from 'fast-check';
+import type { Fault } from '../judge/disk/formula-disk.ts';
 
 export const DURATION_S = 60;
-
-/** Every so many calls, `row` of them take `ms`. */
-export interface Fault {
-  readonly figure: 'syncs' | 'commits';
-  readonly every: number;
-  readonly row: number;
-  readonly ms: number;
-}
 
 const faultOf = (figure: Fault['figure'], every: [number, number], ms: [number, number], mostInRow = 2) =>
   fc.record<Fault>({
@@ -30,15 +23,6 @@ export const fault = fc.oneof(
   faultOf('syncs', [2000, 2500], [500, 1500], 1),
   faultOf('commits', [400, 550], [500, 1500], 1),
 );
-
-export function timesWith(faults: readonly Fault[], figure: Fault['figure']): () => number {
-  let call = 0;
-  return () => {
-    call += 1;
-    const now = faults.filter((one) => one.figure === figure && call >= one.every && call % one.every < one.row);
-    return Math.max(figure === 'syncs' ? 1.5 : 3, ...now.map(({ ms }) => ms));
-  };
-}
 
 /** The same cases each time. */
 export const CASES = { numRuns: 24 };

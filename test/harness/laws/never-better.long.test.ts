@@ -11,16 +11,13 @@ const commands = (verdicts: Verdicts) => Object.keys(verdicts) as Command[];
 it('never improves a verdict when samples become slower', async () => {
   const property = fc.asyncProperty(fault, fc.integer({ min: 110, max: 400 }), async (one, percent) => {
     const traces = [await traceOf([one]), await traceOf([{ ...one, ms: (one.ms * percent) / 100 }])];
-    // Slower calls are fewer, so the last slow one can fall after the end. With few of them, that is a better disk.
-    const [slowBefore, slowAfter] = traces.map((trace) => trace[one.figure].filter(({ ms }) => ms >= one.ms).length);
-    fc.pre(slowAfter >= Math.min(slowBefore, 10));
     const [before, after] = traces.map((trace) => verdictsOn(trace));
     for (const command of commands(before))
       expect(VERDICTS.indexOf(after[command]), command).toBeLessThanOrEqual(VERDICTS.indexOf(before[command]));
   });
   // The sum of these fsyncs is the lowest that fio's percentiles allow.
-  const lowestSum = { figure: 'syncs', every: 1492, row: 2, ms: 127 };
-  await fc.assert(property, { numRuns: CASES.numRuns + 1, examples: [[lowestSum, 111]] });
+  const lowestSum = { figure: 'syncs', every: 900, row: 1, ms: 100 };
+  await fc.assert(property, { numRuns: CASES.numRuns + 1, examples: [[lowestSum, 141]] });
 });
 
 const share = (mostPercent: number) => fc.integer({ min: 0, max: mostPercent }).map((percent) => percent / 100);

@@ -83,6 +83,31 @@ export async function probeOf(
   }
 }
 
+/** At intervals of `every` scheduled calls, `row` calls take `ms`. */
+export interface Fault {
+  readonly figure: 'syncs' | 'commits';
+  readonly every: number;
+  readonly row: number;
+  readonly ms: number;
+}
+
+/** Leaves time for the last slow calls to end within the probe. */
+const LAST_FAULT_BEFORE_END_MS = 4000;
+
+/** The faults follow the clock, not the number of calls, so a disk with slower calls has just as many of them. */
+export function faultyDisk(faults: readonly Fault[], fromMs = 0, toMs = Infinity): Required<FormulaDisk> {
+  const formula = (figure: Fault['figure'], everyMs: number, medianMs: number): Formula => {
+    const own = faults.filter((fault) => fault.figure === figure).map((fault) => ({ ...fault, made: 0 }));
+    return (atMs) => {
+      const slots = (Math.min(atMs, toMs - LAST_FAULT_BEFORE_END_MS) - fromMs) / everyMs;
+      const due = own.filter(({ every, row, made }) => made < row * Math.floor(slots / every));
+      for (const fault of due) fault.made += 1;
+      return Math.max(medianMs, ...due.map(({ ms }) => ms));
+    };
+  };
+  return { wal: formula('syncs', WAL_EVERY_MS, 1.5), commit: formula('commits', COMMIT_EVERY_MS, 3) };
+}
+
 /** Times at which the disk stands still, for 100 to 400 ms each. They come at random, as on the test volume. */
 export function hiccups(perMinute: number, seed: number): FormulaDisk {
   const random = seededRandom(seed);
