@@ -123,7 +123,11 @@ describe('LmdbFile', () => {
   it('refuses damage that changes the contents, apart from the two kinds that no checksum covers', () => {
     const expected = contents(path);
     let refused = 0;
-    const damage = [fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 }), fc.integer({ min: 1, max: 64 })];
+    const damage = [
+      fc.nat(good.length - 1),
+      fc.integer({ min: 1, max: 255 }),
+      fc.integer({ min: 1, max: 64 }),
+    ] as const;
     const property = fc.property(...damage, (at, flip, length) => {
       fc.pre(metaOffsets(TRANSACTION_OFFSET).every((start) => at + length <= start || start + 8 <= at));
       let found: string[];
@@ -141,7 +145,7 @@ describe('LmdbFile', () => {
       const hit = good.subarray(Math.max(0, at - KEY_BYTES + 1), at + length + KEY_BYTES - 1);
       expect(expected.filter((line, i) => line !== found[i] && !hit.includes(keyOf(line)))).toEqual([]);
     });
-    const keyStaysInOrder = [good.indexOf(keyOf('1773/0')) + 7, 1, 2];
+    const keyStaysInOrder: [number, number, number] = [good.indexOf(keyOf('1773/0')) + 7, 1, 2];
     fc.assert(property, { numRuns: 121, examples: [keyStaysInOrder] });
     expect(refused).toBeGreaterThan(40);
   });
