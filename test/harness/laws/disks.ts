@@ -1,16 +1,8 @@
 /** Disks with one small fault, so that their verdicts lie on both sides of each limit. */
 import fc from 'fast-check';
-import type { Fault } from '../judge/disk/formula-disk.ts';
+import { faultOf } from '../judge/disk/formula-disk.ts';
 
 export const DURATION_S = 60;
-
-const faultOf = (figure: Fault['figure'], every: [number, number], ms: [number, number], mostInRow = 2) =>
-  fc.record<Fault>({
-    figure: fc.constant(figure),
-    every: fc.integer({ min: every[0], max: every[1] }),
-    row: fc.integer({ min: 1, max: mostInRow }),
-    ms: fc.integer({ min: ms[0], max: ms[1] }),
-  });
 
 export const fault = fc.oneof(
   // The WAL's p99, and the p99 of commits.

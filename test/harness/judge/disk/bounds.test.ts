@@ -1,12 +1,6 @@
 import { expect, it } from 'vitest';
 import { totalMs } from '../../../../src/harness/judge/disk/bounds.ts';
-import { emptyLatency } from '../../../../src/harness/results/run/index.ts';
-
-/** Ten samples of up to 1 ms, and ten of 1 to 2 ms. */
-const buckets = [
-  { leMs: 1, count: 10 },
-  { leMs: 2, count: 20 },
-];
+import { bucketed } from '../loaded.ts';
 
 it.each([
   ['inside its buckets', 1, [20, 20]],
@@ -17,9 +11,9 @@ it.each([
   ['above its buckets', 1.51, [10, 30]],
   ['that is missing', null, [10, 30]],
 ])('bounds the total time of a histogram with a mean %s', (_, mean, bounds) => {
-  expect(totalMs({ ...emptyLatency(), count: 20, buckets, mean })).toEqual(bounds);
+  expect(totalMs({ ...bucketed({ 1: 10, 2: 10 }), mean })).toEqual(bounds);
 });
 
 it('does not take a missing mean for zero if all samples are in the first bucket', () => {
-  expect(totalMs({ ...emptyLatency(), count: 10, buckets: buckets.slice(0, 1), mean: null })).toEqual([0, 10]);
+  expect(totalMs({ ...bucketed({ 1: 10 }), mean: null })).toEqual([0, 10]);
 });

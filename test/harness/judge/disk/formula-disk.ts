@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import fc from 'fast-check';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../../src/common/platform/node-disk.ts';
@@ -90,6 +91,14 @@ export interface Fault {
   readonly row: number;
   readonly ms: number;
 }
+
+export const faultOf = (figure: Fault['figure'], every: [number, number], ms: [number, number], mostInRow = 2) =>
+  fc.record<Fault>({
+    figure: fc.constant(figure),
+    every: fc.integer({ min: every[0], max: every[1] }),
+    row: fc.integer({ min: 1, max: mostInRow }),
+    ms: fc.integer({ min: ms[0], max: ms[1] }),
+  });
 
 /** Leaves time for the last slow calls to end within the probe. */
 const LAST_FAULT_BEFORE_END_MS = 4000;

@@ -8,19 +8,12 @@ import { render } from '../../../../src/harness/report/index.ts';
 import { type Probe, VERDICTS } from '../../../../src/harness/results/run/index.ts';
 import { assertWithDefaultCases } from '../../../support/property-seed.ts';
 import { buildRun } from '../../../support/run-builder.ts';
-import { type Fault, faultyDisk, hiccups, probeOf } from './formula-disk.ts';
+import { faultOf, faultyDisk, hiccups, probeOf } from './formula-disk.ts';
 
-const fault = (figure: Fault['figure'], every: [number, number], ms: [number, number]) =>
-  fc.record({
-    figure: fc.constant(figure),
-    every: fc.integer({ min: every[0], max: every[1] }),
-    row: fc.integer({ min: 1, max: 2 }),
-    ms: fc.integer({ min: ms[0], max: ms[1] }),
-  });
 const smallFault = fc.oneof(
-  fault('syncs', [70, 400], [8, 19]),
-  fault('syncs', [400, 2500], [100, 950]),
-  fault('commits', [30, 300], [20, 160]),
+  faultOf('syncs', [70, 400], [8, 19]),
+  faultOf('syncs', [400, 2500], [100, 950]),
+  faultOf('commits', [30, 300], [20, 160]),
 );
 
 const rankOf = ({ verdict }: Probe) => VERDICTS.indexOf(verdict);
