@@ -27,6 +27,8 @@ export interface DiskProperties {
   readonly scheduler: string | undefined;
   readonly writeCache: string | undefined;
   readonly fua: boolean | undefined;
+  /** Whether the device has a volatile write cache. `writeCache` can be overridden, and says only whether the kernel flushes it. */
+  readonly hasVolatileCache: boolean;
   readonly sizeBytes: number | undefined;
   /** `nvme`, `virtio`, `xen`, `scsi`, `mmc` or undefined. */
   readonly transport: string | undefined;
@@ -112,10 +114,35 @@ export function diskProperties(tree: Tree, name: string): DiskProperties {
     scheduler: /\[([^\]]+)\]/.exec(read('queue/scheduler') ?? '')?.[1] ?? read('queue/scheduler'),
     writeCache: read('queue/write_cache'),
     fua: flag('queue/fua'),
+    hasVolatileCache: detectVolatileCache(tree, name),
     // The kernel always counts in units of 512 bytes here.
     sizeBytes: Number.isFinite(sectors) ? sectors * 512 : undefined,
     transport: detectTransport(name, read('device/modalias') ?? read('device/uevent') ?? ''),
   };
+}
+
+/** The index of the flush count in a disk's `stat` file. Source: kernel Documentation/block/stat.rst. */
+const FLUSHES_FIELD = 15;
+
+/**
+ * Asks the driver first, because a drive whose cache was switched off after boot has also counted flushes.
+ *
+ * Source: kernel drivers/scsi/sd.c and drivers/block/virtio_blk.c (`cache_type`); drivers/nvme/host/core.c, which enables FUA only
+ * for a drive with a volatile cache.
+ */
+function detectVolatileCache(tree: Tree, name: string): boolean {
+  const directory = `/sys/class/block/${name}`;
+  const read = (path: string): string | undefined => readTrimmed(tree, `${directory}/${path}`);
+  const [scsiAddress] = tree.names(`${directory}/device/scsi_disk`);
+  const cacheType = read(scsiAddress === undefined ? 'cache_type' : `device/scsi_disk/${scsiAddress}/cache_type`);
+  if (cacheType !== undefined) return cacheType.startsWith('write back');
+  return (
+    read('queue/write_cache') === 'write back' ||
+    (name.startsWith('nvme') && read('queue/fua') === '1') ||
+    // A loop device's cache is that of its backing file.
+    read('loop/backing_file') !== undefined ||
+    Number(read('stat')?.split(/\s+/)[FLUSHES_FIELD]) > 0
+  );
 }
 
 function detectTransport(name: string, identity: string): string | undefined {

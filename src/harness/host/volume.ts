@@ -20,6 +20,8 @@ export interface VolumeFacts {
   /** Descriptions of the layers, from the mounted device down to the disks. */
   readonly stack: readonly string[];
   readonly disks: readonly DiskProperties[];
+  /** The names of the disks with a volatile write cache that the kernel was told not to flush. */
+  readonly unflushedDisks: readonly string[];
   readonly class: VolumeClass;
   readonly limits: readonly IoLimit[];
   readonly host: HostSettings;
@@ -36,6 +38,9 @@ export function volumeFacts(tree: Tree, path: string): VolumeFacts {
     device,
     stack: device === undefined ? [] : flattenLayers(device).map(describeLayer),
     disks,
+    unflushedDisks: disks
+      .filter((disk) => disk.hasVolatileCache && disk.writeCache === 'write through')
+      .map(({ name }) => name),
     class: volumeClass(tree, mount, device, disks),
     limits: ioLimits(
       tree,

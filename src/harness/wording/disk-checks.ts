@@ -60,6 +60,10 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   memory: ['the directory is on an in-memory filesystem', PROBE_DATA_VOLUME],
   overlay: ['the directory is on a container’s overlay filesystem', PROBE_DATA_VOLUME],
   'network-filesystem': ['the directory is on a network filesystem', 'Use a block device for etcd.'],
+  'flushes-disabled': [
+    'cache flushes are disabled',
+    'Set the disk’s queue/write_cache to “write back”, remove any udev rule or boot script that changes it, and run the probe again.',
+  ],
   implausible: ['fsync does not reach the disk', NO_CACHE],
   'too-fast': ['a cache acknowledges fsync instead of the disk', NO_CACHE],
   'no-flush': ['fsync does not flush the disk’s write cache', NO_CACHE],

@@ -90,6 +90,11 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
       `The volume is a loop device on ${facts.class.note ?? 'a file'}, so the latency includes two filesystems.`,
     'no-barrier': () => [],
     'parity-raid': () => 'Parity RAID adds a read-modify-write cycle to every small fsync.',
+    'flushes-disabled': ({ facts }) =>
+      facts.unflushedDisks.map(
+        (name) =>
+          `${name} has a write cache, but the kernel does not flush it, because /sys/block/${name}/queue/write_cache is set to “write through”.`,
+      ),
     implausible: (seen) =>
       `Median fsync latency is ${median(seen)}. No device is that fast, so fsync is not reaching the disk.`,
     'too-fast': (seen) =>

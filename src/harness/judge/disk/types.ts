@@ -18,6 +18,7 @@ export type DoubtCode =
   | 'implausible'
   | 'too-fast'
   | 'no-flush'
+  | 'flushes-disabled'
   | 'coarse-clock'
   | 'unfinished'
   | 'interrupted'

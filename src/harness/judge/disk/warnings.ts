@@ -15,6 +15,7 @@ export interface Observations {
     readonly mount: { readonly filesystem: string; readonly options: readonly string[] } | undefined;
     readonly stack: readonly string[];
     readonly disks: readonly { readonly writeCache?: string | undefined; readonly rotational?: boolean | undefined }[];
+    readonly unflushedDisks: readonly string[];
     readonly limits: Readonly<NonNullable<Volume['ioLimits']>>;
     readonly host: { readonly swapBytes: number } & Readonly<
       Record<'transparentHugePages' | 'cpuGovernor', string | undefined>
@@ -72,6 +73,8 @@ const WARNINGS = {
   loop: { role, applies: ({ facts }) => facts.class.name === 'loop' },
   'no-barrier': { applies: ({ facts }) => unsafeMount(facts.mount?.options) },
   'parity-raid': { role, applies: ({ facts }) => facts.stack.some((layer) => /\(md raid[56]\)/.test(layer)) },
+  // The cache may have power-loss protection, so this is not a failure.
+  'flushes-disabled': { doubt: DOUBTS_DURABILITY, applies: ({ facts }) => facts.unflushedDisks.length > 0 },
   implausible: {
     doubt: DOUBTS_DURABILITY,
     applies: ({ facts, medianUs }) => medianUs < LIMITS.implausibleSync.value && facts.class.storage !== 'memory',
