@@ -13,15 +13,19 @@ export interface DiskCounters {
 }
 
 /**
- * The sums over the named disks, from /proc/diskstats; undefined if none of them is listed.
+ * The sums over the named disks, from /proc/diskstats; undefined if none of them is listed. A multipath NVMe disk is counted
+ * through its paths, because only they count flushes.
  *
  * Source: kernel Documentation/admin-guide/iostats.rst.
  */
 export function diskCounters(tree: Tree, names: readonly string[]): DiskCounters | undefined {
-  const rows = (tree.text('/proc/diskstats') ?? '')
-    .split('\n')
-    .map((line) => line.trim().split(/\s+/))
-    .filter((fields) => names.includes(fields[2] ?? ''));
+  const all = (tree.text('/proc/diskstats') ?? '').split('\n').map((line) => line.trim().split(/\s+/));
+  const rows = names
+    .filter((name) => multipathDiskOf(name) === undefined)
+    .flatMap((name) => {
+      const paths = all.filter((fields) => multipathDiskOf(fields[2] ?? '') === name);
+      return paths.length > 0 ? paths : all.filter((fields) => fields[2] === name);
+    });
   if (rows.length === 0) return undefined;
   const sum = (field: number): number => rows.reduce((total, fields) => total + Number(fields[field] ?? 0), 0);
   return {
@@ -32,6 +36,11 @@ export function diskCounters(tree: Tree, names: readonly string[]): DiskCounters
     busyMs: sum(12),
     flushes: rows.every((fields) => fields.length >= 20) ? sum(18) : undefined,
   };
+}
+
+/** Returns `nvme0n1` for its path `nvme0c2n1`, and undefined for a device that is not a path. Source: kernel drivers/nvme/host/core.c. */
+function multipathDiskOf(name: string): string | undefined {
+  return /^(nvme\d+)c\d+(n\d+)$/.exec(name)?.slice(1).join('');
 }
 
 export function countersBetween(before?: DiskCounters, after?: DiskCounters): DiskCounters | undefined {

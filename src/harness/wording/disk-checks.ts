@@ -66,7 +66,10 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   ],
   implausible: ['fsync does not reach the disk', NO_CACHE],
   'too-fast': ['a cache acknowledges fsync instead of the disk', NO_CACHE],
-  'no-flush': ['fsync does not flush the disk’s write cache', NO_CACHE],
+  'no-flush': [
+    'the kernel reports no cache flushes for this disk',
+    'Check that every storage layer passes flushes on to the disk. Some drivers do not count them, so trace them with blktrace.',
+  ],
   'coarse-clock': ['the host’s clock resolution is too low', 'Switch to a high-resolution clock source.'],
   unfinished: ['the probe had not finished', 'Run the probe again.'],
   interrupted: ['the test was interrupted', 'Run the command again, and let it finish.'],

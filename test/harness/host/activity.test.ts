@@ -21,6 +21,22 @@ describe('disk counters', () => {
     });
   });
 
+  it('count a multipath NVMe disk once, through its own paths', () => {
+    const row = (name: string, writes: number, flushes: number) =>
+      `259 0 ${name} 0 0 0 0 ${writes} 0 0 0 0 0 0 0 0 0 0 ${flushes} 0`;
+    const rows = [
+      row('nvme0n1', 30, 0),
+      row('nvme0c0n1', 10, 4),
+      row('nvme0c1n1', 20, 5),
+      row('nvme0c0n11', 7, 7),
+      row('nvme1c2n1', 7, 7),
+    ];
+    const host = tree({ '/proc/diskstats': rows.join('\n') });
+    expect(diskCounters(host, ['nvme0n1'])).toMatchObject({ writes: 30, flushes: 9 });
+    // /sys/block also lists the paths, which must not count as other disks.
+    expect(diskCounters(host, ['nvme0c0n1'])).toBeUndefined();
+  });
+
   it('have no flushes on an old kernel, and are undefined for a missing disk', () => {
     const old = tree({ '/proc/diskstats': ' 8 0 sda 10 1 800 5 20 2 1600 7 0 30 12\n' });
     const counters = diskCounters(old, ['sda'])!;

@@ -39,7 +39,7 @@ export interface Observations {
   readonly truncated: boolean;
   readonly platform: string;
   readonly during: { readonly flushes: number | undefined } | undefined;
-  /** The kernel has counted a flush of this disk before. For some, such as NVMe with multipath, it never does. */
+  /** The kernel has counted a flush of this disk before. For some drivers, it never does. */
   readonly countsFlushes?: boolean;
   readonly syncs: number;
   readonly before: { readonly busyShare: number; readonly writesPerS: number } | undefined;
