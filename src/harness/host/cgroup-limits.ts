@@ -7,7 +7,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { numberAfter, type Tree } from './tree.ts';
 import type { Volume } from '../results/run/index.ts';
 
-/** `cgroup` is the cgroup that sets the limit, and `device` is the disk as `major:minor`. */
+/** `cgroup` is the cgroup that sets the limit, and `device` is the disk or logical volume as `major:minor`. */
 export type IoLimit = NonNullable<Volume['ioLimits']>[number];
 
 /** The limits that apply to this process on `devices` (as `major:minor`). */

@@ -24,6 +24,8 @@ type HostIdentity = string;
 
 const model = (pattern: RegExp) => (disk: DiskProperties) => pattern.test(`${disk.vendor ?? ''} ${disk.model ?? ''}`);
 
+const isHyperVDisk = model(/Msft\s+Virtual[ _]Disk/);
+
 const EBS: VolumeClass = {
   name: 'aws-ebs',
   storage: 'network',
@@ -46,9 +48,14 @@ const RULES: readonly Rule[] = [
   { matches: model(/Amazon EC2 NVMe Instance Storage/), class: { name: 'aws-instance-store', storage: 'local' } },
   { matches: (disk, host) => disk.transport === 'xen' && /amazon|^ec2/im.test(host), class: EBS },
   { matches: model(/nvme_card-pd|PersistentDisk/), class: GCP },
-  { matches: model(/nvme_card\b|EphemeralDisk/), class: { name: 'gcp-local-ssd', storage: 'local' } },
+  { matches: model(/nvme_card\d*\b|EphemeralDisk/), class: { name: 'gcp-local-ssd', storage: 'local' } },
   { matches: model(/Microsoft NVMe Direct Disk/), class: { name: 'azure-local-nvme', storage: 'local' } },
-  { matches: model(/MSFT NVMe Accelerator|Msft\s+Virtual[ _]Disk/), class: AZURE },
+  { matches: model(/MSFT NVMe Accelerator/), class: AZURE },
+  { matches: (disk, host) => isHyperVDisk(disk) && /^Azure$/m.test(host), class: AZURE },
+  {
+    matches: isHyperVDisk,
+    class: { name: 'hyper-v-disk', storage: 'virtual', note: 'host storage and cache mode unknown' },
+  },
   {
     matches: model(/\bIET\b.*VIRTUAL-DISK/),
     class: { name: 'iscsi-tgt', storage: 'network', note: 'such as Longhorn' },

@@ -33,10 +33,11 @@ export function volumeFacts(tree: Tree, path: string): VolumeFacts {
   const mount = findMount(mounts, path);
   const device = mount === undefined ? undefined : findMountDevice(tree, mounts, mount);
   const disks = device === undefined ? [] : disksUnder(device).map(({ name }) => diskProperties(tree, name));
+  const layers = device === undefined ? [] : flattenLayers(device);
   return {
     mount,
     device,
-    stack: device === undefined ? [] : flattenLayers(device).map(describeLayer),
+    stack: layers.map(describeLayer),
     disks,
     unflushedDisks: disks
       .filter((disk) => disk.hasVolatileCache && disk.writeCache === 'write through')
@@ -44,7 +45,7 @@ export function volumeFacts(tree: Tree, path: string): VolumeFacts {
     class: volumeClass(tree, mount, device, disks),
     limits: ioLimits(
       tree,
-      disks.flatMap((disk) => tree.text(`/sys/class/block/${disk.name}/dev`)?.trim() ?? []),
+      layers.flatMap(({ name }) => tree.text(`/sys/class/block/${name}/dev`)?.trim() ?? []),
     ),
     host: hostSettings(tree),
   };
@@ -93,17 +94,23 @@ function hostSettings(tree: Tree): HostSettings {
   };
 }
 
+const ASSET_TAG_FILE = '/sys/class/dmi/id/chassis_asset_tag';
+/** Distinguishes Azure from other Hyper-V hosts. Source: cloud-init's Azure data source. */
+const AZURE_ASSET_TAG = '7783-7084-3265-9085-8269-3286-77';
+
 /** The vendor and product names that identify a cloud or hypervisor. */
 function hostIdentity(tree: Tree): string {
   const files = ['/sys/class/dmi/id/sys_vendor', '/sys/class/dmi/id/product_name', '/sys/hypervisor/uuid'];
+  const isAzure = tree.text(ASSET_TAG_FILE)?.trim() === AZURE_ASSET_TAG;
   return files
     .map((path) => tree.text(path)?.trim() ?? '')
+    .concat(isAzure ? 'Azure' : [])
     .join('\n')
     .trim();
 }
 
 /**
- * Records everything that `volumeFacts` reads for a path, for a test fixture. Other mounts and other disks are omitted, because
+ * Records everything that `volumeFacts` reads for a path, for a test fixture. Other mounts, other disks and asset tags are omitted, because
  * they are private.
  */
 export function recordFacts(tree: Tree, path: string): RecordedTree {
@@ -112,6 +119,7 @@ export function recordFacts(tree: Tree, path: string): RecordedTree {
   const files = mapDefined(recording.files, (text, file) => {
     if (file === '/proc/self/mountinfo') return ownMounts(text, path);
     if (file === '/proc/self/cgroup') return ioControllers(text);
+    if (file === ASSET_TAG_FILE && text.trim() !== AZURE_ASSET_TAG) return undefined;
     return text;
   });
   return {

@@ -11,9 +11,9 @@ function fixture(name: string): RecordedTree {
   return JSON.parse(readFileSync(new URL(`${name}.json`, FIXTURES), 'utf8')) as RecordedTree;
 }
 
-function facts(name: string) {
+function facts(name: string, changedFiles: Record<string, string> = {}) {
   const tree = fixture(name);
-  return volumeFacts(recordedTree(tree), tree.path);
+  return volumeFacts(recordedTree({ ...tree, files: { ...tree.files, ...changedFiles } }), tree.path);
 }
 
 /** Every fixture: class, storage, filesystem, stack from the mounted device down. */
@@ -99,6 +99,20 @@ describe('facts about the volumes of many machines', () => {
     ]);
   });
 
+  it('include a cgroup limit on a logical volume', () => {
+    const { limits } = facts('azure-scsi', { '/sys/fs/cgroup/kubepods/io.max': '253:0 wbps=max wiops=100\n' });
+    expect(limits).toEqual([{ cgroup: '/kubepods', device: '253:0', writesPerS: 100 }]);
+  });
+
+  it('distinguish Hyper-V from Azure', () => {
+    const found = facts('azure-scsi', { '/sys/class/dmi/id/chassis_asset_tag': '1234-5678\n' });
+    expect(found.class).toMatchObject({ name: 'hyper-v-disk', storage: 'virtual' });
+  });
+
+  it.each(['nvme_card', 'nvme_card0', 'nvme_card11'])('recognize %s as a Google Local SSD', (model) => {
+    expect(facts('gcp-pd-nvme', { '/sys/class/block/nvme0n1/device/model': model }).class.name).toBe('gcp-local-ssd');
+  });
+
   it('are empty if nothing can be read', () => {
     const found = volumeFacts(recordedTree({ files: {}, links: {} }), '/x');
     expect(found).toMatchObject({ mount: undefined, device: undefined, disks: [], limits: [] });
@@ -121,6 +135,11 @@ describe('recording facts', () => {
     const after = volumeFacts(recordedTree(recorded), tree.path);
     const anonymous = (disks: typeof before.disks) => disks.map((disk) => ({ ...disk, serial: undefined }));
     expect({ ...after, disks: anonymous(after.disks) }).toEqual({ ...before, disks: anonymous(before.disks) });
+  });
+
+  it('omits a private asset tag', () => {
+    const tree = recordedTree({ files: { '/sys/class/dmi/id/chassis_asset_tag': 'rack-7' }, links: {} });
+    expect(JSON.stringify(recordFacts(tree, '/'))).not.toContain('rack-7');
   });
 
   it('omits serial numbers and other mounts', () => {
