@@ -12,7 +12,6 @@ import {
   readdirSync,
   readSync,
   renameSync,
-  statfsSync,
   statSync,
   unlinkSync,
   writeSync,
@@ -28,6 +27,7 @@ import {
   type Preallocation,
 } from '../base/disk.ts';
 import { errorCode } from '../base/errors.ts';
+import { readVolumeSpace } from './volume-space.ts';
 
 const FLAGS: Readonly<Record<OpenMode, number>> = {
   read: constants.O_RDONLY,
@@ -54,11 +54,7 @@ export function nodeDisk(): Disk {
     syncDirectory: (directory) =>
       attempt('sync directory', directory, () => syncPath(directory, constants.O_RDONLY | constants.O_DIRECTORY)),
     stat: (path) => attempt('stat', path, () => factsOf(path)),
-    freeBytes: (path) =>
-      attempt('free bytes', path, () => {
-        const facts = statfsSync(path);
-        return facts.bavail * facts.bsize;
-      }),
+    freeBytes: (path) => attempt('free bytes', path, () => readVolumeSpace(path).availableBytes),
     lock: (path) => {
       const descriptor = attempt('lock', path, () => openSync(path, constants.O_RDONLY));
       try {
@@ -113,9 +109,9 @@ function openFile(path: string, descriptor: number): DiskFile {
  * fails: some filesystems first allocate all free space, so that other writers find the volume full for a moment.
  */
 function reservableBytes(path: string): number {
-  const { blocks, bfree, bavail, bsize } = attempt('free bytes', path, () => statfsSync(path));
+  const { totalBytes, freeBytes, availableBytes } = attempt('free bytes', path, () => readVolumeSpace(path));
   // Only root can use a filesystem's reserved blocks.
-  return blocks === 0 ? Infinity : (process.geteuid?.() === 0 ? bfree : bavail) * bsize;
+  return totalBytes === 0 ? Infinity : process.geteuid?.() === 0 ? freeBytes : availableBytes;
 }
 
 /** Makes the bytes of a file durable, or the names in a directory. */

@@ -1,9 +1,10 @@
 /** Starts a cluster on the loopback interface. Each member has its own ports and data directory. */
-import { mkdirSync, statfsSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
+import { readVolumeSpace } from '../../common/platform/volume-space.ts';
 import { MemberProcess } from './member-process.ts';
 import { freePorts, consecutivePorts } from './ports.ts';
 import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, fetchVersion } from './http.ts';
@@ -123,9 +124,9 @@ export async function spawnCluster(
 }
 
 export function readFreeBytes(directory: string): number {
-  const { blocks, bavail, bsize } = statfsSync(directory);
+  const { totalBytes, availableBytes } = readVolumeSpace(directory);
   // Some virtual filesystems do not report their size.
-  return blocks === 0 ? Infinity : bavail * bsize;
+  return totalBytes === 0 ? Infinity : availableBytes;
 }
 
 /** Returns undefined if there is space for the next WAL segment, in which case a member failed for another reason. */
