@@ -17,6 +17,7 @@ const FACTORS: Readonly<Record<string, number>> = { '': 1, k: 1e3, M: 1e6, G: 1e
 const TRUNCATED_MESSAGE = 'is truncated or corrupt: provide the complete fio output';
 /** The options that open the file with O_DIRECT, O_SYNC or O_DSYNC. Source: fio(1), "I/O type". */
 const UNBUFFERED = /\b(?:direct=1|buffered=0|sync=(?:1|d?sync))\b/;
+const RAW_DEVICE = /^\/dev\/(?!shm\/)/;
 
 /** Matches the lines of an etcd-perf that also checks the p99.9. Source: cloud-bulldozer/images at 6ac25155, etcd-perf/run.sh. */
 const ETCD_PERF_P999 = /99\.9th percentile of fsync|p99\.9 fsync latenc|FAIL: Disk does NOT meet/i;
@@ -52,8 +53,15 @@ function parseJobs(text: string, name: string): FioJob[] {
   const jsonJobs = (documents ?? []).flatMap((document) => parseJsonJobs(document, refuse));
   const textJobs = [...(documents === undefined ? [] : parseTextJobs(text, refuse)), ...summaries];
   assertWithin(INPUT_LIMITS.fioJobs, Math.max(jsonJobs.length, textJobs.length), name);
-  // --output-format=normal,json prints each job twice.
-  const all = [...jsonJobs, ...textJobs.filter((job) => !jsonJobs.some((other) => isSameJob(other, job)))];
+  // --output-format=normal,json prints each job twice. Only the text says whether fio created the file.
+  const withLayout = (job: FioJob): FioJob => {
+    const isLaidOut = textJobs.find((other) => isSameJob(other, job))?.file?.isLaidOut;
+    return { ...job, file: { ...job.file, isLaidOut } };
+  };
+  const all = [
+    ...jsonJobs.map(withLayout),
+    ...textJobs.filter((job) => !jsonJobs.some((other) => isSameJob(other, job))),
+  ];
   const jobs = all.filter(
     (job, i) =>
       i < jsonJobs.length ||
@@ -164,6 +172,7 @@ const DocumentSchema = z.object({
   jobs: JobSchema.array().optional(),
   /** Replaces `jobs` when fio runs with --client. */
   client_stats: JobSchema.array().optional(),
+  disk_util: z.object({ read_ios: amount, write_ios: amount, read_ticks: amount }).array().catch([]),
 });
 
 function parseJsonJobs(document: unknown, refuse: Refuse): FioJob[] {
@@ -172,6 +181,11 @@ function parseJsonJobs(document: unknown, refuse: Refuse): FioJob[] {
   const jobs = data.jobs ?? data.client_stats?.filter(({ jobname }) => jobname !== 'All clients') ?? [];
   // A version of fio writes `sync` for every job or for none.
   if (new Set(jobs.map(({ sync }) => sync === undefined)).size !== 1) refuse(TRUNCATED_MESSAGE);
+  const devices = data.disk_util.map((disk) => ({
+    reads: disk.read_ios,
+    writes: disk.write_ios,
+    readMs: disk.read_ticks,
+  }));
   return jobs.map(({ jobname, hostname, error, write, sync, 'job options': own, iodepth_level: depths }): FioJob => {
     const name = hostname === undefined ? jobname : `${jobname} on ${hostname}`;
     const job = { name, version: data['fio version'], error, durationMs: write?.runtime };
@@ -192,6 +206,13 @@ function parseJsonJobs(document: unknown, refuse: Refuse): FioJob[] {
       writes: selectWriteTimes(parseJsonTimes(write?.lat_ns, refuse), parseJsonTimes(write?.clat_ns, refuse)),
       bytesPerWrite: bytes / writes || undefined,
       isUnbuffered: UNBUFFERED.test(switches.join(' ')),
+      file: {
+        isPrefilled: ['1', ''].includes(String(option('overwrite'))) || RAW_DEVICE.test(String(option('filename'))),
+        sizeBytes: parseSizeOption(option('filesize') ?? option('size')),
+        blockBytes: bytes / writes || undefined,
+        writeCount: writes,
+        devices,
+      },
       workload: {
         bytesPerSync: samples > 0 ? bytes / samples : undefined,
         // A colon adds an offset modifier, as in `write:4k`.
@@ -201,6 +222,12 @@ function parseJsonJobs(document: unknown, refuse: Refuse): FioJob[] {
       },
     };
   });
+}
+
+/** Parses a size such as `22m`. By default, fio reads `m` and `MB` as powers of 1,024, and `MiB` as one of 1,000. Source: fio(1), "kb_base". */
+function parseSizeOption(value: unknown): number | undefined {
+  const [, digits, prefix = '', decimal] = /^(\d+)([kmgt]?)(i?)b?$/.exec(String(value).toLowerCase()) ?? [];
+  return Number(digits) * (decimal ? 1000 : 1024) ** ['', 'k', 'm', 'g', 't'].indexOf(prefix) || undefined;
 }
 
 function parseJsonTimes(latency: z.infer<typeof LatencySchema> | undefined, refuse: Refuse): FioTimes | undefined {
@@ -233,7 +260,7 @@ function parseTextJobs(text: string, refuse: Refuse): FioJob[] {
     );
     // Any further block is a quote, or an excerpt of another run.
     if (syncJobs.length > 0 || header === null)
-      return syncJobs.map((syncJob, i) => (i === 0 ? { ...syncJob, workload: workloads[partIndex]! } : syncJob));
+      return syncJobs.map((syncJob, i) => (i === 0 ? { ...syncJob, ...workloads[partIndex]! } : syncJob));
     return part.includes('IO depths') && !part.includes('sync_file_range:') ? [job] : refuse(TRUNCATED_MESSAGE);
   });
   // fio announces all jobs before it starts. With --group_reporting there are fewer results than jobs, so also look for the final summary.

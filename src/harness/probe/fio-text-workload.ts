@@ -1,9 +1,15 @@
-/** Parses each job's I/O pattern from fio's text output. Source: fio(1), "Output". */
+/** Parses each job's I/O pattern and file from fio's text output. Source: fio(1), "Output". */
+import type { FioDevice, FioFile } from '../judge/disk/fio-overwrite.ts';
 import type { FioWorkload } from '../judge/disk/fio-workload.ts';
 
 /** The line that fio prints for a job before it starts. With `numjobs`, a line of three dots stands for the copies. */
 const ANNOUNCEMENT = /(\S{1,100}): \(g=(\d+)\): rw=(\w+),(?:.{0,60}?\(W\) ([\d.]+\w+)-)?.*(\n[ \t]*\.\.\.[ \t]*$)?/gm;
 const HEADER = /^.*?(\S{1,100}): \(groupid=(\d+), jobs=(\d+)\)/;
+const START = /\bStarting \d+ (?:process|thread)/;
+const LAYOUT = /(\S{1,100}): Laying out IO file/g;
+/** Users mark removed lines with dots. */
+const OMISSION = /\.\.\.|…/;
+const DEVICE = /: ios=(\d+)\/(\d+),.{0,100}? ticks=(\d+)\//g;
 
 interface Announcement {
   readonly pattern: string;
@@ -11,11 +17,13 @@ interface Announcement {
   readonly hasCopies: boolean;
 }
 
-/** One workload for each part. Each part begins at the header of a job, except for the text before the first job. */
-export function parseTextWorkloads(parts: readonly string[]): FioWorkload[] {
+/** One entry for each part. Each part begins at the header of a job, except for the text before the first job. */
+export function parseTextWorkloads(parts: readonly string[]): { workload: FioWorkload; file: FioFile }[] {
   const latest = new Map<string, Announcement>();
   const resultCounts = new Map<Announcement, number>();
+  let run: TextRun = { devices: [] };
   const jobs = parts.map((part) => {
+    const ownRun = run;
     const [, name, group, merged] = HEADER.exec(part) ?? [];
     const announced = latest.get(`${name} ${group}`);
     if (announced?.hasCopies) resultCounts.set(announced, (resultCounts.get(announced) ?? 0) + 1);
@@ -27,19 +35,59 @@ export function parseTextWorkloads(parts: readonly string[]): FioWorkload[] {
         hasCopies: dots !== undefined,
       });
     }
-    return { part, announced, mergedJobs: Number(merged ?? 1) };
+    ownRun.devices = parseDevices(part);
+    if (name === undefined || START.test(part) || ownRun.devices.length > 0) run = parseRunStart(part);
+    return { part, name, ownRun, announced, mergedJobs: Number(merged ?? 1) };
   });
-  return jobs.map(({ part, announced, mergedJobs }) => {
+  return jobs.map(({ part, name, ownRun, announced, mergedJobs }) => {
     const writtenBytes = parseSize(/\bwrite: IOPS=.{0,100}\(([\d.]+\w+)\/ *\d+msec\)/.exec(part)?.[1]);
     const syncs = countSyncs(part);
     const unqueuedPercent = /\bIO depths *: 1=([\d.]+)%/.exec(part)?.[1];
-    return {
+    const workload = {
       bytesPerSync: writtenBytes !== undefined && syncs !== undefined ? writtenBytes / syncs : announced?.blockBytes,
       pattern: announced?.pattern,
       unqueuedShare: unqueuedPercent === undefined ? undefined : Number(unqueuedPercent) / 100,
       writers: Math.max(mergedJobs, (announced && resultCounts.get(announced)) ?? 1),
     };
+    const writeCount = Number(/issued rwts: total=\d+,(\d+),/.exec(part)?.[1]) || undefined;
+    const file = {
+      isLaidOut:
+        name === undefined ? undefined : ownRun.laidOutJobs?.has(name) || (ownRun.hasWholeStart ? false : undefined),
+      isPrefilled: ownRun.isPrefilled === true,
+      blockBytes: announced?.blockBytes ?? workload.bytesPerSync,
+      writeCount,
+      devices: ownRun.devices,
+    };
+    return { workload, file };
   });
+}
+
+/** What fio prints once for all jobs of a run. */
+interface TextRun {
+  readonly laidOutJobs?: ReadonlySet<string>;
+  /** The output has all lines between the start of the run and its first result. */
+  readonly hasWholeStart?: boolean;
+  readonly isPrefilled?: boolean;
+  devices: readonly FioDevice[];
+}
+
+/** `text` ends at the first result of the run. It can include the command line. */
+function parseRunStart(text: string): TextRun {
+  const afterStart = text.split(START).slice(1).at(-1);
+  return {
+    laidOutJobs: new Set([...(afterStart ?? text).matchAll(LAYOUT)].map(([, name]) => name!)),
+    hasWholeStart: afterStart !== undefined && !OMISSION.test(afterStart),
+    isPrefilled: /\boverwrite=1\b/.test(text),
+    devices: [],
+  };
+}
+
+function parseDevices(text: string): FioDevice[] {
+  return [...text.matchAll(DEVICE)].map(([, reads, writes, readMs]) => ({
+    reads: Number(reads),
+    writes: Number(writes),
+    readMs: Number(readMs),
+  }));
 }
 
 /** fio counts fsync as the fourth total. Its count of fdatasync ends up as the first of `short`. */

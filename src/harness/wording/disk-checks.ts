@@ -86,12 +86,19 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
     'fsync latency is too low for a real disk',
     'The writes stayed in memory. Run fio with --directory on the disk for etcd, without --direct and --sync.',
   ],
+  'fio-reused-file': [
+    'fio overwrote existing data',
+    'Overwrites sync faster than etcd’s WAL. Run fio in an empty directory, with --unlink=1 and without --overwrite.',
+  ],
   'fio-no-count': ['the sample count is unknown', 'The sample count is missing. Provide the complete fio output.'],
   'fio-no-maximum': [
     'the maximum fsync latency is unknown',
     'The maximum latency is missing. Provide the complete fio output.',
   ],
-  'fio-few-samples': ['there are too few samples', 'Run fio with a larger --size.'],
+  'fio-few-samples': [
+    'there are too few samples',
+    'Run fio in an empty directory, with a larger --size and --unlink=1.',
+  ],
   'fio-slow-writes': [
     'write and fsync latency combined may exceed the limit',
     'Run fio without --direct and --sync, or run etcdmark probe on that disk.',

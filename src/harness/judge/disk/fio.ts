@@ -13,6 +13,7 @@ import {
   percentileMs,
 } from './fio-times.ts';
 import { MAX_RESOLVED_SAMPLES, type FioTimes, maxExcessMs, withPercentileAt } from './fio-times.ts';
+import { type FioFile, overwritesData, partialPageShare } from './fio-overwrite.ts';
 import { findWalDifference, type FioWorkload } from './fio-workload.ts';
 import { ALLOWED_SLOW_SHARE, confidentVerdict } from './percentile.ts';
 import type { DiskCheck, Doubt } from './types.ts';
@@ -37,6 +38,7 @@ export interface FioJob {
    */
   readonly isUnbuffered?: boolean;
   readonly workload?: FioWorkload;
+  readonly file?: FioFile;
   /** The limit for the fsync p99.9, if the output is from a version of etcd-perf that has one. */
   readonly etcdPerfP999LimitMs?: number;
 }
@@ -44,7 +46,7 @@ export interface FioJob {
 /** A reason why a fio result is inconclusive. */
 export type FioObstacle =
   | Ruling<'fio-failed', { job: FioJob }>
-  | Ruling<`fio-${'unlike-wal' | 'in-memory' | 'no-count' | 'no-maximum' | 'few-samples' | 'slow-writes' | 'near-limit'}`>;
+  | Ruling<`fio-${'unlike-wal' | 'in-memory' | 'reused-file' | 'no-count' | 'no-maximum' | 'few-samples' | 'slow-writes' | 'near-limit'}`>;
 
 export interface JudgedFio {
   /** The checks, with the deciding one first. */
@@ -74,7 +76,9 @@ function isWalJob({ syncs, workload }: FioJob): boolean {
 }
 
 export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget, confidence: number): JudgedFio {
-  const { writes, syncs = { percentiles: [] } } = job;
+  const { syncs = { percentiles: [] } } = job;
+  // Overwrites of partial pages wait for reads, which etcd's WAL does not make.
+  const writes = overwritesData(job) && partialPageShare(job) > 0 ? undefined : job.writes;
   const samples = job.samples ?? inferMinSamples(syncs);
   const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
   const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.maxMs);
@@ -149,6 +153,7 @@ export function p99Of(times: FioTimes): number {
 function findTimingObstacle(job: FioJob, syncs: FioTimes, budget: Budget, confidence: number): FioObstacle | undefined {
   const { samples, writes, isUnbuffered } = job;
   if (isInMemory(job, syncs)) return { id: 'fio-in-memory' };
+  if (overwritesData(job)) return { id: 'fio-reused-file' };
   if (samples === undefined) return { id: 'fio-no-count' };
   if (syncs.maxMs === undefined) return { id: 'fio-no-maximum' };
   const isWithin = (limitMs: number): boolean =>

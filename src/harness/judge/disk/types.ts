@@ -29,6 +29,7 @@ export type DoubtCode =
   | 'fio-failed'
   | 'fio-unlike-wal'
   | 'fio-in-memory'
+  | 'fio-reused-file'
   | 'fio-no-count'
   | 'fio-no-maximum'
   | 'fio-few-samples'

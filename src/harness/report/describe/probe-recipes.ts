@@ -38,9 +38,9 @@ const MIN_FIO_PAIRS = 6;
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   member: 'reproduces the I/O of one etcd member (WAL fsyncs, backend commits and a compaction)',
   wal: 'appends records to preallocated 64 MB WAL segments, with an fdatasync after each record',
-  'fio-2300': 'is equivalent to fio --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m',
+  'fio-2300': 'is equivalent to fio --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m --unlink=1',
   'fio-8000':
-    'is equivalent to OpenShift’s recommended test, fio --rw=write --ioengine=sync --fdatasync=1 --bs=8000 --size=100m --runtime=60 --time_based',
+    'is equivalent to OpenShift’s recommended test, fio --rw=write --ioengine=sync --fdatasync=1 --bs=8000 --size=100m --runtime=60 --time_based --unlink=1',
   backend: 'writes random pages like etcd’s backend, with one commit every 100 ms',
   together: 'runs WAL and backend writes together, then adds each --neighbour in turn',
   ladder: 'finds the highest fsync rate at which p99 latency stays within the limit',
