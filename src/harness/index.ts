@@ -32,7 +32,7 @@ import { callTask } from './tasks/call.ts';
 import { clusterTask, LOCAL_CLUSTER_OPTIONS, type LocalCluster } from './tasks/cluster.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask } from './tasks/diagnose.ts';
 import { GATE_OPTIONS, gateTask } from './tasks/gate.ts';
-import { assertVolumeNotFull } from './tasks/load-options.ts';
+import { assertNoVolumeFault } from './tasks/load-options.ts';
 import { PLAN_OPTIONS } from './tasks/plan-options.ts';
 import { planTask } from './tasks/plan.ts';
 import { PROBE_OPTIONS, probeTask } from './tasks/probe.ts';
@@ -69,7 +69,7 @@ export function run(options: RunOptions | Omit<RunOptions, 'profile'> | SeveralS
     const { output } = options;
     const result = await runTask({ ...args, output }, context);
     if (output !== undefined) await writeRunDirectory(result, { root: output });
-    assertVolumeNotFull([result]);
+    assertNoVolumeFault([result]);
     return withHeadline(result);
   });
 }
@@ -80,7 +80,7 @@ export function assess(options: AssessOptions = {}): Promise<AssessResult> {
     const { output } = options;
     const result = await assessTask({ ...args, output }, context);
     if (output !== undefined) await writeAssessmentDirectory(result, output);
-    assertVolumeNotFull(result.runs);
+    assertNoVolumeFault(result.runs);
     return withHeadline(result);
   });
 }

@@ -10,7 +10,7 @@ import { judgeByThresholds, isMiss, judgeRun } from '../judge/run/reasons.ts';
 import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
 import {
   formatMs,
-  fullVolumeText,
+  volumeFaultText,
   type Bottleneck,
   type Decision,
   type Evidence,
@@ -62,8 +62,8 @@ export function withAdvice({ cause: _stored, ...stored }: Run, facts?: Facts): R
     ...run,
     ...definedOf({ cause }),
     findings: judgeFindings(run, explained).map((found) => describeFinding(found, about)),
-    // A run that filled its volume is no basis for recommendations.
-    recommendations: fullVolumeText(run) === undefined ? runRecommendations(context) : [],
+    // A run whose volume filled up or failed is no basis for recommendations.
+    recommendations: volumeFaultText(run) === undefined ? runRecommendations(context) : [],
   };
 }
 

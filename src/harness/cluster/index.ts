@@ -29,7 +29,7 @@ import { fetchVersion } from './http.ts';
 import { findMetricsUrl } from './metrics/source.ts';
 
 export { walSizeBytes } from './wal-size.ts';
-export { DataDirectoryError, readFreeBytes, fullVolume, parseMemberSettings } from './spawned.ts';
+export { DataDirectoryError, VolumeFaultError, readFreeBytes, volumeFault, parseMemberSettings } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
 export { membersWithMetrics } from './target.ts';
 export { httpGet } from './http.ts';

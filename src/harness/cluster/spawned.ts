@@ -1,7 +1,7 @@
 /** Starts a cluster on the loopback interface. Each member has its own ports and data directory. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { readVolumeSpace } from '../../common/platform/volume-space.ts';
@@ -10,7 +10,7 @@ import { freePorts, consecutivePorts } from './ports.ts';
 import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, fetchVersion } from './http.ts';
 import { copyData } from './copy-data.ts';
 import type { MemberData, MemberFaults, StartedSpec, Target } from './target.ts';
-import { formatBytes, type Settings } from '../results/run/index.ts';
+import { formatBytes, type Settings, VOLUME_FAILED, VOLUME_FULL, type VolumeFault } from '../results/run/index.ts';
 import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
 import { makeAuth } from './auth.ts';
 import { makeCertificates } from './certificates.ts';
@@ -27,6 +27,16 @@ export type PrepareMember = (member: {
 
 /** The host cannot store a member's data, so a retry or a different etcd would also fail. */
 export class DataDirectoryError extends OperationError {}
+
+/** The members' volume filled up or failed. */
+export class VolumeFaultError extends DataDirectoryError {
+  readonly warningCode: VolumeFault;
+
+  constructor(warningCode: VolumeFault, message: string) {
+    super(message);
+    this.warningCode = warningCode;
+  }
+}
 
 export interface StartOptions extends ReadyOptions {
   /** Fills the data directory of a member before its first start. */
@@ -111,13 +121,13 @@ export async function spawnCluster(
       data: createDataControl(dir, members, awaitReady, setUp, options),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
-        return failed === undefined ? links?.failure() : (fullVolumeError(root)?.message ?? failed);
+        return failed === undefined ? links?.failure() : (findVolumeFault(root, failed)?.message ?? failed);
       },
       stop,
     };
   } catch (error) {
     const isInterrupted = signal?.aborted === true;
-    const reason = isInterrupted ? undefined : fullVolumeError(root);
+    const reason = isInterrupted ? undefined : findVolumeFault(root);
     await stop();
     throw reason ?? error;
   }
@@ -130,28 +140,57 @@ export function readFreeBytes(directory: string): number {
 }
 
 /** Returns undefined if there is space for the next WAL segment, in which case a member failed for another reason. */
-export function fullVolumeError(directory: string): OperationError | undefined {
+export function fullVolumeError(directory: string): VolumeFaultError | undefined {
   const freeBytes = readFreeBytes(directory);
   if (freeBytes >= SEGMENT_BYTES) return undefined;
-  return new DataDirectoryError(
+  return new VolumeFaultError(
+    VOLUME_FULL,
     `the volume is full (${formatBytes(freeBytes)} free in ${directory}), and etcd needs ${formatBytes(SEGMENT_BYTES)} ` +
       'for the next WAL segment: use --data-root on a larger volume, or a shorter --duration',
   );
 }
 
-/** Returns an error if a full volume explains why members failed. Call this before their data is removed. */
-export function fullVolume(target: Target | undefined): OperationError | undefined {
+const VOLUME_FAILURES: Readonly<Partial<Record<string, string>>> = {
+  EROFS: 'the filesystem became read-only',
+  EIO: 'the volume returned an I/O error',
+};
+/** An I/O error as the bundled server and etcd log it. */
+const LOGGED_IO_ERROR = /\bEIO\b|input\/output error/i;
+
+/** Tests the volume with a write to the cluster's temporary directory. A transient I/O error shows only in `memberFailure`. */
+export function findVolumeFault(root: string, memberFailure = ''): VolumeFaultError | undefined {
+  const code = testWrite(root) ?? (LOGGED_IO_ERROR.test(memberFailure) ? 'EIO' : '');
+  const failure = VOLUME_FAILURES[code];
+  if (failure === undefined) return fullVolumeError(root);
+  return new VolumeFaultError(
+    VOLUME_FAILED,
+    `${failure} (${code}): check the kernel log (dmesg), and delete ${root} if it is still there after the repair`,
+  );
+}
+
+/** Returns the error code of a synced write, or undefined if it succeeds. */
+function testWrite(directory: string): string | undefined {
+  try {
+    writeFileSync(join(directory, 'write-test'), 'etcdmark', { flush: true });
+    return undefined;
+  } catch (error) {
+    return errorCode(error);
+  }
+}
+
+/** Returns an error if a full or failed volume explains why members failed. Call this before their data is removed. */
+export function volumeFault(target: Target | undefined): VolumeFaultError | undefined {
   const directory = target?.members.find(({ dataDir }) => dataDir !== undefined)?.dataDir;
-  return directory === undefined ? undefined : fullVolumeError(directory);
+  return directory === undefined ? undefined : findVolumeFault(dirname(directory), target?.failure());
 }
 
 function newDataDirectory(parent: string): TempDirectory {
   try {
     return makeTempDirectory(parent);
   } catch (error) {
-    throw new DataDirectoryError(
-      `cannot create a data directory in ${parent}: ${errorCode(error) ?? errorMessage(error)}`,
-    );
+    const reason = errorCode(error) ?? errorMessage(error);
+    const message = `cannot create a data directory in ${parent}: ${reason}`;
+    throw reason in VOLUME_FAILURES ? new VolumeFaultError(VOLUME_FAILED, message) : new DataDirectoryError(message);
   }
 }
 

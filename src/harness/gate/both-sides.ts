@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage } from '../../common/base/errors.ts';
-import { DataDirectoryError, fullVolume, startTarget, type Target, type TargetSpec } from '../cluster/index.ts';
+import { DataDirectoryError, volumeFault, startTarget, type Target, type TargetSpec } from '../cluster/index.ts';
 import { latencyFromBuckets } from '../results/run/buckets.ts';
 import type { Snapshot } from '../results/run/index.ts';
 import { SIDES, type Side } from '../results/gate.ts';
@@ -169,8 +169,8 @@ export class BothSides {
       return await action();
     } catch (error) {
       if (!(error instanceof TargetFailure)) throw error;
-      const full = fullVolume(this.running.get(side)?.target);
-      if (full !== undefined) throw full;
+      const fault = volumeFault(this.running.get(side)?.target);
+      if (fault !== undefined) throw fault;
       const hasExited = this.running.get(side)?.target.failure() !== undefined;
       if (hasExited) throw new SideFailure(side, { id: 'ended', kind: 'broken', message: error.message });
       throw new SideFailure(side, { id: 'no-service', kind: 'unserved', message: error.message });

@@ -1,5 +1,5 @@
 /** Combines the verdicts and recommendations of several runs. */
-import { checksOf, worstFirst, worstVerdict, listViolations } from '../results/run/index.ts';
+import { checksOf, worstFirst, worstVerdict, listViolations, volumeFaultCode } from '../results/run/index.ts';
 import type { Decision, Probe, Reason, Recommendation, Run, Sizing, Verdict } from '../results/run/index.ts';
 import { lacksSamples, likelyVerdict } from './disk/checks.ts';
 import { confidentVerdict } from './disk/percentile.ts';
@@ -26,7 +26,15 @@ export function decidingReason(runs: readonly Run[]): Decision | undefined {
       return counted.map((reason) => ({ ...reason, load: run.profile.name }));
     });
   const fromProbe = probed && !isResolvedByWorkloads(probed.disk!, runs) ? probed.reasons!.filter(isProbeReason) : [];
-  return worstFirst<Decision>([...fromProbe, ...fromWorkloads, ...missingWorkloadReasons(runs)])[0];
+  // A full or failed volume matters more than any other reason to be inconclusive.
+  const faulted = runs.find((run) => volumeFaultCode(run) !== undefined);
+  const fromFault = faulted
+    ? [
+        ...fromWorkloads.filter(({ load, verdict }) => load === faulted.profile.name && verdict === 'inconclusive'),
+        ...missingWorkloadReasons(runs),
+      ]
+    : [];
+  return worstFirst<Decision>([...fromFault, ...fromProbe, ...fromWorkloads, ...missingWorkloadReasons(runs)])[0];
 }
 
 /** Warning code on the last run of an assessment that ended early. */

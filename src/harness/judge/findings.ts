@@ -3,7 +3,8 @@ import {
   checksOf,
   type Check,
   type Finding,
-  fullVolumeText,
+  volumeFaultCode,
+  type VolumeFault,
   type MeasuredRun,
   SEVERITIES,
 } from '../results/run/index.ts';
@@ -31,7 +32,7 @@ type Disagreement = { probed?: Check | undefined };
 
 /** `code` overrides `id` as the finding's code in the JSON. */
 export type FindingRuling = { readonly severity: Finding['severity']; readonly code?: string } & (
-  | Ruling<'wrong-answers' | 'volume-full' | 'disk-unsafe' | 'bottleneck-none' | 'bottleneck' | 'slow-network'>
+  | Ruling<'wrong-answers' | VolumeFault | 'disk-unsafe' | 'bottleneck-none' | 'bottleneck' | 'slow-network'>
   | Ruling<'no-steady-state' | 'bundled-target' | 'shared-disk'>
   | Ruling<
       'disk-healthy' | 'disk-in-doubt' | 'disk-fault' | 'slow-backend-commit',
@@ -50,11 +51,11 @@ type MaybeFinding = FindingRuling | false | undefined;
 /** Returns the findings, most severe first. If the volume filled up, errors and latency say nothing about the target and are skipped. */
 export function judgeFindings(run: MeasuredRun, explained: RunCauses | undefined): FindingRuling[] {
   const cause = explained && (explained.causes[0]?.cause ?? 'unknown');
-  const isFull = fullVolumeText(run) !== undefined;
+  const fault = volumeFaultCode(run);
   const all: MaybeFinding[] = [
     run.audit && listViolations(run.audit).length > 0 && { id: 'wrong-answers', severity: 'critical' },
-    isFull && { id: 'volume-full', severity: 'critical' },
-    ...(isFull
+    fault && { id: fault, severity: 'critical' },
+    ...(fault
       ? []
       : [...diskFindings(run, cause), ...workloadFindings(run, explained), ...clusterFindings(run, cause)]),
   ];

@@ -5,7 +5,7 @@ import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { prepareRestoredCluster, type Backup } from '../backup/for-workload.ts';
 import { startFromBackup } from '../backup/start.ts';
 import { type ControlClient, withControl } from '../cluster/control/index.ts';
-import { fullVolume, type ListedRange, type StartedSpec, type Target } from '../cluster/index.ts';
+import { volumeFault, type ListedRange, type StartedSpec, type Target } from '../cluster/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import type { Snapshot } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
@@ -87,7 +87,7 @@ async function withSettledMembers<T>(
       return use(control);
     });
   } catch (error) {
-    const reason = fullVolume(target)?.message ?? target.failure() ?? errorMessage(error);
+    const reason = volumeFault(target)?.message ?? target.failure() ?? errorMessage(error);
     await target.stop();
     signal.throwIfAborted();
     throw new OperationError(`a member restored from the backup failed: ${reason}`);

@@ -4,6 +4,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
+import { VolumeFaultError } from '../cluster/index.ts';
 import { hostFacts } from '../host/environment.ts';
 import { needsMoreTime, workloadReasons, WORKLOADS_MISSING } from '../judge/assessment.ts';
 import { LONG_WORKLOAD_S, overloadsSharedDisk } from '../judge/run/disks.ts';
@@ -11,7 +12,7 @@ import { type ProbeOptions, expectedProbeS } from '../probe/index.ts';
 import { workloadLine, probeLine, type ResultOf } from '../report/index.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Step } from '../results/progress.ts';
-import { fullVolumeText, type Probe, type Run } from '../results/run/index.ts';
+import { volumeFaultText, type Probe, type Run } from '../results/run/index.ts';
 import { bundleAssessment } from '../store/bundles.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
@@ -88,7 +89,7 @@ interface Listeners {
   readonly onLoads?: (soFar: ResultOf<'assessment'>) => void;
 }
 
-/** Runs the assessment. Stops early if a volume fills up. */
+/** Runs the assessment. Stops early if a volume fills up or fails. */
 export function assessTask(
   args: LoadArguments<typeof ASSESS_OPTIONS>,
   context: TaskContext,
@@ -192,7 +193,12 @@ async function assess(
         disk,
         maintenanceTimes,
       };
-      return unlessInterrupted(measureWorkload(load, { ...args, durationS: loadS }, context), signal);
+      return unlessInterrupted(measureWorkload(load, { ...args, durationS: loadS }, context), signal).catch(
+        (error: unknown) => {
+          if (error instanceof VolumeFaultError && runs.length > 0) onLoads?.(buildAssessment(runs, profiles, error));
+          throw error;
+        },
+      );
     };
     let run = await measure();
     if (run === undefined) break;
@@ -226,19 +232,29 @@ async function assess(
     runs.push(run);
     onLoads?.(buildAssessment(runs, profiles));
     progress.note(workloadLine(run));
-    if (fullVolumeText(run) !== undefined) break;
+    if (volumeFaultText(run) !== undefined) break;
   }
   if (runs.length === 0) signal.throwIfAborted();
   return buildAssessment(runs, profiles);
 }
 
-/** The assessment of the runs so far. It cannot pass while workloads are missing. */
-function buildAssessment(runs: readonly Run[], profiles: readonly Profile[]): ResultOf<'assessment'> {
+/** The assessment of the runs so far. It cannot pass while workloads are missing. `fault` prevented the next one. */
+function buildAssessment(
+  runs: readonly Run[],
+  profiles: readonly Profile[],
+  fault?: VolumeFaultError,
+): ResultOf<'assessment'> {
   const missing = profiles.slice(runs.length).map(({ name }) => name);
   if (missing.length === 0) return bundleAssessment(runs);
   const last = runs.at(-1)!;
-  const warning = { code: WORKLOADS_MISSING, text: `The assessment ended before running ${missing.join(' and ')}.` };
-  return bundleAssessment([...runs.slice(0, -1), { ...last, warnings: [...(last.warnings ?? []), warning] }]);
+  const ended = `The assessment ended before running ${missing.join(' and ')}`;
+  const added = fault
+    ? [
+        { code: WORKLOADS_MISSING, text: `${ended}: ${fault.message}.` },
+        { code: fault.warningCode, text: fault.message },
+      ]
+    : [{ code: WORKLOADS_MISSING, text: `${ended}.` }];
+  return bundleAssessment([...runs.slice(0, -1), { ...last, warnings: [...(last.warnings ?? []), ...added] }]);
 }
 
 /**

@@ -5,7 +5,7 @@ import { capacityFacts, deriveObjects } from '../capacity/index.ts';
 
 import {
   readFreeBytes,
-  fullVolume,
+  volumeFault,
   parseMemberSettings,
   startTarget,
   type StartedSpec,
@@ -20,7 +20,7 @@ import { describeVolume } from '../probe/index.ts';
 import { progressFromFraction } from '../results/progress.ts';
 import {
   clusterField,
-  fullVolumeText,
+  volumeFaultText,
   type Facts,
   type Knee,
   type Probe,
@@ -312,7 +312,7 @@ async function runOnFreshTarget(
     const probed = disk && { disk: withSizing(disk, sizing) };
     return withAdvice({ ...run, ...cluster, ...probed, warnings }, { ...capacity, sizing });
   } catch (error) {
-    throw (error instanceof OperationError ? fullVolume(target) : undefined) ?? error;
+    throw (error instanceof OperationError ? volumeFault(target) : undefined) ?? error;
   } finally {
     await target.stop();
   }
@@ -342,8 +342,8 @@ function silentSourceWarnings(profile: Profile, args: LoadArguments): Warning[] 
   return text === undefined ? [] : [{ code: 'silent-source', text }];
 }
 
-/** Throws if a volume filled up, because errors and latencies after that say nothing about the target. */
-export function assertVolumeNotFull(runs: readonly Run[]): void {
-  const [full] = runs.flatMap((run) => fullVolumeText(run) ?? []);
-  if (full !== undefined) throw new OperationError(full);
+/** Throws if a volume filled up or failed, because errors and latencies after that say nothing about the target. */
+export function assertNoVolumeFault(runs: readonly Run[]): void {
+  const [fault] = runs.flatMap((run) => volumeFaultText(run) ?? []);
+  if (fault !== undefined) throw new OperationError(fault);
 }

@@ -1,7 +1,7 @@
 /** Runs a workload and builds the judged result. */
 import { definedOf } from '../../common/base/defined.ts';
 import { runResult } from '../assemble/run.ts';
-import { fullVolume } from '../cluster/index.ts';
+import { volumeFault } from '../cluster/index.ts';
 import {
   type Facts,
   schemaWarning,
@@ -9,7 +9,6 @@ import {
   type Probe,
   type Run,
   RUN_SCHEMA_VERSION,
-  VOLUME_FULL,
 } from '../results/run/index.ts';
 import { measuredPace } from '../runner/measured-pace.ts';
 import { type RunProfileOptions, runProfile } from '../runner/run-profile.ts';
@@ -41,7 +40,7 @@ function buildRun(parts: RunParts, startedAt: string, options: MeasureRunOptions
   const { command, environment, facts, disk, knee, profile, seed, target } = options;
   const { saturation, ...generator } = parts.generator;
   const hasFailed = parts.total.errors > 0 || target.failure() !== undefined;
-  const full = hasFailed ? fullVolume(target) : undefined;
+  const volumeError = hasFailed ? volumeFault(target) : undefined;
   const judged = runResult({
     schemaVersion: RUN_SCHEMA_VERSION,
     kind: 'run',
@@ -52,7 +51,9 @@ function buildRun(parts: RunParts, startedAt: string, options: MeasureRunOptions
     ...parts,
     generator: { ...generator, ...(generator.saturated && { because: saturation.map(saturationEvidence) }) },
     ...measuredPace(fitProfile(profile, options), parts, facts),
-    ...(full === undefined ? {} : { warnings: [{ code: VOLUME_FULL, text: full.message }, ...parts.warnings] }),
+    ...(volumeError === undefined
+      ? {}
+      : { warnings: [{ code: volumeError.warningCode, text: volumeError.message }, ...parts.warnings] }),
     ...definedOf({ disk, knee }),
     ...(Object.keys(facts).length === 0 ? {} : { facts }),
   });

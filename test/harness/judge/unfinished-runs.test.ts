@@ -25,6 +25,7 @@ it('does not pass a run without requests on its audit', () => {
 it.each([
   [{ partial: true }, 'cut-short'],
   [{ warnings: [{ code: VOLUME_FULL, text: 'full' }] }, 'volume-full'],
+  [{ partial: true, warnings: [{ code: 'volume-failed', text: 'EIO' }] }, 'volume-failed'],
 ])('gives one reason for a run without requests that ended with %j', (changes, id) => {
   const rulings = judgeRun({ ...run, total: { ...run.total, scheduled: 0 }, ...changes });
   expect(rulings.filter(({ verdict }) => verdict !== 'pass')).toMatchObject([{ id }]);

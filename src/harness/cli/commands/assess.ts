@@ -6,7 +6,7 @@ import { withHeadline, type ResultOf } from '../../report/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
-import { assertVolumeNotFull } from '../../tasks/load-options.ts';
+import { assertNoVolumeFault } from '../../tasks/load-options.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import {
   DETAILS_OPTION,
@@ -72,7 +72,7 @@ export const assessCommand = defineCommand({
     if (!measured) return EXIT.inconclusive;
     const assessment = await conclude(measured, context);
     await saveAssessment(assessment);
-    assertVolumeNotFull(assessment.runs);
+    assertNoVolumeFault(assessment.runs);
     return verdictExitCode(assessment.verdict);
   },
 });

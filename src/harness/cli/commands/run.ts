@@ -1,11 +1,11 @@
 /** `etcdmark run`: runs one workload against a target and stores the result. */
 import { splitList } from '../../../common/base/units.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { fullVolumeText } from '../../results/run/index.ts';
+import { volumeFaultText } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
 import { writeComparisonPage, writeRunDirectory } from '../../store/run-directory.ts';
 import { compareDisks } from '../../tasks/disk-comparison.ts';
-import { assertVolumeNotFull } from '../../tasks/load-options.ts';
+import { assertNoVolumeFault } from '../../tasks/load-options.ts';
 import { toggle } from '../../tasks/options.ts';
 import { resolveWorkload, RUN_OPTIONS, runTask } from '../../tasks/run.ts';
 import { withSnapshot, resolveMemberArguments } from '../../tasks/started-members.ts';
@@ -64,7 +64,7 @@ export const runCommand = defineCommand({
     const result = await conclude(measured, context);
     const runs = runsIn(result);
     // Print before storing, because the disk may be full by now.
-    if (args.json || runs.every((run) => fullVolumeText(run) === undefined))
+    if (args.json || runs.every((run) => volumeFaultText(run) === undefined))
       await print(result, args, context, detailOptions(args));
     if (!args.json) stdout.write('\n');
     for (const run of runs) {
@@ -77,7 +77,7 @@ export const runCommand = defineCommand({
       });
     }
     await saveReports(result, args, context);
-    assertVolumeNotFull(runs);
+    assertNoVolumeFault(runs);
     return verdictExitCode(result.verdict);
   },
 });

@@ -1,5 +1,5 @@
 /** Finds out why a run missed a limit, by applying the diagnosis rules to its slow seconds. */
-import { fullVolumeText, type MeasuredRun, parsePercentile } from '../../results/run/index.ts';
+import { volumeFaultText, type MeasuredRun, parsePercentile } from '../../results/run/index.ts';
 import { cpuShortage } from '../cpu-waits.ts';
 import {
   type DiagnosisContext,
@@ -36,7 +36,7 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
   const isStoppedAtQuota = isStopped && isAtQuota(run);
   const isStoppedBySilence = isStopped && runSilencesMs(run).length > 0;
   const missed = reasons.filter(isMiss);
-  if ((missed.length === 0 && !isStoppedAtQuota && !isStoppedBySilence) || fullVolumeText(run) !== undefined)
+  if ((missed.length === 0 && !isStoppedAtQuota && !isStoppedBySilence) || volumeFaultText(run) !== undefined)
     return undefined;
   const metrics = missed.map(({ metric }) => metric);
   const spent = estimateWaits(run, metrics);

@@ -1,6 +1,13 @@
 /** Computes the verdict of a run, with one ruling per limit. */
-import { checksOf, metricAt, fullVolumeText, isMeasured, worstFirst, listViolations } from '../../results/run/index.ts';
-import type { Check, MeasuredRun, Probe, Reason, Threshold, Verdict } from '../../results/run/index.ts';
+import {
+  checksOf,
+  metricAt,
+  volumeFaultCode,
+  isMeasured,
+  worstFirst,
+  listViolations,
+} from '../../results/run/index.ts';
+import type { Check, MeasuredRun, Probe, Reason, Threshold, Verdict, VolumeFault } from '../../results/run/index.ts';
 import type { DiskCheck, DurabilityProblem } from '../disk/types.ts';
 import { unsafeVolume } from '../disk/volume.ts';
 import type { Ruling } from '../ruling.ts';
@@ -18,7 +25,7 @@ interface Confounded {
 
 /** `metric` is the path of the value in the run result. */
 export type RunRuling = { readonly metric: string; readonly verdict: Verdict } & (
-  | Ruling<'nothing-measured' | 'cut-short' | 'volume-full' | 'audit' | 'modelled-fault' | 'no-fsyncs'>
+  | Ruling<'nothing-measured' | 'cut-short' | VolumeFault | 'audit' | 'modelled-fault' | 'no-fsyncs'>
   | Ruling<'probe', { doubt: Check['doubt'] }>
   | Ruling<'unsafe-volume', { unsafe: DurabilityProblem }>
   | Ruling<'member-disk', { check: DiskCheck; doubt: DiskCheck['doubt'] }>
@@ -31,28 +38,34 @@ const UNSEEN_METRIC = 'server.unseenMembers';
 const ELECTIONS_METRIC = 'server.leaderChanges';
 const NOTHING_MEASURED: RunRuling = { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' };
 
-/** Returns the rulings worst first, so the first has the run's verdict. Errors on a full volume do not count against the target. */
+/** Returns the rulings worst first, so the first has the run's verdict. Errors on a full or failed volume do not count against the target. */
 export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   const { audit, disk, partial } = run;
-  const [unsafe, isFull] = [unsafeVolume(run), fullVolumeText(run) !== undefined];
+  const [unsafe, fault] = [unsafeVolume(run), volumeFaultCode(run)];
   // A consistency check without requests proves nothing. A probe without a workload has no such check and is judged alone.
-  const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !isFull;
+  const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !fault;
   const all: (RunRuling | false | undefined)[] = [
-    isFull && { id: 'volume-full', metric: 'total.errors', verdict: 'inconclusive' },
+    fault && { id: fault, metric: 'total.errors', verdict: 'inconclusive' },
     audit && { id: 'audit', metric: 'audit', verdict: listViolations(audit).length > 0 ? 'fail' : 'pass' },
     disk && probeRuling(disk),
     unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
-    !isFull && partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive' },
+    !fault && partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive' },
     isEmpty && NOTHING_MEASURED,
-    ...(isFull || run.total.scheduled === 0 ? [] : workloadAndDiskRulings(run)),
-    !isFull && diskModelRuling(run),
+    ...(fault || run.total.scheduled === 0 ? [] : workloadAndDiskRulings(run)),
+    !fault && diskModelRuling(run),
   ];
   const [first, ...others] = worstFirst(all.filter((ruling) => typeof ruling === 'object'));
   return [first ?? NOTHING_MEASURED, ...others];
 }
 
 /** Rulings that establish whether the measurements are complete and the target's responses were correct. */
-const ALWAYS_DECIDING: readonly RunRuling['id'][] = ['audit', 'nothing-measured', 'cut-short', 'volume-full'];
+const ALWAYS_DECIDING: readonly RunRuling['id'][] = [
+  'audit',
+  'nothing-measured',
+  'cut-short',
+  'volume-full',
+  'volume-failed',
+];
 
 /** Implements --only-thresholds: the user's thresholds decide, as measured. Other rulings that did not pass become notes. */
 export function judgeByThresholds(run: MeasuredRun): Record<'deciding' | 'notes', RunRuling[]> {

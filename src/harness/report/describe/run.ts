@@ -2,7 +2,7 @@
 import { isSecondaryFinding } from '../../judge/findings.ts';
 import { fellBehind } from '../../judge/run/schedule.ts';
 import { causeText } from '../../wording/run/findings.ts';
-import { uncapitalize, formatSeconds, type Run, targetText, VOLUME_FULL } from '../../results/run/index.ts';
+import { uncapitalize, formatSeconds, type Run, targetText, volumeFaultCode } from '../../results/run/index.ts';
 import {
   answer,
   type Blocks,
@@ -30,7 +30,9 @@ import { combineAdvice, settingChanges, settingsSection, sizingWarnings } from '
 export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
   const [{ verdict, reasons = [], cause, findings }, advice] = [run, combineAdvice([run])];
   // These warnings already appear as reasons.
-  const warnings = (run.warnings ?? []).filter(({ code }) => !['cut-short', 'no-metrics', VOLUME_FULL].includes(code));
+  const warnings = (run.warnings ?? []).filter(
+    ({ code }) => !['cut-short', 'no-metrics', volumeFaultCode(run)].includes(code),
+  );
   const { checks, notes, passed } = runChecks(run, summary);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];
   // A terminal shows only the text of a card.

@@ -11,6 +11,7 @@ import {
   type Recommendation,
   type Run,
   type Sizing,
+  volumeFaultCode,
 } from '../../results/run/index.ts';
 import { failoverText } from '../../wording/settings.ts';
 import { quotaCostText, resizeFirstText, uncompactedText } from '../../wording/sizing.ts';
@@ -39,8 +40,9 @@ export interface Advice {
   readonly conditional?: Advice;
 }
 
-/** Combines the recommendations of one run, or of all runs in an assessment. */
+/** Combines the recommendations of one run, or of all runs in an assessment. There are none if the volume filled up or failed. */
 export function combineAdvice(runs: readonly Run[]): Advice {
+  if (runs.some((run) => volumeFaultCode(run) !== undefined)) return { recommendations: [], runs };
   const advice = {
     recommendations: strictestRecommendations(runs.map(safeRecommendations)),
     sizing: combineRunSizings(runs),

@@ -18,6 +18,14 @@ export type { Sizing } from './sizing.ts';
 export { metricAt } from './metric.ts';
 export { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from './percentile.ts';
 export { schemaWarning, parseProbe, parseRun, serializeProbe, serializeRun } from './parse.ts';
-export { fullVolumeText, RUN_SCHEMA_VERSION, VOLUME_FULL, listViolations } from './run.ts';
+export {
+  volumeFaultCode,
+  volumeFaultText,
+  type VolumeFault,
+  RUN_SCHEMA_VERSION,
+  VOLUME_FAILED,
+  VOLUME_FULL,
+  listViolations,
+} from './run.ts';
 export type * from './run.ts';
 export type { PlannedNeeds, Resources } from './probe.ts';

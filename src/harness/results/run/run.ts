@@ -547,9 +547,18 @@ export type MeasuredRun = Omit<Run, 'verdict' | 'reasons' | 'cause' | 'findings'
 /** The warning code for a data volume that filled up, which invalidates the run. */
 export const VOLUME_FULL = 'volume-full';
 
-/** The volume-full warning's text; undefined if the volume did not fill up. */
-export function fullVolumeText({ warnings }: Pick<Run, 'warnings'>): string | undefined {
-  return warnings?.find(({ code }) => code === VOLUME_FULL)?.text;
+/** The warning code for a data volume that became read-only or returned I/O errors, which also invalidates the run. */
+export const VOLUME_FAILED = 'volume-failed';
+
+export type VolumeFault = typeof VOLUME_FULL | typeof VOLUME_FAILED;
+
+export function volumeFaultCode({ warnings = [] }: Pick<Run, 'warnings'>): VolumeFault | undefined {
+  return ([VOLUME_FAILED, VOLUME_FULL] as const).find((fault) => warnings.some(({ code }) => code === fault));
+}
+
+/** The warning's text; undefined if the volume neither filled up nor failed. */
+export function volumeFaultText({ warnings }: Pick<Run, 'warnings'>): string | undefined {
+  return warnings?.find(({ code }) => code === volumeFaultCode({ warnings }))?.text;
 }
 
 /** The code of the warning that a load generator exited or became unreachable during the workload. */

@@ -15,7 +15,7 @@ import {
   type Check,
   type Evidence,
   type Finding,
-  fullVolumeText,
+  volumeFaultText,
   SEVERITIES,
   type MeasuredRun,
   type Run,
@@ -24,6 +24,7 @@ import {
 } from '../../results/run/index.ts';
 import { checkNames, remedyText, sharedDiskText, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
+import { REPAIR_VOLUME } from './reasons.ts';
 import { nextStep } from './next-steps.ts';
 
 /** `text` is an explanation, for when the title and the next step are not enough. */
@@ -93,8 +94,14 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
   'volume-full': (_, { run }) => ({
     title: 'The volume ran out of space',
     next: 'Rerun with --data-root on a larger volume or with a shorter --duration.',
-    because: [{ text: fullVolumeText(run)! }],
+    because: [{ text: volumeFaultText(run)! }],
     source: 'etcd exits if it cannot write the next WAL segment',
+  }),
+  'volume-failed': (_, { run }) => ({
+    title: 'The volume failed',
+    next: REPAIR_VOLUME,
+    because: [{ text: volumeFaultText(run)! }],
+    source: 'etcd exits if it cannot write its WAL',
   }),
   'disk-unsafe': (_, { run, unsafe }) => {
     const probed = run.disk?.warnings.find(({ isUnsafe }) => isUnsafe);

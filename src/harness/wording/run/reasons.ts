@@ -11,13 +11,14 @@ import {
   formatQuantity,
   formatPercent,
 } from '../../results/run/index.ts';
-import { fullVolumeText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../results/run/index.ts';
+import { volumeFaultText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../results/run/index.ts';
 import { capitalize, parsePercentile, listViolations } from '../../results/run/index.ts';
 import { checkNames, checkRow, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
 import { describeCpuShortage, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 
 export const NOTHING_MEASURED = 'Nothing was measured.';
+export const REPAIR_VOLUME = 'Repair or replace the volume, then run the command again.';
 
 /** A reason has a row, a note, or both. Its `text` is built from them. */
 type Words = Partial<Reason>;
@@ -28,7 +29,11 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
     const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
     return { note: `${capitalize(why)}. The results are partial.` };
   },
-  'volume-full': (_, run) => ({ note: `The results are not valid, because ${fullVolumeText(run)}.` }),
+  'volume-full': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
+  'volume-failed': (_, run) => ({
+    note: `The results are not valid, because ${volumeFaultText(run)}.`,
+    next: REPAIR_VOLUME,
+  }),
   audit: ({ verdict }, { audit }) => ({
     note:
       verdict === 'pass'
