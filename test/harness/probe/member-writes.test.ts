@@ -5,6 +5,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { DiskFile } from '../../../src/common/base/disk.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
+import { readPageBytes } from '../../../src/harness/host/page-size.ts';
+import { recordedTree } from '../../support/recorded-tree.ts';
 import { COMMITTING, UNCOMMITTED_BYTES } from '../../../src/harness/probe/load/load.ts';
 import { commitsLoad } from '../../../src/harness/probe/load/database-load.ts';
 import { writeQueue } from '../../../src/harness/probe/load/write-queue.ts';
@@ -51,6 +53,17 @@ it('commits about as many bytes as etcd did, with two syncs each, and nothing wh
   expect(bytes / 100e6).toBeCloseTo(1.1, 1);
   expect(syncs).toBe(880);
   expect(load.dueMs!(100)).toBe(200);
+});
+
+it.each([4, 64])('commits whole pages of %d KiB, as the kernel reports them', (sizeKiB) => {
+  const smaps = `Size: 128 kB\nKernelPageSize:  ${sizeKiB} kB\n`;
+  const pageBytes = readPageBytes(recordedTree({ files: { '/proc/self/smaps': smaps }, links: {} }));
+  const writes: number[][] = [];
+  const write = ({ length }: Uint8Array, at: number) => writes.push([length, at % length]);
+  const files = { database: () => ({ write, datasync() {}, sizeBytes: () => 64 << 20 }) };
+  const spec = { kind: 'commits', directory: '', backend: Int32Array.of(100, 0, 0), pageBytes };
+  commitsLoad(spec, { nowMs: () => 0, random: seededRandom(1), files }).step();
+  expect(writes).toEqual(Array(6).fill([1024 * sizeKiB, 0]));
 });
 
 it('keeps the burst of a profile, and its steady load until the end', () => {

@@ -7,6 +7,7 @@
  */
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
+/** The usual page size. bbolt uses that of the host, which is 16 or 64 KiB on some arm64 kernels. */
 export const PAGE_BYTES = 4096;
 export const BACKEND_COMMITS_PER_S = 10;
 /** Each fsync writes the data and the filesystem journal. Source: counted on EBS; see the disk model catalog. */
@@ -62,11 +63,12 @@ export function estimateCompaction(databaseBytes: number, writesPerS: number): C
 }
 
 /** Returns the writes that a compaction adds to its commit number `i`. Large commits come first, so that a short probe includes them. */
-export function batchPages({ rewrites }: CompactionSize, i: number): readonly number[] {
-  if (i >= rewrites) return OLD_BATCH;
-  return Array.from(
-    { length: RECENT_BATCH_WRITES[i % RECENT_BATCH_WRITES.length]! },
-    (_, write) => 1 + (write % MAX_LEAF_PAGES),
+export function batchPages({ rewrites }: CompactionSize, i: number, pageBytes = PAGE_BYTES): readonly number[] {
+  const toHostPages = (pages: number): number => Math.ceil((pages * PAGE_BYTES) / pageBytes);
+  if (i >= rewrites) return OLD_BATCH.map(toHostPages);
+  const maxLeaves = Math.ceil((BATCH_REVISIONS * DATABASE_BYTES_PER_REVISION) / pageBytes);
+  return Array.from({ length: Math.min(maxLeaves, RECENT_BATCH_WRITES[i % RECENT_BATCH_WRITES.length]!) }, (_, write) =>
+    toHostPages(1 + (write % MAX_LEAF_PAGES)),
   );
 }
 
@@ -74,8 +76,8 @@ export function batchPages({ rewrites }: CompactionSize, i: number): readonly nu
  * Returns the writes of a commit with `bytes` of new data. They fill the gaps left by the last compaction, which are wider under a heavier
  * workload.
  */
-export function commitPages(bytes: number): number[] {
-  const pages = Math.ceil((bytes * LEAF_BYTES_PER_BYTE) / PAGE_BYTES);
+export function commitPages(bytes: number, pageBytes = PAGE_BYTES): number[] {
+  const pages = Math.ceil((bytes * LEAF_BYTES_PER_BYTE) / pageBytes);
   const gapPages = Math.min(MAX_WRITE_PAGES, Math.ceil(Math.sqrt(pages)));
   const length = Math.ceil(pages / Math.max(1, gapPages));
   return [...REWRITTEN_PAGES, ...Array.from({ length }, (_, i) => Math.min(gapPages, pages - i * gapPages))];

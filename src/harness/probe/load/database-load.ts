@@ -16,9 +16,12 @@ import { type LoadContext, randomWriter } from './member-load.ts';
 const MIB = 1 << 20;
 
 /** Commits as bbolt does (tx.go): write the pages and sync, write the meta page and sync. The pause until the next one counts from the end. */
-export function commitsLoad({ backend, compaction }: CommitsSpec, { nowMs, random, files }: LoadContext): Load {
+export function commitsLoad(
+  { backend, compaction, pageBytes = PAGE_BYTES }: CommitsSpec,
+  { nowMs, random, files }: LoadContext,
+): Load {
   const file = files.database('read-write');
-  const scatter = scatteredWriter(file, random);
+  const scatter = scatteredWriter(file, random, pageBytes);
   const pauseMs = 1000 / BACKEND_COMMITS_PER_S;
   let [nextMs, compactAtMs] = [pauseMs, compaction?.firstAtMs ?? Infinity];
   const length = compaction ? compaction.batches + compaction.rewrites : 0;
@@ -32,11 +35,11 @@ export function commitsLoad({ backend, compaction }: CommitsSpec, { nowMs, rando
     step() {
       const startMs = nowMs();
       if (left === 0 && startMs >= compactAtMs) left = length;
-      const batch = left > 0 ? batchPages(compaction!, length - left--) : undefined;
+      const batch = left > 0 ? batchPages(compaction!, length - left--, pageBytes) : undefined;
       Atomics.store(backend, COMPACTING, batch ? 1 : 0);
       Atomics.store(backend, COMMITTING, 1);
-      const pages = commitPages(Atomics.exchange(backend, UNCOMMITTED_BYTES, 0) >>> 0);
-      const bytes = scatter([...pages, ...(batch ?? [])]) + PAGE_BYTES;
+      const pages = commitPages(Atomics.exchange(backend, UNCOMMITTED_BYTES, 0) >>> 0, pageBytes);
+      const bytes = scatter([...pages, ...(batch ?? [])]) + pageBytes;
       const writtenMs = nowMs();
       file.datasync();
       scatter([1], 0);
@@ -56,12 +59,16 @@ export function commitsLoad({ backend, compaction }: CommitsSpec, { nowMs, rando
 }
 
 /** Returns a function that writes each run of pages at a random offset, or at `page`, and returns the bytes written. */
-function scatteredWriter(file: DiskFile, random: Random): (runs: readonly number[], page?: number) => number {
+function scatteredWriter(
+  file: DiskFile,
+  random: Random,
+  pageBytes: number,
+): (runs: readonly number[], page?: number) => number {
   const write = randomWriter(random);
-  const places = Math.max(1, Math.floor(file.sizeBytes() / PAGE_BYTES) - MAX_WRITE_PAGES);
+  const places = Math.max(1, Math.floor(file.sizeBytes() / pageBytes) - MAX_WRITE_PAGES);
   return (runs, page) => {
-    for (const pages of runs) write(file, pages * PAGE_BYTES, (page ?? random.below(places)) * PAGE_BYTES);
-    return runs.reduce((bytes, pages) => bytes + pages * PAGE_BYTES, 0);
+    for (const pages of runs) write(file, pages * pageBytes, (page ?? random.below(places)) * pageBytes);
+    return runs.reduce((bytes, pages) => bytes + pages * pageBytes, 0);
   };
 }
 
@@ -91,7 +98,7 @@ const DATABASE_OPERATIONS: Readonly<Record<DatabaseSpec['work'], DatabaseOperati
   },
   'scattered writes'({ files, random, nowMs }) {
     const file = files.database('read-write');
-    const scatter = scatteredWriter(file, random);
+    const scatter = scatteredWriter(file, random, PAGE_BYTES);
     const step = (): Sample =>
       timed(nowMs, () => {
         const bytes = scatter(Array<number>(PAGES_PER_SCATTERED_STEP).fill(1));

@@ -38,6 +38,8 @@ export interface CommitsSpec {
   /** Shared with the WAL's thread: the values at `UNCOMMITTED_BYTES`, `COMMITTING` and `COMPACTING`. */
   readonly backend: Int32Array;
   readonly compaction?: Compaction | undefined;
+  /** The host's page size, if known. */
+  readonly pageBytes?: number | undefined;
 }
 
 export interface Compaction extends CompactionSize {

@@ -1,6 +1,8 @@
 /** Reproduces the I/O of one member: WAL fsyncs on a workload's schedule, with concurrent backend commits. */
 import { seededRandom, type Random } from '../../../common/base/random.ts';
 import { definedOf } from '../../../common/base/defined.ts';
+import { readPageBytes } from '../../host/page-size.ts';
+import { hostTree } from '../../host/tree.ts';
 import { DEFAULT_THRESHOLDS, type Limit } from '../../judge/thresholds.ts';
 import { isSettled } from '../../judge/disk/checks.ts';
 import { minQuotaFor } from '../../judge/sizing.ts';
@@ -114,6 +116,7 @@ async function commitsShape(context: RecipeContext, databaseBytes: number, write
     directory: await fillDatabaseFile(context),
     backend: new Int32Array(new SharedArrayBuffer(12)),
     compaction: durationS >= MIN_COMPLETE_PROBE_S ? compaction : undefined,
+    pageBytes: readPageBytes(hostTree()),
   };
 }
 
