@@ -26,6 +26,8 @@ export interface ObjectKind {
   /** Objects created per second. All except `keptShare` of them are deleted again. */
   readonly createsPerS: Quantity;
   readonly keptShare?: number | undefined;
+  /** The share of created objects that have their own lease, and are deleted by revoking it. */
+  readonly revokedShare?: number | undefined;
   /** The mean size of written values relative to `valueBytes`. A few large objects can receive most of the writes. */
   readonly writeFactor?: number | undefined;
   /** The dimension that the count and the write rates scale with. */

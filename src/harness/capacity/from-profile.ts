@@ -38,6 +38,7 @@ interface Effect {
   readonly object: string | undefined;
   readonly updates?: number;
   readonly creates?: number;
+  readonly revocations?: number;
   /** The lifetime of a created object. Infinity if it is never deleted. */
   readonly lifeMs?: number;
 }
@@ -157,10 +158,11 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
   const effectsAt = (level: number): Required<Effect>[] =>
     profile.sources.flatMap((source) => {
       const perS = isUnpaced(source) ? unpacedPerS : arrivalsPerS(source) * (source.pace === 'phases' ? level : 1);
-      return listEffects(source).map(({ object, updates = 0, creates = 0, lifeMs = 0 }) => ({
+      return listEffects(source).map(({ object, updates = 0, creates = 0, revocations = 0, lifeMs = 0 }) => ({
         object,
         updates: perS * updates,
         creates: perS * creates,
+        revocations: perS * revocations,
         // Only the events of one rollout are counted, regardless of their TTL.
         lifeMs: source.model === 'rollout' ? lifeMs : (statedLifeMs(object) ?? lifeMs),
       }));
@@ -194,6 +196,10 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
       updatesPerS,
       createsPerS,
       ...kept,
+      ...revokedShareField(
+        sum(effects, ({ revocations }) => revocations),
+        createsPerS,
+      ),
       ...(pipelines?.assumed.includes(name) && {
         sizeSpread: ASSUMED_SIZE_SPREAD[resource === 'pods' ? 'pod' : 'customResource'],
       }),
@@ -222,6 +228,10 @@ type Kinds = LoadObjects['kinds'];
 
 function retainedShare(keptPerS: number, createsPerS: number): Pick<Kinds[number], 'isKept' | 'keptShare'> {
   return { isKept: keptPerS > 0, ...(keptPerS > 0 && keptPerS < createsPerS && { keptShare: keptPerS / createsPerS }) };
+}
+
+function revokedShareField(revocationsPerS: number, createsPerS: number): Pick<Kinds[number], 'revokedShare'> {
+  return revocationsPerS > 0 ? { revokedShare: revocationsPerS / createsPerS } : {};
 }
 
 /** `kinds` is keyed by the profile's object names. */
@@ -278,6 +288,10 @@ function mergeByResource(kinds: Kinds, compactEveryS: number): Kinds {
       sizeSigma: sum(parts, (kind) => kind.sizeSigma * storedRevisionCount(kind)) / stored,
       updatesPerS: sum(parts, (kind) => kind.updatesPerS),
       createsPerS: sum(parts, (kind) => kind.createsPerS),
+      ...revokedShareField(
+        sum(parts, (kind) => kind.createsPerS * (kind.revokedShare ?? 0)),
+        sum(parts, (kind) => kind.createsPerS),
+      ),
       keptShare: undefined,
       ...retainedShare(
         sum(parts, (kind) => kind.createsPerS * (kind.keptShare ?? Number(kind.isKept))),
@@ -308,7 +322,7 @@ function listEffects(source: Source): Effect[] {
     case 'replace':
       return [{ object, creates: 1 }];
     case 'lease':
-      return [{ object, creates: 1, lifeMs: source.keepAlives * source.keepAliveEvery }];
+      return [{ object, creates: 1, revocations: 1, lifeMs: source.keepAlives * source.keepAliveEvery }];
     case 'pod': {
       const lifeMs = source.bindAfter + source.statusWrites * source.statusEvery + source.runFor;
       return [

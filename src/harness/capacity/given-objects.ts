@@ -33,6 +33,7 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
         updatesPerS === undefined ? (read) => sum(parts, (part) => part.updatesPerS(read)) : () => updatesPerS,
       createsPerS: (read) => sum(parts, (part) => part.createsPerS(read)),
       keptShare: firstPart?.keptShare,
+      revokedShare: firstPart?.revokedShare,
       pageFactor: alone.pages.value,
     });
   }

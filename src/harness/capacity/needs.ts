@@ -190,7 +190,7 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
   const historyBytes = estimate((read) => Math.max(0, content(read) - liveFactor(read) * live(read)));
   const correction = { live: liveFactor(readValue), history: historyBytes.value / (history(readValue) || 1) };
   const { writes, syncs, bytes: walBytes } = modelWalWrites(cluster);
-  const commits = (read: Read): number => Math.min(BACKEND_COMMITS_PER_S, writes(read));
+  const commits = (read: Read): number => Math.min(BACKEND_COMMITS_PER_S + revocationRate(kinds, read), writes(read));
   const logged = (read: Read): number => loggedBytesPerS(kinds, read);
   const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
   const memory = (read: Read): number => {
@@ -243,6 +243,11 @@ export function keptCount({ count, most = Infinity }: ObjectKind, read: Read): n
 /** Raft proposals, each of which is an entry of the WAL. */
 function writeRate(kinds: readonly ObjectKind[], read: Read): number {
   return sum(kinds, (kind) => kind.updatesPerS(read) + kind.createsPerS(read) + deleteRequestsPerS(kind, read));
+}
+
+/** Lease revocations per second. Omits the leases that Kubernetes events share, which expire rarely. */
+export function revocationRate(kinds: readonly ObjectKind[], read: Read): number {
+  return sum(kinds, ({ revokedShare, createsPerS }) => (revokedShare ? revokedShare * createsPerS(read) : 0));
 }
 
 function deletesPerS({ createsPerS, keptShare = 0 }: ObjectKind, read: Read): number {

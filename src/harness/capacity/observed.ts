@@ -37,6 +37,7 @@ export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
   readonly updatesPerS: number | undefined;
   readonly createsPerS: number | undefined;
   readonly keptShare?: number | undefined;
+  readonly revokedShare?: number | undefined;
 }
 
 export interface Observed extends Pick<
@@ -216,6 +217,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         valueBytes: (read) => bytes.value * (read(varied) / varied.value),
         sizeSigma,
         keptShare,
+        revokedShare: kind.revokedShare,
         writeFactor: writeBytes && writeBytes / bytes.value,
         updatesPerS: withAssumed('rates', times(updatesPerS, known?.updatesPerS)),
         createsPerS: withAssumed('rates', times(createsPerS, known?.createsPerS)),

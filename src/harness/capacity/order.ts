@@ -6,7 +6,7 @@ import { chooseBestDisks, downgradePass } from '../judge/plan/chosen.ts';
 import { diskNeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import { exceedsLimit, nearestLimit, type SizeLimit } from '../judge/plan/limits.ts';
 import { shortfallsWithNeeds, maxGrowthFactor, shortfalls } from '../judge/plan/fit.ts';
-import { type WriteLoad, type DiskLoad, writeRatesWithBursts } from '../judge/plan/load.ts';
+import { type WriteLoad, type DiskLoad, revocationRates, writeRatesWithBursts } from '../judge/plan/load.ts';
 import { maxDatabaseBytes, withVolumeSizes } from '../judge/sizing.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
 import type { Headroom, Sizing } from '../results/run/index.ts';
@@ -25,7 +25,14 @@ import {
 } from './disks.ts';
 import { readValue } from './estimate.ts';
 import { largestListBytes, planMemory } from './memory.ts';
-import { databaseSize, modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from './needs.ts';
+import {
+  databaseSize,
+  modelWalWrites,
+  revocationRate,
+  estimateUsage,
+  type Overhead,
+  expectedDatabaseBytes,
+} from './needs.ts';
 import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { sizeCluster } from './sizing.ts';
 import type { ClusterNeeds } from '../results/plan.ts';
@@ -137,6 +144,7 @@ export function recommendResources(
     disks: isInDoubt ? offers.map(downgradePass) : offers,
     order: {
       ...need,
+      ...revocationRates(load),
       cpus: cpus.recommended,
       minimum: { ...need.minimum, cpus: cpus.minimum },
       disk: chosen?.name ?? null,
@@ -186,6 +194,7 @@ function computeWriteLoad(cluster: Cluster, isStrict?: boolean): WriteLoad {
   return {
     writesPerS: writes(readValue),
     walBytesPerS: bytes(readValue),
+    revocationsPerS: revocationRate(cluster.kinds, readValue),
     pods: cluster.hasKubernetes === false ? undefined : cluster.pods,
     burstFactor: Math.max(MIN_BURST_FACTOR, cluster.burstFactor ?? 0),
     isStrict,

@@ -104,6 +104,9 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
   order: object({
     /** Recommended resources, assuming the burst allowance of the chosen disk. */
     ...fields(number, 'cpus', 'iops', 'mibPerS', 'burstWritesPerS', 'burstBytesPerS'),
+    /** Lease revocations, each of which forces a backend commit. Absent if there are none. */
+    revocationsPerS: number.optional(),
+    burstRevocationsPerS: number.optional(),
     /** `sizeBytes` is free space. Early releases stored none of the next four fields. */
     minimum: ResourcesSchema.extend({ cpus: number }).optional(),
     /** The recommendation without growth. Releases before 1.0 stored none of the next five fields. */

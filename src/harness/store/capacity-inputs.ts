@@ -2,6 +2,7 @@
  * Reads the inputs for sizing from a stored plan or run, and reconstructs those that its release did not store. Unlike an upgrade,
  * this does not add them to the result, so its report stays the same.
  */
+import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { COUNT, parseQuantity } from '../../common/base/units.ts';
 import { deriveObjects, capacityFacts } from '../capacity/index.ts';
@@ -30,6 +31,7 @@ export function plannedNeeds(plan: Plan): PlannedNeeds {
     ...load,
     burstWritesPerS: order.burstWritesPerS,
     burstWalBytesPerS: order.burstBytesPerS / 2,
+    ...definedOf({ revocationsPerS: order.revocationsPerS, burstRevocationsPerS: order.burstRevocationsPerS }),
     minimum: { sizeBytes, iops, mibPerS },
   };
 }

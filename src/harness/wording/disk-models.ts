@@ -1,7 +1,7 @@
 /** Messages for verdicts on disk models. `fitText` returns a lower-case clause, which follows a disk's name. */
 import type { SlowerDisk } from '../judge/disk-models.ts';
 import type { FitRuling } from '../judge/plan/fit.ts';
-import { formatCheck, formatMs } from '../results/run/index.ts';
+import { formatCheck, formatCount, formatMs } from '../results/run/index.ts';
 import { checkText } from './disk-checks.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 
@@ -18,6 +18,8 @@ const FIT: Wording<FitRuling, string> = {
   undecided: ({ check }) => checkText(check),
   'below-recommended': ({ measured, needed, unit }) =>
     `${formatCheck(measured, unit)} is below the recommended ${formatCheck(needed, unit)}`,
+  'slow-revocations': ({ measured, needed }) =>
+    `fsync latency allows about ${formatCount(measured)} lease revocations/s, but the workload reaches ${formatCount(needed)}/s`,
   'unknown-savings': ({ measured, needed, unit }) =>
     `${formatCheck(measured, unit)} is sufficient only with a burst allowance, which is unknown for this disk (${formatCheck(needed, unit)} needed without one)`,
 };

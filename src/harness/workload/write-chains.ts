@@ -13,6 +13,8 @@ import type { Profile } from './profile.ts';
 export interface WriteChain {
   readonly atMs: number;
   readonly bytes: readonly number[];
+  /** The last write revokes a lease, which forces a backend commit. */
+  readonly endsWithRevocation?: boolean;
 }
 
 const WRITES: readonly Call['method'][] = ['put', 'txn', 'compact', 'leaseGrant', 'leaseRevoke'];
@@ -61,6 +63,7 @@ function* simulateChains(given: Profile, cycleMs: number, seed: number): Generat
       if (step.kind !== 'send' || !WRITES.includes(step.call.method)) continue;
       if (bytes.length === 0) chains.push({ atMs: (operation.atMs + afterMs) % cycleMs, bytes });
       bytes.push(ENTRY_BYTES + valueBytes(step.call));
+      if (step.call.method === 'leaseRevoke') chains.push({ ...chains.pop()!, endsWithRevocation: true });
     }
     yield* chains;
   }

@@ -96,6 +96,9 @@ export function commitSize(bytes: number): Size {
   return { writes: REWRITTEN_PAGES.length + writes, pages: REWRITTEN_PAGES.length + pages };
 }
 
+/** The commit that a lease revocation forces: the branch pages, one leaf and the meta page. */
+export const REVOCATION_COMMIT: Size = { writes: REWRITTEN_PAGES.length + 2, pages: REWRITTEN_PAGES.length + 2 };
+
 /** The recent batches of `batchPages`, spread evenly from the smallest to the largest. */
 export const RECENT_BATCH_SIZES: readonly Size[] = Array.from({ length: 18 }, (_, i) => {
   const minWrites = Math.min(...RECENT_BATCH_WRITES);

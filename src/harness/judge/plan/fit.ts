@@ -51,7 +51,10 @@ export type FitRuling =
   | ModelRuling
   | Ruling<'beyond-limits', { verdict: Verdict }>
   | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
-  | Ruling<'below-recommended' | 'unknown-savings', { verdict: Verdict; measured: number; needed: number }>;
+  | Ruling<
+      'below-recommended' | 'unknown-savings' | 'slow-revocations',
+      { verdict: Verdict; measured: number; needed: number }
+    >;
 
 /** Whether the disk's latency is only assumed, and over the limit. */
 export function isProbablySlow({
@@ -116,7 +119,7 @@ export function judgeFit(
   const { minimum } = diskNeed(load, model.savedS);
   const checks = judgeDisk([{ has, minimum, doubts: isProbed ? probeDoubts(model) : [] }]);
   const lacks = shortfallsWithNeeds(model, load, sizeBytes, speed);
-  const others: FitRuling[] = [];
+  const others: FitRuling[] = judgeRevocations(model, load);
   for (const check of checks) {
     // The checks allow for a probe's measurement error, but a product's limits are exact.
     const verdict = !isProbed && (check.measured ?? Infinity) < (check.needed ?? 0) ? 'fail' : check.verdict;
@@ -138,6 +141,25 @@ export function judgeFit(
     syncP99Ms,
     meetsOrder: isProbed ? checks.every((check) => check.verdict !== 'fail') : certain.length === 0,
   };
+}
+
+/**
+ * etcd commits revocations one at a time, with two fsyncs each, so latency limits their rate whatever the IOPS. The burst is an
+ * assumption, as is the latency of some disks, and neither can fail a disk.
+ */
+function judgeRevocations(model: DiskModel, load: WriteLoad): FitRuling[] {
+  const { revocationsPerS = 0, burstRevocationsPerS = 0 } = writeRatesWithBursts(load);
+  const measured = 1000 / (2 * modelQuantileMs(model, 0.5));
+  if (measured > burstRevocationsPerS) return [];
+  const isCertain = measured <= revocationsPerS && judgeModel(model).verdict !== 'inconclusive';
+  return [
+    {
+      id: 'slow-revocations',
+      verdict: isCertain ? 'fail' : 'inconclusive',
+      measured,
+      needed: isCertain ? revocationsPerS : burstRevocationsPerS,
+    },
+  ];
 }
 
 /** An inconclusive probe may also have underestimated IOPS and throughput. */
@@ -174,6 +196,7 @@ export function growthFactor(model: DiskModel, loadAt: (factor: number) => Write
   if (judgeModel(model).verdict === 'fail') return 0;
   return maxGrowthFactor((factor) => {
     const load = loadAt(factor);
+    if (judgeRevocations(model, load).some(({ verdict }) => verdict === 'fail')) return false;
     const terms = { savedS: model.savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict };
     const speed = speedUnderLoad(model, load);
     return (['iops', 'mibPerS'] as const).every((key) =>

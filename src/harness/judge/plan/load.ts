@@ -6,6 +6,8 @@ import type { Writes } from './predicted-latency.ts';
 export interface DiskLoad {
   readonly writesPerS: number;
   readonly walBytesPerS: number;
+  /** The writes that revoke a lease. */
+  readonly revocationsPerS?: number | undefined;
   /** The burst rate as a multiple of the average rate. */
   readonly burstFactor: number;
   /** The number of pods, which determines the size of a rollout. Undefined without Kubernetes. */
@@ -48,5 +50,13 @@ export function writeRatesWithBursts(load: WriteLoad): Writes {
     walBytesPerS,
     burstWritesPerS: inBurst('writesPerS'),
     burstWalBytesPerS: inBurst('walBytesPerS'),
+    ...revocationRates(load),
   };
+}
+
+export function revocationRates({
+  revocationsPerS,
+  burstFactor,
+}: WriteLoad): Pick<Writes, 'revocationsPerS' | 'burstRevocationsPerS'> {
+  return revocationsPerS ? { revocationsPerS, burstRevocationsPerS: burstFactor * revocationsPerS } : {};
 }

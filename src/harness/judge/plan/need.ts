@@ -140,6 +140,8 @@ function scaleWrites(writes: Writes, factor: number): Writes {
     walBytesPerS: factor * writes.walBytesPerS,
     burstWritesPerS: factor * writes.burstWritesPerS,
     burstWalBytesPerS: factor * writes.burstWalBytesPerS,
+    revocationsPerS: factor * (writes.revocationsPerS ?? 0),
+    burstRevocationsPerS: factor * (writes.burstRevocationsPerS ?? 0),
   };
 }
 

@@ -19,6 +19,7 @@ import {
   MAX_WRITE_PAGES,
   PAGE_BYTES,
   RECENT_BATCH_SIZES,
+  REVOCATION_COMMIT,
   countRecentBatches,
   type Size,
   syncsPerS,
@@ -36,6 +37,9 @@ export interface Writes {
   readonly walBytesPerS: number;
   readonly burstWritesPerS: number;
   readonly burstWalBytesPerS: number;
+  /** The writes that revoke a lease, each of which forces a backend commit. */
+  readonly revocationsPerS?: number | undefined;
+  readonly burstRevocationsPerS?: number | undefined;
 }
 
 export interface PredictedLatency {
@@ -69,6 +73,7 @@ interface CountedCycle {
 interface Phase {
   readonly writesPerS: number;
   readonly bytesPerS: number;
+  readonly revocationsPerS: number;
   readonly pauseMs: number;
   /** The extra writes that a compaction adds to successive commits. */
   readonly batches: readonly Size[];
@@ -85,8 +90,20 @@ const WINDOW_MS = 1000 * WINDOW_S;
 export function predictLatency(limits: VolumeLimits, load: Writes, { needsP99 = true } = {}): PredictedLatency {
   // A probe writes at least this often, and so do the Leases of a small cluster.
   const writesPerS = Math.max(BACKEND_COMMITS_PER_S, load.writesPerS);
-  const usual = { writesPerS, bytesPerS: load.walBytesPerS, pauseMs: 1000 / BACKEND_COMMITS_PER_S, batches: NO_BATCH };
-  const burst = { ...usual, writesPerS: Math.max(writesPerS, load.burstWritesPerS), bytesPerS: load.burstWalBytesPerS };
+  const { revocationsPerS = 0, burstRevocationsPerS = 0 } = load;
+  const usual = {
+    writesPerS,
+    revocationsPerS,
+    bytesPerS: load.walBytesPerS,
+    pauseMs: 1000 / BACKEND_COMMITS_PER_S,
+    batches: NO_BATCH,
+  };
+  const burst = {
+    ...usual,
+    writesPerS: Math.max(writesPerS, load.burstWritesPerS),
+    bytesPerS: load.burstWalBytesPerS,
+    revocationsPerS: burstRevocationsPerS,
+  };
   const compaction = { ...usual, pauseMs: BATCH_SLEEP_MS, batches: RECENT_BATCH_SIZES };
   const batches = countRecentBatches(load.writesPerS);
   const free = simulateCycle(limits, usual, NO_BATCH[0]!, false);
@@ -137,6 +154,8 @@ function simulatePhase(
  * volume.
  */
 const ROUNDS = 6;
+/** Keeps latencies finite, but far over every limit, if revocations alone overload the volume. */
+const MIN_SPARE_SHARE = 1e-6;
 
 function serviceTimeMs({ iops, mibPerS }: Speed, { writes, pages }: Size): number {
   return 1000 * Math.max(Math.max(writes, pages / MAX_WRITE_PAGES) / iops, (pages * PAGE_BYTES) / (mibPerS * 2 ** 20));
@@ -144,7 +163,11 @@ function serviceTimeMs({ iops, mibPerS }: Speed, { writes, pages }: Size): numbe
 
 function simulateCycle(volume: Speed, phase: Phase, batch: Size, isThrottled: boolean): Cycle {
   const { writesPerS, bytesPerS, pauseMs } = phase;
-  const timeForMs = (size: Size): number => serviceTimeMs(volume, size);
+  // The commits of revocations are small and evenly spread, so they reduce the limits that remain for other writes.
+  const revokingShare =
+    phase.revocationsPerS && (phase.revocationsPerS * serviceTimeMs(volume, REVOCATION_COMMIT)) / 1000;
+  const spareShare = isThrottled ? Math.max(MIN_SPARE_SHARE, 1 - revokingShare) : 1;
+  const timeForMs = (size: Size): number => serviceTimeMs(volume, size) / spareShare;
   let syncMs = SYNC_MS;
   let commitMs = 0;
   let syncCostMs = 0;
@@ -165,7 +188,8 @@ function simulateCycle(volume: Speed, phase: Phase, batch: Size, isThrottled: bo
   const lengthMs = pauseMs + commitMs;
   const writesPerMs = writesPerS / 1000;
   const syncs = (walSyncsPerS * (lengthMs - blockedMs)) / 1000 + arrivalProbability(blockedMs, writesPerMs);
-  return { lengthMs, commitMs, blockedMs, syncMs, syncs, writesPerMs, costMs: commitCostMs + syncs * syncCostMs };
+  const costMs = spareShare * (commitCostMs + syncs * syncCostMs) + revokingShare * lengthMs;
+  return { lengthMs, commitMs, blockedMs, syncMs, syncs, writesPerMs, costMs };
 }
 
 /** The probability that a write arrives within `ms`, assuming Poisson arrivals. */

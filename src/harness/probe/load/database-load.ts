@@ -9,15 +9,20 @@ import {
   MAX_WRITE_PAGES,
   PAGE_BYTES,
 } from '../../judge/disk/writes.ts';
-import { COMMITTING, COMPACTING, UNCOMMITTED_BYTES } from './load.ts';
+import { COMMITTING, COMPACTING, REVOCATIONS, UNCOMMITTED_BYTES } from './load.ts';
 import type { CommitsSpec, DatabaseSpec, Load, Sample } from './load.ts';
 import { type LoadContext, randomWriter } from './member-load.ts';
 
 const MIB = 1 << 20;
+/** How often the idle backend looks for a revocation. Assumed to be negligible beside the write latency limit. */
+const REVOCATION_POLL_MS = 2;
 
-/** Commits as bbolt does (tx.go): write the pages and sync, write the meta page and sync. The pause until the next one counts from the end. */
+/**
+ * Commits as bbolt does (tx.go): write the pages and sync, write the meta page and sync. The pause until the next one counts from the end.
+ * Each lease revocation forces its own commit, because etcd does not buffer deletions (backend/batch_tx.go).
+ */
 export function commitsLoad(
-  { backend, compaction, pageBytes = PAGE_BYTES }: CommitsSpec,
+  { backend, compaction, hasRevocations = false, pageBytes = PAGE_BYTES }: CommitsSpec,
   { nowMs, random, files }: LoadContext,
 ): Load {
   const file = files.database('read-write');
@@ -26,33 +31,47 @@ export function commitsLoad(
   let [nextMs, compactAtMs] = [pauseMs, compaction?.firstAtMs ?? Infinity];
   const length = compaction ? compaction.batches + compaction.rewrites : 0;
   let left = 0;
+  const isRevoking = (): boolean => hasRevocations && Atomics.load(backend, REVOCATIONS) > 0;
+  const commit = (batch: readonly number[] = []): Sample => {
+    const startMs = nowMs();
+    Atomics.store(backend, COMMITTING, 1);
+    const pages = commitPages(Atomics.exchange(backend, UNCOMMITTED_BYTES, 0) >>> 0, pageBytes);
+    const bytes = scatter([...pages, ...batch]) + pageBytes;
+    const writtenMs = nowMs();
+    file.datasync();
+    scatter([1], 0);
+    file.datasync();
+    const syncMs = nowMs() - writtenMs;
+    Atomics.store(backend, COMMITTING, 0);
+    return { writeMs: writtenMs - startMs, syncMs, switchMs: 0, bytes };
+  };
   return {
     dueMs(atMs) {
-      const isIdle = left === 0 && atMs < compactAtMs && Atomics.load(backend, UNCOMMITTED_BYTES) === 0;
-      if (atMs >= nextMs && isIdle) nextMs = atMs + pauseMs;
-      return nextMs;
+      // A revocation's commit leaves nothing for the timer to commit.
+      const isClean = isRevoking() || Atomics.load(backend, UNCOMMITTED_BYTES) === 0;
+      if (atMs >= nextMs && left === 0 && atMs < compactAtMs && isClean) nextMs = atMs + pauseMs;
+      if (isRevoking()) return atMs;
+      return hasRevocations ? Math.min(nextMs, atMs + REVOCATION_POLL_MS) : nextMs;
     },
     step() {
       const startMs = nowMs();
+      if (startMs < nextMs && isRevoking()) {
+        const forced = commit();
+        Atomics.sub(backend, REVOCATIONS, 1);
+        return { ...forced, isForced: true };
+      }
       if (left === 0 && startMs >= compactAtMs) left = length;
       const batch = left > 0 ? batchPages(compaction!, length - left--, pageBytes) : undefined;
       Atomics.store(backend, COMPACTING, batch ? 1 : 0);
-      Atomics.store(backend, COMMITTING, 1);
-      const pages = commitPages(Atomics.exchange(backend, UNCOMMITTED_BYTES, 0) >>> 0, pageBytes);
-      const bytes = scatter([...pages, ...(batch ?? [])]) + pageBytes;
-      const writtenMs = nowMs();
-      file.datasync();
-      scatter([1], 0);
-      file.datasync();
+      const sample = commit(batch);
       const endMs = nowMs();
-      Atomics.store(backend, COMMITTING, 0);
       nextMs = endMs + (batch ? BATCH_SLEEP_MS : pauseMs);
       if (batch && left === 0) {
         Atomics.store(backend, COMPACTING, 0);
         // Leave time for the normal workload, however long the compaction took.
         compactAtMs = Math.max(compactAtMs + compaction!.everyMs, endMs + compaction!.firstAtMs);
       }
-      return { writeMs: writtenMs - startMs, syncMs: endMs - writtenMs, switchMs: 0, bytes, isCompacting: !!batch };
+      return { ...sample, isCompacting: !!batch };
     },
     close: () => file.close(),
   };

@@ -35,8 +35,10 @@ export interface CommitsSpec {
   readonly kind: 'commits';
   /** The directory of a database file that a `DatabaseSpec` has filled. */
   readonly directory: string;
-  /** Shared with the WAL's thread: the values at `UNCOMMITTED_BYTES`, `COMMITTING` and `COMPACTING`. */
+  /** Shared with the WAL's thread: the values at `UNCOMMITTED_BYTES`, `COMMITTING`, `COMPACTING` and `REVOCATIONS`. */
   readonly backend: Int32Array;
+  /** The workload revokes leases. */
+  readonly hasRevocations?: boolean;
   readonly compaction?: Compaction | undefined;
   /** The host's page size, if known. */
   readonly pageBytes?: number | undefined;
@@ -52,6 +54,8 @@ export const UNCOMMITTED_BYTES = 0;
 export const COMMITTING = 1;
 /** Index in `backend`: 1 during a compaction. */
 export const COMPACTING = 2;
+/** Index in `backend`: the number of synced lease revocations that still need their commit. */
+export const REVOCATIONS = 3;
 
 /** An operation on the database file, which is kept for the next load. */
 export interface DatabaseSpec {
@@ -105,6 +109,10 @@ export interface Sample {
   readonly switchMs: number;
   readonly bytes: number;
   readonly isCompacting?: boolean;
+  /** A lease revocation forced this commit. */
+  readonly isForced?: boolean;
+  /** How long the oldest uncommitted revocation has waited. etcd applies writes in order, so later ones wait as long. */
+  readonly applyWaitMs?: number;
 }
 
 export interface TimedSample extends Sample {

@@ -83,8 +83,10 @@ export function appendLoad(spec: AppendSpec, { nowMs, random, files }: LoadConte
         offset = 0;
       }
       const sample = timed(size);
-      queue?.synced(nowMs());
-      return sample;
+      if (queue === undefined) return sample;
+      const syncedMs = nowMs();
+      queue.synced(syncedMs);
+      return { ...sample, applyWaitMs: queue.applyWaitMs(syncedMs) };
     },
     close: () => file.close(),
   };

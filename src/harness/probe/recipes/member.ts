@@ -53,7 +53,7 @@ export const member: Recipe = {
     const isWalOnly = (options.ratePerS ?? Infinity) <= LIVE_RATE_PER_S;
     // A probe runs the plan's burst every minute, but real bursts are too rare to add to the revision history.
     const { writesPerS } = options.plan ?? load;
-    const commits = isWalOnly ? undefined : await commitsShape(context, databaseBytes, writesPerS);
+    const commits = isWalOnly ? undefined : await commitsShape(context, schedule, databaseBytes, writesPerS);
     const wal = { ...walShape(context), schedule: { ...schedule, backend: commits?.backend } };
     const extractTimings = ({ syncMs, besideMs, writeWaitMs }: Measurement): Partial<Probe> => ({
       walFsyncMs: syncMs,
@@ -104,7 +104,12 @@ function countSlowCommits(commitMs: Latency): NonNullable<Probe['hiccups']> {
 }
 
 /** Probes of up to five minutes compact every minute, so that one unlucky compaction does not determine the verdict. */
-async function commitsShape(context: RecipeContext, databaseBytes: number, writesPerS: number): Promise<CommitsSpec> {
+async function commitsShape(
+  context: RecipeContext,
+  { chains }: Schedule,
+  databaseBytes: number,
+  writesPerS: number,
+): Promise<CommitsSpec> {
   const { durationS } = context;
   const compaction = {
     ...estimateCompaction(databaseBytes, writesPerS),
@@ -114,7 +119,8 @@ async function commitsShape(context: RecipeContext, databaseBytes: number, write
   return {
     kind: 'commits',
     directory: await fillDatabaseFile(context),
-    backend: new Int32Array(new SharedArrayBuffer(12)),
+    backend: new Int32Array(new SharedArrayBuffer(16)),
+    hasRevocations: chains.some(({ endsWithRevocation }) => endsWithRevocation),
     compaction: durationS >= MIN_COMPLETE_PROBE_S ? compaction : undefined,
     pageBytes: readPageBytes(hostTree()),
   };
@@ -135,7 +141,7 @@ function buildSchedule({ options, durationS, nextSeed }: RecipeContext): Schedul
   const profile = options.profile ?? loadProfile(DEFAULT_PROFILE);
   const chains = fillLongGaps(writeChains(profile, cycleMs, nextSeed()), cycleMs);
   if (recordSizes === undefined) return { name: profile.name, cycleMs, chains };
-  const resized = chains.map(({ atMs, bytes }) => ({ atMs, bytes: bytes.map(nextSize) }));
+  const resized = chains.map((chain) => ({ ...chain, bytes: chain.bytes.map(nextSize) }));
   return { name: `${profile.name} with other record sizes`, cycleMs, chains: resized };
 }
 
@@ -163,18 +169,19 @@ const [FROM, TO] = [BURST.fromS / BURST.everyS, (BURST.fromS + BURST.lengthS) / 
 /** Generates a plan's writes: the steady rate at the end of the planning period, plus one burst per cycle. */
 export function plannedChains(needs: Omit<PlannedNeeds, 'minimum'>, cycleMs: number, random: Random): WriteChain[] {
   const nextSize = sizeSampler(KUBERNETES_RECORD_SIZES, random);
-  const usual = [needs.writesPerS, needs.walBytesPerS] as const;
+  const usual = [needs.writesPerS, needs.walBytesPerS, needs.revocationsPerS] as const;
   const parts = [
     [0, FROM, ...usual],
-    [FROM, TO, needs.burstWritesPerS, needs.burstWalBytesPerS],
+    [FROM, TO, needs.burstWritesPerS, needs.burstWalBytesPerS, needs.burstRevocationsPerS],
     [TO, 1, ...usual],
   ] as const;
   const chains: WriteChain[] = [];
-  for (const [from, to, writesPerS, bytesPerS] of parts) {
+  for (const [from, to, writesPerS, bytesPerS, revocationsPerS = 0] of parts) {
     const scale = bytesPerS / writesPerS / meanBytes(KUBERNETES_RECORD_SIZES);
     const gapMs = (): number => (-1000 * Math.log(1 - random.float())) / writesPerS;
     for (let atMs = from * cycleMs + gapMs(); atMs < to * cycleMs; atMs += gapMs()) {
-      if (chains.push({ atMs, bytes: [Math.ceil(scale * nextSize())] }) > MAX_CHAINS) {
+      const endsWithRevocation = revocationsPerS > 0 && random.float() < revocationsPerS / writesPerS;
+      if (chains.push({ atMs, bytes: [Math.ceil(scale * nextSize())], endsWithRevocation }) > MAX_CHAINS) {
         throw new UsageError('the plan’s write rate is too high for a probe: plan for a smaller cluster');
       }
     }

@@ -210,6 +210,9 @@ const PlannedNeedsSchema = storedObject({
   walBytesPerS: quantity,
   burstWritesPerS: quantity,
   burstWalBytesPerS: quantity,
+  /** The writes that revoke a lease. Absent if there are none. */
+  revocationsPerS: quantity.optional(),
+  burstRevocationsPerS: quantity.optional(),
   databaseBytes: quantity,
   minimum: ResourcesSchema,
 });

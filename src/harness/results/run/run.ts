@@ -387,6 +387,8 @@ const LoadKindSchema = storedObject({
   isKept: z.boolean(),
   /** The fraction of created objects that are kept, if neither all nor none. */
   keptShare: z.number().nonnegative().optional(),
+  /** The share of created objects that have their own lease, and are deleted by revoking it. */
+  revokedShare: z.number().nonnegative().optional(),
   /** The factor by which the true size may be larger. Set only if the size is assumed. */
   sizeSpread: z.number().positive().optional(),
   /** The mean size of a write, if it differs from that of a stored object. */
