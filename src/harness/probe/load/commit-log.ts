@@ -27,7 +27,7 @@ export function commitLog(compaction: Compaction | undefined, onCommit: (ms: num
   let compactedAtMs: number | undefined;
   return {
     add(batch) {
-      for (const { atMs: toMs, syncMs, writeMs, bytes, isCompacting } of batch) {
+      for (const { atMs: toMs, syncMs, writeMs, bytes, isCompacting, isForced } of batch) {
         const ms = syncMs + writeMs;
         const part = isCompacting ? compacting : usual;
         latency.add(ms, part === compacting);
@@ -39,7 +39,7 @@ export function commitLog(compaction: Compaction | undefined, onCommit: (ms: num
           const fromS = compactedAtMs === undefined ? Math.max(0, toMs - ms) / 1000 : periods.pop()!.fromS;
           if (periods.length <= MAX_PERIODS) periods.push({ fromS, toS: toMs / 1000 });
         }
-        compactedAtMs = part === compacting ? toMs : undefined;
+        if (!isForced) compactedAtMs = part === compacting ? toMs : undefined;
       }
     },
     latency,

@@ -131,7 +131,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       if (samples > 0 && atMs - (isStall(stepMs) ? stepMs : 0) > endMs) break;
       durationMs = samples === 0 ? atMs : Math.min(atMs, endMs);
       windows.reach(durationMs / 1000);
-      log.add(atMs, stepMs, isCompacting);
+      log.add(atMs, stepMs, isCompacting, sample.applyWaitMs);
       let value = sample.syncMs;
       if (judged !== 'sync') value += sample.writeMs;
       if (judged === 'response') value += sample.lateMs;

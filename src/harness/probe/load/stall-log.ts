@@ -11,7 +11,7 @@ const MAX_STORED_STALLS = 50;
 
 export interface StallLog {
   /** Adds the next step in chronological order. A step that was delayed by a compaction does not count as a stall. */
-  add(endMs: number, durationMs: number, isCompacting: boolean): void;
+  add(endMs: number, durationMs: number, isCompacting: boolean, applyWaitMs?: number): void;
   stalls(): Stalls;
   /** Returns the latency of hypothetical writes that arrive at every tick. Each waits for the fsync in progress and then for its own. */
   writeWaitMs(compactionWeight: number): Latency;
@@ -22,10 +22,10 @@ export function stallLog(onWait: (ms: number) => void): StallLog {
   const kept: Stalls['longest'] = [];
   let [count, totalMs, firstS, lastS, tickMs, lastEndMs] = [0, 0, 0, 0, 0, 0];
   return {
-    add(endMs, durationMs, isCompacting) {
+    add(endMs, durationMs, isCompacting, applyWaitMs = 0) {
       const startMs = endMs - durationMs;
       for (; tickMs <= startMs; tickMs += WAIT_TICK_MS) {
-        const waitMs = Math.max(0, lastEndMs - tickMs) + durationMs;
+        const waitMs = Math.max(0, lastEndMs - tickMs) + durationMs + applyWaitMs;
         waits.add(waitMs, isCompacting);
         onWait(waitMs);
       }
