@@ -152,3 +152,16 @@ it.each([
     expect([verdict, ruling.id, meetsOrder]).toEqual(expected);
   },
 );
+
+// Two fsyncs of 2 ms allow 250 commits/s.
+it.each([
+  [83, 'pass'],
+  [84, 'inconclusive'],
+  [249, 'inconclusive'],
+  [251, 'fail'],
+])(
+  'judges %d revocations/s, with bursts of three times that, on a disk without limits: %s',
+  (revocationsPerS, verdict) => {
+    expect(judgeFit({ ...limited(1e6, 1e4), confidence: 'high' }, { ...LOAD, revocationsPerS }).verdict).toBe(verdict);
+  },
+);
