@@ -48,7 +48,7 @@ export type FindingRuling = { readonly severity: Finding['severity']; readonly c
 
 type MaybeFinding = FindingRuling | false | undefined;
 
-/** Returns the findings, most severe first. If the volume filled up, errors and latency say nothing about the target and are skipped. */
+/** Returns the findings, most severe first. On a full or failed volume, errors and latency say nothing about the target and are skipped. */
 export function judgeFindings(run: MeasuredRun, explained: RunCauses | undefined): FindingRuling[] {
   const cause = explained && (explained.causes[0]?.cause ?? 'unknown');
   const fault = volumeFaultCode(run);

@@ -148,6 +148,11 @@ async function startTargetFor(
     progress.update({ phase: 'warming up the members', elapsedS: 0 });
     const failure = await warmUp(target, { clock, signal, warmUpS });
     log.info('warmed up the members', { failure });
+    const fault = failure === undefined ? undefined : volumeFault(target);
+    if (fault !== undefined) {
+      await target.stop();
+      throw fault;
+    }
   }
   const directory = realpathSync(target.members[0]!.dataDir!);
   const { isQuotaRaised } = spec;

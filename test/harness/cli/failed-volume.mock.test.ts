@@ -8,11 +8,16 @@ import { findVolumeFault } from '../../../src/harness/cluster/spawned.ts';
 import { assessmentSummary } from '../../../src/harness/report/describe/assessment-summary.ts';
 import { combineAdvice } from '../../../src/harness/report/describe/settings.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
+import { runCli } from '../../support/cli.ts';
 import { judged } from '../judge/disk/observations.ts';
 import { loaded, timed } from '../judge/loaded.ts';
 
 const writeFileSync = vi.hoisted(() => vi.fn());
 vi.mock('node:fs', async (original) => ({ ...(await original<object>()), writeFileSync }));
+vi.mock('../../../src/harness/runner/warm-up.ts', async (original) => ({
+  ...(await original<object>()),
+  warmUp: () => Promise.resolve('unavailable'),
+}));
 
 const root = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -40,4 +45,14 @@ it.each([
   ['signal SIGKILL', undefined],
 ])('on a writable volume, reports the member failure "%s" as %s', (failure, code) => {
   expect(findVolumeFault(root, failure)?.warningCode).toBe(code);
+});
+
+it('prints no probe verdict if the volume fails during the warm-up', async () => {
+  writeFileSync.mockImplementationOnce(() => {
+    throw Object.assign(new Error('EIO'), { code: 'EIO' });
+  });
+  const flags = ['--profile', 'event-flood', '--members', '1', '--probe-duration', '1s', '--output', root];
+  const { exitCode, stdout, stderr } = await runCli(['assess', root, ...flags]);
+  expect(stderr).toMatch(/^etcdmark: .*\(EIO\).*etcdmark-temporary-/m);
+  expect([exitCode, stdout]).toEqual([1, '']);
 });

@@ -2,8 +2,9 @@
 import { dirname } from 'node:path';
 import { EXIT } from '../../../common/platform/process.ts';
 import { markInterrupted } from '../../assemble/probe.ts';
+import { VolumeFaultError } from '../../cluster/index.ts';
 import { withHeadline, type ResultOf } from '../../report/index.ts';
-import type { Probe } from '../../results/run/index.ts';
+import { type Probe, VOLUME_FAILED } from '../../results/run/index.ts';
 import { writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
 import { assertNoVolumeFault } from '../../tasks/load-options.ts';
@@ -53,9 +54,11 @@ export const assessCommand = defineCommand({
       });
       await saveReports(assessment, args, context, directory);
     };
-    const saveProbe = async (measured: Probe): Promise<void> => {
+    const saveProbe = async (measured: Probe, error: unknown): Promise<void> => {
       const probe = signal.aborted ? withHeadline(markInterrupted(measured, ['the workloads'])) : measured;
-      await print(probe, args, context, detailOptions(args));
+      // The probe's verdict is out of date if the volume has failed since.
+      const isOutdated = error instanceof VolumeFaultError && error.warningCode === VOLUME_FAILED;
+      if (args.json || !isOutdated) await print(probe, args, context, detailOptions(args));
       await autosaver.end([probe], true);
       await saveReports(probe, args, context);
     };
@@ -65,7 +68,7 @@ export const assessCommand = defineCommand({
       onLoads: (some: ResultOf<'assessment'>) => (partialAssessment = some),
     };
     const measured = await assessTask(args, context, listeners).catch(async (error: unknown) => {
-      await (partialAssessment ? saveAssessment(partialAssessment) : disk ? saveProbe(disk) : autosaver.end([]));
+      await (partialAssessment ? saveAssessment(partialAssessment) : disk ? saveProbe(disk, error) : autosaver.end([]));
       // If partial results exist, do not rethrow an interruption: its message says that nothing was measured.
       if (!signal.aborted || error !== signal.reason || (partialAssessment ?? disk) === undefined) throw error;
     });
