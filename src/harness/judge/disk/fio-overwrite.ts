@@ -39,6 +39,8 @@ const MAX_STRAY_READ_SHARE = 0.01;
 const MAX_PASSES = 4;
 /** Source: with fio 3.33, writes took at least the mean read latency on a reused file, and a fraction of it beside another reader. */
 const MIN_READ_WAIT_SHARE = 0.75;
+/** Source: with fio 3.33, a write that read its page took 25 to 35 µs on a loop device whose reads came from memory. */
+const MIN_READING_WRITE_MS = 0.02;
 
 export function overwritesData(job: WritingJob): boolean {
   const { isLaidOut, isPrefilled, devices = [], writeCount = 0 } = job.file ?? {};
@@ -49,7 +51,8 @@ export function overwritesData(job: WritingJob): boolean {
   const lacksReads =
     devices.some(({ writes }) => writes > 0) &&
     devices.every(({ reads }) => reads < MAX_STRAY_READ_SHARE * expectedReads);
-  return !isLaidOut && !lacksReads;
+  const isTooFastForReads = (job.writes?.meanMs ?? Infinity) < partialPageShare(job) * MIN_READING_WRITE_MS;
+  return !isLaidOut && !(devices.length > 0 ? lacksReads : isTooFastForReads);
 }
 
 /**
