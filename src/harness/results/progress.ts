@@ -47,7 +47,7 @@ export interface ProgressState extends LiveFigures {
 }
 
 export interface JobProgress extends ProgressState {
-  /** The current step, counted from 1. Absent during setup before the first step. */
+  /** The furthest step so far, counted from 1. Absent during setup before the first step. */
   readonly step?: number;
   readonly stepCount?: number;
   /** The estimated time left in this and all later steps. Absent if it is unknown or already exceeded. */
@@ -69,7 +69,7 @@ export interface Position {
   /** The current step, or the phase if no step has begun. */
   readonly part: Step | string;
   readonly partElapsedS: number;
-  /** The completed fraction of the job's total time; undefined if the total is unknown. */
+  /** The completed fraction of the job's total time; undefined if the total is unknown. Extra work pauses it, and never lowers it. */
   readonly doneShare: number | undefined;
   readonly mayEndEarly: boolean;
 }
@@ -85,7 +85,14 @@ export function trackSteps(clock: Pick<Clock, 'nowMs'>, onChange: () => void): S
   let state: ProgressState = { phase: 'starting', elapsedS: 0 };
   let sinceMs = clock.nowMs();
   let untilMs: number | undefined;
+  let furthestStep = 0;
+  const reachedShare = { job: 0, phase: 0 };
+  const advance = (scope: keyof typeof reachedShare, share: number): number => {
+    if (share > reachedShare[scope]) reachedShare[scope] = share;
+    return reachedShare[scope];
+  };
   const restart = (aboutS?: number): void => {
+    reachedShare.phase = 0;
     sinceMs = clock.nowMs();
     untilMs = aboutS === undefined ? undefined : sinceMs + 1_000 * aboutS;
   };
@@ -100,10 +107,12 @@ export function trackSteps(clock: Pick<Clock, 'nowMs'>, onChange: () => void): S
     plan: (planned) => {
       steps = planned;
       step = undefined;
+      furthestStep = 0;
     },
     begin: (next) => {
       if (next === step) return;
       step = next;
+      furthestStep = Math.max(furthestStep, steps.indexOf(next) + 1);
       restart(next.isOpenEnded ? undefined : next.aboutS);
       update({ phase: next.phase, elapsedS: 0 });
     },
@@ -114,17 +123,18 @@ export function trackSteps(clock: Pick<Clock, 'nowMs'>, onChange: () => void): S
       const partShare = leftS === undefined ? undefined : leftS === 0 ? 1 : partElapsedS / (partElapsedS + leftS);
       if (step === undefined) {
         const progress = { ...state, ...definedOf({ jobLeftS: leftS || undefined }) };
-        return { progress, part: state.phase, partElapsedS, doneShare: partShare, mayEndEarly: false };
+        const doneShare = partShare === undefined ? undefined : advance('phase', partShare);
+        return { progress, part: state.phase, partElapsedS, doneShare, mayEndEarly: false };
       }
       const at = steps.indexOf(step);
       const later = steps.slice(at + 1);
       const isKnown = leftS !== undefined && !later.some(({ isOpenEnded }) => isOpenEnded);
       const jobLeftS = (isKnown && leftS + plannedS(later)) || undefined;
       return {
-        progress: { ...state, step: at + 1, stepCount: steps.length, ...definedOf({ jobLeftS }) },
+        progress: { ...state, step: furthestStep, stepCount: steps.length, ...definedOf({ jobLeftS }) },
         part: step,
         partElapsedS,
-        doneShare: (plannedS(steps.slice(0, at)) + (partShare ?? 0) * step.aboutS) / plannedS(steps),
+        doneShare: advance('job', (plannedS(steps.slice(0, at)) + (partShare ?? 0) * step.aboutS) / plannedS(steps)),
         mayEndEarly: steps.slice(at).some((step) => step.mayEndEarly === true),
       };
     },

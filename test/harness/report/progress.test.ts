@@ -109,6 +109,33 @@ describe('progress on a terminal', () => {
     expect(line()).toBe(color ? '\u001b[36ma [2Jb c\u001b[39m' : 'a [2Jb c');
   });
 
+  it('holds the bar while a step is extended, and then continues', () => {
+    const { progress, wait, line } = setUp();
+    progress.begin(PROBE);
+    wait(45);
+    progress.update({ phase: 'extended', elapsedS: 0, leftS: 240 });
+    expect(line()).toMatch(/^█{4}░{6} step 1 of 2 · extended/);
+    wait(230);
+    expect(line()).toMatch(/^█{5}░{5} /);
+  });
+
+  it('holds the bar and the counter while earlier steps are rerun', () => {
+    const { progress, wait, line } = setUp();
+    progress.begin(LOAD);
+    wait(20);
+    progress.begin(PROBE);
+    expect(line()).toBe('████████░░ step 2 of 2 · probing the disk · about 100 s left');
+  });
+
+  it('holds the bar of a phase without steps when its estimate grows', () => {
+    const { progress, wait, line } = setUp();
+    progress.update({ phase: 'reading', elapsedS: 0, leftS: 10 });
+    wait(5);
+    progress.update({ phase: 'reading', elapsedS: 5, leftS: 100 });
+    wait(1);
+    expect(line()).toMatch(/^█{5}░{5} reading/);
+  });
+
   it('counts a repeated job as one step each time', () => {
     const { progress, line } = setUp();
     const second = asRepetition(progress, 'gate', 1, 3);
