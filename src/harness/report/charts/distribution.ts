@@ -17,7 +17,10 @@ export function fsyncChart(
   { title, calls }: { readonly title: string; readonly calls: string } = WAL,
 ): Chart | undefined {
   if (!isMeasured(latency) || latency.hdr === null) return undefined;
-  const bounds = rangeBounds(logDomain([Math.max(0.01, latency.min), latency.max, budgetMs / 2, budgetMs * 2]));
+  const bounds = rangeBounds(
+    logDomain([Math.max(0.01, latency.min), latency.max, budgetMs / 2, budgetMs * 2]),
+    budgetMs,
+  );
   const domain: [number, number] = [bounds[0]!, bounds.at(-1)!];
   const counts = countPerBin(histogramFrom(latency), bounds);
   const cells = counts.map((count, i) => ({ low: bounds[i]!, high: bounds[i + 1]!, count, base: 0.5 }));
@@ -80,12 +83,12 @@ function labelledLine(at: number, style: object, label: string, row: number, poi
   ];
 }
 
-/** Returns ten bins per decade, so that 10 ms is a bin boundary. */
-function rangeBounds([low, high]: readonly [number, number]): number[] {
-  const first = Math.floor(Math.log10(low) * RANGES_PER_DECADE + 1e-9);
-  const last = Math.ceil(Math.log10(high) * RANGES_PER_DECADE - 1e-9);
+/** Returns ten bins per decade, with a boundary at the limit. */
+function rangeBounds([low, high]: readonly [number, number], limitMs: number): number[] {
+  const first = Math.floor(Math.log10(low / limitMs) * RANGES_PER_DECADE + 1e-9);
+  const last = Math.ceil(Math.log10(high / limitMs) * RANGES_PER_DECADE - 1e-9);
   return Array.from({ length: last - first + 1 }, (_, i) =>
-    Number((10 ** ((first + i) / RANGES_PER_DECADE)).toPrecision(6)),
+    Number((limitMs * 10 ** ((first + i) / RANGES_PER_DECADE)).toPrecision(6)),
   );
 }
 
