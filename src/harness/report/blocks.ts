@@ -60,6 +60,30 @@ export interface Figure {
   readonly verdict?: Verdict;
 }
 
+/** The groups of checks, in the order in which they are shown. */
+const GROUP_LABELS = ['Disk', 'Host', 'Workloads'] as const;
+
+export interface CheckGroup {
+  readonly label: (typeof GROUP_LABELS)[number];
+  readonly rows: readonly CheckRow[];
+}
+
+export type RowsByGroup = Partial<Record<CheckGroup['label'], readonly CheckRow[]>>;
+
+/** Orders the groups and their rows, and omits empty groups. */
+export function checkGroups(rows: RowsByGroup): CheckGroup[] {
+  return GROUP_LABELS.map((label) => ({ label, rows: worstMarksFirst(rows[label] ?? []) })).filter(
+    (group) => group.rows.length > 0,
+  );
+}
+
+/** Labeled values, with a note on what they assume. */
+export interface FigurePanel {
+  readonly title: string;
+  readonly figures: readonly Figure[];
+  readonly note: string;
+}
+
 /** One row in the table of checks below the headline. */
 export interface CheckRow {
   readonly mark: Mark;
@@ -97,6 +121,10 @@ export interface AnswerBlock {
   readonly startedAt?: string | undefined;
   readonly figures?: readonly Figure[];
   readonly checks?: readonly CheckRow[];
+  /** Replaces `checks` when the rows have several subjects. */
+  readonly groups?: readonly CheckGroup[];
+  /** The main settings. HTML shows them beside the checks, and an overlong summary in place of `settings`. */
+  readonly panel?: FigurePanel | undefined;
   /** Replaces `checks` and `figures` when rows have several values. */
   readonly comparison?: DataTable | undefined;
   /** Recommended etcd settings. */
@@ -116,7 +144,7 @@ export function headlineText({ text, detail }: Headline): string {
 
 /** An `AnswerBlock` as the renderers receive it, with omitted lists set to empty. */
 export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof EMPTY_LISTS>>;
-const EMPTY_LISTS = { figures: [], checks: [], notes: [], next: [], settings: [] };
+const EMPTY_LISTS = { figures: [], checks: [], groups: [], notes: [], next: [], settings: [] };
 
 export interface Section {
   readonly title: string;

@@ -17,3 +17,4 @@ export type { Result, ResultOf } from '../results/result.ts';
 export { combineAdvice, buildSnippets } from './describe/settings.ts';
 export { snippetText } from './describe/settings-snippets.ts';
 export { planSettingsText, settingsWarning } from './describe/plan-settings.ts';
+export { rerunLine } from './describe/assessment-summary.ts';

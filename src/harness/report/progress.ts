@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../results/progress.ts';
 import { pluralize, formatCount, formatMs, formatSeconds } from '../results/run/index.ts';
-import { printable } from './formats/characters.ts';
+import { printable, truncate } from './formats/characters.ts';
 
 interface ProgressOptions {
   readonly stream: { write(text: string): unknown; readonly columns?: number | undefined };
@@ -136,11 +136,4 @@ function formatPosition({ progress, partElapsedS, mayEndEarly }: Position, colum
 function elapsedText(elapsedS: number): string {
   if (elapsedS < 120 || elapsedS >= 3_600 || elapsedS % 60 === 0) return formatSeconds(elapsedS);
   return `${Math.floor(elapsedS / 60)} min ${elapsedS % 60} s`;
-}
-
-function truncate(text: string, columns: number): string {
-  if (stringWidth(text) <= columns) return text;
-  const characters = Array.from(text).slice(0, Math.max(0, columns - 1));
-  while (characters.length > 0 && stringWidth(characters.join('')) >= columns) characters.pop();
-  return characters.length === 0 ? '' : `${characters.join('')}…`;
 }

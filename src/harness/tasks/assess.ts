@@ -9,7 +9,7 @@ import { hostFacts } from '../host/environment.ts';
 import { needsMoreTime, workloadReasons, WORKLOADS_MISSING } from '../judge/assessment.ts';
 import { LONG_WORKLOAD_S, overloadsSharedDisk } from '../judge/run/disks.ts';
 import { type ProbeOptions, expectedProbeS } from '../probe/index.ts';
-import { workloadLine, probeLine, type ResultOf } from '../report/index.ts';
+import { workloadLine, probeLine, rerunLine, type ResultOf } from '../report/index.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Step } from '../results/progress.ts';
 import { volumeFaultText, type Probe, type Run } from '../results/run/index.ts';
@@ -223,7 +223,7 @@ async function assess(
     }
     if (mayExtend && !signal.aborted && needsMoreTime(run)) {
       const note = `${profile.name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]!.text}`;
-      progress.note(`${profile.name} is close to a limit. Rerunning it for ${LONG_WORKLOAD_S} s.`);
+      progress.note(rerunLine(run, LONG_WORKLOAD_S));
       const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
       const longer = await measure(LONG_WORKLOAD_S);
       if (longer)

@@ -39,7 +39,7 @@ describe.each([
     expect(withHeadline(probe)).toMatchObject({ verdict, reason });
     const rows = (await render(probe, 'text', { summary: true }))
       .split('\n')
-      .filter((line) => /^ {2}[✓✗?] /.test(line));
+      .filter((line) => /^(Disk)? +[✓✗?] /.test(line));
     expect(rows).toHaveLength(7);
     expect(rows[0]).toMatch({ pass: '✓', fail: '✗', inconclusive: '?' }[verdict]!);
   });
@@ -54,7 +54,7 @@ describe.each([
 it('names the lack of IOPS first, if the volume also stalls', async () => {
   const slow = probed({ ...NEEDS.minimum, iops: NEEDS.minimum.iops / 2 }, [], 2000);
   expect([probed(NEEDS.minimum, [], 2000), slow].map((probe) => withHeadline(probe).reason)).toEqual(['stall', 'iops']);
-  expect(await render(slow, 'text', { summary: true })).toMatch(/\n\n {2}✗ IOPS .*\n {2}✗ Longest stall /);
+  expect(await render(slow, 'text', { summary: true })).toMatch(/\n\nDisk +✗ IOPS .*\n +✗ Longest stall /);
 });
 
 it('gives one next step for nearly the IOPS, in the summary and in one line', async () => {

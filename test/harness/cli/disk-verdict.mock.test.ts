@@ -90,7 +90,7 @@ describe.each(['probe', 'assess'])('%s', (command) => {
   it.each([
     [[], 'disk requirements: fsync latency is too high (default workload: 200 parallel CI jobs)'],
     [['--nodes=40'], 'disk requirements: fsync latency is too high (40 nodes)'],
-    [['--profile=event-flood'], 'disk requirements: fsync latency is too high ✗'],
+    [['--profile=event-flood'], 'disk requirements: fsync latency is too high Disk ✗'],
   ])('with %j says under which load a disk fails', async (flags, words) => {
     useDisk({ wal: () => 15 });
     expect(await said(command, ...flags)).toEqual({ exitCode: 99, text: expect.stringContaining(words) as string });
@@ -113,7 +113,7 @@ describe('the members of an assessment', () => {
     const { exitCode, text } = await said('assess');
     expect(exitCode).toBe(99);
     expect(text).toMatch(
-      /^✗ Workload \S+ failed on \S+ .* ✗ \S+ 15.9 ms limit 10 ms \(WAL fsync p99\) .* Use a faster disk\./,
+      /^✗ Workload \S+ failed on \S+ .* ✗ \S+ WAL fsync p99 15.9 ms limit 10 ms .* Use a faster disk\./,
     );
   });
 

@@ -12,8 +12,10 @@ const SIGNS = { pass: '✓', fail: '✗', inconclusive: '?' };
 const EXIT_CODES = { pass: 0, fail: 99, inconclusive: 3 };
 
 function rowVerdicts(result: Result): Verdict[] {
-  const { checks = [] } = flat(describe(result, { summary: true })).find((block) => block.type === 'answer')!;
-  return checks.map(({ mark }) => (mark === 'fail' || mark === 'inconclusive' ? mark : 'pass'));
+  const { checks, groups } = flat(describe(result, { summary: true })).find((block) => block.type === 'answer')!;
+  return [...checks, ...groups.flatMap(({ rows }) => rows)].map(({ mark }) =>
+    mark === 'fail' || mark === 'inconclusive' ? mark : 'pass',
+  );
 }
 
 it('lets headline, rows, cause, first action and exit code agree', async () => {

@@ -103,7 +103,9 @@ it('says keep exactly if the advice does', () => {
 it.each(['text', 'markdown', 'html'] as const)('has one block of settings as %s', async (format) => {
   const run = runWith(OWN);
   for (const result of [run, bundleAssessment([run])]) {
-    const text = words((await render(result, format)).replaceAll(/<nav[^]*<\/nav>|<[^>]*>/g, ''));
+    const text = words(
+      (await render(result, format)).replaceAll(/<div class="panel">[^]*?<\/div>|<nav[^]*<\/nav>|<[^>]*>/g, ''),
+    );
     for (const once of ['Recommended etcd settings', 'Keep the current values', 'Keep 4'])
       expect(text.split(once), once).toHaveLength(2);
   }

@@ -41,7 +41,7 @@ it('keeps the line of a probe for scripts', async () => {
     /^FAIL {2}\/mnt\/a: .* WAL fsync p99 67.5 ms \([^\n]*\n$/,
   );
   expect(await summaryOf(slow)).toMatch(
-    /^✗ \/mnt\/a does not meet etcd’s disk requirements: fsync latency is too high\n\n {2}✗ WAL fsync p99 +[\d.]+ ms +limit 10 ms\n/,
+    /^✗ \/mnt\/a does not meet etcd’s disk requirements: fsync latency is too high\n\nDisk {2}✗ WAL fsync p99 +[\d.]+ ms +limit 10 ms\n/,
   );
 });
 
@@ -61,7 +61,8 @@ it.each([
 it('shows a hiccup once, and not as something to do', async () => {
   const disk = judged({ longestSync: { durationMs: 321, step: 'a' } });
   const text = await summaryOf(bundleAssessment([upgradeResult(buildRun({ durationS: 2, changes: { disk } }))]));
-  expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall .* can delay a heartbeat/)]);
+  expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall .* limit 900 ms$/)]);
+  expect(text).toContain('! A stall this long can delay a heartbeat.');
   expect(text).not.toContain('Look for other');
 });
 

@@ -23,7 +23,7 @@ const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {
 it.each(probes)('$name keeps its verdict, has no worse row, and says what would decide', async ({ probe }) => {
   const sign = { pass: '✓', fail: '✗', inconclusive: '?' }[probe.verdict];
   const summary = await render(probe, 'text', { summary: true, width: 200 });
-  expect([summary[0], /^ {2}(\S) /m.exec(summary)![1]], summary).toEqual([sign, sign]);
+  expect([summary[0], /^Disk {2}(\S) /m.exec(summary)![1]], summary).toEqual([sign, sign]);
   expect(summary + (await render(probe, 'text'))).not.toMatch(/undefined|NaN/);
   if (probe.verdict !== 'inconclusive' || probe.partial) return;
   expect(summary.replaceAll(/\s+/g, ' ')).toMatch(

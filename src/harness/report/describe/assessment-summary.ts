@@ -11,10 +11,10 @@ import {
   targetText,
   type Verdict,
 } from '../../results/run/index.ts';
-import { type AnswerBlock, type CheckRow, type Item, worstMarksFirst } from '../blocks.ts';
+import { type AnswerBlock, checkGroups, type CheckRow, type Item } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { joined, orDash, fractionOf } from './parts.ts';
-import { nextLines, probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
+import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
 import { conditionsText, workloadName, OUTCOMES, responseLimitMs } from './run-answer.ts';
 import { limitUtilization } from './run-checks.ts';
 import { type Advice, sizingWarnings } from './settings.ts';
@@ -22,7 +22,7 @@ import { type Advice, sizingWarnings } from './settings.ts';
 export function assessmentSummary(
   { verdict, runs, disk, decision = assessmentDecision(runs) }: ResultOf<'assessment'>,
   advice: Advice,
-): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'>> {
+): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> {
   const probe = disk ?? runs.find((run) => run.disk !== undefined)?.disk;
   // Earlier releases stored no decision, and their verdict may differ from the recomputed one.
   const isDecided = decision.verdict === verdict;
@@ -40,7 +40,7 @@ export function assessmentSummary(
     ...(isByProbe || isSettled || !isDecided || !decided ? [] : [{ mark: verdict, text: decided }]),
     ...undersizedWorkloads(runs),
     ...sizingWarnings(advice),
-    ...(probe ? probeNotes(probe) : []),
+    ...(probe ? [...probeNotes(probe), ...rowNotes(probe)] : []),
     ...settled.flatMap((text) => (text ? { text } : [])),
   ];
   const tested = joined(
@@ -48,16 +48,16 @@ export function assessmentSummary(
     ' ',
   );
   const deciding = runs.find(({ profile }) => profile.name === decision.load);
-  const rows = (probe ? probeRows(probe) : []).map((row): CheckRow =>
-    isSettled && row.mark === 'inconclusive' ? { ...row, mark: 'info' } : row,
-  );
   return {
     verdict,
     text:
       isByProbe || isSettled
         ? probeSentence(probe, verdict)
         : workloadHeadline(verdict, deciding && workloadName(deciding), probe),
-    checks: worstMarksFirst([...rows, ...runs.map((run) => workloadRow(run, verdict))]),
+    groups: checkGroups({
+      ...(probe && probeRowsByGroup(probe, isSettled)),
+      Workloads: runs.map((run) => workloadRow(run, verdict)),
+    }),
     notes,
     next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, isDecided ? decision.next : undefined)],
   };
@@ -92,8 +92,8 @@ function workloadHeadline(verdict: Verdict, load: string | undefined, probe: Pro
 const DOUBT_LABELS: Readonly<Partial<Record<string, string>>> = {
   cpu: 'CPU contention',
   'cpu-stall': 'CPU contention',
-  shared: 'members shared the disk',
-  generator: 'load generator lagged',
+  shared: 'shared disk',
+  generator: 'generator lagged',
   'few-samples': 'too few samples',
   'near-limit': 'close to a limit',
   bucket: 'close to a limit',
@@ -109,9 +109,9 @@ function workloadRow(run: Run, whole: Verdict): CheckRow {
     const isLatencyCheck = needed !== undefined && unit === 'ms' && reason.measured !== undefined;
     return {
       mark: verdict,
-      name,
+      name: `${name} ${midSentence(isLatencyCheck ? (reason.name ?? row.name) : row.name)}`,
       value: row.value,
-      limit: isLatencyCheck ? `limit ${formatMs(needed)} (${reason.name ?? row.name})` : `${row.name} ${row.limit}`,
+      limit: isLatencyCheck ? `limit ${formatMs(needed)}` : row.limit,
       share: limitUtilization(reason, run),
     };
   }
@@ -124,7 +124,24 @@ function workloadRow(run: Run, whole: Verdict): CheckRow {
     };
   }
   const limitMs = responseLimitMs(run);
-  const limit = joined([limitMs !== undefined && `limit ${formatMs(limitMs)}`, '(latency p99)'], ' ');
+  const limit = limitMs === undefined ? '' : `limit ${formatMs(limitMs)}`;
   const { responseMs } = run.total;
-  return { mark: verdict, name, value: orDash(responseMs, 'p99'), limit, share: fractionOf(responseMs.p99, limitMs) };
+  return {
+    mark: verdict,
+    name: `${name} latency p99`,
+    value: orDash(responseMs, 'p99'),
+    limit,
+    share: fractionOf(responseMs.p99, limitMs),
+  };
+}
+
+/** Lowercases the start of a metric's name, unless it is an acronym such as WAL. */
+function midSentence(name: string): string {
+  return name.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+}
+
+/** Tells the progress display which limit a workload is rerun for. */
+export function rerunLine(run: Run, durationS: number): string {
+  const { metric, name = metric, needed = 0 } = workloadReasons(run)[0]!;
+  return `${run.profile.name} is close to the ${formatMs(needed)} limit for ${midSentence(name)}. Rerunning it for ${durationS} s.`;
 }

@@ -53,8 +53,9 @@ import {
 import { budgetOf } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
+import { failureChart } from './probe-failure.ts';
 import { latencyCells } from './run-figures.ts';
-import { combineAdvice, settingsSummary, settingsSection } from './settings.ts';
+import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
 
 export function describeAssessment(result: ResultOf<'assessment'>, { links = [], summary }: ReportOptions): Blocks {
@@ -68,6 +69,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   const head = {
     subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),
     ...assessmentSummary(result, advice),
+    panel: settingsPanel(advice),
     partial: runs.some((run) => run.partial),
   };
   const actions = actionsFor(findingsNotInSummary(findings, result.verdict, probe));
@@ -105,8 +107,13 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
     return reason && reason.verdict !== 'pass' ? [{ ...reason, text: `${run.profile.name}: ${reason.text}` }] : [];
   });
   return [
-    answer({ ...head, about: joined([place, targetText(first)]), startedAt: first.startedAt }),
+    answer({
+      ...head,
+      about: joined([place, targetText(first)]),
+      startedAt: first.startedAt,
+    }),
     nextStepsSection(actions),
+    probe?.verdict === 'fail' && diskSection(probe),
     settingsSection(advice),
     sectionWithId(
       'workloads',
@@ -130,7 +137,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
       infoNote(findings, probe),
       snapshotTable({ Result: first.target.snapshot && { ...first.target.snapshot, listedObjects } }),
     ),
-    probe && diskSection(probe),
+    probe && probe.verdict !== 'fail' && diskSection(probe),
     reproduceSection(first.command, first.environment),
   ];
 }
@@ -154,6 +161,7 @@ function diskSection(probe: Probe): Blocks {
   return section(
     'Disk probe',
     capacityFacts(probe),
+    failureChart(probe),
     chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
     chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
     collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'fsync'])),

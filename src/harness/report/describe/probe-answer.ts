@@ -6,6 +6,7 @@ import {
   pluralize,
   formatMs,
   formatPercent,
+  formatSeconds,
   type Check,
   type Probe,
   type Reason,
@@ -36,6 +37,11 @@ export function intervalText({ p99IntervalMs, confidence }: Probe): string {
   if (p99IntervalMs === null) return 'too few samples for an upper bound';
   const [low, high] = p99IntervalMs;
   return `${formatPercent(confidence)} confidence interval ${formatMs(low)} to ${formatMs(high)}`;
+}
+
+/** The part of a long probe that a check applies to. */
+export function periodText({ fromS = 0, toS = 0 }: Check): string {
+  return `from ${formatSeconds(fromS)} to ${formatSeconds(toS)}`;
 }
 
 export function neighbourText({ phases = [], method }: Probe): string | undefined {

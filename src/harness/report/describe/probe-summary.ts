@@ -12,23 +12,24 @@ import {
   formatSeconds,
   type Probe,
   type Verdict,
+  worstFirst,
 } from '../../results/run/index.ts';
 import { CHECKS } from '../../judge/disk/checks.ts';
 import { checkNames, warningSuffix } from '../../wording/disk-checks.ts';
 import { listCauses } from '../../wording/probe.ts';
-import { type AnswerBlock, type CheckRow, type Item, MARKS, worstMarksFirst } from '../blocks.ts';
+import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../blocks.ts';
 import { joined, fractionOf } from './parts.ts';
-import { checkMark, isFioTest, isRemark, neighbourText, p99Name } from './probe-answer.ts';
+import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
 import { recipeView } from './probe-recipes.ts';
 
 export function probeSummary(
   probe: Probe,
-): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'>> {
+): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> {
   return {
     verdict: probe.verdict,
     text: probeSentence(probe),
-    checks: probeRows(probe),
-    notes: probeNotes(probe),
+    groups: checkGroups(probeRowsByGroup(probe)),
+    notes: [...probeNotes(probe), ...rowNotes(probe)],
     next: nextLines(probe.verdict, testedText(probe), probe.next),
   };
 }
@@ -90,12 +91,53 @@ export function probeLine(probe: Probe): string {
 
 const ROW_ORDER = ['wal-fsync', 'backend-commit', 'write-wait', 'stall', ...Object.keys(CHECKS)];
 
-export function probeRows(probe: Probe): CheckRow[] {
+/** Returns the checks that have a row, starting with the deciding one. After a pass, that is the p99 check. */
+function rowChecks(probe: Probe): Check[] {
   const [deciding, ...others] = checksOf(probe);
-  const inOrder = (checks: Check[]): Check[] =>
-    checks.sort((a, b) => ROW_ORDER.indexOf(a.id) - ROW_ORDER.indexOf(b.id));
+  const rank = ({ id }: Check): number => (ROW_ORDER.includes(id) ? ROW_ORDER.indexOf(id) : ROW_ORDER.length);
+  const inOrder = (checks: Check[]): Check[] => checks.sort((a, b) => rank(a) - rank(b));
   const checks = probe.verdict === 'pass' ? inOrder([deciding, ...others]) : [deciding, ...inOrder(others)];
-  return worstMarksFirst(checks.filter(hasRow).map((check) => buildCheckRow(probe, check)));
+  return worstFirst(checks.filter(hasRow));
+}
+
+/** The rows of a summary. If workloads have settled the probe, its inconclusive checks are only informative. */
+export function probeRowsByGroup(probe: Probe, isSettled = false): RowsByGroup {
+  const checks = rowChecks(probe);
+  const isHost = ({ id }: Check): boolean => id.startsWith('host-');
+  const toRow = (check: Check): CheckRow => {
+    const row = buildCheckRow(probe, check);
+    return isSettled && row.mark === 'inconclusive' ? { ...row, mark: 'info' } : row;
+  };
+  return { Disk: checks.filter((check) => !isHost(check)).map(toRow), Host: checks.filter(isHost).map(toRow) };
+}
+
+/** What the rows of a summary have no room for: the reason for a mark, and the period of a long probe. */
+export function rowNotes(probe: Probe): Item[] {
+  const checks = rowChecks(probe);
+  const notes = checks.flatMap((check): Item[] => {
+    const text = markText(check, probe.stalls?.count);
+    return text === undefined ? [] : [{ mark: checkMark(check), text }];
+  });
+  const timed = checks.find(({ fromS }) => fromS !== undefined);
+  if (timed === undefined) return notes;
+  const { name } = buildCheckRow(probe, timed);
+  return [...notes, { text: `Rows show their worst period (${name}: ${periodText(timed)}).` }];
+}
+
+function markText(check: Check, stallCount = 1): string | undefined {
+  if (warningSuffix(check) === '') return undefined;
+  if (!check.isWarning) return 'Commits missed the target, but there is too little evidence for a warning.';
+  return stallCount > 1
+    ? `${stallCount} stalls were long enough to delay a heartbeat.`
+    : 'A stall this long can delay a heartbeat.';
+}
+
+/** The rows for running text, starting with the deciding one. Each includes what a summary has in `rowNotes`. */
+export function probeRows(probe: Probe): CheckRow[] {
+  return rowChecks(probe).map((check) => {
+    const period = check.fromS === undefined ? '' : ` (${periodText(check)})`;
+    return buildCheckRow(probe, check, period + warningSuffix(check, probe.stalls?.count));
+  });
 }
 
 /** Checks from early releases have only a sentence, which is shown as a note instead of a row. */
@@ -111,8 +153,8 @@ export function decidingText(probe: Probe): string {
   return `${name} ${value}, ${doubt === undefined ? limit : `but ${doubt}`}`;
 }
 
-function buildCheckRow(probe: Probe, check: Check): CheckRow {
-  const { id, verdict, measured, needed = 0, unit = 'ms', fromS, toS = 0 } = check;
+function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
+  const { id, verdict, measured, needed = 0, unit = 'ms' } = check;
   const name = id === 'wal-fsync' ? p99Name(probe) : capitalize(checkNames(id).name);
   if (id === 'safety') {
     const value = { pass: 'no issues found', fail: 'unsafe', inconclusive: 'unknown' }[verdict];
@@ -122,12 +164,11 @@ function buildCheckRow(probe: Probe, check: Check): CheckRow {
   const format = (value: number): string => formatCheck(value, unit);
   const word =
     unit !== 'ms' ? 'needs' : id === 'backend-commit' && verdict === 'pass' && !probe.isStrict ? 'target' : 'limit';
-  const period = fromS === undefined ? '' : ` (from ${formatSeconds(fromS)} to ${formatSeconds(toS)})`;
   return {
     mark: checkMark(check),
     name,
     value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
-    limit: `${word} ${format(needed)}${period}${warningSuffix(check, probe.stalls?.count)}`,
+    limit: `${word} ${format(needed)}${limitSuffix}`,
     share: fractionOf(measured, needed),
   };
 }

@@ -25,22 +25,26 @@ import { budgetOf, probeReasons, probeRemarks } from './probe-answer.ts';
 import { probeVerdictLine } from './probe-line.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
+import { failureChart } from './probe-failure.ts';
 import { recipeView, fioText, recipeText } from './probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
-import { settingsSection } from './settings.ts';
+import { settingsPanel, settingsSection } from './settings.ts';
 
 export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, details }: ReportOptions = {}): Blocks {
   const { path, volume, partial, startedAt, environment, history = [] } = probe;
   const { table: recipeTable, reasons = [] } = recipeView(probe);
   const about = joined([hostLabel(environment), path, volume.device, volume.filesystem, volume.class]);
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
+  const recommendations = probeTimeouts(probe);
+  const panel = settingsPanel({ recommendations, sizing: probe.sizing, roomBytes: probe.database?.roomBytes });
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? reportOnly(blocks) : blocks);
   const why = section('Checks', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));
   return [
-    reportOnly(answer({ ...head, about, startedAt })),
+    reportOnly(answer({ ...head, about, startedAt, panel })),
     // Scripts read this line.
     terminalOnly(summary || details ? answer(head) : line(probeVerdictLine(probe))),
+    section('Failed check', failureChart(probe)),
     section(
       'Timeline',
       chart('series', () => probeLatencyChart(probe, budgetOf(probe))),
@@ -54,7 +58,7 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
         table(recipeTable),
       ]),
     inFull(why),
-    settingsSection({ recommendations: probeTimeouts(probe) }),
+    settingsSection({ recommendations }),
     historySection(probe, history),
     inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'rate']))),
     reproduceSection(probe.command, environment, [

@@ -25,7 +25,7 @@ import { isExplained, runHeadline, statedReason } from './run-answer.ts';
 import { runChecks } from './run-checks.ts';
 import { runFigures } from './run-figures.ts';
 import { mainCharts, runEvidence } from './run-evidence.ts';
-import { combineAdvice, settingChanges, settingsSection, sizingWarnings } from './settings.ts';
+import { combineAdvice, settingChanges, settingsPanel, settingsSection, sizingWarnings } from './settings.ts';
 
 export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
   const [{ verdict, reasons = [], cause, findings }, advice] = [run, combineAdvice([run])];
@@ -67,7 +67,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
     });
   }
   return [
-    answer(head),
+    answer({ ...head, panel: settingsPanel(advice) }),
     mainCharts(run),
     paragraph(joined([paceText(run), coverageText(run)], ' ')),
     cause &&

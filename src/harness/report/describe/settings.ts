@@ -15,7 +15,17 @@ import {
 } from '../../results/run/index.ts';
 import { failoverText } from '../../wording/settings.ts';
 import { quotaCostText, resizeFirstText, uncompactedText } from '../../wording/sizing.ts';
-import { type Blocks, type Fact, facts, htmlOnly, type Item, section, table } from '../blocks.ts';
+import {
+  type Blocks,
+  type Fact,
+  facts,
+  type Figure,
+  type FigurePanel,
+  htmlOnly,
+  type Item,
+  section,
+  table,
+} from '../blocks.ts';
 import { isTimeout } from '../settings-text.ts';
 import { joined } from './parts.ts';
 import {
@@ -29,7 +39,7 @@ import {
 } from './setting-rows.ts';
 import { type Snippets, snippetsSection } from './settings-snippets.ts';
 
-/** The input for the settings section. A probe supplies only `recommendations`. */
+/** The input for the settings section. A probe has no `runs`. */
 export interface Advice {
   readonly recommendations: readonly Recommendation[];
   readonly sizing?: Sizing | undefined;
@@ -112,6 +122,45 @@ export function settingsSection(advice: Advice): Blocks {
   );
 }
 
+/** The main settings, for a report's first screen. Those without a recommended value are omitted. */
+export function settingsPanel(advice: Advice): FigurePanel | undefined {
+  const { sizing } = advice;
+  const settings = resolveRecommendations(advice);
+  const [heartbeat, election] = settings.filter(isTimeout);
+  // A probe has no recommendation for the quota, only the sizing that its free space was checked against.
+  const quota =
+    settings.find(({ setting }) => setting === 'quota-backend-bytes') ??
+    (sizing && {
+      setting: 'quota-backend-bytes',
+      recommended: sizing.quotaBytes,
+      current: sizing.currentQuotaBytes ?? null,
+    });
+  const figures = [
+    settingFigure('Heartbeat interval', heartbeat, formatMs),
+    settingFigure('Election timeout', election, formatMs),
+    settingFigure('Quota', quota, formatBytes),
+  ].filter((figure) => figure !== undefined);
+  const notes = [
+    heartbeat ? rttBasisText(heartbeat) : 'For timeouts, measure the peer RTT with --peer HOST:2380.',
+    sizing?.quotaReason === 'maximum' && 'The database may outgrow this quota.',
+    sizing?.autoCompaction && 'The quota assumes automatic compaction.',
+    buildSnippets(advice).warning,
+  ];
+  return figures.length > 0 ? { title: SETTINGS_TITLE, figures, note: joined(notes, ' ') } : undefined;
+}
+
+function settingFigure(
+  label: string,
+  advised: Pick<Recommendation, 'setting' | 'recommended' | 'current'> | undefined,
+  format: (value: number) => string,
+): Figure | undefined {
+  if (!advised?.recommended) return undefined;
+  const value = Number(advised.recommended);
+  const before = Number(advised.current) || NEVER_LOWERED_DEFAULTS[advised.setting]!;
+  const origin = advised.current ? 'current' : 'default';
+  return { label, value: format(value), note: value === before ? `${origin} value` : `${origin}: ${format(before)}` };
+}
+
 /** The settings of an assessment's summary. */
 export function settingsSummary(advice: Advice): Blocks {
   const rows = facts(settingRows(advice));
@@ -177,7 +226,6 @@ function settingRows(advice: Advice): Fact[] {
 
 function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }: Advice): Fact {
   if (heartbeat.recommended === null || election.recommended === null) return ['Timeouts', heartbeat.settle];
-  const rttMs = heartbeat.because.find(({ metric = '' }) => /^(facts\.peerRtt|peers)\./.test(metric))?.value;
   const { need, recommended, answer, setting } = election;
   const isRaised = answer !== 'keep' && need?.value === recommended && need.value > NEVER_LOWERED_DEFAULTS[setting]!;
   const isKnown = heartbeat.current !== null && election.current !== null;
@@ -185,11 +233,15 @@ function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }:
     { heartbeatMs: Number(heartbeat.recommended), electionMs: Number(recommended) },
     isKnown ? { heartbeatMs: Number(heartbeat.current), electionMs: Number(election.current) } : undefined,
     isRaised && `${capitalize(need.because)}.`,
-    heartbeat.cases
-      ? roundTripText(DEFAULT_THRESHOLDS.rttAcrossZones.value, true)
-      : rttMs !== undefined && roundTripText(rttMs, false),
+    rttBasisText(heartbeat),
     heartbeat.cases && (runs ? 'To measure it, add --peer HOST:2380.' : heartbeat.settle && `${heartbeat.settle}.`),
   );
+}
+
+function rttBasisText({ cases, because }: Recommendation): string | undefined {
+  if (cases) return roundTripText(DEFAULT_THRESHOLDS.rttAcrossZones.value, true);
+  const rttMs = because.find(({ metric = '' }) => /^(facts\.peerRtt|peers)\./.test(metric))?.value;
+  return rttMs === undefined ? undefined : roundTripText(rttMs, false);
 }
 
 function quotaFact({ current, recommended, because }: Recommendation, advice: Advice): Fact {

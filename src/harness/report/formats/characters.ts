@@ -1,4 +1,5 @@
 /** Text sanitizing and word splitting shared by all formats. */
+import stringWidth from 'string-width';
 
 /** Control characters, line separators, and the marks that reverse the direction of text. */
 const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
@@ -19,4 +20,11 @@ const BREAK = new RegExp(String.raw`(?<!\d) | (?!${UNIT})`);
 /** Splits at the spaces where a line may break: a number and its unit are one word. */
 export function splitWords(text: string): string[] {
   return printable(text).split(BREAK);
+}
+
+export function truncate(text: string, columns: number): string {
+  if (stringWidth(text) <= columns) return text;
+  const characters = Array.from(text).slice(0, Math.max(0, columns - 1));
+  while (characters.length > 0 && stringWidth(characters.join('')) >= columns) characters.pop();
+  return characters.length === 0 ? '' : `${characters.join('')}…`;
 }

@@ -1,6 +1,15 @@
 /** Blocks as Markdown, for a pull request or the summary of a CI step. */
 import { formatInstant } from '../../results/run/index.ts';
-import { type Answer, type Block, cardItem, type Cell, type DataTable, toItem, MARKS } from '../blocks.ts';
+import {
+  type Answer,
+  type Block,
+  cardItem,
+  type Cell,
+  type CheckRow,
+  type DataTable,
+  toItem,
+  MARKS,
+} from '../blocks.ts';
 import { escapeText } from '../html.ts';
 import { pasteable, printable, splitWords } from './characters.ts';
 
@@ -58,7 +67,6 @@ function blockText(block: Block, level: number): string {
 
 function answerText(block: Answer): string {
   const { verdict, text, namesVerdict, partial, second, about = '', startedAt, figures, checks, notes, next } = block;
-  const checked = checks.map(({ mark, name, value, limit }) => [{ mark, text: name }, value, limit]);
   const rows = figures.map(({ label, value, note }) => [label, { title: value, text: '' }, note]);
   return paragraphs([
     `## ${cellText({ mark: verdict, text: verdict && namesVerdict ? `${MARKS[verdict].word}: ${text}` : text })}`,
@@ -68,12 +76,18 @@ function answerText(block: Answer): string {
       .filter(Boolean)
       .join(', '),
     rows.length > 0 ? tableText({ columns: ['Metric', 'Value', ''], rows, words: true }) : '',
-    checked.length > 0 ? tableText({ columns: ['Check', 'Result', ''], rows: checked, words: true }) : '',
+    checksText('Check', checks),
+    ...block.groups.map((group) => checksText(group.label, group.rows)),
     block.comparison && tableText(block.comparison),
     blockText({ type: 'list', items: notes }, 0),
     ...next.map(escaped),
     blocksText(block.settings, 0),
   ]);
+}
+
+function checksText(heading: string, checks: readonly CheckRow[]): string {
+  const rows = checks.map(({ mark, name, value, limit }) => [{ mark, text: name }, value, limit]);
+  return rows.length > 0 ? tableText({ columns: [heading, 'Result', ''], rows, words: true }) : '';
 }
 
 function tableText({ title, columns, rows, words, note }: DataTable): string {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import type { Answer, Block, Card, CheckRow, Figure, Item, Section } from '../blocks.ts';
+import type { Answer, Block, Card, CheckRow, Figure, FigurePanel, Item, Section } from '../blocks.ts';
 import { MARKS } from '../blocks.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
 import { pasteable, printable } from './characters.ts';
@@ -143,7 +143,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     second,
     startedAt,
     figures,
-    checks,
+    panel,
     notes,
     next,
     settings,
@@ -151,7 +151,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
-  const hasBars = checks.some(({ share }) => share !== undefined);
+  const checks = checksHtml(block);
   const figureTiles =
     figures.length > 0 &&
     html`<ul class="tiles">
@@ -163,19 +163,43 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}
     ${detail && html`<p class="second">${prose(detail)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${!block.comparison && figureTiles}
-    ${
-      checks.length > 0 &&
-      html`<table class="checks">
-        <tbody>
-          ${checks.map((check) => checkHtml(check, hasBars))}
-        </tbody>
-      </table>`
-    }
+    ${panel ? html`<div class="overview">${checks}${figurePanelHtml(panel)}</div>` : checks}
     ${block.comparison && tableHtml(block.comparison)} ${notes.length > 0 && listHtml(notes)}
     ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
     ${settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, { ...place, within: 'Settings' })}</div>`}
     ${about && html`<p class="target">${prose(about)}</p>`}
   </header>`;
+}
+
+function checksHtml({ checks, groups }: Answer): HtmlValue {
+  const bodies = checks.length > 0 ? [{ label: undefined, rows: checks }] : groups;
+  const hasBars = bodies.some(({ rows }) => rows.some(({ share }) => share !== undefined));
+  const heading = (label: string): Html =>
+    html`<tr class="group">
+      <th scope="rowgroup" colspan="${hasBars ? 4 : 3}">${label}</th>
+    </tr>`;
+  const parts = bodies.map(
+    ({ label, rows }) =>
+      html`<tbody>
+        ${label && heading(label)}${rows.map((row) => checkHtml(row, hasBars))}
+      </tbody>`,
+  );
+  return (
+    parts.length > 0 &&
+    html`<table class="checks">
+      ${parts}
+    </table>`
+  );
+}
+
+function figurePanelHtml({ title, figures, note }: FigurePanel): Html {
+  return html`<div class="panel">
+    <p class="group">${prose(title)}</p>
+    <ul class="tiles">
+      ${figures.map(figureHtml)}
+    </ul>
+    ${note && html`<p class="note">${prose(note)}</p>`}
+  </div>`;
 }
 
 function checkHtml({ mark, name, value, limit, share }: CheckRow, hasBars: boolean): Html {

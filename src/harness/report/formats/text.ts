@@ -5,6 +5,7 @@ import {
   type Block,
   cardItem,
   type Cell,
+  type CheckGroup,
   type CheckRow,
   type DataTable,
   type Figure,
@@ -12,8 +13,11 @@ import {
   toItem,
   type Mark,
   MARKS,
+  flat,
+  paragraph,
+  section,
 } from '../blocks.ts';
-import { pasteable, printable, splitWords } from './characters.ts';
+import { pasteable, printable, splitWords, truncate } from './characters.ts';
 import { sum } from '../../results/stats/index.ts';
 
 export interface TextOptions {
@@ -36,11 +40,12 @@ const WIDTHS = { min: 40, max: 110 };
 const SUMMARY = { width: 80, lines: 28 };
 
 export function toText(
-  blocks: readonly Block[],
+  given: readonly Block[],
   { color = false, width = PIPE_WIDTH, summary = false }: Partial<TextOptions> & { readonly summary?: boolean } = {},
 ): string {
   const columns = Math.min(summary ? SUMMARY.width : WIDTHS.max, Math.max(WIDTHS.min, width));
   const options = { color, width: columns, isNarrow: width < PIPE_WIDTH };
+  const blocks = given.map((block) => withLongRowsAsNotes(block, options));
   const maxItems = Math.max(0, ...blocks.map((block) => deferrableItems(block).length));
   // Sections, such as those of a failed gate, come after the summary and do not count toward its height.
   const lineCount = (all: readonly Block[]): number =>
@@ -48,11 +53,20 @@ export function toText(
       all.filter(({ type }) => type !== 'section'),
       options,
     ).split('\n').length;
-  let shown = blocks;
+  const brief = summary && lineCount(blocks) > SUMMARY.lines ? blocks.map(withBriefSettings) : blocks;
+  let shown = brief;
   for (let kept = maxItems - 1; summary && kept >= 0 && lineCount(shown) > SUMMARY.lines; kept--) {
-    shown = blocks.map((block) => withItems(block, kept));
+    shown = brief.map((block) => withItems(block, kept));
   }
   return `${blocksText(shown, options)}\n`;
+}
+
+/** An overlong summary gives up the reasons for its settings before it gives up any note. */
+function withBriefSettings(block: Block): Block {
+  if (block.type !== 'answer' || block.panel === undefined) return block;
+  const { title, figures, note } = block.panel;
+  const values = figures.map(({ label, value }) => `${label} ${value}`).join(' · ');
+  return { ...block, settings: flat(section(`${title} (more with --details)`, paragraph(values), paragraph(note))) };
 }
 
 /** Returns the items that an overlong summary may defer to --details. */
@@ -170,6 +184,7 @@ function answerLines(block: Answer, options: Layout): string[] {
   const parts = [
     figures.map((figure) => figureLine(figure, options)),
     checkLines(checks, options),
+    groupLines(block.groups, options),
     block.comparison ? tableLines(block.comparison, options) : [],
     renderLines({ type: 'list', items: notes }, options),
     next.map((step) => wrap(step, options.width)),
@@ -183,25 +198,84 @@ function figureLine({ label, value, note }: Figure, options: TextOptions): strin
   return `  ${padded(printable(label), 18)} ${figure} ${paint('dim', hanging(note, 32, options), options)}`.trimEnd();
 }
 
-/** Columns reserved for a check's limit. A name that would leave fewer gets its own line. */
-const MIN_LIMIT_COLUMNS = 20;
+const GAP = '  ';
+/** The columns of a row's sign and the space after it. */
+const SIGN_COLUMNS = 2;
+/** A name that would leave fewer columns for the limits, or a longer value, does not widen its column. */
+const ALIGNED = { minLimit: 14, maxValue: 12 };
 
-function checkLines(checks: readonly CheckRow[], options: TextOptions): string[] {
-  const valueWidth = Math.max(0, ...checks.map(({ value }) => stringWidth(printable(value))));
-  const gap = valueWidth === 0 ? '' : '  ';
-  const room = options.width - MIN_LIMIT_COLUMNS - valueWidth - gap.length - 6;
-  const nameWidth = Math.max(
-    0,
-    ...checks.map(({ name }) => stringWidth(printable(name))).filter((length) => length <= room),
-  );
-  const column = 6 + nameWidth + gap.length + valueWidth;
-  return checks.map(({ mark, name, value, limit }) => {
-    const named =
-      stringWidth(printable(name)) > nameWidth
-        ? `${hanging(name, 4, options)}\n${' '.repeat(4 + nameWidth)}`
-        : padded(printable(name), nameWidth);
-    const head = `  ${sign(mark, options)}${named}${gap}${padded(printable(value), valueWidth)}`;
-    return limit === '' ? head.trimEnd() : `${head}  ${paint('dim', hanging(limit, column, options), options)}`;
+function widthOf(text: string): number {
+  return stringWidth(printable(text));
+}
+
+function rowWidth({ name, value, limit }: CheckRow): number {
+  return widthOf([name, value, limit].filter(Boolean).join(GAP));
+}
+
+/** The columns before a row's sign, which hold the label of its group. */
+function marginOf(groups: readonly CheckGroup[]): number {
+  return Math.max(0, ...groups.map(({ label }) => label.length)) + GAP.length;
+}
+
+/** A measured row that is too long for one line keeps its name and value, and a note has the whole row. A narrow terminal wraps it instead. */
+function withLongRowsAsNotes(block: Block, { width }: TextOptions): Block {
+  if (block.type !== 'answer' || width < SUMMARY.width) return block;
+  const { checks, groups } = block;
+  const room = width - marginOf(groups) - SIGN_COLUMNS;
+  const isLong = (row: CheckRow): boolean => row.value !== '' && rowWidth(row) > room;
+  const shorten = (row: CheckRow): CheckRow =>
+    isLong(row) ? { ...row, name: truncate(printable(row.name), room - widthOf(GAP + row.value)), limit: '' } : row;
+  const notes = [...checks, ...groups.flatMap(({ rows }) => rows)]
+    .filter(isLong)
+    .map(({ mark, name, value, limit }): Item => ({ mark, text: `${name}: ${value}`, aside: limit }));
+  return {
+    ...block,
+    checks: checks.map(shorten),
+    groups: groups.map(({ label, rows }) => ({ label, rows: rows.map(shorten) })),
+    notes: [...block.notes, ...notes],
+  };
+}
+
+/** Labels stand in the margin, where they cost no lines. A narrow terminal has no room for that. */
+function groupLines(groups: readonly CheckGroup[], options: TextOptions): string[] {
+  if (options.width < SUMMARY.width)
+    return groups.flatMap(({ label, rows }) => [paint('bold', label, options), ...checkLines(rows, options)]);
+  const labels = groups.flatMap(({ label, rows }) => rows.map((_, i) => (i === 0 ? label : undefined)));
+  return checkLines(
+    groups.flatMap(({ rows }) => rows),
+    options,
+    marginOf(groups),
+  ).map((line, i) => {
+    const label = labels[i];
+    return label ? paint('bold', label, options) + line.slice(label.length) : line;
+  });
+}
+
+function checkLines(checks: readonly CheckRow[], options: TextOptions, margin = GAP.length): string[] {
+  const start = margin + SIGN_COLUMNS;
+  const room = options.width - start;
+  const spaced = (text: string): string => text && printable(text) + GAP;
+  const columnWidth = (cell: 'name' | 'value', max: number): number =>
+    Math.max(0, ...checks.map((row) => widthOf(spaced(row[cell]))).filter((width) => width <= max));
+  const valueWidth = columnWidth('value', ALIGNED.maxValue + GAP.length);
+  const nameWidth = columnWidth('name', room - valueWidth - ALIGNED.minLimit);
+  // A long cell moves left into the padding, so that its row need not wrap.
+  const oneLine = ({ name, value, limit }: CheckRow): [head: string, limit: string] => {
+    const limitAt = Math.min(nameWidth + valueWidth, room - widthOf(limit));
+    const valueAt = Math.min(nameWidth, room - widthOf(spaced(value) + limit));
+    return [padded(padded(spaced(name), valueAt) + spaced(value), limitAt), printable(limit)];
+  };
+  const wrapped = ({ name, value, limit }: CheckRow): [head: string, limit: string] => {
+    const figure = padded(spaced(value), valueWidth);
+    if (widthOf(spaced(name)) <= nameWidth && widthOf(figure) <= valueWidth)
+      return [padded(spaced(name), nameWidth) + figure, hanging(limit, start + nameWidth + valueWidth, options)];
+    const indent = start + GAP.length;
+    return [`${hanging(name, start, options)}\n${' '.repeat(indent)}`, hanging(spaced(value) + limit, indent, options)];
+  };
+  return checks.map((row) => {
+    const [head, limit] = rowWidth(row) <= room ? oneLine(row) : wrapped(row);
+    const cells = limit === '' ? head.trimEnd() : head + paint('dim', limit, options);
+    return ' '.repeat(margin) + sign(row.mark, options) + cells;
   });
 }
 

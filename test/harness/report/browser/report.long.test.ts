@@ -223,14 +223,19 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     });
   });
 
-  it.each([390, 1280])(
-    'an assessment has its checks, and below them its timeouts, on the first screen at %d px',
+  it.each([390, 1440])(
+    'an assessment has its checks and three settings on the first screen at %d px',
     async (width) => {
       await withPage('assessment', { width, folded: true }, async (page) => {
-        const checks = (await page.locator('header .checks').boundingBox())!;
-        const { y, height } = (await page.getByText('Keep the defaults').first().boundingBox())!;
-        expect(checks.y + checks.height).toBeLessThan(y);
-        expect(y + height).toBeLessThan(HEIGHT);
+        expect(await page.locator('.panel .label').allTextContents()).toEqual([
+          'Heartbeat interval',
+          'Election timeout',
+          'Quota',
+        ]);
+        for (const selector of ['header .checks', 'header .panel']) {
+          const { y, height } = (await page.locator(selector).boundingBox())!;
+          expect(y + height, selector).toBeLessThan(HEIGHT);
+        }
       });
     },
   );

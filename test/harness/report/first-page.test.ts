@@ -1,0 +1,177 @@
+/** What a reader of a probe or an assessment sees first: grouped rows, the main settings, and the chart of a failure. */
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { describe, expect, it } from 'vitest';
+import { withPeers } from '../../../src/harness/assemble/advice.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
+import { decidingText } from '../../../src/harness/report/describe/probe-summary.ts';
+import { render, rerunLine, type Result } from '../../../src/harness/report/index.ts';
+import type { Check, Probe, Run } from '../../../src/harness/results/run/index.ts';
+import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
+import { wal } from '../../support/probes.ts';
+import { markdownOf, pageOf } from '../../support/reports.ts';
+import { buildRun } from '../../support/run-builder.ts';
+import { judged } from '../judge/disk/observations.ts';
+import { exactly, timed } from '../judge/loaded.ts';
+
+const MEASURED_PROBE = new URL('../../golden/report/measured/probe.json.gz', import.meta.url);
+const BASE = { verdict: 'pass', text: 'Measured', source: 'a test', unit: 'ms', measured: 1.23, needed: 10 } as const;
+const SPACE: Check = { ...BASE, id: 'size', unit: 'bytes', measured: 8e10, needed: 1.76e10 };
+const HOST: Check[] = [
+  { ...BASE, id: 'host-first' },
+  { ...BASE, id: 'host-second' },
+];
+
+function probeOf(changes: Partial<Probe> = {}, eachCheck: Partial<Check> = {}): Probe {
+  const probe = judged({
+    series: wal.series!,
+    backendCommitMs: exactly(3),
+    writeWaitMs: timed(6000, 0, 3),
+    ...changes,
+  });
+  return { ...probe, checks: [...probe.checks!.map((check) => ({ ...check, ...eachCheck })), SPACE, ...HOST] };
+}
+
+const stall = (durationMs: number): Partial<Probe> => ({
+  longestSync: { durationMs, step: 'member' },
+  stalls: { count: 12, totalMs: 12 * durationMs, everyS: 5, longest: [{ atS: 0.5, durationMs }] },
+});
+const DISKS = {
+  healthy: {},
+  'slow fsyncs': { walFsyncMs: timed(5000, 500, 40) },
+  'few samples': { walFsyncMs: timed(50, 0, 12) },
+  'short stalls': stall(321),
+  'a long stall': stall(1500),
+  'commits over the target': { backendCommitMs: timed(600, 7, 40) },
+  'slow commits': { backendCommitMs: timed(600, 120, 400) },
+  'slow writes': { writeWaitMs: timed(6000, 1200, 155) },
+} satisfies Record<string, Partial<Probe>>;
+const PERIOD = { fromS: 3300, toS: 3600 };
+
+const NAMES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
+const runsOf = (options: Parameters<typeof buildRun>[0], names = NAMES): Run[] =>
+  names.map((name) => buildRun({ durationS: 2, name, ...options }));
+const HEALTHY = runsOf({});
+const thresholds = [{ metric: 'operations.create.responseMs.p99', comparison: '<' as const, value: 0.123 }];
+const WORKLOADS = [
+  HEALTHY,
+  runsOf({ fsyncMedianMs: 40 }),
+  runsOf({ fsyncMedianMs: 300, kind: 'endpoints' }),
+  runsOf({ fsyncMedianMs: 40 }, ['a-very-long-name-'.repeat(3), 'b', 'c']),
+  HEALTHY.map((run) => ({ ...run, profile: { ...run.profile, thresholds } })),
+];
+
+const assessmentOf = (disk: Probe, runs = HEALTHY): Result =>
+  bundleAssessment(runs.map((run) => runResult({ ...run, disk })));
+const summaryOf = (result: Result, width = 80): Promise<string> => render(result, 'text', { summary: true, width });
+const captures = (text: string, pattern: RegExp): string[] =>
+  [...text.matchAll(pattern)].map(([, ...parts]) => parts.join(' '));
+
+describe('groups', () => {
+  it.each([
+    [['Disk'], judged()],
+    [['Disk', 'Host'], probeOf()],
+    [['Disk', 'Host', 'Workloads'], assessmentOf(probeOf(), WORKLOADS[2])],
+  ])('are %j in every format', async (labels, result) => {
+    for (const width of [50, 80]) expect(captures(await summaryOf(result, width), /^(\w+)\s+[✓✗?] /gm)).toEqual(labels);
+    expect(captures(await markdownOf(result), /^\| (\w+) \| Result \| {2}\|/gm)).toEqual(labels);
+    expect(captures(await pageOf(result), /"rowgroup"[^>]*>(\w+)/g)).toEqual(labels);
+  });
+
+  it('do not change the deciding check', async () => {
+    const failed: Probe = {
+      ...judged(),
+      verdict: 'fail',
+      checks: [{ ...HOST[0]!, verdict: 'fail' }, ...judged().checks!],
+    };
+    expect(await summaryOf(failed)).toMatch(/\nDisk +✓ WAL[^]*\nHost +✗ Host first/);
+    expect(decidingText(failed)).toMatch(/^Host first/);
+    expect(decidingText(probeOf())).toMatch(/^WAL fsync p99/);
+  });
+});
+
+describe('a summary at 80 columns', () => {
+  it.each(Object.entries(DISKS))('has one line per row and fits the screen: %s', async (_, changes) => {
+    for (const probe of [probeOf(changes), probeOf(changes, PERIOD)])
+      for (const result of [probe, ...WORKLOADS.map((runs) => assessmentOf(probe, runs))]) {
+        const text = (await summaryOf(result)).split('\nRequest latency')[0]!.trimEnd();
+        const rows = text.split('\n\n')[1]!.split('\n');
+        expect(rows, text).toHaveLength(probe.checks!.length + (result === probe ? 0 : NAMES.length));
+        expect(rows.filter((row) => row.length > 80)).toEqual([]);
+        expect(text.split('\n').length, text).toBeLessThanOrEqual(28);
+      }
+  });
+
+  it('has one line per row of a run', async () => {
+    for (const [run] of WORKLOADS)
+      expect((await summaryOf(runResult(run!))).split('\n\n')[2]).toMatch(/^( {2}[✓✗?!•] .{1,76}(\n|$))+$/);
+  });
+
+  it('moves warnings and periods to notes, but not in the line for scripts', async () => {
+    const probe = probeOf(stall(321), PERIOD);
+    expect(await summaryOf(probe)).toMatch(/! 12 stalls were long enough[^]*WAL fsync p99: from 55 min/);
+    expect(await render(probe, 'text', { brief: true })).toMatch(
+      /\(limit 900 ms \(from 55 min [^)]*\); warning: 12 stalls/,
+    );
+  });
+
+  it('moves the limit of a long row to a note', async () => {
+    const text = await summaryOf(assessmentOf(probeOf(), WORKLOADS[4]!.slice(0, 1)));
+    expect(text).toMatch(/✗ kubectl-apply-storm latency p99 \(create\): .*\(must be below\s+123 µs\)/);
+  });
+
+  it('shortens the settings before it drops a note', async () => {
+    const warnings = [1, 2, 3, 4].map((i) => ({ code: 'cgroup-limit', text: `Warning ${i}.` }));
+    const text = await summaryOf(assessmentOf({ ...probeOf(stall(321)), warnings }));
+    expect(text).toMatch(
+      /Warning 4[^]*Heartbeat interval 100 ms · Election timeout .* · Quota 8 GiB\n +Assumes a peer RTT/,
+    );
+  });
+});
+
+describe('the settings on the card', () => {
+  const panelOf = async (result: Result): Promise<string | undefined> =>
+    /class="panel">([^]*?)<\/div>/.exec(await pageOf(result))?.[1]!.replaceAll(/(<[^>]*>|\s)+/g, ' ');
+
+  it('state the assumed RTT in an assessment and a run', async () => {
+    for (const result of [assessmentOf(probeOf()), runResult(HEALTHY[0]!)])
+      expect(await panelOf(result)).toMatch(
+        /Heartbeat interval 100 ms .*Election timeout 1 s .*Quota 8 GiB .*Assumes a peer RTT of up to 15 ms/,
+      );
+  });
+
+  it('are only those that a probe knows', async () => {
+    const { sizing } = JSON.parse(gunzipSync(readFileSync(MEASURED_PROBE)).toString()) as Probe;
+    const peer = { address: 'peer:2380', connectMs: exactly(200), requestMs: exactly(200) };
+    expect(await panelOf(probeOf())).toBeUndefined();
+    expect(await panelOf(withPeers(probeOf(), [peer]))).toMatch(
+      /default: 100 ms .*default: 1 s Based on a peer RTT of 200 ms/,
+    );
+    expect(await panelOf(probeOf({ sizing }))).toMatch(/settings Quota 8 GiB .*--peer/);
+  });
+});
+
+it.each([
+  ['slow fsyncs', /WAL fsync latency over time[^]*10 ms limit/],
+  ['a long stall', /Stalls over time[^]*900 ms limit[^]*<td[^>]*>1.5 s/],
+  ['slow commits', /Backend commit latency distribution[^]*20% took 100 ms or longer/],
+  ['slow writes', /Write latency distribution[^]*20% took 150 ms or longer/],
+] as const)('the first chart of a disk with %s shows that failure', async (name, pattern) => {
+  const probe = probeOf(DISKS[name]);
+  for (const result of [probe, assessmentOf(probe)])
+    expect(/<figure[^]*?<\/figure>/.exec(await pageOf(result))![0]).toMatch(pattern);
+});
+
+it('names the limit that a workload is rerun for', () => {
+  const run = HEALTHY[1]!;
+  const reason = {
+    metric: 'server.walFsyncMs.p99',
+    name: 'WAL fsync p99',
+    verdict: 'inconclusive',
+    text: '',
+    needed: 10,
+  } as const;
+  expect(rerunLine({ ...run, reasons: [reason] }, 60)).toBe(
+    'event-flood is close to the 10 ms limit for WAL fsync p99. Rerunning it for 60 s.',
+  );
+});
