@@ -7,6 +7,7 @@ const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 /** Threads start from these files. */
 const THREADS = [
   'harness/cluster/link-worker.js',
+  'harness/host/control-worker.js',
   'harness/probe/load/load-worker.js',
   'harness/runner/worker/pacer-worker.js',
 ];

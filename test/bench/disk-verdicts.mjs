@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { parse, stringify } from 'yaml';
 import { seededRandom } from '../../dist/common/base/random.js';
+import { etcdHealth, LIMITS_MS } from './support/etcd-health.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 
 const { values: args } = parseArgs({
@@ -28,10 +29,6 @@ const { values: args } = parseArgs({
 });
 const ROOT = join(import.meta.dirname, '../..');
 const ETCD = process.env.ETCD ?? join(ROOT, 'dist/peers/3.6.16/etcd');
-/** For the p99 of WAL syncs, commits and responses. */
-const LIMITS_MS = [10, 100, 150];
-/** For its longest response. One member cannot lose an election, but a leader that is silent for this long can. */
-const STALL_LIMIT_MS = 900;
 
 const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-bench-verdicts-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
@@ -128,11 +125,7 @@ function rowOf(faults) {
   const files = Object.keys(TRIALS).map((trial) => fileOf(faults, trial));
   if (!files.every(existsSync)) return [];
   const [etcd, fio, probe] = files.map((file) => JSON.parse(readFileSync(file, 'utf8')));
-  const worst = Math.max(
-    ...etcd.latencies.map(({ p99 }, i) => p99 / LIMITS_MS[i]),
-    etcd.latencies[2].max / STALL_LIMIT_MS,
-  );
-  const truth = worst >= 1.5 || etcd.errors > 0 ? 'misses' : worst < 2 / 3 ? 'healthy' : 'near a limit';
+  const truth = etcdHealth(etcd.latencies, etcd.errors);
   return [{ faults, etcd, probe, truth, fio: { ...fio, verdict: fio.p99Ms < LIMITS_MS[0] ? 'pass' : 'fail' } }];
 }
 

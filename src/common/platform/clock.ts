@@ -3,8 +3,10 @@ import { performance } from 'node:perf_hooks';
 import type { Clock } from '../base/clock.ts';
 
 // performance.now() counts from the start of the thread. hrtime is CLOCK_MONOTONIC, the same in all processes of a machine.
-const [seconds, nanoseconds] = process.hrtime();
-const ORIGIN_MS = seconds * 1e3 + nanoseconds / 1e6 - performance.now();
+// A thread that loses its CPU between the two readings gets too low a value, so the highest of three counts.
+const ORIGIN_MS = Math.max(
+  ...Array.from({ length: 3 }, () => Number(process.hrtime.bigint()) / 1e6 - performance.now()),
+);
 
 /** How many turns of the event loop a call of `afterOthers` waits at most. */
 const MAX_TURNS_WAITED = 2;

@@ -9,7 +9,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
-import { findBlockingCheck } from '../judge/disk/stored.ts';
+import { diskFsyncMs, findBlockingCheck } from '../judge/disk/stored.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
@@ -31,7 +31,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
   const byRate = (probe.ladder ?? []).flatMap(({ withinBudget, ratePerS, serviceMs }) =>
     withinBudget && isMeasured(serviceMs) ? [{ ratePerS, quantiles: extractQuantiles(serviceMs) }] : [],
   );
-  const whole = probe.sustained?.burst?.walFsyncMs ?? probe.walFsyncMs;
+  const whole = probe.sustained?.burst?.walFsyncMs ?? diskFsyncMs(probe);
   const { stalls, share } = modelStalls(probe, probe.durationS);
   const beside = probe.method?.judgedBeside === undefined ? '' : ` with ${probe.method.judgedBeside}`;
   const tables =

@@ -1,20 +1,22 @@
 /** Builds the stored probe document from the measurements and their verdicts. */
 import { definedOf } from '../../common/base/defined.ts';
-import type { DiskCause } from '../judge/disk/cause.ts';
 import { judgeDisk } from '../judge/disk/checks.ts';
-import { judgeProbe, type MeasuredProbe, volumeFigures } from '../judge/disk/probe.ts';
+import { isHostCheck } from '../judge/disk/host.ts';
+import { judgeProbe, type MeasuredProbe, type ProbeCheck, volumeFigures } from '../judge/disk/probe.ts';
 import { findDurabilityProblem } from '../judge/disk/warnings.ts';
 import { type Check, checksOf, type Probe, type Sizing, worstFirst } from '../results/run/index.ts';
 import { checkText, doubtText, remedyText, toStoredCheck } from '../wording/disk-checks.ts';
-import { nextAfterMiss, nextAfterPass, causeText, notMeasuredText, toStoredWarnings } from '../wording/probe.ts';
+import { causeText, causeRemedyText } from '../wording/probe-causes.ts';
+import { nextAfterMiss, nextAfterPass, notMeasuredText, toStoredWarnings } from '../wording/probe.ts';
 
 export function probeResult(measured: MeasuredProbe): Probe {
   const { document, observations, duration } = measured;
   const judged = judgeProbe(measured);
   const { band, cause, secondsToDecide, uncounted } = judged;
   const checks = judged.checks.map((check): Check => ({
-    ...toStoredCheck(check, { durationFlag: duration.flag }),
+    ...toStoredCheck(check, { durationFlag: duration.flag }, check.cause && causeRemedyText(check.cause)),
     ...causeFields(check.cause),
+    ...(check.cause && 'provision' in check.cause && { provision: check.cause.provision }),
   }));
   const { id, verdict, doubt } = checks[0]!;
   const unsafe = findDurabilityProblem(observations);
@@ -28,6 +30,7 @@ export function probeResult(measured: MeasuredProbe): Probe {
   return {
     ...document,
     verdict,
+    ...partVerdicts(checks),
     checks,
     band,
     ...definedOf({
@@ -40,7 +43,13 @@ export function probeResult(measured: MeasuredProbe): Probe {
   };
 }
 
-function causeFields(cause: DiskCause | undefined): Pick<Check, 'cause' | 'causeCode'> {
+function partVerdicts(checks: readonly Check[]): Pick<Probe, 'diskVerdict' | 'hostVerdict'> {
+  const sorted = worstFirst(checks);
+  const [disk, host] = [sorted.find((check) => !isHostCheck(check)), sorted.find(isHostCheck)];
+  return disk && host ? { diskVerdict: disk.verdict, hostVerdict: host.verdict } : {};
+}
+
+function causeFields(cause: ProbeCheck['cause']): Pick<Check, 'cause' | 'causeCode'> {
   return cause ? { cause: causeText(cause), causeCode: cause.id } : {};
 }
 
@@ -60,6 +69,7 @@ export function markInterrupted(probe: Probe, notMeasured: readonly string[]): P
     ...probe,
     partial: true,
     verdict: 'inconclusive',
+    ...partVerdicts(checks),
     checks: worstFirst(checks),
     next,
     warnings: [...probe.warnings, { ...warning, rulesOutVerdict: true }],
@@ -79,7 +89,11 @@ export function withSizing(probe: Probe, sizing: Sizing | undefined): Probe {
   const after = toStoredCheck(judgeDisk([volumeFigures(sized)]).find(({ id }) => id === 'size')!);
   const all = checks.map((check) => (check === before ? after : check));
   const steps = probe.verdict === 'pass' ? all.flatMap(({ next }) => next ?? []) : [nextAfterMiss(all)];
-  return { ...sized, checks: all, ...(after.next !== before.next && { next: steps.join(' ') || undefined }) };
+  return {
+    ...sized,
+    checks: all,
+    ...(after.next !== before.next && { next: [...new Set(steps)].join(' ') || undefined }),
+  };
 }
 
 /** Returns the worst of several fio results, with a warning that lists the others. */

@@ -1,5 +1,8 @@
 /** Disk activity: the kernel's disk counters and per-process writes. */
-import { listPids } from './running-etcds.ts';
+import { constants } from 'node:fs';
+import { disksUnder } from './block-devices.ts';
+import { findMount, findMountDevice, findOpenFileMount, type Mount, readMounts } from './mounts.ts';
+import { listPids, readDescriptors } from './running-etcds.ts';
 import { numberAfter, type Tree } from './tree.ts';
 
 export interface DiskCounters {
@@ -85,4 +88,29 @@ export function otherWriters(before: WriteCounts, after: WriteCounts, own: numbe
     .filter((writer) => writer.pid !== own && writer.writtenBytes >= minBytes)
     .sort((a, b) => b.writtenBytes - a.writtenBytes)
     .slice(0, 10);
+}
+
+/** Returns a test of whether a process has a writable file or a directory open on the disk under `path`. */
+export function usesDiskOf(tree: Tree, path: string): (pid: number) => boolean {
+  const mounts = readMounts(tree, 'self');
+  const identify = (mount: Mount | undefined): string[] => {
+    if (mount === undefined) return [];
+    const device = findMountDevice(tree, mounts, mount);
+    return device ? disksUnder(device).map(({ name }) => name) : [`${mount.major}:${mount.minor}`];
+  };
+  const here = identify(findMount(mounts, path));
+  return (pid) =>
+    readDescriptors(tree, pid)
+      .filter(({ name, link }) => link.startsWith('/') && mayWriteThrough(tree, pid, name))
+      .slice(-MAX_DESCRIPTORS)
+      .some(({ name }) => identify(findOpenFileMount(tree, pid, name)).some((disk) => here.includes(disk)));
+}
+
+/** Bounds the time spent on a process with very many open files. */
+const MAX_DESCRIPTORS = 32;
+
+/** A process that extracts small files has each open only briefly, but keeps their directory open. Source: proc_pid_fdinfo(5). */
+function mayWriteThrough(tree: Tree, pid: number, descriptor: string): boolean {
+  const flags = parseInt(/^flags:\s+(\d+)/m.exec(tree.text(`/proc/${pid}/fdinfo/${descriptor}`) ?? '')?.[1] ?? '0', 8);
+  return (flags & (constants.O_WRONLY | constants.O_RDWR | constants.O_DIRECTORY)) !== 0;
 }

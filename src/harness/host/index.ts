@@ -13,6 +13,5 @@ export {
   type Writer,
 } from './activity.ts';
 export { findLiveEtcds, type LiveEtcd } from './live-etcd.ts';
-export { stealSeconds } from './processes.ts';
 export { hostTree, type RecordedTree, type Tree } from './tree.ts';
 export { recordFacts, volumeFacts, type VolumeFacts } from './volume.ts';

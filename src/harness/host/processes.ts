@@ -112,12 +112,16 @@ export function processCounterIncrease(before: ProcessCounters, after: ProcessCo
   });
 }
 
-/** CPU steal time, averaged over all CPUs. Steal time does not appear in any process's wait time. */
+/** Steal time does not appear in any process's wait time. */
+export function stealSecondsByCpu(tree: Tree): Map<number, number> {
+  const lines = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu(\d+)(?: \d+){7} (\d+)/gm)];
+  return new Map(lines.map(([, cpu, ticks]) => [Number(cpu), Number(ticks) / TICKS_PER_SECOND]));
+}
+
+/** CPU steal time, averaged over all CPUs. */
 export function stealSeconds(tree: Tree): number {
-  const ticks = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu\d+(?: \d+){7} (\d+)/gm)].map(([, steal]) =>
-    Number(steal),
-  );
-  return ticks.length === 0 ? 0 : sum(ticks) / ticks.length / TICKS_PER_SECOND;
+  const seconds = [...stealSecondsByCpu(tree).values()];
+  return seconds.length === 0 ? 0 : sum(seconds) / seconds.length;
 }
 
 /** The CPUs on which a process may run. Empty if the kernel does not report them. */
@@ -152,6 +156,8 @@ export interface KernelCounters extends ProcessCounters, Partial<ProcessFigures>
   readonly stoppedS: number;
   /** CPU steal time of the host. */
   readonly stolenS: number;
+  /** Time for which the control did not run. Only an assessment has one. */
+  readonly pausedS?: number | undefined;
   /** CPU time of all processes on this host except etcdmark and the members. */
   readonly otherProgramsS: number;
   /** Idle time of the CPUs on which the member may run. */
@@ -165,7 +171,12 @@ interface KernelWatch {
 }
 
 /** The kernel does not track how long a process was stopped, so this polls the members many times per second. */
-export function watchKernel(members: readonly Member[], clock: Clock, counted: CountedThreads): KernelWatch {
+export function watchKernel(
+  members: readonly Member[],
+  clock: Clock,
+  counted: CountedThreads,
+  readPausedS?: () => number,
+): KernelWatch {
   const tree = hostTree();
   const stoppedMs = new Map(members.map(({ name }) => [name, 0]));
   const otherProgramsS = otherProcessesCpu(tree, () => [process.pid, ...members.flatMap(({ pid }) => pid ?? [])]);
@@ -188,6 +199,7 @@ export function watchKernel(members: readonly Member[], clock: Clock, counted: C
         isStopped: isStopped(tree, pid),
         stoppedS: stoppedMs.get(name)! / 1_000,
         stolenS: stealSeconds(tree),
+        pausedS: readPausedS?.(),
         otherProgramsS: otherProgramsS(),
         idleS: idleSeconds(tree, pid),
       };

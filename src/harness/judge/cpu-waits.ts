@@ -7,7 +7,7 @@ import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 const { cpuBusy, cpuDenied, cpuStopped, freeCpus, timeSlice } = DEFAULT_THRESHOLDS;
 
 /** Causes of CPU waits. `crowded`: run-queue waits not caused by other processes. `saturated`: the member's single thread was always busy. */
-const WAIT_CAUSES = ['cpu-limit', 'stopped', 'steal-time', 'other-programs', 'crowded', 'saturated'] as const;
+const WAIT_CAUSES = ['cpu-limit', 'stopped', 'steal-time', 'other-programs', 'crowded', 'saturated', 'paused'] as const;
 type WaitCause = (typeof WAIT_CAUSES)[number];
 
 /** The CPU waits of one member during one sample interval. */
@@ -30,13 +30,16 @@ export function cpuWaits(samples: readonly MemberSample[]): CpuWait[] {
     if (process === undefined || seconds <= 0) return [];
     const { ranS = 0, throttledS = 0, stoppedS = 0, stolenS = 0, otherProgramsS = 0, isSaturated } = process;
     const queuedS = Math.max(0, contendedSeconds(process, seconds) - throttledS);
-    const lostS = throttledS + stoppedS + stolenS + queuedS;
+    const countedS = throttledS + stoppedS + stolenS + queuedS;
+    // No kernel counter records that the whole host was paused.
+    const lostS = Math.max(countedS, process.pausedS ?? 0);
     const toMs = 1000 * Math.min(1, seconds / lostS);
     const ms = {
       'cpu-limit': toMs * throttledS,
       stopped: toMs * stoppedS,
       'steal-time': toMs * stolenS,
       [otherProgramsS > ranS ? 'other-programs' : 'crowded']: toMs * queuedS,
+      paused: toMs * (lostS - countedS),
       saturated: isSaturated ? 1000 * Math.max(0, seconds - lostS) : 0,
     };
     const busyS = lostS + (queuedS + throttledS > 0 ? ranS : 0);

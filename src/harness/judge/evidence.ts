@@ -1,11 +1,11 @@
 /** Selects the disk and network measurements that recommendations are based on. */
-import { isMeasured } from '../results/run/index.ts';
+import { diskVerdictOf, isMeasured } from '../results/run/index.ts';
 import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Verdict } from '../results/run/index.ts';
 import { linkRttMs } from './peer-rtt.ts';
 import { toBuckets } from './run/timeline.ts';
 import { confirmTimesMs } from './run/time-spent.ts';
 import { longestFsyncMs, memberChecks } from './run/disks.ts';
-import { longestProbedMs } from './disk/stored.ts';
+import { diskFsyncMs, longestProbedMs } from './disk/stored.ts';
 import { classifyBand } from './disk/percentile.ts';
 import type { Ruling } from './ruling.ts';
 
@@ -58,11 +58,12 @@ export function longestFsync(run: MeasuredRun): TimedEvidence {
 
 /** Ignores the slow fsyncs of an inconclusive probe, because other processes may have caused them. */
 export function longestProbedFsync(probe: Probe): TimedEvidence {
-  const { verdict, path } = probe;
+  const [verdict, { path }] = [diskVerdictOf(probe), probe];
   return { id: 'probed-longest', measured: verdict === 'inconclusive' ? 0 : longestProbedMs(probe), path };
 }
 
-export function probedDiskLatency({ walFsyncMs, path, verdict }: Probe): DiskLatency | undefined {
+export function probedDiskLatency(probe: Probe): DiskLatency | undefined {
+  const [verdict, walFsyncMs, { path }] = [diskVerdictOf(probe), diskFsyncMs(probe), probe];
   if (!isMeasured(walFsyncMs)) return undefined;
   return toDiskLatency(verdict, { id: 'probed-p99', measured: walFsyncMs.p99, samples: walFsyncMs.count, path });
 }

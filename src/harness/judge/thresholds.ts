@@ -153,10 +153,30 @@ const RUN_THRESHOLDS = {
 /** Thresholds at which a probe fails the disk or distrusts its own measurement. */
 const PROBE_THRESHOLDS = {
   writeWait: { value: 150, unit: 'ms', source: `${ETCD_MIXIN}, etcdGRPCRequestsSlow` },
-  throughputHeadroom: {
-    value: 30,
-    unit: '× the mean bytes/s of the load',
-    source: 'assumed: 100 ms of a 3× burst must be committed within one 10 ms fsync',
+  lateWakeUp: { value: 1, unit: 'ms', source: 'assumed: an idle host wakes a thread within a few tenths of that' },
+  quietHost: { value: 0.1, unit: 'of the time', source: 'assumed: less delay rarely takes a call over its limit' },
+  minQuietCalls: { value: 0.1, unit: 'of the calls', source: 'assumed: fewer calls do not represent the workload' },
+  stallEpisode: { value: 2, unit: 's', source: 'assumed: a disk clears the backlog of a stall within this time' },
+  slowIdleSync: {
+    value: 0.2,
+    unit: 'of the p99 limit',
+    source: 'assumed: under load, the p99 is up to five times that',
+  },
+  throttledSpread: {
+    value: 0.03,
+    unit: 'of the median',
+    source: 'measured: under 1% with QEMU’s throttle, and over 10% on nbdkit and Ceph without one',
+  },
+  throttledSyncs: {
+    value: 1.5,
+    unit: '× the fsync latency after a rest',
+    source: 'measured: 1.5 to 4 with QEMU’s and the kernel’s throttles, and at most 1 without one',
+  },
+  burstCredits: { value: 2, unit: 's at the baseline rate', source: 'assumed: twice the burst allowance of gp3' },
+  neighbourContrast: {
+    value: 3,
+    unit: '× as many slow seconds as without other I/O',
+    source: 'assumed: a smaller difference can be a coincidence',
   },
   implausibleSync: { value: 10, unit: 'µs', source: 'fio and similar tools: no flash device is this fast' },
   cachedSync: { value: 100, unit: 'µs', source: 'fsync takes 12 to 58 µs on drives with power-loss protection' },

@@ -2,6 +2,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
+import { reachedLimits } from '../judge/disk/activity.ts';
 import { judgeP99 } from '../judge/disk/percentile.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
 import type { Window } from '../judge/disk/windows.ts';
@@ -10,14 +11,15 @@ import { clusterField, isMeasured, type Latency, PROBE_SCHEMA_VERSION, type Prob
 import type { DiskCounters, VolumeFacts, Writer } from '../host/index.ts';
 import type { RecipeResult } from './recipes/recipe.ts';
 import type { ProbeSetup } from './setup.ts';
+import type { Surroundings } from './surroundings.ts';
 
-export interface Outcome extends Pick<Observations, 'cpuWaitShare' | 'stolenShare' | 'unfinishedStep'> {
+export interface Outcome extends Pick<Observations, 'unfinishedStep'> {
   readonly result: RecipeResult;
   readonly longestSync?: Probe['longestSync'];
 }
 
 interface DocumentParts
-  extends ProbeSetup, Outcome, Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before' | 'cpuUse'> {
+  extends ProbeSetup, Outcome, Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before'>, Surroundings {
   readonly startedAt: string;
   readonly freeBytes: number;
   /** The space available to etcd. */
@@ -37,7 +39,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     ...(rest.load?.name === undefined ? { peerRttMs } : parts.options.cluster),
     databaseBytes: rest.compaction && databaseBytes,
   };
-  const { plan, isStrict, durationS: givenS, durationFlag: flag = '--duration' } = parts.options;
+  const { plan, isStrict, isStrictHost, durationS: givenS, durationFlag: flag = '--duration' } = parts.options;
   const database = parts.options.database ?? rest.database;
   const sizing = database && (parts.options.sizing ?? sizeDatabase(database.sizeBytes, false));
   const isLikeFio = parts.recipe.fioFlags !== undefined;
@@ -59,6 +61,8 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
       sizing,
     }),
     ...(isStrict && { isStrict }),
+    ...(isStrictHost && { isStrictHost }),
+    ...definedOf({ hostDelays: parts.hostDelays }),
     p99IntervalMs: main.p99IntervalMs,
     confidence: parts.confidence,
     budgetMs: budget.p99Ms,
@@ -89,11 +93,13 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     truncated: parts.preparation === 'truncate',
     platform: process.platform,
     live: liveEtcd,
+    reachedLimits: reachedLimits(facts.limits, rest.traits, parts.activity),
   };
   return {
     document,
     observations,
     windows,
+    hostWindows: parts.hostWindows,
     duration: { givenS, flag },
     hasOwnBudget: parts.recipe.budget !== undefined,
     isLikeFio,
@@ -110,6 +116,7 @@ function collectWindows({ main, probe, windows = [] }: RecipeResult, isLikeFio: 
   const whole = {
     walFsyncMs: main.judgedMs,
     writeWaitMs: main.writeWaitMs,
+    hostSplit: main.hostSplit,
     ...(isMeasured(walFsyncMs) && { backendCommitMs }),
   };
   return [...main.windows, ...windows, whole].map((window) => ({

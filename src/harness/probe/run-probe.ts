@@ -6,15 +6,15 @@ import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import type { Interrupt } from '../../common/platform/interrupt.ts';
-import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, stealSeconds } from '../host/index.ts';
+import { countersBetween, diskCounters, hostTree, otherWriters, processWrites } from '../host/index.ts';
 import { attempt, type Tree } from '../host/tree.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
 import type { Latency, Probe } from '../results/run/index.ts';
-import { watchCpuUse } from './cpu-use.ts';
 import { explainFailure } from './failure.ts';
 import { measure, type Measurement } from './load/measurement.ts';
-import { workerRunner, type WorkerRunner } from './load/worker-runner.ts';
+import { workerRunner } from './load/worker-runner.ts';
 import { probeDocument, type Outcome } from './probe-document.ts';
 import { measureOptions, type RecipeContext } from './recipes/recipe.ts';
 import { makeScratch, type Scratch } from './scratch.ts';
@@ -26,6 +26,7 @@ import {
   resolveRecipe,
   setUpProbe,
 } from './setup.ts';
+import { type SurroundingsWatch, watchSurroundings } from './surroundings.ts';
 
 /** Source: stat(2). */
 const BLOCK_BYTES = 512;
@@ -48,20 +49,21 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
   const startedAt = new Date(clock.wallMs()).toISOString();
   const scratch = makeScratch(path, recipe.neededBytes, disk);
   const freeBytes = disk.freeBytes(path);
+  let watch: SurroundingsWatch | undefined;
   try {
     const names = facts.disks.map((disk) => disk.name);
     const before = await measureBackgroundLoad(tree, names, clock, watchBeforeMs, environment.signal);
     const countersBefore = diskCounters(tree, names);
     const writesBefore = processWrites(tree);
-    const readCpuUse = watchCpuUse(tree, clock);
     const runner = environment.runner ?? workerRunner(disk);
-    const buildProbe = (outcome: Outcome): MeasuredProbe =>
+    const { read } = (watch = await watchSurroundings(setup, runner, tree, clock));
+    const buildProbe = (outcome: Outcome, idleWritesPerS?: number): MeasuredProbe =>
       probeDocument({
         ...setup,
         ...outcome,
         startedAt,
         before,
-        cpuUse: readCpuUse(),
+        ...read(outcome.result.main, idleWritesPerS),
         during: countersBetween(countersBefore, diskCounters(tree, names)),
         countsFlushes: Boolean(countersBefore?.flushes),
         writers: otherWriters(writesBefore, processWrites(tree), process.pid),
@@ -73,7 +75,11 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
       });
     const { onPartial } = environment;
     const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(buildProbe(outcome)));
-    return buildProbe(await runRecipe(setup, scratch, runner, environment, onOutcome));
+    const outcome = await runRecipe(setup, scratch, watch, environment, onOutcome);
+    if (before === undefined || before.writesPerS <= DEFAULT_THRESHOLDS.deviceWrites.value) return buildProbe(outcome);
+    // The writes before the probe may have been the end of an earlier job.
+    const after = await measureBackgroundLoad(tree, names, clock, watchBeforeMs, environment.signal);
+    return buildProbe(outcome, Math.min(before.writesPerS, after?.writesPerS ?? 0));
   } catch (error) {
     // A directory that is being removed can be briefly empty before it disappears.
     const directoryExists = existsSync(scratch.directory) && errorCode(error) !== 'ENOENT';
@@ -81,16 +87,15 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
     throw explainFailure(error, { path: given.path, neededBytes: recipe.neededBytes, directoryExists, left });
   } finally {
     scratch.remove();
+    await watch?.stop();
   }
 }
 
-/** Builds a partial outcome from the running step alone. CPU waits are known only after a load ends. */
+/** Builds a partial outcome from the running step alone. */
 function partialOutcome(main: Measurement, phase: string): Outcome {
   const probe = { walFsyncMs: main.syncMs, writeMs: main.writeMs };
   return {
     result: { main, syncs: main.samples, probe },
-    cpuWaitShare: 0,
-    stolenShare: 0,
     unfinishedStep: phase,
   };
 }
@@ -99,16 +104,15 @@ function partialOutcome(main: Measurement, phase: string): Outcome {
 async function runRecipe(
   { path, recipe, options, mayExtend, budget, limits, notices }: ProbeSetup,
   scratch: Scratch,
-  runner: WorkerRunner,
-  { clock, random, signal, onProgress, onSync, tree = hostTree() }: ProbeEnvironment,
+  { runner, host }: SurroundingsWatch,
+  { clock, random, signal, onProgress, onSync }: ProbeEnvironment,
   onOutcome: ((soFar: Outcome) => void) | undefined,
 ): Promise<Outcome> {
   const report = (progress: Omit<ProbeProgress, 'path'>): void => onProgress?.({ path: options.path, ...progress });
   let leftS = options.durationS;
-  const measured = { cpuWaitMs: 0, stolenMs: 0, durationS: 0 };
   let longestSync: Probe['longestSync'];
   let isProlonged = false;
-  const measureContext = { runner, clock, signal, onSecond: () => {} };
+  const measureContext = { runner, host, clock, signal, onSecond: () => {} };
   const measureStep: RecipeContext['measure'] = async (name, spec, { step, ...own } = {}) => {
     const measuring = measureOptions(context, spec, own);
     const phase = step === undefined ? name : `step ${step.number} of ${step.count}, ${name}`;
@@ -122,13 +126,11 @@ async function runRecipe(
       });
     };
     report({ phase, elapsedS: 0, leftS, p99Ms: undefined });
-    const waitedBeforeMs = runner.cpuWaitMs() ?? 0;
-    const stolenBeforeS = stealSeconds(tree);
     const onPartial = onOutcome && ((soFar: Measurement): void => onOutcome(partialOutcome(soFar, phase)));
     const shouldExtend = (soFar: Measurement): boolean => {
       if (!measuring.shouldExtend?.(soFar)) return false;
       leftS += measuring.maxDurationS;
-      const notice = `${path} is close to a limit. Extending the probe to at most 5 min.`;
+      const notice = `The result for ${path} is not clear yet. Extending the probe to at most 5 min.`;
       const progress = { phase, elapsedS: soFar.durationS, leftS: measuring.maxDurationS, p99Ms: undefined };
       report(isProlonged ? progress : { ...progress, notice });
       return (isProlonged = true);
@@ -140,10 +142,7 @@ async function runRecipe(
       onPartial,
       onSync: onSync && ((syncMs) => onSync(options.path, syncMs)),
     });
-    measured.cpuWaitMs += (runner.cpuWaitMs() ?? 0) - waitedBeforeMs;
-    measured.stolenMs += (stealSeconds(tree) - stolenBeforeS) * 1000;
-    measured.durationS += measurement.durationS;
-    for (const { durationMs } of measurement.stalls.longest) {
+    for (const { durationMs } of spec.isBulk ? [] : measurement.stalls.longest) {
       if (durationMs > (longestSync?.durationMs ?? 0)) longestSync = { durationMs, step: name };
     }
     if (step !== undefined) leftS -= measuring.maxDurationS;
@@ -167,12 +166,9 @@ async function runRecipe(
     if (signal?.aborted === true) throw new OperationError('interrupted before the first fsync');
     throw new OperationError('the probe ended before the first fsync: use a longer --duration');
   }
-  const toTimeShare = (ms: number): number => shareOfTime(ms / 1000, measured.durationS);
   return {
     result: isProlonged ? { ...result, probe: { ...result.probe, isProlonged } } : result,
     longestSync,
-    cpuWaitShare: toTimeShare(measured.cpuWaitMs),
-    stolenShare: toTimeShare(measured.stolenMs),
   };
 }
 

@@ -34,6 +34,7 @@ export interface ProbeOptions extends RecipeOptions {
   /** What the free space is checked against. By default the sizing of an unmeasured Kubernetes cluster. */
   readonly sizing?: Sizing | undefined;
   readonly isStrict?: boolean;
+  readonly isStrictHost?: boolean;
   /** The flag that sets `durationS`, for next steps. */
   readonly durationFlag?: string;
   /** The confidence level of p99 checks; by default 0.95. */

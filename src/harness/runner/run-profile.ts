@@ -83,6 +83,8 @@ export interface RunProfileOptions extends GeneratorPlacement {
   readonly allowCompaction?: boolean | undefined;
   /** Skips the cleanup, for a target that is stopped right after the run. */
   readonly leaveKeys?: boolean | undefined;
+  /** A counter of the time for which this host was paused. */
+  readonly readPausedS?: (() => number) | undefined;
   readonly signal: Interrupt;
   /** Extends the grace period after an interrupt, for tests that must not depend on performance. */
   readonly graceMs?: number;
@@ -318,6 +320,7 @@ class ProfileRun {
       key: this.prefix,
       // A bundled member is single-threaded, whereas etcd uses every CPU.
       processorsPerMember: target.kind === 'bundled' ? 1 : availableParallelism(),
+      readPausedS: this.options.readPausedS,
       countedThreads: target.kind === 'bundled' ? 'main thread' : 'all threads',
       clock,
       startMs,

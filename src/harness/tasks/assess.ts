@@ -16,6 +16,7 @@ import { volumeFaultText, type Probe, type Run } from '../results/run/index.ts';
 import { bundleAssessment } from '../store/bundles.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
+import { STRICT_HOST_OPTION } from './limit-option.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { runPreflightChecks, assertFlagsAccepted } from './load-checks.ts';
 import { LOAD_OPTIONS, measureWorkload, withLoadSetup, type LoadArguments } from './load-options.ts';
@@ -64,8 +65,12 @@ export const ASSESS_OPTIONS = {
     'Duration of the disk probe (default: 1m, or up to 5m if a result is close to its limit)',
   ),
   enduranceBytes: ENDURANCE_OPTION,
+  strictHost: STRICT_HOST_OPTION,
   ...LOAD_OPTIONS,
-  endpoints: withRules(LOAD_OPTIONS.endpoints, { ignores: ['--probe-duration', '--endurance'], without: ['path'] }),
+  endpoints: withRules(LOAD_OPTIONS.endpoints, {
+    ignores: ['--probe-duration', '--endurance', '--strict-host'],
+    without: ['path'],
+  }),
   members: {
     ...LOAD_OPTIONS.members,
     help: `Number of members to start (default: 3, or 1 with fewer than ${MIN_CPUS_FOR_THREE_MEMBERS} CPUs)`,
@@ -164,6 +169,7 @@ async function assess(
       enduranceBytes,
       requireMount,
       isStrict: args.strictCommits,
+      isStrictHost: args.strictHost,
       liveEtcdAtRisk: args.liveEtcdAtRisk,
     }),
   };

@@ -55,6 +55,11 @@ const limitOverrides = listOption('--limit', limit, 'Override a limit, such as p
 
 export const STRICT_OPTION = toggle('--strict-commits', 'Fail instead of warning if backend commit p99 reaches 25 ms');
 
+export const STRICT_HOST_OPTION = toggle(
+  '--strict-host',
+  'Fail instead of warning if host jitter takes fsync or commit latency over its limit',
+);
+
 /** Resolves to the full set of limits: the defaults with the overrides applied. */
 export const limitOption: Option<Thresholds> = {
   ...limitOverrides,

@@ -2,6 +2,8 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { runResult } from '../assemble/run.ts';
 import { volumeFault } from '../cluster/index.ts';
+import { pauseCounter, startControl } from '../host/control.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import {
   type Facts,
   schemaWarning,
@@ -33,7 +35,14 @@ export async function measureRun(options: MeasureRunOptions): Promise<Run> {
   const { clock, onPartial } = options;
   const startedAt = new Date(clock.wallMs()).toISOString();
   const toRun = (parts: RunParts): Run => buildRun(parts, startedAt, options);
-  return toRun(await runProfile(options, onPartial && ((parts) => onPartial(toRun(parts)))));
+  // An assessment must not blame the probed disk for the host's pauses. Shorter delays can come from the workload itself.
+  const control = options.disk?.hostDelays && (await startControl());
+  const readPausedS = control && pauseCounter(control, DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
+  try {
+    return toRun(await runProfile({ ...options, readPausedS }, onPartial && ((parts) => onPartial(toRun(parts)))));
+  } finally {
+    await control?.stop();
+  }
 }
 
 function buildRun(parts: RunParts, startedAt: string, options: MeasureRunOptions): Run {

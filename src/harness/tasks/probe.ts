@@ -26,7 +26,7 @@ import type { ProgressReporter, Step } from '../results/progress.ts';
 import { schemaWarning, type Probe } from '../results/run/index.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
-import { STRICT_OPTION } from './limit-option.ts';
+import { STRICT_HOST_OPTION, STRICT_OPTION } from './limit-option.ts';
 import { listOption, option, toggle, type Values, type Rule, withRules } from './options.ts';
 import { bytes, confidence, oneOf, perSecond, measuredSeconds, seed, text, inputFile } from './value-kinds.ts';
 import { METRICS_LISTEN_OPTION, withLiveMetrics } from './metrics-listen.ts';
@@ -57,7 +57,14 @@ const RECIPE_FLAGS = new Map<keyof RecipeOptions, string>([
   ['neighbours', '--neighbour'],
   ['enduranceBytes', '--endurance'],
 ]);
-const MEASUREMENT_FLAGS = ['--require-mount', '--duration', '--with-fio', '--strict-commits', '--live-etcd-at-risk'];
+const MEASUREMENT_FLAGS = [
+  '--require-mount',
+  '--duration',
+  '--with-fio',
+  '--strict-commits',
+  '--strict-host',
+  '--live-etcd-at-risk',
+];
 
 function unlessRecipe(isSuitable: (recipe: (typeof RECIPES)[number]) => boolean): Rule {
   const names = RECIPES.filter(isSuitable).map(({ name }) => name);
@@ -97,6 +104,7 @@ export const PROBE_OPTIONS = {
     `WAL fsync p99 limit: ${BUDGET_NAMES}, or a duration such as 8ms`,
   ),
   strictCommits: STRICT_OPTION,
+  strictHost: STRICT_HOST_OPTION,
   durationS: option(
     '--duration',
     measuredSeconds,
@@ -191,6 +199,7 @@ async function measure(
       minDurationS: args.saveModel !== undefined && recipe === 'member' ? Infinity : undefined,
       budget,
       isStrict: args.strictCommits,
+      isStrictHost: args.strictHost,
       enduranceBytes: args.enduranceBytes,
       durationS,
       ratePerS,

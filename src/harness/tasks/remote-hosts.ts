@@ -201,6 +201,7 @@ interface ProbeArguments extends ClusterArguments {
   readonly budget: NonNullable<ProbeOptions['budget']>;
   readonly durationS: number | undefined;
   readonly strictCommits: boolean;
+  readonly strictHost: boolean;
 }
 
 /** Converts the options to `etcdmark probe` flags for a pod. Throws UsageError for a profile that is not in the image. */
@@ -213,6 +214,7 @@ export function probeFlags({
   budget,
   durationS,
   strictCommits,
+  strictHost,
 }: ProbeArguments): string[] {
   const file = profile.find((name) => !profileNames().includes(name));
   if (file !== undefined) {
@@ -231,5 +233,6 @@ export function probeFlags({
     `--budget=${budget.name in WAL_BUDGETS ? budget.name : `${budget.p99Ms}ms`}`,
     ...flag('--duration', durationS, 's'),
     ...(strictCommits ? ['--strict-commits'] : []),
+    ...(strictHost ? ['--strict-host'] : []),
   ];
 }

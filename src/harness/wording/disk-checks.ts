@@ -1,7 +1,16 @@
 /** Messages for disk checks: their names, the reasons for inconclusive results, and remedies. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { CpuShortage } from '../judge/cpu-waits.ts';
-import type { CheckId, DiskCheck, DurabilityProblem, DiskRemedy, DoubtCode } from '../judge/disk/types.ts';
+import type {
+  CheckId,
+  DiskCheck,
+  DurabilityProblem,
+  DiskRemedy,
+  DoubtCode,
+  HostCheck,
+  HostCheckId,
+  HostRemedy,
+} from '../judge/disk/types.ts';
 import { WINDOW_S } from '../judge/disk/windows.ts';
 import {
   formatNearLimit,
@@ -24,7 +33,9 @@ interface CheckNames {
   readonly failure: string;
 }
 
-const NAMES: Readonly<Record<CheckId, CheckNames>> = {
+const ON_SLOW_HOST = 'is on a host that delays etcd';
+
+const NAMES: Readonly<Record<CheckId | HostCheckId, CheckNames>> = {
   safety: { name: 'Durability', fault: 'is unsafe', failure: 'a power failure can lose data' },
   size: { name: 'Free space', fault: 'is too small', failure: 'not enough free space' },
   throughput: { name: 'Throughput', fault: 'has too little throughput', failure: 'throughput is too low' },
@@ -37,6 +48,27 @@ const NAMES: Readonly<Record<CheckId, CheckNames>> = {
     fault: 'delays writes too long',
     failure: 'write latency is too high',
   },
+  'host-pause': {
+    name: 'Longest pause',
+    fault: ON_SLOW_HOST,
+    failure: 'the host paused long enough to trigger a leader election',
+  },
+  'host-delay': { name: 'Scheduling delay p99', fault: ON_SLOW_HOST, failure: 'the host delays writes for too long' },
+  'host-wal-fsync': {
+    name: 'WAL fsync p99 with jitter',
+    fault: ON_SLOW_HOST,
+    failure: 'host jitter raises WAL fsync p99',
+  },
+  'host-backend-commit': {
+    name: 'Backend commit p99 with jitter',
+    fault: ON_SLOW_HOST,
+    failure: 'host jitter raises backend commit p99',
+  },
+  'host-write-wait': {
+    name: 'Write latency p99 with jitter',
+    fault: ON_SLOW_HOST,
+    failure: 'host jitter raises write latency p99',
+  },
 };
 
 /** Also accepts the id of a check from another release. */
@@ -47,6 +79,8 @@ export function checkNames(id: string): CheckNames {
 const PROBE_DATA_VOLUME = 'Probe a directory on the volume that will hold etcd’s data.';
 const NO_CACHE = 'Find the storage layer that acknowledges fsync from a cache, and disable that cache.';
 const DEDICATED_CPUS = 'Repeat the test on a host with dedicated CPUs.';
+const FIND_PAUSES =
+  'Find what pauses this host, such as VM snapshots, live migration or a frozen container, and exempt etcd’s hosts from it.';
 const DIAGNOSE = 'To check whether this still happens, run etcdmark diagnose.';
 export const MORE_CPUS = 'Stop other processes on this host, or use a host with more CPUs.';
 export const NO_HEADROOM = 'The disk has no headroom for this workload.';
@@ -75,6 +109,7 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   interrupted: ['the test was interrupted', 'Run the command again, and let it finish.'],
   'cpu-wait': ['the probe was waiting for CPU', 'Stop other processes on this host, then run the probe again.'],
   'steal-time': ['CPU steal time was high', DEDICATED_CPUS],
+  'host-delays': ['the host’s delays cannot be told apart from the disk’s', FIND_PAUSES],
   'live-etcd-stalled': ['the running etcd has recorded a disk stall', DIAGNOSE],
   'live-etcd-differs': ['the running etcd has recorded high disk latency', DIAGNOSE],
   'fio-failed': ['fio ended with an error'],
@@ -123,10 +158,10 @@ export interface Command {
 }
 
 /** Returns the remedy for a code. A doubt's remedy has the same code as the doubt, but not every doubt has one. */
-export function remedyText(code: DiskRemedy, command?: Command): string;
+export function remedyText(code: DiskRemedy | HostRemedy, command?: Command): string;
 export function remedyText(code: NonNullable<DiskCheck['remedy']>, command?: Command): string | undefined;
 export function remedyText(code: string, { durationFlag = '--duration', hasLinks }: Command = {}): string | undefined {
-  const remedies: Record<DiskRemedy, string> = {
+  const remedies: Record<DiskRemedy | HostRemedy, string> = {
     'faster-disk': 'Use a faster disk.',
     'faster-syncs': 'Use a disk with lower fsync latency.',
     'faster-commits': 'For faster commits, increase the volume’s IOPS and throughput.',
@@ -134,6 +169,11 @@ export function remedyText(code: string, { durationFlag = '--duration', hasLinks
     'more-iops': 'Increase the volume’s IOPS, and check the instance’s IOPS limit.',
     'more-throughput': 'Increase the volume’s throughput, and check the instance’s throughput limit.',
     'find-stalls': 'Look for other I/O on this disk or its host, or use a dedicated disk.',
+    'own-disk': 'Give etcd a dedicated disk, or move the other I/O to another disk.',
+    'more-cpu-quota': 'Raise or remove the CPU limit of this container or cgroup.',
+    'dedicated-cpus': 'Run etcd on an instance with dedicated CPUs.',
+    'free-cpus': MORE_CPUS,
+    'find-pauses': FIND_PAUSES,
     'no-power-saving': 'Disable power saving on the disk, or use another disk.',
     'probe-longer': `For a conclusive result, probe for longer: ${durationFlag} ${WINDOW_S / 60}m`,
     'higher-rate': 'For a conclusive result, probe at a higher rate.',
@@ -177,6 +217,7 @@ export function describeCpuShortage({
       `other processes used ${formatNumber(otherCpus)} CPUs, and ${member} was waiting for CPU ${lost}`,
       MORE_CPUS,
     ],
+    paused: ['this host was paused', `the host of ${named} was paused ${lost}`, FIND_PAUSES],
     crowded: ['this host is short of CPU', `${named} was waiting for CPU ${lost}`, 'Use a host with more CPUs.'],
     saturated: ['this host is short of CPU', `${named} saturated its only CPU`, 'Use a host with faster CPUs.'],
   }[id] as [string, string, string];
@@ -206,7 +247,8 @@ export function flushesText(flushes: number, syncs: number): string {
   return `The disk has a volatile write cache, but the kernel counted ${counted} during ${formatCount(syncs)} fsyncs`;
 }
 
-type CheckFigures = Omit<DiskCheck, 'doubt' | 'remedy'>;
+type AnyCheck = DiskCheck | HostCheck;
+type CheckFigures = Omit<AnyCheck, 'doubt' | 'remedy'>;
 
 /** For write latency derived from a histogram, only the share of time over the limit is known. */
 function isShareOfTime({ id, measured, slowShare }: CheckFigures): boolean {
@@ -219,7 +261,7 @@ export function warningSuffix(
   stallCount = 1,
 ): string {
   const { id, verdict, isWarning, measured = 0, needed = Infinity } = check;
-  if (isWarning && id !== 'stall') return '';
+  if (isWarning && id !== 'stall' && id !== 'host-pause') return '';
   if (isWarning)
     return stallCount > 1
       ? `; warning: ${stallCount} stalls can delay a heartbeat`
@@ -252,13 +294,13 @@ export function rowText({ name, value, limit }: NonNullable<Reason['row']>): str
 }
 
 /** Formats a check, such as `WAL fsync p99 of etcd-1 from 5 min to 10 min: 15 ms (must be below 10 ms)`. */
-export function checkText(check: DiskCheck): string {
+export function checkText(check: AnyCheck): string {
   if (check.id !== 'safety') return rowText(checkRow(check));
   if (check.unsafe) return describeDurabilityProblem(check.unsafe).text;
   return check.verdict === 'pass' ? 'No sign that fsync is ignored' : 'Synced data may not be durable';
 }
 
-function because(check: DiskCheck): string | undefined {
+function because(check: AnyCheck): string | undefined {
   const { doubt, outside, slowShare, bound, measured } = check;
   if (outside?.shortage) return describeCpuShortage(outside.shortage).detail;
   if (outside?.members) return sharedDiskText(outside.members);
@@ -270,22 +312,24 @@ function because(check: DiskCheck): string | undefined {
 }
 
 function next(
-  { remedy, outside, unsafe, isWarning, id, hasNoReserve, sizing, measured = 0 }: DiskCheck,
+  { remedy, outside, unsafe, isWarning, id, hasNoReserve, sizing, measured = 0 }: AnyCheck,
   command: Command,
+  specificRemedy: string | undefined,
 ): string | undefined {
   if (unsafe) return describeDurabilityProblem(unsafe).next;
   if (sizing) return smallVolumeText(measured, sizing);
   if (outside?.shortage) return describeCpuShortage(outside.shortage).next;
-  const text = remedy && remedyText(remedy, command);
+  const text = specificRemedy ?? (remedy && remedyText(remedy, command));
   if (text && isWarning && id === 'backend-commit' && remedy !== 'faster-commits')
     return `For faster commits, ${uncapitalize(text)}`;
   return hasNoReserve ? `${NO_HEADROOM} ${text}` : text;
 }
 
 /** Converts a check into its stored form, with messages. */
-export function toStoredCheck(check: DiskCheck, command: Command = {}): Check {
-  const { id, verdict, source, measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy } = check;
-  const figures = definedOf({ measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy });
+export function toStoredCheck(check: AnyCheck, command: Command = {}, specificRemedy?: string): Check {
+  const { id, verdict, source, measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy, quietShare } =
+    check;
+  const figures = definedOf({ measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy, quietShare });
   return {
     id,
     verdict,
@@ -295,7 +339,7 @@ export function toStoredCheck(check: DiskCheck, command: Command = {}): Check {
     ...definedOf({
       row: isShareOfTime(check) ? checkRow(check) : undefined,
       because: because(check),
-      next: next(check, command),
+      next: next(check, command, specificRemedy),
     }),
   };
 }

@@ -1,16 +1,13 @@
 /** Messages for a probe's causes, warnings and next steps. */
 import { shellWord } from '../../common/base/shell.ts';
-import type { DiskCause } from '../judge/disk/cause.ts';
 import { type JudgedProbe, type MeasuredProbe, LONG_PROBE_S } from '../judge/disk/probe.ts';
 import type { DurabilityProblem } from '../judge/disk/types.ts';
 import type { Observations, ProbeWarning } from '../judge/disk/warnings.ts';
 import {
   pluralize,
   formatBytes,
-  formatCount,
   formatMs,
   formatNumber,
-  formatSeconds,
   type Check,
   formatPercent,
   type Probe,
@@ -18,7 +15,6 @@ import {
   checksOf,
 } from '../results/run/index.ts';
 import { checkNames, flushesText, describeDurabilityProblem } from './disk-checks.ts';
-import { lookUpWording, type Wording } from './wording.ts';
 
 export function untestedText(directory: string): string {
   return `Backend commits and rare stalls were not tested. To test them, run: etcdmark probe ${directory}`;
@@ -35,7 +31,7 @@ export function nextAfterPass(
   { unseen }: JudgedProbe,
   measured: MeasuredProbe,
 ): string | undefined {
-  const afterWarnings = checks.flatMap(({ next }) => next ?? []);
+  const afterWarnings = [...new Set(checks.flatMap(({ next }) => next ?? []))];
   if (unseen === 'commits') return [...afterWarnings, untestedText(shellWord(measured.document.path))].join(' ');
   if (afterWarnings.length > 0) return afterWarnings.join(' ');
   return unseen && `To catch rare stalls, probe for longer: ${measured.duration.flag} ${LONG_PROBE_S / 60}m`;
@@ -64,21 +60,9 @@ export function listCauses(probe: Probe): string[] {
   });
 }
 
-const CAUSES: Wording<DiskCause, string> = {
-  'slow-sync': ({ measured }) => `even a small fsync takes ${formatMs(measured)} with no other load`,
-  'wakes-up': ({ measured }) => `the disk takes ${formatMs(measured)} to wake up from idle`,
-  'low-throughput': ({ measured }) => `write throughput is only ${formatBytes(measured)}/s`,
-  'low-iops': ({ measured, commitMs }) =>
-    `the disk delivers only ${formatCount(measured)} random write IOPS, so large commits take ${formatMs(commitMs)} and delay other writes`,
-  stalls: ({ count, measured, everyS }) =>
-    everyS === null
-      ? `the disk stalled for up to ${formatMs(measured)}`
-      : `the disk stalled ${count} times for up to ${formatMs(measured)}, on average ${formatSeconds(everyS)} apart`,
-};
-
 const median = ({ medianUs }: Observations): string => formatMs(medianUs / 1000);
-const waited = ({ cpuWaitShare }: Observations): string =>
-  `The probe was waiting for CPU ${formatPercent(cpuWaitShare)} of the time`;
+const waited = ({ hostDelays }: Observations): string =>
+  `The probe was waiting for CPU ${formatPercent(hostDelays!.lateShare)} of the time`;
 
 const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning: ProbeWarning) => string | string[]>> =
   {
@@ -119,14 +103,14 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
       `This result was saved while the probe was still running, and covers only this step: ${unfinishedStep}.`,
     interrupted: () => 'The results cover only the time before the interruption.',
     'cpu-saturated': ({ cpuUse }) =>
-      `The host’s CPUs were saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${pluralize(cpuUse!.allCpus, 'CPU')}. CPU contention can inflate fsync latency, so confirm a bad result on an idle host.`,
-    'cpu-wait': (seen) => `${waited(seen)}, so the disk is faster than measured.`,
-    'some-cpu-wait': (seen) => `${waited(seen)}, which is too little to explain the high latency.`,
-    'steal-time': ({ stolenShare }) => `CPU steal time was ${formatPercent(stolenShare)}.`,
-    'cgroup-limit': ({ facts }) =>
-      facts.limits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
+      `The host’s CPUs were saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${pluralize(cpuUse!.allCpus, 'CPU')}. Storage that runs on these CPUs can be slower as a result.`,
+    'cpu-wait': (seen) => `${waited(seen)}.`,
+    'some-cpu-wait': (seen) => `${waited(seen)}, but that does not explain the high latency.`,
+    'steal-time': (_, { measured = 0 }) => `CPU steal time was ${formatPercent(measured)} on the most affected CPU.`,
+    'cgroup-limit': ({ reachedLimits = [] }) =>
+      reachedLimits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
         const caps = [writesPerS && `${writesPerS} writes/s`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];
-        return `The cgroup ${cgroup} limits writes to ${caps.filter(Boolean).join(' and ')}. The results reflect this limit, not the disk.`;
+        return `The probe reached the limit of ${caps.filter(Boolean).join(' and ')} set by the cgroup ${cgroup}. The disk itself may be faster.`;
       }),
     'live-etcd': ({ live }) => `A running etcd uses the same device (${live!.evidence}). The result includes its load.`,
     'live-etcd-stalled': (_, { measured = 0 }) =>
@@ -142,10 +126,6 @@ const WARNING_REMEDIES: Partial<Record<ProbeWarning['id'], string>> = {
   'huge-pages': 'Set them to madvise.',
   'cpu-governor': 'Set it to performance.',
 };
-
-export function causeText(cause: DiskCause): string {
-  return lookUpWording(CAUSES, cause, undefined);
-}
 
 export function toStoredWarnings(warning: ProbeWarning, seen: Observations, unsafe?: DurabilityProblem): Warning[] {
   const code = warning.id;

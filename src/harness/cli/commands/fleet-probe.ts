@@ -24,7 +24,7 @@ import { formatCommandLine } from '../../tasks/context.ts';
 import { grouped, listOption, option, toggle, type Values, withRules } from '../../tasks/options.ts';
 import { oneOf, milliseconds, measuredSeconds, text, wholeNumber, commaSeparated } from '../../tasks/value-kinds.ts';
 import { ACCEPTANCE_OPTIONS, readPlan } from '../../tasks/plan-file.ts';
-import { STRICT_OPTION } from '../../tasks/limit-option.ts';
+import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/limit-option.ts';
 import { PROBED_CLUSTER } from '../../tasks/probe.ts';
 import { describedLoad } from '../../tasks/probed-load.ts';
 import { type ClusterArguments, isCount, CLUSTER_FLAGS } from '../../tasks/your-cluster.ts';
@@ -82,6 +82,7 @@ const OPTIONS = {
     WAL_BUDGETS.etcd.name,
   ),
   strictCommits: STRICT_OPTION,
+  strictHost: STRICT_HOST_OPTION,
   warnAboveMs: option(
     '--warn-above-ms',
     milliseconds,
@@ -192,8 +193,14 @@ export const fleetProbeCommand = defineCommand({
 });
 
 function probeOptions(args: FleetArguments, context: CommandContext): Omit<ProbeOptions, 'path'> {
-  const { budget, strictCommits, durationS } = args;
-  return { budget, isStrict: strictCommits, ...describedLoad(args, context), ...definedOf({ durationS }) };
+  const { budget, strictCommits, strictHost, durationS } = args;
+  return {
+    budget,
+    isStrict: strictCommits,
+    isStrictHost: strictHost,
+    ...describedLoad(args, context),
+    ...definedOf({ durationS }),
+  };
 }
 
 async function qualifyClasses(args: FleetArguments, context: CommandContext): Promise<number> {

@@ -34,6 +34,7 @@ export interface SamplerOptions {
   readonly callTimeoutMs: number;
   readonly metricsTimeoutMs: number;
   readonly countedThreads: CountedThreads;
+  readonly readPausedS?: (() => number) | undefined;
   readonly clock: Clock;
   /** `index` is the member's position in `members`. */
   readonly onReading: (reading: Reading, index: number) => void;
@@ -58,7 +59,7 @@ interface Timed<Value> {
 
 export function sampleMembers(options: SamplerOptions): MemberSampler {
   const { members, endpoints, control, tls, key, clock, onReading } = options;
-  const kernel = watchKernel(members, clock, options.countedThreads);
+  const kernel = watchKernel(members, clock, options.countedThreads, options.readPausedS);
   const kernelAtStart = members.map((member) => kernel.read(member));
   // Reuse one connection per member. A TLS handshake every second would cost the member more than the scrape.
   const agents = members.map(

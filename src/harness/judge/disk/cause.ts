@@ -1,61 +1,153 @@
-/** Finds the likely cause of a failed disk check, and its remedy. The cause never changes a verdict. */
+/** Finds the likely cause of a missed disk check, and its remedy. The cause never changes a verdict. */
+import type { Speed } from '../../../common/disk-models/index.ts';
+import { minSpeed, SAFETY_FACTOR } from '../plan/need.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { type DiskActivity, findBurstRate, findOtherIo, type OtherIo, reachedLimits } from './activity.ts';
 import type { DiskCheck, UnjudgedProbe, DiskRemedy } from './types.ts';
 import { ALLOWED_SLOW_SHARE } from './percentile.ts';
 import { MIN_RECURRING_STALLS } from './stalls.ts';
 import { longestProbedMs } from './stored.ts';
-import { DEVICE_WRITES_PER_SYNC, LARGE_COMMIT_WRITES, PAGE_BYTES, RECENT_BATCH_SIZES } from './writes.ts';
+import { MIN_MEASURED_SHARE } from './volume.ts';
+import { commitSize, DEVICE_WRITES_PER_SYNC, MAX_WRITE_PAGES, PAGE_BYTES, RECENT_BATCH_SIZES } from './writes.ts';
 
-export type DiskCause =
-  | Ruling<'slow-sync' | 'wakes-up' | 'low-throughput', { remedy: DiskRemedy; measured: number }>
-  | Ruling<'low-iops', { remedy: DiskRemedy; measured: number; commitMs: number }>
-  | Ruling<'stalls', { remedy: DiskRemedy; measured: number; count: number; everyS: number | null }>;
+interface LimitFigures {
+  /** What to provision. A resource of which the volume has enough is omitted. */
+  readonly provision: Partial<Speed>;
+  /** Set if the limit is that of a cgroup, not of the volume. */
+  readonly cgroup?: string | undefined;
+}
 
-const { dominantShare, throughputHeadroom } = DEFAULT_THRESHOLDS;
-const LARGE_COMMIT_BYTES = RECENT_BATCH_SIZES.at(-1)!.pages * PAGE_BYTES;
+export type DiskCause = { readonly remedy: DiskRemedy; readonly measured: number } & (
+  | Ruling<'slow-sync', { targetMs: number }>
+  | Ruling<'wakes-up'>
+  | Ruling<'low-iops' | 'low-throughput', LimitFigures>
+  | Ruling<'burst-credits', LimitFigures & { burstPerS: number; counted: 'writes' | 'writtenBytes' | 'fsyncs' }>
+  | Ruling<'other-writer', OtherIo>
+  | Ruling<'stalls', { count: number; everyS: number | null }>
+);
+
+const { dominantShare, throttledSpread, throttledSyncs, slowIdleSync } = DEFAULT_THRESHOLDS;
+const MIB = 2 ** 20;
 
 type MissedCheck = Pick<DiskCheck, 'id' | 'measured' | 'needed'>;
+type Traits = NonNullable<UnjudgedProbe['traits']>;
+type Characterized = UnjudgedProbe & { traits: Traits; load: NonNullable<UnjudgedProbe['load']> };
 
-/** Returns the cause of one timing check's miss, if the probe's measurements show one. */
-export function diskCause(probe: UnjudgedProbe, check: MissedCheck): DiskCause | undefined {
+/** Another process's I/O also slows the microbenchmarks down, so if it explains the worst check, it is the cause of all. */
+export function otherWriterCause(
+  probe: UnjudgedProbe,
+  worst: MissedCheck,
+  activity: DiskActivity,
+): DiskCause | undefined {
+  const found = findOtherIo(probe, activity, Math.max(probe.budgetMs, dominantShare.value * (worst.measured ?? 0)));
+  return found && { id: 'other-writer', measured: found.peakBytesPerS, remedy: 'own-disk', ...found };
+}
+
+/** Returns the property of the disk that explains one timing check's miss, if the probe's measurements show one. */
+export function diskCause(probe: UnjudgedProbe, check: MissedCheck, activity?: DiskActivity): DiskCause | undefined {
   const { id, measured = 0, needed = 0 } = check;
-  if (probe.traits === undefined || probe.load === undefined) return undefined;
+  const { traits, load } = probe;
   const stalls = findStalls(probe, check);
+  if (traits === undefined || load === undefined) return id === 'stall' ? stalls : findSustainedBurst(probe);
   // If stalls account for the miss, a characteristic is the cause only if it also explains how long they took.
-  const missedMs = id === 'stall' ? measured : stalls ? Math.max(needed, measured * dominantShare.value) : needed;
-  return findSlowTrait(probe, missedMs) ?? stalls;
+  const missedMs = stalls || id === 'stall' ? Math.max(needed, measured) : needed;
+  return findSlowTrait({ ...probe, traits, load }, check, missedMs, activity) ?? stalls;
 }
 
 /** Stalls raise a p99 only if they hit enough samples. Each hits one fsync and one commit, but all writes that arrive during it. */
 function findStalls(probe: UnjudgedProbe, { id }: MissedCheck): DiskCause | undefined {
   const { stalls, walFsyncMs, backendCommitMs, durationS = Infinity } = probe;
-  if (!stalls?.count) return undefined;
-  const { count, totalMs, everyS } = stalls;
+  const { count = 0, episodes = count, totalMs = 0, everyS = null } = stalls ?? {};
   const calls = id === 'backend-commit' ? backendCommitMs : walFsyncMs;
   const hitShare = id === 'write-wait' ? totalMs / (1000 * durationS) : count / (calls?.count ?? Infinity);
   if (id !== 'stall' && hitShare < ALLOWED_SLOW_SHARE * dominantShare.value) return undefined;
-  // The gap between two stalls is not a period: the second is often the backlog of the first.
-  const periodS = count >= MIN_RECURRING_STALLS ? everyS : null;
-  return { id: 'stalls', measured: longestProbedMs(probe), count, everyS: periodS, remedy: 'find-stalls' };
+  const periodS = episodes >= MIN_RECURRING_STALLS ? everyS : null;
+  return { id: 'stalls', measured: longestProbedMs(probe), count: episodes, everyS: periodS, remedy: 'find-stalls' };
+}
+
+/** The `sustained` recipe has no workload to size for, so the baseline should match the burst. */
+function findSustainedBurst({ sustained, deviceUse }: UnjudgedProbe): DiskCause | undefined {
+  if (!sustained?.burst) return undefined;
+  const { ratePerS: burstPerS, baselineRatePerS: measured } = sustained.burst;
+  const provision = { iops: roundUp(burstPerS * (deviceUse?.writesPerSync ?? DEVICE_WRITES_PER_SYNC)) };
+  return { id: 'burst-credits', measured, burstPerS, counted: 'fsyncs', provision, remedy: 'more-iops' };
 }
 
 /** Returns the first disk characteristic that explains a large part of `missedMs`. */
-function findSlowTrait(probe: UnjudgedProbe, missedMs: number): DiskCause | undefined {
-  const { traits, load, compaction, backendCommitMs, deviceUse } = probe;
-  if (traits === undefined || load === undefined) return undefined;
+function findSlowTrait(
+  probe: Characterized,
+  check: MissedCheck,
+  missedMs: number,
+  activity: DiskActivity | undefined,
+): DiskCause | undefined {
+  const { traits, load, deviceUse, budgetMs, durationS = 0, volume } = probe;
   const { busySyncMs, idleSyncMs, bytesPerS, iops = Infinity } = traits;
-  const [busyMs, idleMs, writeMs] = [busySyncMs.p50 ?? 0, idleSyncMs.p50 ?? 0, 1000 / iops];
+  const [busyMs, idleMs] = [busySyncMs.p50 ?? 0, idleSyncMs.p50 ?? 0];
   const explains = (ms: number): boolean => ms >= missedMs * dominantShare.value;
+  const [syncMs, targetMs] = [Math.min(busyMs, idleMs), slowIdleSync.value * budgetMs];
+  const slowSync = { id: 'slow-sync', measured: syncMs, targetMs, remedy: 'faster-syncs' } as const;
   // Subtract the time that low IOPS alone add to a small fsync.
-  if (explains(busyMs - Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0) * writeMs))
-    return { id: 'slow-sync', measured: busyMs, remedy: 'faster-syncs' };
+  if (explains(syncMs - (1000 * Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0)) / iops))
+    return slowSync;
   if (explains(idleMs - busyMs)) return { id: 'wakes-up', measured: idleMs - busyMs, remedy: 'no-power-saving' };
-  const largestMs = (1000 * Math.max(LARGE_COMMIT_BYTES, load.bytesPerS)) / bytesPerS;
-  if (bytesPerS < load.bytesPerS * throughputHeadroom.value && explains(largestMs))
-    return { id: 'low-throughput', measured: bytesPerS, remedy: 'more-throughput' };
-  const commitMs = Math.max(compaction?.backendCommitMs.p90 ?? 0, backendCommitMs?.p90 ?? 0);
-  if (Math.min(commitMs, LARGE_COMMIT_WRITES * writeMs) >= missedMs)
-    return { id: 'low-iops', measured: iops, commitMs, remedy: 'more-iops' };
-  return undefined;
+
+  // Either limit slows both microbenchmarks down. The one that binds is the one that takes longer for the largest commit.
+  const [batch, backlog] = [RECENT_BATCH_SIZES.at(-1)!, commitSize(load.bytesPerS)];
+  const byIopsMs = (1000 * (batch.writes + backlog.writes)) / iops;
+  const byThroughputMs = (1000 * (batch.pages + backlog.pages) * PAGE_BYTES) / bytesPerS;
+  const [isIops, commitMs] = [byIopsMs >= byThroughputMs, Math.max(byIopsMs, byThroughputMs)];
+  const reached = reachedLimits(volume.ioLimits ?? [], traits);
+  const cgroup = reached.find((limit) => (isIops ? limit.writesPerS : limit.writeBytesPerS))?.cgroup;
+  const isLimited = cgroup !== undefined || isThrottled(traits);
+  if (syncMs >= targetMs && !isLimited) return explains(syncMs + commitMs) ? slowSync : undefined;
+  if (!explains(commitMs)) return undefined;
+  const provision = sizeProvision(probe, isIops, check);
+  if (provision === undefined) return syncMs >= targetMs ? slowSync : undefined;
+
+  const [measured, counted] = isIops ? [iops, 'writes' as const] : [bytesPerS, 'writtenBytes' as const];
+  const limit = { measured, provision, cgroup, remedy: isIops ? 'more-iops' : 'more-throughput' } as const;
+  const burstPerS =
+    activity && cgroup === undefined ? findBurstRate(activity, counted, measured, durationS) : undefined;
+  if (burstPerS !== undefined) return { id: 'burst-credits', ...limit, burstPerS, counted };
+  return { id: isIops ? 'low-iops' : 'low-throughput', ...limit };
+}
+
+/** A rate limit holds the rate constant, or lets writes through faster after a rest. A disk that is merely slow does neither. */
+function isThrottled({ iopsSpread = 0, busySyncMs, idleSyncMs }: Traits): boolean {
+  return iopsSpread < throttledSpread.value || (busySyncMs.mean ?? 0) >= throttledSyncs.value * (idleSyncMs.mean ?? 0);
+}
+
+/**
+ * Returns what a plan would recommend for the probe's workload, and at least twice what the volume has of the resource that binds.
+ * Returns undefined if the volume has so much of it that the limit cannot be the cause.
+ */
+function sizeProvision(
+  probe: Characterized,
+  isIops: boolean,
+  { id, needed = 0 }: MissedCheck,
+): Partial<Speed> | undefined {
+  const { writesPerS, bytesPerS, peakWritesPerS = writesPerS, peakBytesPerS = bytesPerS } = probe.load;
+  const writes = {
+    writesPerS,
+    walBytesPerS: bytesPerS,
+    burstWritesPerS: peakWritesPerS,
+    burstWalBytesPerS: peakBytesPerS,
+  };
+  const isStrict = probe.isStrict ?? (id === 'backend-commit' && needed < DEFAULT_THRESHOLDS.slowApply.value);
+  const minimum = minSpeed(writes, { savedS: 0, isStrict });
+  const has = { iops: probe.traits.iops ?? Infinity, mibPerS: probe.traits.bytesPerS / MIB };
+  const [binding, other] = isIops ? (['iops', 'mibPerS'] as const) : (['mibPerS', 'iops'] as const);
+  if (has[binding] >= SAFETY_FACTOR ** 2 * minimum[binding]) return undefined;
+  const amount = (key: keyof Speed): number => roundUp(SAFETY_FACTOR * Math.max(minimum[key], has[key]));
+  // The binding limit also caps what the probe can measure of the other resource.
+  const cap = isIops ? (has.iops * MAX_WRITE_PAGES * PAGE_BYTES) / MIB : (has.mibPerS * MIB) / PAGE_BYTES;
+  const lacksOther = has[other] < Math.min(minimum[other], MIN_MEASURED_SHARE * cap);
+  return { [binding]: amount(binding), ...(lacksOther && { [other]: amount(other) }) };
+}
+
+/** Rounds up to two significant digits. */
+function roundUp(value: number): number {
+  const step = Math.max(1, 10 ** (Math.floor(Math.log10(value)) - 1));
+  return step * Math.ceil(value / step);
 }

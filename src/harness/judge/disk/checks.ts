@@ -4,11 +4,12 @@ import { type Check, type HeldUp, type Latency, type Verdict, worstFirst } from 
 import { sum } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, totalMs } from './bounds.ts';
+import { judgeWithoutHost } from './host-split.ts';
 import { excessTime, judgeCount, ALLOWED_SLOW_SHARE } from './percentile.ts';
-import type { CheckId, DiskCheck, Doubt, RuleResult, LostTime, DiskRemedy } from './types.ts';
+import type { CheckId, DiskCheck, Doubt, RuleResult, LostTime, DiskRemedy, HostCheckId } from './types.ts';
 import { MIN_RECURRING_STALLS, stallLimitMs, type Timeouts } from './stalls.ts';
 import { DURABILITY, judgeSafety, judgeSize, judgeSpeed, type VolumeFigures } from './volume.ts';
-import type { Window } from './windows.ts';
+import { type Timing, TIMINGS, type Window } from './windows.ts';
 import { BACKEND_COMMITS_PER_S } from './writes.ts';
 
 export interface DiskLimits {
@@ -31,7 +32,13 @@ interface DiskRule {
   /** The remedy for a check that does not pass. With `warns`, it also applies to warnings. */
   readonly remedy: DiskRemedy | undefined;
   readonly warns?: true;
-  /** Returns undefined if the subject does not have this metric. */
+  /** The check applies to a subject that has one of these. */
+  readonly inputs: readonly (keyof Subject)[];
+  /** What a slow host worsens: the latency of many calls, that of a single call, or a rate. */
+  readonly hostAffects: 'percentile' | 'maximum' | 'rate' | 'nothing';
+  /** The host's check that takes over a miss which is not the disk's. --strict-host overrides `onlyWarns`. */
+  readonly jitter?: { readonly id: HostCheckId; readonly onlyWarns: boolean };
+  /** Returns undefined if the inputs are not enough for the check. */
   readonly judge: (subject: Subject, limits: Limits) => RuleResult | undefined;
 }
 
@@ -41,28 +48,92 @@ const MAINTENANCE_SOURCE = 'etcd documentation, "Maintenance"';
 /** The order matters: if two checks have the same verdict, the earlier one may be the cause of the later one. */
 export const CHECKS: Readonly<Record<CheckId, DiskRule>> = {
   // The remedy depends on what makes the volume unsafe.
-  safety: { source: DURABILITY, remedy: undefined, judge: judgeSafety },
-  size: { unit: 'bytes', source: MAINTENANCE_SOURCE, remedy: 'larger-volume', warns: true, judge: judgeSize },
+  safety: {
+    inputs: ['unsafe', 'doubts'],
+    hostAffects: 'nothing',
+    source: DURABILITY,
+    remedy: undefined,
+    judge: judgeSafety,
+  },
+  size: {
+    inputs: ['minimum', 'recommended'],
+    hostAffects: 'nothing',
+    unit: 'bytes',
+    source: MAINTENANCE_SOURCE,
+    remedy: 'larger-volume',
+    warns: true,
+    judge: judgeSize,
+  },
   throughput: {
+    inputs: ['minimum'],
+    hostAffects: 'rate',
     unit: 'MiB/s',
     source: PLAN_SOURCE,
     remedy: 'more-throughput',
     judge: (subject) => judgeSpeed(subject, 'mibPerS'),
   },
-  iops: { unit: 'IOPS', source: PLAN_SOURCE, remedy: 'more-iops', judge: (subject) => judgeSpeed(subject, 'iops') },
-  stall: { unit: 'ms', source: 'electionDefault', remedy: 'find-stalls', judge: judgeStall },
-  'wal-fsync': { unit: 'ms', source: 'walFsyncHealthyP99', remedy: 'faster-disk', judge: judgeSyncs },
+  iops: {
+    inputs: ['minimum'],
+    hostAffects: 'rate',
+    unit: 'IOPS',
+    source: PLAN_SOURCE,
+    remedy: 'more-iops',
+    judge: (subject) => judgeSpeed(subject, 'iops'),
+  },
+  stall: {
+    inputs: ['longestMs'],
+    hostAffects: 'maximum',
+    unit: 'ms',
+    source: 'electionDefault',
+    remedy: 'find-stalls',
+    judge: judgeStall,
+  },
+  'wal-fsync': {
+    inputs: ['walFsyncMs'],
+    hostAffects: 'percentile',
+    jitter: { id: 'host-wal-fsync', onlyWarns: true },
+    unit: 'ms',
+    source: 'walFsyncHealthyP99',
+    remedy: 'faster-disk',
+    judge: judgeSyncs,
+  },
   'backend-commit': {
+    inputs: ['backendCommitMs'],
+    hostAffects: 'percentile',
+    jitter: { id: 'host-backend-commit', onlyWarns: true },
     unit: 'ms',
     source: 'backendCommitP99',
     remedy: 'faster-commits',
     warns: true,
     judge: judgeCommits,
   },
-  'write-wait': { unit: 'ms', source: 'writeWait', remedy: 'find-stalls', judge: judgeWriteWait },
+  'write-wait': {
+    inputs: ['writeWaitMs', 'heldUp'],
+    hostAffects: 'percentile',
+    jitter: { id: 'host-write-wait', onlyWarns: false },
+    unit: 'ms',
+    source: 'writeWait',
+    remedy: 'find-stalls',
+    judge: judgeWriteWait,
+  },
 };
 
 const RULES = Object.entries(CHECKS) as [CheckId, DiskRule][];
+
+/** Lists the checks that a slow host affects in one of these ways. */
+export function checksAffectedIn(...ways: readonly DiskRule['hostAffects'][]): CheckId[] {
+  return RULES.filter(([, { hostAffects }]) => ways.includes(hostAffects)).map(([id]) => id);
+}
+
+/** Returns the input of a check that a probe records call by call. */
+export function timingOf(id: CheckId): Timing | undefined {
+  return TIMINGS.find((timing) => CHECKS[id].inputs.includes(timing));
+}
+
+export function timingLimitsMs(limits: DiskLimits): Record<Timing, number> {
+  const { walFsyncHealthyP99, writeWait } = limits.thresholds ?? DEFAULT_THRESHOLDS;
+  return { walFsyncMs: walFsyncHealthyP99.value, backendCommitMs: commitLimitMs(limits), writeWaitMs: writeWait.value };
+}
 
 /** A stall below the limit warns if it leaves too little margin for the next one, or if stalls are not known to be isolated. */
 function judgeStall(subject: Subject, { timeouts }: Limits): RuleResult | undefined {
@@ -229,9 +300,9 @@ export function isWithinLimits(window: Window, isStrict?: boolean): boolean {
 
 function findWorstPerCheck(subjects: readonly Subject[], given: DiskLimits): { subject: Subject; check: DiskCheck }[] {
   const limits = { ...given, thresholds: given.thresholds ?? DEFAULT_THRESHOLDS };
-  return RULES.flatMap(([id, rule]) => {
+  return RULES.flatMap(([id]) => {
     const all = subjects.flatMap((subject) => {
-      const found = rule.judge(subject, limits);
+      const found = applyRule(id, subject, limits);
       const check = found && applyDoubts(id, subject, found, limits.thresholds);
       return check ? { subject, check, verdict: check.verdict } : [];
     });
@@ -239,10 +310,23 @@ function findWorstPerCheck(subjects: readonly Subject[], given: DiskLimits): { s
   });
 }
 
-/** A measured warning comes first, because a higher value may rest on too few samples. */
+function applyRule(id: CheckId, subject: Subject, limits: Limits): RuleResult | undefined {
+  const [{ inputs, judge }, timing] = [CHECKS[id], timingOf(id)];
+  const found = inputs.some((input) => subject[input] !== undefined) ? judge(subject, limits) : undefined;
+  if (found === undefined || timing === undefined) return found;
+  return judgeWithoutHost(found, subject, timing, (latency) => judge({ ...subject, [timing]: latency }, limits)!);
+}
+
+/** A miss that is charged to the host comes first. Next is a measured warning, because a higher value may rest on too few samples. */
 export function slowestFirst(a: RuleResult, b: RuleResult): number {
   const warns = ({ isWarning, measured }: RuleResult): number => (isWarning && measured !== undefined ? 1 : 0);
-  return warns(b) - warns(a) || (b.measured ?? 0) - (a.measured ?? 0) || (b.slowShare ?? 0) - (a.slowShare ?? 0);
+  const hostShare = ({ withHost }: RuleResult): number => withHost?.slowShare ?? 0;
+  return (
+    hostShare(b) - hostShare(a) ||
+    warns(b) - warns(a) ||
+    (b.measured ?? 0) - (a.measured ?? 0) ||
+    (b.slowShare ?? 0) - (a.slowShare ?? 0)
+  );
 }
 
 function applyDoubts(id: CheckId, subject: Subject, found: RuleResult, thresholds: Thresholds): DiskCheck {

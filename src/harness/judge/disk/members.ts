@@ -5,7 +5,7 @@ import { sum } from '../../results/stats/index.ts';
 import { cpuShortage, longestWaitMs, type CpuWait, waitedMs } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type Bounds, blockedTimeMs, totalMs } from './bounds.ts';
-import { type DiskLimits, judgeDisk, worstWindows } from './checks.ts';
+import { checksAffectedIn, type DiskLimits, judgeDisk, worstWindows } from './checks.ts';
 import { countStalls } from './stalls.ts';
 import type { DiskCheck, Doubt } from './types.ts';
 import { type Period, type Window, groupIntoWindows } from './windows.ts';
@@ -78,7 +78,7 @@ export function judgeMemberDisk(disk: MemberDisk, limits: DiskLimits, doubts: re
       judgeDisk([window], limits).some((check) => check.verdict === 'fail' || check.doubt === 'bucket'),
   );
   const timings = counted.map(({ fromS = -Infinity, toS = Infinity }, i): Window => {
-    const checks = ['wal-fsync', 'backend-commit', 'write-wait'] as const;
+    const checks = checksAffectedIn('percentile');
     return { ...counted[i], member, doubts: [...cpuDoubt(waits, { fromS, toS }, { code: 'cpu', checks }), ...doubts] };
   });
   const stallCount = Math.max(0, ...windows.map(({ walFsyncMs }) => (walFsyncMs ? countStalls(walFsyncMs) : 0)));
@@ -88,7 +88,7 @@ export function judgeMemberDisk(disk: MemberDisk, limits: DiskLimits, doubts: re
       member,
       longestMs: ms,
       stallCount,
-      doubts: cpuDoubt(waits, period, { code: 'cpu-stall', checks: ['stall'] }),
+      doubts: cpuDoubt(waits, period, { code: 'cpu-stall', checks: checksAffectedIn('maximum') }),
     };
   });
   return judgeDisk([...timings, ...stalls], limits);

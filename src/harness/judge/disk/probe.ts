@@ -1,12 +1,20 @@
 /** Applies the disk checks to a measured probe, and selects remedies. */
 import { definedOf } from '../../../common/base/defined.ts';
-import type { Band, Latency, Probe, Verdict } from '../../results/run/index.ts';
+import {
+  type Band,
+  type HostDelays,
+  type Latency,
+  type Probe,
+  type Verdict,
+  worstFirst,
+} from '../../results/run/index.ts';
 import { minVolumeFor } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { type DiskCause, diskCause } from './cause.ts';
-import { type DiskLimits, judgeDisk, lacksSamples, thresholdsFor } from './checks.ts';
+import { type DiskCause, diskCause, otherWriterCause } from './cause.ts';
+import { checksAffectedIn, type DiskLimits, judgeDisk, lacksSamples, thresholdsFor, timingOf } from './checks.ts';
+import { asWarning, type HostCause, hostCause, judgeControl, judgeJitter } from './host.ts';
 import { classifyBand, confidentVerdict } from './percentile.ts';
-import type { DiskCheck, Doubt, UnjudgedProbe } from './types.ts';
+import type { DiskCheck, Doubt, HostCheck, UnjudgedProbe } from './types.ts';
 import { longestProbedMs } from './stored.ts';
 import type { VolumeFigures } from './volume.ts';
 import { doubtsFor, findDurabilityProblem, type Observations, type ProbeWarning, probeWarnings } from './warnings.ts';
@@ -17,6 +25,8 @@ export interface MeasuredProbe {
   readonly observations: Observations;
   /** The windows to check. Their `walFsyncMs` holds the latency that the budget applies to. */
   readonly windows: readonly Window[];
+  /** The control's delays, as `writeWaitMs`. */
+  readonly hostWindows?: readonly Window[];
   /** The recipe's allotted duration, and the flag that sets it in the current command. */
   readonly duration: { readonly givenS: number; readonly flag: string };
   /** The recipe has its own budget, which is then also the limit of the 'healthy' band. */
@@ -25,14 +35,14 @@ export interface MeasuredProbe {
   readonly isLikeFio?: boolean;
 }
 
-export type ProbeCheck = DiskCheck & { readonly cause?: DiskCause | undefined };
+export type ProbeCheck = (DiskCheck | HostCheck) & { readonly cause?: DiskCause | HostCause | undefined };
 
 export interface JudgedProbe {
   /** The checks, with the deciding one first. */
   readonly checks: readonly [ProbeCheck, ...ProbeCheck[]];
   readonly warnings: readonly ProbeWarning[];
   readonly band: Band;
-  readonly cause: DiskCause | undefined;
+  readonly cause: ProbeCheck['cause'];
   readonly secondsToDecide: number | null | undefined;
   /** A stall that would fail the disk, if the recipe counted it. */
   readonly uncounted: DiskCheck | undefined;
@@ -59,21 +69,25 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
     findDurabilityProblem(observations),
     longestProbedMs(document),
   ];
-  const doubts = doubtsFor(warnings.map(({ id }) => id)).map((doubt) => withLostTime(doubt, measured));
+  const doubts = doubtsFor(warnings.map(({ id }) => id));
   const whole = {
     ...volumeFigures(document),
     unsafe: unsafe ?? (document.plan && null),
     longestMs: [longestMs, longestMs] as const,
-    stallCount: document.stalls?.count,
+    stallCount: document.stalls?.episodes ?? document.stalls?.count,
   };
   const found = judgeDisk(
-    [whole, ...windows].map((subject) => ({ ...subject, doubts })),
+    [whole, ...windows].map((subject) => ({
+      ...subject,
+      doubts: [...doubts, ...hostDoubts(subject, document.hostDelays)],
+    })),
     buildProbeLimits(document),
   );
   const stall = isLikeFio ? found.find(({ id }) => id === 'stall') : undefined;
-  const checks = found.filter((check) => check !== stall).map((check) => withRemedy(check, measured));
+  const counted = found.filter((check) => check !== stall);
+  const checks = worstFirst([...withRemedies(counted, measured), ...judgeHost(counted, measured)]);
   const worst = checks[0]!;
-  const isSlowAnyway = checks.some(({ id, verdict }) => verdict === 'fail' && id !== 'safety' && id !== 'size');
+  const isSlowAnyway = counted.some(({ id, verdict }) => verdict === 'fail' && id !== 'safety' && id !== 'size');
   const { measured: p99Ms = 0 } = checks.find(({ id }) => id === 'wal-fsync')!;
   return {
     checks: [worst, ...checks.slice(1)],
@@ -89,13 +103,31 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   };
 }
 
-/** Adds up the probe's CPU waits and steal time, and attributes the doubt to the larger of the two. */
-function withLostTime(doubt: Doubt, { observations, document }: MeasuredProbe): Doubt {
-  if (doubt.code !== 'cpu-wait' && doubt.code !== 'steal-time') return doubt;
-  const { cpuWaitShare, stolenShare } = observations;
-  const share = cpuWaitShare + stolenShare;
-  const code = stolenShare > cpuWaitShare ? 'steal-time' : doubt.code;
-  return { ...doubt, code, explainedTime: { share, totalMs: 1000 * share * (document.durationS ?? 0) } };
+/** Where the calls are not split, the host's delays leave open a miss that they are long enough to explain. */
+function hostDoubts({ hostSplit }: Window, delays: HostDelays | undefined): Doubt[] {
+  if (delays === undefined) return [];
+  const { lateShare, longestPauseMs, longestCallMs, longestNetCallMs } = delays;
+  const doubt = { code: 'host-delays', rulesOut: ['fail'] } as const;
+  const isLate = lateShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
+  const unsplit = checksAffectedIn('percentile', 'rate').filter((id) => isLate && !hostSplit?.net[timingOf(id)!]);
+  return [
+    { ...doubt, checks: checksAffectedIn('maximum'), explainedTime: { totalMs: longestCallMs - longestNetCallMs } },
+    { ...doubt, checks: unsplit, explainedTime: { share: lateShare, longestMs: longestPauseMs } },
+  ];
+}
+
+/** The host only warns in a fio recipe, as fio would not notice its pauses. */
+function judgeHost(diskChecks: readonly DiskCheck[], measured: MeasuredProbe): ProbeCheck[] {
+  const { document, observations, hostWindows = [], isLikeFio } = measured;
+  const { hostDelays, isStrictHost } = document;
+  if (hostDelays === undefined) return [];
+  const cause = hostCause(hostDelays, observations.cpuUse);
+  return [
+    ...judgeControl(hostDelays, hostWindows, buildProbeLimits(document)),
+    ...judgeJitter(diskChecks, isStrictHost),
+  ]
+    .map((check) => (isLikeFio && !isStrictHost ? asWarning(check) : check))
+    .map((check) => (check.verdict === 'pass' && !check.isWarning ? check : { ...check, cause, remedy: cause.remedy }));
 }
 
 /** Without a plan, free space fails only if the volume cannot hold the smallest quota for a size that the user specified. */
@@ -126,17 +158,37 @@ function findUntested({ backendCommitMs, liveEtcd, load, durationS = 0 }: Unjudg
   return load !== undefined && durationS < LONG_PROBE_S - 1 ? 'rare-stalls' : undefined;
 }
 
+function withRemedies(checks: readonly DiskCheck[], measured: MeasuredProbe): ProbeCheck[] {
+  const {
+    document,
+    observations: { activity },
+  } = measured;
+  const worst = checks.find(({ unit, remedy }) => unit === 'ms' && remedy !== undefined);
+  const writer = worst && activity && otherWriterCause(document, worst, activity);
+  return checks.map((check) => withRemedy(check, measured, writer));
+}
+
+/** The doubt that names each cause of the host's delays. */
+const HOST_DOUBTS: Readonly<Record<HostCause['id'], Doubt['code']>> = {
+  'host-quota': 'cpu-wait',
+  'host-busy': 'cpu-wait',
+  'host-steal': 'steal-time',
+  'host-paused': 'host-delays',
+};
+
 /** Replaces the check's default remedy if the probe has a more specific one. */
-function withRemedy(check: DiskCheck, measured: MeasuredProbe): ProbeCheck {
+function withRemedy(check: DiskCheck, measured: MeasuredProbe, writer: DiskCause | undefined): ProbeCheck {
   const { document, observations } = measured;
+  if (check.doubt === 'host-delays') {
+    const cause = hostCause(document.hostDelays!, observations.cpuUse);
+    return { ...check, cause, doubt: HOST_DOUBTS[cause.id], remedy: HOST_DOUBTS[cause.id] };
+  }
   if (lacksSamples(check) && !coversFullWindow(measured)) return { ...check, remedy: 'probe-longer' };
   if (lacksSamples(check) && check.doubt === 'few-samples') return { ...check, remedy: 'higher-rate' };
   if (check.doubt === 'not-measured' && check.unit !== 'ms')
     return { ...check, remedy: document.liveEtcd ? 'disk-without-etcd' : 'measure-speed' };
   if (check.unit !== 'ms' || check.remedy === undefined || check.outside) return check;
-  // Microbenchmarks that ran under CPU contention cannot identify a cause.
-  const isBusy = observations.cpuWaitShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
-  const cause = isBusy ? undefined : diskCause(document, check);
+  const cause = writer ?? diskCause(document, check, observations.activity);
   return { ...check, cause, remedy: cause?.remedy ?? check.remedy, hasNoReserve: lacksSamples(check) };
 }
 

@@ -19,6 +19,12 @@ export function isStall(durationMs: number): boolean {
   return durationMs >= DEFAULT_THRESHOLDS.heartbeatDefault.value;
 }
 
+/** Whether an operation is a stall only because the host did not run for `lateMs` of it. */
+export function isHostPause(durationMs: number, lateMs: number): boolean {
+  const isMostlyLate = lateMs >= DEFAULT_THRESHOLDS.dominantShare.value * durationMs;
+  return isStall(durationMs) && isMostlyLate && !isStall(durationMs - lateMs);
+}
+
 /** At a mean of three stalls per test, a repeated test has at least one with a probability of 95% (Poisson distribution). */
 export const MIN_RECURRING_STALLS = 3;
 

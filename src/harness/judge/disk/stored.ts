@@ -1,15 +1,18 @@
 /** Derives values from a stored probe, without changing its verdict. */
 import { type Check, checksOf, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { CHECKS, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
-import type { CheckId, DiskCheck } from './types.ts';
+import { CHECKS, checksAffectedIn, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
+import type { CheckId, DiskCheck, Doubt } from './types.ts';
+import { isHostCheck } from './host.ts';
 import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
+const HOST_DOUBTS = ['cpu-wait', 'steal-time', 'host-delays'] as const;
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
-/** Returns the longest operation in any step. A stall that hit a commit or another step could hit the WAL next time. */
+/** Returns the longest operation in any step, except for host pauses. A stall that hit a commit or another step could hit the WAL next time. */
 export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number {
+  if (probe.hostDelays) return probe.hostDelays.longestCallMs;
   const { stalls, longestSync, compaction, phases = [] } = probe;
   const parts = [probe, ...phases, ...(compaction ? [compaction] : [])];
   const longest = parts.flatMap(({ walFsyncMs, backendCommitMs }) => [walFsyncMs.max ?? 0, backendCommitMs?.max ?? 0]);
@@ -23,7 +26,7 @@ export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number 
  * plan has other requirements.
  */
 export function findBlockingCheck(probe: Probe): Check | DiskCheck | undefined {
-  const checks = checksOf(probe).filter((check) => !isStoredAsValue(check));
+  const checks = checksOf(probe).filter((check) => !isStoredAsValue(check) && !isHostCheck(check));
   const isEtcdBudget = (probe.budgetMs ?? ETCD_BUDGET_MS) === ETCD_BUDGET_MS;
   const own = isEtcdBudget ? checks : checks.filter(({ id }) => CHECKS[id as CheckId]?.unit !== 'ms');
   // The fio recipes have no stall check.
@@ -39,12 +42,12 @@ function isStoredAsValue({ id, doubt }: Check): boolean {
 
 function checksForEtcd(probe: Probe): DiskCheck[] {
   const { walFsyncMs, backendCommitMs, writeWaitMs, slowestPeriod, confidence, isStrict, warnings } = probe;
-  // CPU waits were evaluated against the probe's own limits, so count only those that made it inconclusive.
-  const codes = warnings
-    .filter((warning) => warning.rulesOutVerdict ?? warning.code !== 'steal-time')
-    .map(({ code }) => code);
-  const [longestMs, doubts] = [longestProbedMs(probe), doubtsFor(codes)];
-  const whole = { walFsyncMs, backendCommitMs, writeWaitMs, longestMs: [longestMs, longestMs] as const, doubts };
+  // The host's delays were evaluated against the probe's own limits, so they count only if they left a check open.
+  const code = HOST_DOUBTS.find((doubt) => checksOf(probe).some((check) => check.doubt === doubt));
+  const byHost: Doubt[] = code ? [{ code, checks: checksAffectedIn('percentile'), rulesOut: ['fail'] }] : [];
+  const [longestMs, doubts] = [longestProbedMs(probe), [...doubtsFor(warnings.map(({ code }) => code)), ...byHost]];
+  const timings = { walFsyncMs, backendCommitMs, writeWaitMs, hostSplit: probe.hostDelays?.split };
+  const whole = { ...timings, longestMs: [longestMs, longestMs] as const, doubts };
   const slowest = slowestPeriod && { ...slowestPeriod, walFsyncMs: slowestPeriod.latencyMs, doubts };
   return judgeDisk([whole, ...(slowest ? [slowest] : [])], { confidence, isStrict, isForecast: true });
 }
@@ -53,6 +56,12 @@ function checksForEtcd(probe: Probe): DiskCheck[] {
 export function judgedLatency(probe: Probe): Latency {
   if (probe.recipe === 'backend') return probe.backendCommitMs ?? emptyLatency();
   return judgedRung(probe.ladder ?? [])?.responseMs ?? probe.walFsyncMs;
+}
+
+/** Returns the WAL fsyncs that describe the disk: all of them, or the quiet ones if the host slowed the others down. */
+export function diskFsyncMs({ checks = [], hostDelays, walFsyncMs }: Probe): Latency {
+  const isQuietOnly = checks.some(({ id, quietShare }) => id === 'wal-fsync' && quietShare !== undefined);
+  return (isQuietOnly && hostDelays?.split.quiet.walFsyncMs) || walFsyncMs;
 }
 
 /** Returns the neighbours that make the WAL check fail when it would not fail without them. */

@@ -6,6 +6,8 @@ import type { Ruling } from '../ruling.ts';
 export type CheckId =
   'safety' | 'size' | 'throughput' | 'iops' | 'stall' | 'wal-fsync' | 'backend-commit' | 'write-wait';
 
+export type HostCheckId = 'host-pause' | 'host-delay' | 'host-wal-fsync' | 'host-backend-commit' | 'host-write-wait';
+
 /** Reasons why a check can be inconclusive. A new code does not compile until it has a message. */
 export type DoubtCode =
   | 'not-measured'
@@ -24,6 +26,7 @@ export type DoubtCode =
   | 'interrupted'
   | 'cpu-wait'
   | 'steal-time'
+  | 'host-delays'
   | 'live-etcd-stalled'
   | 'live-etcd-differs'
   | 'fio-failed'
@@ -48,6 +51,7 @@ export type DiskRemedy =
   | 'more-iops'
   | 'more-throughput'
   | 'find-stalls'
+  | 'own-disk'
   | 'no-power-saving'
   | 'probe-longer'
   | 'higher-rate'
@@ -56,6 +60,8 @@ export type DiskRemedy =
   | 'time-each-sync'
   | 'longer-load'
   | 'shared';
+
+export type HostRemedy = 'more-cpu-quota' | 'dedicated-cpus' | 'free-cpus' | 'find-pauses';
 
 /** Lost time: the total, the longest single wait, and the share of the whole period. */
 export type LostTime = Partial<Record<'totalMs' | 'longestMs' | 'share', number>>;
@@ -80,7 +86,7 @@ export type DurabilityProblem =
 export interface RuleResult extends Pick<Ruling, 'measured' | 'needed'> {
   readonly verdict: Verdict;
   readonly doubt?: Doubt['code'] | undefined;
-  readonly remedy?: DiskRemedy | Doubt['code'] | DurabilityProblem['id'] | undefined;
+  readonly remedy?: DiskRemedy | HostRemedy | Doubt['code'] | DurabilityProblem['id'] | undefined;
   readonly isWarning?: true | undefined;
   /** `needed` is a target, not a hard limit. */
   readonly isTarget?: boolean;
@@ -91,6 +97,9 @@ export interface RuleResult extends Pick<Ruling, 'measured' | 'needed'> {
   readonly bound?: 'over' | 'up to';
   /** A lower bound on how far the limit was exceeded. */
   readonly excess?: LostTime;
+  /** Set if the disk passed on its quiet calls: their share of all calls, and the result of all calls. */
+  readonly quietShare?: number | undefined;
+  readonly withHost?: RuleResult;
   readonly unsafe?: DurabilityProblem;
   /** The sizing that the volume is too small for. */
   readonly sizing?: Sizing | undefined;
@@ -105,6 +114,8 @@ export type DiskCheck = Ruling<CheckId, RuleResult> & {
   /** The remedy for a failure, even when `remedy` addresses a doubt instead. */
   readonly defaultRemedy?: DiskRemedy | undefined;
 };
+
+export type HostCheck = Omit<DiskCheck, 'id'> & { readonly id: HostCheckId };
 
 /** A probe before its verdict. */
 export type UnjudgedProbe = Omit<Probe, 'verdict' | 'band'> & { readonly budgetMs: number };

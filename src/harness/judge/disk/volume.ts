@@ -26,7 +26,7 @@ export function judgeSize({ has, minimum, recommended: sizing }: VolumeFigures):
 }
 
 /** Source: on volumes with a known limit, the probe measured 78 to 90 % of it. */
-const MIN_MEASURED_SHARE = 0.75;
+export const MIN_MEASURED_SHARE = 0.75;
 
 export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops' | 'mibPerS'): RuleResult | undefined {
   const [measured, needed] = [has[key], minimum[key]];

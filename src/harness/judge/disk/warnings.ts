@@ -2,12 +2,13 @@
 import type { Probe, Volume } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import type { DiskActivity } from './activity.ts';
 import { longestMs } from './bounds.ts';
+import { checksAffectedIn } from './checks.ts';
+import { type CpuUse, isSaturated, worstStealShare } from './host.ts';
 import type { Doubt, DurabilityProblem } from './types.ts';
 import { stallLimitMs } from './stalls.ts';
 import { unsafeMount } from './volume.ts';
-
-export type CpuUse = Readonly<Record<'idleCpus' | 'ownCpus' | 'otherCpus' | 'allCpus', number>>;
 
 export interface Observations {
   readonly facts: {
@@ -16,7 +17,6 @@ export interface Observations {
     readonly stack: readonly string[];
     readonly disks: readonly { readonly writeCache?: string | undefined; readonly rotational?: boolean | undefined }[];
     readonly unflushedDisks: readonly string[];
-    readonly limits: Readonly<NonNullable<Volume['ioLimits']>>;
     readonly host: { readonly swapBytes: number } & Readonly<
       Record<'transparentHugePages' | 'cpuGovernor', string | undefined>
     >;
@@ -29,10 +29,10 @@ export interface Observations {
   readonly bounded: boolean;
   readonly medianUs: number;
   readonly clockStepUs: number;
-  /** The fraction of time that the measuring thread was waiting for CPU. */
-  readonly cpuWaitShare: number;
-  /** The fraction of CPU time lost to steal time. */
-  readonly stolenShare: number;
+  readonly hostDelays?: Probe['hostDelays'];
+  /** The cgroup limits that the probe reached. */
+  readonly reachedLimits?: Volume['ioLimits'];
+  readonly activity?: DiskActivity | undefined;
   /** Average use of the CPUs available to the probe. Undefined if the kernel does not report it. */
   readonly cpuUse?: CpuUse | undefined;
   /** The files were sized with truncate instead of fallocate. */
@@ -58,8 +58,7 @@ interface WarningRule {
 const LIMITS = DEFAULT_THRESHOLDS;
 const DOUBTS_DURABILITY = { checks: ['safety'], rulesOut: ['pass'] } as const;
 const DOUBTS_PASS = { checks: ['wal-fsync'], rulesOut: ['pass'] } as const;
-const TIMING_CHECKS = ['throughput', 'iops', 'wal-fsync', 'backend-commit', 'write-wait'] as const;
-const DOUBTS_FAILURE = { checks: TIMING_CHECKS, rulesOut: ['fail'] } as const;
+const TIMING_CHECKS = checksAffectedIn('percentile', 'rate');
 const NETWORK_FILESYSTEM = /^(nfs|cifs|smb|9p|virtiofs|fuse|ceph|glusterfs|lustre|beegfs|gpfs|afs)/;
 const role = 'explanation';
 
@@ -112,19 +111,20 @@ const WARNINGS = {
   // The unmeasured remainder could have failed any timing check. A failure that is already certain stands.
   interrupted: {
     role,
-    doubt: { checks: [...TIMING_CHECKS, 'stall'], rulesOut: ['pass', 'inconclusive'] },
+    doubt: { checks: checksAffectedIn('percentile', 'rate', 'maximum'), rulesOut: ['pass', 'inconclusive'] },
     applies: ({ isInterrupted, unfinishedStep }) => isInterrupted && unfinishedStep === undefined,
   },
-  // Only the probe's own CPU waits can explain a failure. It is unknown whether the storage stack also waited for CPU.
-  'cpu-saturated': {
-    role,
-    applies: ({ cpuUse }) => cpuUse && cpuUse.idleCpus < LIMITS.freeCpus.value && cpuUse.otherCpus > cpuUse.ownCpus,
-  },
-  'cpu-wait': { role, doubt: DOUBTS_FAILURE, applies: ({ cpuWaitShare }) => cpuWaitShare > LIMITS.probeCpuWait.value },
-  // Replaces `cpu-wait` if the disk would fail even without the CPU waits.
+  // These describe the host. Its effect on the verdict is decided call by call, in host-split.ts.
+  'cpu-saturated': { role, applies: ({ cpuUse }) => isSaturated(cpuUse) },
+  'cpu-wait': { role, applies: ({ hostDelays }) => (hostDelays?.lateShare ?? 0) > LIMITS.probeCpuWait.value },
+  // Replaces `cpu-wait` if the disk fails regardless.
   'some-cpu-wait': { role, applies: () => false },
-  'steal-time': { role, doubt: DOUBTS_FAILURE, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
-  'cgroup-limit': { applies: ({ facts }) => facts.limits.length > 0 },
+  'steal-time': {
+    role,
+    applies: ({ hostDelays }) => worstStealShare(hostDelays) > LIMITS.cpuStopped.value,
+    measure: ({ hostDelays }) => worstStealShare(hostDelays),
+  },
+  'cgroup-limit': { applies: ({ reachedLimits }) => reachedLimits?.length },
   'live-etcd': { role, applies: ({ live }) => live },
   'live-etcd-stalled': {
     doubt: { checks: ['stall'], rulesOut: ['pass'] },

@@ -1,5 +1,5 @@
 /** A disk is judged by its worst five-minute window, because percentiles over a longer time hide a bad period. */
-import type { HeldUp, Latency } from '../../results/run/index.ts';
+import type { HeldUp, HostSplit, Latency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { Bounds } from './bounds.ts';
 import type { Doubt } from './types.ts';
@@ -7,6 +7,10 @@ import type { Doubt } from './types.ts';
 export const WINDOW_S = DEFAULT_THRESHOLDS.alertWindow.value;
 /** Windows overlap so that a bad period is not split in two. A step of 1/30 of a window is assumed to be fine enough. */
 export const WINDOW_STEP_S = 10;
+
+/** The latencies that a probe records call by call. */
+export const TIMINGS = ['walFsyncMs', 'backendCommitMs', 'writeWaitMs'] as const;
+export type Timing = (typeof TIMINGS)[number];
 
 export interface Period {
   readonly fromS: number;
@@ -28,8 +32,10 @@ export interface Window extends Partial<Period> {
   readonly heldUp?: HeldUp | undefined;
   /** The longest sync or commit. */
   readonly longestMs?: Bounds | undefined;
-  /** The number of WAL fsyncs that took long enough to delay a heartbeat. Omit it if the source cannot count them. */
+  /** How often the WAL stalled long enough to delay a heartbeat. Omit it if the source cannot count them. */
   readonly stallCount?: number | undefined;
+  /** Only a probe measures the host during each call. */
+  readonly hostSplit?: HostSplit | undefined;
   readonly doubts?: readonly Doubt[];
 }
 

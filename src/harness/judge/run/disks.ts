@@ -1,9 +1,16 @@
 /** Applies the disk checks to the member metrics stored in a run. */
 import { membersSharingDisk } from '../../results/run/describe.ts';
-import { isMeasured, type Latency, type MeasuredRun, type RunEvent, worstFirst } from '../../results/run/index.ts';
+import {
+  diskVerdictOf,
+  isMeasured,
+  type Latency,
+  type MeasuredRun,
+  type RunEvent,
+  worstFirst,
+} from '../../results/run/index.ts';
 import { waitedMs } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
-import { CHECKS, lacksSamples, MEASUREMENT_DOUBTS, slowestFirst } from '../disk/checks.ts';
+import { CHECKS, checksAffectedIn, lacksSamples, MEASUREMENT_DOUBTS, slowestFirst } from '../disk/checks.ts';
 import { boundBlockedTime, judgeMemberDisk, type LongCall, type MemberDisk } from '../disk/members.ts';
 import type { DiskCheck, Doubt } from '../disk/types.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
@@ -78,9 +85,9 @@ function timedCalls(whole: LongCall, events: readonly RunEvent[], run: MeasuredR
 /** Returns the disk checks keyed by member name. They assume etcd's default timeouts, because writes wait even with longer ones. */
 export function checksByMember(run: MeasuredRun): Map<string, DiskCheck[]> {
   const members = membersSharingDisk(run);
-  const checks = ['wal-fsync', 'backend-commit', 'write-wait'] as const;
+  const checks = checksAffectedIn('percentile');
   // Only a probe can suggest that the disk would be sufficient for a single member.
-  const isInDoubt = members !== undefined && run.disk !== undefined && run.disk.verdict !== 'fail';
+  const isInDoubt = members !== undefined && run.disk !== undefined && diskVerdictOf(run.disk) !== 'fail';
   const doubts: Doubt[] = isInDoubt ? [{ code: 'shared', checks, rulesOut: ['fail'], members }] : [];
   const judged = storedDisks(run).map((disk) => {
     const found = judgeMemberDisk(disk, { isStrict: run.facts?.isStrict }, doubts);

@@ -67,7 +67,7 @@ export function findElectionConfounder(run: MeasuredRun): Confounder | undefined
 }
 
 /** CPU shortages caused by other work on the test host, which also affect members that etcdmark did not start. */
-export const EXTERNAL_SHORTAGES: readonly CpuShortage['id'][] = ['other-programs', 'steal-time'];
+export const EXTERNAL_SHORTAGES: readonly CpuShortage['id'][] = ['other-programs', 'steal-time', 'paused'];
 
 /**
  * Returns a CPU shortage that is an artifact of the test host. These are part of the test instead: the CPU limit and usage of a user's

@@ -97,6 +97,7 @@ function processStats(
         : (perS('cpuWaitsPerS')! * cpuWaitMeanMs) / 1000,
     throttledS: percent('Throttled'),
     stolenS: percent('Stolen'),
+    pausedS: percent('Paused'),
     stoppedS: percent('Stopped') - percent('Stolen'),
     ...definedOf({ waits: perS('cpuWaitsPerS'), idleS: perS('idleCpus'), majorFaults: perS('majorFaultsPerS') }),
     ...definedOf({ otherProgramsS: perS('otherProgramsCpus') }),

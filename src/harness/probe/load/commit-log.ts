@@ -2,7 +2,7 @@
 import { batchPages } from '../../judge/disk/writes.ts';
 import { sum } from '../../results/stats/index.ts';
 import { type WeightedLatency, createWeightedLatency } from './compaction-weight.ts';
-import type { Compaction, SampleBatch } from './load.ts';
+import type { Compaction, OnCall, SampleBatch } from './load.ts';
 
 /** The compactions of an hour. More would hide the curve of a chart. */
 const MAX_PERIODS = 12;
@@ -19,7 +19,7 @@ export interface CommitLog {
   bytes(weight: number): number;
 }
 
-export function commitLog(compaction: Compaction | undefined, onCommit: (ms: number) => void): CommitLog {
+export function commitLog(compaction: Compaction | undefined, onCommit: OnCall): CommitLog {
   const latency = createWeightedLatency();
   const usual = { commits: 0, bytes: 0 };
   const compacting = { commits: 0, bytes: 0, totalMs: 0 };
@@ -31,7 +31,7 @@ export function commitLog(compaction: Compaction | undefined, onCommit: (ms: num
         const ms = syncMs + writeMs;
         const part = isCompacting ? compacting : usual;
         latency.add(ms, part === compacting);
-        onCommit(ms);
+        onCommit(toMs, ms, part === compacting);
         part.commits += 1;
         part.bytes += bytes;
         if (part === compacting) {

@@ -4,12 +4,14 @@
  * It uses synchronous calls, because asynchronous ones would add the queue of libuv's thread pool and the event loop to every sample.
  * So it cannot receive messages while it runs; shared memory tells it to stop and when a file is ready.
  */
-import { readFileSync } from 'node:fs';
+import { openSync, readSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { DiskError } from '../../../common/base/disk.ts';
 import { errorMessage } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
+import { realClock } from '../../../common/platform/clock.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
+import { attempt } from '../../host/tree.ts';
 import { commitsLoad, databaseLoad } from './database-load.ts';
 import { appendLoad, type FileSupply, pagesLoad } from './member-load.ts';
 import {
@@ -37,16 +39,16 @@ function send(message: LoadMessage): void {
   parentPort?.postMessage(message);
 }
 
-/** Runs the load, and returns how long the thread was waiting for CPU. */
-function run({ spec, control }: LoadWorkerData): number {
-  let startMs = 0;
-  const nowMs = (): number => performance.now() - startMs;
+function run({ spec, control }: LoadWorkerData): void {
+  const clock = realClock();
+  let originMs = 0;
+  const nowMs = (): number => clock.nowMs() - originMs;
   const stopped = (): boolean => Atomics.load(control, STOP) === 1;
   const load = openLoad(spec, control, nowMs);
   const batch: TimedSample[] = [];
   const intervalMs = spec.ratePerS === undefined ? undefined : 1000 / spec.ratePerS;
-  const waitedBeforeMs = cpuWaitMs();
-  startMs = performance.now();
+  const readCpuWaitMs = cpuWaitCounter();
+  originMs = clock.nowMs();
   let sentMs = -Infinity;
   let endMs = 0;
   try {
@@ -58,22 +60,22 @@ function run({ spec, control }: LoadWorkerData): number {
       for (; leftMs > 0 && !stopped(); leftMs = leftAt(nowMs())) Atomics.wait(control, STOP, 0, leftMs);
       if (stopped()) break;
       const lateMs = intervalMs === undefined ? 0 : -leftMs;
+      const waitedBeforeMs = readCpuWaitMs();
       const sample = load.step();
       if (sample === undefined) break;
       endMs = nowMs();
-      batch.push({ atMs: endMs, lateMs, ...sample });
+      batch.push({ atMs: endMs, lateMs, cpuWaitMs: readCpuWaitMs() - waitedBeforeMs, ...sample });
       const isDue = spec.pausesForBatches
         ? endMs - sentMs >= PAUSE.everyMs
         : batch.length === BATCH_SAMPLES || endMs - sentMs >= BATCH_EVERY_MS;
       if (!isDue) continue;
       const recorded = Atomics.load(control, RECORDED);
-      send({ kind: 'batch', batch: batch.splice(0) });
+      send({ kind: 'batch', batch: batch.splice(0), originMs });
       sentMs = endMs;
       if (spec.pausesForBatches) Atomics.wait(control, RECORDED, recorded, PAUSE.maxMs);
     }
-    return cpuWaitMs() - waitedBeforeMs;
   } finally {
-    if (batch.length > 0) send({ kind: 'batch', batch: batch.splice(0) });
+    if (batch.length > 0) send({ kind: 'batch', batch: batch.splice(0), originMs });
     load.close();
   }
 }
@@ -120,22 +122,20 @@ function preparedFiles(directory: string, control: Int32Array): FileSupply {
 /** The load was stopped while it waited for a file. */
 class Stopped extends Error {}
 
-/** Returns this thread's total CPU wait, or NaN if the kernel does not report it. Source: proc_pid_schedstat(5). */
-function cpuWaitMs(): number {
-  try {
-    return Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[1]) / 1e6;
-  } catch {
-    return NaN;
-  }
+/** Returns a counter of this thread's CPU wait, which stays 0 if the kernel does not report it. Source: proc_pid_schedstat(5). */
+function cpuWaitCounter(): () => number {
+  // Node.js closes a worker's files when it exits.
+  const file = attempt(() => openSync('/proc/thread-self/schedstat', 'r'));
+  if (file === undefined) return () => 0;
+  const line = Buffer.alloc(64);
+  return () => Number(line.toString('latin1', 0, readSync(file, line, 0, line.length, 0)).split(' ')[1]) / 1e6 || 0;
 }
 
 try {
-  const waitedMs = run(workerData as LoadWorkerData);
-  send({ kind: 'ended', ...(Number.isFinite(waitedMs) && { cpuWaitMs: waitedMs }) });
+  run(workerData as LoadWorkerData);
 } catch (error) {
-  if (error instanceof Stopped) send({ kind: 'ended' });
-  else if (error instanceof DiskError) {
+  if (error instanceof DiskError) {
     const { operation, path, code, message } = error;
     send({ kind: 'failed', message, disk: { operation, path, code } });
-  } else send({ kind: 'failed', message: errorMessage(error) });
+  } else if (!(error instanceof Stopped)) send({ kind: 'failed', message: errorMessage(error) });
 }

@@ -92,8 +92,8 @@ export interface LoadSpec {
   readonly ratePerS?: number;
   /** The pause between steps, if no rate is set. */
   readonly restMs?: number;
-  /** Marks a background load that runs alongside the measured one. */
-  readonly isBeside?: boolean;
+  /** Each step writes far more than etcd does at once, so a slow one is not a stall. */
+  readonly isBulk?: boolean;
   /**
    * Pauses the load while a batch is recorded. Recording competes for the CPU that completes fsyncs, which doubles a fast disk's p99 when
    * they run back to back. A scheduled load cannot pause.
@@ -120,10 +120,15 @@ export interface TimedSample extends Sample {
   readonly atMs: number;
   /** How much later than scheduled the step began; 0 without a rate. */
   readonly lateMs: number;
+  /** How long the thread was waiting for CPU during the step. */
+  readonly cpuWaitMs?: number;
 }
 
 /** Samples in time order. A message for every sample would slow the measuring thread down. */
 export type SampleBatch = readonly TimedSample[];
+
+/** Receives a call that ended `endMs` after its load began. */
+export type OnCall = (endMs: number, durationMs: number, isCompacting: boolean) => void;
 
 /** A load that runs step by step. `step` returns undefined when the load is complete. */
 export interface Load {
@@ -140,9 +145,12 @@ export interface RunningLoad {
   readonly ended: Promise<void>;
 }
 
+/** `originMs` is when the load began, on the control's clock. */
+export type OnBatch = (batch: SampleBatch, originMs: number) => void;
+
 /** Runs loads: in worker threads, or simulated in tests. */
 export interface LoadRunner {
-  start(spec: LoadSpec, onBatch: (batch: SampleBatch) => void): RunningLoad;
+  start(spec: LoadSpec, onBatch: OnBatch): RunningLoad;
 }
 
 export interface LoadWorkerData {
@@ -159,10 +167,8 @@ export const READY = 1;
 export const RECORDED = 2;
 
 export type LoadMessage =
-  | { readonly kind: 'batch'; readonly batch: SampleBatch }
+  | { readonly kind: 'batch'; readonly batch: SampleBatch; readonly originMs: number }
   | { readonly kind: 'taken'; readonly sequence: number }
-  /** `cpuWaitMs` is how long the thread waited for a processor; undefined if the kernel does not report it. */
-  | { readonly kind: 'ended'; readonly cpuWaitMs?: number }
   | {
       readonly kind: 'failed';
       readonly message: string;

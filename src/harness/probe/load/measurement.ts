@@ -9,17 +9,20 @@ import { OperationError } from '../../../common/base/errors.ts';
 import { isStall } from '../../judge/disk/stalls.ts';
 import { p99IntervalMs, confidentVerdict } from '../../judge/disk/percentile.ts';
 import type { DiskLimits } from '../../judge/disk/checks.ts';
-import type { Window } from '../../judge/disk/windows.ts';
+import type { Timing, Window } from '../../judge/disk/windows.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
 import { mergeFsyncStats, MergedSeries, PARTIAL_EVERY_MS } from '../../results/merged-series.ts';
-import type { Latency, Probe, Verdict } from '../../results/run/index.ts';
+import type { HostDelays, HostSplit, Latency, Probe, Verdict } from '../../results/run/index.ts';
 import { ascending, nearestRank } from '../../results/stats/index.ts';
+import type { HostLog } from '../host-log.ts';
 import { commitLog } from './commit-log.ts';
 import { compactionWeight, createWeightedLatency } from './compaction-weight.ts';
-import type { CommitsSpec, LoadRunner, LoadSpec, RunningLoad, SampleBatch } from './load.ts';
+import type { CommitsSpec, LoadRunner, LoadSpec, OnBatch, OnCall, RunningLoad } from './load.ts';
 import { sampleStore } from './sample-store.ts';
+import { splitLog } from './split-log.ts';
 import { stallLog } from './stall-log.ts';
+import { type ThreadDelays, threadDelays } from './thread-delays.ts';
 import { windowLog } from './window-log.ts';
 
 export interface MeasureOptions {
@@ -42,6 +45,8 @@ export interface MeasureOptions {
 export interface MeasureContext {
   readonly runner: LoadRunner;
   readonly clock: Clock;
+  /** Omit it to measure without the control. */
+  readonly host?: HostLog | undefined;
   readonly signal: AbortSignal | undefined;
   /** Called after each second, with the judged latencies so far. */
   readonly onSecond: (elapsedS: number, soFar: Latency) => void;
@@ -55,6 +60,11 @@ export interface Measurement {
   readonly judgedMs: Latency;
   /** The worst five-minute windows. Empty for measurements of five minutes or less. */
   readonly windows: readonly Window[];
+  /** `walFsyncMs` holds the judged latency. */
+  readonly hostSplit: HostSplit | undefined;
+  readonly hostSeries: HostDelays['series'];
+  /** When the load began, on the control's clock. */
+  readonly originMs: number;
   /** The fsync latency alone, regardless of `judged`. */
   readonly syncMs: Latency;
   readonly writeMs: Latency;
@@ -104,8 +114,19 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
     context.onSecond(t + 1, judgedLatency.weighed(compactionWeight(commits.compactions(), durationMs).weight)),
   );
   const windows = windowLog(limits);
-  const log = stallLog((ms) => windows.add('writeWaitMs', ms));
-  const commits = commitLog(beside?.shape.compaction, (ms) => windows.add('backendCommitMs', ms));
+  const { host } = context;
+  const split = host && splitLog(windows, limits);
+  const [mainDelays, besideDelays] = [threadDelays(host), threadDelays(host)];
+  const recorder =
+    (timing: Timing, delays: ThreadDelays): OnCall =>
+    (endMs, durationMs, isCompacting) => {
+      windows.add(timing, durationMs);
+      split?.add({ timing, delays, endMs, durationMs, isCompacting });
+    };
+  const recordJudged = recorder('walFsyncMs', mainDelays);
+  const log = stallLog(recorder('writeWaitMs', mainDelays), mainDelays.lateMs);
+  const commits = commitLog(beside?.shape.compaction, recorder('backendCommitMs', besideDelays));
+  let hostSeries: Readonly<HostDelays['series']> | undefined;
   let samples = 0;
   let bytes = 0;
   let endMs = maxDurationS * 1000;
@@ -117,7 +138,10 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   let nextCheckMs = minDurationS * 1000;
   let canStopEarly = false;
 
-  const take = (batch: SampleBatch): void => {
+  const take: OnBatch = (batch, originMs) => {
+    mainDelays.add(batch, originMs);
+    hostSeries ??= host?.startSeries(originMs);
+    const knownMs = host?.update() ?? 0;
     heardMs = context.clock.nowMs();
     if (samples === 0) startedMs = heardMs - batch.at(-1)!.atMs;
     for (const sample of canStopEarly ? [] : batch) {
@@ -136,7 +160,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       if (judged !== 'sync') value += sample.writeMs;
       if (judged === 'response') value += sample.lateMs;
       judgedLatency.add(value, isCompacting);
-      windows.add('walFsyncMs', value);
+      recordJudged(atMs, value, isCompacting);
       if (syncs !== judgedLatency) syncs.add(sample.syncMs, isCompacting);
       context.onSync?.(sample.syncMs);
       recordMs(writes, sample.writeMs);
@@ -146,13 +170,14 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       samples += 1;
       bytes += sample.bytes;
     }
+    split?.settle(knownMs);
     if (durationMs >= partialAtMs && durationMs < endMs) {
       partialAtMs = durationMs + PARTIAL_EVERY_MS;
       context.onPartial?.(measured(true));
     }
     if (!canStopEarly && durationMs >= nextCheckMs) {
       nextCheckMs = CHECK_INTERVAL_GROWTH * durationMs;
-      canStopEarly = isFarFromBudget(measured(true).judgedMs, options);
+      canStopEarly = isFarFromBudget(measured(true), options);
     }
     if (canStopEarly || batch.at(-1)!.atMs >= endMs) load.stop();
   };
@@ -160,7 +185,10 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   const start = (): RunningLoad => context.runner.start(options.spec, take);
   const load = beside
     ? combineLoads(
-        context.runner.start(beside, (batch) => commits.add(batch)),
+        context.runner.start(beside, (batch, originMs) => {
+          besideDelays.add(batch, originMs);
+          commits.add(batch);
+        }),
         start,
       )
     : start();
@@ -168,6 +196,8 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   const latestMs = (): number => (options.shouldExtend && askedAtMs < endMs ? Infinity : startedMs + endMs);
   const partial = await untilEnded(load, context, { heardMs: () => heardMs, latestMs });
   series.finish();
+  host?.update();
+  split?.settle(Infinity);
   return measured(partial);
 
   function measured(partial: boolean): Measurement {
@@ -178,6 +208,9 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
     return {
       judgedMs,
       windows: windows.worst(durationMs / 1000),
+      hostSplit: split?.weighed(weight),
+      hostSeries: (hostSeries ?? []).filter(({ t }) => t < durationMs / 1000),
+      originMs: mainDelays.originMs(),
       syncMs: syncs === judgedLatency ? judgedMs : syncs.weighed(weight),
       writeMs: latencyFrom(writes),
       switchMs: latencyFrom(switches),
@@ -211,10 +244,16 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   }
 }
 
-function isFarFromBudget(latency: Latency, { budgetMs, limits, isUneven }: MeasureOptions): boolean {
-  const isAt = (factor: number, verdict: Verdict): boolean =>
+/** Slow calls on a late host are no reason to stop: more time can show whether they are the disk's. */
+function isFarFromBudget(
+  { judgedMs, hostSplit }: Measurement,
+  { budgetMs, limits, isUneven }: MeasureOptions,
+): boolean {
+  const isAt = (latency: Latency, factor: number, verdict: Verdict): boolean =>
     confidentVerdict(latency, factor * budgetMs, limits.confidence) === verdict;
-  return isAt(EARLY_STOP_FACTOR, 'fail') || (!isUneven && isAt(1 / EARLY_STOP_FACTOR, 'pass'));
+  const views = [hostSplit?.quiet.walFsyncMs, hostSplit?.net.walFsyncMs];
+  const isSlow = views.every((latency = judgedMs) => isAt(latency, EARLY_STOP_FACTOR, 'fail'));
+  return isSlow || (!isUneven && isAt(judgedMs, 1 / EARLY_STOP_FACTOR, 'pass'));
 }
 
 /** Combines two loads so that they stop together. */
@@ -232,7 +271,7 @@ function combineLoads(first: RunningLoad, startSecond: () => RunningLoad): Runni
 /** Resolves when the load has ended: true if the signal aborted it. Throws if the load fails or hangs. */
 async function untilEnded(
   load: ReturnType<LoadRunner['start']>,
-  { clock, signal }: MeasureContext,
+  { clock, signal, host }: MeasureContext,
   { heardMs, latestMs }: Readonly<Record<'heardMs' | 'latestMs', () => number>>,
 ): Promise<boolean> {
   const abort = (): void => load.stop();
@@ -241,7 +280,8 @@ async function untilEnded(
   let timer = { cancel: () => {} };
   const hung = new Promise<never>((_, reject) => {
     const check = (): void => {
-      const silentS = (clock.nowMs() - heardMs()) / 1000;
+      host?.update();
+      const silentS = (clock.nowMs() - heardMs() - (host?.lateMs(heardMs(), clock.nowMs()) ?? 0)) / 1000;
       // A fallback: normally a sample ends the load on time.
       if (clock.nowMs() > latestMs() + 1000) load.stop();
       if (silentS < HANG_AFTER_S) timer = clock.after(1000, check);

@@ -7,7 +7,11 @@ import type { Load, LoadSpec, NeighbourName, NeighbourSpec, Sample } from './loa
 export const NEIGHBOUR_FILE_BYTES = 256 << 20;
 
 export function neighbourSpec(neighbour: NeighbourName, directory: string): Omit<LoadSpec, 'seed'> {
-  return { shape: { kind: 'neighbour', neighbour, directory }, ratePerS: NEIGHBOUR_SHAPES[neighbour].stepsPerS };
+  return {
+    shape: { kind: 'neighbour', neighbour, directory },
+    ratePerS: NEIGHBOUR_SHAPES[neighbour].stepsPerS,
+    isBulk: true,
+  };
 }
 
 export function neighbourFile(directory: string, neighbour: NeighbourName): string {

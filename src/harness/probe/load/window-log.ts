@@ -1,16 +1,17 @@
 /** Tracks the worst five-minute windows of a long probe in constant memory. */
 import { type DiskLimits, worstWindows } from '../../judge/disk/checks.ts';
-import { type Window, WINDOW_S, WINDOW_STEP_S } from '../../judge/disk/windows.ts';
+import { type Timing, TIMINGS, type Window, WINDOW_S, WINDOW_STEP_S } from '../../judge/disk/windows.ts';
 import { type Histogram, latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
+import type { HostSplit } from '../../results/run/index.ts';
 
-const METRICS = ['walFsyncMs', 'backendCommitMs', 'writeWaitMs'] as const;
-type Metric = (typeof METRICS)[number];
-type Slice = Record<Metric, Histogram>;
+const VIEWS = ['all', 'quiet', 'net'] as const;
+type View = (typeof VIEWS)[number];
+type Slice = Record<View, Partial<Record<Timing, Histogram>>>;
 
 const SLICES = WINDOW_S / WINDOW_STEP_S;
 
 export interface WindowLog {
-  add(figure: Metric, durationMs: number): void;
+  add(timing: Timing, durationMs: number, view?: View): void;
   /** Advances the clock. Samples added afterward ended after `atS`. */
   reach(atS: number): void;
   /** Returns the worst windows, or none if the probe is no longer than one window. */
@@ -18,31 +19,33 @@ export interface WindowLog {
 }
 
 export function windowLog(limits: DiskLimits): WindowLog {
-  const newSlice = (): Slice => ({
-    walFsyncMs: newHistogram(),
-    backendCommitMs: newHistogram(),
-    writeWaitMs: newHistogram(),
-  });
+  const newSlice = (): Slice => ({ all: {}, quiet: {}, net: {} });
   const slices = [newSlice()];
   const together = newSlice();
   let [ended, kept] = [0, [] as Window[]];
+  const latencies = (view: View): HostSplit['net'] => {
+    const measured = TIMINGS.filter((timing) => together[view][timing]?.totalCount);
+    return Object.fromEntries(measured.map((timing) => [timing, latencyFrom(together[view][timing]!)]));
+  };
   const withNewest = (toS: number): Window[] => {
-    const measured = METRICS.filter((figure) => together[figure].totalCount > 0);
-    const latencies = Object.fromEntries(measured.map((figure) => [figure, latencyFrom(together[figure])]));
     const fromS = (ended + 1 - slices.length) * WINDOW_STEP_S;
-    return worstWindows([...kept, { fromS, toS, ...latencies }], limits);
+    const hostSplit = { quiet: latencies('quiet'), net: latencies('net') };
+    return worstWindows([...kept, { fromS, toS, ...latencies('all'), hostSplit }], limits);
+  };
+  const remove = (slice: Slice): void => {
+    for (const view of VIEWS)
+      for (const timing of TIMINGS) if (slice[view][timing]) together[view][timing]!.subtract(slice[view][timing]);
   };
   return {
-    add(figure, durationMs) {
-      recordMs(slices.at(-1)![figure], durationMs);
-      recordMs(together[figure], durationMs);
+    add(timing, durationMs, view = 'all') {
+      recordMs((slices.at(-1)![view][timing] ??= newHistogram()), durationMs);
+      recordMs((together[view][timing] ??= newHistogram()), durationMs);
     },
     reach(atS) {
       while (atS > (ended + 1) * WINDOW_STEP_S) {
         if (slices.length === SLICES) {
           kept = withNewest((ended + 1) * WINDOW_STEP_S);
-          const oldest = slices.shift()!;
-          for (const figure of METRICS) together[figure].subtract(oldest[figure]);
+          remove(slices.shift()!);
         }
         ended += 1;
         slices.push(newSlice());

@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { type Disk, DiskError, type Preallocation } from '../../../common/base/disk.ts';
 import { asError, OperationError } from '../../../common/base/errors.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
+import { type Control, startControl } from '../../host/control.ts';
 import { attempt } from '../../host/tree.ts';
 import {
   fileName,
@@ -16,7 +17,7 @@ import {
   READY,
   RECORDED,
   type RunningLoad,
-  type SampleBatch,
+  type OnBatch,
   STOP,
 } from './load.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourFile } from './neighbour-load.ts';
@@ -24,36 +25,31 @@ import { NEIGHBOUR_FILE_BYTES, neighbourFile } from './neighbour-load.ts';
 export interface WorkerRunner extends LoadRunner {
   /** How the files were allocated; undefined before the first file. */
   preparation(): Preallocation | undefined;
-  /** The total CPU wait of the measured loads, which run sequentially. Undefined if the kernel does not report it. */
-  cpuWaitMs(): number | undefined;
+  /** Starts a control on the clock of the loads. Without one, the host is not measured. */
+  startControl?(): Promise<Control>;
 }
 
 export function workerRunner(disk: Disk): WorkerRunner {
   let preparation: Preallocation | undefined;
-  let cpuWaitMs: number | undefined;
   return {
     preparation: () => preparation,
-    cpuWaitMs: () => cpuWaitMs,
-    start: (spec, onBatch) =>
-      startWorker(spec, onBatch, disk, {
-        prepared: (how) => (preparation = how),
-        waited: (ms) => (cpuWaitMs = (cpuWaitMs ?? 0) + (spec.isBeside ? 0 : ms)),
-      }),
+    startControl,
+    start: (spec, onBatch) => startWorker(spec, onBatch, disk, (how) => (preparation = how)),
   };
 }
 
 function startWorker(
   spec: LoadSpec,
-  onBatch: (batch: SampleBatch) => void,
+  onBatch: OnBatch,
   disk: Disk,
-  report: { readonly prepared: (how: Preallocation) => void; readonly waited: (ms: number) => void },
+  onPrepared: (how: Preallocation) => void,
 ): RunningLoad {
   const { shape } = spec;
   const control = new Int32Array(new SharedArrayBuffer(12));
   const prepare = (sequence: number, fileBytes: number): void => {
     const file = disk.open(`${shape.directory}/${preparedName(sequence)}`, 'create');
     try {
-      report.prepared(file.preallocate(fileBytes));
+      onPrepared(file.preallocate(fileBytes));
       // Otherwise the first measured sync would also write the allocation.
       file.sync();
     } finally {
@@ -68,8 +64,8 @@ function startWorker(
     // The segment before the one just taken is complete. The first file never gets its final name.
     if (sequence > 0) disk.remove(`${shape.directory}/${sequence === 1 ? preparedName(0) : fileName(sequence - 1)}`);
   };
-  const record = (batch: SampleBatch): void => {
-    onBatch(batch);
+  const record: OnBatch = (batch, originMs) => {
+    onBatch(batch, originMs);
     Atomics.add(control, RECORDED, 1);
     Atomics.notify(control, RECORDED);
   };
@@ -89,10 +85,9 @@ function startWorker(
     let failure: Error | undefined;
     worker.on('message', (message: LoadMessage) => {
       try {
-        if (message.kind === 'batch') record(message.batch);
+        if (message.kind === 'batch') record(message.batch, message.originMs);
         else if (message.kind === 'taken') settle(message.sequence);
-        else if (message.kind === 'ended' && message.cpuWaitMs !== undefined) report.waited(message.cpuWaitMs);
-        else if (message.kind === 'failed') failure ??= toError(message);
+        else failure ??= toError(message);
       } catch (error) {
         // The next file could not be prepared, or the receiver of the batch failed: stop the load and keep the error.
         failure ??= asError(error);

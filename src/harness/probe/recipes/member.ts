@@ -4,7 +4,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { readPageBytes } from '../../host/page-size.ts';
 import { hostTree } from '../../host/tree.ts';
 import { DEFAULT_THRESHOLDS, type Limit } from '../../judge/thresholds.ts';
-import { isSettled } from '../../judge/disk/checks.ts';
+import { isProbeSettled } from '../../judge/disk/host.ts';
 import { minQuotaFor } from '../../judge/sizing.ts';
 import { slowCount } from '../../judge/disk/bounds.ts';
 import { WINDOW_S } from '../../judge/disk/windows.ts';
@@ -45,6 +45,7 @@ export const member: Recipe = {
     const { plan, profile, ratePerS } = options;
     const load = {
       ...computeRates(schedule),
+      ...computePeakRates(schedule),
       ...definedOf({ name, burstWritesPerS: ratePerS === undefined ? plan?.burstWritesPerS : undefined }),
       ...((plan ?? profile ?? ratePerS) === undefined && { isDefault: true as const }),
     };
@@ -61,11 +62,15 @@ export const member: Recipe = {
       ...(commits && { backendCommitMs: besideMs }),
     });
     const shouldExtend = (soFar: Measurement): boolean =>
-      soFar.durationS + durationS <= WINDOW_S && !isSettled(extractTimings(soFar), limits);
+      soFar.durationS + durationS <= WINDOW_S &&
+      !isProbeSettled(
+        { ...extractTimings(soFar), hostSplit: soFar.hostSplit },
+        context.measureContext.host?.windows() ?? [],
+        limits,
+      );
     const main = await context.measure(name ?? 'wal', loadSpec(context, wal, ratePerS), {
-      minDurationS: MIN_EARLY_FAIL_S,
-      ...(commits && { beside: { ...loadSpec(context, commits), shape: commits, isBeside: true } }),
-      ...(context.mayExtend && { shouldExtend }),
+      ...(commits && { beside: { ...loadSpec(context, commits), shape: commits } }),
+      ...(context.mayExtend && { shouldExtend, minDurationS: MIN_EARLY_FAIL_S }),
       isUneven: true,
     });
     const traits =
@@ -160,6 +165,18 @@ function computeRates({ chains, cycleMs }: Schedule): NonNullable<Probe['load']>
     bytesPerS: (sizes.reduce((sum, bytes) => sum + bytes, 0) * 1000) / cycleMs,
     cycleS: cycleMs / 1000,
     writesPerChain: sizes.length / chains.length,
+  };
+}
+
+/** Returns the rates in the busiest part of the cycle that is as long as a plan's burst. */
+function computePeakRates({ chains, cycleMs }: Schedule): Record<'peakWritesPerS' | 'peakBytesPerS', number> {
+  const partMs = (cycleMs * BURST.lengthS) / BURST.everyS;
+  const parts = Array.from({ length: BURST.everyS / BURST.lengthS }, (_, i) =>
+    computeRates({ chains: chains.filter(({ atMs }) => Math.floor(atMs / partMs) === i), cycleMs: partMs }),
+  );
+  return {
+    peakWritesPerS: Math.max(...parts.map(({ writesPerS }) => writesPerS)),
+    peakBytesPerS: Math.max(...parts.map(({ bytesPerS }) => bytesPerS)),
   };
 }
 

@@ -80,7 +80,7 @@ async function runPhase(
   try {
     for (const other of others) {
       loads.push(
-        context.measureContext.runner.start({ ...otherSpec(context, other), isBeside: true }, (batch) => {
+        context.measureContext.runner.start(otherSpec(context, other), (batch) => {
           if (other === 'backend') commitsMs.push(...batch.map(({ syncMs, writeMs }) => syncMs + writeMs));
         }),
       );

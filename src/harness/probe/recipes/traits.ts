@@ -1,8 +1,9 @@
-/** Microbenchmarks that characterize a disk, identify why it is slow, and feed disk models. They affect the verdict only if they stall. */
+/** Microbenchmarks that characterize a disk, identify why it is slow, and feed disk models. Only the small fsyncs can count as stalls. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { DiskError } from '../../../common/base/disk.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Probe } from '../../results/run/index.ts';
+import { ascending, nearestRank } from '../../results/stats/index.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { PAGES_PER_SCATTERED_STEP } from '../load/database-load.ts';
 import type { DatabaseSpec, LoadSpec } from '../load/load.ts';
@@ -32,7 +33,7 @@ function databaseLoadSpec(
   work: DatabaseSpec['work'],
   steps: number,
 ): LoadSpec {
-  return loadSpec(context, { kind: 'database', directory, work, steps });
+  return { ...loadSpec(context, { kind: 'database', directory, work, steps }), isBulk: true };
 }
 
 /** Fills the database file and returns its directory. A long-running member overwrites pages, which is cheaper than allocating new ones. */
@@ -56,15 +57,16 @@ export async function measureTraits(
   for (const spec of [
     appending(SMALL_BYTES, 500),
     appending(SMALL_BYTES, 11, IDLE_MS),
-    appending(MIB, LARGE_WRITES),
     // Enough writes to exceed the one-second burst allowance of common cloud volumes.
     databaseLoadSpec(context, database, 'scattered writes', 60),
+    // These come last, because on their own they would fit into that allowance.
+    { ...appending(MIB, LARGE_WRITES), isBulk: true },
   ]) {
     if (context.measureContext.signal?.aborted) return undefined;
     trials.push(await context.measure('single writes', spec, trialOptions(MAX_TRIAL_S)));
   }
   if (trials.some(({ partial, samples }) => partial || samples === 0)) return undefined;
-  const [busy, idle, large, scattered] = trials as [Measurement, Measurement, Measurement, Measurement];
+  const [busy, idle, scattered, large] = trials as [Measurement, Measurement, Measurement, Measurement];
   // A difference of less than a tenth is noise.
   const beyondSmallMs = ({ judgedMs }: Measurement): number =>
     Math.max(judgedMs.p50! - busy.judgedMs.p50!, judgedMs.p50! / 10);
@@ -75,10 +77,17 @@ export async function measureTraits(
       idleMs: IDLE_MS,
       bytesPerS: (MIB * 1000) / beyondSmallMs(large),
       iops: (PAGES_PER_SCATTERED_STEP * 1000) / beyondSmallMs(scattered),
+      iopsSpread: relativeSpread(scattered.valuesMs),
       ...definedOf({ coldRead: await measureColdRead(context, database) }),
     },
     syncs: trials.reduce((sum, { samples }) => sum + samples, 0),
   };
+}
+
+/** Leaves out the first third, during which a burst allowance can last. */
+function relativeSpread(valuesMs: readonly number[]): number {
+  const sorted = ascending(valuesMs.slice(Math.floor(valuesMs.length / 3)));
+  return (nearestRank(sorted, 0.75) - nearestRank(sorted, 0.25)) / nearestRank(sorted, 0.5) || 0;
 }
 
 /** Measures uncached reads. Returns undefined if the filesystem rejects or ignores direct I/O. */

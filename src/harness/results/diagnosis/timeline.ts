@@ -73,6 +73,8 @@ export interface MemberSample {
     readonly ranS?: number;
     /** The time for which a signal or a debugger stopped the member. */
     readonly stoppedS?: number;
+    /** Time for which the control did not run, for any reason. */
+    readonly pausedS?: number;
     /** Steal time, averaged over the CPUs. Not included in `stoppedS`. */
     readonly stolenS?: number;
     /** The CPU time of all processes on this host other than etcdmark and the members. */

@@ -54,6 +54,10 @@ export const CheckSchema = storedObject({
   /** Why a probe's timing check missed its limit, as a clause and as a code. */
   cause: z.string().optional(),
   causeCode: z.string().optional(),
+  /** What to provision, if a limit is the cause. */
+  provision: storedObject({ iops: quantity.optional(), mibPerS: quantity.optional() }).optional(),
+  /** Set if `measured` covers only the calls that began while the host was quiet: their share of all calls. */
+  quietShare: quantity.optional(),
 });
 export type Check = z.infer<typeof CheckSchema>;
 

@@ -8,12 +8,13 @@
 export { emptyLatency, isMeasured, slowestByP99, type Latency } from './latency.ts';
 export { formatCheck, VERDICTS, worstFirst, worstVerdict } from './check.ts';
 export type { Check, Decision, Reason, Verdict } from './check.ts';
-export { checksOf, PROBE_SCHEMA_VERSION } from './probe.ts';
+export { checksOf, diskVerdictOf, PROBE_SCHEMA_VERSION } from './probe.ts';
 export type { Band, Environment, Probe, Volume, Warning } from './probe.ts';
 export * from './figures.ts';
 export { clusterField, formatCluster, formatClusterAssumptions, type StatedCluster } from './cluster.ts';
 export { formatInstant, targetText } from './describe.ts';
 export { SEVERITIES, type Evidence, type Finding, type Need, type Recommendation } from './advice.ts';
+export type { HostDelays, HostSplit } from './host-delays.ts';
 export type { Sizing } from './sizing.ts';
 export { metricAt } from './metric.ts';
 export { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from './percentile.ts';

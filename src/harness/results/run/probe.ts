@@ -1,9 +1,10 @@
 import { z } from 'zod';
+import { HostDelaysSchema } from './host-delays.ts';
 import { LatencySchema } from './latency.ts';
 import { SizingSchema } from './sizing.ts';
 import { storedObject } from './stored-object.ts';
 import { RecommendationSchema } from './advice.ts';
-import { type Check, CheckSchema, VerdictSchema } from './check.ts';
+import { type Check, CheckSchema, type Verdict, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 
 const quantity = z.number().nonnegative();
@@ -150,7 +151,9 @@ const FioFiguresSchema = storedObject({
 const StallsSchema = storedObject({
   count: z.int().nonnegative(),
   totalMs: quantity,
-  /** The mean interval between stalls; null if there were fewer than two. */
+  /** Stalls that follow each other closely count as one episode. Releases up to 1.4.0 did not store it. */
+  episodes: z.int().nonnegative().optional(),
+  /** The mean interval between episodes; null if there were fewer than two. */
   everyS: quantity.nullable(),
   /** The 50 longest stalls at most, in chronological order. */
   longest: z.array(storedObject({ atS: quantity, durationMs: quantity })),
@@ -164,6 +167,9 @@ const ProbeLoadSchema = storedObject({
   bytesPerS: quantity,
   /** The rate of the burst that a cluster's workload has once per minute. */
   burstWritesPerS: quantity.optional(),
+  /** The rates of the busiest ten seconds. */
+  peakWritesPerS: quantity.optional(),
+  peakBytesPerS: quantity.optional(),
   /** The workload repeats at this interval. Releases up to 1.3.0 did not store it. */
   cycleS: z.number().positive().optional(),
   /** The user did not select a workload. */
@@ -183,6 +189,8 @@ const TraitsSchema = storedObject({
   bytesPerS: quantity,
   /** Random single-page writes per second. */
   iops: quantity.optional(),
+  /** How much `iops` varied: the interquartile range as a share of the median. */
+  iopsSpread: quantity.optional(),
   /** Uncached read throughput: sequential, as at etcd's startup, and page by page, as after page cache eviction. */
   coldRead: storedObject({ bytesPerS: z.number().positive(), pagewiseBytesPerS: z.number().positive() }).optional(),
 });
@@ -295,6 +303,9 @@ export const ProbeSchema = storedObject({
   /** The name of the recipe, such as `wal`; `fio` for results imported from fio. */
   recipe: z.string().optional(),
   verdict: VerdictSchema,
+  /** The two parts of `verdict`. Absent if the host was not measured. */
+  diskVerdict: VerdictSchema.optional(),
+  hostVerdict: VerdictSchema.optional(),
   ...ANSWER,
   band: BandSchema,
   /** The time in fdatasync alone, as in etcd's metric. */
@@ -307,6 +318,8 @@ export const ProbeSchema = storedObject({
   budget: BudgetSchema.optional(),
   /** Backend commits fail at the limit that would otherwise only warn. */
   isStrict: z.literal(true).optional(),
+  /** Host jitter fails where it would otherwise only warn. */
+  isStrictHost: z.literal(true).optional(),
   /** The samples behind `p99IntervalMs`. */
   effectiveSamples: quantity.optional(),
   /** How long a probe must take to reach a verdict; null if the p99 is too close to the budget for any probe. */
@@ -318,6 +331,7 @@ export const ProbeSchema = storedObject({
   liveEtcd: LiveEtcdSchema.optional(),
   deviceUse: DeviceUseSchema.optional(),
   host: HostSettingsSchema.optional(),
+  hostDelays: HostDelaysSchema.optional(),
   phases: z.array(ProbePhaseSchema).optional(),
   ladder: z.array(RungSchema).optional(),
   sustained: SustainedSchema.optional(),
@@ -331,7 +345,7 @@ export const ProbeSchema = storedObject({
   plan: PlannedNeedsSchema.optional(),
   load: ProbeLoadSchema.optional(),
   stalls: StallsSchema.optional(),
-  /** The longest synced write of all steps of the recipe. `stalls` has only those of the judged step. */
+  /** The longest WAL stall of all steps of the recipe. `stalls` has only those of the judged step. */
   longestSync: storedObject({ durationMs: quantity, step: z.string() }).optional(),
   /** The part of a long probe with the slowest syncs. */
   slowestPeriod: storedObject({ fromS: quantity, toS: quantity, latencyMs: LatencySchema }).optional(),
@@ -397,4 +411,9 @@ export type Probe = z.infer<typeof ProbeSchema>;
 /** Returns the checks, with the deciding one first. They always include the p99 check. */
 export function checksOf({ checks, upgradedChecks = checks }: Probe): [Check, ...Check[]] {
   return upgradedChecks as [Check, ...Check[]];
+}
+
+/** Returns the verdict on the disk, whatever that on its host. */
+export function diskVerdictOf({ verdict, diskVerdict = verdict }: Probe): Verdict {
+  return diskVerdict;
 }

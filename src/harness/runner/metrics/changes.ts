@@ -82,6 +82,7 @@ function cpuContentionMetrics(before: Reading, after: Reading): Record<string, n
   return {
     cpuDeniedPercent: 100 * shareOfTime(deniedS, seconds),
     cpuStolenPercent: 100 * shareOfTime(growth('stolenS'), seconds),
+    ...(now.pausedS !== undefined && { cpuPausedPercent: 100 * shareOfTime(growth('pausedS'), seconds) }),
     usedCpus: ranS / seconds,
     otherProgramsCpus: growth('otherProgramsS') / seconds,
     ...(now.idleS !== undefined && { idleCpus: growth('idleS') / seconds }),

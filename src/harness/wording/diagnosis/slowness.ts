@@ -33,6 +33,7 @@ export const CPU: Wording<CpuCause, CauseText, DiagnosisContext> = {
   'other-programs': shortOfCpu,
   crowded: shortOfCpu,
   saturated: shortOfCpu,
+  paused: shortOfCpu,
   'waiting-member': ({ member, measured }, context) =>
     starved(member, context, `On average, its threads wait ${formatMs(measured)} for CPU before they run.`),
   'slow-answers': ({ member, measured }, context) =>

@@ -1,0 +1,88 @@
+/** The checks of a probe's host. They have the disk's limits, because a delay harms etcd whatever causes it. */
+import { type HostDelays, worstVerdict } from '../../results/run/index.ts';
+import type { Ruling } from '../ruling.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { CHECKS, type DiskLimits, isSettled, judgeDisk, likelyVerdict } from './checks.ts';
+import { stallLimitMs } from './stalls.ts';
+import type { DiskCheck, HostCheck, HostRemedy } from './types.ts';
+import type { Window } from './windows.ts';
+
+const { dominantShare, freeCpus } = DEFAULT_THRESHOLDS;
+
+/** Average use of the CPUs that are available to the probe. */
+export type CpuUse = Readonly<Record<'idleCpus' | 'ownCpus' | 'otherCpus' | 'allCpus', number>>;
+
+/** `measured` is a fraction of the time, or for `host-busy` a number of CPUs. */
+export type HostCause = Ruling<
+  'host-quota' | 'host-steal' | 'host-busy' | 'host-paused',
+  { remedy: HostRemedy; measured: number }
+>;
+
+export function isHostCheck({ id }: { readonly id: string }): boolean {
+  return id.startsWith('host-');
+}
+
+/** An idle vCPU has no steal time, so the mean of many CPUs would hide that of the few in use. */
+export function worstStealShare(delays: HostDelays | undefined): number {
+  return Math.max(0, ...(delays?.stealByCpu ?? []).map(({ share }) => share));
+}
+
+export function isSaturated(use: CpuUse | undefined): use is CpuUse {
+  return use !== undefined && use.idleCpus < freeCpus.value && use.otherCpus > use.ownCpus;
+}
+
+/** Returns the kernel counter that accounts for the control's delays. No counter records a pause. */
+export function hostCause(delays: HostDelays, use: CpuUse | undefined): HostCause {
+  const { lateShare, longestPauseMs, throttledShare = 0 } = delays;
+  const stealShare = worstStealShare(delays);
+  const explains = (share: number): boolean => share > dominantShare.value * lateShare;
+  if (explains(throttledShare)) return { id: 'host-quota', measured: throttledShare, remedy: 'more-cpu-quota' };
+  const paused = { id: 'host-paused', measured: lateShare, remedy: 'find-pauses' } as const;
+  // Competing for a CPU takes time slices of milliseconds.
+  if (longestPauseMs >= dominantShare.value * stallLimitMs()) return paused;
+  if (explains(stealShare)) return { id: 'host-steal', measured: stealShare, remedy: 'dedicated-cpus' };
+  if (isSaturated(use)) return { id: 'host-busy', measured: use.otherCpus, remedy: 'free-cpus' };
+  return paused;
+}
+
+/** Checks what the control measured. `windows` hold its delays as `writeWaitMs`. */
+export function judgeControl(
+  { longestPauseMs }: HostDelays,
+  windows: readonly Window[],
+  limits: DiskLimits,
+): HostCheck[] {
+  const pause: Window = { longestMs: [longestPauseMs, longestPauseMs], stallCount: 1 };
+  return judgeDisk([pause, ...windows], limits).map((check) =>
+    toHostCheck(check, check.id === 'stall' ? 'host-pause' : 'host-delay'),
+  );
+}
+
+/** Charges the host with each limit that the disk meets only while the host is quiet. */
+export function judgeJitter(checks: readonly DiskCheck[], isStrictHost: boolean | undefined): HostCheck[] {
+  return checks.flatMap(({ id, withHost, unit, source, fromS, toS }): HostCheck[] => {
+    const { jitter } = CHECKS[id];
+    if (withHost === undefined || jitter === undefined) return [];
+    const check = toHostCheck({ ...withHost, id, unit, source, fromS, toS }, jitter.id);
+    if (!jitter.onlyWarns) return [check];
+    const verdict = likelyVerdict(check);
+    return verdict === 'pass' ? [] : [isStrictHost ? { ...check, verdict, doubt: undefined } : asWarning(check)];
+  });
+}
+
+/** Whether more samples are unlikely to change the verdict on the disk or on the host. */
+export function isProbeSettled(window: Window, hostWindows: readonly Window[], limits: DiskLimits): boolean {
+  const disk = judgeDisk([window], limits);
+  const verdicts = [...disk, ...judgeDisk(hostWindows, limits), ...judgeJitter(disk, false)].map(
+    ({ verdict }) => verdict,
+  );
+  return isSettled(window, limits) && worstVerdict(verdicts) !== 'inconclusive';
+}
+
+export function asWarning(check: HostCheck): HostCheck {
+  return check.verdict === 'pass' ? check : { ...check, verdict: 'pass', doubt: undefined, isWarning: true };
+}
+
+function toHostCheck(check: DiskCheck, id: HostCheck['id']): HostCheck {
+  const doubt = check.verdict === 'inconclusive' ? check.doubt : undefined;
+  return { ...check, id, doubt, remedy: undefined, defaultRemedy: undefined };
+}

@@ -1,0 +1,78 @@
+/** Records the host's delays during a whole probe. */
+import type { Control, WakeUp } from '../host/control.ts';
+import { type DiskLimits, WAIT_TICK_MS } from '../judge/disk/checks.ts';
+import type { Delays } from '../judge/disk/host-split.ts';
+import { isHostPause } from '../judge/disk/stalls.ts';
+import type { Window } from '../judge/disk/windows.ts';
+import { latencyFrom, newHistogram, recordMs } from '../results/histogram.ts';
+import { MergedSeries } from '../results/merged-series.ts';
+import type { HostDelays } from '../results/run/index.ts';
+import { shareOfTime } from '../results/stats/index.ts';
+import { delayLog } from './delay-log.ts';
+import { windowLog } from './load/window-log.ts';
+
+type Second = HostDelays['series'][number];
+
+export interface HostLog extends Delays {
+  /** Reads the control. Returns the time up to which its delays are known. */
+  update(): number;
+  /** Adds an fsync or commit that could be a stall. */
+  addCall(endMs: number, durationMs: number, cpuWaitMs: number): void;
+  /** Starts a new series, whose second 0 is at `originMs`. The returned array grows until the next call. */
+  startSeries(originMs: number): readonly Second[];
+  /** Undefined before the control's first wake-up. */
+  totals(): Omit<HostDelays, 'stealByCpu' | 'throttledShare' | 'split' | 'series'> | undefined;
+  /** The write latency that the host alone causes: over the whole probe, and in its worst five minutes. */
+  windows(): Window[];
+}
+
+export function hostLog(control: Pick<Control, 'read'>, limits: DiskLimits): HostLog {
+  const [waits, windows] = [newHistogram(), windowLog(limits)];
+  const longest = { longestPauseMs: 0, longestCallMs: 0, longestNetCallMs: 0 };
+  let startMs: number | undefined;
+  let elapsedMs = 0;
+  let current: { readonly originMs: number; readonly series: MergedSeries<Second> } | undefined;
+  const add = ({ dueMs, wokeMs }: WakeUp): void => {
+    const delayMs = Math.max(0, wokeMs - dueMs);
+    startMs ??= dueMs;
+    longest.longestPauseMs = Math.max(longest.longestPauseMs, delayMs);
+    // A pause is one wake-up, but it delays every write that arrives during it.
+    for (; startMs + elapsedMs <= wokeMs; elapsedMs += WAIT_TICK_MS) {
+      const waitMs = Math.min(delayMs, wokeMs - startMs - elapsedMs);
+      recordMs(waits, waitMs);
+      windows.reach(elapsedMs / 1000);
+      windows.add('writeWaitMs', waitMs);
+    }
+    if (current === undefined || wokeMs < current.originMs) return;
+    const [t, last] = [Math.floor((wokeMs - current.originMs) / 1000), current.series.points.at(-1)];
+    if (t !== last?.t || delayMs > last.maxMs) current.series.add({ t, maxMs: delayMs });
+  };
+  const delays = delayLog();
+  const update = (): number => {
+    const { wakeUps, next } = control.read();
+    wakeUps.forEach(add);
+    for (const wakeUp of [...wakeUps, next]) delays.add(wakeUp);
+    return next.wokeMs;
+  };
+  return {
+    update,
+    lateMs: delays.lateMs,
+    addCall(endMs, durationMs, cpuWaitMs) {
+      if (durationMs <= longest.longestNetCallMs) return;
+      const lostMs = Math.max(cpuWaitMs, delays.lateMs(endMs - durationMs, endMs));
+      longest.longestNetCallMs = Math.max(longest.longestNetCallMs, durationMs - lostMs);
+      const owner = isHostPause(durationMs, lostMs) ? 'longestPauseMs' : 'longestCallMs';
+      longest[owner] = Math.max(longest[owner], durationMs);
+    },
+    startSeries(originMs) {
+      current = { originMs, series: new MergedSeries((a, b) => ({ t: a.t, maxMs: Math.max(a.maxMs, b.maxMs) })) };
+      return current.series.points;
+    },
+    totals() {
+      update();
+      if (elapsedMs === 0) return undefined;
+      return { wakeUpMs: latencyFrom(waits), lateShare: shareOfTime(delays.totalMs(), elapsedMs), ...longest };
+    },
+    windows: () => (elapsedMs === 0 ? [] : [...windows.worst(elapsedMs / 1000), { writeWaitMs: latencyFrom(waits) }]),
+  };
+}

@@ -1,0 +1,74 @@
+/** Watches the host and the disk's other users while a probe runs. */
+import type { Clock } from '../../common/base/clock.ts';
+import type { Tree } from '../host/index.ts';
+import type { Observations } from '../judge/disk/warnings.ts';
+import type { Window } from '../judge/disk/windows.ts';
+import { watchCpuUse } from './cpu-use.ts';
+import { watchDisk } from './disk-watch.ts';
+import { type HostLog, hostLog } from './host-log.ts';
+import type { LoadRunner } from './load/load.ts';
+import type { Measurement } from './load/measurement.ts';
+import type { WorkerRunner } from './load/worker-runner.ts';
+import type { ProbeSetup } from './setup.ts';
+
+export interface Surroundings extends Pick<Observations, 'hostDelays' | 'cpuUse' | 'activity'> {
+  readonly hostWindows: readonly Window[];
+}
+
+export interface SurroundingsWatch {
+  /** Loads must start through this runner, which drives the watch. */
+  readonly runner: LoadRunner;
+  readonly host: HostLog | undefined;
+  /** Returns what was seen so far, on the time axis of `main`. */
+  readonly read: (main: Measurement, idleWritesPerS: number | undefined) => Surroundings;
+  stop(): Promise<void>;
+}
+
+/** Often enough to see a process that writes for less than a second. */
+const POLL_MS = 200;
+
+export async function watchSurroundings(
+  { path, facts, limits, liveEtcd, recipe }: ProbeSetup,
+  runner: WorkerRunner,
+  tree: Tree,
+  clock: Clock,
+): Promise<SurroundingsWatch> {
+  const ownPids = [process.pid, liveEtcd?.pid ?? []].flat();
+  const disk = watchDisk(tree, clock, { path, names: facts.disks.map(({ name }) => name), ownPids });
+  const control = await runner.startControl?.();
+  const host = control && hostLog(control, limits);
+  const readCpus = watchCpuUse(tree, clock);
+  const poll = (): void => {
+    disk.poll();
+    timer = clock.after(POLL_MS, poll);
+  };
+  // A fio recipe pauses for each batch, and nothing else may run between its batches.
+  let timer = recipe.fioFlags ? undefined : clock.after(POLL_MS, poll);
+  return {
+    host,
+    runner: {
+      start: (spec, onBatch) =>
+        runner.start(spec, (batch, originMs) => {
+          onBatch(batch, originMs);
+          if (timer === undefined) disk.poll();
+          if (host === undefined || spec.isBulk) return;
+          host.update();
+          for (const { atMs, writeMs, syncMs, switchMs, cpuWaitMs = 0 } of batch)
+            host.addCall(originMs + atMs, Math.max(writeMs + syncMs, switchMs), cpuWaitMs);
+        }),
+    },
+    read({ hostSplit: split, hostSeries: series, originMs }, idleWritesPerS) {
+      const [{ cpuUse, ...counters }, totals] = [readCpus(), host?.totals()];
+      return {
+        cpuUse,
+        hostDelays: totals && split && { ...totals, ...counters, split, series },
+        hostWindows: host?.windows() ?? [],
+        activity: { ...disk.activity(originMs), idleWritesPerS },
+      };
+    },
+    async stop() {
+      timer?.cancel();
+      await control?.stop();
+    },
+  };
+}

@@ -1,0 +1,40 @@
+/** What a probe measured about its host. The control is a thread without I/O that records how late it wakes up. */
+import { z } from 'zod';
+import { LatencySchema } from './latency.ts';
+import { storedObject } from './stored-object.ts';
+
+const quantity = z.number().nonnegative();
+
+const TimingsSchema = storedObject({
+  walFsyncMs: LatencySchema.optional(),
+  backendCommitMs: LatencySchema.optional(),
+  writeWaitMs: LatencySchema.optional(),
+});
+
+/** Two views of the same calls, which tell the disk's latency from the host's. */
+const HostSplitSchema = storedObject({
+  /** The calls that began while the control was on time, as measured. */
+  quiet: TimingsSchema,
+  /** All calls, less the time for which the control was late. This view can prevent a pass, but never gives one. */
+  net: TimingsSchema,
+});
+export type HostSplit = z.infer<typeof HostSplitSchema>;
+
+export const HostDelaysSchema = storedObject({
+  /** How long a thread that became runnable at a random time waited for the host. */
+  wakeUpMs: LatencySchema,
+  longestPauseMs: quantity,
+  /** The fraction of the probe for which the control was late. */
+  lateShare: quantity,
+  /** The fraction of time stolen from each CPU that the probe could use. Empty if the kernel does not report it. */
+  stealByCpu: z.array(storedObject({ cpu: z.int(), share: quantity })),
+  /** The fraction of time for which a CPU quota throttled the probe. */
+  throttledShare: quantity.optional(),
+  /** The longest fsync or commit that was not just a host pause, and the longest of all without the control's delays. */
+  longestCallMs: quantity,
+  longestNetCallMs: quantity,
+  split: HostSplitSchema,
+  /** The control's longest delay in each second, on the time axis of the probe's `series`. */
+  series: z.array(storedObject({ t: quantity, spanS: z.number().positive().optional(), maxMs: quantity })),
+});
+export type HostDelays = z.infer<typeof HostDelaysSchema>;

@@ -1,0 +1,66 @@
+/** Messages for the causes of a probe's missed checks, and their remedies. */
+import type { DiskCause } from '../judge/disk/cause.ts';
+import type { HostCause } from '../judge/disk/host.ts';
+import {
+  formatBytes,
+  formatCheck,
+  formatCount,
+  formatMs,
+  formatNumber,
+  formatPercent,
+  formatSeconds,
+} from '../results/run/index.ts';
+import { remedyText } from './disk-checks.ts';
+import { lookUpWording, type Wording } from './wording.ts';
+
+type Cause = DiskCause | HostCause;
+
+const RATES = {
+  writes: (perS: number): string => formatCheck(perS, 'IOPS'),
+  writtenBytes: (perS: number): string => `${formatBytes(perS)}/s`,
+  fsyncs: (perS: number): string => `${formatCount(perS)} fsyncs/s`,
+};
+
+const CAUSES: Wording<Cause, string> = {
+  'slow-sync': ({ measured }) =>
+    `high latency per write; even a small fsync takes ${formatMs(measured)} with no other load`,
+  'wakes-up': ({ measured }) => `the disk takes ${formatMs(measured)} to wake up from idle`,
+  'low-throughput': ({ measured }) => `write throughput is limited to about ${RATES.writtenBytes(measured)}`,
+  'low-iops': ({ measured }) => `random writes are limited to about ${RATES.writes(measured)}`,
+  'burst-credits': ({ measured, burstPerS, counted }) =>
+    `the volume’s burst credits ran out, and it slowed from ${RATES[counted](burstPerS)} to ${RATES[counted](measured)}`,
+  'other-writer': ({ command, peakBytesPerS, idleWritesPerS }) => {
+    const writer = `another process${command === undefined ? '' : ` (${command})`}`;
+    return idleWritesPerS === undefined
+      ? `fsyncs were slow while ${writer} used this disk at ${RATES.writtenBytes(peakBytesPerS)}`
+      : `${writer} keeps this disk busy with ${formatCount(idleWritesPerS)} writes/s`;
+  },
+  stalls: ({ count, measured, everyS }) =>
+    everyS === null
+      ? `the disk stalled for up to ${formatMs(measured)}`
+      : `the disk stalled ${count} times for up to ${formatMs(measured)}, on average ${formatSeconds(everyS)} apart`,
+  'host-quota': ({ measured }) => `a CPU limit throttled the probe ${formatPercent(measured)} of the time`,
+  'host-steal': ({ measured }) => `the hypervisor withheld a CPU ${formatPercent(measured)} of the time (steal time)`,
+  'host-busy': ({ measured }) => `other processes kept ${formatNumber(measured)} CPUs busy`,
+  'host-paused': ({ measured }) =>
+    `the host did not run the probe for ${formatPercent(measured)} of the time, not even a thread without I/O`,
+};
+
+export function causeText(cause: Cause): string {
+  return lookUpWording(CAUSES, cause, undefined);
+}
+
+export function causeRemedyText(cause: Cause): string {
+  if (cause.id === 'slow-sync')
+    return `Use storage that completes a small fsync in under ${formatMs(cause.targetMs)}, such as a local SSD with power-loss protection.`;
+  if (!('provision' in cause)) return remedyText(cause.remedy);
+  const { iops, mibPerS } = cause.provision;
+  const amount = [iops && formatCheck(iops, 'IOPS'), mibPerS && formatCheck(mibPerS, 'MiB/s')]
+    .filter(Boolean)
+    .join(' and ');
+  if (cause.cgroup !== undefined)
+    return `Allow the cgroup ${cause.cgroup} at least ${amount}, or remove its write limit.`;
+  return cause.id === 'burst-credits'
+    ? `Provision a baseline of at least ${amount}, so that the volume needs no burst credits.`
+    : `Provision at least ${amount}, and check that the instance allows as much.`;
+}
