@@ -7,6 +7,8 @@ const ALL = 'test/**/*.test.ts';
 const LONG = 'test/**/*.long.test.ts';
 /** Long tests that use `vi.mock`. Each file needs its own process. */
 const MOCK = 'test/**/*.mock.test.ts';
+/** Long tests that measure a real volume. They run after the others, which would disturb them. */
+const ALONE = 'test/harness/probe/stacks.long.test.ts';
 /** Tests that install the last commit, so they need git and the npm registry. */
 const INSTALL = 'test/**/*.install.test.ts';
 
@@ -26,7 +28,8 @@ const MODES: Record<string, { name: string; include: string[]; exclude?: string[
   short: [{ name: 'short', include: [ALL], exclude: [LONG, MOCK, INSTALL], isolate: false }],
   long: [
     { name: 'mock', include: [MOCK] },
-    { name: 'long', include: [LONG], isolate: false },
+    { name: 'long', include: [LONG], exclude: [ALONE], isolate: false },
+    { name: 'alone', include: [ALONE] },
   ],
   install: [{ name: 'install', include: [INSTALL] }],
 };
@@ -61,6 +64,7 @@ export default defineConfig(({ mode }) => ({
       plugins: ['short', 'long'].includes(files.name) ? [fromCompiled] : [],
       test: {
         ...files,
+        sequence: { groupOrder: files.name === 'alone' ? 2 : 1 },
         server: { deps: { external: [/\/dist\/(common|harness|server)\//] } },
         setupFiles: ['test/support/property-seed.ts'],
         // Ends a test that hangs, but not one that is slow on a busy machine.

@@ -25,6 +25,10 @@ export type Peer =
   | 'h2spec'
   | 'bash'
   | 'zsh'
+  | 'qemu-storage-daemon'
+  | 'nbdkit'
+  | 'nbdfuse'
+  | 'ceph-osd'
   | 'go';
 
 /** The path of a program, from $ETCD, $ETCDCTL and so on, or from PATH. Undefined if it is not installed. */

@@ -1,9 +1,10 @@
 /** Builds the result document of `fleet probe`. */
 import { definedOf } from '../../common/base/defined.ts';
+import { isHostCheck } from '../judge/disk/host.ts';
 import { judgedLatency } from '../judge/disk/stored.ts';
 import { hostVerdict, judgeFleet } from '../judge/fleet.ts';
 import type { MemberRtt, FleetHost, Fleet, RoundTrip, FleetMeasurement, MeasuredHost } from '../results/fleet.ts';
-import { formatMs, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
+import { checksOf, formatMs, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
 import { writeWaits } from '../judge/fleet-write-latency.ts';
 import { sum } from '../results/stats/index.ts';
 import { peerTimeouts } from './advice.ts';
@@ -71,6 +72,8 @@ function rankHosts(
 function latencyWarning(probe: Probe, warnAboveMs: number): string | undefined {
   const latency = judgedLatency(probe);
   if (probe.verdict !== 'pass' || !isMeasured(latency)) return undefined;
+  const host = checksOf(probe).find((check) => isHostCheck(check) && check.isWarning);
+  if (host) return `the disk passes, but the host delays etcd. ${host.text}`;
   return latency.p99 > warnAboveMs
     ? `WAL fsync p99 is ${formatMs(latency.p99)} (warning limit ${formatMs(warnAboveMs)})`
     : undefined;

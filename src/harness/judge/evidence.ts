@@ -19,7 +19,7 @@ export interface AdviceInput {
 export type TimedEvidence = { readonly measured: number } & (
   | Ruling<'probed-p99', { samples: number; path: string }>
   | Ruling<'members-p99', { diskModel: string | undefined; isInterpolated: boolean }>
-  | Ruling<'probed-longest', { path: string }>
+  | Ruling<'probed-longest' | 'probed-pause', { path: string }>
   | Ruling<'members-longest'>
   | Ruling<'rtt', { origin: PeerRtt['source'] | 'links' | 'reads'; isInterpolated?: boolean }>
   | Ruling<'probed-rtt', { address: string; rtt: PeerRtt; peers: number }>
@@ -56,10 +56,14 @@ export function longestFsync(run: MeasuredRun): TimedEvidence {
   return probed !== undefined && probed.measured > measured ? probed : { id: 'members-longest', measured };
 }
 
-/** Ignores the slow fsyncs of an inconclusive probe, because other processes may have caused them. */
+/** A host pause silences a leader just as an fsync does. Ignores the slow fsyncs of an inconclusive probe, because other processes may have caused them. */
 export function longestProbedFsync(probe: Probe): TimedEvidence {
   const [verdict, { path }] = [diskVerdictOf(probe), probe];
-  return { id: 'probed-longest', measured: verdict === 'inconclusive' ? 0 : longestProbedMs(probe), path };
+  const [stallMs, pauseMs] = [
+    verdict === 'inconclusive' ? 0 : longestProbedMs(probe),
+    probe.hostDelays?.longestPauseMs ?? 0,
+  ];
+  return { id: pauseMs > stallMs ? 'probed-pause' : 'probed-longest', measured: Math.max(stallMs, pauseMs), path };
 }
 
 export function probedDiskLatency(probe: Probe): DiskLatency | undefined {

@@ -11,6 +11,7 @@ import {
 import { type Warning, worstFirst, listViolations } from '../results/run/index.ts';
 import { changePoints, median } from '../results/stats/index.ts';
 import type { CauseRuling } from './diagnosis/cause.ts';
+import { isHostCheck } from './disk/host.ts';
 import { classifyBand } from './disk/percentile.ts';
 import type { DiskCheck } from './disk/types.ts';
 import { unsafeVolume } from './disk/volume.ts';
@@ -105,7 +106,7 @@ function diskFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
 
 /** Picks the worst disk check. Member checks count if they fail, or if there is neither a probe nor a disk model. */
 function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause): FindingRuling | undefined {
-  const probed = run.disk && checksOf(run.disk)[0];
+  const probed = run.disk && checksOf(run.disk).find((check) => !isHostCheck(check));
   const members = checks.filter(
     ({ verdict }) => verdict === 'fail' || (run.disk ?? run.target.diskModel) === undefined,
   );

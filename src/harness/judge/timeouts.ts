@@ -37,7 +37,16 @@ export type TimeoutEvidence =
 
 /** The value that the measurements require, regardless of the current setting. `measured` is the duration it derives from. */
 export type TimeoutNeed = Ruling<
-  'assumed-rtt' | 'rtt' | 'no-rtt' | 'default' | 'round-trips' | 'heartbeats' | 'stall' | 'election' | 'outage',
+  | 'assumed-rtt'
+  | 'rtt'
+  | 'no-rtt'
+  | 'default'
+  | 'round-trips'
+  | 'heartbeats'
+  | 'stall'
+  | 'pause'
+  | 'election'
+  | 'outage',
   { needed: number; measured: number }
 >;
 
@@ -128,13 +137,15 @@ function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
   const { heartbeatIntervalMs = null, electionTimeoutMs = null } = current;
   const facts = { settings, rttMs: rtt?.measured, syncMs: longest.measured, silencesMs };
   const heartbeat = { id: 'heartbeat-interval', need: heartbeatNeed(rtt?.measured, settings) } as const;
-  const election = { id: 'election-timeout', need: electionNeed(heartbeat.need.needed, facts) } as const;
+  const need = electionNeed(heartbeat.need.needed, facts);
+  const id = need.id === 'stall' && longest.id === 'probed-pause' ? 'pause' : need.id;
+  const election = { id: 'election-timeout', need: { ...need, id } } as const;
   const electionFor = (syncMs: number): number => plannedTimeouts(0, syncMs, settings).electionMs;
   const isRaisedByDisk = electionFor(longest.measured) > electionFor(0);
   const faults: TimeoutEvidence[] = isRaisedByDisk ? [longest] : [];
   if (disk !== undefined && disk.band !== 'healthy' && !disk.isUndecided) faults.push(disk.evidence);
   // Longer timeouts hide a slow disk, so this comes before any advice to raise them.
-  if (faults.length > 0) faults.push({ id: 'fix-disk' });
+  if (faults.some((fault) => fault.id !== 'probed-pause')) faults.push({ id: 'fix-disk' });
   const silentMs = longestSilenceMs(silencesMs);
   if (silentMs !== undefined) faults.push({ id: 'election', measured: silentMs });
   if (rtt !== undefined) {

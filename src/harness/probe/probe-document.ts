@@ -3,6 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import { reachedLimits } from '../judge/disk/activity.ts';
+import { worstStealShare } from '../judge/disk/host.ts';
 import { judgeP99 } from '../judge/disk/percentile.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
 import type { Window } from '../judge/disk/windows.ts';
@@ -93,6 +94,8 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     truncated: parts.preparation === 'truncate',
     platform: process.platform,
     live: liveEtcd,
+    cpuWaitShare: parts.hostDelays?.lateShare ?? 0,
+    stolenShare: worstStealShare(parts.hostDelays),
     reachedLimits: reachedLimits(facts.limits, rest.traits, parts.activity),
   };
   return {

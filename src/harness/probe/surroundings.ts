@@ -3,6 +3,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import type { Tree } from '../host/index.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import type { Window } from '../judge/disk/windows.ts';
+import type { HostDelays } from '../results/run/index.ts';
 import { watchCpuUse } from './cpu-use.ts';
 import { watchDisk } from './disk-watch.ts';
 import { type HostLog, hostLog } from './host-log.ts';
@@ -11,7 +12,8 @@ import type { Measurement } from './load/measurement.ts';
 import type { WorkerRunner } from './load/worker-runner.ts';
 import type { ProbeSetup } from './setup.ts';
 
-export interface Surroundings extends Pick<Observations, 'hostDelays' | 'cpuUse' | 'activity'> {
+export interface Surroundings extends Pick<Observations, 'cpuUse' | 'activity'> {
+  readonly hostDelays: HostDelays | undefined;
   readonly hostWindows: readonly Window[];
 }
 

@@ -61,15 +61,15 @@ export function listCauses(probe: Probe): string[] {
 }
 
 const median = ({ medianUs }: Observations): string => formatMs(medianUs / 1000);
-const waited = ({ hostDelays }: Observations): string =>
-  `The probe was waiting for CPU ${formatPercent(hostDelays!.lateShare)} of the time`;
+const waited = ({ cpuWaitShare }: Observations): string =>
+  `The probe was waiting for CPU ${formatPercent(cpuWaitShare)} of the time`;
 
 const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning: ProbeWarning) => string | string[]>> =
   {
     memory: ({ facts }) => `${facts.class.name} stores data in memory, so the data is lost on reboot.`,
     overlay: () => 'The directory is on a container’s overlay filesystem.',
     'network-filesystem': ({ facts }) =>
-      `On ${facts.mount!.filesystem}, durability depends on the file server. etcd advises against network filesystems.`,
+      `${facts.mount!.filesystem} is a network or FUSE filesystem, so durability depends on its server. etcd advises against network filesystems.`,
     loop: ({ facts }) =>
       `The volume is a loop device on ${facts.class.note ?? 'a file'}, so the latency includes two filesystems.`,
     'no-barrier': () => [],
@@ -106,7 +106,7 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
       `The host’s CPUs were saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${pluralize(cpuUse!.allCpus, 'CPU')}. Storage that runs on these CPUs can be slower as a result.`,
     'cpu-wait': (seen) => `${waited(seen)}.`,
     'some-cpu-wait': (seen) => `${waited(seen)}, but that does not explain the high latency.`,
-    'steal-time': (_, { measured = 0 }) => `CPU steal time was ${formatPercent(measured)} on the most affected CPU.`,
+    'steal-time': ({ stolenShare }) => `CPU steal time was ${formatPercent(stolenShare)} on the most affected CPU.`,
     'cgroup-limit': ({ reachedLimits = [] }) =>
       reachedLimits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
         const caps = [writesPerS && `${writesPerS} writes/s`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];

@@ -127,6 +127,7 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
     `the election timeout must be at least ${electionPerHeartbeat.value}× the heartbeat interval of ${formatMs(measured)}`,
   stall: ({ measured }) =>
     `the election timeout must cover an fsync stall of ${formatMs(measured)}; fix the disk first`,
+  pause: ({ measured }) => `the election timeout must cover a host pause of ${formatMs(measured)}; fix the host first`,
   election: ({ measured }) => `${silenceText(measured)}; fix the cause first`,
   outage: ({ measured }) =>
     `the leader was silent for over ${formatMs(measured)}, and no timeout should cover such an outage`,
@@ -151,6 +152,7 @@ const EVIDENCE_METRICS: Readonly<Partial<Record<SettingEvidence['id'], Pick<Evid
   'probed-p99': { metric: 'disk.walFsyncMs.p99', unit: 'ms' },
   'members-p99': { metric: 'server.walFsyncMs.p99', unit: 'ms' },
   'probed-longest': { metric: 'disk.walFsyncMs.max', unit: 'ms' },
+  'probed-pause': { metric: 'disk.hostDelays.longestPauseMs', unit: 'ms' },
   'members-longest': { metric: 'server.walFsyncMs.max', unit: 'ms' },
   rtt: { metric: 'facts.peerRtt.meanMs', unit: 'ms' },
   'probed-rtt': { metric: 'peers.requestMs.mean', unit: 'ms' },
@@ -184,6 +186,7 @@ const EVIDENCE_TEXTS: Wording<SettingEvidence, string> = {
   'members-p99': ({ measured, diskModel, isInterpolated }) =>
     `WAL fsync p99 ${formatMs(measured)}, ${diskModel === undefined ? ORIGINS.metric : `on the simulated disk ${diskModel}`}${isInterpolated ? INTERPOLATED : ''}`,
   'probed-longest': ({ measured, path }) => `An fsync on ${path} took ${formatMs(measured)}`,
+  'probed-pause': ({ measured }) => `The host paused for ${formatMs(measured)}`,
   'members-longest': ({ measured }) => `A WAL fsync took up to ${formatMs(measured)}`,
   election: ({ measured }) => capitalize(silenceText(measured)),
   'fix-disk': () => 'Fix the slow disk first: longer timeouts hide the problem and delay every failover',

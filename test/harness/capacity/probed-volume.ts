@@ -3,7 +3,7 @@ import { probeResult } from '../../../src/harness/assemble/probe.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import type { Probe, Resources } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
-import { observed } from '../judge/disk/observations.ts';
+import { lateHost, observed } from '../judge/disk/observations.ts';
 import { planned } from './planned.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 
@@ -37,5 +37,6 @@ export function probed(
   };
   const facts = { ...OBSERVED.facts, mount: { filesystem: 'ext4', options: mountOptions } };
   const duration = { givenS: 60, flag: '--duration' };
-  return probeResult({ document, observations: { ...OBSERVED, facts, cpuWaitShare }, windows: [document], duration });
+  const observations = { ...OBSERVED, facts, cpuWaitShare };
+  return probeResult({ document: lateHost(document, observations), observations, windows: [document], duration });
 }

@@ -15,7 +15,7 @@ import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
 import { planned } from '../capacity/planned.ts';
-import { type FormulaDisk, formulaRunner } from '../judge/disk/formula-disk.ts';
+import { type FormulaDisk, freezing, formulaRunner } from '../judge/disk/formula-disk.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 
 vi.mock('../../../src/harness/probe/load/worker-runner.ts', { spy: true });
@@ -30,8 +30,8 @@ vi.mocked(hostTree).mockReturnValue(recordedTree({ files: {}, links: {} }));
 
 const LOADS = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
 
-function useDisk(disk: FormulaDisk, cpuWaitMs?: () => number): void {
-  vi.mocked(workerRunner).mockImplementation(() => ({ ...formulaRunner(disk), ...(cpuWaitMs && { cpuWaitMs }) }));
+function useDisk(disk: FormulaDisk): void {
+  vi.mocked(workerRunner).mockImplementation(() => formulaRunner(disk));
 }
 
 function useMember(member: SimulatedMember, failingLoad?: string): void {
@@ -175,21 +175,19 @@ describe('an assessment that ends early', () => {
 });
 
 describe('a probe on a busy CPU', () => {
-  beforeEach(() => {
-    let waitedMs = 0;
-    // Each of its threads waits, so together they wait for longer than the probe takes.
-    useDisk({ wal: () => 82 }, () => (waitedMs += 100_000));
-  });
+  beforeEach(() => useDisk({ wal: () => 3, host: freezing(80, 82) }));
 
-  it('has waited for at most all of the time', async () => {
-    expect((await said('probe', '--duration=1s')).text).toContain('was waiting for CPU 100% of the time');
+  it('says how much of the time was lost', async () => {
+    expect((await said('probe', '--duration=1s', '--details')).text).toMatch(/9[5-8](\.\d)?% of the time/);
   });
 
   it('saves a model for which a plan has the same doubt', async () => {
     expect((await said('probe', '--save-model=mine.json')).text).toMatch(
-      /^\? [^✗]*the probe was waiting for CPU[^✗]*$/,
+      /^\? [^✗]*is inconclusive: (the host’s delays|the probe was waiting for CPU|CPU steal)[^✗]*$/,
     );
     const { text } = await said('plan', '--nodes=40', '--disk=mine.json');
-    expect(text).toMatch(/^\? [^✗]*inconclusive when probed, because the probe was waiting for CPU[^✗]*$/);
+    expect(text).toMatch(
+      /^\? [^✗]*inconclusive when probed, because (the host’s delays|the probe was waiting for CPU|CPU steal)[^✗]*$/,
+    );
   });
 });

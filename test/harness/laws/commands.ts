@@ -15,7 +15,7 @@ import { serverStats } from '../../../src/harness/runner/metrics/changes.ts';
 import { MemberLog } from '../../../src/harness/runner/metrics/member-log.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { type Fault, faultyDisk, type Formula, probeOf } from '../judge/disk/formula-disk.ts';
-import { observed } from '../judge/disk/observations.ts';
+import { lateHost, observed } from '../judge/disk/observations.ts';
 import { loaded } from '../judge/loaded.ts';
 import { DURATION_S } from './disks.ts';
 
@@ -161,7 +161,7 @@ function probedWith({ probe }: Trace, { waitShare: cpuWaitShare = 0, stolenShare
   const document = { ...measured, budgetMs: 10, warnings: [] };
   const observations = observed('sata-ssd', { cpuWaitShare, stolenShare });
   return probeResult({
-    document,
+    document: lateHost(document, observations),
     observations,
     windows: [document],
     duration: { givenS: DURATION_S, flag: '--duration' },

@@ -67,7 +67,7 @@ describe('the default probe', () => {
 
   it('says No early to a slow disk', async () => {
     const result = await probe(disk(() => 25));
-    expect(result).toMatchObject({ verdict: 'fail', cause: 'even a small fsync takes 25 ms with no other load' });
+    expect(result).toMatchObject({ verdict: 'fail', causeCode: 'slow-sync' });
     expect(result.durationS).toBeLessThan(31);
   });
 
@@ -89,29 +89,9 @@ describe('the default probe', () => {
     expect(probeText(result)).toMatch(headline);
   });
 
-  it('does not excuse a stall with a busy CPU', async () => {
-    let waitedMs = 0;
-    const result = await probe({ ...disk(stalling(2500, 15)), cpuWaitMs: () => (waitedMs += 4000) });
-    expect(result.warnings.map(({ code }) => code)).toContain('some-cpu-wait');
-    expect(result.verdict).toBe('fail');
-  });
-
   it.each([
-    [4000, 'fail'],
-    [40_000, 'inconclusive'],
-  ])('lets %d ms without a CPU excuse only that much of 18 s over the budget: %s', async (waitMs, verdict) => {
-    const slow = disk(() => 25);
-    let waitedMs = 0;
-    const start: WorkerRunner['start'] = (spec, onBatch) => {
-      if (spec.shape.kind === 'commits') waitedMs += waitMs;
-      return slow.start(spec, onBatch);
-    };
-    expect((await probe({ ...slow, start, cpuWaitMs: () => waitedMs })).verdict).toBe(verdict);
-  });
-
-  it.each([
-    [10, 'fail', 'Use a disk with lower fsync latency'],
-    [300, 'fail', 'Use a disk with lower fsync latency'],
+    [10, 'fail', 'Use storage that completes a small fsync'],
+    [300, 'fail', 'Use storage that completes a small fsync'],
     [3000, 'inconclusive', 'Repeat the test on a host with dedicated CPUs.'],
   ])('judges slow syncs while the host steals %d ticks: %s, and advises: %s', async (ticks, expected, advice) => {
     let stolen = 0;

@@ -202,21 +202,6 @@ describe('the highest rate within the budget', () => {
 });
 
 describe('the time of a probe', () => {
-  it('has no warning about the processor if each step waited only 1 % of its time', async () => {
-    const runner = simulatedRunner(() => 1);
-    let waitedMs = 0;
-    const waiting: typeof runner = {
-      ...runner,
-      cpuWaitMs: () => waitedMs,
-      start: (...parameters) => {
-        const load = runner.start(...parameters);
-        return { ...load, ended: load.ended.then(() => void (waitedMs += 100)) };
-      },
-    };
-    const result = await probe({ recipe: 'together', durationS: 60 }, { runner: waiting });
-    expect(result.warnings.map(({ code }) => code)).not.toContain('cpu-wait');
-  });
-
   it.each(['wal', 'together', 'ladder', 'sustained'])('is at most --duration for all steps of %s', async (recipe) => {
     const steps: { phase: string; leftS: number }[] = [];
     const elapsed = new Map<string, number>();

@@ -42,10 +42,10 @@ it.each<[string, RegExp, Partial<Probe>]>([
     /^Backend commits .* not tested\. To test them, run: etcdmark probe \/var\/lib\/etcd$/,
     {},
   ],
-  ['slow syncs', /^Use a disk with lower fsync latency/, { ...slow(100), ...traitsOf(6) }],
+  ['slow syncs', /^Use storage that completes a small fsync in under 2 ms/, { ...slow(100), ...traitsOf(6) }],
   ['a minute near the limit', /^For a conclusive result, probe for longer: --duration 5m$/, slow(11)],
   ['five minutes of that', /^The disk has no headroom .* Use a faster disk/, { ...slow(11), durationS: 300 }],
-  ['slow commits', /^For faster commits, increase the volume’s IOPS/, fewIops],
+  ['slow commits', /^For faster commits, provision at least [\d,]+ IOPS/, fewIops],
   [
     'those on a small volume',
     /^This volume \(954 MiB\) is too small for the recommended 8 GiB quota\. Resize it to 20 GiB\. For faster commits/,
@@ -60,10 +60,10 @@ it.each<[string, RegExp, Partial<Probe>]>([
 });
 
 it.each<[Partial<Probe>, RegExp]>([
-  [{ ...slow(100), ...traitsOf(5.1) }, /^even a small fsync takes 5.1 ms with no other load$/],
+  [{ ...slow(100), ...traitsOf(5.1) }, /even a small fsync takes 5.1 ms with no other load$/],
   [{ ...slow(100), ...traitsOf(4, 9) }, /^the disk takes 5 ms to wake up from idle$/],
-  [{ ...slow(100), ...traitsOf(4, 4, 29e6) }, /throughput is only 27.7 MiB\/s$/],
-  [fewIops, /^the disk delivers only 3,000 random write IOPS/],
+  [{ ...slow(100), ...traitsOf(4, 4, 29e6) }, /throughput is limited to about 27.7 MiB\/s$/],
+  [fewIops, /limited to about 3,000 IOPS/],
 ])('gives the figure of a cause: %#', (changes, cause) => {
   expect(judged(changes).cause).toMatch(cause);
 });

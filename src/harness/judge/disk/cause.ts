@@ -84,8 +84,11 @@ function findSlowTrait(
   const { traits, load, deviceUse, budgetMs, durationS = 0, volume } = probe;
   const { busySyncMs, idleSyncMs, bytesPerS, iops = Infinity } = traits;
   const [busyMs, idleMs] = [busySyncMs.p50 ?? 0, idleSyncMs.p50 ?? 0];
-  const explains = (ms: number): boolean => ms >= missedMs * dominantShare.value;
-  const [syncMs, targetMs] = [Math.min(busyMs, idleMs), slowIdleSync.value * budgetMs];
+  // Each lease revocation has its own commit. They queue up without bound if one takes longer than the gap between two.
+  const gapMs = check.id === 'write-wait' ? 1000 / (load.peakRevocationsPerS ?? 0) : Infinity;
+  const isBacklogged = (probe.backendCommitMs?.p50 ?? 0) >= dominantShare.value * gapMs;
+  const explains = (ms: number): boolean => ms >= (isBacklogged ? gapMs : missedMs) * dominantShare.value;
+  const [syncMs, targetMs] = [Math.min(busyMs, idleMs), slowIdleSync.value * Math.min(budgetMs, gapMs)];
   const slowSync = { id: 'slow-sync', measured: syncMs, targetMs, remedy: 'faster-syncs' } as const;
   // Subtract the time that low IOPS alone add to a small fsync.
   if (explains(syncMs - (1000 * Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0)) / iops))
@@ -120,25 +123,32 @@ function isThrottled({ iopsSpread = 0, busySyncMs, idleSyncMs }: Traits): boolea
 
 /**
  * Returns what a plan would recommend for the probe's workload, and at least twice what the volume has of the resource that binds.
- * Returns undefined if the volume has so much of it that the limit cannot be the cause.
+ * Returns undefined if the volume already has the recommended amount, so that more would not help.
  */
 function sizeProvision(
   probe: Characterized,
   isIops: boolean,
   { id, needed = 0 }: MissedCheck,
 ): Partial<Speed> | undefined {
-  const { writesPerS, bytesPerS, peakWritesPerS = writesPerS, peakBytesPerS = bytesPerS } = probe.load;
+  const {
+    writesPerS,
+    bytesPerS,
+    peakWritesPerS = writesPerS,
+    peakBytesPerS = bytesPerS,
+    peakRevocationsPerS,
+  } = probe.load;
   const writes = {
     writesPerS,
     walBytesPerS: bytesPerS,
     burstWritesPerS: peakWritesPerS,
     burstWalBytesPerS: peakBytesPerS,
+    burstRevocationsPerS: peakRevocationsPerS,
   };
   const isStrict = probe.isStrict ?? (id === 'backend-commit' && needed < DEFAULT_THRESHOLDS.slowApply.value);
   const minimum = minSpeed(writes, { savedS: 0, isStrict });
   const has = { iops: probe.traits.iops ?? Infinity, mibPerS: probe.traits.bytesPerS / MIB };
   const [binding, other] = isIops ? (['iops', 'mibPerS'] as const) : (['mibPerS', 'iops'] as const);
-  if (has[binding] >= SAFETY_FACTOR ** 2 * minimum[binding]) return undefined;
+  if (has[binding] >= SAFETY_FACTOR * minimum[binding]) return undefined;
   const amount = (key: keyof Speed): number => roundUp(SAFETY_FACTOR * Math.max(minimum[key], has[key]));
   // The binding limit also caps what the probe can measure of the other resource.
   const cap = isIops ? (has.iops * MAX_WRITE_PAGES * PAGE_BYTES) / MIB : (has.mibPerS * MIB) / PAGE_BYTES;

@@ -108,10 +108,11 @@ function hostDoubts({ hostSplit }: Window, delays: HostDelays | undefined): Doub
   if (delays === undefined) return [];
   const { lateShare, longestPauseMs, longestCallMs, longestNetCallMs } = delays;
   const doubt = { code: 'host-delays', rulesOut: ['fail'] } as const;
+  const lostMs = longestCallMs - longestNetCallMs;
   const isLate = lateShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
   const unsplit = checksAffectedIn('percentile', 'rate').filter((id) => isLate && !hostSplit?.net[timingOf(id)!]);
   return [
-    { ...doubt, checks: checksAffectedIn('maximum'), explainedTime: { totalMs: longestCallMs - longestNetCallMs } },
+    { ...doubt, checks: lostMs > 0 ? checksAffectedIn('maximum') : [], explainedTime: { totalMs: lostMs } },
     { ...doubt, checks: unsplit, explainedTime: { share: lateShare, longestMs: longestPauseMs } },
   ];
 }

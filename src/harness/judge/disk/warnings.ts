@@ -5,7 +5,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { DiskActivity } from './activity.ts';
 import { longestMs } from './bounds.ts';
 import { checksAffectedIn } from './checks.ts';
-import { type CpuUse, isSaturated, worstStealShare } from './host.ts';
+import { type CpuUse, isSaturated } from './host.ts';
 import type { Doubt, DurabilityProblem } from './types.ts';
 import { stallLimitMs } from './stalls.ts';
 import { unsafeMount } from './volume.ts';
@@ -29,7 +29,10 @@ export interface Observations {
   readonly bounded: boolean;
   readonly medianUs: number;
   readonly clockStepUs: number;
-  readonly hostDelays?: Probe['hostDelays'];
+  /** The fraction of time for which the control was late. */
+  readonly cpuWaitShare: number;
+  /** The steal time of the most affected CPU, as a fraction. */
+  readonly stolenShare: number;
   /** The cgroup limits that the probe reached. */
   readonly reachedLimits?: Volume['ioLimits'];
   readonly activity?: DiskActivity | undefined;
@@ -116,14 +119,10 @@ const WARNINGS = {
   },
   // These describe the host. Its effect on the verdict is decided call by call, in host-split.ts.
   'cpu-saturated': { role, applies: ({ cpuUse }) => isSaturated(cpuUse) },
-  'cpu-wait': { role, applies: ({ hostDelays }) => (hostDelays?.lateShare ?? 0) > LIMITS.probeCpuWait.value },
+  'cpu-wait': { role, applies: ({ cpuWaitShare }) => cpuWaitShare > LIMITS.probeCpuWait.value },
   // Replaces `cpu-wait` if the disk fails regardless.
   'some-cpu-wait': { role, applies: () => false },
-  'steal-time': {
-    role,
-    applies: ({ hostDelays }) => worstStealShare(hostDelays) > LIMITS.cpuStopped.value,
-    measure: ({ hostDelays }) => worstStealShare(hostDelays),
-  },
+  'steal-time': { role, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
   'cgroup-limit': { applies: ({ reachedLimits }) => reachedLimits?.length },
   'live-etcd': { role, applies: ({ live }) => live },
   'live-etcd-stalled': {

@@ -9,6 +9,7 @@ import { minQuotaFor } from '../../judge/sizing.ts';
 import { slowCount } from '../../judge/disk/bounds.ts';
 import { WINDOW_S } from '../../judge/disk/windows.ts';
 import type { Latency, Probe, PlannedNeeds } from '../../results/run/index.ts';
+import { sum } from '../../results/stats/index.ts';
 import { writeChains, type WriteChain, MAX_CHAINS } from '../../workload/index.ts';
 import { loadProfile, STEADY_PROFILE } from '../../profiles/load.ts';
 import { estimateCompaction, historyBytes, BURST } from '../../judge/disk/writes.ts';
@@ -169,14 +170,20 @@ function computeRates({ chains, cycleMs }: Schedule): NonNullable<Probe['load']>
 }
 
 /** Returns the rates in the busiest part of the cycle that is as long as a plan's burst. */
-function computePeakRates({ chains, cycleMs }: Schedule): Record<'peakWritesPerS' | 'peakBytesPerS', number> {
+function computePeakRates({
+  chains,
+  cycleMs,
+}: Schedule): Record<`peak${'Writes' | 'Bytes' | 'Revocations'}PerS`, number> {
   const partMs = (cycleMs * BURST.lengthS) / BURST.everyS;
   const parts = Array.from({ length: BURST.everyS / BURST.lengthS }, (_, i) =>
-    computeRates({ chains: chains.filter(({ atMs }) => Math.floor(atMs / partMs) === i), cycleMs: partMs }),
+    chains.filter(({ atMs }) => Math.floor(atMs / partMs) === i),
   );
+  const peakPerS = (count: (chain: WriteChain) => number): number =>
+    (1000 * Math.max(...parts.map((part) => sum(part, count)))) / partMs;
   return {
-    peakWritesPerS: Math.max(...parts.map(({ writesPerS }) => writesPerS)),
-    peakBytesPerS: Math.max(...parts.map(({ bytesPerS }) => bytesPerS)),
+    peakWritesPerS: peakPerS(({ bytes }) => bytes.length),
+    peakBytesPerS: peakPerS(({ bytes }) => sum(bytes)),
+    peakRevocationsPerS: peakPerS(({ endsWithRevocation }) => (endsWithRevocation ? 1 : 0)),
   };
 }
 

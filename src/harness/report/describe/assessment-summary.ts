@@ -1,5 +1,6 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import { isProbeReason, workloadReasons, workloadVerdict } from '../../judge/assessment.ts';
+import { isProbeReason, jitterReasons, workloadReasons, workloadVerdict } from '../../judge/assessment.ts';
+import { likelyVerdict } from '../../judge/disk/checks.ts';
 import { fellBehind } from '../../judge/run/schedule.ts';
 import { assessmentDecision } from '../../assemble/run.ts';
 import {
@@ -13,7 +14,7 @@ import {
 } from '../../results/run/index.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { joined, orDash, fractionOf } from './parts.ts';
+import { joined, midSentence, orDash, fractionOf } from './parts.ts';
 import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
 import { conditionsText, workloadName, OUTCOMES, responseLimitMs } from './run-answer.ts';
 import { limitUtilization } from './run-checks.ts';
@@ -28,7 +29,12 @@ export function assessmentSummary(
   const isDecided = decision.verdict === verdict;
   const isByProbe = probe?.verdict === verdict && (isProbeReason(decision) || !isDecided);
   const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
-  const undecided = verdict === 'pass' ? runs.filter((run) => workloadVerdict(run) !== 'pass') : [];
+  const undecided =
+    verdict === 'pass' ? runs.filter((run) => workloadVerdict(run) !== 'pass' && !hasOnlyJitter(run)) : [];
+  const [jitter] = runs
+    .flatMap(jitterReasons)
+    .filter((reason) => likelyVerdict(reason) === 'fail')
+    .sort((a, b) => a.needed! - b.needed! || b.measured! - a.measured!);
   const settled = [
     undecided.length > 0 &&
       `The verdict is based on the disk probe, because this host could not evaluate ${pluralize(undecided.length, 'workload')}.`,
@@ -48,18 +54,22 @@ export function assessmentSummary(
     ' ',
   );
   const deciding = runs.find(({ profile }) => profile.name === decision.load);
+  const next =
+    verdict === 'pass' && jitter?.doubt === 'cpu' && !probe?.checks?.some((check) => check.next)
+      ? jitter.next
+      : decision.next;
   return {
     verdict,
     text:
       isByProbe || isSettled
-        ? probeSentence(probe, verdict)
-        : workloadHeadline(verdict, deciding && workloadName(deciding), probe),
+        ? probeSentence(probe, verdict, jitter)
+        : workloadHeadline(verdict, deciding && workloadName(deciding), probe, decision.doubt),
     groups: checkGroups({
       ...(probe && probeRowsByGroup(probe, isSettled)),
       Workloads: runs.map((run) => workloadRow(run, verdict)),
     }),
     notes,
-    next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, isDecided ? decision.next : undefined)],
+    next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, isDecided ? next : undefined)],
   };
 }
 
@@ -83,10 +93,19 @@ function undersizedWorkloads(runs: readonly Run[]): Item[] {
   return texts.map((text) => ({ mark: 'warning', text }));
 }
 
-function workloadHeadline(verdict: Verdict, load: string | undefined, probe: Probe | undefined): string {
+function workloadHeadline(verdict: Verdict, load: string | undefined, probe: Probe | undefined, doubt = ''): string {
   if (load === undefined)
     return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
+  if (probe?.verdict === 'pass' && HOST_DOUBTS.includes(doubt))
+    return `${probe.path} passed the disk probe, but the host delayed workload ${load}`;
   return `Workload ${load} ${OUTCOMES[verdict]}${probe === undefined ? '' : ` on ${probe.path}`}`;
+}
+
+const HOST_DOUBTS = ['cpu', 'cpu-stall', 'generator'];
+
+function hasOnlyJitter(run: Run): boolean {
+  const { length } = jitterReasons(run);
+  return length > 0 && length === workloadReasons(run).filter(({ verdict }) => verdict !== 'pass').length;
 }
 
 const DOUBT_LABELS: Readonly<Partial<Record<string, string>>> = {
@@ -115,6 +134,12 @@ function workloadRow(run: Run, whole: Verdict): CheckRow {
       share: limitUtilization(reason, run),
     };
   }
+  if (hasOnlyJitter(run)) {
+    const { measured = 0, needed = 0, name: metric = '' } = reason!;
+    const mark = measured < needed ? 'info' : run.disk?.isStrictHost ? 'fail' : 'warning';
+    const [value, limit] = [formatMs(measured), `limit ${formatMs(needed)}`];
+    return { mark, name: `${name} ${midSentence(metric)}`, value, limit, share: fractionOf(measured, needed) };
+  }
   if (verdict !== 'pass') {
     return {
       mark: whole === 'pass' ? 'info' : verdict,
@@ -133,11 +158,6 @@ function workloadRow(run: Run, whole: Verdict): CheckRow {
     limit,
     share: fractionOf(responseMs.p99, limitMs),
   };
-}
-
-/** Lowercases the start of a metric's name, unless it is an acronym such as WAL. */
-function midSentence(name: string): string {
-  return name.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
 }
 
 /** Tells the progress display which limit a workload is rerun for. */

@@ -32,6 +32,7 @@ import {
   withoutCharts,
 } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
+import { hostDelayChart } from '../charts/host-delays.ts';
 import { probeLatencyChart } from '../charts/probe-over-time.ts';
 import { createSlicer, latencyChart } from '../charts/run-over-time.ts';
 import type { ResultOf } from '../../results/result.ts';
@@ -163,8 +164,9 @@ function diskSection(probe: Probe): Blocks {
     capacityFacts(probe),
     failureChart(probe),
     chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
+    chart('disk-host', () => hostDelayChart(probe)),
     chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
-    collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'fsync'])),
+    collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'host', 'fsync'])),
   );
 }
 

@@ -112,3 +112,8 @@ export function speedText(run: Run): string | undefined {
 
 export const AND = new Intl.ListFormat('en-GB');
 export const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
+
+/** Lowercases the start of a metric's name, unless it is an acronym such as WAL. */
+export function midSentence(name: string): string {
+  return name.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+}

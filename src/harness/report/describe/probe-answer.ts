@@ -78,7 +78,10 @@ export function probeReasons(probe: Probe): Item[] {
   const interval = `; ${intervalText(probe)}, ${samplesText(probe)}`;
   const checks = checksOf(probe).map((check): Item => ({
     mark: checkMark(check),
-    text: check.id === 'wal-fsync' ? `${p99CheckText(check, p99Name(probe))}${interval}.` : `${check.text}.`,
+    text:
+      check.id === 'wal-fsync' && check.quietShare === undefined
+        ? `${p99CheckText(check, p99Name(probe))}${interval}.`
+        : `${check.text}.`,
     aside: `Source: ${check.source}.`,
   }));
   const warnings = probe.warnings

@@ -14,11 +14,13 @@ import {
 } from '../../results/run/index.ts';
 import { type Blocks, chart, facts, paragraph, section, table } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
+import { hostDelayChart } from '../charts/host-delays.ts';
 import { ladderChart } from '../charts/latency-by-rate.ts';
 import { neighbourChart } from '../charts/neighbours.ts';
 import { probeLatencyChart, probeRateChart } from '../charts/probe-over-time.ts';
 import { byPercentile, ifKnown, joined, percentiles } from './parts.ts';
 import { budgetOf, intervalText, p99Name } from './probe-answer.ts';
+import { hostFacts } from './probe-host.ts';
 import { judgedName, recipeView, fioText } from './probe-recipes.ts';
 
 export function probeEvidence(probe: Probe): Blocks {
@@ -41,6 +43,7 @@ export function probeEvidence(probe: Probe): Blocks {
   return [
     recipeTable && chart(name, () => draw(probe, recipeTable, budgetMs), table(recipeTable)),
     chart('series', () => probeLatencyChart(probe, budgetMs)),
+    chart('host', () => hostDelayChart(probe)),
     chart('rate', () => probeRateChart(probe)),
     chart('fsync', () => fsyncChart(judgedLatency(probe), budgetMs, naming)),
     byPercentile('disk-percentiles', 'Disk latency by percentile', '', latencies),
@@ -127,6 +130,7 @@ function diskFacts(probe: Probe): Blocks {
     ['Writes before the probe', ifKnown(deviceUse?.writesPerSBefore, formatRate)],
     ['Other writing processes', writers.join(', ')],
     ['Max fsync rate within the limit', ifKnown(maxRateWithinBudgetPerS, formatRate)],
+    ...hostFacts(probe),
     ['Swap', host === undefined ? null : host.swapBytes === 0 ? 'off' : formatBytes(host.swapBytes)],
     ['Transparent huge pages', host?.transparentHugePages],
     ['CPU governor', host?.cpuGovernor],

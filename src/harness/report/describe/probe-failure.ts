@@ -3,6 +3,7 @@ import { type Check, checksOf, isMeasured, type Latency, type Probe } from '../.
 import { type Blocks, chart } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
 import type { Chart } from '../charts/draw.ts';
+import { hostDelayChart } from '../charts/host-delays.ts';
 import { stallChart } from '../charts/probe-over-time.ts';
 import { periodText } from './probe-answer.ts';
 
@@ -27,10 +28,16 @@ function checkChart(probe: Probe, check: Check): Chart | undefined {
   switch (id) {
     case 'stall':
       return stallChart(probe, measured, needed);
+    case 'host-backend-commit':
     case 'backend-commit':
       return distribution(probe.backendCommitMs, 'Backend commit latency distribution', 'commits');
+    case 'host-write-wait':
     case 'write-wait':
       return distribution(probe.writeWaitMs, 'Write latency distribution (with queueing)', 'writes');
+    case 'host-pause':
+      return hostDelayChart(probe, needed);
+    case 'host-delay':
+      return distribution(probe.hostDelays?.wakeUpMs, 'Scheduling delay distribution', 'samples');
     default:
       return undefined;
   }

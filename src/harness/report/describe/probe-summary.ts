@@ -2,6 +2,8 @@
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
   checksOf,
+  diskVerdictOf,
+  type Reason,
   capitalize,
   formatNearLimit,
   type Check,
@@ -15,11 +17,13 @@ import {
   worstFirst,
 } from '../../results/run/index.ts';
 import { CHECKS } from '../../judge/disk/checks.ts';
+import { isHostCheck } from '../../judge/disk/host.ts';
 import { checkNames, warningSuffix } from '../../wording/disk-checks.ts';
 import { listCauses } from '../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../blocks.ts';
 import { joined, fractionOf } from './parts.ts';
 import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
+import { hostProblem, jitterText, quietCallsNote } from './probe-host.ts';
 import { recipeView } from './probe-recipes.ts';
 
 export function probeSummary(
@@ -39,15 +43,21 @@ export function nextLines(verdict: Verdict, tested: string | undefined, next: st
   return (verdict === 'pass' ? [joined([tested, next], ' ')] : [tested, next]).flatMap((line) => line || []);
 }
 
-/** The headline of a probe. An assessment passes its own `verdict`, because the workloads can settle an inconclusive probe. */
-export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict): string {
-  return `${probe.path} ${probeOutcome(probe, verdict)}`;
+/** The headline of a probe. An assessment passes its own `verdict`, because the workloads can settle an inconclusive probe, and their `jitter`. */
+export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict, jitter?: Reason): string {
+  return `${probe.path} ${probeOutcome(probe, verdict, jitter)}`;
 }
 
-/** The headline without its subject. */
-export function probeOutcome(probe: Probe, verdict: Verdict = probe.verdict): string {
+/** The headline without its subject: the answer for the disk, and that for the host if it has a problem. */
+export function probeOutcome(probe: Probe, verdict: Verdict = probe.verdict, jitter?: Reason): string {
+  const diskVerdict = verdict === 'pass' ? verdict : diskVerdictOf(probe);
+  const host = hostProblem(probe, verdict) ?? (jitter && jitterText(jitter.name!, jitter.measured!));
+  return joined([diskOutcome(probe, diskVerdict), host], diskVerdict === 'pass' ? ', but ' : '; also, ');
+}
+
+function diskOutcome(probe: Probe, verdict: Verdict): string {
   const { load } = probe;
-  const [{ id, unit, because }] = checksOf(probe);
+  const { id, unit, because } = checksOf(probe).find((check) => !isHostCheck(check))!;
   const dependsOnDefault = verdict !== 'pass' && load?.isDefault === true && unit === 'ms' && id !== 'stall';
   const conditions = joined(
     [formatCluster(probe.cluster), dependsOnDefault && DEFAULT_WORKLOAD, verdict === 'pass' && shortProbeText(probe)],
@@ -103,19 +113,21 @@ function rowChecks(probe: Probe): Check[] {
 /** The rows of a summary. If workloads have settled the probe, its inconclusive checks are only informative. */
 export function probeRowsByGroup(probe: Probe, isSettled = false): RowsByGroup {
   const checks = rowChecks(probe);
-  const isHost = ({ id }: Check): boolean => id.startsWith('host-');
   const toRow = (check: Check): CheckRow => {
     const row = buildCheckRow(probe, check);
     return isSettled && row.mark === 'inconclusive' ? { ...row, mark: 'info' } : row;
   };
-  return { Disk: checks.filter((check) => !isHost(check)).map(toRow), Host: checks.filter(isHost).map(toRow) };
+  return {
+    Disk: checks.filter((check) => !isHostCheck(check)).map(toRow),
+    Host: checks.filter(isHostCheck).map(toRow),
+  };
 }
 
 /** What the rows of a summary have no room for: the reason for a mark, and the period of a long probe. */
 export function rowNotes(probe: Probe): Item[] {
   const checks = rowChecks(probe);
   const notes = checks.flatMap((check): Item[] => {
-    const text = markText(check, probe.stalls?.count);
+    const text = markText(check, countEpisodes(probe, check));
     return text === undefined ? [] : [{ mark: checkMark(check), text }];
   });
   const timed = checks.find(({ fromS }) => fromS !== undefined);
@@ -124,9 +136,14 @@ export function rowNotes(probe: Probe): Item[] {
   return [...notes, { text: `Rows show their worst period (${name}: ${periodText(timed)}).` }];
 }
 
+function countEpisodes({ stalls }: Probe, { id }: Check): number | undefined {
+  return id === 'stall' ? (stalls?.episodes ?? stalls?.count) : undefined;
+}
+
 function markText(check: Check, stallCount = 1): string | undefined {
   if (warningSuffix(check) === '') return undefined;
   if (!check.isWarning) return 'Commits missed the target, but there is too little evidence for a warning.';
+  if (isHostCheck(check)) return 'A pause this long can delay a heartbeat.';
   return stallCount > 1
     ? `${stallCount} stalls were long enough to delay a heartbeat.`
     : 'A stall this long can delay a heartbeat.';
@@ -136,7 +153,7 @@ function markText(check: Check, stallCount = 1): string | undefined {
 export function probeRows(probe: Probe): CheckRow[] {
   return rowChecks(probe).map((check) => {
     const period = check.fromS === undefined ? '' : ` (${periodText(check)})`;
-    return buildCheckRow(probe, check, period + warningSuffix(check, probe.stalls?.count));
+    return buildCheckRow(probe, check, period + warningSuffix(check, countEpisodes(probe, check)));
   });
 }
 
@@ -180,6 +197,7 @@ const SUMMARY_WARNINGS = [
   'small-volume',
   'missing-path',
   'cgroup-limit',
+  'network-filesystem',
   'other-jobs',
   'not-measured',
 ];
@@ -188,7 +206,8 @@ export function probeNotes(probe: Probe): Item[] {
   const { warnings, next, cluster: { peerRttMs = 0, leastWriteMs } = {} } = probe;
   const isNoted = ({ code, rulesOutVerdict, isUnsafe }: Probe['warnings'][number]): boolean =>
     SUMMARY_WARNINGS.includes(code) ||
-    (['steal-time', 'cpu-saturated'].includes(code) && probe.verdict !== 'pass') ||
+    (code === 'steal-time' && probe.verdict !== 'pass' && !probe.hostDelays) ||
+    (code === 'cpu-saturated' && diskVerdictOf(probe) !== 'pass') ||
     code.startsWith('fio-') ||
     (rulesOutVerdict ?? isUnsafe ?? false);
   const checks = checksOf(probe);
@@ -208,6 +227,7 @@ export function probeNotes(probe: Probe): Item[] {
     ...checksWithoutRow.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
     ...[recipeView(probe).headline, neighbourText(probe)].flatMap((text) => (text === undefined ? [] : { text })),
     ...listCauses(probe).map((text) => ({ text })),
+    ...quietCallsNote(probe),
     ...warnings
       .filter((warning) => isNoted(warning) && !isRemark(warning) && warning.text !== next)
       .map(({ text, title = text, next: own }): Item => ({ mark: 'warning', text: own === next ? title : text })),

@@ -16,6 +16,7 @@ import {
   withoutCharts,
 } from '../blocks.ts';
 import { historyChart } from '../charts/history.ts';
+import { hostDelayChart } from '../charts/host-delays.ts';
 import { probeLatencyChart, probeRateChart } from '../charts/probe-over-time.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
@@ -48,6 +49,7 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
     section(
       'Timeline',
       chart('series', () => probeLatencyChart(probe, budgetOf(probe))),
+      chart('host', () => hostDelayChart(probe)),
       chart('rate', () => probeRateChart(probe)),
     ),
     inFull(section('Disk performance', capacityFacts(probe))),
@@ -60,7 +62,7 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
     inFull(why),
     settingsSection({ recommendations }),
     historySection(probe, history),
-    inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'rate']))),
+    inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
     reproduceSection(probe.command, environment, [
       ['Duration', ifKnown(probe.durationS, formatSeconds)],
       ['p99 limit', joined([probe.budget?.name, formatMs(budgetOf(probe))], ', ')],

@@ -2,7 +2,7 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { probeTimeouts } from '../../assemble/advice.ts';
 import { judgedLatency, longestProbedMs } from '../../judge/disk/stored.ts';
-import { formatBytes, formatCount, formatMs, type Probe, worstVerdict } from '../../results/run/index.ts';
+import { formatBytes, formatCount, capitalize, formatMs, type Probe, worstVerdict } from '../../results/run/index.ts';
 import {
   answer,
   type AnswerBlock,
@@ -22,6 +22,7 @@ import { byPercentile, ifKnown, joined, orDash } from './parts.ts';
 import { saturationText } from './probe-answer.ts';
 import { probeText } from './probe-line.ts';
 import { commonBudgetMs } from './probe-evidence.ts';
+import { hostProblem } from './probe-host.ts';
 import { decidingText, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
 import { settingsSection } from './settings.ts';
@@ -100,8 +101,9 @@ function recommendDisk(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | '
 
 /** Returns caveats that affect the comparison but do not appear in the disk's row. */
 function listCaveats(probe: Probe): string[] {
+  const jitter = probe.verdict === 'pass' && hostProblem(probe, probe.verdict);
   const skipped = probe.warnings.filter(({ code }) => code === 'not-measured' || code === 'fio-not-judged');
-  return [saturationText(probe) ?? [], skipped.map(({ text }) => text)].flat();
+  return [jitter ? `${capitalize(jitter)}.` : [], saturationText(probe) ?? [], skipped.map(({ text }) => text)].flat();
 }
 
 /** Lists each distinct text once, prefixed with its disks' names unless it applies to all. */

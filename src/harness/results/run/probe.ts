@@ -167,9 +167,10 @@ const ProbeLoadSchema = storedObject({
   bytesPerS: quantity,
   /** The rate of the burst that a cluster's workload has once per minute. */
   burstWritesPerS: quantity.optional(),
-  /** The rates of the busiest ten seconds. */
+  /** The rates in the busiest sixth of the cycle. */
   peakWritesPerS: quantity.optional(),
   peakBytesPerS: quantity.optional(),
+  peakRevocationsPerS: quantity.optional(),
   /** The workload repeats at this interval. Releases up to 1.3.0 did not store it. */
   cycleS: z.number().positive().optional(),
   /** The user did not select a workload. */

@@ -20,13 +20,41 @@ export type Formula = (atMs: number) => number;
 export interface FormulaDisk {
   readonly wal?: Formula;
   readonly commit?: Formula;
+  /** When a thread that is due at this time runs. Without it, there is no control. */
+  readonly host?: Formula;
+  /** The control runs on another CPU, so only the measuring threads notice the host's delays. */
+  readonly isControlElsewhere?: boolean;
+}
+
+/** A host that does not run for the last `frozenMs` of each period. */
+export const freezing = (frozenMs, everyMs) => (atMs) => {
+  const leftMs = everyMs - (atMs % everyMs);
+  return leftMs <= frozenMs ? atMs + leftMs + 1e-6 : atMs;
+};
+
+function formulaControl(host, nowMs) {
+  let dueMs = 0;
+  const read = () => {
+    const wakeUps = [];
+    for (; host(dueMs) <= nowMs(); dueMs = host(dueMs) + 2) wakeUps.push({ dueMs, wokeMs: host(dueMs) });
+    return { wakeUps, next: { dueMs, wokeMs: nowMs() } };
+  };
+  return Promise.resolve({ read, stop: () => Promise.resolve() });
 }
 
 const WAL_EVERY_MS = 20;
 const COMMIT_EVERY_MS = 100;
 const BATCH_MS = 5000;
 
-export function formulaRunner({ wal = () => 1, commit = () => 3 }: FormulaDisk): WorkerRunner {
+export function formulaRunner({
+  wal = () => 1,
+  commit = () => 3,
+  host,
+  isControlElsewhere,
+}: FormulaDisk): WorkerRunner {
+  const onTime = (atMs) => atMs;
+  const runsAt = host ?? onTime;
+  let nowMs = 0;
   const others = simulatedRunner(() => 1);
   let commitUntil: (ms: number) => void = () => {};
   const stepper = (formula: Formula, everyMs: number, onBatch: Parameters<WorkerRunner['start']>[1]) => {
@@ -34,15 +62,20 @@ export function formulaRunner({ wal = () => 1, commit = () => 3 }: FormulaDisk):
     let dueMs = 0;
     return (untilMs: number) => {
       while (dueMs < untilMs) {
-        const syncMs = formula(dueMs);
-        batch.push({ writeMs: 0, syncMs, switchMs: 0, bytes: 2300, atMs: dueMs + syncMs, lateMs: 0 });
+        dueMs = runsAt(dueMs);
+        const diskMs = formula(dueMs);
+        const waitMs = runsAt(dueMs + diskMs) - (dueMs + diskMs);
+        const [syncMs, cpuWaitMs] = [diskMs + waitMs, isControlElsewhere ? waitMs : 0];
+        batch.push({ writeMs: 0, syncMs, switchMs: 0, bytes: 2300, atMs: dueMs + syncMs, lateMs: 0, cpuWaitMs });
+        nowMs = Math.max(nowMs, dueMs + syncMs);
         dueMs += everyMs * Math.ceil(syncMs / everyMs);
       }
-      if (batch.length > 0) onBatch(batch.splice(0));
+      if (batch.length > 0) onBatch(batch.splice(0), 0);
     };
   };
   return {
     ...others,
+    ...(host && { startControl: () => formulaControl(isControlElsewhere ? onTime : host, () => nowMs) }),
     start(spec, onBatch) {
       const { shape } = spec;
       if (shape.kind === 'commits') {
@@ -68,12 +101,12 @@ export async function probeOf(
   disk: FormulaDisk,
   options: Partial<ProbeOptions> = {},
   freeBytes = 1e11,
+  runner = formulaRunner(disk),
 ): Promise<Probe> {
   const path = mkdtempSync(join(tmpdir(), 'etcdmark-test-formula-'));
   const tree = recordedTree({ files: {}, links: {} });
   const environment = { clock: realClock(), random: seededRandom(1), tree, watchBeforeMs: 0 };
   try {
-    const runner = formulaRunner(disk);
     return await runProbe(
       // The formula has its own schedule, and rehearsing a profile would take longer than all the rest.
       { path, ratePerS: 1000 / WAL_EVERY_MS, ...options },
@@ -104,7 +137,7 @@ export const faultOf = (figure: Fault['figure'], every: [number, number], ms: [n
 const LAST_FAULT_BEFORE_END_MS = 4000;
 
 /** The faults follow the clock, not the number of calls, so a disk with slower calls has just as many of them. */
-export function faultyDisk(faults: readonly Fault[], fromMs = 0, toMs = Infinity): Required<FormulaDisk> {
+export function faultyDisk(faults: readonly Fault[], fromMs = 0, toMs = Infinity): FormulaDisk {
   const formula = (figure: Fault['figure'], everyMs: number, medianMs: number): Formula => {
     const own = faults.filter((fault) => fault.figure === figure).map((fault) => ({ ...fault, made: 0 }));
     return (atMs) => {

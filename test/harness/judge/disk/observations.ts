@@ -4,6 +4,7 @@ import type { RecordedTree } from '../../../../src/harness/host/tree.ts';
 import { volumeFacts } from '../../../../src/harness/host/volume.ts';
 import { type Observations } from '../../../../src/harness/judge/disk/warnings.ts';
 import type { MeasuredProbe } from '../../../../src/harness/judge/disk/probe.ts';
+import { longestProbedMs } from '../../../../src/harness/judge/disk/stored.ts';
 import type { Probe } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';
@@ -43,9 +44,27 @@ export const traitsOf = (busyMs: number, idleMs = busyMs, bytesPerS = 1e8, iops 
 
 const { upgradedChecks: _checks, ...FAST } = buildProbe({ samples: 1000 });
 
+/** What the control records on a host that is late for these shares of the time, for up to 210 ms at once. No call is split. */
+export function lateHost(document, { cpuWaitShare, stolenShare }) {
+  if (cpuWaitShare + stolenShare === 0) return document;
+  const hostDelays = {
+    wakeUpMs: exactly(5),
+    longestPauseMs: 210,
+    lateShare: cpuWaitShare + stolenShare,
+    stealByCpu: [{ cpu: 0, share: stolenShare }],
+    throttledShare: cpuWaitShare,
+    longestCallMs: longestProbedMs(document),
+    longestNetCallMs: longestProbedMs(document),
+    split: { quiet: {}, net: {} },
+    series: [],
+  };
+  return { ...document, hostDelays };
+}
+
 /** A minute on a fast disk, unless `changes` say otherwise. */
 export function judged(changes: Partial<Probe> = {}, rest: Partial<MeasuredProbe> = {}): Probe {
-  const document = { ...FAST, ...changes, budgetMs: changes.budgetMs ?? 10 };
+  const { observations = observed('sata-ssd') } = rest;
+  const document = lateHost({ ...FAST, ...changes, budgetMs: changes.budgetMs ?? 10 }, observations);
   const duration = { givenS: 60, flag: '--duration' };
-  return probeResult({ document, observations: observed('sata-ssd'), windows: [document], duration, ...rest });
+  return probeResult({ document, observations, windows: [document], duration, ...rest });
 }

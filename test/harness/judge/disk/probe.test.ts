@@ -69,13 +69,13 @@ describe('the remedy, and the cause', () => {
   it.each<[string, string | undefined, string | undefined, Parameters<typeof judged>]>([
     ['a pass', undefined, undefined, [traitsOf(6)]],
     ['slow syncs', 'faster-syncs', 'slow-sync', [{ ...slow(100), ...traitsOf(6) }]],
-    ['the same on a busy CPU', 'cpu-wait', undefined, [{ ...slow(100), ...fewIops }, busy]],
+    ['the same on a busy CPU', 'cpu-wait', 'host-quota', [{ ...slow(100), ...fewIops }, busy]],
     ['a minute near the limit', 'probe-longer', undefined, [slow(11)]],
     ['five minutes of that', 'faster-disk', undefined, [{ ...slow(11), durationS: 300 }]],
     ['five minutes of few syncs', 'higher-rate', undefined, [{ walFsyncMs: timed(300, 0, 0), durationS: 300 }]],
-    ['a stall on a disk with slowish syncs', 'find-stalls', undefined, [{ ...stalled, ...traitsOf(6) }]],
-    ['a stall on a disk with few IOPS', 'find-stalls', undefined, [{ ...stalled, ...fewIops }]],
-    ['a stall on a busy CPU', 'find-stalls', undefined, [stalled, busy]],
+    ['a stall on a disk with slowish syncs', 'find-stalls', 'stalls', [{ ...stalled, ...traitsOf(6) }]],
+    ['a stall on a disk with few IOPS', 'find-stalls', 'stalls', [{ ...stalled, ...fewIops }]],
+    ['a stall on a busy CPU', 'find-stalls', 'stalls', [stalled, busy]],
     ['slow commits', 'more-iops', 'low-iops', [fewIops]],
   ])('after %s', (_, remedy, cause, measured) => {
     const { checks, causeCode } = judged(...measured);
@@ -122,7 +122,7 @@ describe('the remedy, and the cause', () => {
   it('is not that of slow commits, if steal time leaves the syncs undecided', () => {
     const observations = observed('sata-ssd', { stolenShare: 0.5 });
     const { verdict, causeCode } = judged({ ...slow(100), ...fewIops }, { observations });
-    expect([verdict, causeCode]).toEqual(['inconclusive', undefined]);
+    expect([verdict, causeCode]).toEqual(['inconclusive', 'host-steal']);
   });
 });
 
@@ -159,7 +159,7 @@ it.each([
 });
 
 it.each([
-  [4, 8.9, 30e6, undefined],
+  [1, 5.9, 1e9, undefined],
   [5.1, 5.1, 30e6, { id: 'slow-sync', measured: 5.1 }],
   [4, 9, 30e6, { id: 'wakes-up', measured: 5 }],
   [4, 4, 29e6, { id: 'low-throughput', measured: 29e6 }],

@@ -32,7 +32,12 @@ const observations: MeasuredProbe['observations'] = {
 const text = gunzipSync(readFileSync(new URL('recorded-volumes.json.gz', import.meta.url))).toString();
 const volumes = (JSON.parse(text) as Recorded[]).map(({ name, etcdP99Ms, etcdLongestMs = 0, document }) => {
   const duration = { givenS: 60, flag: '--duration' };
-  const { checks, cause } = judgeProbe({ document, observations, windows: [document], duration });
+  const { checks, cause } = judgeProbe({
+    document: { ...document, volume: {} },
+    observations,
+    windows: [document],
+    duration,
+  });
   const { verdict } = checks[0];
   const ofLimit = Math.max(etcdP99Ms.wal / 10, etcdP99Ms.response / 150, etcdLongestMs / 900);
   // A miss is half as much again as a limit. Healthy is two thirds of each, also of the 100 ms of commits.

@@ -32,7 +32,7 @@ describe('the warnings of a probe', () => {
 
   it.each([
     ['loop-file', 'loop', {}],
-    ['cgroup-v1', 'cgroup-limit', {}],
+    ['cgroup-v1', 'cgroup-limit', { reachedLimits: facts('cgroup-v1').limits }],
     ['cgroup-v1', 'virtual-disk', {}],
     ['md-raid1-hdd', 'rotational', { medianUs: 300 }],
     ['sata-ssd', 'fast-cache', { medianUs: 50 }],
@@ -57,19 +57,21 @@ describe('the warnings of a probe', () => {
     expect(codes('sata-ssd', { during: { ...counters, flushes: undefined } })).not.toContain('no-flush');
   });
 
-  // 90 syncs would have to save 20 ms each, which is 3 % of a minute.
   it.each([
     [{ cpuWaitShare: 0.3 }, 30, 'cpu-wait', ['cpu-wait']],
     [{ cpuWaitShare: 0.3 }, 200, 'cpu-wait', ['cpu-wait']],
-    [{ cpuWaitShare: 0.3 }, 220, undefined, ['some-cpu-wait']],
-    [{ stolenShare: 0.031 }, 30, 'steal-time', ['steal-time']],
-    [{ stolenShare: 0.029 }, 30, undefined, ['steal-time']],
+    [{ cpuWaitShare: 0.3 }, 230, undefined, ['some-cpu-wait']],
+    [{ stolenShare: 0.051 }, 30, 'steal-time', ['steal-time']],
+    [{ stolenShare: 0.049 }, 30, undefined, ['steal-time']],
     [{ cpuWaitShare: 0.1, stolenShare: 0.2 }, 200, 'steal-time', ['cpu-wait', 'steal-time']],
-  ])('excuse only the lost time of %j: syncs of %d ms have the doubt %s', (lost, slowMs, doubt, warnings) => {
-    const probe = judged({ walFsyncMs: timed(1000, 100, slowMs) }, { observations: observed('sata-ssd', lost) });
-    expect([probe.verdict, probe.checks![0]!.doubt]).toEqual([doubt ? 'inconclusive' : 'fail', doubt]);
-    expect(probe.warnings.map(({ code }) => code)).toEqual(warnings);
-  });
+  ])(
+    'excuse only the longest pause of %j if calls are not split: syncs of %d ms have the doubt %s',
+    (lost, slowMs, doubt, warnings) => {
+      const probe = judged({ walFsyncMs: timed(1000, 100, slowMs) }, { observations: observed('sata-ssd', lost) });
+      expect([probe.verdict, probe.checks![0]!.doubt]).toEqual([doubt ? 'inconclusive' : 'fail', doubt]);
+      expect(probe.warnings.map(({ code }) => code)).toEqual(warnings);
+    },
+  );
 
   it('otherwise allow the verdict fail', () => {
     expect(ofSlowDisk(observed('tmpfs'))).toBe('fail');

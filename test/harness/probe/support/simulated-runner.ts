@@ -18,7 +18,6 @@ export function simulatedRunner(syncMsAt: (nowMs: number, bytes: number) => numb
   return {
     specs,
     preparation: () => 'fallocate',
-    cpuWaitMs: () => undefined,
     start(spec, onBatch) {
       specs.push(spec);
       let stopped = false;
@@ -36,7 +35,7 @@ export function simulatedRunner(syncMsAt: (nowMs: number, bytes: number) => numb
           }
           // Callbacks of the caller come on turns of their own, as messages do.
           await Promise.resolve();
-          onBatch(batch.splice(0));
+          onBatch(batch.splice(0), beganMs);
         }
         beganMs += nowMs;
       };

@@ -1,0 +1,183 @@
+/** Whole probes of simulated disks on simulated hosts. */
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../../src/common/base/random.ts';
+import { modelFromProbe } from '../../../../src/harness/assemble/disk-model.ts';
+import { buildFleetResult } from '../../../../src/harness/assemble/fleet.ts';
+import { runResult } from '../../../../src/harness/assemble/run.ts';
+import { hostCause, worstStealShare } from '../../../../src/harness/judge/disk/host.ts';
+import { renderText, withHeadline } from '../../../../src/harness/report/index.ts';
+import { hostDelayChart } from '../../../../src/harness/report/charts/host-delays.ts';
+import { probeLatencyChart } from '../../../../src/harness/report/charts/probe-over-time.ts';
+import { schemaWarning } from '../../../../src/harness/results/run/index.ts';
+import { bundleAssessment } from '../../../../src/harness/store/bundles.ts';
+import { bucketed, loaded } from '../loaded.ts';
+import { freezing, probeOf } from './formula-disk.ts';
+
+const sometimes = (share, slowMs) => {
+  const random = seededRandom(1);
+  return () => (random.float() < share ? slowMs : 3);
+};
+const stalling = (ms, everyMs) => (atMs) => 3 + freezing(ms, everyMs)(atMs) - atMs;
+const healthy = () => 3;
+
+/** Freezes for 25 ms at a random time within every 100 ms. */
+const offsetsMs = ((random) => Array.from({ length: 997 }, () => 70 * random.float()))(seededRandom(2));
+const jitter = (atMs) => {
+  const fromMs = atMs - (atMs % 100) + offsetsMs[Math.floor(atMs / 100) % offsetsMs.length];
+  return atMs >= fromMs ? Math.max(atMs, fromMs + 25) : atMs;
+};
+const HOSTS = {
+  quiet: { host: (atMs) => atMs },
+  pausing: { host: freezing(1499, 25_000) },
+  jittery: { host: jitter },
+  'partly busy': { host: jitter, isControlElsewhere: true },
+};
+const checkOf = ({ checks }, id) => checks.find((check) => check.id === id);
+
+describe.each(Object.entries(HOSTS))('on a %s host', (name, host) => {
+  it.each([
+    ['healthy', 'pass', healthy],
+    ['slow', 'fail', sometimes(0.03, 12)],
+    ['stalling', 'fail', stalling(1500, 17_000)],
+  ])('a %s disk gets the verdict %s', async (_, diskVerdict, wal) => {
+    const probe = await probeOf({ wal, ...host });
+    expect(schemaWarning(probe)).toBeUndefined();
+    expect(probe).toMatchObject({ diskVerdict, hostVerdict: name === 'pausing' ? 'fail' : 'pass' });
+  });
+});
+
+describe('a host pause that would trigger an election', async () => {
+  const probe = withHeadline(await probeOf({ wal: healthy, ...HOSTS.pausing }));
+
+  it('fails the host, and is not a stall of the disk', () => {
+    expect(probe.walFsyncMs.max).toBeGreaterThan(1400);
+    expect(probe).toMatchObject({
+      verdict: 'fail',
+      reason: 'host-pause',
+      causeCode: 'host-paused',
+      stalls: { count: 0 },
+    });
+    expect(probe.text).toMatch(/meets etcd’s disk requirements, but the host paused/);
+    expect(probe.next).not.toMatch(/disk/);
+    expect(checkOf(probe, 'stall').measured).toBeLessThan(10);
+  });
+
+  it('is charted in the same second as the slow fsync', () => {
+    const [paused, slow] = [
+      probe.hostDelays.series.find(({ maxMs }) => maxMs > 900),
+      probe.series.find(({ max }) => max > 900),
+    ];
+    expect(paused.t).toBe(slow.t);
+    expect(hostDelayChart(probe).timeline).toBe(probeLatencyChart(probe, 10).timeline);
+  });
+
+  it('stays out of the saved disk model', () => {
+    const { objection, stalls } = modelFromProbe(probe, 'mine');
+    expect([objection, stalls]).toEqual([undefined, undefined]);
+  });
+
+  it('raises the election timeout without blaming the disk', () => {
+    const { recommendations, findings } = runResult(loaded({ disk: probe }));
+    const election = recommendations.find(({ setting }) => setting === 'election-timeout');
+    expect(election.recommended).toBeGreaterThan(1600);
+    expect(JSON.stringify(election)).not.toMatch(/fix the (slow )?disk/i);
+    expect(findings.map(({ code }) => code)).toContain('disk-healthy');
+  });
+});
+
+it('fails a host whose shorter pauses break the write latency limit', async () => {
+  const probe = await probeOf({ wal: healthy, host: freezing(400, 3001) });
+  expect(probe).toMatchObject({ verdict: 'fail', diskVerdict: 'pass', decidedBy: 'host-delay' });
+});
+
+describe('host jitter that takes the fsync p99 over the limit', async () => {
+  const probe = withHeadline(await probeOf({ wal: healthy, host: jitter }));
+  const strict = await probeOf({ wal: healthy, host: jitter }, { isStrictHost: true });
+
+  it('is a warning with the p99 of all fsyncs', () => {
+    expect(probe.verdict).toBe('pass');
+    expect(checkOf(probe, 'host-wal-fsync')).toMatchObject({ isWarning: true, measured: probe.walFsyncMs.p99 });
+    expect(checkOf(probe, 'wal-fsync').measured).toBeCloseTo(3, 1);
+    expect(probe.text).toMatch(/meets .*, but host jitter raises WAL fsync p99 to 2\d/);
+  });
+
+  it('fails with --strict-host', () => {
+    expect(strict).toMatchObject({ verdict: 'fail', diskVerdict: 'pass', decidedBy: 'host-wal-fsync' });
+  });
+
+  it('is split off in every five-minute window of a long probe', async () => {
+    const long = await probeOf({ wal: healthy, host: jitter }, { durationS: 330 });
+    expect([long.verdict, checkOf(long, 'host-wal-fsync').isWarning]).toEqual(['pass', true]);
+  });
+
+  it('is a warning in a fleet', () => {
+    const fleet = buildFleetResult({ hosts: [{ host: 'a', probe }], roundTrips: [] }, { warnAboveMs: 100 });
+    expect([fleet.verdict, fleet.hosts[0].warning]).toEqual(['pass', expect.stringContaining('with jitter')]);
+  });
+});
+
+describe('slow fsyncs of a workload after a passed probe', async () => {
+  const probe = await probeOf({ wal: healthy, ...HOSTS.quiet });
+  const assess = (metrics, changes = {}) => {
+    const samples = [{ t: 1, member: 'm1', metrics: { cpuPercent: 10, cpuDeniedPercent: 0, ...metrics } }];
+    const server = { walFsyncMs: bucketed({ 1: 980, 32: 20 }) };
+    return bundleAssessment([runResult(loaded({ disk: { ...probe, ...changes }, samples, server }))]);
+  };
+
+  it.each([
+    ['a quiet host', 'fail', {}, {}],
+    ['a host that the workload itself overloaded', 'inconclusive', { cpuDeniedPercent: 30 }, {}],
+    ['a freezing host', 'pass', { cpuPausedPercent: 30 }, {}],
+    ['a freezing host with --strict-host', 'fail', { cpuPausedPercent: 30 }, { isStrictHost: true }],
+  ])('on %s: %s', (_, verdict, metrics, changes) => {
+    expect(assess(metrics, changes).verdict).toBe(verdict);
+  });
+
+  it('appear in the headline if they only warn', () => {
+    const text = renderText(assess({ cpuPausedPercent: 30 }), { summary: true });
+    expect(text.replace(/\s+/g, ' ')).toMatch(/but host jitter raises WAL fsync p99 to 2\d.*Workloads ! /);
+  });
+});
+
+it('does not pass a disk that is slow exactly when the host is late', async () => {
+  const isBusy = (atMs) => atMs % 10_000 < 2000;
+  const host = (atMs) => (isBusy(atMs) ? freezing(4, 8)(atMs) : atMs);
+  const probe = await probeOf({ wal: (atMs) => (isBusy(atMs) ? 40 : 3), host }, { durationS: 60 });
+  expect(probe.hostDelays.split.quiet.walFsyncMs.p99).toBeLessThan(10);
+  expect(probe.checks[0]).toMatchObject({ id: 'wal-fsync', verdict: 'inconclusive', doubt: 'host-delays' });
+});
+
+it('does not pass by subtracting delays if the host is never quiet, and uses the whole extension', async () => {
+  const probe = await probeOf({ wal: () => 5, host: freezing(16, 20) });
+  expect(probe.hostDelays.split.net.walFsyncMs.p99).toBeLessThan(10);
+  expect(probe).toMatchObject({ diskVerdict: 'inconclusive', durationS: expect.closeTo(300, 0) });
+});
+
+it('fails a disk that is far slower than a never quiet host explains', async () => {
+  expect((await probeOf({ wal: () => 85, host: freezing(8, 16) })).diskVerdict).toBe('fail');
+});
+
+it('does not warn about a host that is late for 1% of the time', async () => {
+  const { warnings, checks } = await probeOf({ wal: healthy, host: freezing(6, 503) });
+  expect([warnings, checks.filter(({ isWarning }) => isWarning)]).toEqual([[], []]);
+});
+
+it('runs for the whole --duration on a slow disk', async () => {
+  expect((await probeOf({ wal: () => 39 }, { durationS: 40 })).durationS).toBeCloseTo(40, 0);
+});
+
+const oneOfSixteen = Array.from({ length: 16 }, (_, cpu) => ({ cpu, share: cpu === 3 ? 0.1 : 0 }));
+
+it('reports the steal time of the one busy CPU among sixteen', () => {
+  expect(worstStealShare({ stealByCpu: oneOfSixteen })).toBe(0.1);
+});
+
+it.each([
+  ['host-quota', { throttledShare: 0.1 }],
+  ['host-steal', { stealByCpu: oneOfSixteen }],
+  ['host-busy', {}, { idleCpus: 0, otherCpus: 1.8, ownCpus: 0.2 }],
+  ['host-paused', {}],
+  ['host-paused', { stealByCpu: oneOfSixteen, longestPauseMs: 1500 }],
+])('names the cause %s (%#)', (id, delays, use = undefined) => {
+  expect(hostCause({ lateShare: 0.1, longestPauseMs: 30, stealByCpu: [], ...delays }, use).id).toBe(id);
+});
