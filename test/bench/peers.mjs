@@ -1,17 +1,14 @@
-// Puts etcdmark beside its peers: the generator beside etcd's load tool, the bundled server beside etcd, and the probe beside fio.
+// Puts etcdmark beside its peers: the generator beside etcd's load tool, and the bundled server beside etcd.
 //
-//   npm run bench -- peers [rounds, 3] [generator,server,probe]
+//   npm run bench -- peers [rounds, 3] [generator,server]
 //
 //   generator  CPU time for a put of 256 bytes at 1,000 and 10,000 a second, on one member of etcd 3.6. Starts are not counted
 //   server     puts a second of 1,000 clients of etcd's load tool on one member, after a warm-up
-//   probe      p50 and p99 of the syncs of `probe --recipe fio-2300 --with-fio`
 //
 // Each figure is ours / the peer's, from measurements in turn. `npm run peers -- 3.6.16 load-tool` builds the peers. The exit code is 1
 // if the generator takes more than half of the tool's CPU time. Use an idle machine.
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout } from 'node:timers/promises';
 import { withControl } from '../../dist/harness/cluster/control/index.js';
@@ -95,16 +92,5 @@ function server() {
   return inTurn('bundled server / etcd 3.6', 'puts/s', putsPerS({ kind: 'bundled', members: 1 }), putsPerS(ETCD));
 }
 
-function probe() {
-  const main = join(import.meta.dirname, '../../dist/main.js');
-  const args = [main, 'probe', tmpdir(), '--recipe', 'fio-2300', '--with-fio', '--json', '--quiet'];
-  // The verdict about this disk does not matter here.
-  const { fio } = JSON.parse(spawnSync(process.execPath, args, { encoding: 'utf8' }).stdout);
-  const [p50, p99] = [fio.p50Ratio, fio.p99Ratio].map(
-    (one) => `${one.ratio.toFixed(2)} (${one.low.toFixed(2)} to ${one.high.toFixed(2)})`,
-  );
-  console.log(`probe / ${fio.version} in ${fio.pairs} pairs: p50 ${p50}, p99 ${p99}`);
-}
-
-const sections = { generator, server, probe };
+const sections = { generator, server };
 for (const name of process.argv[3]?.split(',') ?? Object.keys(sections)) await sections[name]();

@@ -51,7 +51,7 @@ export function diskCause(probe: UnjudgedProbe, check: MissedCheck, activity?: D
   const stalls = findStalls(probe, check);
   if (traits === undefined || load === undefined) return id === 'stall' ? stalls : findSustainedBurst(probe);
   // If stalls account for the miss, a characteristic is the cause only if it also explains how long they took.
-  const missedMs = stalls || id === 'stall' ? Math.max(needed, measured) : needed;
+  const missedMs = stalls ? Math.max(needed, Math.min(measured, longestProbedMs(probe))) : needed;
   return findSlowTrait({ ...probe, traits, load }, check, missedMs, activity) ?? stalls;
 }
 
@@ -93,10 +93,12 @@ function findSlowTrait(
   // Subtract the time that low IOPS alone add to a small fsync.
   if (explains(syncMs - (1000 * Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0)) / iops))
     return slowSync;
-  if (explains(idleMs - busyMs)) return { id: 'wakes-up', measured: idleMs - busyMs, remedy: 'no-power-saving' };
+  // A sleeping disk delays every fsync after a rest. An idle vCPU that wakes up late delays only some.
+  if (explains(Math.min(idleMs - busyMs, (idleSyncMs.min ?? 0) - (busySyncMs.min ?? 0))))
+    return { id: 'wakes-up', measured: idleMs - busyMs, remedy: 'no-power-saving' };
 
   // Either limit slows both microbenchmarks down. The one that binds is the one that takes longer for the largest commit.
-  const [batch, backlog] = [RECENT_BATCH_SIZES.at(-1)!, commitSize(load.bytesPerS)];
+  const [batch, backlog] = [RECENT_BATCH_SIZES.at(-1)!, commitSize(load.peakBytesPerS ?? load.bytesPerS)];
   const byIopsMs = (1000 * (batch.writes + backlog.writes)) / iops;
   const byThroughputMs = (1000 * (batch.pages + backlog.pages) * PAGE_BYTES) / bytesPerS;
   const [isIops, commitMs] = [byIopsMs >= byThroughputMs, Math.max(byIopsMs, byThroughputMs)];

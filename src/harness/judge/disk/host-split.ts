@@ -34,19 +34,23 @@ export function judgeWithoutHost(
 ): RuleResult {
   const [quietMs, netMs] = [hostSplit?.quiet[timing], hostSplit?.net[timing]];
   if (netMs === undefined || (measured.verdict === 'pass' && !measured.isWarning)) return measured;
-  const net = judge(netMs);
-  if (measured.verdict === 'pass') return { ...measured, isWarning: net.isWarning };
   const quietShare = (quietMs?.count ?? 0) / netMs.count;
-  const quiet = quietShare >= minQuietCalls.value ? judge(quietMs!) : undefined;
+  const [net, quiet] = [judge(netMs), quietShare >= minQuietCalls.value ? judge(quietMs!) : undefined];
+  if (measured.verdict === 'pass') return { ...measured, isWarning: net.isWarning && quiet?.isWarning };
   if (quiet?.verdict === 'pass' && net.verdict === 'pass') return { ...quiet, quietShare, withHost: measured };
-  if (quiet?.verdict === 'fail' || (net.verdict === 'fail' && !looksFast(quiet))) return measured;
   const open = { ...measured, verdict: 'inconclusive', isSure: false } as const;
+  const inDoubt = { ...open, doubt: 'host-delays' } as const;
   // A host that was nearly always quiet is in doubt only if the quiet calls contradict the others.
   if (quietShare >= 1 - quietHost.value)
-    return looksFast(quiet) && measured.verdict === 'fail' ? { ...open, doubt: 'host-delays' } : measured;
-  return quiet === undefined || looksFast(quiet) || looksFast(net) ? { ...open, doubt: 'host-delays' } : open;
+    return measured.verdict === 'fail' && quiet!.slowShare! <= ALLOWED_SLOW_SHARE ? inDoubt : measured;
+  if ((quiet ? discountedShare(quiet, net) : discountedShare(net, measured)) <= ALLOWED_SLOW_SHARE) return inDoubt;
+  return quiet?.verdict === 'fail' || net.verdict === 'fail' ? measured : open;
 }
 
-function looksFast(result: RuleResult | undefined): boolean {
-  return (result?.slowShare ?? Infinity) <= ALLOWED_SLOW_SHARE;
+/**
+ * Steal time on another CPU delays an fsync without delaying the control, so even the `best` view has some of the host's slow calls. Their
+ * share is assumed to be at most what that view removed from the `next` best one.
+ */
+function discountedShare({ slowShare: best = 0 }: RuleResult, { slowShare: next = 0 }: RuleResult): number {
+  return best - Math.max(0, next - best);
 }

@@ -32,8 +32,11 @@ import { neighbourLoad } from './neighbour-load.ts';
 const BATCH_EVERY_MS = 200;
 /** Sending more at once would delay the next step. */
 const BATCH_SAMPLES = 128;
-/** The pause for `pausesForBatches`. It is assumed to be rare enough that the fsyncs after it do not affect a fast disk's p99. */
-const PAUSE = { everyMs: 1000, maxMs: 100 };
+/**
+ * The pause for `pausesForBatches`. It is assumed to be rare enough that the fsyncs after it do not affect a fast disk's p99. It includes
+ * `settleMs` for V8, which compiles the recording code in the background.
+ */
+const PAUSE = { everyMs: 1000, maxMs: 200, settleMs: 50 };
 
 function send(message: LoadMessage): void {
   parentPort?.postMessage(message);
@@ -47,7 +50,8 @@ function run({ spec, control }: LoadWorkerData): void {
   const load = openLoad(spec, control, nowMs);
   const batch: TimedSample[] = [];
   const intervalMs = spec.ratePerS === undefined ? undefined : 1000 / spec.ratePerS;
-  const readCpuWaitMs = cpuWaitCounter();
+  // Any work between back-to-back fsyncs makes them slower than fio's.
+  const readCpuWaitMs = spec.pausesForBatches ? (): number => 0 : cpuWaitCounter();
   originMs = clock.nowMs();
   let sentMs = -Infinity;
   let endMs = 0;
@@ -64,7 +68,7 @@ function run({ spec, control }: LoadWorkerData): void {
       const sample = load.step();
       if (sample === undefined) break;
       endMs = nowMs();
-      batch.push({ atMs: endMs, lateMs, cpuWaitMs: readCpuWaitMs() - waitedBeforeMs, ...sample });
+      batch.push(Object.assign(sample, { atMs: endMs, lateMs, cpuWaitMs: readCpuWaitMs() - waitedBeforeMs }));
       const isDue = spec.pausesForBatches
         ? endMs - sentMs >= PAUSE.everyMs
         : batch.length === BATCH_SAMPLES || endMs - sentMs >= BATCH_EVERY_MS;
@@ -72,7 +76,9 @@ function run({ spec, control }: LoadWorkerData): void {
       const recorded = Atomics.load(control, RECORDED);
       send({ kind: 'batch', batch: batch.splice(0), originMs });
       sentMs = endMs;
-      if (spec.pausesForBatches) Atomics.wait(control, RECORDED, recorded, PAUSE.maxMs);
+      if (!spec.pausesForBatches) continue;
+      Atomics.wait(control, RECORDED, recorded, PAUSE.maxMs);
+      Atomics.wait(control, STOP, 0, PAUSE.settleMs);
     }
   } finally {
     if (batch.length > 0) send({ kind: 'batch', batch: batch.splice(0), originMs });

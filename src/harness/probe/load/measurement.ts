@@ -8,7 +8,7 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { isStall } from '../../judge/disk/stalls.ts';
 import { p99IntervalMs, confidentVerdict } from '../../judge/disk/percentile.ts';
-import type { DiskLimits } from '../../judge/disk/checks.ts';
+import { type DiskLimits, judgeDisk } from '../../judge/disk/checks.ts';
 import type { Timing, Window } from '../../judge/disk/windows.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
@@ -249,11 +249,11 @@ function isFarFromBudget(
   { judgedMs, hostSplit }: Measurement,
   { budgetMs, limits, isUneven }: MeasureOptions,
 ): boolean {
-  const isAt = (latency: Latency, factor: number, verdict: Verdict): boolean =>
-    confidentVerdict(latency, factor * budgetMs, limits.confidence) === verdict;
-  const views = [hostSplit?.quiet.walFsyncMs, hostSplit?.net.walFsyncMs];
-  const isSlow = views.every((latency = judgedMs) => isAt(latency, EARLY_STOP_FACTOR, 'fail'));
-  return isSlow || (!isUneven && isAt(judgedMs, 1 / EARLY_STOP_FACTOR, 'pass'));
+  const isAt = (factor: number, verdict: Verdict): boolean =>
+    confidentVerdict(judgedMs, factor * budgetMs, limits.confidence) === verdict;
+  if (isAt(EARLY_STOP_FACTOR, 'fail'))
+    return judgeDisk([{ walFsyncMs: judgedMs, hostSplit }], limits)[0]!.verdict === 'fail';
+  return !isUneven && isAt(1 / EARLY_STOP_FACTOR, 'pass');
 }
 
 /** Combines two loads so that they stop together. */

@@ -67,9 +67,10 @@ export async function measureTraits(
   }
   if (trials.some(({ partial, samples }) => partial || samples === 0)) return undefined;
   const [busy, idle, scattered, large] = trials as [Measurement, Measurement, Measurement, Measurement];
+  // A rate limit slows back-to-back fsyncs down, and power saving those after a rest.
+  const smallMs = Math.min(busy.judgedMs.p50!, idle.judgedMs.p50!);
   // A difference of less than a tenth is noise.
-  const beyondSmallMs = ({ judgedMs }: Measurement): number =>
-    Math.max(judgedMs.p50! - busy.judgedMs.p50!, judgedMs.p50! / 10);
+  const beyondSmallMs = ({ judgedMs }: Measurement): number => Math.max(judgedMs.p50! - smallMs, judgedMs.p50! / 10);
   return {
     found: {
       busySyncMs: busy.syncMs,

@@ -39,7 +39,13 @@ export function observed(name: string, changes: Partial<Observations> = {}): Obs
 
 export const traitsOf = (busyMs: number, idleMs = busyMs, bytesPerS = 1e8, iops = 50_000): Partial<Probe> => ({
   load: { name: 'mine', writesPerS: 300, bytesPerS: 1e6, writesPerChain: 1 },
-  traits: { busySyncMs: exactly(busyMs), idleSyncMs: exactly(idleMs), idleMs: 50, bytesPerS, iops },
+  traits: {
+    busySyncMs: { ...exactly(busyMs), min: busyMs },
+    idleSyncMs: { ...exactly(idleMs), min: idleMs },
+    idleMs: 50,
+    bytesPerS,
+    iops,
+  },
 });
 
 const { upgradedChecks: _checks, ...FAST } = buildProbe({ samples: 1000 });
