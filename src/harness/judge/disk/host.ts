@@ -36,7 +36,7 @@ export function hostCause(delays: HostDelays, use: CpuUse | undefined): HostCaus
   const { lateShare, longestPauseMs, throttledShare = 0 } = delays;
   const stealShare = worstStealShare(delays);
   const explains = (share: number): boolean => share > dominantShare.value * lateShare;
-  if (explains(throttledShare)) return { id: 'host-quota', measured: throttledShare, remedy: 'more-cpu-quota' };
+  if (explains(throttledShare)) return { id: 'host-quota', measured: lateShare, remedy: 'more-cpu-quota' };
   const paused = { id: 'host-paused', measured: lateShare, remedy: 'find-pauses' } as const;
   // Competing for a CPU takes time slices of milliseconds.
   if (longestPauseMs >= dominantShare.value * stallLimitMs()) return paused;

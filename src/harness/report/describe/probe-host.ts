@@ -37,6 +37,6 @@ export function hostFacts({ hostDelays }: Probe): Fact[] {
   return [
     ['Time lost to host delays', formatPercent(lateShare)],
     ['Highest steal time', worst.map(({ cpu, share }) => `CPU ${cpu}: ${formatPercent(share)}`).join(', ')],
-    ['CPU throttling', ifKnown(throttledShare, formatPercent)],
+    ['Throttled by a CPU limit', ifKnown(throttledShare, (share) => (share > 0 ? 'yes' : 'no'))],
   ];
 }

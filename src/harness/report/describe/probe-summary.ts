@@ -52,7 +52,9 @@ export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict, ji
 export function probeOutcome(probe: Probe, verdict: Verdict = probe.verdict, jitter?: Reason): string {
   const diskVerdict = verdict === 'pass' ? verdict : diskVerdictOf(probe);
   const host = hostProblem(probe, verdict) ?? (jitter && jitterText(jitter.name!, jitter.measured!));
-  return joined([diskOutcome(probe, diskVerdict), host], diskVerdict === 'pass' ? ', but ' : '; also, ');
+  const disk = diskOutcome(probe, diskVerdict);
+  if (verdict === 'fail' && diskVerdict !== 'fail') return `fails because ${host}. The disk itself ${disk}`;
+  return joined([disk, host], diskVerdict === 'pass' ? ', but ' : '; also, ');
 }
 
 function diskOutcome(probe: Probe, verdict: Verdict): string {
@@ -212,13 +214,12 @@ export function probeNotes(probe: Probe): Item[] {
     (rulesOutVerdict ?? isUnsafe ?? false);
   const checks = checksOf(probe);
   const checksWithoutRow = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
-  // The headline already gives the reason for the first check.
-  const explained = checks
-    .slice(1)
-    .filter(
-      ({ verdict, because, measured = 0, needed = Infinity, unit }) =>
-        verdict === 'inconclusive' && unit === 'ms' && measured >= needed && because !== checks[0].because,
-    );
+  // The headline already gives the reason for the disk's first check.
+  const [first, ...others] = checks.filter((check) => !isHostCheck(check));
+  const explained = others.filter(
+    ({ verdict, because, measured = 0, needed = Infinity, unit }) =>
+      verdict === 'inconclusive' && unit === 'ms' && measured >= needed && because !== first!.because,
+  );
   return [
     ...explained.map(({ id, because }): Item => ({
       mark: 'inconclusive',

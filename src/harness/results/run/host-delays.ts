@@ -28,7 +28,7 @@ export const HostDelaysSchema = storedObject({
   lateShare: quantity,
   /** The fraction of time stolen from each CPU that the probe could use. Empty if the kernel does not report it. */
   stealByCpu: z.array(storedObject({ cpu: z.int(), share: quantity })),
-  /** The fraction of time for which a CPU quota throttled the probe. */
+  /** The time for which a CPU quota throttled the probe, summed over the CPUs, as a fraction of its duration. At most 1. */
   throttledShare: quantity.optional(),
   /** The longest fsync or commit that was not just a host pause, and the longest of all without the control's delays. */
   longestCallMs: quantity,

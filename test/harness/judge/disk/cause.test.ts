@@ -73,7 +73,7 @@ describe('another writer', () => {
     ['all the time', 'low-iops', () => true],
     ['at other times', 'low-iops', (t) => t % 15 === 9],
   ])('and fsyncs that are slow %s: %s', (_, code, isSlow) => {
-    expect(failing({ iops: 3000 }, slowWhen(isSlow), { samples }).causeCode).toBe(code);
+    expect(failing({ iops: 2000 }, slowWhen(isSlow), { samples }).causeCode).toBe(code);
   });
 
   it.each([

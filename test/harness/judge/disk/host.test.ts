@@ -57,7 +57,7 @@ describe('a host pause that would trigger an election', async () => {
       causeCode: 'host-paused',
       stalls: { count: 0 },
     });
-    expect(probe.text).toMatch(/meets etcd’s disk requirements, but the host paused/);
+    expect(probe.text).toMatch(/fails because the host paused .* The disk itself meets/);
     expect(probe.next).not.toMatch(/disk/);
     expect(checkOf(probe, 'stall').measured).toBeLessThan(10);
   });

@@ -21,7 +21,7 @@ it.each([
   ['qemu, 500 IOPS', 9, 'fail', ['low-iops']],
   ['2% slow flushes, with freezes', 9, 'fail', []],
   ['qemu, 150 IOPS after a burst', 13, 'fail', ['low-iops']],
-  ['Ceph', 33, 'inconclusive', ['host-steal']],
+  ['Ceph', 33, 'fail', ['slow-sync', 'host-steal']],
   ['qemu, with tar', 37, 'fail', ['stalls', 'host-steal']],
 ])('%s at %i percent steal time: %s', (name, stealPercent, verdict, causes) => {
   const { hostDelays } = recordings[name];
