@@ -10,7 +10,12 @@ export function runRecommendations(context: AdviceInput): Recommendation[] {
 }
 
 export function peerTimeouts(probes: readonly Probe[], peers: readonly ProbedPeer[]): Recommendation[] {
-  return timeoutsForPeers(probes, peers).map(recommendation);
+  return peers.length === 0 ? [] : timeoutsForPeers(probes, peers).map(recommendation);
+}
+
+/** Returns the timeouts for a probed disk at typical peer RTTs. */
+export function assumedTimeouts(probe: Probe): Recommendation[] {
+  return timeoutsForPeers([probe], []).map(recommendation);
 }
 
 /** Adds the peer RTTs to a probe, with the timeouts recommended for that disk and network. */

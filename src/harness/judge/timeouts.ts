@@ -99,7 +99,7 @@ export type ProbedPeer = NonNullable<Probe['peers']>[number];
 /** Uses the slowest disk and the highest RTT, because any member can become the leader. The current settings are unknown. */
 export function timeoutsForPeers(probes: readonly Probe[], peers: readonly ProbedPeer[]): TimeoutAdvice[] {
   const [slowest] = probes.toSorted((a, b) => (b.walFsyncMs.p999 ?? 0) - (a.walFsyncMs.p999 ?? 0));
-  if (slowest === undefined || peers.length === 0) return [];
+  if (slowest === undefined) return [];
   const farthest = farthestPeer(peers);
   const { size } = new Set(peers.map((peer) => peer.address));
   return adviseTimeouts({
@@ -107,7 +107,7 @@ export function timeoutsForPeers(probes: readonly Probe[], peers: readonly Probe
     settings: {},
     silencesMs: [],
     rtt: farthest && { id: 'probed-rtt', measured: farthest.rtt.meanMs, ...farthest, peers: size },
-    unknown: { id: 'local-peers', port: peers[0]!.address.split(':').at(-1)! },
+    unknown: peers[0] ? { id: 'local-peers', port: peers[0].address.split(':').at(-1)! } : { id: 'no-rtt' },
     disk: probedDiskLatency(slowest),
     longest: probes.map(longestProbedFsync).reduce((a, b) => (b.measured > a.measured ? b : a)),
   });

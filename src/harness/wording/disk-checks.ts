@@ -51,7 +51,7 @@ const NAMES: Readonly<Record<CheckId | HostCheckId, CheckNames>> = {
   'host-pause': {
     name: 'Longest pause',
     fault: ON_SLOW_HOST,
-    failure: 'the host paused long enough to trigger a leader election',
+    failure: 'the host paused so long that etcd could lose its leader',
   },
   'host-delay': { name: 'Scheduling delay p99', fault: ON_SLOW_HOST, failure: 'the host delays writes for too long' },
   'host-wal-fsync': {

@@ -28,7 +28,7 @@ const CAUSES: Wording<Cause, string> = {
   'low-throughput': ({ measured }) => `write throughput is limited to about ${RATES.writtenBytes(measured)}`,
   'low-iops': ({ measured }) => `random writes are limited to about ${RATES.writes(measured)}`,
   'burst-credits': ({ measured, burstPerS, counted }) =>
-    `the volume’s burst credits ran out, and it slowed from ${RATES[counted](burstPerS)} to ${RATES[counted](measured)}`,
+    `the volume’s burst credits ran out, and it slowed from at least ${RATES[counted](burstPerS)} to ${RATES[counted](measured)}`,
   'other-writer': ({ command, peakBytesPerS, idleWritesPerS }) => {
     const writer = `another process${command === undefined ? '' : ` (${command})`}`;
     return idleWritesPerS === undefined
@@ -42,8 +42,7 @@ const CAUSES: Wording<Cause, string> = {
   'host-quota': ({ measured }) => `a CPU limit throttled the probe ${formatPercent(measured)} of the time`,
   'host-steal': ({ measured }) => `the hypervisor withheld a CPU ${formatPercent(measured)} of the time (steal time)`,
   'host-busy': ({ measured }) => `other processes kept ${formatNumber(measured)} CPUs busy`,
-  'host-paused': ({ measured }) =>
-    `the host did not run the probe for ${formatPercent(measured)} of the time, not even a thread without I/O`,
+  'host-paused': ({ measured }) => `the host froze the probe ${formatPercent(measured)} of the time`,
 };
 
 export function causeText(cause: Cause): string {

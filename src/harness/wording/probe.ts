@@ -109,7 +109,7 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
     'steal-time': ({ stolenShare }) => `CPU steal time was ${formatPercent(stolenShare)} on the most affected CPU.`,
     'cgroup-limit': ({ reachedLimits = [] }) =>
       reachedLimits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
-        const caps = [writesPerS && `${writesPerS} writes/s`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];
+        const caps = [writesPerS && `${writesPerS} write IOPS`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];
         return `The probe reached the limit of ${caps.filter(Boolean).join(' and ')} set by the cgroup ${cgroup}. The disk itself may be faster.`;
       }),
     'live-etcd': ({ live }) => `A running etcd uses the same device (${live!.evidence}). The result includes its load.`,

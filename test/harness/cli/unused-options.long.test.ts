@@ -96,7 +96,7 @@ interface Call {
 const CLUSTER = '--nodes --pods --database-size --profile --set --peer-rtt-ms';
 const CONNECTION = '--cacert --cert --key --insecure-skip-tls-verify --user --metrics-endpoints --etcd-prefix';
 const FILES = '--report --junit --markdown';
-const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --warn-above-ms --accept --duration --details --json ${FILES}`;
+const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --strict-host --warn-above-ms --accept --duration --details --json ${FILES}`;
 const OF_LOAD = `${CLUSTER} ${CONNECTION} --duration --rate-scale --seed --client --generators --label --peer --strict-commits --json`;
 
 const CALLS: readonly Call[] = [
@@ -105,7 +105,7 @@ const CALLS: readonly Call[] = [
   { line: 'fleet probe --kubernetes', later: `${OF_FLEET} --all-at-once --peer-port` },
   {
     line: 'fleet probe --kubernetes --storage-class=a',
-    later: `${CLUSTER} --budget --strict-commits --warn-above-ms --accept --details`,
+    later: `${CLUSTER} --budget --strict-commits --strict-host --warn-above-ms --accept --details`,
   },
   {
     line: 'fleet probe --hosts=a --executable=@program',

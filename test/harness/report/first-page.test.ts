@@ -147,7 +147,9 @@ describe('the settings on the card', () => {
     expect(await panelOf(withPeers(probeOf(), [peer]))).toMatch(
       /default: 100 ms .*default: 1 s Based on a peer RTT of 200 ms/,
     );
-    expect(await panelOf(probeOf({ sizing }))).toMatch(/settings Quota 8 GiB .*--peer/);
+    expect(await panelOf(probeOf({ sizing }))).toMatch(
+      /Heartbeat interval 100 ms .*Election timeout 1 s .*Quota 8 GiB .*Assumes/,
+    );
   });
 });
 

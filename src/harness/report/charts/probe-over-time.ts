@@ -38,7 +38,9 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
   if (seconds.length < 2) return undefined;
   const spanS = spanOf(seconds);
   const isCrossed = seconds.some(({ max }) => max >= budgetMs);
-  const isPassed = checksOf(probe).some(({ id, verdict }) => id === 'wal-fsync' && verdict === 'pass');
+  const isPassed = checksOf(probe).some(
+    ({ id, verdict, quietShare }) => id === 'wal-fsync' && verdict === 'pass' && quietShare === undefined,
+  );
   const allowed =
     isCrossed && isPassed
       ? ` Individual seconds may exceed it, because it applies to the overall p99 (${formatMs(judgedLatency(probe).p99!)}).`

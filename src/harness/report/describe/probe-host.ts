@@ -5,6 +5,7 @@ import { checksOf, formatMs, formatPercent, type Probe, type Verdict } from '../
 import { checkNames } from '../../wording/disk-checks.ts';
 import type { Fact, Item } from '../blocks.ts';
 import { ifKnown, midSentence } from './parts.ts';
+import { judgedName } from './probe-recipes.ts';
 
 /** The host's part of the headline. Among warnings, only jitter is important enough. */
 export function hostProblem(probe: Probe, verdict: Verdict): string | undefined {
@@ -23,8 +24,11 @@ export function jitterText(metric: string, measuredMs: number): string {
 
 export function quietCallsNote(probe: Probe): Item[] {
   const { quietShare } = checksOf(probe).find((check) => check.quietShare !== undefined) ?? {};
-  if (quietShare === undefined) return [];
-  return [{ text: `The disk was judged on the ${formatPercent(quietShare)} of samples taken on a quiet host.` }];
+  if (quietShare !== undefined)
+    return [{ text: `The disk’s verdict excludes the ${formatPercent(1 - quietShare)} of samples near a host delay.` }];
+  const isInDoubt = checksOf(probe).some(({ id, causeCode }) => id === 'wal-fsync' && causeCode?.startsWith('host-'));
+  const p99Ms = isInDoubt && probe.hostDelays?.split.quiet.walFsyncMs?.p99;
+  return p99Ms ? [{ text: `Between the host’s delays, ${judgedName(probe)} p99 was ${formatMs(p99Ms)}.` }] : [];
 }
 
 /** More would bury the other facts on a large host. The JSON result has all. */

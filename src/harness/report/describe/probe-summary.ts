@@ -211,7 +211,8 @@ export function probeNotes(probe: Probe): Item[] {
     (code === 'steal-time' && probe.verdict !== 'pass' && !probe.hostDelays) ||
     (code === 'cpu-saturated' && diskVerdictOf(probe) !== 'pass') ||
     code.startsWith('fio-') ||
-    (rulesOutVerdict ?? isUnsafe ?? false);
+    // A cause has the same figure as the warning about the host.
+    (rulesOutVerdict ? !probe.causeCode?.startsWith('host-') : (isUnsafe ?? false));
   const checks = checksOf(probe);
   const checksWithoutRow = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
   // The headline already gives the reason for the disk's first check.

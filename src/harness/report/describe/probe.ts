@@ -1,5 +1,5 @@
 /** The report for one probe, including the disk's history. */
-import { probeTimeouts } from '../../assemble/advice.ts';
+import { assumedTimeouts, probeTimeouts } from '../../assemble/advice.ts';
 import { pluralize, formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import {
   answer,
@@ -37,7 +37,12 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
   const about = joined([hostLabel(environment), path, volume.device, volume.filesystem, volume.class]);
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
   const recommendations = probeTimeouts(probe);
-  const panel = settingsPanel({ recommendations, sizing: probe.sizing, roomBytes: probe.database?.roomBytes });
+  const panel = settingsPanel({
+    // Only a probe with a sizing has reproduced a whole member.
+    recommendations: recommendations.length === 0 && probe.sizing ? assumedTimeouts(probe) : recommendations,
+    sizing: probe.sizing,
+    roomBytes: probe.database?.roomBytes,
+  });
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? reportOnly(blocks) : blocks);
   const why = section('Checks', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));

@@ -141,7 +141,7 @@ export function settingsPanel(advice: Advice): FigurePanel | undefined {
     settingFigure('Quota', quota, formatBytes),
   ].filter((figure) => figure !== undefined);
   const notes = [
-    heartbeat ? rttBasisText(heartbeat) : 'For timeouts, measure the peer RTT with --peer HOST:2380.',
+    heartbeat && rttBasisText(heartbeat),
     sizing?.quotaReason === 'maximum' && 'The database may outgrow this quota.',
     sizing?.autoCompaction && 'The quota assumes automatic compaction.',
     buildSnippets(advice).warning,
