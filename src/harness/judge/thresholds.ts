@@ -155,7 +155,11 @@ const PROBE_THRESHOLDS = {
   writeWait: { value: 150, unit: 'ms', source: `${ETCD_MIXIN}, etcdGRPCRequestsSlow` },
   lateWakeUp: { value: 1, unit: 'ms', source: 'assumed: an idle host wakes a thread within a few tenths of that' },
   quietHost: { value: 0.1, unit: 'of the time', source: 'assumed: less delay rarely takes a call over its limit' },
-  minQuietCalls: { value: 0.1, unit: 'of the calls', source: 'assumed: fewer calls do not represent the workload' },
+  minQuietCalls: {
+    value: 0.25,
+    unit: 'of the calls',
+    source: 'measured: with 10% and 22% quiet calls, the host slowed those down too',
+  },
   stallEpisode: { value: 2, unit: 's', source: 'assumed: a disk clears the backlog of a stall within this time' },
   slowIdleSync: {
     value: 0.2,

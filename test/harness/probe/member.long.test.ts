@@ -9,7 +9,6 @@ import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import type { WorkerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/probe-line.ts';
-import { probeSummary } from '../../../src/harness/report/describe/probe-summary.ts';
 import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
@@ -87,25 +86,6 @@ describe('the default probe', () => {
     const result = await probe(runner);
     expect(result).toMatchObject({ verdict: 'fail', band: 'healthy' });
     expect(probeText(result)).toMatch(headline);
-  });
-
-  it.each([
-    [10, 'fail', 'Use storage that completes a small fsync'],
-    [300, 'fail', 'Use storage that completes a small fsync'],
-    [3000, 'inconclusive', 'Repeat the test on a host with dedicated CPUs.'],
-  ])('judges slow syncs while the host steals %d ticks: %s, and advises: %s', async (ticks, expected, advice) => {
-    let stolen = 0;
-    const text = (file: string) =>
-      file === '/proc/stat' ? `cpu0 1 1 1 1 1 1 1 ${(stolen += ticks)} 0 0\n` : undefined;
-    const result = await probe(
-      disk(() => 14),
-      {},
-      { tree: { ...recordedTree({ files: {}, links: {} }), text } },
-    );
-    const { verdict, notes, next } = probeSummary(result);
-    expect(verdict).toBe(expected);
-    expect(next.at(-1)).toContain(advice);
-    expect(notes.some((note) => note.text.includes('CPU steal time was'))).toBe(ticks > 10);
   });
 
   it('ends with the error of the commits, and leaves no files', async () => {

@@ -1,16 +1,24 @@
 /** Short versions of the benchmarks `stacks` and `host-noise`. */
+import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { worstStealShare } from '../../../src/harness/judge/disk/host.ts';
 import { etcdmarkOnHost } from '../../bench/support/noisy-host.mjs';
 import { withSlowVolume } from '../../bench/support/slow-volume.mjs';
 import { applyRemedy, etcdmarkOnStack, STACKS } from '../../bench/support/stacks.mjs';
-import { existsSync } from 'node:fs';
 import { describeWithPeers } from '../../support/peers.ts';
 import { mountRefusal } from '../../support/small-volume.ts';
 
 const itAsRoot = it.skipIf(mountRefusal() !== undefined);
-/** The stacks' daemons share the CPUs with the probe, so a burst of steal time can slow a healthy volume down. */
+/** A short probe has few samples, so one hiccup of the host can change its result. */
 const RETRY = { retry: 2 };
-const probeOn = (settings, duration = '10s') => etcdmarkOnStack(settings, 'probe', '--duration', duration);
+/** The stacks' daemons share the CPUs with the probe. With more steal time, a volume is slower than its settings. */
+const MAX_STEAL_SHARE = 0.1;
+
+async function probeOn(settings, skip, duration = '10s', ...flags) {
+  const probe = await etcdmarkOnStack(settings, 'probe', '--duration', duration, ...flags);
+  skip(worstStealShare(probe.hostDelays) > MAX_STEAL_SHARE, 'too much steal time');
+  return probe;
+}
 
 describeWithPeers(['qemu-storage-daemon', 'nbdkit', 'nbdfuse', 'ceph-osd'], 'a probe of a real volume', () => {
   // The changes make each fault clear within a short probe, on a fast host too.
@@ -27,14 +35,14 @@ describeWithPeers(['qemu-storage-daemon', 'nbdkit', 'nbdfuse', 'ceph-osd'], 'a p
     async ([name, changes, duration], { skip }) => {
       const settings = { ...STACKS[name].settings, ...changes };
       skip(settings.KIND === 'blkio' && !existsSync('/sys/fs/cgroup/blkio'), 'needs cgroup v1');
-      const probe = await probeOn(settings, duration);
+      const probe = await probeOn(settings, skip, duration);
       expect(probe).toMatchObject({ diskVerdict: 'fail', causeCode: STACKS[name].cause });
-      expect((await probeOn(applyRemedy(settings, probe))).diskVerdict).not.toBe('fail');
+      expect((await probeOn(applyRemedy(settings, probe), skip)).diskVerdict).not.toBe('fail');
     },
   );
 
-  itAsRoot('does not blame a limit on Ceph, which has none', RETRY, async () => {
-    const probe = await etcdmarkOnStack(STACKS.ceph.settings, 'probe', '--duration', '10s', '--budget', '2ms');
+  itAsRoot('does not blame a limit on Ceph, which has none', RETRY, async ({ skip }) => {
+    const probe = await probeOn(STACKS.ceph.settings, skip, '10s', '--budget', '2ms');
     expect(probe).toMatchObject({ diskVerdict: 'fail', causeCode: 'slow-sync' });
   });
 
@@ -42,7 +50,8 @@ describeWithPeers(['qemu-storage-daemon', 'nbdkit', 'nbdfuse', 'ceph-osd'], 'a p
     const probe = await withSlowVolume({ SYNC_MS: 0.3, TMPDIR: '/dev/shm' }, (path) =>
       etcdmarkOnHost('pauses', 'probe', path, '--duration', '9s'),
     );
-    expect(probe).toMatchObject({ verdict: 'fail', reason: 'host-pause', stalls: { count: 0 } });
+    expect(probe).toMatchObject({ verdict: 'fail', hostVerdict: 'fail' });
+    expect(probe.checks.find(({ id }) => id === 'stall').verdict).toBe('pass');
     expect(probe.hostDelays.longestPauseMs).toBeGreaterThan(1400);
   });
 });

@@ -8,7 +8,6 @@ import type { DiskCheck, UnjudgedProbe, DiskRemedy } from './types.ts';
 import { ALLOWED_SLOW_SHARE } from './percentile.ts';
 import { MIN_RECURRING_STALLS } from './stalls.ts';
 import { longestProbedMs } from './stored.ts';
-import { MIN_MEASURED_SHARE } from './volume.ts';
 import { commitSize, DEVICE_WRITES_PER_SYNC, MAX_WRITE_PAGES, PAGE_BYTES, RECENT_BATCH_SIZES } from './writes.ts';
 
 interface LimitFigures {
@@ -154,7 +153,7 @@ function sizeProvision(
   const amount = (key: keyof Speed): number => roundUp(SAFETY_FACTOR * Math.max(minimum[key], has[key]));
   // The binding limit also caps what the probe can measure of the other resource.
   const cap = isIops ? (has.iops * MAX_WRITE_PAGES * PAGE_BYTES) / MIB : (has.mibPerS * MIB) / PAGE_BYTES;
-  const lacksOther = has[other] < Math.min(minimum[other], MIN_MEASURED_SHARE * cap);
+  const lacksOther = has[other] < Math.min(minimum[other], dominantShare.value * cap);
   return { [binding]: amount(binding), ...(lacksOther && { [other]: amount(other) }) };
 }
 

@@ -44,7 +44,7 @@ export function judgeWithoutHost(
   if (quietShare >= 1 - quietHost.value)
     return measured.verdict === 'fail' && quiet!.slowShare! <= ALLOWED_SLOW_SHARE ? inDoubt : measured;
   if ((quiet ? discountedShare(quiet, net) : discountedShare(net, measured)) <= ALLOWED_SLOW_SHARE) return inDoubt;
-  return quiet?.verdict === 'fail' || net.verdict === 'fail' ? measured : open;
+  return (quiet ?? net).verdict === 'fail' ? measured : open;
 }
 
 /**

@@ -109,10 +109,11 @@ function hostDoubts({ hostSplit }: Window, delays: HostDelays | undefined): Doub
   const { lateShare, longestPauseMs, longestCallMs, longestNetCallMs } = delays;
   const doubt = { code: 'host-delays', rulesOut: ['fail'] } as const;
   const lostMs = longestCallMs - longestNetCallMs;
+  const isCallDelayed = lostMs >= DEFAULT_THRESHOLDS.quietHost.value * longestCallMs;
   const isLate = lateShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
   const unsplit = checksAffectedIn('percentile', 'rate').filter((id) => isLate && !hostSplit?.net[timingOf(id)!]);
   return [
-    { ...doubt, checks: lostMs > 0 ? checksAffectedIn('maximum') : [], explainedTime: { totalMs: lostMs } },
+    { ...doubt, checks: isCallDelayed ? checksAffectedIn('maximum') : [], explainedTime: { totalMs: lostMs } },
     { ...doubt, checks: unsplit, explainedTime: { share: lateShare, longestMs: longestPauseMs } },
   ];
 }

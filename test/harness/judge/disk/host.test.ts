@@ -5,13 +5,15 @@ import { modelFromProbe } from '../../../../src/harness/assemble/disk-model.ts';
 import { buildFleetResult } from '../../../../src/harness/assemble/fleet.ts';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { hostCause, worstStealShare } from '../../../../src/harness/judge/disk/host.ts';
+import { watchCpuUse } from '../../../../src/harness/probe/cpu-use.ts';
 import { renderText, withHeadline } from '../../../../src/harness/report/index.ts';
 import { hostDelayChart } from '../../../../src/harness/report/charts/host-delays.ts';
 import { probeLatencyChart } from '../../../../src/harness/report/charts/probe-over-time.ts';
 import { schemaWarning } from '../../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../../src/harness/store/bundles.ts';
-import { bucketed, loaded } from '../loaded.ts';
+import { bucketed, loaded, timed } from '../loaded.ts';
 import { freezing, probeOf } from './formula-disk.ts';
+import { judged, observed } from './observations.ts';
 
 const sometimes = (share, slowMs) => {
   const random = seededRandom(1);
@@ -162,6 +164,17 @@ it('does not warn about a host that is late for 1% of the time', async () => {
   expect([warnings, checks.filter(({ isWarning }) => isWarning)]).toEqual([[], []]);
 });
 
+it.each([
+  [20, 'fail'],
+  [400, 'inconclusive'],
+])('judges a 905 ms stall with a host pause of %i ms in it: %s', async (pauseMs, verdict) => {
+  const probe = await probeOf(
+    { wal: (atMs) => (atMs === 30_000 ? 905 : 3), host: freezing(pauseMs, 30_500) },
+    { durationS: 40 },
+  );
+  expect(checkOf(probe, 'stall').verdict).toBe(verdict);
+});
+
 it('runs for the whole --duration on a slow disk', async () => {
   expect((await probeOf({ wal: () => 39 }, { durationS: 40 })).durationS).toBeCloseTo(40, 0);
 });
@@ -169,8 +182,24 @@ it('runs for the whole --duration on a slow disk', async () => {
 const oneOfSixteen = Array.from({ length: 16 }, (_, cpu) => ({ cpu, share: cpu === 3 ? 0.1 : 0 }));
 
 it('reports the steal time of the one busy CPU among sixteen', () => {
-  expect(worstStealShare({ stealByCpu: oneOfSixteen })).toBe(0.1);
+  let elapsedS = 0;
+  const stat = () =>
+    oneOfSixteen.map(({ cpu, share }) => `cpu${cpu} 1 1 1 1 1 1 1 ${100 * share * elapsedS} 0 0`).join('\n');
+  const tree = { text: (file) => (file === '/proc/stat' ? stat() : 'Cpus_allowed_list: 0-15') };
+  const read = watchCpuUse(tree, { nowMs: () => 1000 * elapsedS });
+  elapsedS = 60;
+  expect(worstStealShare(read())).toBeCloseTo(0.1);
 });
+
+it.each([0.005, 0.06, 0.5])(
+  'fails a disk that is slow while the control is on time, with a steal share of %d',
+  (stolenShare) => {
+    const slow = { walFsyncMs: timed(1000, 100, 14) };
+    const windows = [{ ...slow, hostSplit: { quiet: slow, net: slow } }];
+    const { diskVerdict, warnings } = judged(slow, { windows, observations: observed('sata-ssd', { stolenShare }) });
+    expect([diskVerdict, warnings.some(({ code }) => code === 'steal-time')]).toEqual(['fail', stolenShare > 0.01]);
+  },
+);
 
 it.each([
   ['host-quota', { throttledShare: 0.1 }],

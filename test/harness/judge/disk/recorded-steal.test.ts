@@ -16,6 +16,8 @@ it.each([
   ['qemu, 110 MiB/s, first short probe', 33, 'inconclusive', ['host-steal']],
   ['qemu, 110 MiB/s, second short probe', 38, 'inconclusive', ['host-steal']],
   ['qemu, 110 MiB/s', 39, 'inconclusive', ['host-steal']],
+  ['fast flushes, with freezes', 43, 'inconclusive', ['host-steal']],
+  ['fast flushes, under a CPU quota', 7, 'inconclusive', ['host-quota']],
   // Slow volumes, which must not pass. The recordings lack the disk counters that show burst credits and other writers.
   ['qemu, 6 MiB/s', 6, 'fail', ['low-throughput']],
   ['qemu, 500 IOPS', 9, 'fail', ['low-iops']],
