@@ -4,7 +4,7 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CHECKS, type DiskLimits, isSettled, judgeDisk, likelyVerdict } from './checks.ts';
 import { stallLimitMs } from './stalls.ts';
-import type { DiskCheck, HostCheck, HostRemedy } from './types.ts';
+import type { DiskCheck, Doubt, HostCheck, HostRemedy } from './types.ts';
 import type { Window } from './windows.ts';
 
 const { dominantShare, freeCpus } = DEFAULT_THRESHOLDS;
@@ -17,6 +17,14 @@ export type HostCause = Ruling<
   'host-quota' | 'host-steal' | 'host-busy' | 'host-paused',
   { remedy: HostRemedy; measured: number }
 >;
+
+/** The doubt that names each cause of the host's delays. */
+export const HOST_DOUBTS: Readonly<Record<HostCause['id'], Doubt['code']>> = {
+  'host-quota': 'cpu-wait',
+  'host-busy': 'cpu-wait',
+  'host-steal': 'steal-time',
+  'host-paused': 'host-delays',
+};
 
 export function isHostCheck({ id }: { readonly id: string }): boolean {
   return id.startsWith('host-');

@@ -12,7 +12,7 @@ import { minVolumeFor } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type DiskCause, diskCause, otherWriterCause } from './cause.ts';
 import { checksAffectedIn, type DiskLimits, judgeDisk, lacksSamples, thresholdsFor, timingOf } from './checks.ts';
-import { asWarning, type HostCause, hostCause, judgeControl, judgeJitter } from './host.ts';
+import { asWarning, HOST_DOUBTS, type HostCause, hostCause, judgeControl, judgeJitter } from './host.ts';
 import { classifyBand, confidentVerdict } from './percentile.ts';
 import type { DiskCheck, Doubt, HostCheck, UnjudgedProbe } from './types.ts';
 import { longestProbedMs } from './stored.ts';
@@ -175,14 +175,6 @@ function withRemedies(checks: readonly DiskCheck[], measured: MeasuredProbe): Pr
   const writer = worst && activity && otherWriterCause(document, worst, activity);
   return checks.map((check) => withRemedy(check, measured, writer));
 }
-
-/** The doubt that names each cause of the host's delays. */
-const HOST_DOUBTS: Readonly<Record<HostCause['id'], Doubt['code']>> = {
-  'host-quota': 'cpu-wait',
-  'host-busy': 'cpu-wait',
-  'host-steal': 'steal-time',
-  'host-paused': 'host-delays',
-};
 
 /** Replaces the check's default remedy if the probe has a more specific one. */
 function withRemedy(check: DiskCheck, measured: MeasuredProbe, writer: DiskCause | undefined): ProbeCheck {

@@ -3,11 +3,10 @@ import { type Check, checksOf, type Probe, worstFirst, type Latency, emptyLatenc
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CHECKS, checksAffectedIn, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
 import type { CheckId, DiskCheck, Doubt } from './types.ts';
-import { isHostCheck } from './host.ts';
+import { HOST_DOUBTS, isHostCheck } from './host.ts';
 import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
-const HOST_DOUBTS = ['cpu-wait', 'steal-time', 'host-delays'] as const;
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
 /** Returns the longest operation in any step, except for host pauses. A stall that hit a commit or another step could hit the WAL next time. */
@@ -43,7 +42,7 @@ function isStoredAsValue({ id, doubt }: Check): boolean {
 function checksForEtcd(probe: Probe): DiskCheck[] {
   const { walFsyncMs, backendCommitMs, writeWaitMs, slowestPeriod, confidence, isStrict, warnings } = probe;
   // The host's delays were evaluated against the probe's own limits, so they count only if they left a check open.
-  const code = HOST_DOUBTS.find((doubt) => checksOf(probe).some((check) => check.doubt === doubt));
+  const code = Object.values(HOST_DOUBTS).find((doubt) => checksOf(probe).some((check) => check.doubt === doubt));
   const byHost: Doubt[] = code ? [{ code, checks: checksAffectedIn('percentile'), rulesOut: ['fail'] }] : [];
   const [longestMs, doubts] = [longestProbedMs(probe), [...doubtsFor(warnings.map(({ code }) => code)), ...byHost]];
   const timings = { walFsyncMs, backendCommitMs, writeWaitMs, hostSplit: probe.hostDelays?.split };
