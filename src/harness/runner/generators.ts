@@ -80,6 +80,8 @@ export class Generators {
     const shards = this.senders.length;
     const mostInFlight = Math.ceil((load.mostInFlight ?? Infinity) / shards);
     const task = { ...load, kind: 'load', shards, mostInFlight } as const;
+    // The first watch process starts up during the preload.
+    if (load.profile.watches.length > 0) this.watcher(0);
     await interruptible(
       Promise.all(this.senders.map((sender, shard) => sender.prepare({ ...task, shard, preloaded }))),
       signal,
@@ -96,14 +98,16 @@ export class Generators {
     });
     const revision = header?.revision ?? 0;
     const all = planWatches(profile, keyspace, revision, version);
-    for (let i = 0; i < Math.min(this.places?.length ?? 1, all.length); i++) {
-      watchers.push((this.watchers[i] ??= new Generator(this.listeners, this.places?.[i]?.start)));
-    }
+    for (let i = 0; i < Math.min(this.places?.length ?? 1, all.length); i++) watchers.push(this.watcher(i));
     const opening = watchers.map((watcher, holder) => {
       const watches = all.filter((_, i) => i % watchers.length === holder);
       return watcher.prepare({ kind: 'watch', connect, watches, warmupMs: profile.warmup });
     });
     await interruptible(Promise.all(opening), signal);
+  }
+
+  private watcher(index: number): Generator {
+    return (this.watchers[index] ??= new Generator(this.listeners, this.places?.[index]?.start));
   }
 
   async run(startMs: number): Promise<void> {

@@ -40,6 +40,12 @@ const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
  */
 const DEFAULT_WORKLOAD_S = 10;
 
+/**
+ * The warm-up before a workload of the default duration. A colder member is only slower, so a pass holds, and a rerun gets the full
+ * warm-up. Without any warm-up, the bundled server's p99 is up to 2.5 times as high.
+ */
+const SHORT_WARM_UP_S = 1;
+
 /** One CPU per member and one for the load generator. With fewer, the workloads would measure CPU contention. */
 const MIN_CPUS_FOR_THREE_MEMBERS = DEFAULT_MEMBERS + 1;
 
@@ -199,7 +205,8 @@ async function assess(
         disk,
         maintenanceTimes,
       };
-      return unlessInterrupted(measureWorkload(load, { ...args, durationS: loadS }, context), signal).catch(
+      const own = mayExtend && loadS === DEFAULT_WORKLOAD_S ? { warmUpS: SHORT_WARM_UP_S, ...context } : context;
+      return unlessInterrupted(measureWorkload(load, { ...args, durationS: loadS }, own), signal).catch(
         (error: unknown) => {
           if (error instanceof VolumeFaultError && runs.length > 0) onLoads?.(buildAssessment(runs, profiles, error));
           throw error;
