@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const ALL = 'test/**/*.test.ts';
 /** Tests that take several seconds, or need another program. */
@@ -41,6 +42,16 @@ const WORKERS: Record<string, number> = {
   install: 1,
 };
 
+/** Files that take several minutes. Without its cache, Vitest orders by file size, so one of them could run last and alone. */
+const SLOWEST = /\/(real-database|error-rates|interrupts|machines|new-results|fresh-fields)\.long\.test\.ts$/;
+
+class SlowestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (SLOWEST.test(moduleId) ? 0 : 1);
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+  }
+}
+
 const SOURCES = resolve(import.meta.dirname, 'src');
 const COMPILED = resolve(import.meta.dirname, 'dist');
 
@@ -58,6 +69,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     reporters: ['default', './test/support/skipped-reporter.ts'],
     globalSetup: ['test/support/global-setup.ts'],
+    sequence: { sequencer: SlowestFirst },
     maxWorkers: WORKERS[mode] ?? 2,
     projects: (MODES[mode] ?? [{ name: 'any', include: [ALL] }]).map((files) => ({
       // Their scripts build first. `vi.mock` works only on the sources.
