@@ -31,6 +31,7 @@ import { ASSESS_OPTIONS, assessTask } from './tasks/assess.ts';
 import { callTask } from './tasks/call.ts';
 import { clusterTask, LOCAL_CLUSTER_OPTIONS, type LocalCluster } from './tasks/cluster.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask } from './tasks/diagnose.ts';
+import { asDiskGrid } from './tasks/disk-grid.ts';
 import { GATE_OPTIONS, gateTask } from './tasks/gate.ts';
 import { assertNoVolumeFault } from './tasks/load-options.ts';
 import { PLAN_OPTIONS } from './tasks/plan-options.ts';
@@ -111,7 +112,7 @@ export async function render(
   const one = Array.isArray(result) ? combineResults(result.map(upgradeResult)) : upgradeResult(result as Result);
   if (format === 'junit') return renderJUnit(one);
   const settings = SETTING_FORMATS.find((name) => name === format);
-  if (settings === undefined) return renderOne(one, format as Format, options);
+  if (settings === undefined) return renderOne(asDiskGrid(one), format as Format, options);
   if (one.kind !== 'plan')
     throw new UsageError(`the ${format} format is only available for plans: use text, markdown or html`);
   return planSettingsText(one, settings);

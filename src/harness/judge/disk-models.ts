@@ -3,6 +3,11 @@ import { type DiskModel, modelQuantileMs } from '../../common/disk-models/index.
 import { isMeasured, type Run, type Verdict } from '../results/run/index.ts';
 import { stallLimitMs } from './disk/stalls.ts';
 import type { Ruling } from './ruling.ts';
+import { workloadReasons, workloadVerdict } from './assessment.ts';
+import { cpuShortage } from './cpu-waits.ts';
+import { memberChecks } from './run/disks.ts';
+import { isMiss } from './run/reasons.ts';
+import { runWaits } from './run/timeline.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
@@ -45,7 +50,13 @@ export type SlowerDisk = Ruling<'slower-disk', { model: string; measured: number
 export function judgeRunOnModel(run: Run, model: DiskModel): { verdict: Verdict; doubt: SlowerDisk | undefined } {
   // Competing I/O makes the simulated disk slower than the model's latencies.
   const doubt = run.target.neighbour === undefined ? slowerThanModel(run, model) : undefined;
-  return { verdict: doubt !== undefined && run.verdict === 'fail' ? 'inconclusive' : run.verdict, doubt };
+  const failures = workloadReasons(run).filter(({ verdict }) => verdict === 'fail');
+  // A bundled member that runs out of CPU misses the workload's limits on any disk.
+  const isCpuBound =
+    cpuShortage(runWaits(run))?.id === 'saturated' && !memberChecks(run).some(({ verdict }) => verdict === 'fail');
+  const verdict = workloadVerdict(run);
+  const isExcused = verdict === 'fail' && (doubt !== undefined || isCpuBound) && failures.every(isMiss);
+  return { verdict: isExcused ? 'inconclusive' : verdict, doubt };
 }
 
 /** A model can only slow a disk down. If the real disk is slower, the run measures the real disk. */

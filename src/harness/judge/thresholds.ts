@@ -182,6 +182,16 @@ const PROBE_THRESHOLDS = {
     unit: '× as many slow seconds as without other I/O',
     source: 'assumed: a smaller difference can be a coincidence',
   },
+  diskMedianNoise: {
+    value: 1.5,
+    unit: '× the other disk’s p50',
+    source: 'benchmark fio-parity: two tests of one disk differ by up to 1.25',
+  },
+  diskTailNoise: {
+    value: 2,
+    unit: '× the other disk’s p99',
+    source: 'benchmark fio-parity: two tests of one disk differ by up to about 2',
+  },
   implausibleSync: { value: 10, unit: 'µs', source: 'fio and similar tools: no flash device is this fast' },
   cachedSync: { value: 100, unit: 'µs', source: 'fsync takes 12 to 58 µs on drives with power-loss protection' },
   networkSync: { value: 150, unit: 'µs', source: 'half of the fastest fsync measured on gp3 (327 µs)' },

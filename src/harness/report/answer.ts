@@ -1,5 +1,6 @@
 /** Adds the top-level `text` (the headline) and `reason` (a code for what decided the verdict) to a result. */
 import { decidingResult } from '../judge/gate/ranking.ts';
+import { buildGrid } from '../judge/disk-grid.ts';
 import { workloadReasons } from '../judge/assessment.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
@@ -35,8 +36,11 @@ function decidingReasonCode(result: Result): string {
     }
     case 'run':
       return runReason(result);
-    case 'disk-comparison':
-      return result.notMeasured && result.verdict !== 'fail' ? 'partial' : runReason(worstFirst(result.disks)[0]!.run);
+    case 'disk-comparison': {
+      const { isComplete, probe, cells } = worstFirst(buildGrid(result).rows)[0]!;
+      if (result.verdict !== 'fail' && (result.notMeasured || !isComplete)) return 'partial';
+      return probe?.verdict === result.verdict ? probeReason(probe) : runReason(worstFirst(cells)[0]!.run);
+    }
     case 'assessment': {
       const { metric } = result.decision ?? assessmentDecision(result.runs);
       return metric.startsWith('disk.') ? probeReason(result.runs[0]!.disk!) : metric;

@@ -48,6 +48,8 @@ export interface DataTable {
   readonly rows: readonly (readonly Cell[])[];
   /** Left-aligns the cells as text instead of right-aligning them as numbers. */
   readonly words?: boolean;
+  /** Every cell has a verdict, so the cells are aligned on their signs, and colored in HTML. */
+  readonly isGrid?: boolean;
   /** Not shown on a terminal. */
   readonly note?: string | undefined;
 }
@@ -189,6 +191,12 @@ export const section = (title: string, ...blocks: Blocks[]): Blocks => ({
   title,
   blocks: flat(blocks),
 });
+
+/** A panel as one line of text, for a terminal. */
+export function panelSection({ title, figures, note }: FigurePanel): Blocks {
+  const values = figures.map(({ label, value }) => `${label} ${value}`).join(' · ');
+  return section(`${title} (more with --details)`, paragraph(values), paragraph(note));
+}
 
 /** A section that links and style rules can refer to. */
 export function sectionWithId(id: string, title: string, ...blocks: Blocks[]): Blocks {

@@ -27,6 +27,14 @@ function buildSuites(result: Result): string[] {
       return result.runs.flatMap(buildSuites);
     case 'assessment':
       return assessmentSuites(result.runs);
+    case 'disk-comparison': {
+      const cells = result.disks.map(({ model, run, verdict, note }) => ({
+        metric: `${model}: ${run.profile.name}`,
+        verdict,
+        text: note ?? workloadReasons(run)[0]?.text ?? '',
+      }));
+      return [suite('etcdmark disk-comparison', 'etcdmark.disk-comparison', [verdictCase(result), ...cells], 0)];
+    }
     case 'gate':
       return [gateSuite(result, 'etcdmark gate', 'etcdmark.gate')];
     case 'gates':

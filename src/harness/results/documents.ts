@@ -23,7 +23,7 @@ export const ProbesSchema = documentSchema('probes', {
   history: listOf(ProbeSchema).optional(),
 });
 
-/** A run on one disk model. The verdict is the run's, unless `note` says that the real disk was slower than the model. */
+/** One workload on one disk. `model` is the disk's name or path. `note` says that the real disk was slower than the simulated one. */
 export const DiskResultSchema = object({ model: text, run: RunSchema, verdict, note: text.optional() });
 export type DiskResult = z.infer<typeof DiskResultSchema>;
 

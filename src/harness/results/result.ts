@@ -5,7 +5,7 @@ import { PlanSchema } from './plan.ts';
 import { CauseChangeSchema, DiagnosisSchema } from './diagnosis/schema.ts';
 import { ComparisonSchema, GateSchema, GatesSchema, HistorySchema, SelfTestSchema, type GateDocument } from './gate.ts';
 import * as documents from './documents.ts';
-import { documentSchema, listOf, text, texts, verdict } from './run/fields.ts';
+import { documentSchema, listOf, object, text, texts, verdict } from './run/fields.ts';
 import { ProbeSchema } from './run/probe.ts';
 import { RunSchema } from './run/run.ts';
 import { DryRunSchema, type Profile } from '../workload/index.ts';
@@ -15,11 +15,15 @@ export const RESULT_SCHEMAS = {
   run: RunSchema,
   probe: ProbeSchema.extend({ history: documents.ProbesSchema.shape.history }),
   runs: documents.RunsSchema,
-  assessment: documents.AssessmentSchema,
+  /** `plan` is the input of --plan. */
+  assessment: documents.AssessmentSchema.extend({ plan: PlanSchema.optional() }),
   'disk-comparison': documentSchema('disk-comparison', {
     verdict,
     disks: listOf(documents.DiskResultSchema, 1),
-    /** The models that an interruption left without a run. */
+    /** The disk to use, or several equal ones. */
+    recommended: texts.optional(),
+    errors: listOf(object({ model: text, text })).optional(),
+    /** The disks that an interruption or an error left without a run. */
     notMeasured: texts.optional(),
     plan: PlanSchema.optional(),
   }),

@@ -1,15 +1,26 @@
 /** Builds and unpacks results that contain several runs or probes. */
+import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../common/base/errors.ts';
 import { withSizing, worstProbe } from '../assemble/probe.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { combineRunSizings } from '../judge/assessment.ts';
 import type { Result, ResultOf } from '../report/index.ts';
+import type { Plan } from '../results/plan.ts';
+import { plannedNeeds } from './capacity-inputs.ts';
 import { worstVerdict, type Probe, type Run, type Verdict } from '../results/run/index.ts';
 
-export function bundleAssessment(runs: readonly Run[]): ResultOf<'assessment'> {
+export function bundleAssessment(runs: readonly Run[], plan?: Plan): ResultOf<'assessment'> {
   const decision = assessmentDecision(runs);
   const disk = runs[0]?.disk && withSizing(runs[0].disk, combineRunSizings(runs));
-  return { schemaVersion: 1, kind: 'assessment', verdict: decision.verdict, decision, disk, runs };
+  return {
+    schemaVersion: 1,
+    kind: 'assessment',
+    verdict: decision.verdict,
+    decision,
+    disk,
+    runs,
+    ...(plan && { plan }),
+  };
 }
 
 /** Bundles probes into one result. A single probe is returned unwrapped, unless it comes from fio output with several jobs. */
@@ -27,7 +38,7 @@ export function runsIn(result: Result): readonly Run[] {
   return result.kind === 'runs' || result.kind === 'assessment' ? result.runs : [];
 }
 
-/** Combines several runs, or several probes, into one result for comparison. */
+/** Combines several runs, several probes, or a plan and its assessment into one result. */
 export function combineResults(results: readonly Result[]): Result {
   if (results.length === 1) return results[0]!;
   if (results.every((result) => result.kind === 'probe' || result.kind === 'probes')) {
@@ -36,5 +47,14 @@ export function combineResults(results: readonly Result[]): Result {
   if (results.every((result) => runsIn(result).length > 0)) {
     return { schemaVersion: 1, kind: 'runs', runs: results.flatMap(runsIn) };
   }
-  throw new UsageError('one report can combine only runs, or only probes: render these results separately');
+  const plan = results.find((result) => result.kind === 'plan');
+  const assessment = results.find((result) => result.kind === 'assessment');
+  if (plan && assessment && results.length === 2) {
+    const tested = assessment.runs[0]!.disk?.plan;
+    if (Object.hasOwn(plan, 'order') && isDeepStrictEqual(tested, plannedNeeds(plan))) return { ...assessment, plan };
+    throw new UsageError('the assessment did not test this plan: repeat it with etcdmark assess PATH --plan FILE');
+  }
+  throw new UsageError(
+    'one report can combine only runs, only probes, or a plan and its assessment: render these results separately',
+  );
 }

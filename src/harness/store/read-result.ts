@@ -13,16 +13,23 @@ import { describeFileError } from './new-file.ts';
 import { parseResult, parseStoredProbe } from './parse-result.ts';
 
 export const PROBE_FILE = /^probe-.*\.json$/;
+/** Files that `assess` stores beside its run directories. */
+export const COMPARISON_FILE = 'disk-comparison.json';
+export const PLAN_FILE = 'assessed-plan.json';
 const RUN_DIRECTORY = /^\d{4}-[\d-]+T[\d-]+Z-[^.]*$/;
 
 /** Reads a file of saved `--json` output, or a result directory from `run`, `assess` or `probe --history`. */
 export async function readResult(path: string): Promise<Result> {
   const names = await listDirectory(path);
   if (names === undefined) return parseResult(await readResultText(path), path);
-  if (names.includes('run.json')) return readResult(join(path, 'run.json'));
+  const whole = ['run.json', COMPARISON_FILE].find((name) => names.includes(name));
+  if (whole !== undefined) return readResult(join(path, whole));
   const runs = await runDirectoriesIn(path);
   // `assess` writes an overall report next to its run directories.
-  if (runs.length > 0 && names.includes('report.html')) return bundleAssessment(await Promise.all(runs.map(loadRun)));
+  if (runs.length > 0 && names.includes('report.html')) {
+    const plan = names.includes(PLAN_FILE) ? await readResult(join(path, PLAN_FILE)) : undefined;
+    return bundleAssessment(await Promise.all(runs.map(loadRun)), plan?.kind === 'plan' ? plan : undefined);
+  }
   if (runs.length > 1) throw new UsageError(`${path} contains several runs: use one of ${runs.join(', ')}`);
   if (runs.length === 1) return readResult(runs[0]!);
   const files = names.filter((name) => PROBE_FILE.test(name)).map((name) => join(path, name));

@@ -9,7 +9,9 @@ import { renderIntervalLog } from '../report/interval-log.ts';
 import { renderPrometheusText } from '../report/prometheus-text.ts';
 import { serializeRun, type Run } from '../results/run/index.ts';
 import { describeFileError, assertDirectoryWritable } from './new-file.ts';
+import { runsIn } from './bundles.ts';
 import { partialWriter } from './partial.ts';
+import { COMPARISON_FILE, PLAN_FILE } from './read-result.ts';
 
 interface RunPaths {
   readonly directory: string;
@@ -49,9 +51,15 @@ export async function writeComparisonPage(comparison: ResultOf<'disk-comparison'
 }
 
 /** Creates a directory with one run directory per workload. Resolves to the path of the overall report. */
-export async function writeAssessmentDirectory(assessment: ResultOf<'assessment'>, root: string): Promise<string> {
-  const { runs } = assessment;
+export async function writeAssessmentDirectory(
+  assessment: ResultOf<'assessment' | 'disk-comparison'>,
+  root: string,
+): Promise<string> {
+  const runs = runsIn(assessment);
   const directory = await newRunDirectory(root, directoryName(runs[0]!.startedAt, 'assess'));
+  const [name, document] =
+    assessment.kind === 'assessment' ? [PLAN_FILE, assessment.plan] : [COMPARISON_FILE, assessment];
+  if (document) await writeNew(join(directory, name), `${JSON.stringify(withHeadline(document))}\n`);
   const links: string[] = [];
   for (const run of runs) links.push(relative(directory, (await writeRunDirectory(run, { root: directory })).report));
   for (const run of runs) removeIfUnused(dirname(partialRunPath(run, root)), 'run.json');

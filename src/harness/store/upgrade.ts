@@ -20,7 +20,11 @@ export function upgradeResult(result: Result): Result {
     case 'runs':
       return { ...result, runs: result.runs.map(upgradeRunAndProbe) };
     case 'assessment':
-      return { ...withDisk(result), runs: result.runs.map(upgradeRunAndProbe) };
+      return {
+        ...withDisk(result),
+        runs: result.runs.map(upgradeRunAndProbe),
+        ...(result.plan && { plan: upgradeResult(result.plan) }),
+      };
     case 'disk-comparison':
       return {
         ...result,

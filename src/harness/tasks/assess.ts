@@ -3,23 +3,21 @@ import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
-import { unlessInterrupted } from '../../common/platform/interrupt.ts';
-import { VolumeFaultError } from '../cluster/index.ts';
 import { hostFacts } from '../host/environment.ts';
-import { needsMoreTime, workloadReasons, WORKLOADS_MISSING } from '../judge/assessment.ts';
-import { LONG_WORKLOAD_S, overloadsSharedDisk } from '../judge/run/disks.ts';
-import { type ProbeOptions, expectedProbeS } from '../probe/index.ts';
-import { workloadLine, probeLine, rerunLine, type ResultOf } from '../report/index.ts';
+import { LONG_WORKLOAD_S } from '../judge/run/disks.ts';
+import { type ProbeOptions, expectedProbeS, hostTree } from '../probe/index.ts';
+import { assertOwnMount } from '../probe/own-mount.ts';
+import { probeLine, type ResultOf } from '../report/index.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Step } from '../results/progress.ts';
-import { volumeFaultText, type Probe, type Run } from '../results/run/index.ts';
-import { bundleAssessment } from '../store/bundles.ts';
+import type { Probe } from '../results/run/index.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
+import { DEFAULT_WORKLOAD_S, runWorkloads } from './assess-workloads.ts';
 import type { TaskContext } from './context.ts';
 import { STRICT_HOST_OPTION } from './limit-option.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { runPreflightChecks, assertFlagsAccepted } from './load-checks.ts';
-import { LOAD_OPTIONS, measureWorkload, withLoadSetup, type LoadArguments } from './load-options.ts';
+import { LOAD_OPTIONS, withLoadSetup, type LoadArguments } from './load-options.ts';
 import { orderSteps, loadSteps } from './load-steps.ts';
 import { option, withRules, type Rule } from './options.ts';
 import { existingDirectory, measuredSeconds } from './value-kinds.ts';
@@ -33,18 +31,6 @@ import { loadSelectedProfiles, withDefaults, type ClusterArguments, WORKLOAD_FLA
 
 /** The workloads that stress a control plane most: a release rollout, an event flood, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
-
-/**
- * Default workload duration: enough requests for a p99 per request class, and the minimum for ci-200-jobs to reach full
- * concurrency.
- */
-const DEFAULT_WORKLOAD_S = 10;
-
-/**
- * The warm-up before a workload of the default duration. A colder member is only slower, so a pass holds, and a rerun gets the full
- * warm-up. Without any warm-up, the bundled server's p99 is up to 2.5 times as high.
- */
-const SHORT_WARM_UP_S = 1;
 
 /** One CPU per member and one for the load generator. With fewer, the workloads would measure CPU contention. */
 const MIN_CPUS_FOR_THREE_MEMBERS = DEFAULT_MEMBERS + 1;
@@ -64,7 +50,7 @@ export const ASSESS_OPTIONS = {
     ...ACCEPTANCE_OPTIONS.plan,
     rules: [{ ...PLAN_RULE, overrides: WORKLOAD_FLAGS, when: usesPlannedWorkloads }],
   },
-  ...withDefaults({ profile: DEFAULT_PROFILES.join(', ') }),
+  ...withDefaults({ profile: `those of --plan, or ${DEFAULT_PROFILES.join(', ')}` }),
   probeDurationS: option(
     '--probe-duration',
     measuredSeconds,
@@ -79,7 +65,11 @@ export const ASSESS_OPTIONS = {
   }),
   members: {
     ...LOAD_OPTIONS.members,
-    help: `Number of members to start (default: 3, or 1 with fewer than ${MIN_CPUS_FOR_THREE_MEMBERS} CPUs)`,
+    help: `Number of members to start (default: 3, or 1 with several disks or fewer than ${MIN_CPUS_FOR_THREE_MEMBERS} CPUs)`,
+  },
+  diskModel: {
+    ...LOAD_OPTIONS.diskModel,
+    help: 'Simulate a disk, or compare several: nvme,ssd,gp3,io2 (see etcdmark disks), or files from probe --save-model',
   },
   dataRoot: {
     ...LOAD_OPTIONS.dataRoot,
@@ -93,27 +83,63 @@ export const ASSESS_OPTIONS = {
 };
 
 /** Callbacks that receive intermediate results, so that these survive a later error. */
-interface Listeners {
+export interface Listeners {
   readonly onPartial?: ((soFar: Probe) => void) | undefined;
   readonly onProbe?: (probe: Probe) => void;
   /** Called after each workload. */
   readonly onLoads?: (soFar: ResultOf<'assessment'>) => void;
 }
 
-/** Runs the assessment. Stops early if a volume fills up or fails. */
+export type AssessArguments = LoadArguments<typeof ASSESS_OPTIONS>;
+
+/** The options that differ between compared disks. Only a compared disk has a `name`. */
+export type AssessedDisk = Partial<Pick<AssessArguments, 'path' | 'dataRoot' | 'diskModel' | 'endpoints'>> & {
+  readonly name?: string;
+  readonly skipsProbe?: boolean;
+};
+
+/** Runs a validated assessment. Stops early if a volume fills up or fails. */
+type Assessment = (listeners: Listeners) => Promise<ResultOf<'assessment'>>;
+
 export function assessTask(
-  args: LoadArguments<typeof ASSESS_OPTIONS>,
+  args: AssessArguments,
   context: TaskContext,
   listeners: Listeners = {},
 ): Promise<ResultOf<'assessment'>> {
-  return withLoadSetup(args, context, (ready, live) => assessTarget(ready, live, listeners));
+  return withAssessments(args, [{}], context, ([assess]) => assess!(listeners));
 }
 
-async function assessTarget(
-  given: LoadArguments<typeof ASSESS_OPTIONS>,
+/** Validates the assessments of all disks, and plans their progress, before `use` runs any of them. */
+export function withAssessments<Outcome>(
+  given: AssessArguments,
+  disks: readonly AssessedDisk[],
+  outer: TaskContext,
+  use: (assessments: readonly Assessment[]) => Promise<Outcome>,
+): Promise<Outcome> {
+  return withLoadSetup({ ...given, ...disks[0] }, outer, (ready, context) =>
+    withCluster(ready, disks, context, async (args, scope) => {
+      const prepared = [];
+      for (const disk of disks) prepared.push(await prepare({ ...args, ...disk }, scope, context));
+      context.progress.plan(prepared.flatMap(({ steps }) => steps));
+      return use(prepared.map(({ assess }) => assess));
+    }),
+  );
+}
+
+/** What the assessments of all disks share. */
+interface Scope {
+  readonly described: ClusterArguments;
+  readonly plan: Plan | undefined;
+  readonly hasDefaultDuration: boolean;
+}
+
+/** Resolves the plan and the backup, and refuses disks that a running etcd uses. */
+async function withCluster<Outcome>(
+  given: AssessArguments,
+  disks: readonly AssessedDisk[],
   context: TaskContext,
-  listeners: Listeners,
-): Promise<ResultOf<'assessment'>> {
+  use: (args: AssessArguments, scope: Scope) => Promise<Outcome>,
+): Promise<Outcome> {
   if (given.endpoints !== undefined && given.path === undefined && (given.plan !== undefined || given.requireMount)) {
     throw new UsageError('--plan and --require-mount need a directory to probe: etcdmark assess PATH');
   }
@@ -122,17 +148,21 @@ async function assessTarget(
   const planned = plan !== undefined && usable.profile.length === 0 ? plannedCluster(plan) : {};
   const stated = { ...given, ...planned };
   const args = { ...usable, ...planned, durationS: given.durationS ?? DEFAULT_WORKLOAD_S };
+  for (const disk of disks) protectDisk({ ...args, ...disk }, context);
+  return withSnapshot(args, args.dataRoot ?? args.path ?? '.', context, (checked) => {
+    // The probe uses the stated database size even when the target is a running cluster.
+    const databaseBytes = checked.backup?.bytes ?? stated.databaseBytes;
+    const described = { ...stated, databaseBytes, peerRttMs: args.linkRttMs || stated.peerRttMs };
+    return use(checked, { described, plan, hasDefaultDuration: given.durationS === undefined });
+  });
+}
+
+function protectDisk(args: AssessArguments, context: TaskContext): void {
   const dataRoot = args.dataRoot ?? args.path ?? '.';
   const probeHint =
     args.dataRoot === undefined ? `run a rate-limited test with etcdmark probe ${shellWord(dataRoot)}` : undefined;
   const spec = targetSpec(args, context);
   protectLiveEtcd([spec.kind === 'endpoints' ? spec : { ...spec, dataRoot }], args, probeHint);
-  return withSnapshot(args, dataRoot, context, (checked) => {
-    // The probe uses the stated database size even when the target is a running cluster.
-    const databaseBytes = checked.backup?.bytes ?? stated.databaseBytes;
-    const described = { ...stated, databaseBytes, peerRttMs: args.linkRttMs || stated.peerRttMs };
-    return assess(checked, { described, plan, mayExtend: given.durationS === undefined }, context, listeners);
-  });
 }
 
 function plannedCluster(plan: Plan): Partial<ClusterArguments> {
@@ -140,24 +170,20 @@ function plannedCluster(plan: Plan): Partial<ClusterArguments> {
   return { nodes, pods, profile: profilesFromPlan(plan), set: Object.entries(parameters) };
 }
 
-async function assess(
-  args: LoadArguments<typeof ASSESS_OPTIONS>,
-  {
-    described,
-    plan,
-    mayExtend,
-  }: { readonly described: ClusterArguments; readonly plan: Plan | undefined; readonly mayExtend: boolean },
+async function prepare(
+  args: AssessArguments & AssessedDisk,
+  { described, plan, hasDefaultDuration }: Scope,
   context: TaskContext,
-  { onPartial, onProbe, onLoads }: Listeners,
-): Promise<ResultOf<'assessment'>> {
+): Promise<{ readonly steps: readonly Step[]; readonly assess: Assessment }> {
   const { signal, progress } = context;
   const profiles = loadSelectedProfiles(args, context, DEFAULT_PROFILES);
   const spec = targetSpec({ ...args, members: args.members ?? defaultMemberCount(args, profiles) }, context);
   const isStartedHere = spec.kind !== 'endpoints';
   const peers = await peerFacts(args, context);
-  const path = args.path ?? (isStartedHere ? '.' : undefined);
+  const path = args.skipsProbe ? undefined : (args.path ?? (isStartedHere ? '.' : undefined));
   const onDisk = isStartedHere && spec.dataRoot === undefined && path !== undefined;
-  let specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;
+  const specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;
+  if (args.requireMount && path !== undefined) assertOwnMount(hostTree(), path);
   await runPreflightChecks(profiles, specOnDisk, args);
   const scaled = profiles.map((profile) => fitProfile(profile, { rateScale: args.rateScale }));
   const { probeDurationS: durationS, enduranceBytes, requireMount } = args;
@@ -180,102 +206,36 @@ async function assess(
     }),
   };
   if (specOnDisk.kind !== 'endpoints' && args.etcdFlag.length > 0) await assertFlagsAccepted(specOnDisk, context);
-  const probing = { phase: 'probing the disk', aboutS: expectedProbeS(options) };
-  const loads = profiles.map((profile) => ({ profile, steps: loadSteps(profile.name, profile, spec, args) }));
-  progress.plan([...(path === undefined ? [] : [probing]), ...loads.flatMap(({ steps }) => orderSteps(steps))]);
-  const disk =
-    path === undefined ? undefined : await probe({ path, ...options }, args.seed, probing, context, onPartial);
-  if (disk !== undefined) {
-    progress.note(probeLine(disk));
-    onProbe?.(disk);
-  }
-  signal.throwIfAborted();
-  const runs: Run[] = [];
-  for (const { profile, steps } of loads) {
-    if (signal.aborted) break;
-    const maintenanceTimes = runs[0]?.target.snapshot;
-    const earlierCommitsMs = runs.map(({ server }) => server.backendCommitMs);
-    const measure = (loadS = args.durationS): Promise<Run | undefined> => {
-      const load = {
-        profile,
-        spec: specOnDisk,
-        steps,
-        ...sizes,
-        facts: { ...peers, ...(disk && { earlierCommitsMs }) },
-        disk,
-        maintenanceTimes,
-      };
-      const own = mayExtend && loadS === DEFAULT_WORKLOAD_S ? { warmUpS: SHORT_WARM_UP_S, ...context } : context;
-      return unlessInterrupted(measureWorkload(load, { ...args, durationS: loadS }, own), signal).catch(
-        (error: unknown) => {
-          if (error instanceof VolumeFaultError && runs.length > 0) onLoads?.(buildAssessment(runs, profiles, error));
-          throw error;
-        },
-      );
-    };
-    let run = await measure();
-    if (run === undefined) break;
-    // Production members do not share a disk, so only a single-member run can show that the disk is too slow.
-    if (
-      specOnDisk.kind !== 'endpoints' &&
-      args.members === undefined &&
-      specOnDisk.linkRttMs === undefined &&
-      run.verdict !== 'fail' &&
-      !run.partial &&
-      overloadsSharedDisk(run)
-    ) {
-      const note = `${specOnDisk.members} members sharing this disk overloaded it during ${profile.name}. Production members each have their own disk, so the assessment continued with one member.`;
-      progress.note(note);
-      specOnDisk = { ...specOnDisk, members: 1 };
-      const singleMemberRun = await measure();
-      if (singleMemberRun)
-        run = {
-          ...singleMemberRun,
-          warnings: [...(singleMemberRun.warnings ?? []), { code: 'one-member', text: note }],
-        };
+  const probing = { phase: `probing ${args.name ?? 'the disk'}`, aboutS: expectedProbeS(options) };
+  const loads = profiles.map((profile) => {
+    const name = args.name === undefined ? profile.name : `${profile.name} on ${args.name}`;
+    return { profile, steps: loadSteps(name, profile, spec, args) };
+  });
+  const assess: Assessment = async ({ onPartial, onProbe, onLoads }) => {
+    const disk =
+      path === undefined ? undefined : await probe({ path, ...options }, args.seed, probing, context, onPartial);
+    if (disk !== undefined) {
+      progress.note(probeLine(disk));
+      onProbe?.(disk);
     }
-    if (mayExtend && !signal.aborted && needsMoreTime(run)) {
-      const note = `${profile.name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]!.text}`;
-      progress.note(rerunLine(run, LONG_WORKLOAD_S));
-      const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
-      const longer = await measure(LONG_WORKLOAD_S);
-      if (longer)
-        run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, { code: 'measured-on', text: note }] };
-    }
-    runs.push(run);
-    onLoads?.(buildAssessment(runs, profiles));
-    progress.note(workloadLine(run));
-    if (volumeFaultText(run) !== undefined) break;
-  }
-  if (runs.length === 0) signal.throwIfAborted();
-  return buildAssessment(runs, profiles);
-}
-
-/** The assessment of the runs so far. It cannot pass while workloads are missing. `fault` prevented the next one. */
-function buildAssessment(
-  runs: readonly Run[],
-  profiles: readonly Profile[],
-  fault?: VolumeFaultError,
-): ResultOf<'assessment'> {
-  const missing = profiles.slice(runs.length).map(({ name }) => name);
-  if (missing.length === 0) return bundleAssessment(runs);
-  const last = runs.at(-1)!;
-  const ended = `The assessment ended before running ${missing.join(' and ')}`;
-  const added = fault
-    ? [
-        { code: WORKLOADS_MISSING, text: `${ended}: ${fault.message}.` },
-        { code: fault.warningCode, text: fault.message },
-      ]
-    : [{ code: WORKLOADS_MISSING, text: `${ended}.` }];
-  return bundleAssessment([...runs.slice(0, -1), { ...last, warnings: [...(last.warnings ?? []), ...added] }]);
+    signal.throwIfAborted();
+    // Reruns would make a grid of simulated disks take several times as long, and cannot change its recommendation.
+    const mayExtend = hasDefaultDuration && !args.skipsProbe;
+    const workloads = { loads, spec: specOnDisk, sizes, peers, disk, plan, hasDefaultDuration, mayExtend, onLoads };
+    return runWorkloads(workloads, args, context);
+  };
+  return {
+    steps: [...(path === undefined ? [] : [probing]), ...loads.flatMap(({ steps }) => orderSteps(steps))],
+    assess,
+  };
 }
 
 /**
- * Returns 1 if the host has too few CPUs for three members, and otherwise undefined for the default. Profiles that stop
- * members, and simulated links, always need several members.
+ * Returns 1 if the host has too few CPUs for three members, or if disks are compared, because members that share a disk overload only
+ * some of them. Otherwise returns undefined for the default. Profiles that stop members, and simulated links, always need several members.
  */
 function defaultMemberCount(
-  { endpoints, linkRttMs }: Pick<LoadArguments, 'endpoints' | 'linkRttMs'>,
+  { endpoints, linkRttMs, name }: AssessArguments & AssessedDisk,
   profiles: readonly Profile[],
 ): number | undefined {
   const { cpuCount = 1, cpuLimit } = hostFacts();
@@ -283,7 +243,7 @@ function defaultMemberCount(
   return endpoints === undefined &&
     !needsOthers &&
     !linkRttMs &&
-    Math.min(cpuCount, cpuLimit ?? Infinity) < MIN_CPUS_FOR_THREE_MEMBERS
+    (name !== undefined || Math.min(cpuCount, cpuLimit ?? Infinity) < MIN_CPUS_FOR_THREE_MEMBERS)
     ? 1
     : undefined;
 }

@@ -49,11 +49,12 @@ function withoutPass(result: Measured): Measured {
     case 'run':
       return interruptedRun(result);
     case 'assessment':
-      return bundleAssessment(mapLast(result.runs, interruptedRun));
+      return bundleAssessment(mapLast(result.runs, interruptedRun), result.plan);
     case 'disk-comparison':
       return {
         ...result,
         verdict,
+        recommended: [],
         disks: mapLast(result.disks, (disk) => ({ ...disk, verdict, run: interruptedRun(disk.run) })),
       };
     case 'gate':

@@ -1,24 +1,17 @@
 /** Runs one profile on the bundled cluster with several disk models. */
 import { UsageError } from '../../common/base/errors.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
-import { DEFAULT_HORIZON } from '../capacity/index.ts';
 import type { ResultOf } from '../report/index.ts';
 import type { DiskResult } from '../results/documents.ts';
-import type { Plan } from '../results/plan.ts';
-import { type Run, worstVerdict } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
+import { diskComparison, diskResult } from './disk-grid.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { runPreflightChecks } from './load-checks.ts';
 import { measureWorkload, withLoadSetup } from './load-options.ts';
 import { orderSteps, loadSteps } from './load-steps.ts';
-import { makePlan } from './make-plan.ts';
-import { describeRunCluster } from './plan-cluster.ts';
-import { parseCandidateDisk } from './plan.ts';
 import { resolveWorkload, type RunArguments, RUN_OPTIONS } from './run.ts';
 import { withSnapshot, resolveMemberArguments } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
-import { judgeRunOnModel } from '../judge/disk-models.ts';
-import { slowerDiskText } from '../wording/disk-models.ts';
 
 export async function compareDisks(
   models: readonly string[],
@@ -53,27 +46,5 @@ async function compare(
     if (run !== undefined) disks.push(diskResult(each.diskModel, run));
   }
   if (disks.length === 0) signal.throwIfAborted();
-  return diskComparison(disks, models.slice(disks.length));
-}
-
-/** A comparison cannot pass while some of its models are `notMeasured`. */
-export function diskComparison(disks: DiskResult[], notMeasured: string[]): ResultOf<'disk-comparison'> {
-  const verdict = worstVerdict(disks.map((disk) => disk.verdict));
-  const measured = { schemaVersion: 1, kind: 'disk-comparison', verdict, disks, plan: planFor(disks) } as const;
-  if (notMeasured.length === 0) return measured;
-  return { ...measured, verdict: worstVerdict([verdict, 'inconclusive']), notMeasured };
-}
-
-/** Builds a plan for this workload from the disks on which it did not fail. */
-function planFor(results: readonly DiskResult[]): Plan | undefined {
-  const left = results.filter(({ verdict, run }) => verdict !== 'fail' && !run.partial);
-  const run = left[0]?.run;
-  if (!run?.facts?.objects?.kinds.length || !run.facts.expectedDbBytes) return undefined;
-  const disks = left.map(({ model }) => parseCandidateDisk(model));
-  return makePlan({ ...describeRunCluster(run), ...DEFAULT_HORIZON, disks, nowMs: Date.parse(run.startedAt) });
-}
-
-export function diskResult(model: string, run: Run): DiskResult {
-  const { verdict, doubt } = judgeRunOnModel(run, parseCandidateDisk(model));
-  return { model, run, verdict, note: doubt && slowerDiskText(doubt) };
+  return diskComparison({ disks }, models);
 }

@@ -35,8 +35,8 @@ export async function measureRun(options: MeasureRunOptions): Promise<Run> {
   const { clock, onPartial } = options;
   const startedAt = new Date(clock.wallMs()).toISOString();
   const toRun = (parts: RunParts): Run => buildRun(parts, startedAt, options);
-  // An assessment must not blame the probed disk for the host's pauses. Shorter delays can come from the workload itself.
-  const control = options.disk?.hostDelays && (await startControl());
+  // A probed or simulated disk must not be blamed for the host's pauses. Shorter delays can come from the workload itself.
+  const control = (options.disk?.hostDelays ?? options.target.diskModel) ? await startControl() : undefined;
   const readPausedS = control && pauseCounter(control, DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
   try {
     return toRun(await runProfile({ ...options, readPausedS }, onPartial && ((parts) => onPartial(toRun(parts)))));

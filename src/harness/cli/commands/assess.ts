@@ -1,13 +1,18 @@
 /** `etcdmark assess`: probes the disk, runs the most demanding workloads against a target, and writes one report. */
 import { dirname } from 'node:path';
+import { OperationError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { markInterrupted } from '../../assemble/probe.ts';
 import { VolumeFaultError } from '../../cluster/index.ts';
 import { withHeadline, type ResultOf } from '../../report/index.ts';
 import { type Probe, VOLUME_FAILED } from '../../results/run/index.ts';
+import { runsIn } from '../../store/bundles.ts';
 import { writeAssessmentDirectory } from '../../store/run-directory.ts';
+import { assessDisks, listComparedDisks } from '../../tasks/assess-disks.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
 import { assertNoVolumeFault } from '../../tasks/load-options.ts';
+import { listOption } from '../../tasks/options.ts';
+import { existingDirectory } from '../../tasks/value-kinds.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import {
   DETAILS_OPTION,
@@ -27,6 +32,8 @@ export const assessCommand = defineCommand({
   summary: SUMMARIES.assess,
   examples: [
     ['assess', 'Test the disk of the current directory, using the bundled server'],
+    ['assess --disk-model nvme,ssd,gp3,io2', 'Compare simulated disks before you buy one'],
+    ['assess /mnt/a /mnt/b', 'Compare two volumes'],
     ['assess /var/lib --etcd etcd --members 1', 'Test the disk of /var/lib, using a real etcd'],
     [
       'assess --endpoints 10.0.0.1:2379 --peer-rtt-ms 0.8',
@@ -34,15 +41,32 @@ export const assessCommand = defineCommand({
     ],
     ['assess --peer 10.0.0.2:2380', 'Also measure the RTT to another member, to recommend timeouts'],
   ],
-  options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION, report: UNSHARED_REPORT_OPTION, ...UNSHARED_CI_OPTIONS },
-  common: ['--etcd', '--endpoints', '--plan', '--require-mount', '--details', '--report', '--output'],
-  run: async (args, context) => {
+  options: {
+    ...ASSESS_OPTIONS,
+    path: listOption(
+      'path',
+      existingDirectory,
+      'Directory to probe and to run the members in, or several to compare (default: the current directory)',
+    ),
+    details: DETAILS_OPTION,
+    report: UNSHARED_REPORT_OPTION,
+    ...UNSHARED_CI_OPTIONS,
+  },
+  common: ['--etcd', '--disk-model', '--endpoints', '--plan', '--require-mount', '--details', '--report', '--output'],
+  run: async ({ path: paths, ...options }, context) => {
+    const args = { ...options, path: paths[0] };
+    const compared = listComparedDisks(paths, args, context);
     const { signal, log } = context;
     const autosaver = createProbeAutosaver(context);
-    let disk: Probe | undefined;
+    const probes: Probe[] = [];
     let partialAssessment: ResultOf<'assessment'> | undefined;
-    const saveAssessment = async (assessment: ResultOf<'assessment'>): Promise<void> => {
-      await autosaver.end(disk === undefined ? [] : [disk]);
+    const saveAssessment = async (assessment: ResultOf<'assessment' | 'disk-comparison'>): Promise<void> => {
+      // A probe is stored with its runs, so one without any needs its own file.
+      const storedPaths = runsIn(assessment).map(({ disk }) => disk?.path);
+      await autosaver.end(
+        probes,
+        probes.some(({ path }) => !storedPaths.includes(path)),
+      );
       // Print before storing, because the disk may be full by now.
       await print(assessment, args, context, detailOptions(args));
       let directory: string | undefined;
@@ -59,15 +83,17 @@ export const assessCommand = defineCommand({
       // The probe's verdict is out of date if the volume has failed since.
       const isOutdated = error instanceof VolumeFaultError && error.warningCode === VOLUME_FAILED;
       if (args.json || !isOutdated) await print(probe, args, context, detailOptions(args));
-      await autosaver.end([probe], true);
+      await autosaver.end(probes.with(-1, probe), true);
       await saveReports(probe, args, context);
     };
     const listeners = {
       onPartial: autosaver.soFar,
-      onProbe: (probe: Probe) => (disk = probe),
+      onProbe: (probe: Probe) => probes.push(probe),
       onLoads: (some: ResultOf<'assessment'>) => (partialAssessment = some),
     };
-    const measured = await assessTask(args, context, listeners).catch(async (error: unknown) => {
+    const task = compared ? assessDisks(compared, args, context, listeners) : assessTask(args, context, listeners);
+    const measured = await task.catch(async (error: unknown) => {
+      const disk = probes.at(-1);
       await (partialAssessment ? saveAssessment(partialAssessment) : disk ? saveProbe(disk, error) : autosaver.end([]));
       // If partial results exist, do not rethrow an interruption: its message says that nothing was measured.
       if (!signal.aborted || error !== signal.reason || (partialAssessment ?? disk) === undefined) throw error;
@@ -75,7 +101,8 @@ export const assessCommand = defineCommand({
     if (!measured) return EXIT.inconclusive;
     const assessment = await conclude(measured, context);
     await saveAssessment(assessment);
-    assertNoVolumeFault(assessment.runs);
+    if (assessment.kind === 'assessment') assertNoVolumeFault(assessment.runs);
+    else if (assessment.errors) throw new OperationError(assessment.errors[0]!.text);
     return verdictExitCode(assessment.verdict);
   },
 });

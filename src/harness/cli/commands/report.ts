@@ -7,6 +7,7 @@ import { combineResults } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../store/history.ts';
 import { resultJsonSchema, SCHEMA_KINDS } from '../../store/json-schema.ts';
 import { readResult } from '../../store/read-result.ts';
+import { asDiskGrid } from '../../tasks/disk-grid.ts';
 import { listOption, option } from '../../tasks/options.ts';
 import { oneOf, storedResult } from '../../tasks/value-kinds.ts';
 import { defineCommand, jsonText } from '../command.ts';
@@ -26,7 +27,7 @@ export const reportCommand = defineCommand({
   summary: SUMMARIES.report,
   examples: [
     ['report reports/runs/2026-11-20T10-00-00Z-assess', 'Show a stored result (text on a terminal, otherwise HTML)'],
-    ['report RUN-A RUN-B --report both.html', 'Show two runs side by side'],
+    ['report RUN-A RUN-B --report both.html', 'Show two runs side by side, or runs on several disks as a grid'],
     ['report nights --report trend.html', 'Chart trends from a directory of runs or a gate --history file'],
     ['report history/probe-*.json --report disk.html', 'Chart one disk over time, or rank several disks'],
     ['report RUN --format markdown', 'Print a summary for a CI job'],
@@ -71,22 +72,33 @@ export const reportCommand = defineCommand({
     if (paths.length === 0)
       throw new UsageError('missing argument: etcdmark report <run...> (a result directory or JSON file)');
     const output = json ? undefined : args.output;
-    const result = await loadResults(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
+    const { result, shown } = await loadResults(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
     // `details` in the settings applies to all commands, and must not switch `report RUN > page.html` to text.
     const details = args.details && !context.presetFlags?.includes('--details');
     const prefersText = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
     const format = args.format ?? (output === undefined && prefersText ? 'text' : 'html');
     const links = await linksToRuns(result, paths[0], output ?? '.');
-    await printOrSave(result, { json, format, output }, context, { links, details: args.details });
-    await saveReports(result, args, context, paths[0]);
+    await printOrSave(json ? result : shown, { json, format, output }, context, { links, details: args.details });
+    await saveReports(result, { junit: args.junit }, context);
+    await saveReports(shown, { ...args, junit: undefined }, context, paths[0]);
     return EXIT.done;
   },
 });
 
-async function loadResults(paths: readonly string[], warn: (text: string) => void): Promise<Result> {
-  if (paths.length > 1 || !(await isHistory(paths[0]!)))
-    return combineResults(await Promise.all(paths.map(readResult)));
+/** Runs that compare disks are `shown` as a grid. Programs still get the `result`, in JSON and JUnit. */
+async function loadResults(
+  paths: readonly string[],
+  warn: (text: string) => void,
+): Promise<Record<'result' | 'shown', Result>> {
+  if (paths.length > 1 || !(await isHistory(paths[0]!))) {
+    const result = combineResults(await Promise.all(paths.map(readResult)));
+    return { result, shown: asDiskGrid(result) };
+  }
   const { results, warnings } = await readHistory(paths[0]!);
   for (const warning of warnings) warn(warning);
-  return results.length === 1 && results[0]?.kind === 'run' ? results[0] : buildHistory(results, warnings);
+  const result = results.length === 1 && results[0]?.kind === 'run' ? results[0] : buildHistory(results, warnings);
+  const grid =
+    results.every((one) => one.kind === 'run') && asDiskGrid({ schemaVersion: 1, kind: 'runs', runs: results });
+  // Runs on real volumes stay a history, because a nightly job can move to another volume.
+  return { result, shown: grid && grid.kind === 'disk-comparison' && grid.plan ? grid : result };
 }

@@ -34,7 +34,7 @@ export const HOST_CONDITIONS: Conditions = {
   'file system': volumeCondition(({ filesystem }) => filesystem),
 };
 
-const SETUP_CONDITIONS: Conditions = {
+export const SETUP_CONDITIONS: Conditions = {
   profile: (run) => run.profile.name,
   'number of members': (run) => run.target.members,
   scale: (run) => JSON.stringify(run.profile.scale),

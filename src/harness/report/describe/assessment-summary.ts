@@ -80,7 +80,7 @@ function serverText(run: Run): string {
 }
 
 /** Warns about each workload that was smaller or slower than its profile specifies. */
-function undersizedWorkloads(runs: readonly Run[]): Item[] {
+export function undersizedWorkloads(runs: readonly Run[]): Item[] {
   const texts = runs.flatMap((run) => {
     const { warnings = [], profile, total, schedule } = run;
     const short = warnings.filter(({ code }) => ['fewer-jobs', 'silent-source'].includes(code)).map(({ text }) => text);
@@ -108,7 +108,7 @@ function hasOnlyJitter(run: Run): boolean {
   return length > 0 && length === workloadReasons(run).filter(({ verdict }) => verdict !== 'pass').length;
 }
 
-const DOUBT_LABELS: Readonly<Partial<Record<string, string>>> = {
+export const DOUBT_LABELS: Readonly<Partial<Record<string, string>>> = {
   cpu: 'CPU contention',
   'cpu-stall': 'CPU contention',
   shared: 'shared disk',

@@ -39,6 +39,7 @@ import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { actionsFor, infoNote } from './advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
+import { appendixSection, orderSection, runAnchor } from './handover.ts';
 import { paceText } from './pace.ts';
 import {
   byPercentile,
@@ -46,7 +47,6 @@ import {
   joined,
   hostLabel,
   orDash,
-  percentiles,
   reasonList,
   reproduceSection,
   nextStepsSection,
@@ -60,7 +60,7 @@ import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from '
 import { snapshotTable } from './snapshot.ts';
 
 export function describeAssessment(result: ResultOf<'assessment'>, { links = [], summary }: ReportOptions): Blocks {
-  const { runs } = result;
+  const { runs, plan } = result;
   const [first] = runs;
   if (first === undefined) throw new UsageError('a report needs at least one run');
   const probe = result.disk ?? runs.find((run) => run.disk !== undefined)?.disk;
@@ -95,7 +95,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   }
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [
-    { text: run.profile.name, href: links[i] },
+    { text: run.profile.name, href: plan ? `#${runAnchor(i)}` : links[i] },
     { verdict: workloadVerdict(run) },
     ...latencyCells(run),
     formatRate(run.total.ratePerS),
@@ -113,6 +113,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
       about: joined([place, targetText(first)]),
       startedAt: first.startedAt,
     }),
+    plan && probe && orderSection(plan, probe),
     nextStepsSection(actions),
     probe?.verdict === 'fail' && diskSection(probe),
     settingsSection(advice),
@@ -124,7 +125,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
         rows,
       }),
       note(probe && fsyncComparisonText(probe, runs)),
-      links.length > 0 && htmlOnly(note('Each workload links to its own report with more charts.')),
+      !plan && links.length > 0 && htmlOnly(note('Each workload links to its own report with more charts.')),
       workloadCharts(runs),
       runs.map((run) => paragraph(paceText(run))),
       reasonList(open),
@@ -139,6 +140,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
       snapshotTable({ Result: first.target.snapshot && { ...first.target.snapshot, listedObjects } }),
     ),
     probe && probe.verdict !== 'fail' && diskSection(probe),
+    plan && appendixSection(plan, runs),
     reproduceSection(first.command, first.environment),
   ];
 }
@@ -196,16 +198,4 @@ function fsyncComparisonText({ walFsyncMs }: Probe, runs: readonly Run[]): strin
     'The workload values include time spent waiting for CPU and are interpolated from histogram buckets',
   ];
   return `${joined(sentences, '. ')}.`;
-}
-
-export const WORKLOAD_COLUMNS = ['WAL fsync p99', 'p99', 'Errors', 'p50', 'Throughput'];
-
-export function workloadCells({ total: { responseMs, errors, ratePerS }, server }: Run): string[] {
-  return [
-    orDash(server.walFsyncMs, 'p99'),
-    ...percentiles(responseMs, 'p99'),
-    formatCount(errors),
-    ...percentiles(responseMs, 'p50'),
-    formatRate(ratePerS),
-  ];
 }

@@ -1,51 +1,188 @@
-/** The report that compares one workload across several disk models. */
+/** The report that compares disks: a row per disk, and a column per workload. */
+import { workloadReasons } from '../../judge/assessment.ts';
+import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency } from '../../judge/disk-grid.ts';
 import { isGenericBenchmark } from '../../judge/run/benchmark.ts';
-import { pluralize } from '../../results/run/index.ts';
-import { notMeasuredText } from '../../wording/probe.ts';
-import { answer, type Blocks, headlineText, list, note, table, paragraph, section } from '../blocks.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import type { DiskResult } from '../../results/documents.ts';
+import type { Plan } from '../../results/plan.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { WORKLOAD_COLUMNS, workloadCells } from './assessment.ts';
-import { byPercentile, reproduceSection } from './parts.ts';
-import { decision } from './plan-decision.ts';
-import { planSettings } from './plan-settings.ts';
-import { runHeadline } from './run-answer.ts';
-import { comparisonTable } from './plan-disks.ts';
+import {
+  formatCount,
+  formatMs,
+  formatNearLimit,
+  formatRate,
+  type Latency,
+  targetText,
+  worstFirst,
+} from '../../results/run/index.ts';
+import { listCauses } from '../../wording/probe.ts';
+import {
+  answer,
+  type Blocks,
+  type Cell,
+  collapsed,
+  type DataTable,
+  type Item,
+  list,
+  note,
+  paragraph,
+  section,
+  table,
+  panelSection,
+  worstMarksFirst,
+} from '../blocks.ts';
+import type { ReportOptions } from '../options.ts';
+import { DOUBT_LABELS, undersizedWorkloads } from './assessment-summary.ts';
+import { diskChoice, offerVerdict, rowVerdict } from './disk-choice.ts';
+import { byPercentile, hostLabel, joined, midSentence, reproduceSection } from './parts.ts';
 import { pricesText } from './plan-cost.ts';
+import { comparisonTable } from './plan-disks.ts';
+import { outlookText } from './plan-outlook.ts';
+import { planSettings, planSettingsPanel } from './plan-settings.ts';
+import { probeOutcome } from './probe-summary.ts';
+import { describeProbe } from './probe.ts';
+import { responseLimitMs } from './run-answer.ts';
+import { latencyCells } from './run-figures.ts';
+import { combineAdvice, settingsPanel, settingsSection } from './settings.ts';
 
-export function describeDiskComparison({ verdict, disks, plan, notMeasured }: ResultOf<'disk-comparison'>): Blocks {
-  const passed = disks.filter((disk) => disk.verdict === 'pass').length;
-  const neighbour = disks[0]?.run.target.neighbour;
-  const isUndecided = disks.every((disk) => disk.verdict === 'inconclusive');
-  const outcome = isUndecided
-    ? 'The workload was inconclusive on every disk'
-    : `The workload passed on ${passed} of ${pluralize(disks.length, 'disk')}`;
-  const text = `${outcome}${neighbour === undefined ? '' : `, with ${neighbour} on the same volume`}.`;
-  const rows = disks.map(({ model, verdict: own, run }) => [model, { verdict: own }, ...workloadCells(run)]);
-  const responses = disks.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
-  const choice = plan && decision(plan);
-  return [
-    answer({
-      subject: 'Disk model comparison',
-      verdict,
-      ...(notMeasured ? { text: notMeasuredText(notMeasured), detail: text } : { text }),
-      second: choice && { text: passed === 0 ? `Capacity plan: ${choice.text}` : choice.text },
-      figures: choice?.figures ?? [],
-      partial: notMeasured !== undefined || disks.some(({ run }) => run.partial),
-    }),
-    list(
-      disks.map((disk) => ({ mark: disk.verdict, title: `${disk.model}:`, text: headlineText(runHeadline(disk.run)) })),
-    ),
-    table({ columns: ['Disk', 'Verdict', ...WORKLOAD_COLUMNS], rows }),
-    list(disks.flatMap((disk) => (disk.note === undefined ? [] : { mark: 'warning', text: disk.note }))),
-    note('p50 and p99 are request latencies of the bundled cluster (not etcd).'),
-    neighbour !== undefined &&
-      passed < disks.length &&
-      note('A dedicated volume may cost less than a faster one. To test that, run again without --neighbour.'),
-    plan && [
-      section('Disks and storage cost', table(comparisonTable(plan)), paragraph(pricesText(plan))),
-      !disks.some(({ run }) => isGenericBenchmark(run)) && planSettings(plan),
+const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
+
+export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { summary }: ReportOptions): Blocks {
+  const { plan } = result;
+  const grid = buildGrid(result);
+  const { rows, best, isSimulated } = grid;
+  const { run: first } = result.disks[0]!;
+  const hasSettings = best.length > 0 && !result.disks.every(({ run }) => isGenericBenchmark(run));
+  const advice = hasSettings && !plan ? combineAdvice(best.flatMap(({ runs }) => runs)) : undefined;
+  const panel = hasSettings && plan ? planSettingsPanel(plan) : advice && settingsPanel(advice);
+  const head = answer({
+    subject: isSimulated ? 'Simulated disks' : joined([hostLabel(first.environment), 'Measured disks']),
+    ...diskChoice(grid, plan),
+    isEstimate: isSimulated,
+    partial: grid.isInterrupted,
+    comparison: gridTable(grid),
+    panel,
+    notes: [
+      ...worstMarksFirst(rows.flatMap(rowNote)),
+      ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
     ],
-    byPercentile('compare-response', 'Request latency by percentile', '', responses),
-    reproduceSection(disks[0]?.run.command, disks[0]?.run.environment),
+    next: [conditionsText(grid)],
+    startedAt: first.startedAt,
+  });
+  if (summary) return [head, panel && panelSection(panel)];
+  return [
+    head,
+    plan && costSection(rows, plan),
+    section(
+      'Request latency',
+      grid.workloads.map((name) => workloadChart(name, result.disks)),
+      grid.workloads.map((name) => workloadResults(name, result.disks)),
+      first.target.kind === 'bundled' && note('These are the latencies of the bundled server, not those of etcd.'),
+    ),
+    hasSettings && plan ? planSettings(plan) : advice && settingsSection(advice),
+    section(
+      'Disk probes',
+      rows.map(({ name, probe }) => probe && collapsed(name, describeProbe(probe))),
+    ),
+    reproduceSection([...new Set(result.disks.map(({ run }) => run.command))].join('\n'), first.environment),
+  ];
+}
+
+function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
+  const hasProbes = rows.some(({ probe }) => probe !== undefined);
+  const { neighbour } = rows[0]!.runs[0]!.target;
+  const probeCell = (row: DiskRow): Cell =>
+    row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
+  const workloadCell = ({ cells }: DiskRow, workload: string): Cell => {
+    const [cell] = worstFirst(cellsOf(workload, cells));
+    return cell ? { mark: cell.verdict, text: p99Text(cell.run.server.walFsyncMs) } : '–';
+  };
+  return {
+    title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
+    columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads],
+    isGrid: true,
+    rows: rows.map((row) => [
+      { mark: rowVerdict(row), text: row.name },
+      ...(hasProbes ? [probeCell(row)] : []),
+      ...workloads.map((workload) => workloadCell(row, workload)),
+    ]),
+  };
+}
+
+function cellsOf(workload: string, cells: readonly DiskResult[]): DiskResult[] {
+  return cells.filter(({ run }) => run.profile.name === workload);
+}
+
+/** etcd's histogram says nothing about the values within its first bucket. */
+function p99Text({ p99, buckets }: Latency): string {
+  if (p99 === null) return 'no data';
+  const firstMs = buckets?.[0]?.leMs ?? 0;
+  return p99 < firstMs ? `< ${formatMs(firstMs)}` : formatNearLimit(p99, LIMIT_MS, formatMs);
+}
+
+/** The main reason why a disk did not pass. */
+function rowNote(row: DiskRow): (Item & { readonly mark: DiskRow['verdict'] })[] {
+  const { name, probe, offer, error, cells } = row;
+  const mark = rowVerdict(row);
+  if (mark === 'pass') return [];
+  if (error !== undefined) return [{ mark, text: `${name}: ${error}` }];
+  if (probe?.verdict === mark)
+    return [{ mark, text: joined([`${name} ${probeOutcome(probe)}.`, listCauses(probe)[0]], ' ') }];
+  if (offer && offerVerdict(row) === mark) return [{ mark, text: `${name}: ${offer.text}.` }];
+  const reasons = new Set(cells.filter(({ verdict }) => verdict === mark).map(cellReason));
+  const outcome = mark === 'fail' ? 'failed' : 'is inconclusive';
+  return reasons.size === 0 ? [] : [{ mark, text: `${name} ${outcome}: ${[...reasons].join('; ')}.` }];
+}
+
+function cellReason({ run, verdict, note }: DiskResult): string {
+  const [reason] = workloadReasons(run);
+  if (verdict === 'inconclusive' && (note !== undefined || reason?.verdict === 'fail'))
+    return 'this host is too slow to simulate it';
+  if (reason === undefined || reason.metric === 'partial') return `${run.profile.name} stopped early`;
+  const label =
+    verdict === 'fail'
+      ? reason.row && `${reason.name ?? reason.row.name} missed its limit`
+      : DOUBT_LABELS[reason.doubt ?? ''];
+  return midSentence(label ?? reason.text.replace(/\.$/, ''));
+}
+
+function conditionsText({ rows, isSimulated }: DiskGrid): string {
+  return isSimulated
+    ? 'These disks were simulated from models, and no real disk was measured. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
+    : `Server: ${targetText(rows[0]!.runs[0]!)}.`;
+}
+
+function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
+  const offers = rows.flatMap(({ offer }) => offer ?? []);
+  const basis =
+    'A capacity plan for these workloads chooses the disk. Unlike the simulation, it includes backend commits and growth, and does not depend on this host.';
+  return section(
+    'Storage cost',
+    table(comparisonTable(plan, offers)),
+    paragraph(joined([basis, pricesText(plan), outlookText(plan)], ' ')),
+  );
+}
+
+function workloadChart(workload: string, all: readonly DiskResult[]): Blocks {
+  const cells = cellsOf(workload, all);
+  const lines = cells.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
+  return byPercentile('compare-response', `Request latency: ${workload}`, '', lines, responseLimitMs(cells[0]!.run));
+}
+
+function workloadResults(workload: string, all: readonly DiskResult[]): Blocks {
+  const cells = cellsOf(workload, all);
+  const rows = cells.map(({ model, verdict, run }) => [
+    { mark: verdict, text: model },
+    ...latencyCells(run),
+    formatRate(run.total.ratePerS),
+    formatCount(run.total.errors),
+  ]);
+  const reasons = cells.flatMap(({ model, verdict, note, run }) => {
+    const text = verdict !== 'pass' && (note ?? workloadReasons(run)[0]?.text);
+    return text ? { mark: verdict, title: `${model}:`, text } : [];
+  });
+  return [
+    table({ title: workload, columns: ['Disk', 'p50', 'p95', 'p99', 'Max', 'Throughput', 'Errors'], rows }),
+    list(reasons),
   ];
 }

@@ -13,7 +13,7 @@ import {
   walText,
   uncompactedText,
 } from '../../wording/sizing.ts';
-import { type Blocks, type Fact, facts, section } from '../blocks.ts';
+import { type Blocks, type Fact, facts, type FigurePanel, section } from '../blocks.ts';
 import type { SettingFormat } from '../settings-text.ts';
 import { joined } from './parts.ts';
 import {
@@ -25,6 +25,7 @@ import {
   timeoutsRow,
   verifyRow,
 } from './setting-rows.ts';
+import { settingFigure } from './settings.ts';
 import { type Snippets, snippetsSection, snippetText } from './settings-snippets.ts';
 
 const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
@@ -136,4 +137,27 @@ export function planSettings(plan: Plan): Blocks {
     facts(settingsFacts(plan)),
     snippetsSection(buildSnippets(plan), undefined, joined(sources, ' ')),
   );
+}
+
+/** The main settings, for a report's first screen. */
+export function planSettingsPanel(plan: Plan): FigurePanel {
+  const figure = (label: string, name: string, format: (value: number) => string): FigurePanel['figures'] =>
+    plan.settings.flatMap(
+      (advised) => (advised.setting === name && settingFigure(label, { ...advised, current: null }, format)) || [],
+    );
+  const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
+  const notes = [
+    isRttAssumed && roundTripText(rttAcrossZones.value, true),
+    plan.outlook.verdict !== 'pass' && 'If this load never pauses, the database may outgrow the quota.',
+    requiredSettingsText(plan),
+  ];
+  return {
+    title: SETTINGS_TITLE,
+    figures: [
+      ...figure('Heartbeat interval', 'heartbeat-interval', formatMs),
+      ...figure('Election timeout', 'election-timeout', formatMs),
+      ...figure('Quota', 'quota-backend-bytes', formatBytes),
+    ],
+    note: joined(notes, ' '),
+  };
 }

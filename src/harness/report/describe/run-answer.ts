@@ -65,10 +65,10 @@ function linksText({ rttMs, leaderWriteMs, followerWriteMs }: NonNullable<Run['t
 }
 
 /** A progress line with one workload's result. It ignores the disk probe, which all workloads share. */
-export function workloadLine(run: Run): string {
+export function workloadLine(run: Run, name = run.profile.name): string {
   const verdict = workloadVerdict(run);
   const text = verdict === 'pass' ? latencyText(run) : (workloadReasons(run)[0]?.text ?? NOTHING_MEASURED);
-  return `${MARKS[verdict].sign} ${run.profile.name}: ${text}`;
+  return `${MARKS[verdict].sign} ${name}: ${text}`;
 }
 
 /** An interrupt or the result of a headroom search comes before the workload's outcome. */

@@ -149,7 +149,7 @@ export function settingsPanel(advice: Advice): FigurePanel | undefined {
   return figures.length > 0 ? { title: SETTINGS_TITLE, figures, note: joined(notes, ' ') } : undefined;
 }
 
-function settingFigure(
+export function settingFigure(
   label: string,
   advised: Pick<Recommendation, 'setting' | 'recommended' | 'current'> | undefined,
   format: (value: number) => string,

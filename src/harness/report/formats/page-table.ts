@@ -11,11 +11,14 @@ const ROW_HEADER_CHARS = 13;
 /** The characters that fit in a cell of a stacked row. Its label has a smaller font. */
 const CELL_CHARS = 8;
 const LABEL_CHARS = 11;
+const MAX_PHONE_GRID_COLUMNS = 5;
 
 export function tableHtml(table: DataTable, label = 'Table'): Html {
-  const { columns, rows, words, note } = table;
-  const stacked = fitsPhone(table) ? undefined : stackedAttributes(table);
-  const align = (i: number): string => (i === 0 || words ? 'words' : 'num');
+  const { columns, rows, words, note, isGrid } = table;
+  const stacked = (isGrid ? columns.length <= MAX_PHONE_GRID_COLUMNS : fitsPhone(table))
+    ? undefined
+    : stackedAttributes(table);
+  const align = (i: number): string => (i === 0 || words || isGrid ? 'words' : 'num');
   const cellHtml = (cell: Cell, i: number): Html => {
     const item = toItem(cell);
     if (i === 0) return html`<th scope="row">${sign(item.mark)}${itemHtml(item)}</th>`;
@@ -23,7 +26,9 @@ export function tableHtml(table: DataTable, label = 'Table'): Html {
       return html`<td class="${align(i)}" ${stacked?.[i]}>${words ? prose(cell) : printable(cell)}</td>`;
     const text =
       'text' in cell ? itemHtml(item) : html`<span class="verdict-word" aria-hidden="true">${item.text}</span>`;
-    return html`<td class="${align(i)} whole" ${stacked?.[i]}>${sign(item.mark)}${text}</td>`;
+    return html`<td class="${align(i)} whole${isGrid && ` ${item.mark}`}" ${stacked?.[i]}>
+      ${sign(item.mark)}${text}
+    </td>`;
   };
   const head = columns.map((column, i) => html`<th scope="col" class="${align(i)}">${prose(column)}</th>`);
   const body = rows.map(
@@ -32,7 +37,12 @@ export function tableHtml(table: DataTable, label = 'Table'): Html {
         ${row.map(cellHtml)}
       </tr>`,
   );
-  return html`<div class="scroll${stacked && ' stacked'}" tabindex="0" role="region" aria-label="${printable(label)}">
+  return html`<div
+      class="scroll${stacked && ' stacked'}${isGrid && ' grid'}"
+      tabindex="0"
+      role="region"
+      aria-label="${printable(label)}"
+    >
       <table>
         <thead>
           <tr>

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import type { Answer, Block, Card, CheckRow, Figure, FigurePanel, Item, Section } from '../blocks.ts';
+import type { Answer, Block, Card, CheckRow, DataTable, Figure, FigurePanel, Item, Section } from '../blocks.ts';
 import { MARKS } from '../blocks.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
 import { pasteable, printable } from './characters.ts';
@@ -151,7 +151,8 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
-  const checks = checksHtml(block);
+  const { comparison } = block;
+  const results = [checksHtml(block), comparison && (comparison.isGrid ? gridHtml(comparison) : tableHtml(comparison))];
   const figureTiles =
     figures.length > 0 &&
     html`<ul class="tiles">
@@ -162,13 +163,19 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     ${chip && html`<p class="chip">${chip}${qualifier && html` <small>${qualifier}</small>`}</p>`}
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}
     ${detail && html`<p class="second">${prose(detail)}</p>`}
-    ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${!block.comparison && figureTiles}
-    ${panel ? html`<div class="overview">${checks}${figurePanelHtml(panel)}</div>` : checks}
-    ${block.comparison && tableHtml(block.comparison)} ${notes.length > 0 && listHtml(notes)}
-    ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
+    ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${!comparison && figureTiles}
+    ${panel ? html`<div class="overview">${results}${figurePanelHtml(panel)}</div>` : results}
+    ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
     ${settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, { ...place, within: 'Settings' })}</div>`}
     ${about && html`<p class="target">${prose(about)}</p>`}
   </header>`;
+}
+
+function gridHtml(grid: DataTable): Html {
+  return html`<div class="matrix">
+    <p class="group">${prose(grid.title ?? '')}</p>
+    ${tableHtml(grid, grid.title)}
+  </div>`;
 }
 
 function checksHtml({ checks, groups }: Answer): HtmlValue {

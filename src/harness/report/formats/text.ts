@@ -14,8 +14,7 @@ import {
   type Mark,
   MARKS,
   flat,
-  paragraph,
-  section,
+  panelSection,
 } from '../blocks.ts';
 import { pasteable, printable, splitWords, truncate } from './characters.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -64,9 +63,7 @@ export function toText(
 /** An overlong summary gives up the reasons for its settings before it gives up any note. */
 function withBriefSettings(block: Block): Block {
   if (block.type !== 'answer' || block.panel === undefined) return block;
-  const { title, figures, note } = block.panel;
-  const values = figures.map(({ label, value }) => `${label} ${value}`).join(' · ');
-  return { ...block, settings: flat(section(`${title} (more with --details)`, paragraph(values), paragraph(note))) };
+  return { ...block, settings: flat(panelSection(block.panel)) };
 }
 
 /** Returns the items that an overlong summary may defer to --details. */
@@ -285,12 +282,13 @@ function cellText(cell: Cell = ''): string {
 }
 
 /** A text table that is too wide becomes one paragraph per row. On a narrow terminal, a numeric table is split into stacked tables. */
-function tableLines({ title, columns, rows, words }: DataTable, options: Layout): string[] {
+function tableLines({ title, columns, rows, words, isGrid = false }: DataTable, options: Layout): string[] {
   const widths = columns.map((_, i) => Math.max(...[columns, ...rows].map((row) => stringWidth(cellText(row[i])))));
   const fitting =
     widths.findLastIndex((_, i) => sum(widths.slice(0, i + 1), (width) => width + 2) <= options.width) + 1;
-  if (options.isNarrow && !words && fitting > 1 && fitting < columns.length) {
+  if ((options.isNarrow || isGrid) && !words && fitting > 1 && fitting < columns.length) {
     const part = (has: (i: number) => boolean): DataTable => ({
+      isGrid,
       columns: columns.filter((_, i) => has(i)),
       rows: rows.map((row) => row.filter((_, i) => has(i))),
     });
@@ -300,7 +298,7 @@ function tableLines({ title, columns, rows, words }: DataTable, options: Layout)
   const aligned = (row: readonly Cell[]): string => {
     const cells = widths.map((width, i) => {
       const cell = cellText(row[i]);
-      const text = i === 0 || words ? padded(cell, width) : padding(cell, width) + cell;
+      const text = i === 0 || words || isGrid ? padded(cell, width) : padding(cell, width) + cell;
       const { mark } = toItem(row[i] ?? '');
       return mark === undefined ? text : paint(mark, text, options);
     });

@@ -1,0 +1,123 @@
+/** Arranges runs as a grid of disks and workloads, and chooses the disk to recommend. */
+import type { DiskResult } from '../results/documents.ts';
+import type { DiskOption } from '../results/plan.ts';
+import type { ResultOf } from '../results/result.ts';
+import { diskVerdictOf, type Latency, type Probe, type Run, type Verdict, worstVerdict } from '../results/run/index.ts';
+import { decidingReason, missingWorkloadReasons } from './assessment.ts';
+import { diskFsyncMs } from './disk/stored.ts';
+import { chooseBestDisks } from './plan/chosen.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+
+export interface DiskRow {
+  readonly name: string;
+  readonly cells: readonly DiskResult[];
+  readonly runs: readonly Run[];
+  readonly probe: Probe | undefined;
+  /** The plan's evaluation of a simulated disk. */
+  readonly offer: DiskOption | undefined;
+  /** The error that ended this disk's measurement. */
+  readonly error: string | undefined;
+  readonly isComplete: boolean;
+  /** The verdict of the probe and the workloads. */
+  readonly verdict: Verdict;
+}
+
+export interface DiskGrid {
+  readonly workloads: readonly string[];
+  readonly rows: readonly DiskRow[];
+  readonly isSimulated: boolean;
+  readonly isInterrupted: boolean;
+  /** The recommended disk, or several equal ones. Empty after an interrupt, because a missing result could change the choice. */
+  readonly best: readonly DiskRow[];
+}
+
+export type GridInput = Pick<ResultOf<'disk-comparison'>, 'disks' | 'plan' | 'notMeasured' | 'errors'>;
+
+/** The names of the rows. The plan has its disks in the same order. */
+export function listDiskNames({ disks, notMeasured = [] }: GridInput): string[] {
+  return [...new Set([...disks.map(({ model }) => model), ...notMeasured])];
+}
+
+export function buildGrid(input: GridInput): DiskGrid {
+  const { disks, plan, errors = [] } = input;
+  const workloads = [...new Set(disks.map(({ run }) => run.profile.name))];
+  const names = listDiskNames(input);
+  const offers = plan?.disks ?? [];
+  const rows = names.map((name, i): DiskRow => {
+    const cells = disks.filter(({ model }) => model === name);
+    const runs = cells.map(({ run }) => run);
+    const { disk, target } = runs[0] ?? {};
+    // A probe beside a simulated disk is about the local one.
+    const probe = target?.diskModel === undefined ? disk : undefined;
+    const isComplete = runs.length >= workloads.length && missingWorkloadReasons(runs).length === 0;
+    const verdicts = probe ? [decidingReason(runs)?.verdict ?? 'inconclusive'] : cells.map(({ verdict }) => verdict);
+    return {
+      ...{ name, cells, runs, probe, isComplete },
+      // Earlier releases planned only for the disks that had not failed.
+      offer: offers.length === names.length ? offers[i] : offers.find((offer) => offer.name === target?.diskModel),
+      error: errors.find(({ model }) => model === name)?.text,
+      verdict: worstVerdict([...verdicts, isComplete ? 'pass' : 'inconclusive']),
+    };
+  });
+  const isInterrupted = rows.some(wasInterrupted);
+  return {
+    workloads,
+    rows,
+    isSimulated: disks.some(({ run }) => run.target.diskModel !== undefined),
+    isInterrupted,
+    best: isInterrupted ? [] : plan ? chooseByPlan(rows) : chooseByResults(rows),
+  };
+}
+
+function wasInterrupted({ runs, error }: DiskRow): boolean {
+  const hasEndedEarly = runs.length === 0 || missingWorkloadReasons(runs).length > 0;
+  return runs.some((run) => run.isInterrupted) || (hasEndedEarly && error === undefined);
+}
+
+/** The runs play no part, so a busy host cannot change what to buy. */
+function chooseByPlan(rows: readonly DiskRow[]): DiskRow[] {
+  const chosen = chooseBestDisks(rows.flatMap(({ offer }) => offer ?? []));
+  return rows.filter(({ offer }) => offer !== undefined && chosen.includes(offer));
+}
+
+/** Applies the plan's rule to measured disks, which have no price. */
+function chooseByResults(rows: readonly DiskRow[]): DiskRow[] {
+  const offers = rows
+    .filter(({ isComplete, error }) => isComplete && error === undefined)
+    .map((row, i) => ({
+      row,
+      name: String(i),
+      verdict: ownVerdict(row),
+      syncP99Ms: fsyncLatency(row).p99 ?? Infinity,
+      confidence: 'measured' as const,
+      meetsOrder: true,
+      pricePerMonth: null,
+    }));
+  const [best] = chooseBestDisks(offers);
+  if (best?.verdict !== 'pass') return [];
+  return offers
+    .filter(({ verdict, row }) => verdict === 'pass' && !isClearlySlower(row, best.row))
+    .map(({ row }) => row);
+}
+
+/** The verdict on a disk apart from its host. The probe separates the two, so it decides unless a workload failed. */
+function ownVerdict({ probe, cells, verdict }: DiskRow): Verdict {
+  if (probe === undefined || verdict === 'pass') return verdict;
+  return cells.some((cell) => cell.verdict === 'fail') ? 'fail' : diskVerdictOf(probe);
+}
+
+/** The probe's WAL fsyncs, or else those of the slowest workload. */
+export function fsyncLatency({ probe, runs }: DiskRow): Latency {
+  if (probe) return diskFsyncMs(probe);
+  return runs.map(({ server }) => server.walFsyncMs).reduce((a, b) => ((b.p99 ?? 0) > (a.p99 ?? 0) ? b : a));
+}
+
+/** One disturbed minute can multiply a p99, so a longer tail counts only if every workload had it too. */
+function isClearlySlower(row: DiskRow, other: DiskRow): boolean {
+  const { diskMedianNoise, diskTailNoise } = DEFAULT_THRESHOLDS;
+  const ratio = (level: 'p50' | 'p99'): number => fsyncLatency(row)[level]! / fsyncLatency(other)[level]!;
+  const isRepeated = row.runs.every(({ profile, server }) =>
+    other.runs.some((run) => run.profile.name === profile.name && run.server.walFsyncMs.p99! < server.walFsyncMs.p99!),
+  );
+  return ratio('p50') >= diskMedianNoise.value || (ratio('p99') >= diskTailNoise.value && isRepeated);
+}
