@@ -1,17 +1,22 @@
 /** The disk models that ship with etcdmark: cloud volumes, local disks and network storage. */
 import { definedOf } from '../base/defined.ts';
 import { UsageError } from '../base/errors.ts';
+import { citeEvidence } from './measurements.ts';
 import { flatLimit, lognormal, type DiskModel, type LimitModel } from './model.ts';
-import { assertCreatable, parseVolumeName, volumeName } from './volume-names.ts';
+import { assertCreatable, DISK_ALIASES, parseVolumeName, resolveDiskAlias, volumeName } from './volume-names.ts';
 import { sizedVolume, VOLUME_TYPES, type Speed, type Volume, type VolumeType } from './volume-types.ts';
+
+/**
+ * Fitted to gp3: a median of 2.8 ms and a p99 of 5 ms. EBS results differ more between sources than between volume types, so all types
+ * share this fit. Unmeasured cloud SSDs use it too, whatever their vendors claim. In every model, the outliers are assumed.
+ */
+const CLOUD_SSD_LATENCY = lognormal(2800, 0.245, 0.001, 6, 12);
+/** Fitted to the median of the sources, with the spread that was measured on other local SSDs. */
+const DATA_CENTER_NVME_LATENCY = lognormal(250, 0.4, 0.0001, 1, 5);
 
 // Amazon EBS and instance stores
 
 const EC2_GUIDE = VOLUME_TYPES.gp3.source;
-const GP_BENCHMARK_SOURCE =
-  'fio on gp2 and gp3, undated: https://www.besthub.dev/articles/why-upgrading-ebs-volumes-boosted-etcd-write-performance-and-what-still-limits-it-5d6d8d0fac94';
-const OPENSHIFT_BENCHMARK_SOURCE =
-  'etcd-perf on EBS and on an instance store, undated: https://github.com/mtulio/mtulio.labs/blob/fab50d1e98e8/docs/playbooks/openshift/ocp-aws-disk-ephemeral.md';
 const BURST_BENCHMARK_SOURCE =
   'fio on gp3 and io2, showing a one-second burst allowance, 2020: https://github.com/miztiik/ebs-gp3-perf/tree/586f626d7330/fio_results';
 /** Every run in `BURST_BENCHMARK_SOURCE` exceeded its limit by 0.99 s of I/O, as did a 3,000 IOPS gp3 in bitofsky/aws-ebs-benchmark (2021). */
@@ -22,15 +27,15 @@ const MIB = 1 << 20;
 const GP2_MAX_GIB = 16_384;
 const GP2_CREDITS = 5_400_000;
 const GP2_WRITE_BYTES = 256 * 1024;
-/** The note for models whose latencies are only claimed by the provider. */
-const PROVIDER_CLAIM_NOTE = 'Latencies are based on the provider’s claims. Probe the volume to verify them.';
+const UNMEASURED_NOTE = 'No published measurement of appends was found. Probe the disk to verify its latency.';
+const SAME_AS_GP3_NOTE = 'Modeled with the latency of gp3, for which there are more measurements.';
 
 /** Marks a model that covers a whole product class, and so cannot give a verdict on one product. */
 function productClassCaveat(spread = 'performance varies by product'): Pick<DiskModel, 'objection'> {
   return { objection: { verdict: 'inconclusive', text: `${spread}, so probe the actual drive` } };
 }
 
-/** Device writes per fdatasync of a growing file, counted on gp2 (GP_BENCHMARK_SOURCE). */
+/** Device writes per fdatasync of a growing file, counted in the published measurement of gp2. */
 const WRITES_PER_SYNC = 2.13;
 
 /**
@@ -57,11 +62,11 @@ function gp2(sizeGiB: number): DiskModel {
     name: `gp2:${sizeGiB}GiB`,
     title: `EBS gp2, ${sizeGiB} GiB, starting with full burst credits`,
     asOf: SOURCES_ACCESSED,
-    sources: [EC2_GUIDE, GP_BENCHMARK_SOURCE],
-    confidence: 'medium',
+    ...citeEvidence('gp2', EC2_GUIDE),
+    note: SAME_AS_GP3_NOTE,
     writesPerSync: WRITES_PER_SYNC,
     bytesPerS: throughput * MIB,
-    latency: lognormal(1300, 0.31, 0.001, 5, 10),
+    latency: CLOUD_SSD_LATENCY,
     limits: [writes, bytes],
   };
 }
@@ -80,11 +85,10 @@ function gp3(speed: Speed = volumeWithDefaults(VOLUME_TYPES.gp3)): DiskModel {
     name: 'gp3',
     title: `EBS gp3, ${speed.iops.toLocaleString('en')} IOPS`,
     asOf: SOURCES_ACCESSED,
-    sources: [EC2_GUIDE, GP_BENCHMARK_SOURCE, BURST_BENCHMARK_SOURCE],
-    confidence: 'medium',
+    ...citeEvidence('gp3', EC2_GUIDE, BURST_BENCHMARK_SOURCE),
     note: 'Assumes a dedicated volume.',
     writesPerSync: WRITES_PER_SYNC,
-    latency: lognormal(660, 0.33, 0.001, 3, 6),
+    latency: CLOUD_SSD_LATENCY,
     ...buildSpeedLimits(speed),
     savedS: EBS_BURST_ALLOWANCE_S,
   };
@@ -98,9 +102,9 @@ const GP3_BUSY: DiskModel = {
   },
   name: 'gp3-busy',
   title: 'EBS gp3, root volume shared with other processes',
-  sources: [EC2_GUIDE, OPENSHIFT_BENCHMARK_SOURCE, BURST_BENCHMARK_SOURCE],
+  ...citeEvidence('gp3-busy', EC2_GUIDE, BURST_BENCHMARK_SOURCE),
   note: 'Assumes light competing I/O. To simulate heavy I/O, use run --neighbour image-pull.',
-  latency: lognormal(800, 0.7, 0.001, 5, 20),
+  latency: { ...CLOUD_SSD_LATENCY, outliers: { share: 0.005, fromMs: 6, toMs: 20 } },
 };
 
 function provisionedIopsModel(kind: 'io1' | 'io2', speed: Speed = volumeWithDefaults(VOLUME_TYPES[kind])): DiskModel {
@@ -109,11 +113,10 @@ function provisionedIopsModel(kind: 'io1' | 'io2', speed: Speed = volumeWithDefa
     name: kind,
     title: `EBS ${kind}${blockExpress ? ' Block Express' : ''}, ${speed.iops.toLocaleString('en')} IOPS`,
     asOf: SOURCES_ACCESSED,
-    sources: [VOLUME_TYPES[kind].source, ...(blockExpress ? [BURST_BENCHMARK_SOURCE] : [])],
-    confidence: 'low',
-    note: PROVIDER_CLAIM_NOTE,
+    ...citeEvidence(kind, VOLUME_TYPES[kind].source, ...(blockExpress ? [BURST_BENCHMARK_SOURCE] : [])),
+    note: blockExpress ? SAME_AS_GP3_NOTE : UNMEASURED_NOTE,
     writesPerSync: WRITES_PER_SYNC,
-    latency: blockExpress ? lognormal(600, 0.25, 0.0001, 2, 5) : lognormal(800, 0.7, 0.001, 5, 20),
+    latency: CLOUD_SSD_LATENCY,
     ...buildSpeedLimits(speed),
     ...(blockExpress && { savedS: EBS_BURST_ALLOWANCE_S }),
   };
@@ -124,12 +127,11 @@ const INSTANCE_STORE: DiskModel = {
   name: 'instance-nvme',
   title: 'Instance store or Local SSD (NVMe)',
   asOf: SOURCES_ACCESSED,
-  sources: [OPENSHIFT_BENCHMARK_SOURCE],
-  confidence: 'medium',
+  ...citeEvidence('instance-nvme'),
   note: 'Data is lost when the instance stops. Use only if members are replaced rather than restarted.',
   writesPerSync: WRITES_PER_SYNC,
   bytesPerS: 500e6,
-  latency: lognormal(80, 0.4, 0.0001, 1, 5),
+  latency: DATA_CENTER_NVME_LATENCY,
   limits: [],
 };
 
@@ -142,7 +144,7 @@ const AWS_MODELS: readonly DiskModel[] = [
   INSTANCE_STORE,
 ];
 
-// Google Persistent Disk and Hyperdisk, and Azure managed disks: published limits, and latencies as claimed by the provider
+// Google Persistent Disk and Hyperdisk, and Azure managed disks
 
 const GOOGLE = VOLUME_TYPES['pd-ssd'].source;
 const AZURE_TYPES = VOLUME_TYPES['azure-premium-v2'].source;
@@ -150,7 +152,7 @@ const AZURE_DOCS = 'https://github.com/MicrosoftDocs/azure-docs/blob';
 const AZURE_PREMIUM = `Microsoft, 2019-10: ${AZURE_DOCS}/0782c5b39bdb/includes/disk-storage-premium-ssd-sizes.md`;
 const AZURE_STANDARD = `Microsoft, 2019-03: ${AZURE_DOCS}/132b418f5627/includes/disk-storage-standard-ssd-sizes.md`;
 
-const cloud = { confidence: 'low', note: PROVIDER_CLAIM_NOTE, writesPerSync: WRITES_PER_SYNC } as const;
+const cloud = { confidence: 'low', note: UNMEASURED_NOTE, writesPerSync: WRITES_PER_SYNC } as const;
 
 function persistentDisk(name: string, title: string, writesPerS: number, bytesPerS: number): DiskModel {
   return {
@@ -160,7 +162,7 @@ function persistentDisk(name: string, title: string, writesPerS: number, bytesPe
     asOf: SOURCES_ACCESSED,
     sources: [GOOGLE],
     bytesPerS,
-    latency: lognormal(1200, 0.4, 0.001, 5, 20),
+    latency: CLOUD_SSD_LATENCY,
     limits: [flatLimit('writes', writesPerS), flatLimit('bytes', bytesPerS)],
   };
 }
@@ -198,7 +200,7 @@ function azurePremium({ name, baseline, megabytesPerS }: PremiumSize): DiskModel
 
 function googleSsd(name: 'pd-ssd' | 'pd-balanced', volume: Volume = volumeWithDefaults(VOLUME_TYPES[name])): DiskModel {
   const title = `Persistent Disk ${name === 'pd-ssd' ? 'SSD' : 'balanced'}, ${volume.sizeGiB} GiB`;
-  const note = `${PROVIDER_CLAIM_NOTE} All disks of this type on an instance share the same limits.`;
+  const note = `${UNMEASURED_NOTE} All disks of this type on an instance share the same limits.`;
   return { ...persistentDisk(name, title, volume.iops, volume.mibPerS * MIB), note };
 }
 
@@ -208,7 +210,6 @@ function azurePremiumV2({ iops, mibPerS }: Speed = volumeWithDefaults(VOLUME_TYP
     ...persistentDisk('azure-premium-v2', title, iops, mibPerS * MIB),
     sources: [AZURE_TYPES],
     asOf: '2025-11',
-    latency: lognormal(1100, 0.4, 0.001, 5, 20),
   };
 }
 
@@ -238,15 +239,16 @@ const AZURE_MODELS: readonly DiskModel[] = [
   azurePremiumV2(),
   {
     ...persistentDisk('azure-standard-ssd', 'Azure Standard SSD E10', 500, 60e6),
-    sources: [AZURE_STANDARD, AZURE_TYPES],
+    ...citeEvidence('azure-standard-ssd', AZURE_STANDARD, AZURE_TYPES),
+    note: 'The p99 is fitted to one cluster under load. The median is assumed.',
     asOf: '2019-03',
-    latency: lognormal(8000, 0.5, 0.005, 50, 100),
+    latency: lognormal(8000, 0.755, 0.005, 50, 100),
   },
 ];
 
 // Physical drives and network storage
 
-const local = { asOf: '2026-01', writesPerSync: WRITES_PER_SYNC, limits: [] } as const;
+const local = { asOf: SOURCES_ACCESSED, writesPerSync: WRITES_PER_SYNC, limits: [] } as const;
 
 const LOCAL_MODELS: readonly DiskModel[] = [
   {
@@ -254,71 +256,61 @@ const LOCAL_MODELS: readonly DiskModel[] = [
     ...productClassCaveat(),
     name: 'nvme-plp',
     title: 'Enterprise NVMe with power-loss protection',
-    sources: ['Small Datum, 2026-01: http://smalldatum.blogspot.com/2026/01/ssds-power-loss-protection-and-fsync.html'],
-    confidence: 'medium',
+    ...citeEvidence('nvme-plp'),
     bytesPerS: 1e9,
-    latency: lognormal(50, 0.45, 0.0001, 1, 5),
+    latency: DATA_CENTER_NVME_LATENCY,
   },
   {
     ...local,
-    ...productClassCaveat(
-      'these drives lack power-loss protection and their published fsync p99 ranges from 0.24 to 11.7 ms',
-    ),
+    ...productClassCaveat('these drives lack power-loss protection and vary widely'),
     name: 'nvme-consumer',
     title: 'Consumer NVMe without power-loss protection',
-    asOf: '2025-05',
-    sources: ['Tanel Poder, 2025-05: https://tanelpoder.com/posts/using-pg-test-fsync-for-testing-low-latency-writes'],
-    confidence: 'medium',
+    ...citeEvidence('nvme-consumer'),
     bytesPerS: 500e6,
     latency: lognormal(1700, 0.5, 0.001, 20, 100),
   },
   {
     ...local,
+    ...productClassCaveat(),
+    name: 'sata-ssd',
+    title: 'Enterprise SATA SSD with power-loss protection',
+    ...citeEvidence('sata-ssd'),
+    bytesPerS: 400e6,
+    latency: lognormal(320, 0.447, 0.001, 5, 20),
+  },
+  {
+    ...local,
     name: 'hdd',
     title: 'HDD, 7,200 rpm',
-    asOf: '2019-01',
-    sources: [
-      'etcd fsync histogram, probably on an HDD, 2018-11: https://github.com/etcd-io/etcd/issues/10273',
-      '44 to 47 IOPS on eight HDDs, 2019-01: https://github.com/etcd-io/etcd/issues/10414',
-    ],
-    confidence: 'medium',
+    asOf: '2018-11',
+    ...citeEvidence('hdd'),
     bytesPerS: 120e6,
     latency: lognormal(24_000, 0.45, 0.001, 100, 250),
   },
 ];
 
-const unsourced = {
-  sources: [],
-  confidence: 'low',
-  note: 'These figures have no published source. Probe the disk to verify them.',
-} as const;
+const unsourced = { sources: [], confidence: 'low', note: UNMEASURED_NOTE } as const;
 
-/** Models that can be selected by name, but are never listed or recommended. */
+/** Models that a plan lists only if they are named, and never recommends. */
 const UNLISTED: readonly DiskModel[] = [
   { ...persistentDisk('hyperdisk-balanced', 'Hyperdisk Balanced', 3000, 140 * MIB), ...unsourced },
   {
     ...local,
-    ...unsourced,
-    name: 'sata-ssd',
-    title: 'SATA SSD, enterprise',
-    bytesPerS: 400e6,
-    latency: lognormal(600, 0.4, 0.001, 5, 20),
-  },
-  {
-    ...local,
-    ...unsourced,
+    ...citeEvidence('sata-ssd-consumer'),
+    note: UNMEASURED_NOTE,
     name: 'sata-ssd-consumer',
     title: 'SATA SSD, consumer',
     bytesPerS: 300e6,
-    latency: lognormal(5000, 0.6, 0.005, 50, 200),
+    latency: lognormal(3000, 0.6, 0.005, 50, 200),
   },
   {
     ...local,
-    ...unsourced,
+    ...productClassCaveat(),
+    ...citeEvidence('sd-card'),
     name: 'sd-card',
     title: 'SD card, high-speed',
     bytesPerS: 20e6,
-    latency: lognormal(1000, 0.45, 0.002, 100, 400),
+    latency: lognormal(1300, 0.45, 0.002, 100, 400),
   },
   {
     ...local,
@@ -350,20 +342,24 @@ export function isUnlisted(name: string): boolean {
   return UNLISTED.some((model) => model.name === parseVolumeName(name).product);
 }
 
+/** The models that a plan chooses from. */
 export const DISK_MODELS: readonly DiskModel[] = [...AWS_MODELS, ...GOOGLE_MODELS, ...AZURE_MODELS, ...LOCAL_MODELS];
 
-/** Finds a model by its name, for example `gp3`, `gp2:334GiB` or `gp3:6000iops:250MiB/s`. Throws UsageError. */
+export const ALL_DISK_MODELS: readonly DiskModel[] = [...DISK_MODELS, ...UNLISTED];
+export const DISK_NAMES: readonly string[] = [...ALL_DISK_MODELS.map(({ name }) => name), ...DISK_ALIASES.keys()];
+
+/** Finds a model by its name or alias, for example `gp3`, `gp2:334GiB` or `gp3:6000iops:250MiB/s`. Throws UsageError. */
 export function findDiskModel(text: string): DiskModel {
-  const found = namedModel(text.trim().toLowerCase()) ?? parseVolumeModel(text);
+  const name = resolveDiskAlias(text);
+  const found = namedModel(name.trim().toLowerCase()) ?? parseVolumeModel(name);
   if (found !== undefined) return found;
-  const names = DISK_MODELS.map((model) => model.name).join(', ');
   throw new UsageError(
-    `unknown disk model '${text}': use one of ${names}, or a volume such as gp2:334GiB, pd-ssd:30GiB, gp3:100GiB:6000iops:250MiB/s`,
+    `unknown disk model '${text}': use one of ${DISK_NAMES.join(', ')}, or a volume such as gp2:334GiB, pd-ssd:30GiB, gp3:100GiB:6000iops:250MiB/s`,
   );
 }
 
 function namedModel(name: string): DiskModel | undefined {
-  return [...DISK_MODELS, ...UNLISTED].find((model) => model.name === name);
+  return ALL_DISK_MODELS.find((model) => model.name === name);
 }
 
 const MODEL_BUILDERS = new Map(

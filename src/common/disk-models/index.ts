@@ -4,11 +4,12 @@
  *   const disk = modelledDisk(nodeDisk(), { model: findDiskModel('gp3'), nowMs, random: seededRandom(1) });
  *
  * `modelledVolume` computes the latency of each fsync, and `modelledDisk` slows a real disk down to match. Every model has a date, sources
- * and a confidence. Low-confidence latencies are provider claims, so present their results as estimates.
+ * and a confidence. Low-confidence latencies are assumed, so present their results as estimates.
  */
 export { flatLimit, type DiskModel, type LatencyModel, type LimitModel, type QuantilePoint } from './model.ts';
-export { DISK_MODELS, findDiskModel, isUnlisted } from './catalogue.ts';
-export { parseVolumeName, volumeName } from './volume-names.ts';
+export { ALL_DISK_MODELS, DISK_MODELS, DISK_NAMES, findDiskModel, isUnlisted } from './catalogue.ts';
+export { publishedMeasurements, withoutOverwrites, type PublishedMeasurement } from './measurements.ts';
+export { DISK_ALIASES, parseVolumeName, resolveDiskAlias, volumeName } from './volume-names.ts';
 export {
   instancePricePerMonth,
   findInstanceTypes,

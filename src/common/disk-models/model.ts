@@ -14,7 +14,7 @@ export interface DiskModel {
   readonly sources: readonly string[];
   /**
    * Where the latencies come from: a probe of this volume (`measured`), several published measurements (`high`), one or two (`medium`), or
-   * only the provider's claims (`low`).
+   * an assumption (`low`).
    */
   readonly confidence: 'measured' | 'high' | 'medium' | 'low';
   readonly note?: string;

@@ -31,13 +31,24 @@ const SIZES_GIB = new Map(
   }),
 );
 
+/** Short names for local drive classes. */
+export const DISK_ALIASES: ReadonlyMap<string, string> = new Map([
+  ['nvme', 'nvme-plp'],
+  ['ssd', 'sata-ssd'],
+]);
+
+/** Replaces an alias with its model's name, so that `nvme:400GB` becomes `nvme-plp:400GB`. */
+export function resolveDiskAlias(text: string): string {
+  return text.replace(/^[^:]*/, (product) => DISK_ALIASES.get(product.trim().toLowerCase()) ?? product);
+}
+
 /** Parses a volume name into its product and the values that it specifies. */
 export function parseVolumeName(text: string): {
   product: string;
   type: VolumeType | undefined;
   given: Partial<Volume>;
 } {
-  const [name = '', ...details] = text.split(':');
+  const [name = '', ...details] = resolveDiskAlias(text).split(':');
   const product = name.trim().toLowerCase().replace('gp3-busy', 'gp3');
   const [bytes = 0, iops, bytesPerS] = [SIZE_BYTES, IOPS, BYTES_PER_S].map(
     (dimension) => details.flatMap((detail) => parseQuantity(detail, dimension, `disk model ${name}`) ?? [])[0],

@@ -6,6 +6,7 @@ import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { FioJob } from '../judge/disk/fio.ts';
 import { percentileMs, type FioTimes } from '../judge/disk/fio-times.ts';
+import { WAL_FIO_COMMAND } from '../judge/disk/fio-workload.ts';
 import { objectEnd } from '../results/run/parse.ts';
 import { countSyncs, parseTextWorkloads } from './fio-text-workload.ts';
 import { FIO_MARK, otherToolText } from './other-tools.ts';
@@ -78,7 +79,8 @@ function parseJobs(text: string, name: string): FioJob[] {
       : jobs;
   if (failed !== undefined)
     refuse(`has no fsync latencies, because fio ended with error ${failed.error}: run fio again`);
-  if (jobs.length > 0) refuse('has no fsync latencies: run fio with --fdatasync=1 (fio 3.5 or later)');
+  if (jobs.length > 0)
+    refuse(`has no fsync latencies. With fio 3.5 or later, run this in a directory on the disk: ${WAL_FIO_COMMAND}`);
   if (/^\d;[^;\n]*;[^;\n]*;/m.test(text))
     refuse("is in fio's terse format, which has no fsync latencies: use --output-format=json");
   return refuse(

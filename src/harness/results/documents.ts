@@ -40,6 +40,16 @@ const KnownDiskSchema = object({
   /** The disk's verdict in a plan for the smallest cluster. */
   verdict,
   ...fields(text.optional(), 'text', 'note'),
+  aliases: texts.optional(),
+  /** The published figures behind the model. `typicalMs` holds a median or mean, or both ends of a range. */
+  measurements: listOf(
+    object({
+      pattern: z.enum(['append', 'overwrite', 'unstated']),
+      ...fields(text, 'method', 'source'),
+      typicalMs: listOf(number).optional(),
+      p99Ms: number.optional(),
+    }),
+  ).optional(),
 });
 export type KnownDisk = z.infer<typeof KnownDiskSchema>;
 export const DisksSchema = documentSchema('disks', { disks: listOf(KnownDiskSchema) });

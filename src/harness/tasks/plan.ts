@@ -180,16 +180,9 @@ function resolveWhatIf(cluster: Cluster, whatIf: Size | undefined, stated: State
   return { pods: arePodsAssumed && whatIf.nodes ? PODS_PER_NODE * whatIf.nodes : undefined, ...whatIf };
 }
 
-/** Short aliases for local drive classes. */
-const DISK_ALIASES = new Map([
-  ['nvme', 'nvme-plp'],
-  ['ssd', 'sata-ssd'],
-]);
-
 export function parseCandidateDisk(typed: string): Candidate {
   if (isModelFile(typed)) return readModel(typed);
-  const name = typed.replace(/^[^:]*/, (product) => DISK_ALIASES.get(product.trim().toLowerCase()) ?? product);
-  return { ...readModel(name), given: parseVolumeName(name).given };
+  return { ...readModel(typed), given: parseVolumeName(typed).given };
 }
 
 function hasValue([, value]: readonly [string, string]): boolean {

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
-import { DISK_MODELS, isUnlisted, type PriceList } from '../../common/disk-models/index.ts';
+import { DISK_NAMES, resolveDiskAlias, type PriceList } from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { readUserYaml } from '../../common/platform/user-file.ts';
 import { pluralize } from '../results/run/index.ts';
@@ -37,6 +37,8 @@ export function readPrices(path: string): PriceList & { readonly warnings: reado
   const parsed = PriceFileSchema.safeParse(readUserYaml(path, '--prices'), { error: mistakeText });
   if (parsed.success) {
     const disks = Object.entries(parsed.data.disks).map(([name, price]) => [normalizeDiskName(name), price] as const);
+    // An alias also keeps its own entry, because a probed disk can have that name.
+    const aliased = disks.map(([name, price]) => [resolveDiskAlias(name), price] as const);
     const { currency, region, asOf } = parsed.data;
     const empty = Object.entries({ region, asOf }).filter(([, value]) => value === null);
     const warnings = empty.map(([key]) => `${path}: ${key} has no value and is ignored.`);
@@ -44,7 +46,7 @@ export function readPrices(path: string): PriceList & { readonly warnings: reado
       currency,
       region: region ?? undefined,
       asOf: asOf ?? undefined,
-      disks: Object.fromEntries(disks),
+      disks: Object.fromEntries([...aliased, ...disks]),
       sources: [`Prices: ${path}`],
       warnings,
     };
@@ -60,8 +62,8 @@ const MAX_PRICE_WARNINGS = 20;
 
 /** Warns about prices for unknown disks, because a misspelled name leaves its disk without a price. */
 export function unusedPriceWarnings({ disks }: PriceList, planned: readonly string[]): string[] {
-  const known = [...planned, ...DISK_MODELS.map(({ name }) => name)].flatMap((name) => [name, name.split(':')[0]!]);
-  const unused = Object.keys(disks).filter((name) => !known.includes(name) && !isUnlisted(name));
+  const known = [...planned, ...DISK_NAMES].flatMap((name) => [name, name.split(':')[0]!]);
+  const unused = Object.keys(disks).filter((name) => !known.includes(name) && resolveDiskAlias(name) === name);
   const named = unused.slice(0, MAX_PRICE_WARNINGS).map((name) => {
     const suggestion = nearest(name, known);
     return suggestion === undefined

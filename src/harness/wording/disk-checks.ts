@@ -1,6 +1,7 @@
 /** Messages for disk checks: their names, the reasons for inconclusive results, and remedies. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { CpuShortage } from '../judge/cpu-waits.ts';
+import { WAL_FIO_COMMAND } from '../judge/disk/fio-workload.ts';
 import type {
   CheckId,
   DiskCheck,
@@ -115,7 +116,7 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   'fio-failed': ['fio ended with an error'],
   'fio-unlike-wal': [
     'the job does not resemble etcd’s WAL',
-    'Run etcdmark probe on that disk, or run this in a directory on it: fio --name=etcd-test --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m --unlink=1',
+    `Run etcdmark probe on that disk, or run this in a directory on it: ${WAL_FIO_COMMAND}`,
   ],
   'fio-in-memory': [
     'fsync latency is too low for a real disk',

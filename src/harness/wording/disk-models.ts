@@ -1,4 +1,5 @@
 /** Messages for verdicts on disk models. `fitText` returns a lower-case clause, which follows a disk's name. */
+import { type PublishedMeasurement, withoutOverwrites } from '../../common/disk-models/index.ts';
 import type { SlowerDisk } from '../judge/disk-models.ts';
 import type { FitRuling } from '../judge/plan/fit.ts';
 import { formatCheck, formatCount, formatMs } from '../results/run/index.ts';
@@ -10,7 +11,7 @@ const FIT: Wording<FitRuling, string> = {
     `probably ${measured < needed ? 'fast enough' : 'too slow'}, based on an assumed fsync p99 of ${formatMs(measured)}`,
   objection: ({ objection }) => objection.text,
   p99: ({ measured, needed, isProbed }) =>
-    `fsync p99 is ${formatMs(measured)} ${isProbed ? 'as probed' : 'based on published measurements'} (limit ${formatMs(needed)})`,
+    `fsync p99 is ${formatMs(measured)} ${isProbed ? 'as probed' : 'as modeled'} (limit ${formatMs(needed)})`,
   stall: ({ measured }) => `the disk stalls for ${formatMs(measured)}, long enough to trigger a leader election`,
   hiccups: ({ measured }) => `fsync p99.9 is ${formatMs(measured)}, long enough to delay heartbeats`,
   'below-minimum': ({ check }) => `${formatCheck(check.measured ?? 0, check.unit)} is below the minimum`,
@@ -30,4 +31,21 @@ export function fitText(ruling: FitRuling): string {
 
 export function slowerDiskText({ model, measured, needed }: SlowerDisk): string {
   return `This host’s disk is too slow to simulate ${model}: median fsync latency was at least ${formatMs(measured)}, against ${formatMs(needed)} in the model. Choose a faster disk with --data-root.`;
+}
+
+/** The range of the figures, as in “typically 2.12 ms to 3.4 ms, p99 5 ms”. Empty if there are none. */
+export function latencyRangeText(measurements: readonly PublishedMeasurement[]): string {
+  const typical = rangeText(measurements.flatMap(({ typicalMs = [] }) => typicalMs));
+  const p99 = rangeText(measurements.flatMap(({ p99Ms }) => p99Ms ?? []));
+  return [typical && `typically ${typical}`, p99 && `p99 ${p99}`].filter(Boolean).join(', ');
+}
+
+function rangeText(valuesMs: readonly number[]): string {
+  if (valuesMs.length === 0) return '';
+  return [...new Set([Math.min(...valuesMs), Math.max(...valuesMs)])].map((ms) => formatMs(ms)).join(' to ');
+}
+
+export function publishedLatencyText(measurements: readonly PublishedMeasurement[]): string {
+  const range = latencyRangeText(withoutOverwrites(measurements));
+  return range && `Published fsync latency: ${range}.`;
 }

@@ -65,7 +65,7 @@ describe('results of fio', () => {
   it.each([
     ['no json at all', /is not fio output/],
     ['{"a": 1}', /neither 'fio version'/],
-    [fio(0, FAST), /has no fsync latencies: run fio with --fdatasync=1/],
+    [fio(0, FAST), /has no fsync latencies.* fio --name=\S+ --rw=write --ioengine=sync --fdatasync=1 --bs=2300/],
     [fio(10, { '50.000000': 1 }), /has no fsync p99:/],
   ])('that are invalid are refused', (text, message) => {
     expect(() => parseFio(text, 'x.json')).toThrow(message);

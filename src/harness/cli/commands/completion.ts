@@ -1,5 +1,5 @@
 /** `etcdmark completion`: prints a bash or zsh script that completes commands, options and values. */
-import { DISK_MODELS } from '../../../common/disk-models/index.ts';
+import { DISK_NAMES } from '../../../common/disk-models/index.ts';
 import { EXIT, type CliContext } from '../../../common/platform/process.ts';
 import { profileNames } from '../../runner/index.ts';
 import { defineCommand, type Command } from '../command.ts';
@@ -74,5 +74,5 @@ function listCandidates(words: readonly string[], commands: readonly Command[]):
 /** The known values of an option. Empty for files and free-form values. */
 function listChoices({ choices = [] }: Option): readonly string[] {
   if (choices === 'profiles') return profileNames();
-  return choices === 'disk-models' ? DISK_MODELS.map(({ name }) => name) : choices;
+  return choices === 'disk-models' ? DISK_NAMES : choices;
 }

@@ -1,5 +1,12 @@
 /** `etcdmark disks`: lists the built-in disk models with their latencies, limits and sources. */
-import { DISK_MODELS, findDiskModel, modelQuantileMs, type DiskModel } from '../../../common/disk-models/index.ts';
+import {
+  ALL_DISK_MODELS,
+  DISK_ALIASES,
+  findDiskModel,
+  modelQuantileMs,
+  publishedMeasurements,
+  type DiskModel,
+} from '../../../common/disk-models/index.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { IDLE_CLUSTER } from '../../judge/plan/load.ts';
 import { judgeFit } from '../../judge/plan/fit.ts';
@@ -24,7 +31,7 @@ export const disksCommand = defineCommand({
   },
   run: async ({ model: names, json, details }, context) => {
     const areNamed = names.length > 0;
-    const disks = (areNamed ? names.map(findDiskModel) : DISK_MODELS).map(summarizeModel);
+    const disks = (areNamed ? names.map(findDiskModel) : ALL_DISK_MODELS).map(summarizeModel);
     await print({ schemaVersion: 1, kind: 'disks', disks }, { json }, context, { details: details || areNamed });
     return EXIT.done;
   },
@@ -37,6 +44,7 @@ function summarizeModel(model: DiskModel): KnownDisk {
   const judged = judgeFit(model, IDLE_CLUSTER);
   return {
     name,
+    aliases: [...DISK_ALIASES.keys()].filter((alias) => DISK_ALIASES.get(alias) === name),
     title,
     p50Ms: modelQuantileMs(model, 0.5),
     p99Ms,
@@ -48,5 +56,6 @@ function summarizeModel(model: DiskModel): KnownDisk {
     confidence,
     ...(note === undefined ? {} : { note }),
     sources,
+    measurements: publishedMeasurements(name),
   };
 }

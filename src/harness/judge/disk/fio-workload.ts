@@ -1,6 +1,10 @@
 /** Decides whether a fio job writes the way etcd writes its WAL: one writer that appends a little, syncs, and waits for the sync. */
 import type { Ruling } from '../ruling.ts';
 
+/** A fio job that writes like the WAL. */
+export const WAL_FIO_COMMAND =
+  'fio --name=etcd-test --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m --unlink=1';
+
 /** The I/O pattern of a fio job. Any field may be missing from an excerpt. */
 export interface FioWorkload {
   readonly bytesPerSync?: number | undefined;

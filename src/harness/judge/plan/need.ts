@@ -3,6 +3,8 @@ import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
 import { firstTrue } from '../../results/stats/index.ts';
 import { isWithinLimits } from '../disk/checks.ts';
+import { DEVICE_WRITES_PER_SYNC } from '../disk/writes.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type PredictedLatency, predictLatency, type Writes } from './predicted-latency.ts';
 import { type DiskLoad, writeRatesWithBursts } from './load.ts';
 
@@ -29,6 +31,11 @@ const COPY_TARGETS = { targetS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 /** The increments in which IOPS and throughput are recommended. */
 const STEPS = { iops: 50, mibPerS: 1 };
 const MAX_STEPS = 1e8;
+/** However light the workload, one throttled fsync must take less than the p99 limit. This is the first step at which it does. */
+const MIN_RECOMMENDED_IOPS = roundUp(
+  1 + (1000 * DEVICE_WRITES_PER_SYNC) / DEFAULT_THRESHOLDS.walFsyncHealthyP99.value,
+  STEPS.iops,
+);
 
 /**
  * Computes the requirements. An unknown burst allowance counts as zero for the recommendation and as the largest one for the minimum, so
@@ -44,7 +51,7 @@ export function diskNeed(load: DiskLoad, savedS?: number): DiskNeed {
     burstWritesPerS,
     burstBytesPerS: 2 * burstWalBytesPerS,
     sizeBytes: volumeBytes,
-    iops: SAFETY_FACTOR * sufficient.iops,
+    iops: Math.max(SAFETY_FACTOR * sufficient.iops, MIN_RECOMMENDED_IOPS),
     mibPerS: Math.max(SAFETY_FACTOR * sufficient.mibPerS, copyMiBPerS(load)),
     minimum: { sizeBytes: minVolumeBytes, ...minimum },
   };
@@ -68,6 +75,7 @@ export function isSufficient(
 ): boolean {
   if (resource === 'sizeBytes') return has >= load.sizing[hasMargin ? 'volumeBytes' : 'minVolumeBytes'];
   if (hasMargin && resource === 'mibPerS' && has < copyMiBPerS(load)) return false;
+  if (hasMargin && resource === 'iops' && has < MIN_RECOMMENDED_IOPS) return false;
   const steps = Math.floor(has / (hasMargin ? SAFETY_FACTOR : 1) / STEPS[resource]);
   return (
     steps === Infinity ||

@@ -1,9 +1,10 @@
 /** The disk comparison of a plan. */
-import { DISK_MODELS } from '../../../common/disk-models/index.ts';
+import { publishedMeasurements, throughputText } from '../../../common/disk-models/index.ts';
 import { recommendedDisk, plannedSize, currentVolume } from '../../judge/plan/chosen.ts';
 import { isProbablySlow, isRecommendable } from '../../judge/plan/fit.ts';
 import type { DiskOption, Plan } from '../../results/plan.ts';
 import { pluralize, formatCount, formatMs } from '../../results/run/index.ts';
+import { publishedLatencyText } from '../../wording/disk-models.ts';
 import {
   type Blocks,
   type DataTable,
@@ -22,10 +23,12 @@ import { volumeTable, volumeReasons, iopsCostDetails } from './plan-volume.ts';
 
 /** When all known disks are compared, rows beyond this number are collapsed. */
 const MAX_CATALOG_ROWS = 4;
+/** The size of the smallest catalog that a stored plan chose from. */
+const MIN_CATALOG_DISKS = 20;
 
 /** Whether the plan chose among all known disks, because the user named none. */
 export function comparesAllDisks(plan: Plan): boolean {
-  return plannedSize(plan).disks.length >= DISK_MODELS.length;
+  return plannedSize(plan).disks.length >= MIN_CATALOG_DISKS;
 }
 
 /** The disks to show, best first. If the user named none, these are the recommended disk and the alternatives that have a price. */
@@ -43,20 +46,25 @@ export function shownDisks(plan: Plan): DiskOption[] {
 
 const LATENCY_SOURCES: Readonly<Record<DiskOption['confidence'], string>> = {
   measured: 'probed',
-  high: 'published',
-  medium: 'published',
+  high: 'modeled',
+  medium: 'modeled',
   low: 'assumed',
 };
 
-/** Whether the disk has the IOPS and throughput that are recommended for it. */
-function speedRating(disk: DiskOption, plan: Plan): 'unknown' | 'sufficient' | 'low IOPS' | 'low MiB/s' | 'both low' {
+/** Whether the disk has the IOPS and throughput that are recommended for it, or else how much it needs. */
+function speedRating(disk: DiskOption, plan: Plan): string {
   const { iops, mibPerS } = disk.withCredits ?? disk;
   const { recommended = plannedSize(plan).order } = disk;
   // A probe under the plan's workload can pass a disk that has less than the recommended margin.
   if (disk.verdict === 'pass' || disk.reason === 'beyond-limits') return 'sufficient';
-  const lacksThroughput = mibPerS !== null && mibPerS < recommended.mibPerS;
-  if (iops !== null && iops < recommended.iops) return lacksThroughput ? 'both low' : 'low IOPS';
-  if (lacksThroughput) return 'low MiB/s';
+  const needs = joined(
+    [
+      iops !== null && iops < recommended.iops && `${formatCount(recommended.iops)} IOPS`,
+      mibPerS !== null && mibPerS < recommended.mibPerS && throughputText(disk.name, recommended.mibPerS),
+    ],
+    ', ',
+  );
+  if (needs !== '') return `needs ${needs}`;
   return iops === null || mibPerS === null ? 'unknown' : 'sufficient';
 }
 
@@ -120,7 +128,12 @@ export function planDiskSection(plan: Plan): Blocks {
   const rest = disks.filter((disk) => !shown.includes(disk));
   const reason = (disk: DiskOption): Item => {
     const text = joined(
-      [`${disk.text}.`, disk.confidence !== 'low' && disk.note, chosen && priceTradeoffText(disk, chosen, plan)],
+      [
+        `${disk.text}.`,
+        disk.confidence !== 'measured' && publishedLatencyText(publishedMeasurements(disk.name)),
+        disk.confidence !== 'low' && disk.note,
+        chosen && priceTradeoffText(disk, chosen, plan),
+      ],
       ' ',
     );
     return { mark: disk.verdict, title: `${disk.name}:`, text };
