@@ -23,9 +23,10 @@ const OPENSHIFT =
   'etcd-perf on EBS and on an instance store, undated: https://github.com/mtulio/mtulio.labs/blob/fab50d1e98e8/docs/playbooks/openshift/ocp-aws-disk-ephemeral.md';
 const RAFT_REPORT = `“Raft Storage / fsync — 3-Way Performance Report”, 2026-06 (${NO_LINK})`;
 const TERRAFORM = `“SWG Tatooine deployment”, Terraform variables, read 2026-12 (${NO_LINK})`;
-const DRIVE9 = 'drive9, benchmark against EFS and EBS, 2026-09: https://github.com/mem9-ai/drive9';
-const NOTES = `Engineering notes, read 2026-12 (${NO_LINK})`;
-const PROJECT_PLAN = `Project plan, read 2026-12 (${NO_LINK})`;
+const DRIVE9 =
+  'drive9, benchmark against EFS and EBS, 2026-09: https://github.com/mem9-ai/drive9/blob/beeddb828b9c/workloads/AGENTS.md';
+const LODELINE = `Lodeline Proxy, status notes, 2026-11 (${NO_LINK})`;
+const INODEDB = 'InodeDB, development plan, read 2026-12: https://github.com/danthegoodman1/inodedb';
 const FSYNCPERF = 'fsyncperf, read 2026-12: https://github.com/lni/fsyncperf';
 const PROXMOX = 'SSDs in a Proxmox host, 2026-07: https://github.com/mitchross/talos-argocd-proxmox/pull/1612';
 const DISKBENCH = 'Ceph disk benchmarks, read 2026-12: https://github.com/TheJJ/ceph-diskbench/tree/b7531a9';
@@ -46,8 +47,8 @@ const MEASUREMENTS: readonly (readonly [products: readonly string[], PublishedMe
   [GP3_ROOT, { typicalMs: [2.8], pattern: 'unstated', method: 'fio with fdatasync on a root volume', source: RAFT_REPORT }],
   [GP3_ROOT, { typicalMs: [2.8, 3.4], pattern: 'append', method: 'fsync of new files on a root volume', source: DRIVE9 }],
   [['gp3'], { typicalMs: [2.77], pattern: 'unstated', method: 'fsync', source: TERRAFORM }],
-  [['gp3'], { typicalMs: [2.12], pattern: 'unstated', method: 'fsync', source: NOTES }],
-  [['gp3'], { typicalMs: [0.668], pattern: 'overwrite', method: 'synced writes', source: PROJECT_PLAN }],
+  [['gp3'], { typicalMs: [2.12], pattern: 'unstated', method: 'fsync of SQLite’s WAL', source: LODELINE }],
+  [['gp3'], { typicalMs: [0.668], pattern: 'overwrite', method: 'synced writes', source: INODEDB }],
   [['gp3'], { typicalMs: [0.7], pattern: 'overwrite', method: 'fio with fdatasync, probably rerun on its old file', source: EBS_ARTICLE }],
   [['gp2'], { typicalMs: [1.42], p99Ms: 2.67, pattern: 'append', method: 'fio with fdatasync', source: EBS_ARTICLE }],
   [['io2'], { typicalMs: [2.97], pattern: 'unstated', method: 'fio with fdatasync at 1,000 IOPS', source: RAFT_REPORT }],
@@ -55,8 +56,8 @@ const MEASUREMENTS: readonly (readonly [products: readonly string[], PublishedMe
   [INSTANCE_STORE, { p99Ms: 0.204, pattern: 'append', method: 'etcd-perf on an EC2 instance store', source: OPENSHIFT }],
   [INSTANCE_STORE, { typicalMs: [0.375], pattern: 'unstated', method: 'fio with fdatasync on an EC2 instance store', source: RAFT_REPORT }],
   [INSTANCE_STORE, { typicalMs: [0.068], pattern: 'unstated', method: 'fsync on an EC2 instance store', source: TERRAFORM }],
-  [INSTANCE_STORE, { typicalMs: [0.32], pattern: 'unstated', method: 'synced writes on an EC2 instance store', source: PROJECT_PLAN }],
-  [INSTANCE_STORE, { typicalMs: [0.017], pattern: 'overwrite', method: 'synced writes on an EC2 instance store', source: PROJECT_PLAN }],
+  [INSTANCE_STORE, { typicalMs: [0.32], pattern: 'unstated', method: 'synced writes on an EC2 instance store', source: INODEDB }],
+  [INSTANCE_STORE, { typicalMs: [0.017], pattern: 'overwrite', method: 'synced writes on an EC2 instance store', source: INODEDB }],
   [INSTANCE_STORE, { typicalMs: [0.182], pattern: 'unstated', method: 'fsync on an Alibaba Cloud local SSD', source: FSYNCPERF }],
   [['nvme-plp'], { typicalMs: [0.029, 0.25], pattern: 'overwrite', method: RAW_DRIVES, source: DISKBENCH }],
   [['nvme-consumer'], { typicalMs: [1.14], p99Ms: 2.87, pattern: 'unstated', method: 'fio with fsync', source: RUNKV }],

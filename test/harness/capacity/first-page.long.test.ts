@@ -76,15 +76,31 @@ describe('the disks', () => {
     const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:10GiB');
     const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] .*$/gm)!.map((row) => words(row).trim());
     expect(rows).toEqual([
-      '✓ gp3 $4.80 1.44 ms published sufficient recommended',
-      expect.stringMatching(/^\? io2 \$[\d.]+ [\d.]+ ms assumed sufficient probe first$/),
-      '? nvme-plp unknown 143 µs published unknown varies; probe',
-      '? sata-ssd unknown 1.55 ms assumed unknown probe first',
+      '✓ gp3 $4.80 5 ms modeled sufficient recommended',
+      expect.stringMatching(/^✓ io2 \$[\d.]+ 5 ms modeled sufficient sufficient$/),
+      '? nvme-plp unknown 635 µs modeled unknown varies; probe',
+      '? sata-ssd unknown 921 µs modeled unknown varies; probe',
       expect.stringMatching(/^✗ hdd .* too slow$/),
       expect.stringMatching(/^✗ gp3 .* too small$/),
-      expect.stringMatching(/^✗ azure-p4 .* both low too slow$/),
+      expect.stringMatching(/^✗ azure-p4 .* < 3,400 IOPS too slow$/),
     ]);
     expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);
+  });
+
+  it('show the IOPS that each one needs, if that is more than the recommendation', async () => {
+    const plan = await planned('--nodes=23', '--disk=io1:120GiB:2000iops,gp3');
+    expect(plan.order.iops).toBeLessThan(2000);
+    expect(await summaryOf(plan)).toMatch(/io1:2000iops .* < 3,000 IOPS/);
+  });
+
+  it('are sized to meet the fsync limit, however light the workload', async () => {
+    const load = ['--object=keys=200:1kB:1/s', '--auto-compaction-retention=1h'];
+    const { disks } = await planned(...load, '--disk=io2,io1,io2:200iops');
+    expect(Object.fromEntries(disks.map(({ name, verdict, syncP99Ms }) => [name, [verdict, syncP99Ms < 10]]))).toEqual({
+      io2: ['pass', true],
+      io1: ['inconclusive', true],
+      'io2:200iops': ['inconclusive', false],
+    });
   });
 
   it.each([

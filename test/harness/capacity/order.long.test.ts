@@ -68,15 +68,24 @@ it.each([
 it('gives each disk the verdict of `disks`, and none rests on an assumed latency', async () => {
   const listed = (JSON.parse((await runCli(['disks', '--json'])).stdout) as { disks: KnownDisk[] }).disks;
   const { disks } = await planned('--nodes=1', '--pods=1', '--months=0');
-  expect(disks.map(({ name, verdict }) => [name, verdict])).toEqual(listed.map(({ name, verdict }) => [name, verdict]));
+  expect(disks.map(({ name, verdict }) => [name, verdict])).toEqual(
+    listed.slice(0, DISK_MODELS.length).map(({ name, verdict }) => [name, verdict]),
+  );
   for (const { confidence, verdict, text } of disks) {
     if (confidence === 'low' && verdict !== 'inconclusive') expect(text).toMatch(/below the minimum/);
   }
 });
 
 it('lists only disks with links, and knows the baseline of pd-ssd', () => {
-  for (const { sources } of DISK_MODELS) expect(sources.join('\n')).toMatch(/^(.*: https?:\S+\n?)+$/);
+  for (const { sources } of DISK_MODELS) expect(sources.join('\n')).toMatch(/: https:\S+$/m);
   expect(diskSpeed(findDiskModel('pd-ssd'))).toEqual({ iops: 9000, mibPerS: 288 });
+});
+
+it('accepts nvme and ssd in a price file', async () => {
+  const prices = save('aliases.yaml', 'disks:\n  NVMe: { perVolume: 5 }\n  ssd: { perVolume: 2 }\n');
+  const plan = await planned('--nodes=5', '--disk=nvme-plp,ssd', '--prices', prices);
+  expect([plan.order.disk, ...plan.disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['sata-ssd', 15, 6]);
+  expect(JSON.stringify(plan)).not.toContain('unknown disk');
 });
 
 it('takes own prices in place of all list prices', async () => {

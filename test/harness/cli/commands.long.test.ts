@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { DISK_MODELS } from '../../../src/common/disk-models/index.ts';
+import { ALL_DISK_MODELS } from '../../../src/common/disk-models/index.ts';
 import { parseRun, serializeProbe, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { writeRunDirectory } from '../../../src/harness/store/run-directory.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
@@ -195,7 +195,7 @@ describe('disks', () => {
     const { stdout, exitCode } = await runCli(['disks', '--json']);
     expect(exitCode).toBe(0);
     const { disks } = JSON.parse(stdout) as { disks: { name: string; p99Ms: number; verdict: string }[] };
-    expect(disks.map(({ name }) => name)).toEqual(DISK_MODELS.map(({ name }) => name));
+    expect(disks.map(({ name }) => name)).toEqual(ALL_DISK_MODELS.map(({ name }) => name));
     for (const { p99Ms, verdict } of disks) expect(p99Ms < 10 || verdict !== 'pass').toBe(true);
     const verdicts = Object.fromEntries(disks.map(({ name, verdict }) => [name, verdict]));
     expect(verdicts).toMatchObject({

@@ -20,9 +20,7 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     formatMs(disk.p99Ms),
     disk.verdict === 'inconclusive' && disk.p99Ms < limitMs ? 'probably' : FAST_ENOUGH[disk.verdict],
     joined([ifKnown(disk.writesPerS, formatCount) ?? '–', ifKnown(disk.burstWritesPerS, formatCount)], ', burst '),
-    disk.asOf,
     disk.confidence,
-    disk.sources.map((source) => sources.indexOf(source) + 1).join(', '),
   ]);
   const ranges = disks.flatMap(({ name, measurements = [] }) => {
     const text = latencyRangeText(withoutOverwrites(measurements));
@@ -31,18 +29,18 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
   const quoted = disks.flatMap(({ name, measurements = [] }) =>
     measurements.map((one) => ({ title: `${name}:`, text: describeMeasurement(one, sources) })),
   );
-  const each = list(disks.map((disk) => ({ title: `${disk.name}:`, text: describeModel(disk) })));
+  const each = list(disks.map((disk) => ({ title: `${disk.name}:`, text: describeModel(disk, sources) })));
   return [
     reportOnly(answer({ subject: 'Disk models', text: pluralize(disks.length, 'disk model') })),
     table({
-      columns: ['Model', 'fsync p50', 'fsync p99', 'Fast enough', 'IOPS', 'As of', 'Confidence', 'Sources'],
+      columns: ['Model', 'fsync p50', 'fsync p99', 'Fast enough', 'IOPS', 'Confidence'],
       rows,
     }),
     paragraph(
       `etcd needs an fsync p99 below ${limit} and enough IOPS for write bursts. Latencies are modeled for a disk below its IOPS limit, so probe the actual disk. “Fast enough” assumes a small cluster. To check your own, run: etcdmark plan --nodes 300 --disk gp3`,
     ),
     paragraph(
-      'Confidence is high for disks with three or more published measurements, and medium with one or two. Overwrites do not count, because they are faster than etcd’s appends. It is low for assumed latencies, which never decide a verdict.',
+      'Confidence is high for disks with three or more published measurements, and medium with one or two. It is low for assumed latencies, which never decide a verdict. Measurements of overwrites do not count, because etcd’s appends are slower.',
     ),
     details ? each : [reportOnly(each), terminalOnly(paragraph('For details on one model, run: etcdmark disks gp3'))],
     ranges.length > 0 && section('Published fsync latency', list(ranges)),
@@ -51,9 +49,11 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
   ];
 }
 
-function describeModel({ title, text, note }: ResultOf<'disks'>['disks'][number]): string {
+function describeModel(disk: ResultOf<'disks'>['disks'][number], sources: readonly string[]): string {
+  const { title, text, note, asOf } = disk;
+  const cited = disk.sources.map((source) => sources.indexOf(source) + 1).join(', ');
   const verdict = text?.startsWith('fsync') ? text : ifKnown(text, capitalize);
-  return joined([`${title}.`, verdict && `${verdict}.`, note], ' ');
+  return joined([`${title}.`, verdict && `${verdict}.`, note, cited && `Sources as of ${asOf}: ${cited}.`], ' ');
 }
 
 const PATTERNS: Readonly<Record<PublishedMeasurement['pattern'], string>> = {

@@ -51,20 +51,14 @@ const LATENCY_SOURCES: Readonly<Record<DiskOption['confidence'], string>> = {
   low: 'assumed',
 };
 
-/** Whether the disk has the IOPS and throughput that are recommended for it, or else how much it needs. */
+/** Whether the disk has the IOPS and throughput that are recommended for it, or else the first figure that it misses. */
 function speedRating(disk: DiskOption, plan: Plan): string {
   const { iops, mibPerS } = disk.withCredits ?? disk;
   const { recommended = plannedSize(plan).order } = disk;
   // A probe under the plan's workload can pass a disk that has less than the recommended margin.
   if (disk.verdict === 'pass' || disk.reason === 'beyond-limits') return 'sufficient';
-  const needs = joined(
-    [
-      iops !== null && iops < recommended.iops && `${formatCount(recommended.iops)} IOPS`,
-      mibPerS !== null && mibPerS < recommended.mibPerS && throughputText(disk.name, recommended.mibPerS),
-    ],
-    ', ',
-  );
-  if (needs !== '') return `needs ${needs}`;
+  if (iops !== null && iops < recommended.iops) return `< ${formatCount(recommended.iops)} IOPS`;
+  if (mibPerS !== null && mibPerS < recommended.mibPerS) return `< ${throughputText(disk.name, recommended.mibPerS)}`;
   return iops === null || mibPerS === null ? 'unknown' : 'sufficient';
 }
 

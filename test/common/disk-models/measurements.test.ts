@@ -1,0 +1,68 @@
+/** The models are fitted to these measurements, so the tests show that the two agree, and not that a model predicts a real disk. */
+import { describe, expect, it } from 'vitest';
+import {
+  ALL_DISK_MODELS,
+  findDiskModel,
+  modelQuantileMs,
+  publishedMeasurements,
+  withoutOverwrites,
+} from '../../../src/common/disk-models/index.ts';
+import { nearestRank } from '../../../src/harness/results/stats/index.ts';
+
+const MODELS = ALL_DISK_MODELS.map((model) => {
+  const all = publishedMeasurements(model.name);
+  const appends = withoutOverwrites(all);
+  return {
+    ...model,
+    all,
+    appends,
+    p50Ms: modelQuantileMs(model, 0.5),
+    p99Ms: modelQuantileMs(model, 0.99),
+    typicalMs: Float64Array.from(appends.flatMap(({ typicalMs = [] }) => typicalMs)).sort(),
+    tailsMs: appends.flatMap(({ p99Ms }) => p99Ms ?? []),
+  };
+});
+
+describe('a measured disk', () => {
+  it.each(MODELS.filter(({ typicalMs }) => typicalMs.length > 0))(
+    '$name has 0.9 to 2 times the published median',
+    ({ p50Ms, typicalMs }) => {
+      const ratio = p50Ms / nearestRank(typicalMs, 0.5);
+      expect(ratio).toBeGreaterThan(0.9);
+      expect(ratio).toBeLessThan(2);
+    },
+  );
+
+  it.each(MODELS.filter(({ tailsMs }) => tailsMs.length > 0))(
+    '$name has a p99 of 1 to 2 times the slowest published figure',
+    ({ p99Ms, tailsMs, typicalMs }) => {
+      const ratio = p99Ms / Math.max(...tailsMs, ...typicalMs);
+      expect(ratio).toBeGreaterThan(0.99);
+      expect(ratio).toBeLessThan(2);
+    },
+  );
+
+  it.each(MODELS.filter(({ all, appends }) => all.length > appends.length))(
+    '$name is slower than its published overwrites',
+    ({ p50Ms, all }) => {
+      for (const { typicalMs } of all.filter(({ pattern }) => pattern === 'overwrite'))
+        expect(p50Ms).toBeGreaterThan((typicalMs[0] + typicalMs.at(-1)) / 2);
+    },
+  );
+});
+
+it.each(MODELS.filter(({ appends }) => appends.length === 0))(
+  'the unmeasured $name is no faster than gp3',
+  ({ p50Ms, p99Ms }) => {
+    expect(p50Ms).toBeGreaterThanOrEqual(modelQuantileMs(findDiskModel('gp3'), 0.5));
+    expect(p99Ms).toBeGreaterThanOrEqual(modelQuantileMs(findDiskModel('gp3'), 0.99));
+  },
+);
+
+it.each(MODELS)(
+  '$name cites its measurements, and has low confidence only without any',
+  ({ all, appends, confidence, sources }) => {
+    expect(sources).toEqual(expect.arrayContaining(all.map(({ source }) => source)));
+    expect(confidence === 'low').toBe(appends.length === 0);
+  },
+);
