@@ -52,6 +52,8 @@ export interface MeasuredFile {
 }
 
 export interface Cluster {
+  /** The name of the workload. Required in a plan for several. */
+  readonly workload?: string | undefined;
   /** Undefined for a cluster that does not exist yet. */
   readonly present?: CurrentDatabase | undefined;
   readonly nodes: number;

@@ -212,6 +212,7 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
   const ttlS = eventTtlS ?? (ownTtlMs === undefined ? undefined : ownTtlMs / 1000);
   return {
     isKubernetes: modelsKubernetes(profile),
+    hasFixedRates: hasKnownRates(profile),
     ...(compactionsPerS > 0 && { compactEveryS: 1 / compactionsPerS }),
     ...(ttlS !== undefined && { eventTtlS: ttlS }),
     ...(learned && { learned: { durationS: learned.duration / 1000, compactEveryS: measuredEveryS } }),

@@ -20,4 +20,5 @@ export { watchWrites } from './watch-writes.ts';
 export { observeEtcd, readCurrentDatabase } from './database.ts';
 export { observeBackup } from './from-backup.ts';
 export { resolveCompaction, observedCluster, type Observed, type StatedCompaction } from './observed.ts';
-export { hasKnownRates, deriveObjects, observeProfile } from './from-profile.ts';
+export { hasKnownRates, deriveObjects, observedLoad, observeProfile } from './from-profile.ts';
+export { maxBy, maxOfEach } from './covering.ts';

@@ -7,10 +7,9 @@ import { scaleAll, type Cluster } from './cluster.ts';
 import { withoutSlack } from './file-parts.ts';
 import { estimateUsage, type Overhead } from './needs.ts';
 
-interface Memory
-  extends
-    Pick<ClusterNeeds, 'machineMemoryBytes'>,
-    Pick<ClusterNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes' | 'newerMemoryBytes'> {
+interface Memory {
+  readonly sizes: Pick<ClusterNeeds, 'machineMemoryBytes'> &
+    Pick<ClusterNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes' | 'newerMemoryBytes'>;
   /** The database size at which a host with this much memory runs out of it. */
   readonly maxDatabaseBytesWith: (memoryBytes: number) => number;
 }
@@ -40,9 +39,14 @@ export function planMemory(cluster: Cluster, overhead: Overhead): Memory {
   const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll(withoutSlack(cluster), factor)));
   const slope = (double!.peakBytes - single!.peakBytes) / (double!.databaseBytes - single!.databaseBytes);
   return {
-    machineMemoryBytes: hostBytes,
-    memoryLimitBytes: limitBytes,
-    ...(isBefore36(cluster.version) && { newerMemoryLimitBytes: newer.limitBytes, newerMemoryBytes: newer.hostBytes }),
+    sizes: {
+      machineMemoryBytes: hostBytes,
+      memoryLimitBytes: limitBytes,
+      ...(isBefore36(cluster.version) && {
+        newerMemoryLimitBytes: newer.limitBytes,
+        newerMemoryBytes: newer.hostBytes,
+      }),
+    },
     maxDatabaseBytesWith: (memoryBytes) =>
       planned.databaseBytes + (memoryBytes - SYSTEM_BYTES - planned.peakBytes) / Math.max(DATABASE_COPIES, slope || 0),
   };

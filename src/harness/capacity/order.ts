@@ -1,46 +1,40 @@
 /** The recommended resources per member, with room for bursts, lists and maintenance at the horizon. */
 import { findProvider, type PriceList, type ProviderName, type Speed } from '../../common/disk-models/index.ts';
 import type { ComputedNeeds } from '../judge/plan/computed.ts';
-import { cpusFor, chooseInstance } from '../judge/plan/instance.ts';
+import { chooseInstance } from '../judge/plan/instance.ts';
 import { chooseBestDisks, downgradePass } from '../judge/plan/chosen.ts';
 import { diskNeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import { exceedsLimit, nearestLimit, type SizeLimit } from '../judge/plan/limits.ts';
 import { shortfallsWithNeeds, maxGrowthFactor, shortfalls } from '../judge/plan/fit.ts';
-import { type WriteLoad, type DiskLoad, revocationRates, writeRatesWithBursts } from '../judge/plan/load.ts';
-import { maxDatabaseBytes, withVolumeSizes } from '../judge/sizing.ts';
+import { type DiskLoad, revocationRates, writeRatesWithBursts } from '../judge/plan/load.ts';
+import { combineSizings, maxDatabaseBytes } from '../judge/sizing.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
 import type { Headroom, Sizing } from '../results/run/index.ts';
-import { checkAssumedSizes } from './assumed-size.ts';
 import { scaleAll, scaleNodes, type Cluster } from './cluster.ts';
 import {
   type Candidate,
   describesExistingVolume,
-  evaluateDisk,
   provisionVolume,
   upgradeVolume,
   type SizedDisk,
-  sizeDisk,
   type Demand,
   monthlyPrice,
 } from './disks.ts';
 import { readValue } from './estimate.ts';
-import { largestListBytes, planMemory } from './memory.ts';
 import {
-  databaseSize,
-  modelWalWrites,
-  revocationRate,
-  estimateUsage,
-  type Overhead,
-  expectedDatabaseBytes,
-} from './needs.ts';
+  coveringNeed,
+  coveringOffer,
+  coveringUsage,
+  coveringVolume,
+  leastGrowth,
+  maxBy,
+  maxOfEach,
+} from './covering.ts';
+import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from './needs.ts';
 import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
-import { sizeCluster } from './sizing.ts';
-import type { ClusterNeeds } from '../results/plan.ts';
-import { growthUntil } from './scaling.ts';
+import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
+import type { ClusterNeeds, WorkloadNeeds } from '../results/plan.ts';
 import { predictLatency } from '../judge/plan/predicted-latency.ts';
-
-/** The minimum burst factor, used because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
-export const MIN_BURST_FACTOR = 3;
 
 /** AWS instance sizes from etcd's hardware guide. */
 const HARDWARE_GUIDE = [
@@ -67,84 +61,106 @@ interface OrderOptions {
   readonly tested?: { readonly cluster: Cluster; readonly headroom: Headroom } | undefined;
 }
 
-/** `after` is the cluster after the plan's steps. The sizes are for that database, and the disk's speed for the write load as it is. */
-export function recommendResources(
-  given: Cluster,
-  after: Cluster,
-  overhead: Overhead,
-  options: OrderOptions,
-): ComputedNeeds {
-  const { growth, disks, prices, isStrict } = options;
-  const needed = sizeCluster(after, overhead, growth);
-  // The estimates assume that the recommended settings are applied.
-  const settings = { ...given.settings, snapshotCount: needed.snapshotCount };
-  const cluster = { ...given, settings };
-  const stored = { ...after, settings };
-  // etcd rejects writes at the quota, so the database never grows beyond it.
-  const storedAtHorizon = scaleAll(
-    stored,
-    Math.min(growth, growthUntil(stored, overhead, needed.quotaBytes, scaleAll).value),
-  );
-  const databaseBytes = databaseSize(storedAtHorizon, overhead);
-  const sizing = withVolumeSizes({ ...needed, databaseBytes: databaseBytes.value });
-  const atHorizon = scaleAll(cluster, growth);
+interface WorkloadDemand extends Demand {
+  readonly nodes: number;
+  /** The load after everything has grown by `factor`. */
+  readonly grownLoad: (factor: number) => DiskLoad;
+  /** The load with `factor` times the nodes. */
+  readonly resizedLoad: (factor: number) => DiskLoad;
+}
+
+/** `sizing` covers all workloads of the plan. */
+function describeDemand(
+  workload: SizedWorkload,
+  sizing: Sizing,
+  { growth, prices, isStrict }: OrderOptions,
+): WorkloadDemand {
+  const { tuned, stored, overhead } = workload;
   const loadOf = (resize: (base: Cluster) => Cluster, fixed?: Sizing): DiskLoad => ({
     ...computeDiskLoad(resize(stored), overhead, fixed),
-    ...computeWriteLoad(resize(cluster), isStrict),
+    ...computeWriteLoad(resize(tuned), isStrict),
   });
   // The quota is set today, so the volume must hold it from today on.
   const grownLoad = (factor: number): DiskLoad =>
     loadOf((base) => scaleAll(base, factor), factor <= growth ? sizing : undefined);
-  const load = { ...grownLoad(growth), databaseBytes: databaseBytes.value };
-  const resizedLoad = (factor: number): DiskLoad => loadOf((base) => scaleNodes(base, factor));
-  const resizedWrites = (factor: number): WriteLoad => computeWriteLoad(scaleNodes(cluster, factor), isStrict);
-  const demand = { resizedWrites, load, members: cluster.members, prices };
+  return {
+    load: { ...grownLoad(growth), databaseBytes: workload.sizing.databaseBytes },
+    grownLoad,
+    resizedLoad: (factor) => loadOf((base) => scaleNodes(base, factor)),
+    resizedWrites: (factor) => computeWriteLoad(scaleNodes(tuned, factor), isStrict),
+    nodes: tuned.nodes,
+    members: tuned.members,
+    prices,
+  };
+}
+
+/** Sizes each resource for the workload that needs the most of it. */
+export function recommendResources(workloads: readonly SizedWorkload[], options: OrderOptions): ComputedNeeds {
+  const { growth, disks } = options;
+  const { tuned: cluster } = maxBy(workloads, currentBytes);
+  const sizing = workloads.map((workload) => workload.sizing).reduce((a, b) => combineSizings([a, b]));
+  const demands = workloads.map((workload) => describeDemand(workload, sizing, options));
+  const loads = demands.map(({ load }) => load);
   const hasCurrentVolume = disks.length === 1 && describesExistingVolume(disks[0]!);
-  const volumes = disks.map((disk) => sizeDisk(disk, load, hasCurrentVolume));
-  const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, grownLoad, load) : undefined;
-  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) ? upgradeVolume(volumes[0]!, load) : undefined;
+  const volumes = disks.map((disk) => coveringVolume(disk, loads, hasCurrentVolume));
+  const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, demands) : undefined;
+  const larger =
+    present?.lacks.some(({ isAssumed }) => !isAssumed) &&
+    loads.reduce((disk: SizedDisk | undefined, load) => disk && upgradeVolume(disk, load), volumes[0]);
   if (larger) volumes.push(larger);
-  const offers = volumes.map((disk) => evaluateDisk(disk, demand));
+  const offers = volumes.map((disk) => coveringOffer(disk, demands));
   const [chosen, ...tied] = chooseBestDisks(offers);
   const volume = chosen ? volumes[offers.indexOf(chosen)] : hasCurrentVolume ? volumes[0] : undefined;
-  const { sizeBytes, ...need } = diskNeed(load, volume?.savedS);
+  const { sizeBytes, ...need } = coveringNeed(loads, volume?.savedS);
   const diskBytesPerS = (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20;
-  const uses = estimateUsage(storedAtHorizon, overhead, diskBytesPerS);
-  const { machineMemoryBytes, maxDatabaseBytesWith, ...memory } = planMemory(storedAtHorizon, overhead);
-  const cpus = cpusFor(need.burstWritesPerS, largestListBytes(uses));
+  const usages = workloads.map(({ storedAtHorizon, overhead }) =>
+    estimateUsage(storedAtHorizon, overhead, diskBytesPerS),
+  );
+  const { databaseBytes, defragmentS, restoreS, catchUpS } = coveringUsage(usages);
+  const { machineMemoryBytes, ...memory } = maxOfEach(workloads.map((workload) => workload.memory.sizes));
+  const cpus = maxOfEach(workloads.map((workload) => workload.cpus));
   // Each fsync rewrites the last page of the WAL.
-  const writtenBytesPerYear = (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
+  const writtenBytesPerYear =
+    YEAR_S * Math.max(...usages.map((uses) => uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES));
   const provider =
     options.provider ??
     (chosen && chosen.confidence !== 'measured' ? findProvider([chosen, ...tied].map(({ name }) => name)) : undefined);
   // The instance does not need to sustain the volume's sub-second peaks.
-  const { iops, mibPerS } = diskNeed(load, MAX_BURST_BUCKET_S);
+  const { iops, mibPerS } = coveringNeed(loads, MAX_BURST_BUCKET_S);
   const host = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
   const diskName = (volume ?? volumes[0])?.name;
-  const machine = provider && chooseInstance(provider, host, { ...demand, diskName, writtenBytesPerYear });
-  const addMemoryAtBytes = maxDatabaseBytesWith(machine?.instance?.memoryBytes ?? machineMemoryBytes);
-  const volumeLimit = disks.length === 1 ? findVolumeLimit(volumes[0]!, cluster.nodes, resizedLoad) : undefined;
+  const machine = provider && chooseInstance(provider, host, { ...demands[0]!, diskName, writtenBytesPerYear });
+  const hostBytes = machine?.instance?.memoryBytes ?? machineMemoryBytes;
+  const addMemoryAtBytes = Math.min(...workloads.map((workload) => workload.memory.maxDatabaseBytesWith(hostBytes)));
+  const volumeLimits =
+    disks.length === 1 ? demands.flatMap((demand) => findVolumeLimit(volumes[0]!, demand) ?? []) : [];
   const quotaVolume = hasCurrentVolume ? volumes[0] : volume;
-  const sizes = checkAssumedSizes(
-    cluster,
-    after === given ? uses : estimateUsage(atHorizon, overhead),
-    maxDatabaseBytes(sizing),
-  );
+  const { assumedSizes: sizes } =
+    workloads.find(({ assumedSizes }) => assumedSizes.restsOnSizes) ?? maxBy(workloads, currentBytes);
   const headroom = options.tested && scaleHeadroom(cluster, options.tested, growth);
   const isInDoubt =
-    exceedsLimit(nearestSizeLimit(atHorizon, overhead, sizing), 1) || (sizes.restsOnSizes ?? headroom?.isShort);
-  const now = diskNeed(grownLoad(1), volume?.savedS);
+    workloads.some(({ tuned, overhead }) =>
+      exceedsLimit(nearestSizeLimit(scaleAll(tuned, growth), overhead, sizing), 1),
+    ) ||
+    (sizes.restsOnSizes ?? headroom?.isShort);
+  const now = coveringNeed(
+    demands.map(({ grownLoad }) => grownLoad(1)),
+    volume?.savedS,
+  );
   return {
     nodes: cluster.nodes,
     pods: cluster.pods,
-    ...estimateUsage(cluster, overhead, diskBytesPerS),
+    ...coveringUsage(workloads.map(({ tuned, overhead }) => estimateUsage(tuned, overhead, diskBytesPerS))),
+    ...(workloads.length > 1 && {
+      workloads: workloads.map((workload, i) => summarizeWorkload(workload, loads[i]!, volume?.savedS)),
+    }),
     quotaBytes: legacyQuotaEstimate(sizing, databaseBytes, cluster),
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
     disks: isInDoubt ? offers.map(downgradePass) : offers,
     order: {
       ...need,
-      ...revocationRates(load),
+      ...maxOfEach(loads.map(revocationRates)),
       cpus: cpus.recommended,
       minimum: { ...need.minimum, cpus: cpus.minimum },
       disk: chosen?.name ?? null,
@@ -156,19 +172,41 @@ export function recommendResources(
       ...(present && { present }),
       ...sizes,
       ...(headroom && { headroom }),
-      ...(volumeLimit && { volumeLimit }),
+      ...(volumeLimits.length > 0 && { volumeLimit: leastGrowth(volumeLimits) }),
       ...memory,
       ...(addMemoryAtBytes < sizing.quotaBytes && { addMemoryAtBytes }),
-      ...computeIopsSteps(volume, demand),
+      ...computeIopsSteps(volume, demands),
       tiedWith: tied.map(({ name }) => name),
       writtenBytesPerYear,
       ...(machine && { machine }),
       databaseBytes,
-      defragmentS: uses.defragmentS,
-      restoreS: uses.restoreS,
-      catchUpS: uses.catchUpS,
-      guide: guideFor(load.writesPerS, atHorizon.nodes),
+      defragmentS,
+      restoreS,
+      catchUpS,
+      guide: maxBy(
+        workloads.map(({ tuned }, i) => guideFor(loads[i]!.writesPerS, scaleAll(tuned, growth).nodes)),
+        ({ nodes }) => nodes,
+      ),
     },
+  };
+}
+
+function summarizeWorkload(
+  { cluster, cpus, memory }: SizedWorkload,
+  load: DiskLoad,
+  savedS: number | undefined,
+): WorkloadNeeds {
+  const { databaseBytes, walBytesPerS } = load;
+  const { iops, mibPerS } = diskNeed(load, savedS);
+  const { machineMemoryBytes } = memory.sizes;
+  return {
+    name: cluster.workload!,
+    databaseBytes,
+    walBytesPerS,
+    iops,
+    mibPerS,
+    cpus: cpus.recommended,
+    machineMemoryBytes,
   };
 }
 
@@ -189,41 +227,26 @@ function scaleHeadroom(
   };
 }
 
-function computeWriteLoad(cluster: Cluster, isStrict?: boolean): WriteLoad {
-  const { writes, bytes } = modelWalWrites(cluster);
-  return {
-    writesPerS: writes(readValue),
-    walBytesPerS: bytes(readValue),
-    revocationsPerS: revocationRate(cluster.kinds, readValue),
-    pods: cluster.hasKubernetes === false ? undefined : cluster.pods,
-    burstFactor: Math.max(MIN_BURST_FACTOR, cluster.burstFactor ?? 0),
-    isStrict,
-  };
-}
-
-export function computeDiskLoad(
-  cluster: Cluster,
-  overhead: Overhead,
-  sizing = sizeCluster(cluster, overhead, 1),
-): DiskLoad {
-  return { sizing, databaseBytes: expectedDatabaseBytes(cluster, overhead), ...computeWriteLoad(cluster) };
-}
-
 function assessCurrentVolume(
   disk: SizedDisk,
-  loadAt: (factor: number) => DiskLoad,
-  load: DiskLoad,
+  demands: readonly WorkloadDemand[],
 ): NonNullable<ClusterNeeds['order']['present']> {
   // If the disk's name has no size, the recommended size is assumed.
   const sizeBytes = disk.sized.sizeGiB * GIB;
-  const lacks = shortfallsWithNeeds(disk, load, sizeBytes);
+  const all = demands.flatMap(({ load }) => shortfallsWithNeeds(disk, load, sizeBytes));
+  const lacks = [...new Set(all.map(({ resource }) => resource))].map((resource) => {
+    const same = all.filter((lack) => lack.resource === resource);
+    return { ...maxBy(same, ({ needs }) => needs), isAssumed: same.every(({ isAssumed }) => isAssumed) };
+  });
   // An assumed shortfall does not set an upgrade date.
   const mustChange = lacks.some(({ isAssumed }) => !isAssumed);
   return {
     isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined,
     lacks,
     growthFactor: maxGrowthFactor((factor) =>
-      shortfalls(disk, loadAt(factor), sizeBytes).every(({ isAssumed }) => isAssumed && mustChange),
+      demands
+        .flatMap(({ grownLoad }) => shortfalls(disk, grownLoad(factor), sizeBytes))
+        .every(({ isAssumed }) => isAssumed && mustChange),
     ),
   };
 }
@@ -241,8 +264,7 @@ export function nearestSizeLimit(cluster: Cluster, overhead: Overhead, sizing: S
  */
 function findVolumeLimit(
   disk: SizedDisk,
-  nodes: number,
-  resizedLoad: (factor: number) => DiskLoad,
+  { nodes, resizedLoad }: WorkloadDemand,
 ): ClusterNeeds['order']['volumeLimit'] {
   const unit = nodes || 1;
   let first: ReturnType<typeof shortfalls>[number] | undefined;
@@ -271,24 +293,24 @@ const CURVE_POINTS = 40;
  * IOPS vs. cost: the predicted latency and price of one disk type at increasing IOPS. Varies only the IOPS. Size and throughput stay
  * as recommended, unless the provider requires more for those IOPS.
  */
-function computeIopsSteps(disk: SizedDisk | undefined, demand: Demand): Pick<Order, 'steps' | 'byIops'> {
-  const { load } = demand;
+function computeIopsSteps(disk: SizedDisk | undefined, demands: readonly Demand[]): Pick<Order, 'steps' | 'byIops'> {
+  const loads = demands.map(({ load }) => load);
   const savedS = disk?.savedS ?? 0;
-  const need = diskNeed(load, disk?.savedS);
+  const need = coveringNeed(loads, disk?.savedS);
   const provisioned = disk && provisionVolume(disk, disk.sized)?.sized;
   const order = { iops: (provisioned ?? need).iops, mibPerS: (provisioned ?? need).mibPerS };
   const latencyAt = (speed: Speed): NonNullable<Order['byIops']>[number] => {
-    const latency = predictLatency({ ...speed, savedS }, writeRatesWithBursts(load));
+    const latencies = loads.map((load) => predictLatency({ ...speed, savedS }, writeRatesWithBursts(load)));
     return {
       iops: speed.iops,
-      burstSyncMs: latency.burst().walFsyncMs.p99!,
-      compactionCommitMs: latency.compactionCommitMs,
+      burstSyncMs: Math.max(...latencies.map((latency) => latency.burst().walFsyncMs.p99!)),
+      compactionCommitMs: Math.max(...latencies.map((latency) => latency.compactionCommitMs)),
     };
   };
   const stepAt = (iops: number): NonNullable<Order['steps']>[number] => {
     const mibPerS = Math.max(need.mibPerS, disk?.given?.mibPerS ?? 0);
     const volume = disk && provisionVolume(disk, { sizeGiB: disk.sized.sizeGiB, iops, mibPerS });
-    const pricePerMonth = volume ? monthlyPrice(volume, order, demand) : null;
+    const pricePerMonth = volume ? monthlyPrice(volume, order, demands[0]!) : null;
     return { ...latencyAt(volume?.sized ?? { ...order, iops }), pricePerMonth };
   };
   // The current volume can have fewer IOPS than recommended.

@@ -16,6 +16,7 @@ import {
   pluralize,
   type Headroom,
   type Sizing,
+  worstFirst,
 } from '../results/run/index.ts';
 import { largestKind } from './assumed-size.ts';
 import { assertPlannable } from './bounds.ts';
@@ -27,18 +28,22 @@ import { withObjects, type GivenObjects } from './given-objects.ts';
 import { maxClusterSize, computeSizeCurve, sizeAt } from './scaling.ts';
 import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
 import { modelDatabaseSize, databaseSize, NETWORK_BYTES_PER_S, type Overhead, computeOverhead } from './needs.ts';
-import { computeDiskLoad, nearestSizeLimit, recommendResources, MIN_BURST_FACTOR } from './order.ts';
+import { nearestSizeLimit, recommendResources } from './order.ts';
+import { maxBy } from './covering.ts';
+import { computeDiskLoad, currentBytes, MIN_BURST_FACTOR, type SizedWorkload, sizeWorkload } from './sized-workload.ts';
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './sizing.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { decideOutlook } from '../judge/plan/outlook.ts';
 import { splitFile, withMeasuredFile } from './file-parts.ts';
 import { MONTH_S, Forecast } from './forecast.ts';
-import { resolveSpace, listRemedies, type Resolution } from './remedies.ts';
+import { listRemedies } from './remedies.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { legacyQuotaDates } from './legacy-quota.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;
+  /** The same cluster under other workloads. The plan covers each of them, but not their sum. */
+  readonly otherWorkloads?: readonly Cluster[];
   /** A description of the input source, for the report. */
   readonly source: string;
   readonly objects?: readonly GivenObjects[];
@@ -65,61 +70,85 @@ export interface PlanOptions {
 
 const { rttAcrossZones } = DEFAULT_THRESHOLDS;
 
-/** The cluster at one size, with the steps that keep it within its quota and the resources that it needs. */
-interface SizedCluster {
-  readonly cluster: Cluster;
-  readonly overhead: Overhead;
-  readonly space: Resolution;
-  readonly needs: ComputedNeeds;
+/** The cluster under one workload, and the forecast for it. */
+interface WorkloadPlan {
+  readonly now: SizedWorkload;
+  /** All forecasts apply to the --what-if cluster, which may have more pods per node. */
+  readonly planned: SizedWorkload;
+  readonly forecast: Forecast;
+  readonly outlook: ComputedPlan['outlook'];
+  readonly assumptions: readonly string[];
+  readonly inputs: readonly Input[];
 }
 
-export function computePlan(options: PlanOptions): ComputedPlan {
+/** Returns undefined for a workload that stores nothing. */
+function planWorkload(options: PlanOptions, months: number, growth: number): WorkloadPlan | undefined {
   assertPlannable(options);
-  const { source, growthPerMonth, nowMs, target, headroom, managed } = options;
-  const { months = DEFAULT_HORIZON.months, objects = [], peerRttMs = rttAcrossZones.value } = options;
-  const growth = (1 + growthPerMonth) ** months;
+  const { growthPerMonth, nowMs, target, objects = [] } = options;
   const compacted = withRetention(options.cluster, growth);
   const overheadNow = computeOverhead(compacted);
   const cluster = calibrateCluster(compacted, objects, overheadNow);
-  if (cluster.kinds.length === 0 || !(databaseSize(cluster, overheadNow).value > 0))
-    throw new UsageError(`${source}: no objects or writes to plan for`);
+  if (cluster.kinds.length === 0 || !(databaseSize(cluster, overheadNow).value > 0)) return undefined;
 
-  const ordering = { ...options, ...selectPrices(options), growth, tested: headroom && { cluster, headroom } };
-  const size = (given: Cluster, overhead = computeOverhead(given)): SizedCluster => {
-    const space = resolveSpace(given, overhead, growth, months * MONTH_S);
-    return { cluster: given, overhead, space, needs: recommendResources(given, space.after, overhead, ordering) };
-  };
+  const size = (given: Cluster, overhead = computeOverhead(given)): SizedWorkload =>
+    sizeWorkload(given, overhead, growth, months * MONTH_S);
   const now = size(cluster, overheadNow);
-  // All forecasts apply to the --what-if cluster, which may have more pods per node.
   const planned = target ? size(resizeCluster(cluster, target)) : now;
-  const { overhead, needs } = planned;
-  const { quotaBytes, currentQuotaBytes } = needs.order.sizing;
+  const forecast = new Forecast(planned.cluster, planned.overhead, { growthPerMonth, nowMs, months });
+  const assumptions = listAssumptions(planned.cluster, planned.overhead, options.isJobDurationGiven);
+  const outlook = computeOutlook(planned, forecast, currentBytes(now), assumptions);
+  return { now, planned, forecast, outlook, assumptions, inputs: listInputs({ ...options, cluster: compacted }) };
+}
 
-  const forecast = new Forecast(planned.cluster, overhead, { growthPerMonth, nowMs, months });
-  const todayBytes = now.needs.databaseBytes.value;
-  const assumptions = listAssumptions(planned.cluster, overhead, options.isJobDurationGiven);
-  const outlook = computeOutlook(planned, forecast, todayBytes, assumptions);
+export function computePlan(options: PlanOptions): ComputedPlan {
+  const { source, growthPerMonth, target, headroom, managed, otherWorkloads = [] } = options;
+  const { months = DEFAULT_HORIZON.months, peerRttMs = rttAcrossZones.value } = options;
+  const growth = (1 + growthPerMonth) ** months;
+  const bytesAtHorizon = ({ planned }: WorkloadPlan): number =>
+    currentBytes({ ...planned, cluster: scaleAll(planned.cluster, growth) });
+  const workloads = [options.cluster, ...otherWorkloads]
+    .flatMap((cluster) => planWorkload({ ...options, cluster }, months, growth) ?? [])
+    .sort((a, b) => bytesAtHorizon(b) - bytesAtHorizon(a));
+  if (workloads.length === 0) throw new UsageError(`${source}: no objects or writes to plan for`);
+
+  const { planned, forecast, assumptions } = workloads[0]!;
+  const { overhead } = planned;
+  const allNow = workloads.map(({ now }) => now);
+  const allPlanned = workloads.map((workload) => workload.planned);
+  const { cluster } = maxBy(allNow, currentBytes);
+  const ordering = { ...options, ...selectPrices(options), growth, tested: headroom && { cluster, headroom } };
+  const needsNow = recommendResources(allNow, ordering);
+  const needs = target ? recommendResources(allPlanned, ordering) : needsNow;
+  const { quotaBytes, currentQuotaBytes } = needs.order.sizing;
+  const outlook = worstFirst(workloads.map((workload) => workload.outlook))[0]!;
+  // Without --nodes, each profile has its own node count, and limits in nodes are not comparable.
+  const limits = allPlanned
+    .filter((each) => each.cluster.nodes === needs.nodes)
+    .map((each) => maxClusterSize(each.cluster, each.overhead, needs));
+  const [fewestJobs] = allPlanned
+    .flatMap((each) => jobsFit(each.cluster, each.overhead, growth, [needs.quotaBytes.value, quotaBytes]) ?? [])
+    .sort((a, b) => a.quotas.at(-1)!.jobs - b.quotas.at(-1)!.jobs);
   const { currency, region, asOf, sources } = ordering.prices;
   return {
     schemaVersion: 1,
     kind: 'plan',
     verdict: overallPlanVerdict({ ...needs, managed }, outlook),
     outlook,
-    file: splitFile(cluster, now.needs),
+    file: splitFile(cluster, needsNow),
     source,
     members: cluster.members,
     mainAssumption: assumptions[0],
-    ...now.needs,
+    ...needsNow,
     horizon: { from: forecast.today, until: forecast.horizonDay, months },
     byMonth: forecast.byMonth(planned.cluster),
-    ...forecastLimits(planned, forecast, todayBytes, growth),
+    ...earliestLimits(workloads.map((workload) => forecastLimits(workload, needs, growth))),
     ...legacyQuotaDates(needs, forecast),
     settings: managed ? [] : recommendSettings(cluster, needs, peerRttMs),
     prices: { currency, region, asOf, sources },
-    inputs: listInputs({ ...options, cluster: compacted }),
-    warnings: cluster.warnings ?? [],
+    inputs: mergeInputs(workloads),
+    warnings: listWarnings(workloads, outlook),
     growthPerMonth,
-    carries: maxClusterSize(planned.cluster, overhead, needs),
+    carries: maxBy(limits, ({ nodes }) => -nodes.value),
     largest: largestKind(needs)!,
     remedies: listRemedies(planned.cluster, overhead, growth),
     curve: computeSizeCurve(planned.cluster, overhead, cluster.nodes / Math.max(1, planned.cluster.nodes)),
@@ -128,10 +157,29 @@ export function computePlan(options: PlanOptions): ComputedPlan {
       presentQuotaBytes: currentQuotaBytes === undefined ? options.testedQuotaBytes : currentQuotaBytes,
       leftOut: cluster.leftOut,
       contents: cluster.contents,
-      jobsFit: jobsFit(planned.cluster, overhead, growth, [needs.quotaBytes.value, quotaBytes]),
+      jobsFit: fewestJobs,
       target: target && needs,
     }),
   };
+}
+
+/** An input that only some workloads have is marked with their names. */
+function mergeInputs(workloads: readonly WorkloadPlan[]): Input[] {
+  const key = ({ name, origin }: Input): string => `${origin} ${name}`;
+  const distinct = new Map(workloads.flatMap(({ inputs }) => inputs).map((input) => [key(input), input]));
+  return [...distinct].map(([id, input]) => {
+    const users = workloads.filter(({ inputs }) => inputs.map(key).includes(id)).map(({ now }) => now.cluster.workload);
+    return users.length === workloads.length ? input : { ...input, name: `${input.name} (${users.join(', ')})` };
+  });
+}
+
+function listWarnings(workloads: readonly WorkloadPlan[], shown: ComputedPlan['outlook']): string[] {
+  return workloads.flatMap(({ now: { cluster }, outlook }) => {
+    const warnings = [...(cluster.warnings ?? [])];
+    if (outlook !== shown && outlook.steps.some(({ savesBytes }) => savesBytes > 0))
+      warnings.push('This workload needs its own steps to stay within the quota. Plan it alone to see them.');
+    return workloads.length > 1 ? warnings.map((text) => `${cluster.workload}: ${text}`) : warnings;
+  });
 }
 
 function selectPrices(options: PlanOptions): { provider: ProviderName | undefined; prices: PriceList } {
@@ -145,19 +193,19 @@ function selectPrices(options: PlanOptions): { provider: ProviderName | undefine
 }
 
 function computeOutlook(
-  { space, needs }: SizedCluster,
+  { cluster, overhead, space, sizing, assumedSizes }: SizedWorkload,
   forecast: Forecast,
   todayBytes: number,
   assumptions: readonly string[],
 ): ComputedPlan['outlook'] {
   const { quotaBytes, limitBytes, steps, after } = space;
-  const { sizing, restsOnSizes = false } = needs.order;
+  const { restsOnSizes = false } = assumedSizes;
   const dueDay = steps.length === 0 ? undefined : forecast.dayAtSize(limitBytes);
   const decided = decideOutlook({
     quotaBytes,
     isQuotaKnown: Boolean(sizing.currentQuotaBytes),
     todayBytes,
-    planned: needs.databaseBytes,
+    planned: databaseSize(cluster, overhead),
     dueDay,
     onlyNeedsQuota: steps.every(({ id }) => id === 'raise-quota') && dueDay !== forecast.today,
     restsOnSizes,
@@ -170,19 +218,29 @@ function computeOutlook(
   return savesSpace ? { ...outlook, byMonth: forecast.byMonth(after) } : outlook;
 }
 
+type Limits = Pick<Plan, 'beyond' | 'isQuotaFull' | 'enoughUntil'>;
+
+function earliestLimits(limits: readonly Limits[]): Limits {
+  const urgency = (day: string | null | undefined): number => (day ? -Date.parse(day) : -Infinity);
+  return definedOf({
+    beyond: maxBy(limits, ({ beyond }) => urgency(beyond?.day)).beyond,
+    isQuotaFull: limits.some(({ isQuotaFull }) => isQuotaFull) || undefined,
+    enoughUntil: maxBy(limits, ({ enoughUntil }) => urgency(enoughUntil)).enoughUntil,
+  });
+}
+
 /** When the cluster outgrows the nearest size limit, and until when its current volume is sufficient. */
 function forecastLimits(
-  { cluster, overhead, needs }: SizedCluster,
-  forecast: Forecast,
-  todayBytes: number,
+  { now, planned: { cluster, overhead }, forecast }: WorkloadPlan,
+  needs: ComputedNeeds,
   growth: number,
-): Pick<Plan, 'beyond' | 'isQuotaFull' | 'enoughUntil'> {
+): Limits {
   const { sizing, present } = needs.order;
   const limit = nearestSizeLimit(scaleAll(cluster, growth), overhead, sizing);
   const { id: figure, needed: most } = limit;
   const untilLimit = figure === 'databaseBytes' ? forecast.growthTo(most).value : most / cluster[figure];
   const beyond = exceedsLimit(limit, 1) ? { figure, most, day: forecast.dueDay(untilLimit) } : undefined;
-  const isQuotaFull = isNearQuota(todayBytes, sizing.currentQuotaBytes ?? 0) || undefined;
+  const isQuotaFull = isNearQuota(currentBytes(now), sizing.currentQuotaBytes ?? 0) || undefined;
   if (present === undefined) return definedOf({ beyond, isQuotaFull });
 
   const alertBytes = alertThresholdBytes(sizing);

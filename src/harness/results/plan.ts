@@ -98,9 +98,18 @@ const SizedClusterSchema = NeedsSchema.extend({
 /** The modeled WAL fsync p99 in a burst, and the slowest commit during a compaction. */
 const PREDICTED_LATENCY = fields(number, 'iops', 'burstSyncMs', 'compactionCommitMs');
 
+/** What one workload alone needs at the horizon, on the recommended disk. `name` is the name or file of its profile. */
+const WorkloadNeedsSchema = object({
+  name: text,
+  ...fields(number, 'databaseBytes', 'walBytesPerS', 'iops', 'mibPerS', 'cpus', 'machineMemoryBytes'),
+});
+export type WorkloadNeeds = z.infer<typeof WorkloadNeedsSchema>;
+
 /** A member's current resource usage, and the recommendation for the horizon. The recommendation assumes the steps of the outlook. */
 const ClusterNeedsSchema = SizedClusterSchema.extend({
   disks: listOf(DiskOptionSchema),
+  /** Set in a plan for several workloads, largest database first. The database's contents and forecast are those of the first. */
+  workloads: listOf(WorkloadNeedsSchema, 1).optional(),
   order: object({
     /** Recommended resources, assuming the burst allowance of the chosen disk. */
     ...fields(number, 'cpus', 'iops', 'mibPerS', 'burstWritesPerS', 'burstBytesPerS'),
@@ -323,8 +332,10 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),
   prices: object({ currency: text, ...fields(text.optional(), 'region', 'asOf'), sources: texts }),
   cluster: StatedClusterSchema.optional(),
-  /** The name or file of the profile, if the probe can replay it. */
+  /** The name or file of the profile, if the probe can replay it. Of several `workloads`, the one that writes the most bytes. */
   profile: text.optional(),
+  /** All profiles, in the order given. Releases up to 1.4.0 stored only `profile`. */
+  profiles: texts.optional(),
   ...PaceSchema.shape,
   /** The plan's inputs. `given` means set by a flag or a learned profile. Only `round-trip` and `network` have an `id`. */
   inputs: listOf(object({ name: text, origin: z.enum(['measured', 'given', 'assumed']), id: text.optional() })),

@@ -10,6 +10,7 @@ import {
   resolveCompaction,
   EVENT_TTL_S,
   findStore,
+  hasKnownRates,
   UNSEEN_RETENTION,
   observeApiserver,
   observeBackup,
@@ -37,12 +38,7 @@ import { givenFlags } from './options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './plan-options.ts';
 import { readPrometheusHistory } from './prometheus-options.ts';
 import { connectionSettings, DEFAULT_MEMBERS } from './target-options.ts';
-import {
-  type ClusterArguments,
-  findHeaviestProfile,
-  selectProfileNames,
-  loadSelectedProfiles,
-} from './your-cluster.ts';
+import { type ClusterArguments, selectProfileNames, loadSelectedProfiles } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { pollSignals } from '../../common/platform/interrupt.ts';
 import { parseAutoCompaction } from '../judge/plan/compaction.ts';
@@ -86,16 +82,33 @@ function hasProfile({ profile, set }: PlanArguments): boolean {
   return profile.length + set.length > 0;
 }
 
-/** The profile to plan for, if any. `name` is a valid --profile value. */
-export function selectPlannedProfile(
+interface NamedProfile {
+  /** A valid --profile value. */
+  readonly name: string;
+  readonly profile: Profile;
+}
+
+/** The profiles to plan for. One without fixed rates is skipped with a warning, unless no other remains. */
+export function selectPlannedProfiles(
   args: PlanArguments,
   context: TaskContext,
-): { name: string; profile: Profile } | undefined {
-  if (!hasProfile(args)) return undefined;
-  const profiles = loadSelectedProfiles(args, context);
-  const profile = (profiles.length > 1 ? findHeaviestProfile(profiles) : undefined) ?? profiles[0]!;
-  if (profiles.length > 1) context.progress.note(`Planning for ${profile.name}, the most write-heavy profile.`);
-  return { name: selectProfileNames(args, context)[profiles.indexOf(profile)]!, profile };
+): { loads: NamedProfile[]; warnings: string[] } {
+  if (!hasProfile(args)) return { loads: [], warnings: [] };
+  const names = selectProfileNames(args, context);
+  const all = loadSelectedProfiles(args, context)
+    .map((profile, i) => ({ name: names[i]!, profile }))
+    .filter(({ name }, i) => names.indexOf(name) === i);
+  const loads = all.filter(({ profile }) => hasKnownRates(profile));
+  const warnings = all.filter((load) => !loads.includes(load)).map(({ name }) => unplannedWarning(name));
+  return { loads: loads.length > 0 ? loads : all, warnings };
+}
+
+export function unplannedWarning(name: string): string {
+  return `The plan does not cover ${name}, which has no fixed request rate. Use plan --run with a run of that workload.`;
+}
+
+export function profilesSource(names: readonly string[]): string {
+  return `From the ${names.length > 1 ? 'profiles' : 'profile'} ${names.join(', ')}`;
 }
 
 export async function describeCluster(
@@ -156,9 +169,8 @@ export function clusterFromSize({ nodes, pods, databaseBytes }: ClusterArguments
   return withGivenSize(cluster, databaseBytes);
 }
 
-/** The cluster model that `plan` assumes for this profile. */
-export function clusterFromProfile(profile: Profile, databaseBytes: number | undefined): Cluster {
-  const observed = observeProfile(profile);
+/** The cluster model that `plan` assumes for this workload. */
+export function clusterFromLoad(observed: Observed, databaseBytes: number | undefined): Cluster {
   const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(observed) };
   return withGivenSize(observedCluster(observed, settings), databaseBytes);
 }

@@ -50,15 +50,17 @@ function readPlanFile(name: string): Result {
   throw new UsageError(`--plan ${name} ${what}: use the output of etcdmark plan --json`);
 }
 
-/** The plan's profile as a --profile value. A plan stores only the path, which may not exist in this directory or on this host. */
-export function profilesFromPlan({ profile }: Plan): string[] {
-  if (profile === undefined) return [];
-  try {
-    profileText(profile);
-  } catch (error) {
-    throw new UsageError(
-      `--plan refers to the profile ${profile}, which cannot be read: copy it to that path, or override it with --profile FILE (${errorMessage(error)})`,
-    );
+/** The plan's profiles as --profile values. A plan stores only their paths, which may not exist in this directory or on this host. */
+export function profilesFromPlan(plan: Plan): readonly string[] {
+  const profiles = plan.profiles ?? (plan.profile === undefined ? [] : [plan.profile]);
+  for (const profile of profiles) {
+    try {
+      profileText(profile);
+    } catch (error) {
+      throw new UsageError(
+        `--plan refers to the profile ${profile}, which cannot be read: copy it to that path, or override it with --profile FILE (${errorMessage(error)})`,
+      );
+    }
   }
-  return [profile];
+  return profiles;
 }

@@ -16,6 +16,7 @@ import {
   PODS_PER_NODE,
   DEFAULT_HORIZON,
   isWorkloadOnly,
+  maxBy,
   addToTypicalCluster,
   type Candidate,
   type Cluster,
@@ -30,10 +31,16 @@ import type { ResultOf } from '../report/index.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { clusterField, formatBytes, formatMs, type StatedCluster } from '../results/run/index.ts';
 import { growthText } from '../wording/sizing.ts';
-import { computePace } from '../workload/index.ts';
+import { computePace, type Pace } from '../workload/index.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
 import { makePlan } from './make-plan.ts';
-import { describeCluster, selectPlannedProfile, withGivenSize, resolveInputSource } from './plan-cluster.ts';
+import {
+  describeCluster,
+  profilesSource,
+  selectPlannedProfiles,
+  withGivenSize,
+  resolveInputSource,
+} from './plan-cluster.ts';
 import type { PlanArguments } from './plan-options.ts';
 import { readPrices, unusedPriceWarnings } from './price-file.ts';
 import { statedCluster } from './your-cluster.ts';
@@ -44,32 +51,38 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const provider = isManagedProvider(args.provider) ? undefined : args.provider;
   const named = managed ? [] : selectCandidateDisks(args.disk, provider, context);
   const prices = args.prices === undefined || managed ? undefined : readPrices(args.prices);
-  const load = selectPlannedProfile(args, context);
-  const { disk, ...known } = await describeCluster(args, load?.profile, context);
-  const cluster = withNodes(known.cluster, args);
-  const stated = { ...known.stated, ...definedOf(statedCluster(args, load ? [load.profile] : [])) };
+  const { loads, warnings } = selectPlannedProfiles(args, context);
+  const profiles = loads.map(({ profile }) => profile);
+  const { disk, ...known } = await describeCluster(args, profiles[0], context);
+  const others = await Promise.all(profiles.slice(1).map((profile) => describeCluster(args, profile, context)));
+  const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
   const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
   const peerRttMs = args.peerRttMs ?? known.peerRttMs;
   const growthPerYear = args.growth?.perYear;
   const version = args.etcdVersion ?? known.version ?? '3.6 (the recommended memory also covers 3.5)';
   const inputs: Input[] = [
-    ...(cluster.inputs ?? []),
     {
       name: `growth of ${growthText({ growthPerMonth, growthPerYear })}`,
       origin: inputOrigin(args.growth, known.growthPerMonth),
     },
     ...(managed ? [] : [{ name: `etcd ${version}`, origin: inputOrigin(args.etcdVersion, known.version) }]),
   ];
-  const plan = makePlan({
-    ...known,
-    cluster: {
+  const clusters = [known, ...others]
+    .map(({ cluster }) => withNodes(cluster, args))
+    .map((cluster, i): Cluster => ({
       ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
       ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
       ...(managed && { present: managedDatabase(cluster, managed, args.quota) }),
-      inputs,
+      workload: loads[i]?.name,
+      inputs: [...(cluster.inputs ?? []), ...inputs],
       members: args.members ?? cluster.members,
       ...(args.etcdVersion !== undefined && { version: args.etcdVersion }),
-    },
+    }));
+  const plan = makePlan({
+    ...known,
+    ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
+    cluster: clusters[0]!,
+    otherWorkloads: clusters.slice(1),
     objects: args.object,
     disks: named ?? (disk === undefined ? DISK_MODELS : [disk]),
     provider,
@@ -80,15 +93,17 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     isStrict: args.strictCommits,
     peerRttMs,
     nowMs: context.clock.wallMs(),
-    target: resolveWhatIf(cluster, args.whatIf, stated),
+    target: resolveWhatIf(clusters, args.whatIf, stated),
     isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
   });
   const planned = plannedSize(plan).disks.map(({ name }) => name);
+  const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
   return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
     ...definedOf({ growthPerYear }),
     warnings: [
+      ...warnings,
       ...oversizedObjectWarnings(args),
       ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(peerRttMs)),
       ...plan.warnings,
@@ -96,8 +111,8 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...(prices?.warnings ?? []),
     ],
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
-    ...(load && args.whatIf === undefined && { profile: load.name }),
-    ...(load && computePace(load.profile)),
+    ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
+    ...profiles.reduce<Pace>((pace, profile) => ({ ...computePace(profile), ...pace }), {}),
     command: formatCommandLine(context.argv),
   };
 }
@@ -164,19 +179,28 @@ function inputOrigin(given: unknown, measured: unknown): Input['origin'] {
 }
 
 /** Validates --what-if. Scaling is proportional, so each scaled count must start above zero. */
-function resolveWhatIf(cluster: Cluster, whatIf: Size | undefined, stated: StatedCluster): Size | undefined {
+function resolveWhatIf(
+  clusters: readonly Cluster[],
+  whatIf: Size | undefined,
+  stated: StatedCluster,
+): Size | undefined {
   if (whatIf === undefined) return undefined;
   for (const name of ['nodes', 'pods'] as const) {
-    if (whatIf[name] !== undefined && cluster[name] === 0) {
+    if (whatIf[name] !== undefined && clusters.every((cluster) => cluster[name] === 0)) {
       throw new UsageError(`--what-if: cannot scale ${name}, because this cluster has no ${name}`);
     }
   }
-  if (whatIf.jobs !== undefined && !cluster.kinds.some(({ growsWith }) => growsWith === 'jobs')) {
+  if (
+    whatIf.jobs !== undefined &&
+    !clusters.flatMap(({ kinds }) => kinds).some(({ growsWith }) => growsWith === 'jobs')
+  ) {
     throw new UsageError(
       '--what-if: this cluster has no CI jobs: describe the current jobs first, such as --nodes 50 --set jobs=200',
     );
   }
-  const arePodsAssumed = stated.pods === undefined && (stated.nodes !== undefined || cluster.leftOut === 'operators');
+  const arePodsAssumed =
+    stated.pods === undefined &&
+    (stated.nodes !== undefined || clusters.some(({ leftOut }) => leftOut === 'operators'));
   return { pods: arePodsAssumed && whatIf.nodes ? PODS_PER_NODE * whatIf.nodes : undefined, ...whatIf };
 }
 

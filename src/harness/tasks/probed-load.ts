@@ -1,15 +1,15 @@
 /** Derives a probe's workload and space requirement, so that the same cluster description gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
-import { hasKnownRates, currentDiskLoad, defaultSizing } from '../capacity/index.ts';
+import { hasKnownRates, currentDiskLoad, defaultSizing, observeProfile } from '../capacity/index.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
 import { writeRatesWithBursts } from '../judge/plan/load.ts';
-import { minQuotaFor, sizeDatabase } from '../judge/sizing.ts';
+import { combineSizings, minQuotaFor, sizeDatabase } from '../judge/sizing.ts';
 import type { ProbeOptions } from '../probe/index.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { hasPacedWrites, type Profile, writeChains } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
-import { clusterFromProfile, clusterFromSize } from './plan-cluster.ts';
+import { clusterFromLoad, clusterFromSize } from './plan-cluster.ts';
 import { readPlan } from './plan-file.ts';
 import { type ClusterArguments, findHeaviestProfile, loadSelectedProfiles, statedCluster } from './your-cluster.ts';
 import { plannedNeeds } from '../store/capacity-inputs.ts';
@@ -34,24 +34,24 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
 export function describedSizing(args: ClusterArguments, profiles: readonly Profile[]): Sizing | undefined {
   const { profile, set, databaseBytes } = args;
   const hasSize = (args.nodes ?? args.pods) !== undefined;
-  const lasting = set.length > 0 || (hasSize && profile.length > 0) ? findProfileToSize(profiles) : undefined;
-  if (lasting !== undefined) return defaultSizing(clusterFromProfile(lasting, databaseBytes));
+  const lasting = set.length > 0 || (hasSize && profile.length > 0) ? sizeProfiles(profiles, databaseBytes) : undefined;
+  if (lasting !== undefined) return lasting;
   if (hasSize) return defaultSizing(clusterFromSize(args));
   return databaseBytes ? sizeDatabase(databaseBytes, true) : undefined;
 }
 
-/** Comparing profiles simulates a minute of each, which takes about a second at 10,000 writes/s. */
-function findProfileToSize(profiles: readonly Profile[]): Profile | undefined {
-  return profiles.length > 1 ? findHeaviestProfile(profiles) : profiles.find(hasPacedWrites);
+/** The sizing that covers every profile with fixed rates. Undefined if none of them writes. */
+function sizeProfiles(profiles: readonly Profile[], databaseBytes?: number): Sizing | undefined {
+  const paced = profiles.filter(hasKnownRates);
+  if (!paced.some(hasPacedWrites)) return undefined;
+  return paced
+    .map((profile) => defaultSizing(clusterFromLoad(observeProfile(profile), databaseBytes)))
+    .reduce((a, b) => combineSizings([a, b]));
 }
 
 export function probedLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
   const load = selectWorkload(args, profiles);
-  const profileSizing = (): Sizing | undefined =>
-    load.profile && hasKnownRates(load.profile)
-      ? defaultSizing(clusterFromProfile(load.profile, undefined))
-      : undefined;
-  return { ...load, ...definedOf({ sizing: describedSizing(args, profiles) ?? profileSizing() }) };
+  return { ...load, ...definedOf({ sizing: describedSizing(args, profiles) ?? sizeProfiles(profiles) }) };
 }
 
 /** A cluster described only by its size gets the workload and space requirement of its plan. Otherwise the heaviest profile applies. */

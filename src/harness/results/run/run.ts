@@ -405,6 +405,8 @@ const LoadObjectsSchema = storedObject({
   compactEveryS: z.number().positive().optional(),
   /** The TTL of the workload's events, if it writes any. */
   eventTtlS: z.number().nonnegative().optional(),
+  /** False if some write rates are those that the run reached. Releases up to 1.4.0 did not store this. */
+  hasFixedRates: z.boolean().optional(),
   /** For a learned profile: how long the cluster was watched, and its compaction interval if that was measured. */
   learned: storedObject({ durationS: seconds, compactEveryS: z.number().positive().optional() }).optional(),
   /** The size of the base cluster underneath the workload. Releases up to 1.1.0 stored neither this nor `parts`. */

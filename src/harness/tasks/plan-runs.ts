@@ -1,0 +1,41 @@
+/** Plans for the workloads of stored runs, without using anything that the runs measured. */
+import { type Candidate, DEFAULT_HORIZON, hasKnownRates, observedLoad } from '../capacity/index.ts';
+import { loadProfile, profileNames } from '../profiles/load.ts';
+import type { Plan } from '../results/plan.ts';
+import type { Run } from '../results/run/index.ts';
+import { storedObjects } from '../store/capacity-inputs.ts';
+import { makePlan } from './make-plan.ts';
+import { clusterFromLoad, profilesSource, unplannedWarning } from './plan-cluster.ts';
+import { DEFAULT_MEMBERS } from './target-options.ts';
+
+/** Takes one run per workload. Returns undefined if none of them recorded a workload with fixed rates. */
+export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): Plan | undefined {
+  const planned = runs.filter(
+    (run) => run.facts?.objects?.kinds.some(({ count }) => count > 0) === true && hasFixedRates(run),
+  );
+  // A test often starts fewer members than the cluster will have.
+  const members = Math.max(DEFAULT_MEMBERS, ...runs.map(({ target }) => target.members));
+  const [cluster, ...otherWorkloads] = planned.map((run) => {
+    const load = observedLoad(storedObjects(run), `the profile ${run.profile.name}`);
+    const databaseBytes = run.target.snapshot?.sizeBytes ?? run.cluster?.databaseBytes;
+    return { ...clusterFromLoad(load, databaseBytes), members, workload: run.profile.name };
+  });
+  if (cluster === undefined) return undefined;
+  const plan = makePlan({
+    ...DEFAULT_HORIZON,
+    cluster,
+    otherWorkloads,
+    disks,
+    source: profilesSource(planned.map(({ profile }) => profile.name)),
+    peerRttMs: planned[0]!.cluster?.peerRttMs,
+    nowMs: Date.parse(planned[0]!.startedAt),
+    testedQuotaBytes: null,
+  });
+  const skipped = runs.filter((run) => !hasFixedRates(run)).map(({ profile }) => unplannedWarning(profile.name));
+  return { ...plan, warnings: [...skipped, ...plan.warnings] };
+}
+
+/** Releases up to 1.4.0 did not store the answer, so it is known only for their shipped profiles. */
+function hasFixedRates({ facts, profile: { name } }: Run): boolean {
+  return facts?.objects?.hasFixedRates ?? (!profileNames().includes(name) || hasKnownRates(loadProfile(name)));
+}
