@@ -18,7 +18,7 @@ export interface DiskRow {
   /** The error that ended this disk's measurement. */
   readonly error: string | undefined;
   readonly isComplete: boolean;
-  /** The verdict of the probe and the workloads. */
+  /** The verdict of the workloads, and of the probe or the plan. */
   readonly verdict: Verdict;
 }
 
@@ -51,10 +51,17 @@ export function buildGrid(input: GridInput): DiskGrid {
     const probe = target?.diskModel === undefined ? disk : undefined;
     const isComplete = runs.length >= workloads.length && missingWorkloadReasons(runs).length === 0;
     const verdicts = probe ? [decidingReason(runs)?.verdict ?? 'inconclusive'] : cells.map(({ verdict }) => verdict);
+    // Earlier releases planned only for the disks that had not failed.
+    const offer = offers.length === names.length ? offers[i] : offers.find((other) => other.name === target?.diskModel);
+    // A simulation has no backend commits and uses up no burst credits, so it can pass a disk that the plan fails.
+    if (offer?.verdict === 'fail') verdicts.push('fail');
     return {
-      ...{ name, cells, runs, probe, isComplete },
-      // Earlier releases planned only for the disks that had not failed.
-      offer: offers.length === names.length ? offers[i] : offers.find((offer) => offer.name === target?.diskModel),
+      name,
+      cells,
+      runs,
+      probe,
+      offer,
+      isComplete,
       error: errors.find(({ model }) => model === name)?.text,
       verdict: worstVerdict([...verdicts, isComplete ? 'pass' : 'inconclusive']),
     };
@@ -67,6 +74,11 @@ export function buildGrid(input: GridInput): DiskGrid {
     isInterrupted,
     best: isInterrupted ? [] : plan ? chooseByPlan(rows) : chooseByResults(rows),
   };
+}
+
+/** The plan's verdict on a disk. A cluster that outgrows etcd does so on any disk. */
+export function offerVerdict({ offer }: DiskRow): Verdict {
+  return offer === undefined || offer.reason === 'beyond-limits' ? 'pass' : offer.verdict;
 }
 
 function wasInterrupted({ runs, error }: DiskRow): boolean {

@@ -37,8 +37,9 @@ function decidingReasonCode(result: Result): string {
     case 'run':
       return runReason(result);
     case 'disk-comparison': {
-      const { isComplete, probe, cells } = worstFirst(buildGrid(result).rows)[0]!;
+      const { isComplete, probe, offer, cells } = worstFirst(buildGrid(result).rows)[0]!;
       if (result.verdict !== 'fail' && (result.notMeasured || !isComplete)) return 'partial';
+      if (offer?.reason && !cells.some(({ verdict }) => verdict === result.verdict)) return offer.reason;
       return probe?.verdict === result.verdict ? probeReason(probe) : runReason(worstFirst(cells)[0]!.run);
     }
     case 'assessment': {

@@ -4,6 +4,8 @@ import process from 'node:process';
 import { execa } from 'execa';
 
 const MAIN = join(import.meta.dirname, '../../../dist/main.js');
+const WITH_STACK = join(import.meta.dirname, 'stacks/with-stack');
+const APPEND_DISK = ['sh', '-c', 'exec "$@" "$DISK"', 'sh'];
 const LIKE_GP3 = { KIND: 'qemu', IOPS: 3000, MIB_PER_S: 125, BURST_IOPS: 3000, BURST_MIB_PER_S: 125 };
 
 /** `cause` is the right cause if the volume fails. */
@@ -25,15 +27,27 @@ export const STACKS = {
 /** Runs a command with the path of a new volume as its last argument, and returns the JSON that it prints. */
 export async function onStack({ KIND, ...settings }, ...command) {
   const env = { BACKING: 'memory', ...settings };
-  const args = [KIND, 'sh', '-c', 'exec "$@" "$DISK"', 'sh', ...command];
-  const script = join(import.meta.dirname, 'stacks/with-stack');
-  const { stdout, stderr } = await execa(script, args, { env, reject: false, stdin: 'ignore' });
+  const { stdout, stderr } = await execa(WITH_STACK, [KIND, ...APPEND_DISK, ...command], {
+    env,
+    reject: false,
+    stdin: 'ignore',
+  });
   if (stdout === '') throw new Error(stderr);
   return JSON.parse(stdout);
 }
 
 export const etcdmarkOnStack = (settings, command, ...words) =>
   onStack(settings, process.execPath, MAIN, command, '--json', '--quiet', ...words);
+
+/** Runs a command with the paths of several new volumes as its last arguments. */
+export function etcdmarkOnStacks([first, ...others], command, ...words) {
+  const cleared = [first, ...others].flatMap(Object.keys).map((name) => `--unset=${name}`);
+  const nested = others.flatMap(({ KIND, ...settings }) => [
+    ...['env', ...cleared, ...Object.entries(settings).map((setting) => setting.join('='))],
+    ...[WITH_STACK, KIND, ...APPEND_DISK],
+  ]);
+  return onStack(first, ...nested, process.execPath, MAIN, command, '--json', '--quiet', ...words);
+}
 
 /** Returns the settings after the remedy that a probe printed, or undefined if the stack has no setting for it. */
 export function applyRemedy(settings, { next, checks: [{ remedy }] }) {

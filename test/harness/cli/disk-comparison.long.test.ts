@@ -1,56 +1,86 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
-import { render } from '../../../src/harness/report/index.ts';
-import type { Latency, Run } from '../../../src/harness/results/run/index.ts';
-import { diskResult } from '../../../src/harness/tasks/disk-comparison.ts';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { runCli } from '../../support/cli.ts';
-import { buildRun } from '../../support/run-builder.ts';
 
-/** A failed run whose members had all their syncs between `fromMs` and `toMs`. */
-function failedRun(fromMs: number, toMs: number): Run {
-  const run = buildRun();
-  const walFsyncMs: Latency = {
-    ...{ count: 100, min: fromMs, p50: toMs, p90: toMs, p99: toMs, p999: toMs, max: toMs, mean: toMs, hdr: null },
-    buckets: [
-      { leMs: fromMs, count: 0 },
-      { leMs: toMs, count: 100 },
-    ],
-  };
-  return { ...run, verdict: 'fail', server: { ...run.server, walFsyncMs } };
+const LIGHT = '--members 1 --duration 1s --rate-scale 0.1 --output ROOT/out';
+let root;
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'etcdmark-disks-'));
+  for (const name of ['a', 'b', 'out']) mkdirSync(join(root, name));
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+const call = (line) => runCli(line.split(' ').map((word) => word.replace('ROOT', root)));
+async function output(line) {
+  const { stdout, stderr, exitCode } = await call(line);
+  expect([0, 3, 99], stderr).toContain(exitCode);
+  return stdout;
 }
+const stored = () => readdirSync(join(root, 'out')).map((name) => `ROOT/out/${name}`);
 
-it.each([
-  ['gp3', 0.5, 1, 'fail'],
-  // The disk of this machine takes longer than gp3 would.
-  ['gp3', 8, 16, 'inconclusive'],
-  ['hdd', 8, 16, 'fail'],
-  // 120 writes per second are 56 syncs per second, so 16 ms each are the limit of the modelled disk.
-  ['azure-p4', 8, 16, 'fail'],
-])('a failure on %s with syncs from %d to %d ms is %s', async (model, fromMs, toMs, verdict) => {
-  const result = diskResult(model, failedRun(fromMs, toMs));
-  expect(result.verdict).toBe(verdict);
-  const text = await render(
-    { schemaVersion: 1, kind: 'disk-comparison', verdict: result.verdict, disks: [result] },
-    'text',
-  );
-  expect(text).toMatch(new RegExp(`^  ${model} +${verdict} `, 'm'));
-  const [sign, outcome] = verdict === 'fail' ? ['✗', 'passed on 0 of 1'] : ['?', 'was inconclusive on every'];
-  expect(text.startsWith(`${sign} The workload ${outcome} disk.\n\n  ${sign} ${model}: `)).toBe(true);
-  expect(text.includes('This host’s disk is too slow')).toBe(verdict === 'inconclusive');
+it('shows the same grid for a run on two disk models and for its stored runs', async () => {
+  const text = await output(`run event-flood --disk-model gp3,io2 ${LIGHT}`);
+  const [grid] = /Disk +event-flood\n {2}. gp3 .*\n {2}. io2 .*/.exec(text);
+  expect(readFileSync(/^Disk comparison: (.*)/m.exec(text)[1], 'utf8')).toMatch(/gp3.*io2/s);
+  expect(await output(`report ${stored().join(' ')} --format text`)).toContain(grid);
+  expect(await output('report ROOT/out --format text')).toContain(grid);
+  expect(JSON.parse(await output(`report ${stored().join(' ')} --json`)).kind).toBe('runs');
 });
 
-it('run with two disk models gives one table and stores both runs', async () => {
-  const output = mkdtempSync(join(tmpdir(), 'etcdmark-disks-'));
-  try {
-    const argv = ['run', 'event-flood', '--members', '1', '--duration', '2s', '--rate-scale', '0.1'];
-    const { stdout, stderr, exitCode } = await runCli([...argv, '--disk-model', 'gp3,nvme-plp', '--output', output]);
-    expect([0, 3, 99], stderr).toContain(exitCode);
-    expect(stdout).toMatch(/^ {2}gp3 .*\n {2}nvme-plp /m);
-    expect(readdirSync(output)).toHaveLength(2);
-    expect(readFileSync(/^Disk comparison: (.*)/m.exec(stdout)![1]!, 'utf8')).toMatch(/gp3.*nvme-plp/s);
-  } finally {
-    rmSync(output, { recursive: true });
+it('assesses disk models without a probe, and reopens the result', async () => {
+  const result = JSON.parse(await output(`assess --disk-model nvme,gp3 --profile event-flood ${LIGHT} --json`));
+  expect(result.disks.map(({ model, run }) => [model, run.disk])).toEqual([
+    ['nvme', undefined],
+    ['gp3', undefined],
+  ]);
+  expect(result.recommended).toEqual(['gp3']);
+  expect(JSON.parse(await output(`report ${stored()[0]} --json`))).toEqual(result);
+});
+
+it('probes each path, runs the members there, and leaves nothing behind', async () => {
+  const { disks } = JSON.parse(
+    await output(`assess ROOT/a ROOT/b --probe-duration 1s --profile event-flood ${LIGHT} --json`),
+  );
+  expect(disks.map(({ model }) => model)).toEqual([join(root, 'a'), join(root, 'b')]);
+  for (const { model, run } of disks) {
+    expect(run.disk.path).toContain(model);
+    expect(run.target.dataDirectory).toContain(model);
+    expect(readdirSync(model)).toEqual([]);
   }
+});
+
+it.each([
+  ['--disk-model gp3,io9', /unknown disk model 'io9'/],
+  ['--disk-model gp3,gp3', /gp3 is given twice/],
+  ['--disk-model gp3,io2 --etcd etcd', /needs the bundled cluster/],
+  ['ROOT/a ROOT/missing', /missing does not exist/],
+  ['ROOT/a ROOT/a/', /given twice/],
+  ['ROOT/a ROOT/b --disk-model gp3', /remove --disk-model/],
+  ['ROOT/a ROOT/b --data-root ROOT', /remove --data-root/],
+])('refuses assess %s before the first step', async (flags, message) => {
+  const { stderr, exitCode } = await call(`assess ${flags} --output ROOT/out`);
+  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)]);
+  expect(stderr).not.toContain('step 1');
+});
+
+it('writes a report for a plan that links to no other file', async () => {
+  for (const nodes of [5, 50])
+    writeFileSync(join(root, `${nodes}.json`), await output(`plan --nodes ${nodes} --disk gp3 --json`));
+  await output(
+    `assess ROOT/a --plan ROOT/5.json --probe-duration 1s --profile event-flood ${LIGHT} --report ROOT/page.html`,
+  );
+  const [directory] = stored();
+  const pages = [
+    readFileSync(join(root, 'page.html'), 'utf8'),
+    await output(`report ${directory}`),
+    await output(`report ROOT/5.json ${directory}`),
+  ];
+  for (const page of pages) {
+    expect(page).toMatch(/Ordered and measured.*3,000.*Capacity plan/s);
+    const links = [...page.matchAll(/href="(?!https:)([^"]*)"/g)].map(([, link]) => link);
+    expect(links.filter((link) => !page.includes(`id="${link.slice(1)}"`))).toEqual([]);
+  }
+  expect((await call(`report ROOT/50.json ${directory}`)).stderr).toContain('did not test this plan');
 });

@@ -73,6 +73,12 @@ const STOPS: Record<string, readonly Stop[]> = {
     { step: 3, keeps: { notMeasured: ['io2'] } },
     { step: 4, at: /io2: hold/, keeps: { disks: [{}, { run: RUN }] } },
   ],
+  [`assess --profile PROFILE --disk-model gp3,io2 --duration 1s ${MEMBER}`]: [
+    { step: 1 },
+    { step: 2 },
+    { step: 3, keeps: { disks: [{ model: 'gp3' }], notMeasured: ['io2'] } },
+    { step: 4, at: /io2: hold/, keeps: { disks: [{}, { run: RUN }], recommended: [] } },
+  ],
   [`run PROFILE --snapshot BACKUP ${MEMBER}`]: [{ at: /checking the backup/ }],
   [`${GATE} --candidate bundled --time-budget 1h`]: [{ step: 1 }, { step: 1, at: /pair 2/, keeps: { partial: true } }],
   'gate --baseline bundled --candidate bundled --profile gate/cluster': [{ step: 1, at: /round 1/ }],

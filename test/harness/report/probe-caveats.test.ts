@@ -6,7 +6,7 @@ import { findBlockingCheck } from '../../../src/harness/judge/disk/stored.ts';
 import { withHeadline, render, renderJUnit, renderText } from '../../../src/harness/report/index.ts';
 import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
 import { bundleProbes } from '../../../src/harness/store/bundles.ts';
-import { diskComparison } from '../../../src/harness/tasks/disk-comparison.ts';
+import { diskComparison } from '../../../src/harness/tasks/disk-grid.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { judged, observed } from '../judge/disk/observations.ts';
 import { timed } from '../judge/loaded.ts';
@@ -56,7 +56,7 @@ describe('an interruption', () => {
 
   it('between two disk models is inconclusive', () => {
     const disks = [{ model: 'gp3', run: buildRun({ durationS: 2 }), verdict: 'pass' as const }];
-    const comparison = withHeadline(diskComparison(disks, ['io2']));
+    const comparison = withHeadline(diskComparison({ disks }, ['gp3', 'io2']));
     expect(comparison).toMatchObject({ verdict: 'inconclusive', reason: 'partial' });
     expect(renderJUnit(comparison)).toContain('Not measured: io2.');
   });

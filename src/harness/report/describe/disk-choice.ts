@@ -1,19 +1,15 @@
 /** The headline of a disk comparison: which disk to use, and why. */
-import { type DiskGrid, type DiskRow, fsyncLatency } from '../../judge/disk-grid.ts';
+import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../judge/disk-grid.ts';
 import type { Plan } from '../../results/plan.ts';
-import { pluralize, type Verdict, worstVerdict } from '../../results/run/index.ts';
+import { formatBytes, formatMs, pluralize, type Verdict, worstVerdict } from '../../results/run/index.ts';
 import { notMeasuredText } from '../../wording/probe.ts';
 import type { AnswerBlock } from '../blocks.ts';
 import { AND, joined, OR, orDash } from './parts.ts';
 import { formatMoney } from './plan-cost.ts';
+import { speedText } from './plan-volume.ts';
 
-/** The plan's verdict on a disk. A cluster that outgrows etcd does so on any disk. */
-export function offerVerdict({ offer }: DiskRow): Verdict {
-  return offer === undefined || offer.reason === 'beyond-limits' ? 'pass' : offer.verdict;
-}
-
-/** A simulation has no backend commits and uses up no burst credits, so a row also needs the plan's pass. */
-export function rowVerdict(row: DiskRow): Verdict {
+/** A disk is not shown as passed while the plan has doubts about it. */
+export function rowMark(row: DiskRow): Verdict {
   return worstVerdict([row.verdict, offerVerdict(row)]);
 }
 
@@ -24,46 +20,51 @@ export function diskChoice(grid: DiskGrid, plan: Plan | undefined): Pick<AnswerB
   if (isInterrupted)
     return { verdict: 'inconclusive', text: notMeasuredText(namesOf(rows.filter(({ runs }) => runs.length === 0))) };
   if (best.length === 0) {
-    return rows.every((row) => rowVerdict(row) === 'fail')
+    return rows.every((row) => row.verdict === 'fail')
       ? { verdict: 'fail', text: 'None of these disks meets etcd’s requirements.' }
       : { verdict: 'inconclusive', text: 'No disk can be recommended from these results.' };
   }
   // A failure mark beside a recommendation would suggest that no disk passed.
-  const verdict = rows.every((row) => rowVerdict(row) === 'pass') ? 'pass' : undefined;
+  const verdict = rows.every((row) => rowMark(row) === 'pass') ? 'pass' : undefined;
   return { verdict, ...(plan ? plannedChoice(grid, plan) : measuredChoice(grid)) };
 }
 
-function plannedChoice({ rows, best }: DiskGrid, plan: Plan): Pick<AnswerBlock, 'text' | 'detail'> {
+function plannedChoice(grid: DiskGrid, plan: Plan): Pick<AnswerBlock, 'text' | 'detail'> {
+  const [{ offer, verdict }] = grid.best as [DiskRow];
+  const basis =
+    verdict === 'inconclusive' &&
+    `The choice rests on the disk’s model (fsync p99 ${formatMs(offer!.syncP99Ms)}), not on the inconclusive runs.`;
+  return { text: plannedHeadline(grid), detail: joined([...costSentences(grid, plan), basis], ' ') };
+}
+
+function plannedHeadline({ rows, best }: DiskGrid): string {
   const [chosen] = best as [DiskRow];
   const name = OR.format(namesOf(best));
-  const { pricePerMonth } = chosen.offer!;
-  const sufficient = rows.filter((row) => row.offer && offerVerdict(row) === 'pass');
-  const unpriced = namesOf(sufficient.filter(({ offer }) => offer!.pricePerMonth === null));
-  const detail = joined(
-    [
-      pricePerMonth !== null &&
-        `Storage costs ${formatMoney(pricePerMonth, plan)} per month for ${pluralize(plan.members, 'member')}.`,
-      pricePerMonth !== null &&
-        unpriced.length > 0 &&
-        `Also sufficient, but without a known price: ${AND.format(unpriced)}.`,
-    ],
-    ' ',
-  );
   const failed = AND.format(
     chosen.cells.filter(({ verdict }) => verdict === 'fail').map(({ run }) => run.profile.name),
   );
-  const neighbour = rows[0]!.runs[0]!.target.neighbour;
-  if (offerVerdict(chosen) !== 'pass')
-    return { text: `No disk is known to be sufficient, so probe ${name} first.`, detail };
-  if (neighbour !== undefined && chosen.verdict !== 'pass')
-    return {
-      text: `Recommended: ${name} on a dedicated volume, because it did not pass when shared with ${neighbour}.`,
-      detail,
-    };
-  if (failed)
-    return { text: `The capacity plan chooses ${name}, but that disk failed ${failed} in the simulation.`, detail };
-  const reason = sufficient.length === 1 ? 'only' : pricePerMonth === null ? 'fastest' : 'cheapest';
-  return { text: `Recommended: ${name}, the ${reason} disk that meets etcd’s requirements.`, detail };
+  const { neighbour } = rows[0]!.runs[0]!.target;
+  if (offerVerdict(chosen) !== 'pass') return `Probe ${name} first: no model is certain enough for a recommendation.`;
+  if (failed && neighbour)
+    return `Recommended: ${name} on a dedicated volume, because it failed when shared with ${neighbour}.`;
+  if (failed) return `The capacity plan chooses ${name}, but that disk failed ${failed} in the simulation.`;
+  const isOnly = rows.every((row) => row === chosen || offerVerdict(row) === 'fail');
+  const reason = isOnly ? 'only' : chosen.offer!.pricePerMonth === null ? 'fastest' : 'cheapest';
+  return `Recommended: ${name}${neighbour ? ' on a dedicated volume' : ''}, the ${reason} sufficient disk (simulated, not measured).`;
+}
+
+function costSentences({ rows, best }: DiskGrid, plan: Plan): (string | false)[] {
+  const { sizeGiB, iops, mibPerS, pricePerMonth } = best[0]!.offer!;
+  if (pricePerMonth === null) return [];
+  const prices = [...new Set([...best, ...rows])].flatMap(({ name, offer }) =>
+    offer && offer.verdict !== 'fail' ? `${name} ${formatMoney(offer.pricePerMonth, plan)}` : [],
+  );
+  return [
+    iops !== null &&
+      mibPerS !== null &&
+      `Order ${formatBytes(sizeGiB * 2 ** 30)}, ${speedText(plan, { iops, mibPerS })} per member.`,
+    `Monthly storage cost for ${pluralize(plan.members, 'member')}: ${prices.join(', ')}.`,
+  ];
 }
 
 function measuredChoice({ rows, best }: DiskGrid): Pick<AnswerBlock, 'text' | 'detail'> {

@@ -1,6 +1,6 @@
 /** The report that compares disks: a row per disk, and a column per workload. */
 import { workloadReasons } from '../../judge/assessment.ts';
-import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency } from '../../judge/disk-grid.ts';
+import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../judge/disk-grid.ts';
 import { isGenericBenchmark } from '../../judge/run/benchmark.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { DiskResult } from '../../results/documents.ts';
@@ -33,7 +33,7 @@ import {
 } from '../blocks.ts';
 import type { ReportOptions } from '../options.ts';
 import { DOUBT_LABELS, undersizedWorkloads } from './assessment-summary.ts';
-import { diskChoice, offerVerdict, rowVerdict } from './disk-choice.ts';
+import { diskChoice, rowMark } from './disk-choice.ts';
 import { byPercentile, hostLabel, joined, midSentence, reproduceSection } from './parts.ts';
 import { pricesText } from './plan-cost.ts';
 import { comparisonTable } from './plan-disks.ts';
@@ -63,7 +63,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
     comparison: gridTable(grid),
     panel,
     notes: [
-      ...worstMarksFirst(rows.flatMap(rowNote)),
+      ...rowNotes(rows),
       ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
     ],
     next: [conditionsText(grid)],
@@ -102,7 +102,7 @@ function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
     columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads],
     isGrid: true,
     rows: rows.map((row) => [
-      { mark: rowVerdict(row), text: row.name },
+      { mark: rowMark(row), text: row.name },
       ...(hasProbes ? [probeCell(row)] : []),
       ...workloads.map((workload) => workloadCell(row, workload)),
     ]),
@@ -120,18 +120,24 @@ function p99Text({ p99, buckets }: Latency): string {
   return p99 < firstMs ? `< ${formatMs(firstMs)}` : formatNearLimit(p99, LIMIT_MS, formatMs);
 }
 
-/** The main reason why a disk did not pass. */
-function rowNote(row: DiskRow): (Item & { readonly mark: DiskRow['verdict'] })[] {
-  const { name, probe, offer, error, cells } = row;
-  const mark = rowVerdict(row);
-  if (mark === 'pass') return [];
-  if (error !== undefined) return [{ mark, text: `${name}: ${error}` }];
-  if (probe?.verdict === mark)
-    return [{ mark, text: joined([`${name} ${probeOutcome(probe)}.`, listCauses(probe)[0]], ' ') }];
-  if (offer && offerVerdict(row) === mark) return [{ mark, text: `${name}: ${offer.text}.` }];
-  const reasons = new Set(cells.filter(({ verdict }) => verdict === mark).map(cellReason));
-  const outcome = mark === 'fail' ? 'failed' : 'is inconclusive';
-  return reasons.size === 0 ? [] : [{ mark, text: `${name} ${outcome}: ${[...reasons].join('; ')}.` }];
+/** One note for each reason why disks did not pass. */
+function rowNotes(rows: readonly DiskRow[]): Item[] {
+  const all = worstMarksFirst(rows.map((row) => ({ name: row.name, mark: rowMark(row), reason: rowReason(row) })));
+  return all.flatMap((note) => {
+    const { mark, reason } = note;
+    const same = all.filter((other) => other.mark === mark && other.reason === reason);
+    return reason && note === same[0] ? { mark, text: `${same.map(({ name }) => name).join(', ')}: ${reason}` } : [];
+  });
+}
+
+function rowReason(row: DiskRow): string | undefined {
+  const { probe, offer, error, cells } = row;
+  const mark = rowMark(row);
+  if (mark === 'pass' || error !== undefined) return error;
+  if (probe?.verdict === mark) return joined([`the volume ${probeOutcome(probe)}.`, listCauses(probe)[0]], ' ');
+  const reasons = [...new Set(cells.filter(({ verdict }) => verdict === mark).map(cellReason))].join('; ');
+  if (reasons) return mark === 'fail' ? `${reasons}.` : `inconclusive (${reasons}).`;
+  return offer && offerVerdict(row) === mark ? `${offer.text}.` : undefined;
 }
 
 function cellReason({ run, verdict, note }: DiskResult): string {
@@ -148,17 +154,23 @@ function cellReason({ run, verdict, note }: DiskResult): string {
 
 function conditionsText({ rows, isSimulated }: DiskGrid): string {
   return isSimulated
-    ? 'These disks were simulated from models, and no real disk was measured. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
+    ? 'No real disk was measured. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
     : `Server: ${targetText(rows[0]!.runs[0]!)}.`;
 }
 
 function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
-  const offers = rows.flatMap(({ offer }) => offer ?? []);
+  const planned = rows.filter(({ offer }) => offer !== undefined);
+  const costs = comparisonTable(
+    plan,
+    planned.map(({ offer }) => offer!),
+  );
+  // The plan spells out a short name, such as nvme.
+  const named = planned.map(({ name, offer }, i) => costs.rows[i]!.with(0, { mark: offer!.verdict, text: name }));
   const basis =
     'A capacity plan for these workloads chooses the disk. Unlike the simulation, it includes backend commits and growth, and does not depend on this host.';
   return section(
     'Storage cost',
-    table(comparisonTable(plan, offers)),
+    table({ ...costs, rows: named }),
     paragraph(joined([basis, pricesText(plan), outlookText(plan)], ' ')),
   );
 }

@@ -1,0 +1,151 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { runResult } from '../../../src/harness/assemble/run.ts';
+import { deriveObjects } from '../../../src/harness/capacity/index.ts';
+import { loadProfile } from '../../../src/harness/profiles/load.ts';
+import { render, renderJUnit, renderText } from '../../../src/harness/report/index.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
+import { stoppedRun } from '../../../src/harness/tasks/conclude.ts';
+import { asDiskGrid, diskComparison, diskResult } from '../../../src/harness/tasks/disk-grid.ts';
+import { judged } from './disk/observations.ts';
+import { bucketed, cpuSamples, exactly, loaded, timed } from './loaded.ts';
+
+const WORKLOADS = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
+const MODELS = ['nvme', 'ssd', 'gp3', 'io2'];
+const OBJECTS = Object.fromEntries(WORKLOADS.map((name) => [name, deriveObjects(loadProfile(name), {})]));
+const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 150 }];
+
+const SLOW = { server: { walFsyncMs: bucketed({ 1: 960, 32: 40 }) } };
+const BUSY = { ...SLOW, samples: cpuSamples('m1', [10, 85]) };
+const SATURATED = { total: { responseMs: exactly(400) }, samples: cpuSamples('m1', [100, 0]) };
+
+const run = (name, changes) =>
+  runResult(loaded({ profile: { name, thresholds }, facts: { objects: OBJECTS[name] }, ...changes }));
+const simulated = (diskModel, name, changes = {}) =>
+  run(name, { ...changes, target: { kind: 'bundled', diskModel, ...changes.target } });
+const compare = (names, makeRun, workloads = WORKLOADS) =>
+  diskComparison(
+    { disks: names.flatMap((disk) => workloads.map((name) => diskResult(disk, makeRun(disk, name)))) },
+    names,
+  );
+const summary = (result) => renderText(result, { summary: true });
+
+describe('a grid of simulated disks', () => {
+  it('recommends the cheapest sufficient disk, with its settings', async () => {
+    const result = compare(MODELS, simulated);
+    expect(result).toMatchObject({ verdict: 'pass', recommended: ['gp3'] });
+    expect(summary(result)).toMatch(
+      /Simulated WAL fsync p99 \(limit 10 ms\)\n +Disk +kubectl-apply-storm +event-flood +ci-200-jobs\n/,
+    );
+    expect(summary(result)).toContain('Heartbeat interval 100 ms · Election timeout 1 s · Quota 8 GiB');
+    expect((await render(result, 'html')).match(/<figure/g)).toHaveLength(3);
+  });
+
+  it('keeps every disk, the recommendation and 40 lines of 80 columns on any host', () => {
+    const noise = fc.constantFrom({}, BUSY, SATURATED, SLOW, { partial: true });
+    const property = fc.property(fc.array(noise, { minLength: 12, maxLength: 12 }), ([...changes]) => {
+      const result = compare(MODELS, (disk, name) => simulated(disk, name, changes.pop()));
+      expect([result.recommended, result.plan.disks.length]).toEqual([['gp3'], 4]);
+      const lines = summary(result).split('\n');
+      expect(lines.length).toBeLessThanOrEqual(38);
+      expect(lines.filter(({ length }) => length > 80)).toEqual([]);
+    });
+    fc.assert(property, { numRuns: 6 });
+  });
+
+  it.each([
+    ['slow fsyncs', 'fail', SLOW],
+    ['slow fsyncs on a busy host', 'inconclusive', BUSY],
+    ['a member that ran out of CPU', 'inconclusive', SATURATED],
+    ['a local disk that is slower than the model', 'inconclusive', { server: { walFsyncMs: bucketed({ 32: 1000 }) } }],
+  ])('judges a cell with %s as %s', (_, verdict, changes) => {
+    expect(diskResult('gp3', simulated('gp3', 'event-flood', changes)).verdict).toBe(verdict);
+  });
+
+  it.each(['hdd', 'azure-p4'])('does not blame the local disk for the latency of %s', (model) => {
+    const changes = { server: { walFsyncMs: bucketed({ 16: 900, 32: 100 }) } };
+    expect(diskResult(model, simulated(model, 'event-flood', changes)).verdict).toBe('fail');
+  });
+
+  it('fails a disk that lacks the IOPS for backend commits, which are not simulated', () => {
+    const result = compare(['io2:300iops', 'gp3'], simulated, ['ci-200-jobs']);
+    expect(result).toMatchObject({ verdict: 'fail', recommended: ['gp3'] });
+    expect(summary(result)).toMatch(/✗ io2:300iops: .* below the minimum/);
+  });
+
+  it.each([
+    [undefined, 'chooses gp3, but that disk failed ci-200-jobs'],
+    ['image-pull', 'gp3 on a dedicated volume'],
+  ])('qualifies the headline if the chosen disk failed with the neighbor %s', (neighbour, text) => {
+    const makeRun = (disk, name) => simulated(disk, name, { ...(disk === 'gp3' && SLOW), target: { neighbour } });
+    const result = compare(['nvme', 'gp3'], makeRun, ['ci-200-jobs']);
+    expect(summary(result)).toContain(text);
+    expect(renderJUnit(result)).toMatch(/name="gp3: ci-200-jobs"[^>]*>\s+<failure/);
+  });
+
+  it('shows the finished cells after an interrupt, and recommends nothing', () => {
+    const result = diskComparison({ disks: [diskResult('io2', simulated('io2', 'ci-200-jobs'))] }, ['io2', 'gp3']);
+    expect(result).toMatchObject({ verdict: 'inconclusive', recommended: [], notMeasured: ['gp3'] });
+    expect(summary(result)).toMatch(/✓ io2 +✓ < 1 ms\n +\? gp3 +–/);
+  });
+});
+
+describe('a grid of measured disks', () => {
+  const steady = (ms) => latencyFromDurations(Array(2000).fill(ms));
+  const measured = (disks) =>
+    compare(Object.keys(disks), (path, name) =>
+      run(name, { disk: judged({ path, walFsyncMs: disks[path][0] }), ...disks[path][1] }),
+    );
+  const LONG_TAIL = timed(2000, 100, 6);
+
+  it.each([
+    ['calls similar disks equal', [steady(1.2)], [steady(1)], ['/a', '/b']],
+    ['prefers a clearly lower median', [steady(3)], [steady(1)], ['/b']],
+    ['ignores a long tail that only the probe had', [LONG_TAIL], [steady(1)], ['/a', '/b']],
+    [
+      'counts a long tail that the workloads repeat',
+      [LONG_TAIL, { server: { walFsyncMs: bucketed({ 1: 950, 8: 50 }) } }],
+      [steady(1)],
+      ['/b'],
+    ],
+    ['keeps a faster disk whose workloads ran on a busy host', [steady(1), BUSY], [steady(3)], ['/a']],
+    ['rejects a faster disk that failed a workload', [steady(1), SLOW], [steady(3)], ['/b']],
+    ['recommends no disk that failed its probe', [steady(30)], [steady(40)], []],
+  ])('%s', (_, a, b, recommended) => {
+    expect(measured({ '/a': a, '/b': b }).recommended).toEqual(recommended);
+  });
+
+  it('names the error on one disk, and recommends another', () => {
+    const { disks } = measured({ '/a': [steady(1)] });
+    const result = diskComparison({ disks, errors: [{ model: '/b', text: 'no space left' }] }, ['/a', '/b']);
+    expect(result).toMatchObject({ verdict: 'inconclusive', recommended: ['/a'] });
+    expect(summary(result)).toContain('/b: no space left');
+  });
+
+  it('escapes a path in the report', async () => {
+    const page = await render(measured({ '/<i>a': [steady(1)], '/b': [steady(30)] }), 'html');
+    expect([page.includes('<i>a'), page.includes('&lt;i&gt;a')]).toEqual([false, true]);
+  });
+});
+
+describe('stored runs', () => {
+  const gp3 = simulated('gp3', 'ci-200-jobs');
+  const show = (...runs) => asDiskGrid({ schemaVersion: 1, kind: 'runs', runs });
+
+  it('become a grid if only their disks differ, even if one stopped early', () => {
+    expect(show(stoppedRun(gp3, 'no leader'), simulated('io2', 'ci-200-jobs'))).toMatchObject({
+      kind: 'disk-comparison',
+      recommended: ['gp3'],
+    });
+  });
+
+  it.each([
+    ['repeat one cell', gp3],
+    ['have one disk', simulated('gp3', 'event-flood')],
+    ['share no workload', simulated('io2', 'event-flood')],
+    ['differ in their neighbor', simulated('io2', 'ci-200-jobs', { target: { neighbour: 'image-pull' } })],
+    ['differ in their cluster', simulated('io2', 'ci-200-jobs', { cluster: { nodes: 500 } })],
+  ])('do not become a grid if they %s', (_, other) => {
+    expect(show(gp3, other).kind).toBe('runs');
+  });
+});
