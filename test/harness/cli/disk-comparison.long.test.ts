@@ -39,14 +39,14 @@ it('assesses disk models without a probe, and reopens the result', async () => {
   expect(JSON.parse(await output(`report ${stored()[0]} --json`))).toEqual(result);
 });
 
-it('probes each path, runs the members there, and leaves nothing behind', async () => {
+it('probes each path, runs the workload, and leaves nothing behind', async () => {
   const { disks } = JSON.parse(
     await output(`assess ROOT/a ROOT/b --probe-duration 1s --profile event-flood ${LIGHT} --json`),
   );
   expect(disks.map(({ model }) => model)).toEqual([join(root, 'a'), join(root, 'b')]);
   for (const { model, run } of disks) {
     expect(run.disk.path).toContain(model);
-    expect(run.target.dataDirectory).toContain(model);
+    expect(run.target.volume.mountPoint).toBe(run.disk.volume.mountPoint);
     expect(readdirSync(model)).toEqual([]);
   }
 });
