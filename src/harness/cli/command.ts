@@ -99,9 +99,11 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
       });
       let unused = unusedOptionWarnings(name, typed, context.presetFlags, foreign);
       try {
-        const running = run(args, commandContext);
+        const running = run(args, commandContext).then((code) => {
+          if (deferredErrors.length > 0) throw deferredErrors.pop();
+          return code;
+        });
         const exitCode = await (definition.runsUntilStopped ? running : withInterruptExitCode(running, context.signal));
-        if (deferredErrors.length > 0) throw deferredErrors.pop();
         commandContext.log.info('command finished', { exitCode });
         return exitCode;
       } catch (error) {

@@ -6,10 +6,14 @@ import { metricOf } from '../judge/gate/metrics.ts';
 import { RUN_METRICS, runLimit } from '../judge/gate/run-figures.ts';
 import { findSustainedChanges } from '../judge/gate/prediction-interval.ts';
 
-export type HistoryResult = Run | Omit<GateDocument, 'pairs'>;
+type Gate = Omit<GateDocument, 'pairs'>;
+export type HistoryResult = Run | Gate;
 
 export function buildHistory(results: readonly HistoryResult[], warnings: readonly string[] = []): History {
   const sorted = results.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt));
+  const gateNames = nameGateSeries(sorted.filter((result) => result.kind === 'gate'));
+  const seriesName = (result: HistoryResult): string =>
+    result.kind === 'gate' ? gateNames.get(result.candidate.target)! : runSeriesName(result);
   const series = [...new Set(sorted.map(seriesName))].map((name): Series => {
     const own = sorted.filter((result) => seriesName(result) === name);
     const trends = [...new Set(own.flatMap(listMetrics))].map((metric) => buildTrend(metric, own));
@@ -18,11 +22,45 @@ export function buildHistory(results: readonly HistoryResult[], warnings: readon
   return { schemaVersion: 1, kind: 'history', series, warnings };
 }
 
-function seriesName(result: HistoryResult): string {
-  if (result.kind === 'gate') return 'Gates';
-  return result.target.diskModel === undefined
-    ? result.profile.name
-    : `${result.profile.name} on ${result.target.diskModel}`;
+function runSeriesName({ profile, target }: Run): string {
+  return target.diskModel === undefined ? profile.name : `${profile.name} on ${target.diskModel}`;
+}
+
+/**
+ * Maps each candidate to the name of its series. A new build often has a new path or version, so it continues the series of the
+ * builds with the same settings, unless it is gated alongside them.
+ */
+function nameGateSeries(gates: readonly Gate[]): Map<string, string> {
+  const names = new Map<string, string>();
+  const settings = gates.map(({ candidate }) =>
+    candidate.target.replace(PROGRAM, '').trim().split(/\s+/).sort().join(' '),
+  );
+  for (const own of new Set(settings)) {
+    const similar = gates.filter((_, i) => settings[i] === own);
+    const targets = similar.map(({ candidate }) => candidate.target);
+    const concurrent = findConcurrentTargets(similar);
+    const latest = targets.findLast((target) => !concurrent.has(target));
+    for (const target of targets) names.set(target, `Gates of ${concurrent.has(target) ? target : latest!}`);
+  }
+  return new Set(names.values()).size > 1 ? names : new Map([...names.keys()].map((target) => [target, 'Gates']));
+}
+
+/** The first word of a side, unless that is a setting. */
+const PROGRAM = /^\s*(?:"[^"]*"|'[^']*'|[^\s=]+)(?=\s|$)/;
+
+/** Finds the candidates that one command gated together, or that the history returns to after another. */
+function findConcurrentTargets(gates: readonly Gate[]): Set<string> {
+  const concurrent = new Set<string>();
+  const seen = new Set<string>();
+  for (const [i, { candidate, command }] of gates.entries()) {
+    const previous = gates[i - 1];
+    if (previous === undefined || previous.candidate.target === candidate.target) continue;
+    seen.add(previous.candidate.target);
+    if (seen.has(candidate.target)) concurrent.add(candidate.target);
+    if (command === previous.command && /--candidate\b.*--candidate\b/s.test(command))
+      concurrent.add(previous.candidate.target).add(candidate.target);
+  }
+  return concurrent;
 }
 
 function listMetrics(result: HistoryResult): string[] {

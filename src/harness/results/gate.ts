@@ -215,7 +215,7 @@ export type Trend = z.infer<typeof TrendSchema>;
 const EntrySchema = object({ ...MEASUREMENT, verdict, version: text }).omit({ durationS: true, command: true });
 export type HistoryEntry = z.infer<typeof EntrySchema>;
 
-/** The runs of one profile, or all gates, oldest first. */
+/** The runs of one profile, or the gates of one candidate, oldest first. */
 const SeriesSchema = object({ name: text, entries: listOf(EntrySchema, 1), trends: listOf(TrendSchema) }).refine(
   ({ entries, trends }) => trends.every(({ changes }) => changes.every(({ index }) => index < entries.length)),
   'a change has no entry',

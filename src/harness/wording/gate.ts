@@ -4,6 +4,7 @@ import type { MetricRuling } from '../judge/gate/decide.ts';
 import type { DiskRuling } from '../judge/gate/disk-noise.ts';
 import type { Fault, FaultRuling, SideFault } from '../judge/gate/faults.ts';
 import type { Metric, Unit } from '../judge/gate/metrics.ts';
+import type { MissingEvidence } from '../judge/gate/missing-evidence.ts';
 import type { NextStep } from '../judge/gate/next-step.ts';
 import type { PairedMetric } from '../judge/gate/regression-test.ts';
 import type { MetricResult, Side } from '../results/gate.ts';
@@ -50,6 +51,18 @@ export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, adv
     : `${name} is under ${formatMs(limitMs)} or did not regress by more than ${threshold}: ${change}.`;
 }
 
+const MISSING_EVIDENCE_MESSAGES: Wording<MissingEvidence, string> = {
+  'pairs-to-fail': ({ measured, needed }) =>
+    `Confirming a regression takes at least ${needed} pairs, and only ${measured} were measured.`,
+  'confidence-to-fail': () => 'More pairs are needed, because a fail requires higher confidence than the 95% shown.',
+  'confidence-to-pass': () => 'More pairs are needed, because a pass requires higher confidence than the 95% shown.',
+  outliers: () => 'More pairs are needed to tell whether the outliers are noise.',
+};
+
+export function missingEvidenceText(missing: MissingEvidence): string {
+  return lookUpWording(MISSING_EVIDENCE_MESSAGES, missing, undefined);
+}
+
 const METRIC_MESSAGES: Wording<MetricRuling, string, Metric> = {
   'no-ratio'({ baseline, candidate }, { name, unit }) {
     const shown = (value: number | undefined): string => (value === undefined ? 'not measured' : FORMATS[unit](value));
@@ -62,10 +75,13 @@ const METRIC_MESSAGES: Wording<MetricRuling, string, Metric> = {
   },
   ratio(result, metric) {
     const { pairs, doubt, noise = 0, ruledOut, smallestEffect } = result;
-    const advice = {
-      noise: `The ratio varied by ${formatPercent(noise)} over ${pairs} pairs.`,
-      'few-pairs': `Too few pairs were measured (${pairs}).`,
-    }[doubt];
+    const advice =
+      typeof doubt === 'object'
+        ? missingEvidenceText(doubt)
+        : {
+            noise: `The ratio varied by ${formatPercent(noise)} over ${pairs} pairs.`,
+            'few-pairs': `Too few pairs were measured (${pairs}).`,
+          }[doubt];
     return ratioText({ ...metric, smallestEffect: ruledOut ?? smallestEffect! }, result, advice);
   },
 };

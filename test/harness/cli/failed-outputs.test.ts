@@ -4,13 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { userFileReads } from '../../../src/common/platform/user-file.ts';
-import { runCli } from '../../support/cli.ts';
+import { runCli, TextStream } from '../../support/cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'failed-outputs-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-it('writes the other outputs, names each failure, and exits with 1', async () => {
-  const [broken, report] = [join(directory, 'broken'), join(directory, 'probe.html')];
+it.each([
+  [1, false],
+  [130, true],
+])('writes the other outputs, names each failure, and exits with %i (interrupted: %s)', async (code, isInterrupted) => {
+  const interrupt = new AbortController();
+  const [broken, report] = [join(directory, `broken-${code}`), join(directory, `probe-${code}.html`)];
   const fio = join(import.meta.dirname, '../../golden/fio/fio-3.7.json');
   // The input is read after the outputs were checked.
   const breakDirectory = (path: unknown): void => {
@@ -21,10 +25,18 @@ it('writes the other outputs, names each failure, and exits with 1', async () =>
   userFileReads.subscribe(breakDirectory);
   onTestFinished(() => void userFileReads.unsubscribe(breakDirectory));
   const outputs = ['--history', broken, '--junit', join(broken, 'probe.xml'), '--report', report];
-  const { exitCode, stdout, stderr } = await runCli(['probe', '--from-fio', fio, ...outputs]);
+  const printed = new TextStream();
+  printed._write = (...chunk) => {
+    if (isInterrupted) interrupt.abort();
+    TextStream.prototype._write.apply(printed, chunk);
+  };
+  const { exitCode, stdout, stderr } = await runCli(['probe', '--from-fio', fio, ...outputs], {
+    stdout: printed,
+    signal: interrupt.signal,
+  });
   expect(stdout).toContain('passes the fio test');
   expect(stderr).toMatch(/etcdmark: --history: .*\netcdmark: --junit: /);
-  expect([exitCode, existsSync(report)]).toEqual([1, true]);
+  expect([exitCode, existsSync(report)]).toEqual([code, true]);
 });
 
 it('prints no escape character of a path', async () => {

@@ -7,6 +7,7 @@ import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts
 import { flameChart } from '../../../src/harness/report/charts/flame.ts';
 import { diffProfiles, type Stack } from '../../../src/harness/judge/gate/growth.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
+import { buildHistory } from '../../../src/harness/report/history.ts';
 import { render, renderJUnit } from '../../../src/harness/report/index.ts';
 import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import { expectGolden } from '../../support/golden.ts';
@@ -301,4 +302,38 @@ describe('the result of a gate whose candidate stalls now and then', () => {
     const { rules } = acceptRegressions(defaultRules(), parse(acceptedFile(gate)!), 'a.yaml', '2026-12-17');
     expect(decide({ rounds }, rules).verdict).toBe('pass');
   });
+});
+
+it.each([
+  ['writeP50Ms', [2, 2.2, 1.8, 2, 2.5, 1.7, 2], 'at least 10 pairs, and only 7 were measured'],
+  ['maxRatePerS', [0.5, 0.6, 0.4, 0.5, 0.5, 0.6], 'at least 10 pairs, and only 6 were measured'],
+  ['writeP50Ms', [2, 2, 2, 2, 2, 2, 2, 2, 2, 1], 'a fail requires higher confidence'],
+  ['writeP50Ms', [1, 1, 1, 1, 1, 1.19, 1.22], 'a pass requires higher confidence'],
+])('says what is missing if the interval of an inconclusive %s looks conclusive: %j', async (metric, ratios, text) => {
+  const gate = documentOf(ratios.map((ratio) => ({ baseline: { [metric]: 1 }, candidate: { [metric]: ratio } })));
+  expect(gate.results).toMatchObject([{ verdict: 'inconclusive', text: expect.stringContaining(text) }]);
+  expect((await render(gate, 'text', { ...PLAIN, summary: true })).replaceAll(/\s+/g, ' ')).toContain(text);
+});
+
+it.each([
+  ['successive builds', [['./1/etcd'], ['./2/etcd'], ['./3/etcd']], { Gates: 3 }],
+  ['different flags', [['etcd --a=1'], ['etcd --a=2']], { 'Gates of etcd --a=1': 1, 'Gates of etcd --a=2': 1 }],
+  ['different files', [['config=a'], ['config=b']], { 'Gates of config=a': 1, 'Gates of config=b': 1 }],
+  ['programs in one command', [['./a', './b']], { 'Gates of ./a': 1, 'Gates of ./b': 1 }],
+  ['alternating programs', [['./a'], ['./b'], ['./a']], { 'Gates of ./a': 2, 'Gates of ./b': 1 }],
+  [
+    'flags of successive builds',
+    [
+      ['./1 --a', './1 --b'],
+      ['./2 --b', './2 --a'],
+    ],
+    { 'Gates of ./2 --a': 2, 'Gates of ./2 --b': 2 },
+  ],
+])('gives each candidate its own trend in a history of %s', (_, commands, lengths) => {
+  const gates = commands.flatMap((targets) => {
+    const command = `etcdmark gate ${targets.map((target) => `--candidate '${target}'`).join(' ')}`;
+    return targets.map((target) => documentOf(pairsOf(2, 1), { candidate: { target }, command }));
+  });
+  const { series } = buildHistory(gates);
+  expect(Object.fromEntries(series.map(({ name, entries }) => [name, entries.length]))).toEqual(lengths);
 });

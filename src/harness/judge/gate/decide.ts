@@ -9,6 +9,7 @@ import { judgeDiskStability, type DiskRuling } from './disk-noise.ts';
 import { judgeFaults, type FaultRuling, type SideFault } from './faults.ts';
 import { MIN_PAIRS, SCREENING_PAIRS, significanceLevels, type Stage } from './levels.ts';
 import { metricOf, type Rule } from './metrics.ts';
+import { findMissingEvidence, type MissingEvidence } from './missing-evidence.ts';
 import { isBelowFloor, type MetricFigures } from './ranking.ts';
 import { MIN_ROUNDS } from './rounds.ts';
 import {
@@ -31,7 +32,7 @@ function zForPower(alpha: number): number {
 /** The judge's result for one metric. `doubt` only applies if the verdict is inconclusive. */
 export type MetricRuling =
   | Ruling<'no-ratio' | 'generator' | 'rounds', MetricFigures & { doubt?: undefined }>
-  | Ruling<'ratio', MetricFigures & { doubt: 'noise' | 'few-pairs' }>;
+  | Ruling<'ratio', MetricFigures & { doubt: 'noise' | 'few-pairs' | MissingEvidence }>;
 
 /** A gate's measurements. A stage is absent if it was not planned, and empty if it was planned but did not run. */
 export interface Evidence {
@@ -106,7 +107,8 @@ function judgeStage(rule: Rule & PairedMetric, pairs: readonly Pair[], stage: St
   if (count < MIN_PAIRS.pass) return { id: 'ratio', ...result, doubt: 'few-pairs' };
   const standardError = noise / Math.sqrt(count - SCREENING_PAIRS);
   const couldHaveSeen = Math.expm1(Math.log1p(smallestEffect) + zForPower(alpha.fail) * standardError);
-  return { id: 'ratio', ...result, noise, couldHaveSeen, ...judgeOutliers(rule).intermittent, doubt: 'noise' };
+  const described = { ...result, noise, couldHaveSeen, ...judgeOutliers(rule).intermittent };
+  return { id: 'ratio', ...described, doubt: findMissingEvidence(described) ?? 'noise' };
 }
 
 /**

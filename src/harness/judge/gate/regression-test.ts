@@ -91,16 +91,21 @@ export function minPValue(pairCount: number): number {
 
 /** For each pair, the log ratio of the candidate's cost to the allowed cost. Infinite if only one side has a value. */
 function logExcesses(metric: PairedMetric): number[] {
+  return measuredPairs(metric).map((pair) => logExcess(pair, metric));
+}
+
+function measuredPairs(metric: PairedMetric): PairedFigure[] {
   const figures = metric.pairs.map((pair) => applyFloor(pair, metric));
-  const measured = figures.filter(({ baseline, candidate }) => Boolean(baseline) || baseline !== candidate);
-  return measured.map(({ baseline, candidate }) => {
-    if (baseline === undefined || candidate === undefined) return Infinity;
-    const share =
-      metric.better === 'lower'
-        ? candidate / maxAllowedCost(baseline, metric)
-        : baseline / maxAllowedCost(candidate, metric);
-    return Math.max(MIN_EXCESS, Math.log(share));
-  });
+  return figures.filter(({ baseline, candidate }) => Boolean(baseline) || baseline !== candidate);
+}
+
+function logExcess({ baseline, candidate }: PairedFigure, metric: PairedMetric): number {
+  if (baseline === undefined || candidate === undefined) return Infinity;
+  const share =
+    metric.better === 'lower'
+      ? candidate / maxAllowedCost(baseline, metric)
+      : baseline / maxAllowedCost(candidate, metric);
+  return Math.max(MIN_EXCESS, Math.log(share));
 }
 
 export function applyFloor(
@@ -124,9 +129,12 @@ export function maxAllowedCost(
 export type Excesses = Readonly<Record<'worseIn' | 'worstRatio', number>>;
 
 export function excesses(metric: PairedMetric, minExcess = 0): Excesses {
-  const all = logExcesses(metric).filter(Number.isFinite);
-  const worseIn = all.filter((excess) => excess > minExcess).length;
-  return { worseIn, worstRatio: Math.exp(largest(all)) * (1 + metric.smallestEffect) };
+  const complete = measuredPairs(metric).filter((pair) => Number.isFinite(logExcess(pair, metric)));
+  const worse = complete.filter((pair) => logExcess(pair, metric) > minExcess);
+  const ratios = (worse.length > 0 ? worse : complete).map(({ baseline, candidate }) =>
+    metric.better === 'lower' ? candidate! / baseline! : baseline! / candidate!,
+  );
+  return { worseIn: worse.length, worstRatio: Math.max(0, largest(ratios.filter(Number.isFinite))) };
 }
 
 /** Swaps the sides of a metric, to test whether the baseline is the worse one. */

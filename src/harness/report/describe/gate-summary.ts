@@ -1,12 +1,13 @@
 /** The summary of a gate: the verdict, key metrics, regressions, improvements and next steps. */
 import { isClusterMetric, KEY_METRICS, metricOf } from '../../judge/gate/metrics.ts';
+import { findMissingEvidence } from '../../judge/gate/missing-evidence.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
 import { decidingResult, isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
 import { differInMinorVersion, UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import type { MetricResult } from '../../results/gate.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { pluralize, formatNumber, formatPercent, formatClusterAssumptions } from '../../results/run/index.ts';
-import { nextStepText } from '../../wording/gate.ts';
+import { missingEvidenceText, nextStepText } from '../../wording/gate.ts';
 import type { AnswerBlock, Cell, Item } from '../blocks.ts';
 import { shownMetric } from '../metric.ts';
 import {
@@ -58,6 +59,7 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
   const notes = [
     ...problems.map((result): Item => ({ mark: result.verdict, text: result.text })),
     ...toItems([named('Also regressed', failed)], 'fail'),
+    ...toItems(missingEvidenceTexts(undecided.filter((result) => rows.has(result))), 'inconclusive'),
     ...toItems([named('More warnings', warnings), ...outliers.map(outlierText)], 'warning'),
     ...toItems([named('Also improved', improved)], 'pass'),
     ...toItems([
@@ -144,9 +146,23 @@ function widestMarginText(results: readonly MetricResult[]): string | undefined 
   );
 }
 
+/** Says what is missing if the row's confidence interval looks conclusive. */
+function explainInterval(result: MetricResult): string | undefined {
+  const missing = boundsText(result) === undefined ? undefined : findMissingEvidence(result);
+  return missing && missingEvidenceText(missing);
+}
+
+/** Rows that lack the same evidence share a note. */
+function missingEvidenceTexts(rows: readonly MetricResult[]): string[] {
+  return [...new Set(rows.flatMap((result) => explainInterval(result) ?? []))].map((text) => {
+    const names = rows.filter((result) => explainInterval(result) === text).map(metricLabel);
+    return `${names.join('; ')}: ${text}`;
+  });
+}
+
 function noiseText(result: MetricResult): string | undefined {
   const { metric, noise, margin, pairs } = result;
-  if (noise === undefined || margin === undefined || hasOutliers(result)) return undefined;
+  if (noise === undefined || margin === undefined || hasOutliers(result) || explainInterval(result)) return undefined;
   const measured = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
   return `${metricLabel(result)} varied by ${formatPercent(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
 }

@@ -23,7 +23,9 @@ const ROWS_ON_TERMINAL = 10;
 
 export function describeHistory({ series, warnings }: History): Blocks {
   const dates = series.flatMap(({ entries }) => entries.map(({ startedAt }) => dateText(startedAt))).sort();
-  const [largest, ...others] = series.flatMap(describeChanges).sort((a, b) => b.size - a.size);
+  const [largest, ...others] = series
+    .flatMap((one) => describeChanges(one).map((change) => ({ ...change, name: one.name })))
+    .sort((a, b) => b.size - a.size);
   const isShort = series.every(({ entries }) => entries.length < MIN_RESULTS_FOR_CHANGE);
   const nothing = isShort
     ? `Too few results to detect changes: at least ${MIN_RESULTS_FOR_CHANGE} are needed.`
@@ -31,7 +33,8 @@ export function describeHistory({ series, warnings }: History): Blocks {
   const more = others.length === 0 ? '' : ` (${pluralize(others.length, 'more change')} below)`;
   // Failed requests, stalls and elections do not show up in any trend.
   const failed = series.filter(({ entries }) => entries.at(-1)!.verdict === 'fail').map(({ name }) => name);
-  const trend = largest === undefined ? nothing : `${largest.short}${more}.`;
+  const trend =
+    largest === undefined ? nothing : joined([series.length > 1 && largest.name, `${largest.short}${more}.`], ': ');
   return [
     answer({
       subject: 'History',

@@ -37,3 +37,16 @@ it('names a winner between two noisy equals in at most 1% of gates', () => {
   );
   expect(named.filter((best) => 'writeP50Ms' in best).length).toBeLessThanOrEqual(10);
 });
+
+it.each([
+  ['maxRatePerS', 1.1, undefined],
+  ['maxRatePerS', 1.3, 1],
+  ['writeP50Ms', 1.1, undefined],
+  ['writeP50Ms', 1.3, 0],
+])('names the best %s only if the intervals do not overlap: up to 1.2, and from %d', (metric, low, index) => {
+  const gates = [
+    { ratio: 1, interval: [0.8, 1.2] },
+    { ratio: 1.5, interval: [low, 2] },
+  ].map((change) => ({ results: [{ metric, pairs: 10, ...change }] }));
+  expect(bestCandidates(gates)[metric]).toBe(index);
+});

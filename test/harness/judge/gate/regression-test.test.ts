@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { judgeMetric, judgeOutliers, type PairedMetric } from '../../../../src/harness/judge/gate/regression-test.ts';
+import {
+  excesses,
+  judgeMetric,
+  judgeOutliers,
+  type PairedMetric,
+} from '../../../../src/harness/judge/gate/regression-test.ts';
 import { holmAdjusted, ratioOf, type PairedFigure } from '../../../../src/harness/results/stats/index.ts';
 
 const metric = (pairs: PairedFigure[], better: PairedMetric['better'] = 'lower'): PairedMetric => ({
@@ -135,4 +140,14 @@ describe('the limits', () => {
     const empty = [undefined, 0].map((value) => ({ baseline: value, candidate: value }));
     expect(verdictsOf(metric([...times(5, 100), ...empty]))).toEqual(['pass']);
   });
+});
+
+it.each([
+  [{}, 1, 12],
+  [{ acceptedMax: 4_500 }, 1, 12],
+  [{ acceptedMax: 20_000 }, 0, 12],
+  [{ limitMs: 4_500 }, 1, 12],
+  [{ floor: 2_000 }, 1, 6],
+])('reports the worst ratio to the baseline with %j', (limits, worseIn, worstRatio) => {
+  expect(excesses({ ...metric([{ baseline: 1_000, candidate: 12_000 }]), ...limits })).toEqual({ worseIn, worstRatio });
 });
