@@ -19,7 +19,7 @@ const recorded = JSON.parse(
 ) as Distilled;
 
 /** Profiles that model other clients of etcd than Kubernetes. */
-const NOT_OF_AN_APISERVER: ReadonlySet<Source['model']> = new Set(['mixed', 'lease']);
+const NOT_OF_AN_APISERVER: ReadonlySet<Source['model']> = new Set(['mixed', 'put', 'delete', 'lease']);
 
 /** Requests that the profiles send and kube-apiserver did not, with the reason. */
 const NOT_RECORDED: Readonly<Record<string, string>> = {

@@ -120,11 +120,11 @@ export function isKubernetesResource(name: string): boolean {
   return isBuiltInResource(name) || name === 'secrets' || name === NODE_LEASES || name.includes('.');
 }
 
-/** Whether the profile models Kubernetes. `mixed` and `lease` sources model other applications, regardless of their key names. */
+/** Whether the profile models Kubernetes. Plain key-value and `lease` sources model other applications, regardless of their key names. */
 function modelsKubernetes({ sources, objects, baseObjects }: Profile): boolean {
   const isApplicationObject = (object: string): boolean => {
     const users = sources.filter((source) => 'object' in source && source.object === object);
-    return users.length > 0 && users.every(({ model }) => model === 'mixed' || model === 'lease');
+    return users.length > 0 && users.every(({ model }) => ['mixed', 'put', 'delete', 'lease'].includes(model));
   };
   return (
     baseObjects !== undefined ||
@@ -172,7 +172,7 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
   const { objects } = buildKeyspace(profile, '/plan', 1);
   const kinds = objects.map(({ name, kind, values }) => {
     const effects = effectsAt(levels.usual).filter(({ object }) => object === name);
-    const updatesPerS = sum(effects.map(({ updates }) => updates));
+    const updatesPerS = Math.max(0, sum(effects.map(({ updates }) => updates)));
     const createsPerS = sum(effects.map(({ creates }) => creates));
     const added = sum(
       effects.map(({ creates, lifeMs }) => (creates * (lifeMs === Infinity ? measuredMs(profile) : lifeMs)) / 1000),
@@ -346,8 +346,12 @@ function listEffects(source: Source): Effect[] {
           lifeMs: roundDurationMs(source),
         };
       });
+    case 'delete':
+      // In a continuous workload, one of the object's updates creates the deleted key again.
+      return [{ object, creates: 1, updates: -1 }];
+    case 'put':
     case 'mixed': {
-      const writes = 1 - source.reads;
+      const writes = source.model === 'put' ? 1 : 1 - source.reads;
       return [source.pick === 'uniform' ? { object, updates: writes } : { object, creates: writes, lifeMs: Infinity }];
     }
     case 'cached-list':

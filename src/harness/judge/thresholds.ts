@@ -1,4 +1,5 @@
 /** The limits that several rules share or that reports cite, each with its unit and source. */
+import { MIN_COMPLETED_SHARE } from '../workload/slo.ts';
 
 export interface Limit {
   readonly value: number;
@@ -83,7 +84,7 @@ const ADJUSTABLE = {
 
 /** Thresholds for judging and explaining a run. */
 const RUN_THRESHOLDS = {
-  minCompletedShare: { value: 0.9, unit: 'of the scheduled requests', source: 'etcdctl check perf' },
+  minCompletedShare: { value: MIN_COMPLETED_SHARE, unit: 'of the scheduled requests', source: 'etcdctl check perf' },
   maxErrorShare: {
     value: 0.01,
     unit: 'of the scheduled requests',

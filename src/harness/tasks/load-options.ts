@@ -46,7 +46,7 @@ import {
 import { flagValues } from '../results/run/member-flags.ts';
 import { timeCpuSuite } from '../runner/cpu-suite.ts';
 import { partialRunWriter } from '../store/run-directory.ts';
-import { fitProfile, minJobsDurationS, type Profile, idleSourcesWarning } from '../workload/index.ts';
+import { fitProfile, minJobsDurationS, type Profile, idleSourcesWarning, profileWarnings } from '../workload/index.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { STRICT_OPTION } from './limit-option.ts';
@@ -309,6 +309,7 @@ async function runOnFreshTarget(
       ...(run.warnings ?? []),
       ...shortRunWarnings(load.profile, args.durationS),
       ...silentSourceWarnings(load.profile, args),
+      ...profileWarnings({ ...args, profile: load.profile }),
     ];
     const cluster = clusterField(statedCluster(args, [profile]), run.server.walFsyncMs.p50);
     const objects = deriveObjects(profile, { reachedPerS: run.total.ratePerS });

@@ -6,6 +6,7 @@ import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { PODS_PER_NODE } from './kubernetes.ts';
 import { hasRounds, type Source, modelDefinitionOf } from './models.ts';
+import { resolvePhaseRates } from './phase-rates.ts';
 import { withPipelines } from './pipelines.ts';
 import type { Profile, WatchGroup } from './profile.ts';
 import { type Arrivals, phaseLevelRange, type ObjectKind, type Phase } from './schema.ts';
@@ -26,7 +27,7 @@ export interface ClusterSize {
 export function composeProfile(profile: Profile, lookup: ProfileLookup, size: ClusterSize = {}): Profile {
   const composed = compose(profile, lookup, [profile.name], size);
   checkProfile(composed);
-  return composed;
+  return resolvePhaseRates(composed);
 }
 
 function compose(written: Profile, lookup: ProfileLookup, includeChain: readonly string[], size: ClusterSize): Profile {

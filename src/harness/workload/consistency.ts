@@ -18,7 +18,7 @@ export class RevisionChecker {
   /** `highestAtSend`: the value of `highest` when the request was sent. */
   answered(method: Call['method'], revision: number, wrote: boolean, highestAtSend: number): void {
     // Other methods are served from one member's local state, which may be stale.
-    if (method !== 'put' && method !== 'txn' && method !== 'range') return;
+    if (method !== 'put' && method !== 'txn' && method !== 'range' && method !== 'deleteRange') return;
     if (revision < highestAtSend || (wrote && revision === highestAtSend)) {
       this.regressions++;
       if (this.violations.length < MAX_VIOLATION_LINES) {

@@ -8,6 +8,7 @@ import { computePace, PaceSchema } from './pace.ts';
 import { planOperations, expectedOperations } from './plan.ts';
 import type { Profile } from './profile.ts';
 import { createSimulator, valueBytes } from './simulate.ts';
+import { type PlannedLoad, profileWarnings } from './warnings.ts';
 
 const number = z.number();
 
@@ -33,15 +34,13 @@ export const DryRunSchema = z.object({
   /** Actions on the members. `atS` is relative to the end of the warm-up. */
   actions: z.looseObject({ atS: number, do: z.string(), forS: number }).array().default([]),
   leavesOut: z.string().optional(),
+  warnings: z.string().array().optional(),
   ...PaceSchema.shape,
 });
 export type DryRun = z.infer<typeof DryRunSchema>;
 
-interface DryRunOptions {
-  readonly profile: Profile;
+interface DryRunOptions extends PlannedLoad {
   readonly seed: number;
-  readonly durationS?: number | undefined;
-  readonly rateScale?: number | undefined;
 }
 
 /** Sample size. A longer workload is extrapolated from its first requests, and a larger preload from its first objects. */
@@ -65,6 +64,7 @@ export function dryRun(options: DryRunOptions): DryRun {
   }
   const classes = new Set<string>();
   const sources = estimateLoad(profile, keyspace, options.seed, classes);
+  const warnings = profileWarnings(options).map(({ text }) => text);
   return {
     profile: profile.name,
     durationS: (profile.warmup + measuredMs(profile)) / 1_000,
@@ -75,6 +75,7 @@ export function dryRun(options: DryRunOptions): DryRun {
     sources,
     actions: profile.actions.map((action) => ({ atS: action.at / 1_000, do: action.do, forS: action.for / 1_000 })),
     ...(profile.leavesOut !== undefined && { leavesOut: profile.leavesOut }),
+    ...(warnings.length > 0 && { warnings }),
     ...computePace(profile),
   };
 }

@@ -17,6 +17,8 @@ export interface Write {
   readonly object: number;
   /** The lease that the key is bound to. */
   readonly lease?: bigint | undefined;
+  /** The request compares no revision, so without a response it can still take effect after any later write. */
+  readonly isUnconditional?: boolean;
 }
 
 /** The ledger as plain data, which generators send to the runner. */
@@ -91,12 +93,15 @@ interface LedgerPage {
 
 /** An object's writes whose outcome is unknown, because they got no response. */
 interface Uncertainty {
-  /** Unanswered writes since the version was last certain. */
+  /** Writes that may count toward the version: unanswered ones, and those whose response overtook that of a deletion. */
   uncertain: number;
   /** A deletion after the last acknowledged write got no response, so the key may be deleted or created again. */
   maybeGone: boolean;
   /** All unanswered writes and deletions. */
   unanswered: number;
+  /** Unanswered unconditional puts and deletions. Later responses do not settle their outcome. */
+  pendingPuts: number;
+  pendingDeletions: number;
 }
 
 interface SpaceReport {
@@ -154,7 +159,7 @@ class SpaceLedger {
     if (page === undefined) {
       // The object may still exist, or may have been deleted since.
       this.gone.acknowledged++;
-      this.unanswered({ ...write, kind: 'delete' });
+      this.unanswered({ space: write.space, object, kind: 'delete' });
       return;
     }
     const at = object % PAGE_OBJECTS;
@@ -166,17 +171,22 @@ class SpaceLedger {
       const counted = Math.min(1, page.version[at]!);
       uncertainty.uncertain += page.version[at]! - counted;
       page.version[at] = counted;
-      uncertainty.maybeGone = false;
+      uncertainty.maybeGone = uncertainty.pendingDeletions > 0;
     }
     const before = page.revision[at]!;
     const isLatest = revision > before;
     if (kind !== 'put' && isLatest) {
       page.version[at] = 0;
-      if (uncertainty !== undefined) uncertainty.uncertain = 0;
+      if (uncertainty !== undefined) uncertainty.uncertain = uncertainty.pendingPuts;
     }
     if (kind === 'delete') {
       (page.deletedAt ??= new Float64Array(PAGE_OBJECTS))[at] = revision;
-      if (!isLatest) return;
+      if (!isLatest) {
+        // Of the writes counted so far, only the newest is known to follow this deletion.
+        if (page.version[at]! > 1) this.uncertaintyOf(object).uncertain += page.version[at]! - 1;
+        page.version[at] = 1;
+        return;
+      }
       page.revision[at] = 0;
       if (before > 0 && --page.living === 0) this.drop(pageNumber(object), page);
       return;
@@ -195,15 +205,12 @@ class SpaceLedger {
     (page.preloadedAt ??= new Float64Array(PAGE_OBJECTS))[write.object % PAGE_OBJECTS] = revision;
   }
 
-  unanswered({ object, kind }: Write): void {
-    let uncertainty = this.uncertainties.get(object);
-    if (uncertainty === undefined) {
-      uncertainty = { uncertain: 0, maybeGone: false, unanswered: 0 };
-      this.uncertainties.set(object, uncertainty);
-    }
+  unanswered({ object, kind, isUnconditional }: Write): void {
+    const uncertainty = this.uncertaintyOf(object);
     uncertainty.uncertain++;
     uncertainty.unanswered++;
     if (kind === 'delete') uncertainty.maybeGone = true;
+    if (isUnconditional) uncertainty[kind === 'delete' ? 'pendingDeletions' : 'pendingPuts']++;
   }
 
   dropExpired(leases: ReadonlyMap<bigint, number>): void {
@@ -218,6 +225,15 @@ class SpaceLedger {
   report(): SpaceReport {
     const { pages, uncertainties, gone, expiredBelow, hasLeases, deletions } = this;
     return { pages, uncertainties, gone, expiredBelow, hasLeases, deletions };
+  }
+
+  private uncertaintyOf(object: number): Uncertainty {
+    let uncertainty = this.uncertainties.get(object);
+    if (uncertainty === undefined) {
+      uncertainty = { uncertain: 0, maybeGone: false, unanswered: 0, pendingPuts: 0, pendingDeletions: 0 };
+      this.uncertainties.set(object, uncertainty);
+    }
+    return uncertainty;
   }
 
   private pageOf(object: number): LedgerPage | undefined {

@@ -1,4 +1,4 @@
-/** The `mixed` model: plain Put and Range requests, as sent by tools such as etcd's own benchmark. */
+/** The models `mixed`, `put` and `delete`: plain key-value requests, as sent by tools such as etcd's own benchmark. */
 import { z } from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
 import { FreeList } from '../../common/base/allocation.ts';
@@ -11,15 +11,20 @@ import {
   NEW_OBJECT,
   objectModel,
   once,
+  onObject,
   type Operation,
   RANDOM_OBJECT,
   type Reply,
+  ROUND_ROBIN_OBJECT,
   type Script,
   type Step,
 } from './model.ts';
 import { getCall } from './read-models.ts';
 import { type Stamp, StampedValue } from './value.ts';
 import { PositiveSchema, ShareSchema } from './quantities.ts';
+
+/** `sequential`: a new key for every operation, as etcdctl check perf does. */
+const PickSchema = z.enum(['uniform', 'sequential']).default('uniform');
 
 export const mixedModel = objectModel({
   name: 'mixed',
@@ -28,8 +33,7 @@ export const mixedModel = objectModel({
     reads: ShareSchema,
     /** Pads keys to this length. */
     keyBytes: PositiveSchema.optional(),
-    /** `sequential`: a new key for every operation, as etcdctl check perf does. */
-    pick: z.enum(['uniform', 'sequential']).default('uniform'),
+    pick: PickSchema,
   },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : NEW_OBJECT),
   start: (source, context) => {
@@ -38,6 +42,33 @@ export const mixedModel = objectModel({
     return (operation) =>
       operation.chance < source.reads ? once(getCall('range', space.keyOf(operation.object))) : puts.start(operation);
   },
+});
+
+export const putModel = objectModel({
+  name: 'put',
+  summary: 'Writes one key with a plain Put.',
+  fields: { pick: PickSchema },
+  picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : NEW_OBJECT),
+  start: (source, context) => {
+    const puts = new PlainPuts(context, context.keyspace.of(source.object));
+    return (operation) => puts.start(operation);
+  },
+});
+
+export const deleteModel = objectModel({
+  name: 'delete',
+  summary: 'Deletes one key with a plain DeleteRange.',
+  fields: { pick: z.enum(['round-robin', 'uniform']).default('round-robin') },
+  picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : ROUND_ROBIN_OBJECT),
+  start: (source, context) =>
+    onObject(source, context, ({ key, space, object }) =>
+      once({
+        class: 'delete',
+        method: 'deleteRange',
+        request: { key },
+        write: { kind: 'delete', space: space.number, object, isUnconditional: true },
+      }),
+    ),
 });
 
 /**
@@ -141,6 +172,10 @@ class PlainPut implements Script, Write, Stamp {
 
   get kind(): 'put' {
     return 'put';
+  }
+
+  get isUnconditional(): boolean {
+    return true;
   }
 
   get space(): number {

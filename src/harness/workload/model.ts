@@ -40,6 +40,7 @@ export type LoadRequest =
     }
   | { readonly method: 'txn'; readonly request: MessageInput<'TxnRequest'> }
   | { readonly method: 'put'; readonly request: MessageInput<'PutRequest'> }
+  | { readonly method: 'deleteRange'; readonly request: MessageInput<'DeleteRangeRequest'> }
   | { readonly method: 'compact'; readonly request: MessageInput<'CompactionRequest'> }
   | { readonly method: 'leaseGrant'; readonly request: MessageInput<'LeaseGrantRequest'> }
   | { readonly method: 'leaseRevoke'; readonly request: MessageInput<'LeaseRevokeRequest'> }
@@ -65,7 +66,7 @@ export type Call = (LoadRequest | WatchCreateCall) & {
 export interface Reply {
   /** The revision in the header. */
   readonly revision: number;
-  /** Whether a Txn's compares succeeded. True for all other requests. */
+  /** Whether a Txn's compares succeeded, or a DeleteRange found a key. True for all other requests. */
   readonly succeeded: boolean;
   /** ModRevision of the first object in the response, or in the executed branch of a Txn; 0 if there is none. */
   readonly modRevision: number;

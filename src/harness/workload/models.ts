@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { compactModel, healthModel, masterleaseModel, statusModel } from './apiserver-models.ts';
 import { jobsModel } from './jobs-model.ts';
 import { leaseModel } from './lease-model.ts';
-import { mixedModel } from './mixed-model.ts';
+import { deleteModel, mixedModel, putModel } from './mixed-model.ts';
 import type { Model, ModelContext, ObjectPicker, ModelDefinition, Round, StartSchedule } from './model.ts';
 import { podModel } from './pod-model.ts';
 import { cachedListModel, countModel, getModel, listKeysModel, listModel, watchModel } from './read-models.ts';
@@ -25,6 +25,8 @@ export const MODELS = [
   countModel,
   watchModel,
   mixedModel,
+  putModel,
+  deleteModel,
   leaseModel,
   masterleaseModel,
   compactModel,

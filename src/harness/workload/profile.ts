@@ -7,6 +7,7 @@ import { SourceSchema } from './models.ts';
 import { substituteParameters, isRecord, type ProfileError, ParametersSchema, REFERENCE } from './parameters.ts';
 import { NameSchema, ObjectSchema, PhaseSchema } from './schema.ts';
 import { DurationSchema, numeric, PositiveSchema, parseTransform, SizeSchema } from './quantities.ts';
+import { invalidSloText, readSlo, sloThresholds } from './slo.ts';
 
 const PROFILE_SCHEMA_VERSION = 1;
 
@@ -80,6 +81,21 @@ const WrittenThresholdSchema = ThresholdSchema.extend({ value: z.union([z.number
   },
 );
 
+const SloSchema = z
+  .string({ error: 'must be an SLO such as p99<50ms, or have the keys metric, comparison and value' })
+  .describe('A threshold in the syntax of --slo, such as p95<20ms or errors<1%')
+  .transform(parseTransform(readSlo, invalidSloText));
+
+const ThresholdsSchema = z
+  .array(z.union([SloSchema, WrittenThresholdSchema]))
+  .default([])
+  .transform((entries): z.infer<typeof ThresholdSchema>[] => {
+    const explicit = entries.filter((entry) => 'metric' in entry);
+    return entries.flatMap((entry) =>
+      'metric' in entry ? entry : sloThresholds(entry, `${entry.text} in the profile`, explicit),
+    );
+  });
+
 /**
  * Overrides that apply once any parameter is set, so that the default workload can stay unchanged. Objects, sources and
  * watches are added, or replace those with the same name. Other keys replace the profile's.
@@ -128,7 +144,7 @@ const ProfileSchema = z.strictObject({
   sources: z.array(SourceSchema).default([]),
   watches: z.array(WatchSchema).default([]),
   actions: z.array(ActionSchema).default([]),
-  thresholds: z.array(WrittenThresholdSchema).default([]),
+  thresholds: ThresholdsSchema,
   /** etcd flags for members that are started for this profile. */
   memberFlags: z.array(z.string().startsWith('--')).default([]),
   whenSet: WhenSetSchema.optional(),
@@ -254,7 +270,7 @@ export function validateProfile(written: unknown): readonly ProfileError[] {
 }
 
 function validateSchema(data: unknown): readonly ProfileError[] {
-  const issues = (ProfileSchema.safeParse(data, { error: issueText }).error?.issues ?? []).map(mostRelevant);
+  const issues = (ProfileSchema.safeParse(data, { error: issueText }).error?.issues ?? []).flatMap(relevantIssues);
   const unknown = issues.filter((issue) => issue.code === 'unrecognized_keys');
   // A misspelled key causes two errors: one unknown key and one missing key. The unknown key explains both.
   const others = issues.filter(
@@ -291,11 +307,17 @@ function describeValue(value: unknown): string {
   return value === undefined ? 'missing' : `unknown value ${JSON.stringify(value)}`;
 }
 
-/** If all branches of a union fail, the most deeply nested issue is the best explanation. */
-function mostRelevant(issue: Issue): Issue {
-  if (issue.code !== 'invalid_union' || issue.errors.length === 0) return issue;
-  const inner = issue.errors.flat().map((each) => mostRelevant({ ...each, path: [...issue.path, ...each.path] }));
-  return inner.toSorted((a, b) => scoreIssue(b) - scoreIssue(a))[0] ?? issue;
+/** Explains a failed union by the only branch that has the value's type, or else by the most deeply nested issue. */
+function relevantIssues(issue: Issue): Issue[] {
+  if (issue.code !== 'invalid_union' || issue.errors.length === 0) return [issue];
+  const branches = issue.errors.map((issues) =>
+    issues.flatMap((each) => relevantIssues({ ...each, path: [...issue.path, ...each.path] })),
+  );
+  const ofSameType = branches.filter((issues) =>
+    issues.some(({ code, path }) => code !== 'invalid_type' || path.length > issue.path.length),
+  );
+  if (ofSameType.length === 1) return ofSameType[0]!;
+  return [branches.flat().toSorted((a, b) => scoreIssue(b) - scoreIssue(a))[0] ?? issue];
 }
 
 /** Ranks issues by depth. Type errors rank lower, because they often just mean that another branch was intended. */

@@ -59,8 +59,8 @@ function withUnit(name: string, dimension: Dimension, usual: string, example: st
 }
 
 /** Creates a zod transform that reports an issue if `parse` cannot read the string. */
-export function parseTransform(parse: Parse, mistake: (text: string) => string, path: string[] = []) {
-  return (text: string, context: z.RefinementCtx): number => {
+export function parseTransform<Value>(parse: Parse<Value>, mistake: (text: string) => string, path: string[] = []) {
+  return (text: string, context: z.RefinementCtx): Value => {
     try {
       const value = parse(text);
       if (value !== undefined) return value;
@@ -72,8 +72,8 @@ export function parseTransform(parse: Parse, mistake: (text: string) => string, 
   };
 }
 
-type Parse = (text: string) => number | undefined;
+type Parse<Value> = (text: string) => Value | undefined;
 
-function quantityParser(dimension: Dimension): Parse {
+function quantityParser(dimension: Dimension): Parse<number> {
   return (text) => parseQuantity(text, dimension);
 }

@@ -1,11 +1,11 @@
 /** Schemas for the building blocks of profiles: phases, arrivals and objects. */
 import { z } from 'zod';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
-
+import { NUMBER, parseQuantity, RATE_PER_S } from '../../common/base/units.ts';
 import {
   CountSchema,
   DurationSchema,
-  numeric,
+  parseTransform,
   PositiveSchema,
   RateSchema,
   ShareSchema,
@@ -25,16 +25,71 @@ export const STAMP_BYTES = 24;
 const phaseDuration = DurationSchema.refine((ms) => ms > 0, { error: 'the phase duration must be greater than 0' });
 
 const named = { name: NameSchema, duration: phaseDuration };
-const level = numeric(z.number().nonnegative());
 
-/** One stage of a workload. `level` multiplies the rate of every source whose pace is `phases`. */
-export const PhaseSchema = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('hold'), ...named, level: level.prefault(1) }),
-  z.strictObject({ kind: z.literal('ramp'), ...named, from: level, to: level }),
-  z.strictObject({ kind: z.literal('burst'), ...named, level: numeric(z.number().positive()) }),
-  z.strictObject({ kind: z.literal('pause'), ...named }),
-]);
-export type Phase = z.infer<typeof PhaseSchema>;
+type Level = Readonly<{ value: number; isRate: boolean }>;
+
+function parseLevel(text: string): Level | undefined {
+  const multiplier = parseQuantity(text, NUMBER);
+  const value = multiplier ?? parseQuantity(text, RATE_PER_S);
+  return value === undefined || value < 0 ? undefined : { value, isRate: multiplier === undefined };
+}
+
+const level = z
+  .union([
+    z
+      .number()
+      .nonnegative()
+      .transform((value): Level => ({ value, isRate: false })),
+    z
+      .string()
+      .transform(
+        parseTransform(
+          parseLevel,
+          (text) => `"${text}" is not a number or a rate: use a multiplier such as 2, or a rate such as 300/s`,
+        ),
+      ),
+  ])
+  .describe('A multiplier for the rates of the sources, such as 2, or their total rate, such as 300/s');
+
+/** One stage of a workload. Its level multiplies the rate of every source whose pace is `phases`. */
+export type Phase = {
+  name: string;
+  duration: number;
+  /** The highest rate of a phase that names rates. Its levels are relative to this rate until the profile is composed. */
+  peakPerS?: number;
+} & (
+  | { kind: 'hold'; level: number }
+  | { kind: 'ramp'; from: number; to: number }
+  | { kind: 'burst'; level: number }
+  | { kind: 'pause' }
+);
+
+export const PhaseSchema = z
+  .discriminatedUnion('kind', [
+    z.strictObject({ kind: z.literal('hold'), ...named, level: level.prefault(1) }),
+    z.strictObject({ kind: z.literal('ramp'), ...named, from: level, to: level }),
+    z.strictObject({
+      kind: z.literal('burst'),
+      ...named,
+      level: level.refine(({ value }) => value !== 0, { error: 'must be greater than 0' }),
+    }),
+    z.strictObject({ kind: z.literal('pause'), ...named }),
+  ])
+  .transform((phase, context): Phase => {
+    if (phase.kind === 'pause') return phase;
+    const levels = (phase.kind === 'ramp' ? [phase.from, phase.to] : [phase.level]).filter(({ value }) => value > 0);
+    const rates = levels.filter(({ isRate }) => isRate).map(({ value }) => value);
+    if (rates.length > 0 && rates.length < levels.length)
+      context.addIssue({
+        code: 'custom',
+        message: 'from and to must both be rates, such as 300/s, or both be multipliers',
+      });
+    const peak = rates.length > 0 ? { peakPerS: Math.max(...rates) } : undefined;
+    const relative = ({ value }: Level): number => value / (peak?.peakPerS ?? 1);
+    return phase.kind === 'ramp'
+      ? { ...phase, from: relative(phase.from), to: relative(phase.to), ...peak }
+      : { ...phase, level: relative(phase.level), ...peak };
+  });
 
 export function phaseLevelRange(phase: Phase): { from: number; to: number } {
   switch (phase.kind) {

@@ -17,7 +17,7 @@ export interface WriteChain {
   readonly endsWithRevocation?: boolean;
 }
 
-const WRITES: readonly Call['method'][] = ['put', 'txn', 'compact', 'leaseGrant', 'leaseRevoke'];
+const WRITES: readonly Call['method'][] = ['put', 'deleteRange', 'txn', 'compact', 'leaseGrant', 'leaseRevoke'];
 /** Estimated WAL entry overhead besides the value: three copies of the key (compare, put, read on conflict) and headers. */
 const ENTRY_BYTES = 250;
 /** Bounds memory use. The heaviest `etcdctl check perf` workload has 900,000 chains per minute. */

@@ -260,7 +260,8 @@ function deleteCall({ key, space, object }: TargetObject, revision: number): Cal
       success: [{ requestDeleteRange: { key } }],
       failure: [{ requestRange: { key } }],
     },
-    write: { kind: 'delete', space: space.number, object },
+    // With revision 0, the compare succeeds only if there is nothing to delete.
+    ...(revision > 0 && { write: { kind: 'delete', space: space.number, object } }),
   };
 }
 

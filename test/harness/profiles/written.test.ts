@@ -1,6 +1,22 @@
 /** What people write in a profile of their own. */
 import { expect, it } from 'vitest';
-import { composeProfile, parseProfile, type Profile, idleSourcesWarning } from '../../../src/harness/workload/index.ts';
+import {
+  gateProfileNames,
+  loadProfile,
+  loadProfiles,
+  loadWhenSet,
+  profileNames,
+} from '../../../src/harness/profiles/load.ts';
+import { parseSlo, withSlo } from '../../../src/harness/runner/objective.ts';
+import {
+  dryRun,
+  profileWarnings,
+  validateProfile,
+  composeProfile,
+  parseProfile,
+  type Profile,
+  idleSourcesWarning,
+} from '../../../src/harness/workload/index.ts';
 
 function profileWith(more: object): Profile {
   const phases = [{ name: 'usual', kind: 'hold', duration: '13s' }];
@@ -40,4 +56,109 @@ it.each([
   expect(idleSourcesWarning({ profile, seed: 1 })).toEqual(
     isSilent ? expect.stringMatching(/"rare" in the 13 s/) : undefined,
   );
+});
+
+it.each(['p95<20ms', 'p(99.9) < 1s', 'errors<1%', 'errors<=20%'])('reads the threshold %s as --slo does', (text) => {
+  const limits = ({ thresholds }: Profile) => thresholds.map((threshold) => ({ ...threshold, source: '' }));
+  expect(limits(profileWith({ thresholds: [text] }))).toEqual(limits(withSlo(profileWith({}), parseSlo(text))));
+});
+
+it.each(['p95<20', 'fast', 5, null])('rejects the threshold %j with an example', (written) => {
+  expect(() => profileWith({ thresholds: [written] })).toThrow(/thresholds.0: .*p99<50ms/);
+});
+
+it('lists every error of a threshold', () => {
+  const errors = validateProfile({ thresholds: [{ metric: 'speed', comparison: '!', value: 1 }] });
+  expect(errors.filter(({ path }) => path[0] === 'thresholds').map(({ path }) => path[2])).toEqual([
+    'metric',
+    'comparison',
+  ]);
+});
+
+const KEY = { resource: 'keys', count: 100, size: '100B' };
+const source = (model: string, more = {}, rate = '10/s') => ({
+  name: model,
+  model,
+  object: 'key',
+  arrivals: { kind: 'constant', rate },
+  ...more,
+});
+const withPhase = (phase: object, sources = [source('put')]): Profile =>
+  profileWith({ objects: { key: KEY }, sources, phases: [{ name: 'load', duration: '10s', ...phase }] });
+const CLOSED = [source('put', { arrivals: { kind: 'closed', clients: 5 } })];
+
+it.each([
+  [{ kind: 'ramp', from: 0, to: '200/s' }, 1_000],
+  [{ kind: 'ramp', from: '300/s', to: '6000/min' }, 2_000],
+  [{ kind: 'hold', level: '20/s' }, 200],
+  [{ kind: 'burst', level: '400/s' }, 4_000],
+  [{ kind: 'ramp', from: 1, to: '3' }, 800],
+])('divides the phase %j among the sources that follow it', (phase, total) => {
+  const profile = withPhase(phase, [source('put'), source('get', {}, '30/s'), source('count', { pace: 'steady' })]);
+  expect(dryRun({ profile, seed: 1 }).sources.map(({ requests }) => requests)).toEqual([
+    total / 4,
+    (3 * total) / 4,
+    100,
+  ]);
+});
+
+it.each([
+  [{ kind: 'ramp', from: 10, to: '300/s' }, undefined, /both be rates/],
+  [{ kind: 'ramp', from: 0, to: 'fast' }, undefined, /phases.0.to: .*such as 300\/s/],
+  [{ kind: 'ramp', from: 0 }, undefined, /phases.0.to: missing/],
+  [{ kind: 'hold', level: -1 }, undefined, /phases.0.level/],
+  [{ kind: 'burst', level: '0/s' }, undefined, /greater than 0/],
+  [{ kind: 'hold', level: '5/s' }, CLOSED, /"put" has none/],
+  [{ kind: 'hold', level: '5/s' }, [source('put', { pace: 'steady' })], /no source follows/],
+])('rejects the phase %j', (phase, sources, error) => expect(() => withPhase(phase, sources)).toThrow(error));
+
+it.each([
+  [20, undefined, []],
+  [21, undefined, ['implausible-level']],
+  ['3000/s', undefined, []],
+  [300, [source('put', {}, '1/s')], []],
+  [1, CLOSED, []],
+  [10, CLOSED, ['implausible-level']],
+])('checks whether a ramp to %s is plausible', (to, sources, codes) => {
+  const profile = withPhase({ kind: 'ramp', from: 0, to }, sources);
+  expect(profileWarnings({ profile }).map(({ code }) => code)).toEqual(codes);
+});
+
+it.each([
+  ['reads without a preload', 3, 0, [source('get'), source('list'), source('mixed', { reads: 1 })]],
+  ['reads with a preload', 0, 100, [source('get'), source('list')]],
+  ['reads and deletes beside puts', 0, 0, [source('get'), source('count'), source('delete'), source('put')]],
+  ['gets beside a writer that never runs', 1, 0, [source('get'), source('put', {}, '0/s')]],
+  ['gets beside a writer of new keys', 1, 0, [source('get'), source('create')]],
+  ['lists of a resource that another object fills', 0, 0, [source('list'), source('create', { object: 'other' })]],
+  ['gets of new keys', 1, 100, [source('mixed', { reads: 0.5, pick: 'sequential' })]],
+  ['gets of padded keys', 1, 100, [source('mixed', { reads: 1, keyBytes: 200 })]],
+  ['deletes without a preload', 1, 0, [source('delete')]],
+  ['130 deletes of 64 keys', 1, 64, [source('delete')]],
+  ['130 deletes of 65 keys', 0, 65, [source('delete')]],
+])('gives %s %i warnings about missing objects', (_, count, preload, sources) => {
+  const profile = profileWith({ objects: { key: { ...KEY, preload }, other: KEY }, sources });
+  expect(profileWarnings({ profile }).map(({ code }) => code)).toEqual(new Array(count).fill('missing-objects'));
+});
+
+it('does not warn about lists that read a backup', () => {
+  const profile = withPhase({ kind: 'hold' }, [source('list')]);
+  expect([undefined, 'backup.db'].map((snapshot) => dryRun({ profile, seed: 1, snapshot }).warnings?.length)).toEqual([
+    1,
+    undefined,
+  ]);
+});
+
+it('warns about no built-in profile', () => {
+  const profiles = [
+    ...[...profileNames(), ...gateProfileNames()].flatMap((name) => [
+      loadProfile(name),
+      loadWhenSet(name),
+      loadProfile(name, { nodes: 50 }),
+    ]),
+    ...['tekton', 'argo'].flatMap((system) => loadProfiles(['ci-200-jobs'], { parameters: { system } })),
+  ];
+  expect(
+    profiles.flatMap((profile) => profileWarnings({ profile }).map(({ text }) => `${profile.name}: ${text}`)),
+  ).toEqual([]);
 });

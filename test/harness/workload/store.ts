@@ -33,6 +33,11 @@ export class Store {
       case 'put':
         this.put(byteStringOf(load.request.key!), load.request.value!, load.request.lease ?? 0n);
         return { ...NOTHING, revision: this.revision };
+      case 'deleteRange': {
+        const succeeded = this.keys.delete(byteStringOf(load.request.key!));
+        if (succeeded) this.revision++;
+        return { ...NOTHING, revision: this.revision, succeeded };
+      }
       case 'txn':
         return this.txn(load.request);
       case 'leaseGrant': {

@@ -13,7 +13,14 @@ import {
 } from '../../runner/index.ts';
 import { formatChoices, option } from '../../tasks/options.ts';
 import { oneOf, profileName } from '../../tasks/value-kinds.ts';
-import { dryRun, measuredMs, type Profile, profileJsonSchema, idleSourcesWarning } from '../../workload/index.ts';
+import {
+  dryRun,
+  measuredMs,
+  type Profile,
+  profileJsonSchema,
+  idleSourcesWarning,
+  profileWarnings,
+} from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { print } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -59,16 +66,20 @@ function checkProfile(name: string): ResultOf<'profile-check'> {
   if (mistakes.length > 0) return { ...about, valid: false, mistakes };
   const profile = loadProfile(name);
   const classes = checkThresholdClasses(profile, name);
-  if (profile.parameters !== undefined) checkThresholdClasses(loadWhenSet(name), name);
-  const warning = idleSourcesWarning({ profile, seed: 1 });
-  return { ...about, valid: true, name: profile.name, classes, ...(warning && { warnings: [warning] }) };
+  const whenSet = profile.parameters === undefined ? [] : [loadWhenSet(name)];
+  for (const variant of whenSet) checkThresholdClasses(variant, name);
+  const texts = [profile, ...whenSet].flatMap((variant) =>
+    profileWarnings({ profile: variant }).map(({ text }) => text),
+  );
+  const warnings = [idleSourcesWarning({ profile, seed: 1 }) ?? [], ...new Set(texts)].flat();
+  return { ...about, valid: true, name: profile.name, classes, ...(warnings.length > 0 && { warnings }) };
 }
 
 /** Returns the profile's request classes. Throws UsageError if a threshold refers to an unknown class. */
 function checkThresholdClasses(profile: Profile, name: string): string[] {
   const { classes } = dryRun({ profile, seed: 1 });
   for (const { metric } of profile.thresholds) {
-    const named = /^operations\.(.+?)\.(?:errorsByCode\.|responseMs\.|serviceMs\.)?\w+$/.exec(metric)?.[1];
+    const named = /^operations\.(.+?)\.(?:errorsByCode\.|responseMs\.|serviceMs\.)?\w+(?:\.\d+)?$/.exec(metric)?.[1];
     if (named === undefined || classes.includes(named)) continue;
     throw new UsageError(`${name}: ${metric}: unknown request class '${named}'; use ${formatChoices(classes)}`);
   }

@@ -1,6 +1,6 @@
 /** Describes the output of `run --dry-run`. */
 import { pluralize, formatBytes, formatCount, formatRate, formatSeconds } from '../../results/run/index.ts';
-import { answer, type Blocks, facts, note, paragraph, section, table } from '../blocks.ts';
+import { answer, type Blocks, facts, list, note, paragraph, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { coverageText, notIncludedText, paceText } from './pace.ts';
 import { joined } from './parts.ts';
@@ -24,6 +24,7 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
   ]);
   return [
     answer({ subject: 'Dry run', text: `${plan.profile} would run for ${formatSeconds(plan.durationS)}.` }),
+    list((plan.warnings ?? []).map((text) => ({ mark: 'warning', text }))),
     paragraph(joined([paceText(plan), coverageText(plan)], ' ')),
     section(
       'Setup',

@@ -1,16 +1,9 @@
 /** Looks up arbitrary percentiles by name. */
+import { parsePercentile, RESPONSE_METRIC } from '../../workload/index.ts';
 import { histogramFrom } from '../histogram.ts';
 import { isMeasured, type Latency } from './latency.ts';
 
-/** Parses a percentile name: `p95` is 95, and `p99.9` and `p999` are 99.9. Undefined for any other name. */
-export function parsePercentile(name: string): number | undefined {
-  const [, whole, fraction] = /^p(\d\d?)\.(\d+)$/.exec(name) ?? /^p(\d\d?)(\d*)$/.exec(name) ?? [];
-  const percentile = name === 'p100' ? 100 : Number(`${whole}.${fraction}0`);
-  return percentile > 0 ? percentile : undefined;
-}
-
-/** The path prefix of the overall latency percentiles. */
-export const RESPONSE_METRIC = 'total.responseMs.';
+export { parsePercentile, RESPONSE_METRIC };
 
 interface Limit {
   readonly metric: string;

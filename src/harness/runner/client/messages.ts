@@ -10,6 +10,7 @@ export const CODECS = {
   range: codecs.RangeRequest,
   txn: codecs.TxnRequest,
   put: codecs.PutRequest,
+  deleteRange: codecs.DeleteRangeRequest,
   compact: codecs.CompactionRequest,
   leaseGrant: codecs.LeaseGrantRequest,
   leaseRevoke: codecs.LeaseRevokeRequest,
@@ -73,6 +74,7 @@ const MOD_REVISION = SCHEMA.KeyValue.modRevision[0];
 const SUCCEEDED = SCHEMA.TxnResponse.succeeded[0];
 const RESPONSES = SCHEMA.TxnResponse.responses[0];
 const RESPONSE_RANGE = SCHEMA.ResponseOp.responseRange[0];
+const DELETED = SCHEMA.DeleteRangeResponse.deleted[0];
 const LEASE_ID = SCHEMA.LeaseGrantResponse.id[0];
 const LEASE_TTL = SCHEMA.LeaseGrantResponse.ttl[0];
 
@@ -94,6 +96,10 @@ export function decodeReply(method: LoadMethod, response: Uint8Array, start = 0,
     case 'txn':
       reply.succeeded = false;
       readTxn(reader, reply);
+      break;
+    case 'deleteRange':
+      reply.succeeded = false;
+      readDeleteRange(reader, reply);
       break;
     case 'leaseGrant':
     case 'leaseKeepAlive':
@@ -212,6 +218,16 @@ function readBranchRange(reader: Reader, reply: MutableReply): void {
   readRange(reader, reply);
   reply.revision = revision;
   reader.close(outer);
+}
+
+function readDeleteRange(reader: Reader, reply: MutableReply): void {
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    const number = tag >>> 3;
+    if (number === HEADER) readHeader(reader, reply);
+    else if (number === DELETED) reply.succeeded = reader.int64() > 0;
+    else reader.skip(tag);
+  }
 }
 
 function readLease(reader: Reader, reply: MutableReply): void {
