@@ -233,6 +233,7 @@ interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote'> 
  */
 export async function measureWorkload(load: Load, args: LoadArguments, context: TaskContext): Promise<Run> {
   const { timeCpu = timeCpuSuite, signal } = context;
+  for (const { text } of profileWarnings({ ...args, profile: load.profile })) context.progress.note(text);
   context.progress.begin(load.steps.start);
   const before = timeCpu();
   const run = await runOnFreshTarget(load, args, context);
