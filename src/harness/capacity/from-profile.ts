@@ -268,10 +268,21 @@ function splitIntoParts(
   const pods = source && kinds.get(source.object)!;
   const pace = pipelines
     ? { atOnce: pipelines.jobs, durationS: pipelines.jobMs / 1000, keptS: pipelines.keptMs / 1000 }
-    : pods?.createsPerS && { atOnce: Math.round(pods.count), durationS: pods.count / pods.createsPerS };
+    : pods?.createsPerS && plainJobsPace(profile, pods);
   const jobs =
     pace && pace.atOnce > 0 ? { ...pace, parts: parts.filter((part) => part.growsWith === 'jobs') } : undefined;
   return { parts, ...(jobs && { jobs }), ...(usual && { usualCluster: cluster }) };
+}
+
+/** Assumed: the share of a job's duration in which its pod may not exist yet, or no longer. */
+const JOB_OVERHEAD_SHARE = 0.05;
+
+/** Uses the job count that the profile declares, unless its rates were changed and no longer match. */
+function plainJobsPace({ parameters, set }: Profile, pods: Kinds[number]): Record<'atOnce' | 'durationS', number> {
+  const declared = Number(parameters?.['jobs']?.default);
+  const isDeclared = set === undefined && Math.abs(1 - pods.count / declared) <= JOB_OVERHEAD_SHARE;
+  const jobs = isDeclared ? declared : pods.count;
+  return { atOnce: Math.round(jobs), durationS: jobs / pods.createsPerS };
 }
 
 /** Merges object types by resource, such as job pods and cluster pods, because a run stores one row per resource type. */

@@ -21,4 +21,4 @@ export { observeEtcd, readCurrentDatabase } from './database.ts';
 export { observeBackup } from './from-backup.ts';
 export { resolveCompaction, observedCluster, type Observed, type StatedCompaction } from './observed.ts';
 export { hasKnownRates, deriveObjects, observedLoad, observeProfile } from './from-profile.ts';
-export { maxBy, maxOfEach } from './covering.ts';
+export { maxBy } from './covering.ts';

@@ -13,7 +13,7 @@ import type { TaskContext } from '../tasks/context.ts';
 import { formatChoices } from '../tasks/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
 import { SETTINGS_FILE, resolveSettings, dropOverridden } from './settings.ts';
-import { parseArgv } from './command-line.ts';
+import { parseArgv, splitFlag } from './command-line.ts';
 
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
@@ -96,19 +96,32 @@ async function runWithSettings(
       );
     },
   };
-  const { settings, presetFlags } = dropOverridden(resolveSettings(input), [
-    ...explicitPositionalFlags(command, argv),
-    ...argv,
-  ]);
+  const { settings, presetFlags } = dropOverridden(
+    resolveSettings(input),
+    [...explicitPositionalFlags(command, argv), ...argv],
+    command.options,
+  );
   words.push(...settings.map(({ word }) => word));
   try {
     return await command.run([...words, ...argv], { ...context, argv: [...context.argv, ...words], presetFlags });
   } catch (error) {
     const presets = settings.filter(({ flag }) => presetFlags.includes(flag));
     const cause = error instanceof UsageError ? presets.find(({ flag }) => names(error.message, flag)) : undefined;
-    if (cause === undefined) throw error;
+    if (cause === undefined) throw explainShorthand(error, command, argv);
     throw new UsageError(`${errorMessage(error)} (${cause.flag} is set in ${cause.source})`);
   }
+}
+
+/** An error names the long form of an option, which the user may not have typed. */
+function explainShorthand(error: unknown, { options }: Command, argv: readonly string[]): unknown {
+  if (!(error instanceof UsageError)) return error;
+  const typed = argv.map((word) => splitFlag(word).flag);
+  const short = Object.values(options).find(
+    ({ flag, shortFor }) => shortFor !== undefined && typed.includes(flag) && names(error.message, shortFor),
+  );
+  return short
+    ? new UsageError(`${error.message} (${short.flag} is short for ${short.shortFor} ${short.flag.slice(2)})`)
+    : error;
 }
 
 /** The flag names of positional arguments that were given on the command line and therefore override a setting. */

@@ -59,36 +59,42 @@ export function resolveSettings(input: SettingsInput): readonly Setting[] {
       for (const key of Object.keys(value ?? {})) assertKnown(key, names, `${name}: `);
     }
   }
-  return settableOptions(command).flatMap((option): Setting[] => {
-    const { flag } = option;
-    const name = flag.slice(2);
-    const variable = envVariableName(name);
+  /** The option's value in each source, by precedence. */
+  const readSources = (option: Option): readonly unknown[] => {
+    const name = option.flag.slice(2);
     const ifShared = <T>(value: T): T | undefined =>
       option.isUnshared || (typeof value === 'string' && Number.isNaN(Number(value)) && option.isForOthers?.(value))
         ? undefined
         : value;
-    const text = ifShared(env[variable]);
+    const text = ifShared(env[envVariableName(name)]);
     if (text === '') return [];
-    const sources = [
-      [variable, text],
-      [SETTINGS_FILE, isRecord(commandSection) ? commandSection[name] : undefined],
-      [SETTINGS_FILE, ifShared(file[name])],
-    ] as const;
-    const settings: Setting[] = [];
-    for (const [source, written] of sources) {
-      if (written === null) onEmpty?.(name);
-      if (written === undefined || written === null) continue;
-      const texts = settingToStrings(option, written).map((item) =>
-        source === SETTINGS_FILE ? normalizeNumber(option, item) : item,
-      );
-      const taken = settings.map(({ key }) => key);
-      const own = texts.map((item) => ({ key: settingKey(flag, item), flag, source, word: `${flag}=${item}` }));
-      settings.push(...own.filter(({ key }) => !taken.includes(key)));
-      // An empty list clears the values from lower-precedence sources.
-      if (!MERGED_BY_NAME.includes(flag) || texts.length === 0) break;
-    }
-    return settings;
-  });
+    return [text, isRecord(commandSection) ? commandSection[name] : undefined, ifShared(file[name])];
+  };
+  const options = settableOptions(command);
+  return options
+    .filter(({ shortFor }) => shortFor === undefined)
+    .flatMap((option): Setting[] => {
+      const { flag } = option;
+      const sources = [...options.filter(({ shortFor }) => shortFor === flag), option]
+        .flatMap((spelling) => readSources(spelling).map((written, rank) => ({ spelling, written, rank })))
+        .sort((a, b) => a.rank - b.rank);
+      const settings: Setting[] = [];
+      for (const { spelling, written, rank } of sources) {
+        const name = spelling.flag.slice(2);
+        const source = rank === 0 ? envVariableName(name) : SETTINGS_FILE;
+        if (written === null) onEmpty?.(name);
+        if (written === undefined || written === null) continue;
+        const texts = settingToStrings(option, spelling.shortFor ? { [name]: written } : written).map((item) =>
+          source === SETTINGS_FILE ? normalizeNumber(option, item) : item,
+        );
+        const taken = settings.map(({ key }) => key);
+        const own = texts.map((item) => ({ key: settingKey(flag, item), flag, source, word: `${flag}=${item}` }));
+        settings.push(...own.filter(({ key }) => !taken.includes(key)));
+        // An empty list clears the values from lower-precedence sources.
+        if (!MERGED_BY_NAME.includes(flag) || texts.length === 0) break;
+      }
+      return settings;
+    });
 }
 
 function settingToStrings({ flag, isList, pairsOf, isCommaSeparated }: Option, written: unknown): string[] {
@@ -139,10 +145,16 @@ function settingKey(flag: string, value: string): string {
 export function dropOverridden(
   all: readonly Setting[],
   argv: readonly string[],
+  options: OptionTable,
 ): { settings: readonly Setting[]; presetFlags: readonly string[] } {
   const end = argv.indexOf('--');
   const words = argv.slice(0, end === -1 ? undefined : end).map(splitFlag);
-  const typed = words.flatMap(({ flag, value }, i) => [flag, settingKey(flag, value ?? argv[i + 1] ?? '')]);
+  const typed = words.flatMap(({ flag, value }, i) => {
+    const { shortFor } = Object.values(options).find((option) => option.flag === flag) ?? {};
+    return shortFor
+      ? [shortFor, settingKey(shortFor, flag.slice(2))]
+      : [flag, settingKey(flag, value ?? argv[i + 1] ?? '')];
+  });
   const settings = all.filter(({ key }) => !typed.includes(key));
   return { settings, presetFlags: settings.flatMap(({ flag, key }) => (typed.includes(flag) ? key : [flag, key])) };
 }

@@ -54,6 +54,7 @@ type ApiTypes = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudg
     disk: string | Probe | readonly (string | Probe)[];
   } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
     whatIf: string | Optional<{ nodes: number; pods: number; jobs: number }>;
+    jobs: number | string;
     quota: number | string;
     autoCompactionRetention: number | string;
   };

@@ -10,7 +10,14 @@ import type { Result } from '../report/index.ts';
 import { trackSteps } from '../results/progress.ts';
 import type { TaskOptions, TaskProgress } from './api-options.ts';
 import type { TaskContext } from './context.ts';
-import { isPositional, formatChoices, type Option, type OptionTable, type Values } from './options.ts';
+import {
+  expandShorthands,
+  isPositional,
+  formatChoices,
+  type Option,
+  type OptionTable,
+  type Values,
+} from './options.ts';
 import { parseResult } from '../store/parse-result.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 
@@ -89,8 +96,11 @@ function readOptions<Table extends OptionTable>(
     throw new UsageError(`unknown option ${unknown}: ${hint}`);
   }
   const argv = [command];
+  const given = expandShorthands(
+    new Map(Object.values(table).map((option) => [option, toArgumentStrings(option, values[apiOptionName(option)])])),
+  );
   const args = Object.entries(table).map(([key, option]) => {
-    const texts = toArgumentStrings(option, values[apiOptionName(option)]);
+    const texts = given.get(option)!;
     argv.push(...texts.map((text) => (isPositional(option) ? text : `${option.flag}=${text}`)));
     return [key, option.read(texts)];
   });

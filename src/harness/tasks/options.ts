@@ -79,6 +79,8 @@ export interface Option<T = unknown> extends ValueTraits {
   readonly group?: string;
   /** What the command writes to the path that this option names. */
   readonly writes?: 'file' | 'lines' | 'directory';
+  /** The list option that receives this option's value: `--jobs 200` is `--set jobs=200`. */
+  readonly shortFor?: string;
   readonly rules?: readonly Rule[];
   /** Parses all values given for the option. Throws UsageError if any is invalid. */
   readonly read: (texts: readonly string[]) => T;
@@ -132,6 +134,21 @@ export function toggle(flag: string, help: string, isOnByDefault = false): Optio
       return /^(true|1)$/i.test(text);
     },
   };
+}
+
+/** Declares `--name VALUE` as another spelling of `shortFor name=VALUE`. Tasks and rules see only the long form. */
+export function shorthand(flag: string, placeholder: string, shortFor: string, help: string): Option<undefined> {
+  const longForm = `${shortFor} ${flag.slice(2)}=${placeholder}`;
+  return { flag, placeholder, shortFor, help: `${help}; short for ${longForm}`, read: () => undefined };
+}
+
+/** Moves the values of shorthands to the options that they stand for. */
+export function expandShorthands(texts: ReadonlyMap<Option, readonly string[]>): Map<Option, string[]> {
+  const pairsFor = (list: Option): string[] =>
+    [...texts].flatMap(([{ flag, shortFor }, values]) =>
+      shortFor === list.flag ? values.map((value) => `${flag.slice(2)}=${value}`) : [],
+    );
+  return new Map([...texts].map(([each, values]) => [each, each.shortFor ? [] : [...pairsFor(each), ...values]]));
 }
 
 /** Marks an argument as required. */

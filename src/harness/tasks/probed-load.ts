@@ -1,5 +1,6 @@
 /** Derives a probe's workload and space requirement, so that the same cluster description gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
+import { UsageError } from '../../common/base/errors.ts';
 import { hasKnownRates, currentDiskLoad, defaultSizing, observeProfile } from '../capacity/index.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
 import { writeRatesWithBursts } from '../judge/plan/load.ts';
@@ -11,10 +12,10 @@ import { hasPacedWrites, type Profile, writeChains } from '../workload/index.ts'
 import type { TaskContext } from './context.ts';
 import { clusterFromLoad, clusterFromSize } from './plan-cluster.ts';
 import { readPlan } from './plan-file.ts';
-import { type ClusterArguments, findHeaviestProfile, loadSelectedProfiles, statedCluster } from './your-cluster.ts';
+import { type ClusterArguments, loadSelectedProfiles, statedCluster } from './your-cluster.ts';
 import { plannedNeeds } from '../store/capacity-inputs.ts';
 
-type ProbedLoad = Pick<ProbeOptions, 'profile' | 'plan' | 'cluster' | 'database' | 'sizing'>;
+type ProbedLoad = Pick<ProbeOptions, 'profile' | 'otherProfiles' | 'plan' | 'cluster' | 'database' | 'sizing'>;
 
 export function workloadFromPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
@@ -54,7 +55,7 @@ export function probedLoad(args: ClusterArguments, profiles: readonly Profile[])
   return { ...load, ...definedOf({ sizing: describedSizing(args, profiles) ?? sizeProfiles(profiles) }) };
 }
 
-/** A cluster described only by its size gets the workload and space requirement of its plan. Otherwise the heaviest profile applies. */
+/** A cluster described only by its size gets the workload and space requirement of its plan. Otherwise the probe covers every profile. */
 function selectWorkload(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
   if ((args.nodes ?? args.pods) !== undefined && args.profile.length + args.set.length === 0) {
     const load = currentDiskLoad(clusterFromSize(args));
@@ -69,8 +70,9 @@ function selectWorkload(args: ClusterArguments, profiles: readonly Profile[]): P
   }
   const { databaseBytes: sizeBytes } = args;
   const database = sizeBytes ? { sizeBytes, quotaBytes: minQuotaFor(sizeBytes), isGiven: true } : undefined;
-  const profile = findHeaviestProfile(profiles);
-  if (profile !== undefined) return { profile, database, cluster: statedCluster(args, [profile]) };
+  const probed = profiles.filter(isProbeable);
+  const [profile, ...otherProfiles] = probed;
+  if (profile !== undefined) return { profile, otherProfiles, database, cluster: statedCluster(args, probed) };
   // No profile has a known write rate, so the probe uses its default workload, which is unrelated to the node count.
   return { database, cluster: statedCluster({ ...args, nodes: undefined, pods: undefined }, []) };
 }
@@ -94,4 +96,14 @@ export function describedLoad(
 /** Throws UsageError with the reason why a probe cannot send the writes of this profile. */
 function assertKnownWrites(profile: Profile): void {
   writeChains(profile, 60_000, 1);
+}
+
+function isProbeable(profile: Profile): boolean {
+  try {
+    assertKnownWrites(profile);
+    return true;
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
 }

@@ -3,11 +3,10 @@ import { UsageError } from '../../common/base/errors.ts';
 import { PODS_PER_NODE } from '../capacity/index.ts';
 import { loadProfiles, parameterNames, findProfilesForParameters, STEADY_PROFILE } from '../profiles/load.ts';
 import type { StatedCluster } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
-import { type Profile, writeChains } from '../workload/index.ts';
+import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
 import { pairs } from './label-option.ts';
-import { grouped, listOption, option, type Values } from './options.ts';
+import { grouped, listOption, option, shorthand, type Values } from './options.ts';
 import { bytes, wholeNumber, profileName } from './value-kinds.ts';
 import { PEER_OPTIONS } from './target-options.ts';
 
@@ -31,10 +30,11 @@ export const YOUR_CLUSTER = grouped('Your cluster', {
   ),
   profile: listOption('--profile', profileName, 'Workload profile name or file; see etcdmark profiles'),
   set: listOption('--set', parameter, 'Set a profile parameter, such as jobs=500; see etcdmark profiles show'),
+  jobs: shorthand('--jobs', 'N', '--set', 'Number of concurrent CI jobs'),
   peerRttMs: PEER_OPTIONS.peerRttMs,
 });
 
-export type ClusterArguments = Values<typeof YOUR_CLUSTER>;
+export type ClusterArguments = Omit<Values<typeof YOUR_CLUSTER>, 'jobs'>;
 type Name = keyof ClusterArguments;
 type Context = Pick<TaskContext, 'presetFlags' | 'progress'>;
 
@@ -112,18 +112,4 @@ export function statedCluster(args: ClusterArguments, profiles: readonly Profile
     parameters: parameters.length === 0 ? undefined : Object.fromEntries(parameters),
     peerRttMs,
   };
-}
-
-/** Picks the profile that writes the most bytes. Returns undefined if no profile writes at a known rate. */
-export function findHeaviestProfile(profiles: readonly Profile[]): Profile | undefined {
-  const writtenBytes = (profile: Profile): number => {
-    try {
-      return sum(writeChains(profile, 60_000, 1).flatMap((chain) => chain.bytes));
-    } catch (error) {
-      if (error instanceof UsageError) return 0;
-      throw error;
-    }
-  };
-  const loads = profiles.map((profile) => ({ profile, written: writtenBytes(profile) }));
-  return loads.sort((a, b) => b.written - a.written).find(({ written }) => written > 0)?.profile;
 }

@@ -76,7 +76,7 @@ describe('a plan', () => {
     expect(rollout).toMatchObject({ deployments: 20, writes: { pods: 360 } });
   });
 
-  it('is for the heaviest of several loads', async () => {
+  it('keeps the most write-heavy of several workloads in the profile field', async () => {
     expect((await planned('--profile=event-flood', '--profile=ci-200-jobs')).profile).toBe('ci-200-jobs');
   });
 });

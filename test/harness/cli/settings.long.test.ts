@@ -16,7 +16,7 @@ function words(
   const command = COMMANDS.find((one) => one.name === name)!;
   const { env = {}, fileText, argv = [] } = given;
   const settings = resolveSettings({ env, fileText, command, commands: COMMANDS, globalOptions: GLOBAL_OPTIONS });
-  return dropOverridden(settings, argv).settings.map(({ word }) => word);
+  return dropOverridden(settings, argv, command.options).settings.map(({ word }) => word);
 }
 
 describe('settings', () => {

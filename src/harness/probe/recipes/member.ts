@@ -16,6 +16,7 @@ import { estimateCompaction, historyBytes, BURST } from '../../judge/disk/writes
 import { type CommitsSpec, MAX_GROUP_COMMIT_BYTES, type Schedule } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { KUBERNETES_RECORD_SIZES, sizeSampler, meanBytes } from '../load/record-sizes.ts';
+import { countBytes, countRevocations, countWrites, coveringChains, splitCycle } from './covering-chains.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 import { DATABASE_FILE_BYTES, fillDatabaseFile, measureTraits, TRAITS_BYTES } from './traits.ts';
 import { UsageError } from '../../../common/base/errors.ts';
@@ -144,11 +145,13 @@ function buildSchedule({ options, durationS, nextSeed }: RecipeContext): Schedul
     const chains = fillLongGaps(plannedChains(options.plan, cycleMs, seededRandom(nextSeed())), cycleMs);
     return { name: options.plan.minimum ? 'the plan' : STEADY_PROFILE, cycleMs, chains };
   }
-  const profile = options.profile ?? loadProfile(DEFAULT_PROFILE);
-  const chains = fillLongGaps(writeChains(profile, cycleMs, nextSeed()), cycleMs);
-  if (recordSizes === undefined) return { name: profile.name, cycleMs, chains };
+  const profiles = [options.profile ?? loadProfile(DEFAULT_PROFILE), ...(options.otherProfiles ?? [])];
+  const schedules = profiles.map((profile) => writeChains(profile, cycleMs, nextSeed()));
+  const chains = fillLongGaps(coveringChains(schedules, cycleMs), cycleMs);
+  const name = profiles.map((profile) => profile.name).join(', ');
+  if (recordSizes === undefined) return { name, cycleMs, chains };
   const resized = chains.map((chain) => ({ ...chain, bytes: chain.bytes.map(nextSize) }));
-  return { name: `${profile.name} with other record sizes`, cycleMs, chains: resized };
+  return { name: `${name} with other record sizes`, cycleMs, chains: resized };
 }
 
 function fillLongGaps(chains: readonly WriteChain[], cycleMs: number): WriteChain[] {
@@ -175,15 +178,13 @@ function computePeakRates({
   cycleMs,
 }: Schedule): Record<`peak${'Writes' | 'Bytes' | 'Revocations'}PerS`, number> {
   const partMs = (cycleMs * BURST.lengthS) / BURST.everyS;
-  const parts = Array.from({ length: BURST.everyS / BURST.lengthS }, (_, i) =>
-    chains.filter(({ atMs }) => Math.floor(atMs / partMs) === i),
-  );
+  const parts = splitCycle(chains, cycleMs);
   const peakPerS = (count: (chain: WriteChain) => number): number =>
     (1000 * Math.max(...parts.map((part) => sum(part, count)))) / partMs;
   return {
-    peakWritesPerS: peakPerS(({ bytes }) => bytes.length),
-    peakBytesPerS: peakPerS(({ bytes }) => sum(bytes)),
-    peakRevocationsPerS: peakPerS(({ endsWithRevocation }) => (endsWithRevocation ? 1 : 0)),
+    peakWritesPerS: peakPerS(countWrites),
+    peakBytesPerS: peakPerS(countBytes),
+    peakRevocationsPerS: peakPerS(countRevocations),
   };
 }
 

@@ -36,6 +36,8 @@ export interface Recipe {
 export interface RecipeOptions {
   /** The workload; by default ci-200-jobs. */
   readonly profile?: Profile;
+  /** More workloads that the probe must cover. */
+  readonly otherProfiles?: readonly Profile[];
   /** Replaces `profile`. Without `minimum`, only the plan's write rates apply. */
   readonly plan?: Omit<PlannedNeeds, 'minimum'> & Partial<PlannedNeeds>;
   /** Syncs started per second; by default each sync starts when the last one has ended. */

@@ -80,7 +80,7 @@ export function clusterLine(plan: Plan): string {
   );
   const parameters = Object.entries(plan.cluster?.parameters ?? {}).filter(([name]) => name !== 'jobs');
   const parts = [
-    plan.profile,
+    plan.workloads === undefined && plan.profile,
     size,
     ...parameters.map((pair) => pair.join('=')),
     plan.managed === undefined && pluralize(plan.members, 'member'),

@@ -5,8 +5,8 @@ import { plannedSize } from '../../judge/plan/chosen.ts';
 import { DRIVE_YEARS } from '../../judge/plan/instance.ts';
 import type { Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../results/run/index.ts';
-import { type Blocks, type Fact, facts, type Figure, collapsed, line, note, paste, section } from '../blocks.ts';
-import { ifKnown, OR, roughly, joined } from './parts.ts';
+import { type Blocks, type Fact, facts, type Figure, collapsed, line, note, paste, section, table } from '../blocks.ts';
+import { AND, ifKnown, OR, roughly, joined } from './parts.ts';
 import { speedText } from './plan-volume.ts';
 
 export function requirementsSection(plan: Plan): Blocks {
@@ -30,8 +30,35 @@ export function requirementsSection(plan: Plan): Blocks {
       ['Drive wear', ifKnown(writtenBytesPerYear, wearText)],
       ['Workload', basis],
     ]),
+    workloadTable(plan),
     collapsed('Comparison with today’s size and the etcd hardware guide', note(joined(comparisons, ' '))),
   );
+}
+
+export function workloadsFact(plan: Plan): Fact {
+  const names = plannedSize(plan).workloads?.map(({ name }) => name);
+  return ['Workloads', names && `Covers ${AND.format(names)}, one at a time`];
+}
+
+function workloadTable(plan: Plan): Blocks {
+  const { workloads } = plannedSize(plan);
+  if (workloads === undefined) return [];
+  return [
+    table({
+      columns: ['Workload', 'Database', 'IOPS', 'MiB/s', 'vCPUs', 'Host memory'],
+      rows: workloads.map(({ name, databaseBytes, iops, mibPerS, cpus, machineMemoryBytes }) => [
+        name,
+        formatBytes(databaseBytes),
+        formatCount(iops),
+        formatCount(mibPerS),
+        formatCount(cpus),
+        formatBytes(machineMemoryBytes),
+      ]),
+    }),
+    note(
+      `Each resource is sized for the workload that needs the most of it. The database’s contents and forecast are those of ${workloads[0]!.name}.`,
+    ),
+  ];
 }
 
 function terabytes(bytes: number): string {

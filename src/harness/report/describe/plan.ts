@@ -47,7 +47,13 @@ import {
   notIncludedText,
   testedFact,
 } from './plan-limits.ts';
-import { instanceFact, memoryFact, requirementsSection, verificationSteps } from './plan-requirements.ts';
+import {
+  instanceFact,
+  memoryFact,
+  requirementsSection,
+  verificationSteps,
+  workloadsFact,
+} from './plan-requirements.ts';
 import { planSettings, settingsFacts } from './plan-settings.ts';
 import { volumeTable } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -89,6 +95,7 @@ function planSummary(plan: Plan): Blocks {
     table(volumeTable(plan)),
     hasChoice && table(comparisonTable(plan)),
     facts([
+      workloadsFact(plan),
       databaseFact(plan),
       ['Forecast', fits && raisesQuota ? forecastText(plan) : undefined],
       fileFact(plan),
@@ -159,7 +166,13 @@ function summaryFileTable(plan: Plan): DataTable {
 
 function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
   return [
-    facts([managedQuotaFact(plan, provider), databaseFact(plan), ['Forecast', forecastText(plan)], jobsFact(plan)]),
+    facts([
+      workloadsFact(plan),
+      managedQuotaFact(plan, provider),
+      databaseFact(plan),
+      ['Forecast', forecastText(plan)],
+      jobsFact(plan),
+    ]),
     table(summaryFileTable(plan)),
   ];
 }

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import {
+  countBytes,
+  countRevocations,
+  countWrites,
+  coveringChains,
+} from '../../../src/harness/probe/recipes/covering-chains.ts';
+import { sum } from '../../../src/harness/results/stats/index.ts';
+
+const CYCLE_MS = 60_000;
+const steady = (perS: number, bytes: number, endsWithRevocation = false) =>
+  Array.from({ length: 60 * perS }, (_, i) => ({ atMs: (1000 * i) / perS, bytes: [bytes], endsWithRevocation }));
+
+it('replays a schedule unchanged if it covers the others', () => {
+  expect(coveringChains([steady(2, 500), steady(10, 900)], CYCLE_MS)).toEqual(steady(10, 900));
+});
+
+it('reaches the highest write rate, throughput and revocation rate without adding them up', () => {
+  const chains = coveringChains([steady(100, 500), steady(10, 100_000), steady(20, 300, true)], CYCLE_MS);
+  const rates = [countWrites, countRevocations, countBytes].map((measure) => sum(chains, measure) / 60);
+  expect(rates).toEqual([100, 20, 10 * 100_000 + 90 * 250]);
+  expect(chains).toEqual(chains.toSorted((a, b) => a.atMs - b.atMs));
+});
