@@ -100,7 +100,7 @@ function readOptions<Table extends OptionTable>(
     new Map(Object.values(table).map((option) => [option, toArgumentStrings(option, values[apiOptionName(option)])])),
   );
   const args = Object.entries(table).map(([key, option]) => {
-    const texts = given.get(option)!;
+    const texts = option.shortFor ? [] : given.get(option)!;
     argv.push(...texts.map((text) => (isPositional(option) ? text : `${option.flag}=${text}`)));
     return [key, option.read(texts)];
   });

@@ -69,7 +69,9 @@ export function unusedOptionWarnings(
   const rules = declaredRules([...texts.keys()].filter((option) => !foreign.includes(option)));
   const findReason = (option: Option): string | undefined => {
     if (foreign.includes(option)) return command.includes(' ') ? `by ${command}` : 'without a subcommand';
-    const broken = rules.filter((rule) => offendingFlags(rule.owner, rule, given).includes(option.flag));
+    const broken = rules.filter((rule) =>
+      offendingFlags(rule.owner, rule, given).includes(option.shortFor ?? option.flag),
+    );
     const ignoring = broken.find((rule) => rule.ignores ?? rule.ignoresAllBut);
     const usedWith = broken.find((rule) => rule.usedWith)?.usedWith;
     if (ignoring === undefined) return usedWith && `without ${formatConditions(usedWith)}`;
@@ -78,7 +80,8 @@ export function unusedOptionWarnings(
   };
   const unused = new Map<string, string[]>();
   for (const [option, typed] of enabled) {
-    const reason = findReason(option);
+    const isOnlyShorthand = enabled.filter(([{ shortFor }]) => shortFor === option.flag).length === typed.length;
+    const reason = isOnlyShorthand ? undefined : findReason(option);
     if (reason === undefined || presetFlags.includes(option.flag) || OUTPUT_FLAGS.includes(option.flag)) continue;
     unused.set(reason, [...(unused.get(reason) ?? []), isPositional(option) ? typed.join(' ') : option.flag]);
   }

@@ -142,13 +142,13 @@ export function shorthand(flag: string, placeholder: string, shortFor: string, h
   return { flag, placeholder, shortFor, help: `${help}; short for ${longForm}`, read: () => undefined };
 }
 
-/** Moves the values of shorthands to the options that they stand for. */
+/** Copies the values of shorthands to the options that they stand for. */
 export function expandShorthands(texts: ReadonlyMap<Option, readonly string[]>): Map<Option, string[]> {
   const pairsFor = (list: Option): string[] =>
     [...texts].flatMap(([{ flag, shortFor }, values]) =>
       shortFor === list.flag ? values.map((value) => `${flag.slice(2)}=${value}`) : [],
     );
-  return new Map([...texts].map(([each, values]) => [each, each.shortFor ? [] : [...pairsFor(each), ...values]]));
+  return new Map([...texts].map(([each, values]) => [each, [...pairsFor(each), ...values]]));
 }
 
 /** Marks an argument as required. */

@@ -93,7 +93,7 @@ interface Call {
   readonly others?: string;
 }
 
-const CLUSTER = '--nodes --pods --database-size --profile --set --peer-rtt-ms';
+const CLUSTER = '--nodes --pods --database-size --profile --set --jobs --peer-rtt-ms';
 const CONNECTION = '--cacert --cert --key --insecure-skip-tls-verify --user --metrics-endpoints --etcd-prefix';
 const FILES = '--report --junit --markdown';
 const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --strict-host --warn-above-ms --accept --duration --details --json ${FILES}`;
