@@ -48,6 +48,15 @@ it.each([
   expect(Math.abs(Math.max(...delaysMs(withNeighbour(model, 'image-pull'))) - layerMs)).toBeLessThan(20);
 });
 
+it.each([
+  ['nvme', 67],
+  ['ssd', 168],
+  ['gp3', 512],
+  ['io2', 85],
+])('a layer of an image pull holds up %s for %d ms', (name, layerMs) => {
+  expect(Math.abs(Math.max(...delaysMs(withNeighbour(findDiskModel(name), 'image-pull'))) - layerMs)).toBeLessThan(20);
+});
+
 it('refuses a neighbour that could have no effect', () => {
   expect(() => withNeighbour(unlimited, 'image-pull')).toThrow('has no throughput');
   expect(() => withNeighbour(unlimited, 'constructor')).toThrow('unknown neighbour');

@@ -200,7 +200,8 @@ describe('disks', () => {
     const verdicts = Object.fromEntries(disks.map(({ name, verdict }) => [name, verdict]));
     expect(verdicts).toMatchObject({
       gp3: 'pass',
-      io2: 'inconclusive',
+      io2: 'pass',
+      io1: 'inconclusive',
       'azure-p20': 'inconclusive',
       'azure-p4': 'fail',
       hdd: 'fail',
@@ -211,6 +212,7 @@ describe('disks', () => {
   it('shows the chosen ones with their title', async () => {
     const { stdout } = await runCli(['disks', 'io2:5000iops']);
     expect(stdout).toContain('io2:5000iops: EBS io2 Block Express, 5,000 IOPS');
+    expect(stdout).toMatch(/typically 2.97 ms \(fio with fdatasync/);
     expect(stdout).not.toMatch(/^ +gp3/m);
   });
 });

@@ -6,11 +6,11 @@ import { fitText } from '../../../src/harness/wording/disk-models.ts';
 import { missText } from '../../../src/harness/wording/load.ts';
 
 it.each([
-  ['gp3', 'based on published'],
+  ['gp3', 'as modeled'],
   ['azure-premium-v2', 'probably fast enough'],
   ['azure-p30', 'probably too slow'],
   ['nvme-plp', 'varies by product'],
-  ['nvme-consumer', '0.24 to 11.7 ms'],
+  ['nvme-consumer', 'lack power-loss protection'],
 ])('says of %s: %s', (name, text) => {
   expect(fitText(judgeModel(findDiskModel(name)))).toContain(text);
 });

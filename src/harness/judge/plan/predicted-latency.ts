@@ -79,7 +79,10 @@ interface Phase {
   readonly batches: readonly Size[];
 }
 
-/** Assumed latency of a small, unthrottled fsync on a cloud SSD. A disk's own latency is judged separately. */
+/**
+ * Assumed latency of an unthrottled fsync. Most cloud SSDs are slower, so they combine more writes per fsync and use fewer IOPS. A disk's
+ * own latency is judged separately.
+ */
 export const SYNC_MS = 1;
 /** Unthrottled fsync and commit latency. The p99 search is accurate to 1%. */
 export const UNTHROTTLED_MS = { sync: 1.01 * SYNC_MS, commit: 2 * SYNC_MS };
