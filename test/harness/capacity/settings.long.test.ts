@@ -71,7 +71,7 @@ it('lets Argo write a Workflow at most every ten seconds', async () => {
 it('opens its page with the growth, the disks and the settings, and no badge of a test', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
   expect(page).toMatch(
-    /estimated.*Database size by month.*fsync p99.*nvme-plp.*assumed.*8589934592.*Requirements per member/s,
+    /estimated.*Database size by month.*fsync p99.*nvme-plp.*modeled.*8589934592.*Requirements per member/s,
   );
 });
 

@@ -104,9 +104,7 @@ law('the order passes when it is typed back', async (cluster) => {
     const { order } = await planOf(cluster, { disk });
     if (order.disk === null) continue;
     const { verdict, disks, outlook } = await planOf(cluster, { disk: order.volume ?? order.disk });
-    // The latency of io2 is only promised, so it never passes.
-    const expected = order.disk === 'io2' ? 'inconclusive' : outlook.verdict;
-    expect([disks[0]!.meetsOrder, verdict], disk).toEqual([true, expected]);
+    expect([disks[0]!.meetsOrder, verdict], disk).toEqual([true, outlook.verdict]);
   }
 });
 

@@ -138,9 +138,9 @@ describe('simulated volumes', () => {
   });
 
   it('sustained finds out when burst credits run out, and when they would at another rate', async () => {
-    // 300 GiB of gp2 with a hundredth of its bucket.
+    // The limit of a 300 GiB gp2 with a hundredth of its bucket, on a disk that is fast enough to reach it.
     const gp2 = findDiskModel('gp2:300GiB');
-    const model = { ...gp2, limits: [{ ...gp2.limits[0]!, credits: 54_000 }] };
+    const model = { ...planted(3), limits: [{ ...gp2.limits[0]!, credits: 54_000 }] };
     const runner = modelRunner(model, seededRandom(4));
     const { sustained } = await probe({ recipe: 'sustained', durationS: 200, projectedRatePerS: 600 }, { runner });
     const rate = sustained!.burst!.ratePerS;
@@ -151,8 +151,10 @@ describe('simulated volumes', () => {
   });
 
   it('ladder finds the rate at which a volume reaches its limit', async () => {
-    const gp3 = findDiskModel('gp3');
-    const model = { ...gp3, limits: [{ unit: 'writes', baselinePerS: 852, burstPerS: 852, credits: 0 }] } as DiskModel;
+    const model = {
+      ...planted(2),
+      limits: [{ unit: 'writes', baselinePerS: 852, burstPerS: 852, credits: 0 }],
+    } as DiskModel;
     const result = await probe({ recipe: 'ladder' }, { runner: modelRunner(model, seededRandom(5)) });
     // 852 writes a second are 400 syncs.
     expect(result.maxRateWithinBudgetPerS).toBeGreaterThan(350);
