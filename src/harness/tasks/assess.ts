@@ -187,7 +187,7 @@ async function prepare(
   await runPreflightChecks(profiles, specOnDisk, args);
   const scaled = profiles.map((profile) => fitProfile(profile, { rateScale: args.rateScale }));
   const { probeDurationS: durationS, enduranceBytes, requireMount } = args;
-  // The probe's default workload is already the heaviest of the default workloads.
+  // With the default workloads, the probe runs the same test as `etcdmark probe`.
   const isCustomWorkload = args.profile.length + args.set.length > 0 || (args.rateScale ?? 1) !== 1;
   const load = plan ? workloadFromPlan(plan) : probedLoad(described, isCustomWorkload ? scaled : []);
   const sizes = plan

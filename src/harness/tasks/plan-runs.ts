@@ -1,4 +1,4 @@
-/** Plans for the workloads of stored runs, without using anything that the runs measured. */
+/** Plans for the workloads of stored runs. */
 import { type Candidate, DEFAULT_HORIZON, hasKnownRates, observedLoad } from '../capacity/index.ts';
 import { loadProfile, profileNames } from '../profiles/load.ts';
 import type { Plan } from '../results/plan.ts';
@@ -8,11 +8,13 @@ import { makePlan } from './make-plan.ts';
 import { clusterFromLoad, profilesSource, unplannedWarning } from './plan-cluster.ts';
 import { DEFAULT_MEMBERS } from './target-options.ts';
 
-/** Takes one run per workload. Returns undefined if none of them recorded a workload with fixed rates. */
+/**
+ * Takes one run per workload. Uses nothing that the runs measured, unless no workload has fixed rates. Returns undefined if no run
+ * recorded its objects.
+ */
 export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): Plan | undefined {
-  const planned = runs.filter(
-    (run) => run.facts?.objects?.kinds.some(({ count }) => count > 0) === true && hasFixedRates(run),
-  );
+  const recorded = runs.filter(({ facts }) => facts?.objects?.kinds.some(({ count }) => count > 0));
+  const planned = recorded.some(hasFixedRates) ? recorded.filter(hasFixedRates) : recorded;
   // A test often starts fewer members than the cluster will have.
   const members = Math.max(DEFAULT_MEMBERS, ...runs.map(({ target }) => target.members));
   const [cluster, ...otherWorkloads] = planned.map((run) => {
@@ -31,7 +33,7 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
     nowMs: Date.parse(planned[0]!.startedAt),
     testedQuotaBytes: null,
   });
-  const skipped = runs.filter((run) => !hasFixedRates(run)).map(({ profile }) => unplannedWarning(profile.name));
+  const skipped = recorded.filter((run) => !planned.includes(run)).map(({ profile }) => unplannedWarning(profile.name));
   return { ...plan, warnings: [...skipped, ...plan.warnings] };
 }
 

@@ -12,7 +12,9 @@ import { exponentialBuckets, type Counter, type Gauge, type Histogram, madeOnce,
 
 const SECONDS_FROM_1_MS = exponentialBuckets(0.001, 2, 14);
 /** etcd's limits of 10 and 25 ms lie inside its buckets. With a bucket that ends at the limit, a short load can show that it was met. */
-const withBound = (seconds: number): number[] => [...SECONDS_FROM_1_MS, seconds].sort((a, b) => a - b);
+const withBound = (...seconds: number[]): number[] => [...SECONDS_FROM_1_MS, ...seconds].sort((a, b) => a - b);
+/** Finer buckets for a simulated disk. Interpolated within etcd's buckets, a model's p99 of 5 ms would read as 7.5 ms. */
+const SIMULATED_FSYNC_SECONDS = [1.5, 3, 5, 6, 7, 12, 24, 48].map((ms) => ms / 1000);
 const SECONDS_FROM_10_MS = exponentialBuckets(0.01, 2, 15);
 
 export interface MemberMetrics {
@@ -62,7 +64,7 @@ export interface MemberMetrics {
   readonly hashRevSeconds: Histogram;
 }
 
-export function memberMetrics(): MemberMetrics {
+export function memberMetrics({ hasDiskModel = false } = {}): MemberMetrics {
   const registry = new MetricsRegistry();
   const counter = (name: string, help: string): Counter => registry.counter(name, help);
   const gauge = (name: string, help: string): Gauge => registry.gauge(name, help);
@@ -80,7 +82,7 @@ export function memberMetrics(): MemberMetrics {
     walFsyncSeconds: histogram(
       'etcd_disk_wal_fsync_duration_seconds',
       'The latency distributions of fsync called by WAL.',
-      withBound(0.01),
+      withBound(0.01, ...(hasDiskModel ? SIMULATED_FSYNC_SECONDS : [])),
     ),
     walWriteSeconds: histogram(
       'etcd_disk_wal_write_duration_seconds',

@@ -92,7 +92,7 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
   closing.add('lock of the data directory', () => lock.release());
 
   // The database and the write-ahead log.
-  const metrics = memberMetrics();
+  const metrics = memberMetrics({ hasDiskModel: diskModel !== undefined });
   exportProcessMetrics(metrics.registry);
   exportFeatures(metrics.registry, config.features.gates);
   const isRestart = hasLog(disk, walDirectory);

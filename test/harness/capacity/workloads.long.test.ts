@@ -128,8 +128,13 @@ describe('a plan for stored runs', () => {
     expect(plan(stopped)).toEqual(plan(names.map((name) => runOf(name))));
   });
 
-  it('is undefined without a recorded workload with fixed rates', () => {
-    expect(plan([runOf(unpaced), runOf('event-flood', 1, { facts: {} })])).toBeUndefined();
+  it('uses the reached rate if no workload has a fixed one', () => {
+    const [slow, fast] = [10, 100].map((ratePerS) => plan([runOf(unpaced, ratePerS)]).writesPerS.value);
+    expect(fast).toBeGreaterThan(slow);
+  });
+
+  it('is undefined if no run recorded its objects', () => {
+    expect(plan([runOf('event-flood', 1, { facts: {} })])).toBeUndefined();
   });
 });
 
