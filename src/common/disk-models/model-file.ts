@@ -48,7 +48,12 @@ const ModelFileSchema = z.strictObject({
     .strictObject({ verdict: z.enum(['fail', 'inconclusive']), text: z.string(), profile: z.string().optional() })
     .optional(),
   volume: z
-    .strictObject({ sizeBytes: amount, iops: positive, probedFor: z.strictObject({ iops: amount, mibPerS: amount }) })
+    .strictObject({
+      sizeBytes: amount,
+      iops: positive,
+      unthrottledSyncMs: positive,
+      probedFor: z.strictObject({ iops: amount, mibPerS: amount }),
+    })
     .partial()
     .optional(),
 });

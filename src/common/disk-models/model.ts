@@ -40,6 +40,8 @@ export interface DiskModel {
   readonly volume?: {
     readonly sizeBytes?: number | undefined;
     readonly iops?: number | undefined;
+    /** Set if a rate limit caused the slow fsyncs in `latency`, which then holds only for the probed workload. */
+    readonly unthrottledSyncMs?: number | undefined;
     readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
   };
   /** Competing I/O that shares the limits. It is set per run, so model files omit it. */

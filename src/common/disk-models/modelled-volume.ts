@@ -1,6 +1,8 @@
 /** Computes the delay of each sync on a modelled volume, from the model's limits, credits and latencies. */
 import { normalQuantile } from '../base/normal-quantile.ts';
 import type { Random } from '../base/random.ts';
+import { BACKEND_COMMITS_PER_S, commitSize, DEVICE_WRITES_PER_SYNC, PAGE_BYTES } from './commit-writes.ts';
+import { flatLimit, lognormal } from './model.ts';
 import type { DiskModel, LatencyModel, LimitModel, LognormalLatency, QuantilePoint } from './model.ts';
 
 export interface ModelledVolume {
@@ -16,7 +18,8 @@ const BYTES_IN_LATENCY = 8192;
 /** The current rate is an exponential average over about this time. */
 const RATE_WINDOW_MS = 1000;
 
-export function modelledVolume(model: DiskModel): ModelledVolume {
+export function modelledVolume(given: DiskModel): ModelledVolume {
+  const model = withoutThrottling(given);
   const limits = model.limits.map((limit) => ({ limit, bucket: tokenBucket(limit) }));
   let lastMs: number | undefined;
   let intervalMs = RATE_WINDOW_MS;
@@ -24,6 +27,8 @@ export function modelledVolume(model: DiskModel): ModelledVolume {
   const admit: Admit = (nowMs, cost) =>
     limits.reduce((atMs, { limit, bucket }) => bucket.admit(atMs, cost[limit.unit]), nowMs);
   const [afterStall, afterNeighbour] = [createStallDelay(model), createNeighbourDelay(model, admit)];
+
+  const chargeCommits = model === given ? undefined : createCommits(admit);
 
   const ratePerS = (nowMs: number): number => {
     if (lastMs !== undefined) {
@@ -40,6 +45,7 @@ export function modelledVolume(model: DiskModel): ModelledVolume {
     credits: () => limits.filter(({ limit }) => limit.credits > 0).map(({ bucket }) => bucket.credits),
     nextSyncDelayMs(nowMs, bytes, random) {
       const rate = ratePerS(nowMs);
+      chargeCommits?.(nowMs, bytes);
       const atMs = admit(afterNeighbour(afterStall(nowMs, random), random), { writes: model.writesPerSync, bytes });
       const latencyMs = drawLatencyUs(model.latency, rate, random) / 1000;
       const transferMs = (Math.max(0, bytes - BYTES_IN_LATENCY) / model.bytesPerS) * 1000;
@@ -52,6 +58,36 @@ export function modelledVolume(model: DiskModel): ModelledVolume {
 type Admit = (nowMs: number, cost: Readonly<Record<LimitModel['unit'], number>>) => number;
 /** Returns the earliest start time of an fsync that is due at `nowMs`. */
 type StartDelay = (nowMs: number, random: Random) => number;
+
+/** Replaces latencies that include waits for a rate limit by that limit, so that the waits follow the simulated workload. */
+function withoutThrottling(model: DiskModel): DiskModel {
+  const { unthrottledSyncMs, iops } = model.volume ?? {};
+  if (unthrottledSyncMs === undefined || iops === undefined) return model;
+  const { stalls: _causedByTheLimit, ...rest } = model;
+  return {
+    ...rest,
+    writesPerSync: DEVICE_WRITES_PER_SYNC,
+    latency: lognormal(1000 * unthrottledSyncMs, 0, 0, 0, 0),
+    limits: [flatLimit('writes', iops), ...model.limits],
+  };
+}
+
+/** Charges the limits with the backend commits that follow from the WAL's writes. The pause counts from the end of a commit. */
+function createCommits(admit: Admit): (nowMs: number, walBytes: number) => void {
+  const pauseMs = 1000 / BACKEND_COMMITS_PER_S;
+  let dueMs: number | undefined;
+  let uncommittedBytes = 0;
+  return (nowMs, walBytes) => {
+    dueMs ??= nowMs + pauseMs;
+    if (nowMs >= dueMs) {
+      const { writes, pages } = commitSize(uncommittedBytes);
+      const endMs = admit(admit(dueMs, { writes, bytes: pages * PAGE_BYTES }), { writes: 0, bytes: 0 });
+      dueMs = Math.max(endMs, nowMs) + pauseMs;
+      uncommittedBytes = 0;
+    }
+    uncommittedBytes += walBytes;
+  };
+}
 
 /** Each volume has a random phase, so that the members of a cluster do not stall at the same time. */
 function createStallDelay({ stalls }: DiskModel): StartDelay {

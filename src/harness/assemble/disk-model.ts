@@ -3,7 +3,7 @@
  *
  * The model holds fsync latencies without queueing, because a simulated disk has its own queue. A `ladder` probe provides a table for each
  * rate within the limit, and the maximum rate. A `sustained` probe provides the burst credits, and the latencies before they ran out. The
- * default probe adds throughput; its latencies include the effect of backend commits, which a model does not simulate. Stalls are
+ * default probe adds throughput; its latencies include the effect of backend commits, which are simulated only at a rate limit. Stalls are
  * simulated on a timer, so they are removed from the tables.
  */
 import { definedOf } from '../../common/base/defined.ts';
@@ -60,10 +60,16 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     volume: definedOf({
       sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
       iops: probe.traits?.iops,
+      unthrottledSyncMs: unthrottledSyncMs(probe),
       // A probe without `traits` was interrupted, or was rate-limited to protect a running etcd.
       probedFor: probe.traits && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
   };
+}
+
+function unthrottledSyncMs({ causeCode, traits }: Probe): number | undefined {
+  const isThrottled = causeCode === 'low-iops' || causeCode === 'low-throughput';
+  return (isThrottled && traits?.idleSyncMs.p50) || undefined;
 }
 
 /** Stalls that are more frequent than this affect the p99, so they must stay in the latency table. */

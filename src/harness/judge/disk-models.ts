@@ -48,8 +48,9 @@ export function longestModelledMs(model: DiskModel): number {
 export type SlowerDisk = Ruling<'slower-disk', { model: string; measured: number; needed: number }>;
 
 export function judgeRunOnModel(run: Run, model: DiskModel): { verdict: Verdict; doubt: SlowerDisk | undefined } {
-  // Competing I/O makes the simulated disk slower than the model's latencies.
-  const doubt = run.target.neighbour === undefined ? slowerThanModel(run, model) : undefined;
+  // Competing I/O and simulated commits make the simulated disk slower than the model's latencies.
+  const doubt =
+    (run.target.neighbour ?? model.volume?.unthrottledSyncMs) === undefined ? slowerThanModel(run, model) : undefined;
   const failures = workloadReasons(run).filter(({ verdict }) => verdict === 'fail');
   // A bundled member that runs out of CPU misses the workload's limits on any disk.
   const isCpuBound =

@@ -122,6 +122,13 @@ describe('a grid of measured disks', () => {
     expect(summary(result)).toContain('/b: no space left');
   });
 
+  it('shortens long paths so that the grid stays in one piece', () => {
+    const text = summary(
+      measured({ '/var/lib/candidates/first/etcd': [steady(1)], '/var/lib/candidates/second/etcd': [steady(1)] }),
+    );
+    expect(text).toMatch(/ci-200-jobs\n +✓ first\/etcd .*\n +✓ second\/etcd /);
+  });
+
   it('escapes a path in the report', async () => {
     const page = await render(measured({ '/<i>a': [steady(1)], '/b': [steady(30)] }), 'html');
     expect([page.includes('<i>a'), page.includes('&lt;i&gt;a')]).toEqual([false, true]);

@@ -56,14 +56,17 @@ function plannedHeadline({ rows, best }: DiskGrid): string {
 function costSentences({ rows, best }: DiskGrid, plan: Plan): (string | false)[] {
   const { sizeGiB, iops, mibPerS, pricePerMonth } = best[0]!.offer!;
   if (pricePerMonth === null) return [];
-  const prices = [...new Set([...best, ...rows])].flatMap(({ name, offer }) =>
-    offer && offer.verdict !== 'fail' ? `${name} ${formatMoney(offer.pricePerMonth, plan)}` : [],
-  );
+  const offered = [...new Set([...best, ...rows])].filter(({ offer }) => offer && offer.verdict !== 'fail');
+  const unpriced = offered.filter(({ offer }) => offer!.pricePerMonth === null);
+  const prices = offered
+    .filter((row) => !unpriced.includes(row))
+    .map(({ name, offer }) => `${name} ${formatMoney(offer!.pricePerMonth, plan)}`);
   return [
     iops !== null &&
       mibPerS !== null &&
       `Order ${formatBytes(sizeGiB * 2 ** 30)}, ${speedText(plan, { iops, mibPerS })} per member.`,
     `Monthly storage cost for ${pluralize(plan.members, 'member')}: ${prices.join(', ')}.`,
+    unpriced.length > 0 && `No price is known for ${OR.format(namesOf(unpriced))}.`,
   ];
 }
 
@@ -75,7 +78,7 @@ function measuredChoice({ rows, best }: DiskGrid): Pick<AnswerBlock, 'text' | 'd
       ? 'which are equal within measurement noise'
       : others.every(({ verdict }) => verdict === 'fail') && best[0]!.verdict === 'pass'
         ? 'the only disk that passed'
-        : `the fastest disk that passed${best[0]!.probe ? ' its probe' : ''} (WAL fsync p99 ${orDash(fsyncLatency(best[0]!), 'p99')})`;
+        : `the fastest disk that passed${best[0]!.verdict === 'pass' ? '' : ' its probe'} (WAL fsync p99 ${orDash(fsyncLatency(best[0]!), 'p99')})`;
   return {
     text: `Recommended: ${OR.format(namesOf(best))}, ${reason}.`,
     detail: open.length > 0 ? `Not ruled out: ${AND.format(open)}.` : undefined,

@@ -15,7 +15,6 @@ import {
   targetText,
   worstFirst,
 } from '../../results/run/index.ts';
-import { listCauses } from '../../wording/probe.ts';
 import {
   answer,
   type Blocks,
@@ -89,6 +88,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
 }
 
 function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
+  const labels = shortenPaths(rows.map(({ name }) => name));
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
   const { neighbour } = rows[0]!.runs[0]!.target;
   const probeCell = (row: DiskRow): Cell =>
@@ -101,12 +101,25 @@ function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
     title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
     columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads],
     isGrid: true,
-    rows: rows.map((row) => [
-      { mark: rowMark(row), text: row.name },
+    rows: rows.map((row, i) => [
+      { mark: rowMark(row), text: labels[i]! },
       ...(hasProbes ? [probeCell(row)] : []),
       ...workloads.map((workload) => workloadCell(row, workload)),
     ]),
   };
+}
+
+/** The room for a disk's name beside the probe and the default workloads, in 80 columns. */
+const MAX_NAME_CHARS = 18;
+
+/** Drops the leading directories that all paths share, until the paths fit. */
+function shortenPaths(names: readonly string[]): readonly string[] {
+  // A volume's name can end in a throughput, such as 250MiB/s.
+  const paths = names.filter((name) => /\/(?!s\b)/.test(name));
+  const [shared] = /^\/?[^/]+\//.exec(paths[0] ?? '') ?? [];
+  const isShared = shared !== undefined && paths.every((path) => path.startsWith(shared) && path !== shared);
+  if (!isShared || paths.every(({ length }) => length <= MAX_NAME_CHARS)) return names;
+  return shortenPaths(names.map((name) => name.replace(shared, '')));
 }
 
 function cellsOf(workload: string, cells: readonly DiskResult[]): DiskResult[] {
@@ -134,7 +147,8 @@ function rowReason(row: DiskRow): string | undefined {
   const { probe, offer, error, cells } = row;
   const mark = rowMark(row);
   if (mark === 'pass' || error !== undefined) return error;
-  if (probe?.verdict === mark) return joined([`the volume ${probeOutcome(probe)}.`, listCauses(probe)[0]], ' ');
+  if (probe?.verdict === 'fail' && probe.cause) return `${probe.cause}.`;
+  if (probe?.verdict === mark) return `the volume ${probeOutcome(probe)}.`;
   const reasons = [...new Set(cells.filter(({ verdict }) => verdict === mark).map(cellReason))].join('; ');
   if (reasons) return mark === 'fail' ? `${reasons}.` : `inconclusive (${reasons}).`;
   return offer && offerVerdict(row) === mark ? `${offer.text}.` : undefined;
@@ -145,6 +159,7 @@ function cellReason({ run, verdict, note }: DiskResult): string {
   if (verdict === 'inconclusive' && (note !== undefined || reason?.verdict === 'fail'))
     return 'this host is too slow to simulate it';
   if (reason === undefined || reason.metric === 'partial') return `${run.profile.name} stopped early`;
+  if (reason.metric === 'target.diskModelFault') return 'the real disk failed its probe';
   const label =
     verdict === 'fail'
       ? reason.row && `${reason.name ?? reason.row.name} missed its limit`
@@ -154,7 +169,7 @@ function cellReason({ run, verdict, note }: DiskResult): string {
 
 function conditionsText({ rows, isSimulated }: DiskGrid): string {
   return isSimulated
-    ? 'No real disk was measured. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
+    ? 'This comparison measured no real disk. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
     : `Server: ${targetText(rows[0]!.runs[0]!)}.`;
 }
 

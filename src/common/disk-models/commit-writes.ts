@@ -1,0 +1,40 @@
+/** The device writes of etcd's periodic backend commits. Source: strace of etcd 3.6.16 under Kubernetes 1.34; see docs/validation.md. */
+
+/** The usual page size. bbolt uses that of the host, which is 16 or 64 KiB on some arm64 kernels. */
+export const PAGE_BYTES = 4096;
+export const BACKEND_COMMITS_PER_S = 10;
+/** Each fsync writes the data and the filesystem journal. Source: counted on EBS; see the disk model catalog. */
+export const DEVICE_WRITES_PER_SYNC = 2.13;
+/** Write amplification, because a commit also rewrites the last leaf page. */
+const LEAF_BYTES_PER_BYTE = 1.4;
+/** Larger writes count as several I/Os. Source: AWS, "Amazon EBS I/O characteristics": 256 KiB. */
+export const MAX_WRITE_PAGES = 64;
+/** Each commit rewrites the branch pages above the last leaf. */
+const REWRITTEN_PAGES = [1, 1, 1, 1];
+
+/**
+ * Returns the writes of a commit with `bytes` of new data. They fill the gaps left by the last compaction, which are wider under a heavier
+ * workload.
+ */
+export function commitPages(bytes: number, pageBytes = PAGE_BYTES): number[] {
+  const pages = Math.ceil((bytes * LEAF_BYTES_PER_BYTE) / pageBytes);
+  const gapPages = Math.min(MAX_WRITE_PAGES, Math.ceil(Math.sqrt(pages)));
+  const length = Math.ceil(pages / Math.max(1, gapPages));
+  return [...REWRITTEN_PAGES, ...Array.from({ length }, (_, i) => Math.min(gapPages, pages - i * gapPages))];
+}
+
+/** A number of device writes and pages. Plans use means, so the values may be fractional. */
+export interface Size {
+  readonly writes: number;
+  readonly pages: number;
+}
+
+/** The mean of `commitPages`. */
+export function commitSize(bytes: number): Size {
+  const pages = (bytes * LEAF_BYTES_PER_BYTE) / PAGE_BYTES;
+  const writes = Math.max(Math.sqrt(pages), pages / MAX_WRITE_PAGES);
+  return { writes: REWRITTEN_PAGES.length + writes, pages: REWRITTEN_PAGES.length + pages };
+}
+
+/** The commit that a lease revocation forces: the branch pages, one leaf and the meta page. */
+export const REVOCATION_COMMIT: Size = { writes: REWRITTEN_PAGES.length + 2, pages: REWRITTEN_PAGES.length + 2 };

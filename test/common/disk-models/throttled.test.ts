@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
+import { modelledVolume } from '../../../src/common/disk-models/modelled-volume.ts';
+import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
+import { judged, traitsOf } from '../../harness/judge/disk/observations.ts';
+import { timed } from '../../harness/judge/loaded.ts';
+
+/** The p99 of 100 fsyncs/s on the saved model of a 6 MiB/s volume whose probe had a p99 of 80 ms. */
+function simulatedP99Ms(causeCode, bytes) {
+  const probe = { ...judged({ walFsyncMs: timed(1000, 100, 80), ...traitsOf(1, 1, 6 * 2 ** 20) }), causeCode };
+  const volume = modelledVolume(parseModel(serializeModel(modelFromProbe(probe, 'saved')), 'saved.json'));
+  const random = seededRandom(1);
+  let nowMs = 0;
+  const delays = Array.from({ length: 1000 }, () => {
+    const delayMs = volume.nextSyncDelayMs(nowMs, bytes, random);
+    nowMs += Math.max(10, delayMs);
+    return delayMs;
+  });
+  return delays.sort((a, b) => a - b)[989];
+}
+
+it('keeps a throttled volume fast under a light workload', () => {
+  expect(simulatedP99Ms('low-throughput', 1000)).toBeCloseTo(1);
+});
+
+it('slows the WAL down when its commits reach the limit', () => {
+  expect(simulatedP99Ms('low-throughput', 20_000)).toBeGreaterThan(25);
+});
+
+it('keeps the probed latencies if no limit caused them', () => {
+  expect(simulatedP99Ms('slow-sync', 1000)).toBeCloseTo(80, 0);
+});
