@@ -2,12 +2,18 @@ name: etcdmark gate
 description: Fails if a candidate etcd regresses against a baseline. Both are benchmarked on the same runner
 
 inputs:
+  config:
+    description: Path of an etcd configuration or pod manifest. Compares the pull request's version with the base branch's
+    default: ''
+  base:
+    description: Branch, tag or full commit SHA with the baseline's version of config. Defaults to the base of the pull request
+    default: ''
   baseline:
-    description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags"
-    required: true
+    description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
+    default: ''
   candidate:
-    description: The etcd under test, in the same format as the baseline
-    required: true
+    description: The etcd under test, in the same format as the baseline. With config, defaults to the baseline input
+    default: ''
   profiles:
     description: Workload profiles (names or files) to run instead of the default scenarios, separated by commas or newlines
     default: ''
@@ -81,6 +87,16 @@ runs:
         esac
         summary="$(mktemp -d)/gate.md"
         echo "summary=$summary" >> "$GITHUB_OUTPUT"
+        if [ -n "$CONFIG" ]; then
+          base_config="${summary%/*}/base-${CONFIG##*/}"
+          trap 'rm -f "$base_config"' EXIT
+          sh "$ETCDMARK/deploy/base-config.sh" "$CONFIG" "$BASE" > "$base_config"
+          CANDIDATE="${CANDIDATE:-$BASELINE}"
+          CANDIDATE="${CANDIDATE:+$CANDIDATE }config=$CONFIG"
+          BASELINE="${BASELINE:+$BASELINE }config=$base_config"
+        elif [ -z "$BASELINE" ] || [ -z "$CANDIDATE" ]; then
+          echo '::error title=etcdmark gate::Set config, or both baseline and candidate'; exit 2
+        fi
         options=(--baseline "$BASELINE" --candidate "$CANDIDATE" --markdown "$summary")
         if [ -n "$TIME_BUDGET" ]; then options+=(--time-budget "$TIME_BUDGET"); fi
         if [ -n "$RULES" ]; then options+=(--rules "$RULES"); fi
@@ -110,6 +126,8 @@ runs:
         exit "$code"
       env:
         ETCDMARK: ${{ github.action_path }}
+        CONFIG: ${{ inputs.config }}
+        BASE: ${{ inputs.base }}
         BASELINE: ${{ inputs.baseline }}
         CANDIDATE: ${{ inputs.candidate }}
         TIME_BUDGET: ${{ inputs.time-budget }}

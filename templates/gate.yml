@@ -9,10 +9,18 @@ spec:
     job-name:
       description: Name of the job. Each include of this component needs a different one
       default: etcdmark-gate
+    config:
+      description: Path of an etcd configuration or pod manifest. Compares the merge request's version with the base branch's
+      default: ''
+    base:
+      description: Branch, tag or full commit SHA with the baseline's version of config. Defaults to the base of the merge request
+      default: ''
     baseline:
-      description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags"
+      description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
+      default: ''
     candidate:
-      description: The etcd under test, in the same format as the baseline
+      description: The etcd under test, in the same format as the baseline. With config, defaults to the baseline input
+      default: ''
     profiles:
       description: Workload profiles (names or files) to run instead of the default scenarios, separated by commas or newlines
       default: ''
@@ -46,6 +54,8 @@ spec:
   variables:
     GATE_REPOSITORY: $[[ inputs.etcdmark ]]
     GATE_REF: $[[ inputs.ref ]]
+    GATE_CONFIG: $[[ inputs.config ]]
+    GATE_BASE: $[[ inputs.base ]]
     GATE_BASELINE: $[[ inputs.baseline ]]
     GATE_CANDIDATE: $[[ inputs.candidate ]]
     GATE_TIME_BUDGET: $[[ inputs.time-budget ]]
@@ -68,6 +78,16 @@ spec:
       fi
     - npm --prefix "$gate_checkout" run -s setup
   script:
+    - |
+      if [ -n "$GATE_CONFIG" ]; then
+        base_config="$gate_checkout/base-${GATE_CONFIG##*/}"
+        sh "$gate_checkout/deploy/base-config.sh" "$GATE_CONFIG" "$GATE_BASE" > "$base_config" || exit 2
+        GATE_CANDIDATE="${GATE_CANDIDATE:-$GATE_BASELINE}"
+        GATE_CANDIDATE="${GATE_CANDIDATE:+$GATE_CANDIDATE }config=$GATE_CONFIG"
+        GATE_BASELINE="${GATE_BASELINE:+$GATE_BASELINE }config=$base_config"
+      elif [ -z "$GATE_BASELINE" ] || [ -z "$GATE_CANDIDATE" ]; then
+        echo 'etcdmark: set config, or both baseline and candidate' >&2; exit 2
+      fi
     - |
       set -- --baseline "$GATE_BASELINE" --candidate "$GATE_CANDIDATE"
       if [ -n "$GATE_TIME_BUDGET" ]; then set -- "$@" --time-budget "$GATE_TIME_BUDGET"; fi

@@ -32,7 +32,7 @@ export type Peer =
   | 'go';
 
 /** The path of a program, from $ETCD, $ETCDCTL and so on, or from PATH. Undefined if it is not installed. */
-function findPeer(peer: Peer): string | undefined {
+export function findPeer(peer: Peer): string | undefined {
   const named = process.env[peer.toUpperCase()];
   if (named !== undefined && named.includes('/')) return named;
   for (const directory of (process.env['PATH'] ?? '').split(delimiter)) {

@@ -1,8 +1,9 @@
 /** Builds the stored verdict, results and notes of a gate from its decision. */
 import type { Decision } from '../judge/gate/decide.ts';
 import { metricOf } from '../judge/gate/metrics.ts';
-import type { GateDocument, MetricResult } from '../results/gate.ts';
+import type { Difference, GateDocument, MetricResult } from '../results/gate.ts';
 import { diskText, metricText, describeFault } from '../wording/gate.ts';
+import { SKIPPED_TEXTS } from '../wording/skipped-gate.ts';
 
 type DescribedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
 
@@ -23,5 +24,16 @@ export function describeDecision({ verdict, results, faults, disk }: Decision, p
     results: [...problems, ...stored],
     notes,
     disk: { verdict: disk.verdict, ...moved, text: diskText(disk) },
+  };
+}
+
+/** The outcome of a gate whose sides are identical, apart from the `untested` differences. */
+export function describeSkipped(untested: readonly Difference[]): DescribedDecision {
+  const verdict = untested.some(({ affectsPerformance }) => affectsPerformance) ? 'inconclusive' : 'pass';
+  return {
+    verdict,
+    results: [{ metric: 'candidate', action: 'fail', pairs: 0, verdict, text: SKIPPED_TEXTS[verdict] }],
+    notes: [],
+    disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
   };
 }

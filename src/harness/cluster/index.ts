@@ -27,6 +27,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { assertJsonWithinLimits, decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { fetchVersion } from './http.ts';
 import { findMetricsUrl } from './metrics/source.ts';
+import { configure, loadConfigFile } from './config-file.ts';
 
 export { walSizeBytes } from './wal-size.ts';
 export { DataDirectoryError, VolumeFaultError, readFreeBytes, volumeFault, parseMemberSettings } from './spawned.ts';
@@ -48,9 +49,10 @@ const SEMI_SPACE_FLAG = '--max-semi-space-size=2';
  */
 const EARLY_JIT_FLAGS = process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000', '--v8-pool-size=1'] : [];
 
-export async function startTarget(spec: TargetSpec, options: StartOptions): Promise<Target> {
-  if (spec.kind === 'endpoints')
-    return connectToEndpoints(spec.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS);
+export async function startTarget(given: TargetSpec, options: StartOptions): Promise<Target> {
+  if (given.kind === 'endpoints')
+    return connectToEndpoints(given.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS);
+  const { spec } = await configure(loadConfigFile(given));
   if (spec.kind === 'etcd') return spawnCluster([spec.binary], spec, options);
   const program = [process.execPath, SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS, memberProgram(), 'serve'] as const;
   const { diskModel, flags = [] } = spec;

@@ -22,6 +22,9 @@ const OUTPUT_CLOSE_TIMEOUT_MS = 1_000;
 /** Timeout for `--version`. A binary that times out is assumed to be usable. */
 const VERSION_TIMEOUT_MS = 2_000;
 
+/** Assumed: etcd parses its flags within this time, even on a busy host. */
+const PARSE_TIMEOUT_MS = 10_000;
+
 /** Messages for spawn errors, by error code. */
 const START_ERRORS: Readonly<Record<string, string>> = {
   ENOENT: 'file not found; pass a path or the name of a binary in PATH',
@@ -181,6 +184,22 @@ export async function assertExecutable(file: string): Promise<void> {
   });
   const startError = START_ERRORS[errorCode(result) ?? ''];
   if (startError !== undefined) throw new OperationError(`cannot start ${file}: ${startError}`);
+}
+
+/** Returns the first flag that etcd cannot parse. With --version, etcd exits right after parsing. Source: Go's package flag. */
+export async function findRejectedFlag(
+  file: string,
+  flags: readonly string[],
+): Promise<{ name: string; isDefined: boolean } | undefined> {
+  const { stderr } = await execa(file, ['--version', ...flags], {
+    ...options(),
+    buffer: true,
+    timeout: PARSE_TIMEOUT_MS,
+    cleanup: false,
+  });
+  const [, unknown, name] =
+    /^(?:(flag provided but not defined:)|invalid .*" for(?: flag)?) -([\w-]+)/m.exec(stderr) ?? [];
+  return name === undefined ? undefined : { name, isDefined: unknown === undefined };
 }
 
 /** Every member leads a process group. */

@@ -1,6 +1,5 @@
 /** Starts a cluster on the loopback interface. Each member has its own ports and data directory. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
@@ -16,6 +15,7 @@ import { makeAuth } from './auth.ts';
 import { makeCertificates } from './certificates.ts';
 import { startLinks, type Links } from './links.ts';
 import { startWatchdog } from './watchdog.ts';
+import { admit } from './admission.ts';
 
 export type PrepareMember = (member: {
   readonly dataDir: string;
@@ -52,15 +52,18 @@ export async function spawnCluster(
   options: StartOptions,
 ): Promise<Target> {
   const [file, ...leadingArgs] = program;
-  const { kind, flags = [], linkRttMs } = spec;
+  const { kind, linkRttMs } = spec;
+  const { flags, env, dataRoot, walRoot } = admit(spec);
   const { clock, readyTimeoutMs = READY_TIMEOUT_MS, prepare, holdsSecrets, signal } = options;
-  const dir = newDataDirectory(spec.dataRoot ?? tmpdir());
-  const root = dir.directory;
-  const watchdog = startWatchdog(root);
+  const directories = newDataDirectories(walRoot === undefined ? [dataRoot] : [dataRoot, walRoot]);
+  const [root, walParent] = [directories[0]!.directory, directories[1]?.directory];
+  const watchdogs = directories.map(({ directory }) => startWatchdog(directory));
   const members: MemberProcess[] = [];
   let links: Links | undefined;
-  const watch = (other?: number): void =>
-    watchdog.watch([other, ...members.map(({ pid }) => pid)].filter((pid) => pid !== undefined));
+  const watch = (other?: number): void => {
+    const pids = [other, ...members.map(({ pid }) => pid)].filter((pid) => pid !== undefined);
+    for (const watchdog of watchdogs) watchdog.watch(pids);
+  };
   // An exit handler cannot wait for promises.
   const onExit = (): void => members.forEach((member) => member.killNow());
   // Prepend, so that members are killed before their directory is removed.
@@ -71,8 +74,8 @@ export async function spawnCluster(
       // SIGKILL is enough, because their data is removed too.
       await Promise.all(members.map((member) => member.kill()));
       await links?.stop();
-      dir.remove();
-      await watchdog.release();
+      for (const { remove } of directories) remove();
+      await Promise.all(watchdogs.map((watchdog) => watchdog.release()));
       process.off('exit', onExit);
     })());
 
@@ -88,13 +91,14 @@ export async function spawnCluster(
     for (const plan of plans) {
       // etcd warns about a data directory that other users can read.
       mkdirSync(plan.dataDir, { mode: 0o700 });
-      const own = memberFlags(plan, plans, allFlags);
+      const walFlags = walParent === undefined ? [] : [`--wal-dir=${join(walParent, plan.name)}`];
+      const own = memberFlags(plan, plans, [...walFlags, ...allFlags]);
       await prepare?.({ dataDir: plan.dataDir, flags: own, watch });
       const member = new MemberProcess({
         ...plan,
         file,
         args: [...leadingArgs, ...own],
-        env: spec.env,
+        env,
         holdsSecrets,
         onProcess: watch,
       });
@@ -118,7 +122,7 @@ export async function spawnCluster(
       members,
       settings: parseMemberSettings(flags, version),
       faults: createFaultInjector(members, awaitReady, () => stopped !== undefined),
-      data: createDataControl(dir, members, awaitReady, setUp, options),
+      data: createDataControl(directories, members, awaitReady, setUp, options),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
         return failed === undefined ? links?.failure() : (findVolumeFault(root, failed)?.message ?? failed);
@@ -184,12 +188,15 @@ export function volumeFault(target: Target | undefined): VolumeFaultError | unde
   return directory === undefined ? undefined : findVolumeFault(dirname(directory), target?.failure());
 }
 
-function newDataDirectory(parent: string): TempDirectory {
+function newDataDirectories(parents: readonly string[]): TempDirectory[] {
+  const created: TempDirectory[] = [];
   try {
-    return makeTempDirectory(parent);
+    for (const parent of parents) created.push(makeTempDirectory(parent));
+    return created;
   } catch (error) {
+    for (const { remove } of created) remove();
     const reason = errorCode(error) ?? errorMessage(error);
-    const message = `cannot create a data directory in ${parent}: ${reason}`;
+    const message = `cannot create a data directory in ${parents[created.length]}: ${reason}`;
     throw reason in VOLUME_FAILURES ? new VolumeFaultError(VOLUME_FAILED, message) : new DataDirectoryError(message);
   }
 }
@@ -227,14 +234,17 @@ function createFaultInjector(
 
 /** `setUp` runs after members start with empty data directories. */
 function createDataControl(
-  dir: TempDirectory,
+  directories: readonly TempDirectory[],
   members: readonly MemberProcess[],
   awaitReady: (member: MemberProcess) => Promise<void>,
   setUp: () => Promise<void>,
   { clock, signal }: ReadyOptions,
 ): MemberData {
   let isSaved = false;
-  const copyPath = (dataDir: string): string => `${dataDir}-copy`;
+  const entries = directories.flatMap((parent) =>
+    members.map(({ name }) => ({ parent, name, path: join(parent.directory, name) })),
+  );
+  const copyPath = (path: string): string => `${path}-copy`;
   const start = async (launcher?: readonly string[]): Promise<number> => {
     const startMs = clock.nowMs();
     for (const member of members) member.start(launcher);
@@ -243,10 +253,10 @@ function createDataControl(
   };
   const restartWithData = async (fromCopy: boolean, launcher?: readonly string[]): Promise<number> => {
     await Promise.all(members.map((member) => member.kill()));
-    for (const { name, dataDir } of members) {
-      await dir.removeEntry(name);
-      mkdirSync(dataDir, { mode: 0o700 });
-      if (fromCopy) await copyData(copyPath(dataDir), dataDir, signal);
+    for (const { parent, name, path } of entries) {
+      await parent.removeEntry(name);
+      mkdirSync(path, { mode: 0o700 });
+      if (fromCopy) await copyData(copyPath(path), path, signal);
     }
     const startMs = await start(launcher);
     if (!fromCopy) await setUp();
@@ -256,7 +266,7 @@ function createDataControl(
     addFlags: (flags) => members.forEach((member) => member.moreArgs.push(...flags)),
     save: async () => {
       await Promise.all(members.map((member) => member.terminate()));
-      for (const { dataDir } of members) await copyData(dataDir, copyPath(dataDir), signal);
+      for (const { path } of entries) await copyData(path, copyPath(path), signal);
       isSaved = true;
       return start();
     },

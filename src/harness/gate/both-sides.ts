@@ -26,6 +26,7 @@ import {
 import type { Profile } from '../workload/index.ts';
 import { countWalFsyncs } from './figures.ts';
 import type { GatePlan } from './scenarios.ts';
+import { admit } from '../cluster/admission.ts';
 
 export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
   readonly plan: GatePlan;
@@ -185,7 +186,8 @@ export class BothSides {
     const { baseline, candidate } = this.options;
     if (baseline.kind === 'endpoints' || candidate.kind === 'endpoints') return undefined;
     const dataDir = this.running.get('baseline')?.target.members[0]?.dataDir;
-    return dataDir === undefined || baseline.dataRoot !== candidate.dataRoot ? undefined : dirname(dataDir);
+    const roots = [baseline, candidate].map(admit).flatMap(({ dataRoot, walRoot }) => [dataRoot, walRoot ?? dataRoot]);
+    return dataDir === undefined || new Set(roots).size > 1 ? undefined : dirname(dataDir);
   }
 
   /** Times the restore and maintenance of the backup, once per side. */

@@ -122,11 +122,7 @@ function findSkipReason(side: Side, { plan, isExplainAsked, ...sides }: ExplainO
   const spec: TargetSpec = sides[side];
   if (plan.backup !== undefined) return 'profiling is disabled on members that hold data from your backup';
   if (spec.kind === 'bundled') return `the ${side} is the bundled server, which has no profiler`;
-  if (spec.kind === 'endpoints')
-    return isExplainAsked ? undefined : 'a running cluster is profiled only with --explain';
-  // etcd serves the profiler on all client URLs.
-  const listens = spec.flags?.some((flag) => /^--?(listen-client|config-file)/.test(flag));
-  return listens ? `the ${side} may use custom client URLs, and the profiler must only listen on loopback` : undefined;
+  return spec.kind === 'endpoints' && !isExplainAsked ? 'a running cluster is profiled only with --explain' : undefined;
 }
 
 interface RecordedRun extends Pick<ProfileDiff, 'recorded'> {

@@ -17,6 +17,7 @@ import {
   type MetricExtractor,
 } from './figures.ts';
 import { condenseProfile, DUTY_CYCLE } from './turns.ts';
+import { admit } from '../cluster/admission.ts';
 
 export interface Scenario {
   /** The name to pass to `--profile`. */
@@ -93,9 +94,8 @@ const COMPACTION = 'gate/compaction';
 export const CLUSTER_PROFILE = 'gate/cluster';
 /** The smallest cluster that survives a member failure, and the usual size for a control plane. */
 export const CLUSTER_STAGE_MEMBERS = 3;
-/** Flags that set an address, name or directory, which three members cannot share. */
-const PER_MEMBER_FLAG =
-  /^--?(listen-|advertise-|initial-advertise-|initial-cluster=|config-file|data-dir|wal-dir|name=)/;
+/** The only address that a side can set. Three members cannot share it. */
+const PER_MEMBER_FLAG = /^--listen-metrics-urls=/;
 
 export function isBuiltInScenario(name: string): boolean {
   return name === CLUSTER_PROFILE || DEFAULT_EXTRACTORS.has(name);
@@ -139,7 +139,7 @@ function findClusterSkipReason(
   if (sides.some(({ kind }) => kind === 'endpoints'))
     return 'the gate must start its own members, so neither side can be host:port';
   const flag = sides
-    .flatMap((side) => ('flags' in side && side.flags) || [])
+    .flatMap((side) => (side.kind === 'endpoints' ? [] : admit(side).flags))
     .find((word) => PER_MEMBER_FLAG.test(word));
   if (flag !== undefined) return `three members cannot share ${flag.split('=')[0]}`;
   if (profile.includes(CLUSTER_PROFILE)) return undefined;

@@ -18,11 +18,23 @@ const ENDPOINTS = /^(https?:\/\/)?[^/\s]+:\d+\/?(,|$)/;
 
 const VARIABLE = /^([A-Z_][A-Z0-9_]*)=(.*)$/;
 
+const CONFIG = /^(?:config|--?config-file)=/;
+/** The binary of a side that starts with its configuration file, until the file's image tag replaces it. */
+export const FROM_IMAGE = '';
+
 /** Parses one side. `flag` is used in error messages, and `env` provides the ETCDCTL_* variables for a running cluster. */
 export function parseSide(text: string, flag: string, env: Variables, signal: Interrupt): TargetSpec {
-  const [what, ...words] = splitWords(text.trim());
-  if (what === undefined || what === '' || what.startsWith('-')) {
-    throw new UsageError(`${flag} must start with an etcd binary, a version, 'bundled' or host:port`);
+  const typed = splitWords(text.trim().replace(/(?<=^|\s)--?config-file\s+/g, 'config='));
+  const named = typed.map((word) => word.replace(CONFIG, '--config-file='));
+  const [what, ...words] = CONFIG.test(typed[0] ?? '') ? [FROM_IMAGE, ...named] : named;
+  if (typed.includes('config=') || (what === FROM_IMAGE && named.includes('--config-file=')))
+    throw new UsageError(`${flag}: config= needs the path of a file`);
+  if (typed.filter((word) => CONFIG.test(word)).length > 1)
+    throw new UsageError(`${flag} has several configuration files: use only one`);
+  if (what === undefined || what.startsWith('-')) {
+    throw new UsageError(
+      `${flag} must start with an etcd binary, a version, 'bundled' or host:port, or with config=FILE`,
+    );
   }
   if (VARIABLE.test(what) && !existsSync(what)) {
     throw new UsageError(`${flag}: put environment variables after the program, as in 'etcd GOMAXPROCS=2'`);
@@ -64,7 +76,7 @@ export function parseSide(text: string, flag: string, env: Variables, signal: In
   const diskModel = settings.get('disk-model');
   if (what === 'bundled') return { kind: 'bundled', ...shared, ...(diskModel === undefined ? {} : { diskModel }) };
   if (diskModel !== undefined)
-    throw new UsageError(`${flag}: disk-model only works with the bundled server: replace '${what}' with 'bundled'`);
+    throw new UsageError(`${flag}: disk-model only works with the bundled server: start the side with 'bundled'`);
   return { kind: 'etcd', binary: what, ...shared };
 }
 
@@ -126,7 +138,7 @@ function parseSettings(words: readonly string[], flag: string): Map<Setting, str
     const name = SETTINGS.find((each) => word.startsWith(`${each}=`));
     if (name === undefined) {
       throw new UsageError(
-        `${flag}: unknown setting '${word}': use etcd flags, VARIABLE=value, members=3, tls, auth=jwt, data-root=DIRECTORY or disk-model=gp3`,
+        `${flag}: unknown setting '${word}': use etcd flags, VARIABLE=value, config=FILE, members=3, tls, auth=jwt, data-root=DIRECTORY or disk-model=gp3`,
       );
     }
     settings.set(name, word.slice(name.length + 1));

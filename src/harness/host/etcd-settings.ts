@@ -3,7 +3,8 @@
  * manifest. Files in a container are read through /proc/PID/root.
  */
 import { networkInterfaces } from 'node:os';
-import { parse } from 'yaml';
+import { parseAssignments, parseFlags } from './config/command.ts';
+import { explicitSettings, parseConfig } from './config/parse.ts';
 import { type Tree, attempt } from './tree.ts';
 
 /** Setting values by flag name. */
@@ -34,59 +35,17 @@ export function pathOnHost(tree: Tree, pid: number, path: string): string {
 
 /** As in etcd, flags override the environment, and a configuration file replaces both. */
 export function readEtcdSettings(tree: Tree, { pid, dataDirectory }: EtcdProcess): EtcdSettings {
-  const list = (file: string): string[] => (tree.text(`/proc/${pid}/${file}`) ?? '').split('\0');
-  const typed = new Map([...parseVariables(list('environ')), ...parseFlags(list('cmdline'))]);
+  const list = (file: string): string[] => (tree.text(`/proc/${pid}/${file}`) ?? '').replace(/\0+$/, '').split('\0');
+  const typed = explicitSettings({ variables: parseAssignments(list('environ')), flags: parseFlags(list('cmdline')) });
   // k3s runs etcd in its own process, and writes its settings to this file in the data directory.
   const file = typed.get('config-file') ?? (dataDirectory && `${dataDirectory}/config`);
   const fromFile = parseSettingsFile(file && tree.text(pathOnHost(tree, pid, file)));
   return fromFile.size > 0 ? fromFile : typed;
 }
 
-/** Reads an environment file, the manifest of a static pod, or a configuration file. */
-export function parseSettingsFile(text: string | undefined): EtcdSettings {
-  const variables = parseVariables(
-    (text ?? '').split('\n').map((line) => line.trim().replace(/=(["'])(.*)\1$/, '=$2')),
-  );
-  if (variables.length > 0) return new Map(variables);
-  const file = asRecord(attempt((): unknown => parse(text ?? '')));
-  const containers: unknown = asRecord(file['spec'])['containers'];
-  if (Array.isArray(containers)) {
-    const { command, args } = asRecord(containers[0]);
-    return new Map(parseFlags([command, args].flat().filter((word) => typeof word === 'string')));
-  }
-  return new Map([
-    ...scalarSettings(file),
-    ...scalarSettings(file['client-transport-security']),
-    ...scalarSettings(file['peer-transport-security'], 'peer-'),
-  ]);
-}
-
-type Setting = [name: string, value: string];
-
-function parseFlags(args: readonly string[]): Setting[] {
-  return args.flatMap((arg, i): Setting[] => {
-    const [, name, value] = /^--?([a-z][^=]*)(?:=(.*))?$/s.exec(arg) ?? [];
-    const next = args[i + 1] ?? '';
-    if (name === undefined || value === '') return [];
-    return [[name, value ?? (/^(--?[a-z]|$)/.test(next) ? 'true' : next)]];
-  });
-}
-
-function parseVariables(entries: readonly string[]): Setting[] {
-  return entries.flatMap((entry): Setting[] => {
-    const [, name, value] = /^ETCD_(\w+)=(.+)$/s.exec(entry) ?? [];
-    return name === undefined ? [] : [[name.toLowerCase().replaceAll('_', '-'), value!]];
-  });
-}
-
-function scalarSettings(section: unknown, prefix = ''): Setting[] {
-  return Object.entries(asRecord(section))
-    .filter(([, value]) => typeof value !== 'object' && value !== '')
-    .map(([name, value]) => [prefix + name, String(value)]);
-}
-
-function asRecord(value: unknown): Record<string, unknown> {
-  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
+/** Returns no settings for a file that is missing or invalid. */
+export function parseSettingsFile(text = ''): EtcdSettings {
+  return explicitSettings(attempt(() => parseConfig(text)) ?? {});
 }
 
 /** Returns the URL to connect to, or undefined if it does not point to this host. */

@@ -125,6 +125,17 @@ const ExplanationSchema = object({
 });
 export type Explanation = z.infer<typeof ExplanationSchema>;
 
+/** A setting that differs between the sides. A value is absent if it is not set, and both are if they could hold a secret. */
+const DifferenceSchema = object({
+  name: text,
+  ...fields(text.optional(), ...SIDES),
+  /** False if the members did not get the setting, as with a CPU limit or an address. */
+  isTested: flag,
+  /** Whether a setting of this kind can affect performance. */
+  affectsPerformance: flag,
+});
+export type Difference = z.infer<typeof DifferenceSchema>;
+
 export const GateSchema = documentSchema('gate', {
   verdict,
   results: listOf(MetricResultSchema),
@@ -143,6 +154,10 @@ export const GateSchema = documentSchema('gate', {
   cluster: StatedClusterSchema.optional(),
   /** The flags and settings that differ between the sides. Set only if both start the same program. */
   changes: texts.optional(),
+  /** Set only if a side has a configuration file. */
+  differences: listOf(DifferenceSchema).optional(),
+  /** Set if nothing was measured, because two configuration files left the sides identical. */
+  isSkipped: flag.optional(),
   /** The preset selected with `--rules`, such as `upgrade`. */
   preset: text.optional(),
   explanation: ExplanationSchema.optional(),

@@ -8,6 +8,7 @@ import { listOption, option, type Values } from './options.ts';
 import { existingDirectory, text, wholeNumber } from './value-kinds.ts';
 import { DEFAULT_MEMBERS, memberCount } from './target-options.ts';
 import { definedOf } from '../../common/base/defined.ts';
+import { configureMembers, loadMemberSettings } from './started-members.ts';
 
 export const LOCAL_CLUSTER_OPTIONS = {
   members: option('--members', memberCount, 'Number of members', String(DEFAULT_MEMBERS)),
@@ -31,15 +32,17 @@ export interface LocalCluster extends ResultOf<'cluster'> {
 
 export async function clusterTask(
   { members, port, dataDir, etcdFlag }: Values<typeof LOCAL_CLUSTER_OPTIONS>,
-  { clock, signal, progress }: TaskContext,
+  context: TaskContext,
 ): Promise<LocalCluster> {
+  const { clock, signal, progress } = context;
   const lastPort = (port ?? 0) + 2 * members - 1;
   if (lastPort > 65_535) throw new UsageError(`--port ${port} is too high: the last member would use port ${lastPort}`);
   progress.update({ phase: `starting ${pluralize(members, 'member')}`, elapsedS: 0 });
-  const target = await startTarget(
+  const loaded = loadMemberSettings(
     { kind: 'bundled', members, flags: etcdFlag, ...definedOf({ dataRoot: dataDir, firstPort: port }) },
-    { clock, signal },
+    context,
   );
+  const target = await startTarget(await configureMembers(loaded, context), { clock, signal });
   const started = target.members.map(({ name, clientUrl, pid }) => ({ name, clientUrl, pid }));
   return {
     schemaVersion: 1,

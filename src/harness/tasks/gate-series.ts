@@ -42,7 +42,7 @@ export async function selfTest(
   if (args.candidate.length > 0)
     throw new UsageError('--self-test compares the baseline with itself: remove --candidate');
   const gates = Array.from({ length }, (_, i): PreparedGate => {
-    const own = { ...args, candidate: args.baseline, seed: args.seed + i, explain: false };
+    const own = { ...args, candidate: args.baseline, seed: args.seed + i, explain: false, isSelfTest: true };
     return (progress) => gateTask(own, { ...context, progress });
   });
   const documents = await runSeries(gates, context, listeners);

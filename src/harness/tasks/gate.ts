@@ -1,6 +1,5 @@
 /** The gate task: benchmarks a candidate against a baseline on this host, and decides whether it regressed. */
 import { existsSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
@@ -9,7 +8,7 @@ import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { parseYaml, readUserText } from '../../common/platform/user-file.ts';
 import { withLines } from '../../common/platform/yaml-lines.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
-import { checkTarget, readFreeBytes, type TargetSpec } from '../cluster/index.ts';
+import { readFreeBytes, type TargetSpec } from '../cluster/index.ts';
 import { SideFailure } from '../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
 import { acceptRegressions, assertRulesApply, parseRules, type AcceptedRules } from '../gate/rules.ts';
@@ -24,7 +23,7 @@ import {
 import { changesBetween, parseSide } from '../gate/side.ts';
 import { collectEnvironment } from '../host/environment.ts';
 import { pinningLauncher } from '../host/pinning.ts';
-import { type GateDocument, type Side } from '../results/gate.ts';
+import { type Difference, type GateDocument, type Side } from '../results/gate.ts';
 import { defaultRules, METRIC_NAMES } from '../judge/gate/metrics.ts';
 import { DEFAULT_BUDGET_S } from '../judge/gate/rounds.ts';
 import { UPGRADE_PRESET, upgradeRules } from '../judge/gate/upgrade.ts';
@@ -32,21 +31,28 @@ import { clusterField, formatBytes } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertEndpointsSafe, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
-import { describeDecision } from '../assemble/gate.ts';
+import { describeDecision, describeSkipped } from '../assemble/gate.ts';
 import { faultText } from '../wording/gate.ts';
 import { dryRun, type Profile } from '../workload/index.ts';
-import { CandidateError } from './candidate-error.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
-import { assertOpenFileLimit, memberDiskBytes } from './load-checks.ts';
+import { assertConfigAccepted, assertOpenFileLimit, memberDiskBytes } from './load-checks.ts';
 import { GENERATORS_OPTION } from './load-options.ts';
 import { option, toggle, type Option, type Values, withRules } from './options.ts';
 import { measuredSeconds, seed, text, inputFile } from './value-kinds.ts';
-import { RELEASES_OPTION, resolveEtcd } from './released-etcd.ts';
-import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from './started-members.ts';
+import { RELEASES_OPTION } from './released-etcd.ts';
+import {
+  assertStartable,
+  resolveMemberArguments,
+  withSnapshot,
+  type WithBackup,
+} from './started-members.ts';
 import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
 import { loadSelectedProfiles, statedCluster, withDefaults } from './your-cluster.ts';
+import { admit } from '../cluster/admission.ts';
+import { PROGRAM } from '../gate/differences.ts';
+import { blameCandidate, compareSides, type LoadedSide, loadSide, resolveSide } from './gate-sides.ts';
 
 const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
 /** Like a toggle, but undefined if the flag is not given. */
@@ -65,7 +71,7 @@ export const GATE_OPTIONS = {
     option(
       '--baseline',
       gateSide,
-      "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any flags and VARIABLE=value",
+      "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any config=FILE, flags and VARIABLE=value",
     ),
     // A started side can match a running cluster's TLS, but not its data or its network.
     {
@@ -111,7 +117,11 @@ export const GATE_OPTIONS = {
 };
 
 /** Without `output`, pprof files go to a temporary directory. */
-export type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & { readonly output: string | undefined };
+export type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & {
+  readonly output: string | undefined;
+  /** Measures even identical configuration files. */
+  readonly isSelfTest?: boolean;
+};
 
 /** Measures one candidate, whose arguments have been checked. */
 export type PreparedGate = (progress: TaskContext['progress']) => Promise<GateDocument>;
@@ -154,13 +164,15 @@ export async function withPreparedGates<T>(
   // The rules of --baseline depend on these counts.
   const counts = { startedSides: started.length, runningSides: typed.length - started.length };
   const args = resolveMemberArguments(GATE_OPTIONS, { ...given, ...counts }, context);
-  const completed = (side: TargetSpec): TargetSpec =>
-    side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) };
-  protectLiveEtcd(typed, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
+  const loaded = typed.map((side) =>
+    loadSide(side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) }, context),
+  );
+  const specs = loaded.map(({ spec }) => spec);
+  protectLiveEtcd(specs, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
   return withSnapshot({ ...args, baseline }, started[0]?.dataRoot, context, async (checked) => {
     const gates: PreparedGate[] = [];
     for (const [i, candidate] of candidates.entries()) {
-      const sides = [completed(typed[0]), completed(typed[i + 1]!)] as const;
+      const sides = { baseline: loaded[0]!, candidate: loaded[i + 1]! };
       gates.push(await prepareGate(sides, { ...checked, candidate, hasRivals: candidates.length > 1 }, context));
     }
     return use(gates);
@@ -175,13 +187,15 @@ interface Setup extends Pick<GateOptions, Side | 'plan' | 'generators' | 'rulesF
   readonly loads: readonly Profile[];
   readonly notes: readonly string[];
   readonly isUpgrade: boolean;
+  readonly differences: readonly Difference[] | undefined;
 }
 
 async function prepareGate(
-  parsed: readonly [TargetSpec, TargetSpec],
+  sides: Readonly<Record<Side, LoadedSide>>,
   args: CheckedArgs,
   context: TaskContext,
 ): Promise<PreparedGate> {
+  const parsed = [sides.baseline.spec, sides.candidate.spec];
   const own = [...new Set(args.profile)].filter((name) => !isBuiltInScenario(name));
   const loads = loadSelectedProfiles({ ...args, profile: own }, context);
   const plan = planGate({ ...args, loads, launcher: await pinningLauncher() }, parsed);
@@ -190,26 +204,55 @@ async function prepareGate(
     args.rules === UPGRADE_PRESET && statSync(UPGRADE_PRESET, { throwIfNoEntry: false })?.isFile() !== true;
   const { rulesFor, notes } = loadRules(args, plan, isUpgrade, context);
   assertMeasurable(rulesFor(METRIC_NAMES), parsed);
+  const differences = await compareSides(sides, args, context);
+  const maySkip = sides.baseline.file && sides.candidate.file && !args.isSelfTest;
+  if (maySkip && differences?.every(({ isTested }) => !isTested))
+    return () => Promise.resolve(skipGate(differences, args, context));
   assertSpace(parsed, plan);
   const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
-  const ready = async (typed: TargetSpec): Promise<TargetSpec> => {
-    const side = await withBinary(withFlags(typed, plan), args, context);
-    await checkTarget(side);
+  const ready = async (loaded: LoadedSide): Promise<TargetSpec> => {
+    const side = withFlags(await resolveSide(loaded, args, context), plan);
     if (side.kind === 'endpoints') await assertEndpointsSafe(side.connection, args.allowKubernetes);
-    else await assertStartable(side, args, 'members=3 on both sides');
+    else {
+      await assertStartable(side, args, 'members=3 on both sides');
+      if (loaded.file) await assertConfigAccepted(side, loaded.file.path, context);
+    }
     return side;
   };
-  const baseline = await ready(parsed[0]);
-  const candidate = await ready(parsed[1]).catch((error: unknown) => {
-    throw error instanceof OperationError ? new CandidateError(error.message, { cause: error.cause }) : error;
-  });
-  const setup = { baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade };
+  const baseline = await ready(sides.baseline);
+  const candidate = await ready(sides.candidate).catch(blameCandidate);
+  const setup = { baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade, differences };
   return (progress) => runGate(setup, args, { ...context, progress });
 }
 
+function skipGate(differences: readonly Difference[], args: CheckedArgs, context: TaskContext): GateDocument {
+  return {
+    schemaVersion: 1,
+    kind: 'gate',
+    ...describeSkipped(differences),
+    baseline: { target: withoutSecrets(args.baseline) },
+    candidate: { target: withoutSecrets(args.candidate) },
+    differences,
+    isSkipped: true,
+    startedAt: new Date(context.clock.wallMs()).toISOString(),
+    durationS: 0,
+    partial: false,
+    pairs: [],
+    command: formatCommandLine(context.argv),
+    environment: collectEnvironment(context.version, args.label),
+  };
+}
+
+/** Undefined unless both sides start the same program. */
+function listChanges(differences: Setup['differences'], { baseline, candidate }: CheckedArgs): string[] | undefined {
+  if (differences === undefined) return changesBetween(baseline, candidate);
+  const names = differences.filter(({ isTested }) => isTested).map(({ name }) => name);
+  return names.includes(PROGRAM) ? undefined : names;
+}
+
 async function runGate(
-  { loads, notes, isUpgrade, ...options }: Setup,
+  { loads, notes, isUpgrade, differences, ...options }: Setup,
   args: CheckedArgs,
   context: TaskContext,
 ): Promise<GateDocument> {
@@ -244,7 +287,7 @@ async function runGate(
     ...clusterField(statedCluster(args, loads)),
     baseline: describeSide('baseline'),
     candidate: describeSide('candidate'),
-    ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
+    ...definedOf({ changes: listChanges(differences, args), differences }),
     ...(isUpgrade && { preset: UPGRADE_PRESET }),
     startedAt,
     budgetS: options.plan.budgetS,
@@ -286,7 +329,7 @@ function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
     plan.stage && sum(dryRun({ profile: plan.stage.profile, seed: 1 }).sources, (source) => source.writtenBytes ?? 0);
   const devices = new Map<number, number>();
   for (const side of sides.filter((each) => each.kind !== 'endpoints')) {
-    const dir = side.dataRoot ?? tmpdir();
+    const dir = admit(side).dataRoot;
     const { dev } = statSync(dir);
     const stageBytes =
       stageWrittenBytes === undefined
@@ -308,11 +351,6 @@ const SHORTER_STAGE_HINT = `use a shorter --time-budget, which shortens or skips
 function diskSpaceHint({ backup, databaseBytes }: GatePlan): string {
   if (backup !== undefined) return 'use a smaller backup';
   return databaseBytes > 0 ? 'use a smaller --database-size' : 'free some space';
-}
-
-/** Downloads etcd if the side names a version. */
-async function withBinary(side: TargetSpec, args: GateArgs, context: TaskContext): Promise<TargetSpec> {
-  return side.kind === 'etcd' ? { ...side, binary: await resolveEtcd(side.binary, args, context) } : side;
 }
 
 function loadRules(

@@ -1,10 +1,9 @@
 /** Preflight checks that run before a workload starts, while the host is still idle. */
 import { spawnSync } from 'node:child_process';
-import { tmpdir } from 'node:os';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
-import { checkTarget, readFreeBytes, type TargetSpec, startTarget, type StartedSpec } from '../cluster/index.ts';
+import { checkTarget, DataDirectoryError, readFreeBytes, type TargetSpec, startTarget, type StartedSpec } from '../cluster/index.ts';
 import { parseMemberSettings } from '../cluster/spawned.ts';
 import { formatBytes } from '../results/run/index.ts';
 import {
@@ -19,6 +18,7 @@ import { dryRun, fitProfile, type Profile } from '../workload/index.ts';
 import { specForProfile, type LoadArguments } from './load-options.ts';
 import { checkNeighbour } from './neighbour.ts';
 import { assertStartable } from './started-members.ts';
+import { admit } from '../cluster/admission.ts';
 import type { TaskContext } from './context.ts';
 
 /** The active WAL segment and the preallocated next one. */
@@ -54,7 +54,7 @@ export async function runPreflightChecks(
     await assertEndpointsSafe(spec.connection, load.allowKubernetes);
     return;
   }
-  const directory = spec.dataRoot ?? tmpdir();
+  const directory = admit(spec).dataRoot;
   const freeBytes = readFreeBytes(directory);
   // Reserve two copies per member: a fill can finish before etcd purges old WAL segments, and the bundled server
   // imports a backup from a copy. Real etcd needs a second copy of a backup only to defragment, which a single member
@@ -93,6 +93,14 @@ export async function assertFlagsAccepted(spec: StartedSpec, { clock, signal }: 
     timeout,
   );
   await target?.stop();
+}
+
+/** Like `assertFlagsAccepted`, with one member and an error that names the file. */
+export async function assertConfigAccepted(spec: StartedSpec, path: string, context: TaskContext): Promise<void> {
+  await assertFlagsAccepted({ ...spec, members: 1 }, context).catch((error: unknown) => {
+    if (!(error instanceof OperationError) || error instanceof DataDirectoryError) throw error;
+    throw new OperationError(`etcd does not start with the settings in ${path}: ${error.message}`);
+  });
 }
 
 /** One member's disk usage: the WAL, including preallocated segments, and the database. */

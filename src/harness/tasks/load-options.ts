@@ -58,14 +58,15 @@ import { startNeighbour, NEIGHBOUR_OPTIONS, neighbourFlags } from './neighbour.t
 import { option, toggle, type OptionTable, type Values } from './options.ts';
 import { oneOf, positiveNumber, measuredSeconds, seed, text, wholeNumber } from './value-kinds.ts';
 import { resolveEtcd } from './released-etcd.ts';
-import type { WithBackup } from './started-members.ts';
-import { PEER_OPTIONS, TARGET_OPTIONS } from './target-options.ts';
+import { configureMembers, loadMemberSettings, type WithBackup } from './started-members.ts';
+import { PEER_OPTIONS, TARGET_OPTIONS, targetSpec, type WithMemberEnv } from './target-options.ts';
 import { statedCluster, type YOUR_CLUSTER } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { CleanupError } from '../../common/platform/interrupt.ts';
 import { stoppedRun } from './conclude.ts';
 import { LostGeneratorError } from './knee.ts';
 import { INTERRUPTED } from '../results/run/run.ts';
+import { parseImage } from '../host/config/read-file.ts';
 
 /** Workload options. `output` is optional because the API, unlike the commands, stores runs only on request. */
 export type LoadArguments<Table extends OptionTable = typeof LOAD_OPTIONS & typeof YOUR_CLUSTER> = Omit<
@@ -73,7 +74,8 @@ export type LoadArguments<Table extends OptionTable = typeof LOAD_OPTIONS & type
   'output'
 > & {
   readonly output: string | undefined;
-} & WithBackup;
+} & WithBackup &
+  WithMemberEnv;
 
 export const GENERATORS_OPTION = option(
   '--generators',
@@ -188,16 +190,30 @@ async function fill(target: Target, sizeBytes: number, { clock, signal, progress
   log.info('filled the database', { sizeBytes, tookS: elapsedS() });
 }
 
-/** Runs `task` with the setup that every workload needs: the metrics endpoint, and the binary for `--etcd VERSION`. */
+/** Runs `task` with the setup that every workload needs: the metrics endpoint, and the members' binary and settings. */
 export function withLoadSetup<Arguments extends LoadArguments, Outcome>(
   args: Arguments,
   context: TaskContext,
   task: (args: Arguments, context: TaskContext) => Promise<Outcome>,
 ): Promise<Outcome> {
-  return withLiveMetrics(args.metricsListen, context, async (live) => {
-    const isStarted = args.etcd !== undefined && (args.endpoints ?? args.diskModel) === undefined;
-    return task(isStarted ? { ...args, etcd: await resolveEtcd(args.etcd, args, context) } : args, live);
-  });
+  return withLiveMetrics(args.metricsListen, context, async (live) =>
+    task({ ...args, ...(await resolveMembers(args, context)) }, live),
+  );
+}
+
+/** Replaces a configuration file with its settings, and a version with its binary. */
+async function resolveMembers(args: LoadArguments, context: TaskContext): Promise<Partial<LoadArguments>> {
+  const given = args.endpoints === undefined ? targetSpec(args, context) : undefined;
+  if (given === undefined || given.kind === 'endpoints') return {};
+  const { spec, file } = loadMemberSettings(given, context);
+  // A disk model needs the bundled server.
+  const named = args.diskModel === undefined ? (args.etcd ?? parseImage(file?.image).version) : undefined;
+  const binary = named && (await resolveEtcd(named, args, context));
+  const { flags = [], env } = await configureMembers(
+    { spec: binary ? { ...spec, kind: 'etcd', binary } : spec, file },
+    context,
+  );
+  return { etcd: binary ?? args.etcd, etcdFlag: [...flags], memberEnv: env, configFile: undefined };
 }
 
 /** Adds a workload's requests to the live metrics, and returns the rest for the progress line. */

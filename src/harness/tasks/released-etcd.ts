@@ -8,7 +8,7 @@ import { text } from './value-kinds.ts';
 
 export const RELEASES_OPTION = {
   ...option('--releases', text('URL'), 'Base URL for etcd release downloads, such as a mirror', RELEASES_URL),
-  rules: [{ usedWith: ['--etcd', '--baseline'] }],
+  rules: [{ usedWith: ['--etcd', '--baseline', '--config-file'] }],
 };
 
 /** Resolves with the path of the release if `binary` is a version such as 3.6.16 or 3.7.0-rc.0, and otherwise with `binary` itself. */
@@ -17,7 +17,7 @@ export async function resolveEtcd(
   { releases, snapshot }: { readonly releases: string; readonly snapshot: string | undefined },
   { env, signal, progress }: TaskContext,
 ): Promise<string> {
-  const version = /^v?(\d+\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)$/.exec(binary)?.[1];
+  const version = releaseVersion(binary);
   if (version === undefined) return binary;
   return releasedEtcd(version, {
     dir: join(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'etcdmark', 'etcd'),
@@ -26,4 +26,9 @@ export async function resolveEtcd(
     signal,
     onDownload: (url) => progress.note(`downloading ${url}`),
   });
+}
+
+/** Returns undefined if `binary` is a path or a name. */
+export function releaseVersion(binary: string): string | undefined {
+  return /^v?(\d+\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)$/.exec(binary)?.[1];
 }

@@ -1,4 +1,4 @@
-/** Validation and setup for --snapshot, --tls and --link-rtt-ms, shared by `run`, `assess` and `gate`. */
+/** Validation and setup of members' settings, backup and links, shared by the commands that start members. */
 import { UsageError } from '../../common/base/errors.ts';
 import { assertRestorable, withBackup, type Backup } from '../backup/for-workload.ts';
 import { estimateFilePassS } from '../backup/time-estimate.ts';
@@ -9,6 +9,9 @@ import type { Values, OptionTable } from './options.ts';
 import type { MEMBER_OPTIONS } from './target-options.ts';
 import type { ClusterArguments } from './your-cluster.ts';
 import { resolveConflicts } from './conflicts.ts';
+import { admit } from '../cluster/admission.ts';
+import { configure, loadConfigFile, type LoadedSpec } from '../cluster/config-file.ts';
+import { isTuning } from '../host/config/setting-names.ts';
 
 type MemberArguments = Values<typeof MEMBER_OPTIONS> & ClusterArguments;
 
@@ -63,3 +66,27 @@ export async function assertStartable(spec: StartedSpec, { backup }: WithBackup,
   }
   if (backup !== undefined) await assertRestorable(spec, backup);
 }
+
+/** Reads the members' configuration file, if any, and tells the user which flags have no effect. */
+export function loadMemberSettings(given: StartedSpec, { progress }: TaskContext): LoadedSpec {
+  const loaded = loadConfigFile(given);
+  const { ignored } = admit(loaded.spec);
+  if (ignored.length > 0) {
+    progress.note(
+      `ignoring ${ignored.join(', ')}: etcdmark sets the identity, addresses and certificates of its members, and they write to no existing file`,
+    );
+  }
+  return loaded;
+}
+
+/** Applies the configuration file, if any, and tells the user which of its tuning settings the members do not get. */
+export async function configureMembers(loaded: LoadedSpec, { progress }: TaskContext): Promise<StartedSpec> {
+  const { spec, unapplied } = await configure(loaded);
+  const names = unapplied.map(({ name }) => name).filter(isTuning);
+  if (loaded.file && names.length > 0)
+    progress.note(
+      `${loaded.file.path}: not applied (overridden, unknown to this etcd, or only for TLS): ${names.join(', ')}`,
+    );
+  return spec;
+}
+

@@ -120,7 +120,7 @@ export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of t
     { overrides: ['--snapshot', '--tls', '--link-rtt-ms'], error: startedOnlyText },
     { overrides: ['--database-size'], when: ({ databaseBytes }) => databaseBytes !== 0, error: startedOnlyText },
     {
-      excludes: ['--members', '--data-root', '--etcd-flag'],
+      excludes: ['--members', '--data-root', '--etcd-flag', '--config-file'],
       error: (flag) => `${flag} and --endpoints cannot be combined: remove ${flag}`,
     },
   ),
@@ -145,18 +145,31 @@ export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of t
     text('FLAG'),
     'Pass a flag to every started member, such as --etcd-flag=--heartbeat-interval=250',
   ),
+  configFile: option(
+    '--config-file',
+    inputFile,
+    'Apply the tuning settings of an etcd, kubeadm, k3s, RKE2 or Talos configuration, or of a pod manifest',
+  ),
   ...MEMBER_OPTIONS,
 });
 
+/** The variables that --config-file sets for the members. */
+export interface WithMemberEnv {
+  readonly memberEnv?: StartedSpec['env'];
+}
+
 /** Builds the target from the options and the ETCDCTL_* variables. */
-export function targetSpec(args: Values<typeof TARGET_OPTIONS>, { env, signal }: TaskContext): TargetSpec {
-  const { etcd, endpoints, members, dataRoot, diskModel, etcdFlag } = args;
+export function targetSpec(
+  args: Values<typeof TARGET_OPTIONS> & WithMemberEnv,
+  { env, signal }: TaskContext,
+): TargetSpec {
+  const { etcd, endpoints, members, dataRoot, diskModel, etcdFlag, configFile, memberEnv } = args;
   if (endpoints !== undefined)
     return { kind: 'endpoints', connection: controlOptions(connectionSettings(args, env), signal) };
   const shared = {
     members: members ?? DEFAULT_MEMBERS,
-    flags: etcdFlag,
-    ...definedOf({ dataRoot }),
+    flags: configFile === undefined ? etcdFlag : [...etcdFlag, `--config-file=${configFile}`],
+    ...definedOf({ dataRoot, env: memberEnv }),
     ...memberSpec(args),
   };
   if (etcd !== undefined) return { kind: 'etcd', binary: etcd, ...shared };

@@ -69,10 +69,8 @@ describeWithPeers(['etcd'], 'a real etcd started here', () => {
 
   it('stops starting when the signal aborts', async () => {
     const abort = new AbortController();
-    // A member alone in a cluster of two never elects a leader.
-    const flags = ['--initial-cluster=member-1=http://127.0.0.1:1,other=http://127.0.0.1:2'];
     const starting = startTarget(
-      { kind: 'etcd', binary: peerPath('etcd'), members: 1, flags, dataRoot: root },
+      { kind: 'etcd', binary: peerPath('etcd'), members: 1, dataRoot: root },
       { clock, signal: abort.signal },
     );
     abort.abort();

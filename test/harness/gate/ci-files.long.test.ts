@@ -107,8 +107,7 @@ function etcdmarkThatExits(code: number): string {
 type Strings = Readonly<Record<string, string>>;
 
 /** Runs the steps after the build as GitHub does. `overrides` replaces values of expressions and GITHUB_ variables. */
-async function runAction(etcdmark: string, inputs: Strings, overrides: Strings = {}) {
-  const place = mkdtempSync(join(folder, 'job-'));
+async function runAction(etcdmark: string, inputs: Strings, overrides: Strings = {}, place = mkdtempSync(join(folder, 'job-'))) {
   const content = (file: string): string =>
     existsSync(join(place, file)) ? readFileSync(join(place, file), 'utf8') : '';
   const output = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(content('output'))?.[1] ?? '';
@@ -172,6 +171,30 @@ async function runAction(etcdmark: string, inputs: Strings, overrides: Strings =
   };
 }
 
+const CONFIG = 'my cluster/etcd.yaml';
+
+/** A shallow clone of a change that lowers etcd's CPU limit from 2 to 1. Since then, the base branch has raised it to 4. */
+function checkOutChange(): { place: string; base: string; head: string } {
+  const [origin, place] = [mkdtempSync(join(folder, 'origin-')), mkdtempSync(join(folder, 'job-'))];
+  const git = (...args: string[]): string =>
+    execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: origin, encoding: 'utf8' }).trim();
+  const commit = (cpu: number): string => {
+    const container = { image: 'registry.k8s.io/etcd:3.6.16-0', resources: { limits: { cpu } } };
+    writeFileSync(join(origin, CONFIG), JSON.stringify({ kind: 'Pod', spec: { containers: [container] } }));
+    git('add', '.');
+    git('commit', '-q', '-m', 'change');
+    return git('rev-parse', 'HEAD');
+  };
+  git('init', '-q', '-b', 'main');
+  mkdirSync(join(origin, 'my cluster'));
+  const base = commit(2);
+  commit(4);
+  git('checkout', '-q', '-b', 'change', base);
+  const head = commit(1);
+  git('clone', '-q', '--depth', '1', `file://${origin}`, place);
+  return { place, base, head };
+}
+
 const PROFILES = 'event-flood, my $(load).yaml\n*\n';
 const PROFILE_FLAGS = '--profile event-flood --profile my $(load).yaml --profile *';
 
@@ -206,6 +229,30 @@ describe('the GitHub action', () => {
   ])('with fail-on-inconclusive: %s turns exit code %i into %i', async (value, code, expected) => {
     const { status, log } = await runAction(etcdmarkThatExits(code), { ...inputs, 'fail-on-inconclusive': value });
     expect([status, log.startsWith('::error')]).toEqual([expected, expected !== 0]);
+  });
+
+  it.each([
+    ['', 'resources.limits.cpu 2 → 1'],
+    ['main', 'resources.limits.cpu 4 → 1'],
+  ])('compares config with its version in base: %j', async (base, difference) => {
+    const { place, head } = checkOutChange();
+    const event = { GITHUB_EVENT_NAME: 'pull_request', GITHUB_SHA: head, GITHUB_BASE_REF: 'main' };
+    const result = await runAction(ROOT, { config: CONFIG, base }, event, place);
+    expect(result).toMatchObject({ status: 0, verdict: 'inconclusive', summary: expect.stringContaining(difference) });
+  });
+
+  it.each([
+    [{}, 'push', 'Set config'],
+    [{ config: 'typo.yaml' }, 'pull_request', 'was not found'],
+    [{ config: 'new.yaml' }, 'pull_request', 'there is no baseline'],
+    [{ config: CONFIG }, 'push', 'set base'],
+    [{ config: CONFIG, base: 'typo' }, 'push', 'cannot fetch typo'],
+    [{ config: CONFIG, base: 'main' }, 'pull_request_target', 'checked out the base branch'],
+  ])('rejects the inputs %j on %s', async (given, GITHUB_EVENT_NAME, message) => {
+    const { place, head } = checkOutChange();
+    writeFileSync(join(place, 'new.yaml'), 'snapshot-count: 5');
+    const result = await runAction(etcdmarkThatExits(0), given, { GITHUB_EVENT_NAME, GITHUB_SHA: head }, place);
+    expect(result).toMatchObject({ status: 2, verdict: '', log: expect.stringContaining(message) });
   });
 
   it('passes the name of a preset to --rules', async () => {
@@ -405,6 +452,16 @@ describe('the GitLab component', () => {
 
   it('prefixes its variables, which those of a project would override', () => {
     expect(Object.keys(job.variables).filter((name) => !name.startsWith('GATE_'))).toEqual([]);
+  });
+
+  it('compares config with its version in the base of the merge request', () => {
+    const { place, base } = checkOutChange();
+    const etcdmark = etcdmarkThatExits(0);
+    const env = { ...jobEnvironment({ config: CONFIG, baseline: '3.6.16' }), CI_MERGE_REQUEST_DIFF_BASE_SHA: base };
+    execFileSync('sh', ['-ec', [`gate_checkout=${etcdmark}`, ...job.script].join('\n')], { cwd: place, env });
+    const copy = join(etcdmark, 'base-etcd.yaml');
+    expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(`--baseline 3.6.16 config=${copy} --candidate 3.6.16 config=${CONFIG} `);
+    expect(readFileSync(copy, 'utf8')).toContain('"cpu":2');
   });
 
   it('keeps its released job name by default', () => {

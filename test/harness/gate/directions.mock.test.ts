@@ -111,7 +111,7 @@ describe('several candidates', () => {
   it('keep their finished gates after an interrupt, and do not pass', async () => {
     const result = await compare([undefined, undefined], (index, stop) => index === 1 && stop.abort());
     expect(result).toMatchObject({ exitCode: 130, verdict: 'inconclusive', verdicts: ['pass'], notMeasured: [side] });
-    expect(result.text).toContain('Candidate B');
+    expect(result.text).toContain('(2) was not measured');
   });
 
   it('keep their finished gates after an error in a later one', async () => {

@@ -59,7 +59,6 @@ describeWithPeers(['etcd'], 'the explanation', () => {
       (await explained('writeP50Ms', 'gate/one-writer', [side, side], more)).explanation.skipped;
     expect(await reason('bundled')).toContain('has no profiler');
     expect(await reason(etcd, { backup: {} })).toContain('your backup');
-    expect(await reason(`${etcd} --listen-client-http-urls=http://127.0.0.1:1`)).toContain('only listen on loopback');
     expect(await reason(running.endpoints[0]!)).toContain('only with --explain');
     expect(await reason(running.endpoints[0]!, { isAsked: true })).toContain('start it with --enable-pprof');
   });

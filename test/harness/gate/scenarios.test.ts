@@ -119,7 +119,7 @@ describe('the stage in which both sides stay up', () => {
     [{ profile: ['gate/reads'] }, STARTED, 'add --profile gate/cluster'],
     [{ budgetS: 300 }, STARTED, '--time-budget 8m'],
     [{}, RUNNING, 'host:port'],
-    [{}, sidesOf('etcd', 'etcd --wal-dir=/mnt/wal'), 'cannot share --wal-dir)'],
+    [{}, sidesOf('etcd', 'etcd --listen-metrics-urls=http://127.0.0.1:2381'), 'cannot share --listen-metrics-urls)'],
   ])('is left out of %j, which keeps its five minutes and says why', (wishes, sides, reason) => {
     const plan = planGate({ ...WISHES, ...wishes }, sides);
     expect([plan.stage, plan.budgetS, plan.leftOut.at(-1)]).toEqual([undefined, 300, expect.stringContaining(reason)]);

@@ -17,6 +17,7 @@ export const gateCommand = defineCommand({
   name: 'gate',
   summary: SUMMARIES.gate,
   examples: [
+    ["gate --baseline 'etcd config=old.yaml' --candidate 'etcd config=new.yaml'", 'Test a configuration change'],
     ['gate --baseline 3.6.16 --candidate ./bin/etcd', 'Compare a local build with a downloaded release'],
     ['gate --baseline 3.6.16 --candidate 3.7.3 --rules upgrade', 'Check an upgrade for user-visible regressions'],
     ["gate --baseline etcd --candidate 'etcd --snapshot-count=1000'", 'Test a flag change'],

@@ -37,7 +37,7 @@ import {
   missingSamples,
   worstMetricsFirst,
 } from './gate-metric.ts';
-import { gateSummary } from './gate-summary.ts';
+import { summaryWithDifferences } from './gate-differences.ts';
 import { ifKnown, joined, formatLabels, reproduceSection } from './parts.ts';
 import { snapshotTable } from './snapshot.ts';
 
@@ -51,10 +51,19 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
     [roundCount > 0 && pluralize(roundCount, 'round'), (pairs > 0 || roundCount === 0) && pluralize(pairs, 'pair')],
     ' and ',
   );
-  const about = `${sideText(gate.candidate)} vs. baseline ${sideText(gate.baseline)}: ${measured} in ${formatSeconds(Math.round(gate.durationS))}`;
-  const summaryBlock = answer({ subject: 'Gate', ...gateSummary(gate), namesVerdict: true, partial, about, startedAt });
+  const effort = gate.isSkipped ? 'not measured' : `${measured} in ${formatSeconds(Math.round(gate.durationS))}`;
+  const about = `${sideText(gate.candidate)} vs. baseline ${sideText(gate.baseline)}: ${effort}`;
+  const summaryBlock = answer({
+    subject: 'Gate',
+    ...summaryWithDifferences(gate),
+    namesVerdict: true,
+    partial,
+    about,
+    startedAt,
+  });
   const head = [summaryBlock, profileDiffSection(gate), acceptSection(gate)];
   if (summary) return head;
+  if (gate.isSkipped) return [head, reproduceSection(gate.command, environment)];
   const results = worstMetricsFirst(gate.results).filter(hasValues);
   const columns = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Within', 'Min. detectable'];
   const rows = results.map(tableRow);

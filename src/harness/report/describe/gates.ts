@@ -28,6 +28,13 @@ import { hasValues, metricChangeText, metricMark } from './gate-metric.ts';
 import { gateSummary, warningText } from './gate-summary.ts';
 import { sideText, toChartChange } from './gate.ts';
 import { AND, ifKnown, joined, reproduceSection } from './parts.ts';
+import {
+  candidateLabels,
+  needsOtherTest,
+  summaryWithDifferences,
+  UNTESTED_STEP,
+  differenceNotes,
+} from './gate-differences.ts';
 
 type Gates = ResultOf<'gates'>;
 
@@ -50,30 +57,40 @@ export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Bl
   );
   const shown = chosen.length > 0 ? chosen : metrics;
   const durationS = Math.round(sum(documents, (gate) => gate.durationS));
-  const steps = documents.flatMap(nextSteps).filter(({ id }) => id !== 'bisect' && id !== 'look');
+  const labels = candidateLabels(gates);
+  const steps = documents
+    .filter(({ isSkipped }) => !isSkipped)
+    .flatMap(nextSteps)
+    .filter(({ id }) => id !== 'bisect' && id !== 'look');
+  const legend = [
+    { text: LEGEND },
+    {
+      text: hasBest(gates, shown)
+        ? 'Best names a candidate only if it clearly beats all others.'
+        : 'No candidate clearly beats all others in these metrics.',
+    },
+  ];
   const head = answer({
     subject: 'Gate',
     verdict,
     namesVerdict: true,
-    text: headline(gates),
+    text: headline(gates, labels),
     partial: notMeasured.length > 0 || documents.some(({ partial }) => partial),
     about: `${pluralize(documents.length, 'candidate')} vs. baseline ${sideText(baseline)} in ${formatSeconds(durationS)}`,
     startedAt,
     comparison: shown.length > 0 ? candidateTable(gates, shown) : undefined,
     notes: [
-      ...documents.map((gate, i) => candidateNote(gate, i, shown)),
+      ...documents.map((gate, i) => candidateNote(gate, labels[i]!, shown)),
       ...notMeasured.map((target): Item => ({ mark: 'inconclusive', text: `Not measured: ${target}` })),
-      { text: LEGEND },
-      {
-        text: hasBest(gates, shown)
-          ? 'Best names a candidate only if it clearly beats all others.'
-          : 'No candidate clearly beats all others in these metrics.',
-      },
+      ...(shown.length > 0 ? legend : []),
       ...[...new Set(documents.flatMap((gate) => gate.notes.filter((_, i) => i !== gate.coverageNoteIndex)))].map(
         (text) => ({ text }),
       ),
     ],
-    next: [...new Set(steps.map((step) => nextStepText(step)))],
+    next: [
+      ...new Set(steps.map((step) => nextStepText(step))),
+      ...(documents.some(needsOtherTest) ? [UNTESTED_STEP] : []),
+    ],
   });
   if (summary) return head;
   const all = table(candidateTable(gates, metrics));
@@ -81,12 +98,12 @@ export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Bl
     head,
     section(
       'Metrics',
-      chart('changes', () => candidatesChart(documents, shown)),
+      chart('changes', () => candidatesChart(documents, labels, shown)),
       terminalOnly(all),
       collapsed(`All ${pluralize(metrics.length, 'metric')}`, all),
     ),
     documents.map((gate, i) =>
-      collapsed(`Candidate ${label(i)}: ${gate.candidate.target}`, [
+      collapsed(`Candidate: ${gate.candidate.target}`, [
         table(gateSummary(gate).comparison),
         profileDiffSection(gate, `flame-${i + 1}`),
         acceptSection(gate),
@@ -96,15 +113,10 @@ export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Bl
   ];
 }
 
-/** Targets are too long for column headers. */
-function label(index: number): string {
-  return 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'[index] ?? String(index + 1);
-}
-
-function headline({ documents, notMeasured }: Gates): string {
+function headline({ documents, notMeasured }: Gates, all: readonly string[]): string {
   const verdicts = [...documents.map(({ verdict }) => verdict), ...notMeasured.map(() => 'not-measured')];
   const sentence = (verdict: Verdict | 'not-measured', singular: string, plural = singular): string | false => {
-    const labels = verdicts.flatMap((own, i) => (own === verdict ? label(i) : []));
+    const labels = all.filter((_, i) => verdicts[i] === verdict);
     if (labels.length === 0) return false;
     return labels.length === 1 ? `Candidate ${labels[0]} ${singular}.` : `Candidates ${AND.format(labels)} ${plural}.`;
   };
@@ -130,6 +142,12 @@ function hasBest({ best }: Gates, metrics: readonly MetricName[]): boolean {
 /** Each gate measures the baseline anew, so a candidate's column shows its change and not a value. */
 function candidateTable(gates: Gates, metrics: readonly MetricName[]): DataTable {
   const { documents, best } = gates;
+  const labels = candidateLabels(gates).slice(0, documents.length);
+  // If all candidates vary the same setting, only the first column names it.
+  const setting = /^[^\s=]+=/.exec(labels[0]!)?.[0];
+  const isSweep = setting !== undefined && labels.every((text) => text.startsWith(setting) && !text.includes(' '));
+  const label = (index: number): string => labels[index]?.slice(isSweep ? setting.length : 0) ?? '–';
+  const corner = isSweep ? `Metric / ${setting.slice(0, -1)}` : 'Metric';
   const bestColumn = (cell: string): string[] => (hasBest(gates, metrics) ? [cell] : []);
   const rows = metrics.map((metric): Cell[] => {
     const { name, format } = shownMetric(metric);
@@ -137,7 +155,7 @@ function candidateTable(gates: Gates, metrics: readonly MetricName[]): DataTable
     const baseline = median(results.flatMap((result) => result?.baseline ?? []));
     return [name, format(baseline), ...results.map(changeCell), ...bestColumn(ifKnown(best[metric], label) ?? '–')];
   });
-  return { columns: ['Metric', 'Baseline', ...documents.map((_, i) => label(i)), ...bestColumn('Best')], rows };
+  return { columns: [corner, 'Baseline', ...documents.map((_, i) => label(i)), ...bestColumn('Best')], rows };
 }
 
 function changeCell(result: MetricResult | undefined): Cell {
@@ -147,26 +165,36 @@ function changeCell(result: MetricResult | undefined): Cell {
   return compareWithBaseline(result) ? text : `~ ${text}`;
 }
 
-function candidateNote(gate: GateDocument, index: number, metrics: readonly MetricName[]): Item {
+function candidateNote(gate: GateDocument, label: string, metrics: readonly MetricName[]): Item {
   const [better, worse] = (['better', 'worse'] as const).map((direction) =>
     gate.results
       .filter((result) => metrics.includes(result.metric) && compareWithBaseline(result) === direction)
       .map(({ metric }) => `“${metricOf(metric).name}”`),
   );
   const warnings = gate.results.filter((result) => gate.verdict === 'pass' && metricMark(result) === 'warning');
+  const differences = differenceNotes(gate);
   const tradeOff =
     better!.length > 0 &&
     worse!.length > 0 &&
     `Trade-off: better in ${AND.format(better!)}, but worse in ${AND.format(worse!)}.`;
   return {
     mark: gate.verdict,
-    title: `${label(index)} (${gate.candidate.target}):`,
-    text: joined([gateSummary(gate).text, ...warnings.map(warningText), tradeOff], ' '),
+    title: `${label}:`,
+    text: joined(
+      [
+        summaryWithDifferences(gate).text,
+        ...warnings.map(warningText),
+        tradeOff,
+        ...differences.map(({ text }) => text),
+      ],
+      ' ',
+    ),
   };
 }
 
 function candidatesChart(
   documents: readonly GateDocument[],
+  labels: readonly string[],
   metrics: readonly MetricName[],
 ): ReturnType<typeof changesChart> {
   const changes = metrics.flatMap((metric) =>
@@ -174,7 +202,7 @@ function candidatesChart(
       const result = findResult(gate, metric);
       return (result ? toChartChange(result, gate.rounds ?? [], false) : []).map((change) => ({
         ...change,
-        label: `${label(i)} ${change.label}`,
+        label: `${labels[i]} ${change.label}`,
       }));
     }),
   );

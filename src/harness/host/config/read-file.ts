@@ -1,0 +1,73 @@
+/** Reads and validates a configuration file that the user names. */
+import { UsageError } from '../../../common/base/errors.ts';
+import { INPUT_LIMITS } from '../../../common/base/input-limits.ts';
+import { readUserText } from '../../../common/platform/user-file.ts';
+import { assertSpelling, type Entry, type EtcdConfig } from './config.ts';
+import { explicitSettings, parseConfig } from './parse.ts';
+import { isSetting, isTuning, SETTING_NAMES, variableSetting } from './setting-names.ts';
+
+export interface ConfigFile extends EtcdConfig {
+  readonly path: string;
+}
+
+/** The placeholders of Helm, Jinja, ERB and Terraform. */
+const PLACEHOLDER = /\{\{|\{%|<%|%\{/;
+const SPELLINGS = SETTING_NAMES.flatMap((name) => [name, `experimental-${name}`]);
+
+/** Throws UsageError for a misspelled setting, an unrendered template or a file without etcd. */
+export function readConfigFile(path: string): ConfigFile {
+  const text = readUserText(path, 'the configuration file', INPUT_LIMITS.yamlFile);
+  try {
+    const config = parseRendered(text);
+    assertRendered(config);
+    assertKnownSettings(config);
+    if (explicitSettings(config).has('config-file'))
+      throw new UsageError('etcd takes all its settings from the file that config-file names: pass that file instead');
+    return { ...config, path };
+  } catch (error) {
+    throw error instanceof UsageError ? new UsageError(`${path}: ${error.message}`) : error;
+  }
+}
+
+/** Splits `registry:5000/etcd:3.5.21-0@sha256:...`. The tag includes any digest, and `version` is the etcd release in it. */
+export function parseImage(image = ''): { repository: string; tag: string; version: string | undefined } {
+  const [, repository = '', tag = ''] = /^(.*?)(?:[:@]([^/]*))?$/s.exec(image)!;
+  return { repository, tag, version: /^v?(3\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)/.exec(tag)?.[1] };
+}
+
+function templateError(place: string): UsageError {
+  return new UsageError(`${place} has an unrendered template or variable: render the file, and pass the result`);
+}
+
+/** A valid file can have placeholders for other programs, such as in Talos' inline manifests. */
+function parseRendered(text: string): EtcdConfig {
+  try {
+    return parseConfig(text);
+  } catch (error) {
+    const at = text.split('\n').findIndex((line) => PLACEHOLDER.test(line.replace(/(^|\s)#.*/, '')));
+    throw at === -1 ? error : templateError(`line ${at + 1}`);
+  }
+}
+
+/** A name or address may use a variable that only the real host defines. */
+function assertRendered(config: EtcdConfig): void {
+  const runtime = (config.variables ?? []).filter(([name]) => name.startsWith('GO'));
+  const entries: Entry[] = [...explicitSettings(config), ...runtime, ['image', config.image ?? '']];
+  for (const [name, value] of entries) {
+    if (PLACEHOLDER.test(name)) throw templateError('a setting');
+    if (PLACEHOLDER.test(value) || (value.includes('$') && (isTuning(name) || !isSetting(name))))
+      throw templateError(name);
+  }
+}
+
+function assertKnownSettings({ flags = [], keys = [], variables = [] }: EtcdConfig): void {
+  const written = [...flags, ...keys].find(([name]) => !isSetting(name))?.[0];
+  if (written !== undefined) {
+    const [name] = /^[\w.-]*/.exec(written)!;
+    if (name !== written) throw new UsageError(`the setting '${name}' is not of the form NAME=VALUE`);
+    assertSpelling([name], SPELLINGS);
+    throw new UsageError(`unknown setting '${name}': see etcd --help`);
+  }
+  // Scripts and images have their own variables with this prefix, such as ETCD_VERSION.
+  assertSpelling(variables.map(([name]) => variableSetting(name)).filter(Boolean), SPELLINGS);
+}

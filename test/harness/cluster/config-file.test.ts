@@ -1,0 +1,151 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { admit } from '../../../src/harness/cluster/admission.ts';
+import { applyConfigFile, loadConfigFile } from '../../../src/harness/cluster/config-file.ts';
+import { listDifferences } from '../../../src/harness/gate/differences.ts';
+import { explicitSettings } from '../../../src/harness/host/config/parse.ts';
+import { parseImage, readConfigFile } from '../../../src/harness/host/config/read-file.ts';
+import { isSetting } from '../../../src/harness/host/config/setting-names.ts';
+import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/settings-text.ts';
+import { ALIASES, FLAGS } from '../../../src/server/config/flags.ts';
+import { CONFIG_FORMATS } from '../../support/config-files.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'etcdmark-config-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function write(text: string): string {
+  writeFileSync(join(folder, 'config'), text);
+  return join(folder, 'config');
+}
+const read = (text: string) => Object.fromEntries(explicitSettings(readConfigFile(write(text))));
+const apply = (text: string, ...flags: string[]) =>
+  applyConfigFile(loadConfigFile({ kind: 'etcd', binary: 'etcd', members: 1, flags: ['-config-file', write(text), ...flags] }));
+const { manifest } = CONFIG_FORMATS;
+const POD = manifest({ 'data-dir': '/data' });
+
+describe.each(Object.entries(CONFIG_FORMATS))('the format %s', (_, format) => {
+  it('gives the same settings with CRLF, a BOM and comments', () => {
+    const settings = { 'backend-batch-limit': '5', 'quota-backend-bytes': '8589934592', 'data-dir': '/data' };
+    expect(read(format(settings))).toEqual(settings);
+    expect(read(`\ufeff# {{ managed }}\n\n${format(settings)}`.replaceAll('\n', '\r\n'))).toEqual(settings);
+  });
+
+  it('rejects a misspelled setting', () => {
+    expect(() => read(format({ 'backend-bach-limit': '5' }))).toThrow('did you mean backend-batch-limit?');
+  });
+
+  it.each(['{{ limit }}', '${LIMIT}', '<%= @limit %>'])('rejects the placeholder %s', (value) => {
+    expect(() => read(format({ 'backend-batch-limit': value }))).toThrow('unrendered');
+  });
+});
+
+it.each(SETTING_FORMATS.filter((format) => format !== 'kubespray' && format !== 'openshift'))(
+  'reads back the snippet that advise prints for %s',
+  (format) => {
+    const settings = { 'heartbeat-interval': '600', 'election-timeout': '6000', 'quota-backend-bytes': '8589934592', 'snapshot-count': '2000' };
+    const advice = Object.entries(settings).map(([setting, value]) => ({ setting, recommended: Number(value), current: 1, answer: 'change' as const }));
+    expect(read(pasteText(advice, format))).toEqual(settings);
+  },
+);
+
+it('knows every etcd flag that the bundled server knows', () => {
+  expect(Object.keys({ ...FLAGS, ...ALIASES }).filter((name) => !isSetting(name))).toEqual([]);
+});
+
+it("converts the names and units of etcd's YAML, and applies only tuning settings", () => {
+  const text = `backend-batch-interval: 10000000
+experimental-snapshot-catch-up-entries: 1_000
+pre-vote: no
+wal-dir:
+proxy: 'off'
+log-outputs: [/var/log/etcd.log]
+auth-token: jwt,priv-key=/etc/jwt.key
+peer-transport-security: { cert-file: /a.crt, allowed-cn: [a] }
+socket-options: { reuse-port: true }`;
+  expect(apply(text).spec.flags).toEqual(['--backend-batch-interval=10ms', '--experimental-snapshot-catchup-entries=1000', '--pre-vote=false']);
+});
+
+it("lets flags override the file, and the file its distribution's defaults", () => {
+  expect(apply('etcd-arg: [election-timeout=9000, max-wals=3]', '--max-wals=4').spec.flags).toEqual([
+    '--election-timeout=9000', '--feature-gates=InitialCorruptCheck=true', '--heartbeat-interval=500', '--snapshot-count=10000', '--watch-progress-notify-interval=5s', '--max-wals=4',
+  ]);
+});
+
+it("expands a pod's variables, and passes on only those of the Go runtime", () => {
+  const env = '    env: [{ name: N, value: 7 }, { name: GOGC, value: 50 }, { name: LD_PRELOAD, value: a.so }]';
+  const { spec } = apply(manifest({ 'max-wals': '$(N)', name: '$(POD_NAME)' }) + env);
+  expect([spec.flags, spec.env]).toEqual([['--max-wals=7'], { GOGC: '50' }]);
+});
+
+it.each([
+  ['registry.k8s.io/etcd:3.5.21-0', '3.5.21'],
+  ['registry:5000/etcd:v3.6.4@sha256:3a', '3.6.4'],
+  ['rancher/hardened-etcd:v3.5.21-k3s1-build20250612', '3.5.21'],
+  ['etcd:v3.7.0-rc.0-arm64', '3.7.0-rc.0'],
+  ['etcd@sha256:3a', undefined],
+  ['etcd:latest', undefined],
+])('finds the version of %s', (image, version) => {
+  expect(parseImage(image).version).toBe(version);
+});
+
+it.each([
+  ['', 'no etcd settings'],
+  ['name: chart\nversion: 1', 'no etcd settings'],
+  ['PASSWORD=s3cret', 'no etcd settings'],
+  [POD.replaceAll('etcd', 'nginx'), 'no etcd settings'],
+  [`${POD}---\n${POD}`, '2 etcd pods'],
+  [`${POD}    - initial-cluster-token=s3cret`, 'argument 2 is not a flag'],
+  [manifest({ 'config-file': '/etc/etcd.yaml' }), 'pass that file'],
+  ['kind: ClusterConfiguration\netcd: { external: { endpoints: [a] } }', 'external etcd'],
+  ['kind: ClusterConfiguration\netcd: { local: { extraargs: {} } }', 'did you mean extraArgs'],
+  ['etcd-args: [max-wals=1]', 'did you mean etcd-arg'],
+  ['etcd-arg: [initial-cluster-token s3cret]', 'NAME=VALUE'],
+  ['datastore-endpoint: mysql://a:s3cret@db', 'does not run etcd'],
+  ['token: *s3cret', 'not valid YAML'],
+  ['a: 1\n---\ntoken: s3cret: b', 'at line 3'],
+])('rejects %j without quoting a value', (text, message) => {
+  expect(() => read(text)).toThrow(message);
+  expect(() => read(text)).not.toThrow('s3cret');
+});
+
+const volumes = (data: string, certs: string): string =>
+  `${POD}    volumeMounts: [{ name: data, mountPath: /data }]\n  volumes: [{ name: data, hostPath: { path: ${data} } }, { name: certs, hostPath: { path: ${certs} } }]`;
+
+it.each([
+  ['cluster-init: true', 'cluster-init: true\netcd-arg: heartbeat-interval=500', {}],
+  ['backend-batch-interval: 1000000000', 'ETCD_BACKEND_BATCH_INTERVAL=1s', {}],
+  ['max-wals: 1', 'max-wals: 2', { 'max-wals': 'tested' }],
+  ['token: a', 'token: s3cret', { token: 'harmless' }],
+  ['initial-cluster: a=http://a:1', 'initial-cluster: a=http://s3cret:1', { 'initial-cluster': 'harmless' }],
+  ['initial-cluster: a=x', 'initial-cluster: a=x,b=y', { 'initial-cluster': 'harmless', 'member count': 'relevant' }],
+  ['listen-peer-urls: http://a:1', 'listen-peer-urls: https://a:1', { 'listen-peer-urls': 'harmless', 'peer TLS': 'relevant' }],
+  ['name: a', 'name: a\nwal-dir: /mnt', { 'wal-dir': 'relevant' }],
+  ['name: a', 'name: a\ncipher-suites: [A]', { 'cipher-suites': 'relevant' }],
+  [POD, `${POD}    resources: { limits: { cpu: 1 } }`, { 'resources.limits.cpu': 'relevant' }],
+  [POD, `${POD}    livenessProbe: { periodSeconds: 1 }`, { 'container.livenessProbe': 'harmless' }],
+  [POD, POD.replace('3.6.16', '3.7.3'), { 'image tag': 'relevant' }],
+  [volumes('/a', '/b'), volumes('/a', '/c'), { volumes: 'harmless' }],
+  [volumes('/a', '/b'), volumes('/c', '/b'), { volumes: 'harmless', 'data volume': 'relevant' }],
+  ['kind: ClusterConfiguration', 'kind: ClusterConfiguration\nkubernetesVersion: v1.35.0', { kubernetesVersion: 'relevant' }],
+  ['ExecStart=/opt/a/etcd', 'ExecStart=/opt/b/etcd', { 'startup command': 'relevant' }],
+])('classifies the differences between %j and %j', (before, after, expected) => {
+  const differences = listDifferences(apply(before), apply(after));
+  const kinds = differences.map(({ name, isTested, affectsPerformance }) => [name, isTested ? 'tested' : affectsPerformance ? 'relevant' : 'harmless']);
+  expect(Object.fromEntries(kinds)).toEqual(expected);
+  expect(JSON.stringify(differences)).not.toContain('s3cret');
+});
+
+describe('a started member', () => {
+  it('gets tuning flags, a new log file and a local metrics port', () => {
+    const flags = ['--max-wals=1', '--custom', `--log-outputs=stderr,${folder}/new.log`, '--listen-metrics-urls=http://127.0.0.1:2381'];
+    expect(admit({ flags, env: { ETCD_MAX_TXN_OPS: '9' } })).toMatchObject({ flags, env: { ETCD_MAX_TXN_OPS: '9' } });
+  });
+
+  it('gets no identity, public address or existing file', () => {
+    const flags = ['-name', 'a', '--force-new-cluster', '--listen-metrics-urls=http://0.0.0.0:1', `--log-outputs=file://${write('')}`];
+    const admitted = admit({ flags, env: { ETCD_DISCOVERY_SRV: 'example.com', ETCD_LOG_OUTPUTS: write('') } });
+    expect([admitted.flags, admitted.env]).toEqual([[], {}]);
+  });
+});

@@ -1,0 +1,91 @@
+/** Whole commands with configuration files. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { METRIC_NAMES } from '../../../src/harness/judge/gate/metrics.ts';
+import { runCli } from '../../support/cli.ts';
+import { CONFIG_FORMATS } from '../../support/config-files.ts';
+import { describeWithPeers, findPeer } from '../../support/peers.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'etcdmark-config-gate-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+let files = 0;
+function write(text: string): string {
+  const path = join(folder, `${++files}.yaml`);
+  writeFileSync(path, text);
+  return path;
+}
+
+const { manifest, yaml, k3s } = CONFIG_FORMATS;
+const BASE = { name: 'a', 'initial-cluster-token': 's3cret' };
+const env = { XDG_CACHE_HOME: folder };
+/** Only counts decide, so that the verdict does not depend on the host's speed. */
+const ignored = METRIC_NAMES.filter((name) => name !== 'commitsPerS' && name !== 'syncsPerWrite');
+const RULES = write(`schemaVersion: 1\nmetrics:\n${ignored.map((name) => `  ${name}: { action: off }\n`).join('')}`);
+
+function gate(program: string, [baseline, ...candidates]: string[], ...more: string[]) {
+  const sides = candidates.map((text) => `--candidate=${program} --config-file ${write(text)}`);
+  const options = ['--profile=gate/one-writer', `--rules=${RULES}`, '--no-explain', ...more];
+  return runCli(['gate', `--baseline=${program} config=${write(baseline!)}`, ...sides, ...options], { env });
+}
+
+it.each([
+  [manifest({ ...BASE, 'initial-cluster-token': 's3cret2' }), 0, 'Not tested: initial-cluster-token'],
+  [`${manifest(BASE)}    resources: { limits: { cpu: 500m } }`, 3, 'resources.limits.cpu unset → 500m'],
+])('measures nothing if the sides are identical (%#)', async (candidate, expected, text) => {
+  const outputs = ['report', 'markdown', 'junit', 'history'].map((flag) => [`--${flag}`, join(folder, flag + expected)]);
+  const { exitCode, stdout, stderr } = await gate('', [manifest(BASE), candidate], '--details', ...outputs.flat());
+  expect([exitCode, stdout]).toEqual([expected, expect.stringContaining(text)]);
+  expect(stdout + stderr + outputs.map(([, path]) => readFileSync(path!, 'utf8')).join()).not.toContain('s3cret');
+});
+
+it('reports several candidates that need no measurement', async () => {
+  const report = join(folder, 'several.html');
+  const { exitCode } = await gate('bundled', [yaml(BASE), yaml(BASE), yaml({ 'wal-dir': '/mnt' })], '--report', report);
+  expect([exitCode, readFileSync(report, 'utf8')]).toEqual([3, expect.stringContaining('wal-dir')]);
+});
+
+it('asks for a version if the file has no image tag', async () => {
+  expect(await gate('', [yaml(BASE), yaml(BASE)])).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('no image tag') });
+});
+
+describeWithPeers(['etcd'], 'a real etcd', () => {
+  const etcd = findPeer('etcd')!;
+
+  it.each(['manifest', 'yaml'] as const)('fails with backend-batch-limit 5 in its %s', async (name) => {
+    const texts = [BASE, { ...BASE, 'backend-batch-limit': '5' }].map(CONFIG_FORMATS[name]);
+    const { exitCode, stdout } = await gate(etcd, texts, '--time-budget=100s');
+    expect([exitCode, stdout]).toEqual([99, expect.stringContaining('backend-batch-limit unset → 5')]);
+  });
+
+  it('passes a harmless change, with the versions of the image tags', async () => {
+    for (const version of ['3.6.16', '3.6.17']) {
+      mkdirSync(join(folder, 'etcdmark/etcd', version), { recursive: true });
+      symlinkSync(resolve(etcd), join(folder, 'etcdmark/etcd', version, 'etcd'));
+    }
+    const texts = [manifest(BASE), manifest({ ...BASE, 'max-wals': '6' }).replace('3.6.16', '3.6.17')];
+    const { stdout } = await gate('', texts, '--time-budget=100s', '--json');
+    expect(JSON.parse(stdout)).toMatchObject({
+      verdict: 'pass',
+      differences: [{ name: 'etcd', baseline: '3.6.16', candidate: '3.6.17' }, { name: 'max-wals', candidate: '6', isTested: true }],
+    });
+  });
+
+  it.each([
+    [{ 'quota-backend-bytes': '8Gi' }, 2, 'quota-backend-bytes has an invalid value'],
+    [{ 'experimental-max-wals': '1' }, 2, 'has no flag --experimental-max-wals'],
+    [{ 'heartbeat-interval': '900' }, 1, 'does not start with the settings in'],
+  ])('rejects %j before the measurement', async (settings, exitCode, message) => {
+    expect(await gate(etcd, [BASE, settings].map(manifest))).toMatchObject({ exitCode, stderr: expect.stringContaining(message) });
+  });
+
+  it('runs a workload with the settings of --config-file', async () => {
+    const file = write(k3s({ ...BASE, 'snapshot-count': '777' }));
+    const options = [`--etcd=${etcd}`, '--members=1', '--duration=1s', `--output=${folder}`, '--json'];
+    const { stdout } = await runCli(['run', 'event-flood', '--config-file', file, ...options]);
+    expect(JSON.parse(stdout).target.settings).toMatchObject({ snapshotCount: 777, electionTimeoutMs: 5000 });
+    expect(stdout).not.toContain('s3cret');
+  });
+});
