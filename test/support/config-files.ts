@@ -2,7 +2,9 @@
 type Settings = Readonly<Record<string, string>>;
 
 const lines = (settings: Settings, line: (name: string, value: string) => string): string =>
-  Object.entries(settings).map(([name, value]) => `${line(name, value)}\n`).join('');
+  Object.entries(settings)
+    .map(([name, value]) => `${line(name, value)}\n`)
+    .join('');
 
 export const variableName = (name: string): string => `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 

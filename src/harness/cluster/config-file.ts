@@ -28,7 +28,8 @@ const RUNTIME_VARIABLE = /^GO(MAXPROCS|GC|MEMLIMIT|DEBUG)$/;
 const TLS_TUNING = /^(cipher-suites|tls-m(in|ax)-version)$/;
 /** A path can be on another disk, and tokens and traces cost CPU time. */
 const RELEVANT_SETTING = /^((data|wal)-dir|auth-token|enable-distributed-tracing|distributed-tracing-sampling-rate)$/;
-const RELEVANT_VARIABLE = /^(LD_|GO[A-Z]+$|ETCD_(?!.*(PASSWORD|SECRET|TOKEN|KEY|ARCH)))/;
+/** Matches `NAME=value`. A script or a unit can turn an unknown variable into flags. */
+const RELEVANT_VARIABLE = /^(LD_|GO[A-Z]+=|ETCD_(?!\w*(PASSWORD|SECRET|TOKEN|KEY|ARCH))|\w+=\s*--?[a-z])/;
 
 /** Reads the file that `--config-file` or `ETCD_CONFIG_FILE` names, and removes that setting. */
 export function loadConfigFile(given: StartedSpec): LoadedSpec {
@@ -77,7 +78,7 @@ export function applyConfigFile({ spec, file }: LoadedSpec, unsupported: readonl
       ...[...settings].filter(([name]) => !applied.has(name)).map(settingDetail),
       ...variables
         .filter((variable) => !runtime.includes(variable))
-        .map(([name, value]) => ({ name, value, affectsPerformance: RELEVANT_VARIABLE.test(name) })),
+        .map(([name, value]) => ({ name, value, affectsPerformance: RELEVANT_VARIABLE.test(`${name}=${value}`) })),
       ...topologyDetails(settings),
       { name: 'image repository', value: repository, affectsPerformance: false },
       { name: IMAGE_TAG, value: tag, isPublic: true, affectsPerformance: true },

@@ -42,12 +42,7 @@ import { GENERATORS_OPTION } from './load-options.ts';
 import { option, toggle, type Option, type Values, withRules } from './options.ts';
 import { measuredSeconds, seed, text, inputFile } from './value-kinds.ts';
 import { RELEASES_OPTION } from './released-etcd.ts';
-import {
-  assertStartable,
-  resolveMemberArguments,
-  withSnapshot,
-  type WithBackup,
-} from './started-members.ts';
+import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from './started-members.ts';
 import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
 import { loadSelectedProfiles, statedCluster, withDefaults } from './your-cluster.ts';
 import { admit } from '../cluster/admission.ts';

@@ -3,7 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
-import { checkTarget, DataDirectoryError, readFreeBytes, type TargetSpec, startTarget, type StartedSpec } from '../cluster/index.ts';
+import {
+  checkTarget,
+  DataDirectoryError,
+  readFreeBytes,
+  type TargetSpec,
+  startTarget,
+  type StartedSpec,
+} from '../cluster/index.ts';
 import { parseMemberSettings } from '../cluster/spawned.ts';
 import { formatBytes } from '../results/run/index.ts';
 import {

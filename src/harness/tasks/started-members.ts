@@ -89,4 +89,3 @@ export async function configureMembers(loaded: LoadedSpec, { progress }: TaskCon
     );
   return spec;
 }
-

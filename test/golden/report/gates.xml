@@ -2,7 +2,7 @@
 <testsuites>
   <testsuite name="etcdmark gates" tests="1" failures="1" skipped="0" errors="0" time="0.000">
     <testcase classname="etcdmark.gates" name="verdict" time="0">
-      <failure message="Candidates B and C failed. Candidate A passed.">Candidates B and C failed. Candidate A passed.</failure>
+      <failure message="Candidates name=&#60;b&#62;1 and name=&#60;b&#62;2 failed. Candidate name=&#60;b&#62;0 passed.">Candidates name=&#60;b&#62;1 and name=&#60;b&#62;2 failed. Candidate name=&#60;b&#62;0 passed.</failure>
     </testcase>
   </testsuite>
   <testsuite name="etcdmark gate: ./old --name=&#60;b&#62;0" tests="2" failures="0" skipped="0" errors="0" time="240.000">

@@ -21,7 +21,9 @@ function write(text: string): string {
 }
 const read = (text: string) => Object.fromEntries(explicitSettings(readConfigFile(write(text))));
 const apply = (text: string, ...flags: string[]) =>
-  applyConfigFile(loadConfigFile({ kind: 'etcd', binary: 'etcd', members: 1, flags: ['-config-file', write(text), ...flags] }));
+  applyConfigFile(
+    loadConfigFile({ kind: 'etcd', binary: 'etcd', members: 1, flags: ['-config-file', write(text), ...flags] }),
+  );
 const { manifest } = CONFIG_FORMATS;
 const POD = manifest({ 'data-dir': '/data' });
 
@@ -33,7 +35,9 @@ describe.each(Object.entries(CONFIG_FORMATS))('the format %s', (_, format) => {
   });
 
   it('rejects a misspelled setting', () => {
-    expect(() => read(format({ 'backend-bach-limit': '5' }))).toThrow('did you mean backend-batch-limit?');
+    expect(() => read(format({ 'backend-bach-limit': '5' }))).toThrow(
+      /did you mean (backend-batch-limit|ETCD_BACKEND_BATCH_LIMIT)/,
+    );
   });
 
   it.each(['{{ limit }}', '${LIMIT}', '<%= @limit %>'])('rejects the placeholder %s', (value) => {
@@ -44,8 +48,18 @@ describe.each(Object.entries(CONFIG_FORMATS))('the format %s', (_, format) => {
 it.each(SETTING_FORMATS.filter((format) => format !== 'kubespray' && format !== 'openshift'))(
   'reads back the snippet that advise prints for %s',
   (format) => {
-    const settings = { 'heartbeat-interval': '600', 'election-timeout': '6000', 'quota-backend-bytes': '8589934592', 'snapshot-count': '2000' };
-    const advice = Object.entries(settings).map(([setting, value]) => ({ setting, recommended: Number(value), current: 1, answer: 'change' as const }));
+    const settings = {
+      'heartbeat-interval': '600',
+      'election-timeout': '6000',
+      'quota-backend-bytes': '8589934592',
+      'snapshot-count': '2000',
+    };
+    const advice = Object.entries(settings).map(([setting, value]) => ({
+      setting,
+      recommended: Number(value),
+      current: 1,
+      answer: 'change' as const,
+    }));
     expect(read(pasteText(advice, format))).toEqual(settings);
   },
 );
@@ -64,12 +78,21 @@ log-outputs: [/var/log/etcd.log]
 auth-token: jwt,priv-key=/etc/jwt.key
 peer-transport-security: { cert-file: /a.crt, allowed-cn: [a] }
 socket-options: { reuse-port: true }`;
-  expect(apply(text).spec.flags).toEqual(['--backend-batch-interval=10ms', '--experimental-snapshot-catchup-entries=1000', '--pre-vote=false']);
+  expect(apply(text).spec.flags).toEqual([
+    '--backend-batch-interval=10ms',
+    '--experimental-snapshot-catchup-entries=1000',
+    '--pre-vote=false',
+  ]);
 });
 
 it("lets flags override the file, and the file its distribution's defaults", () => {
   expect(apply('etcd-arg: [election-timeout=9000, max-wals=3]', '--max-wals=4').spec.flags).toEqual([
-    '--election-timeout=9000', '--feature-gates=InitialCorruptCheck=true', '--heartbeat-interval=500', '--snapshot-count=10000', '--watch-progress-notify-interval=5s', '--max-wals=4',
+    '--election-timeout=9000',
+    '--feature-gates=InitialCorruptCheck=true',
+    '--heartbeat-interval=500',
+    '--snapshot-count=10000',
+    '--watch-progress-notify-interval=5s',
+    '--max-wals=4',
   ]);
 });
 
@@ -120,7 +143,11 @@ it.each([
   ['token: a', 'token: s3cret', { token: 'harmless' }],
   ['initial-cluster: a=http://a:1', 'initial-cluster: a=http://s3cret:1', { 'initial-cluster': 'harmless' }],
   ['initial-cluster: a=x', 'initial-cluster: a=x,b=y', { 'initial-cluster': 'harmless', 'member count': 'relevant' }],
-  ['listen-peer-urls: http://a:1', 'listen-peer-urls: https://a:1', { 'listen-peer-urls': 'harmless', 'peer TLS': 'relevant' }],
+  [
+    'listen-peer-urls: http://a:1',
+    'listen-peer-urls: https://a:1',
+    { 'listen-peer-urls': 'harmless', 'peer TLS': 'relevant' },
+  ],
   ['name: a', 'name: a\nwal-dir: /mnt', { 'wal-dir': 'relevant' }],
   ['name: a', 'name: a\ncipher-suites: [A]', { 'cipher-suites': 'relevant' }],
   [POD, `${POD}    resources: { limits: { cpu: 1 } }`, { 'resources.limits.cpu': 'relevant' }],
@@ -128,23 +155,43 @@ it.each([
   [POD, POD.replace('3.6.16', '3.7.3'), { 'image tag': 'relevant' }],
   [volumes('/a', '/b'), volumes('/a', '/c'), { volumes: 'harmless' }],
   [volumes('/a', '/b'), volumes('/c', '/b'), { volumes: 'harmless', 'data volume': 'relevant' }],
-  ['kind: ClusterConfiguration', 'kind: ClusterConfiguration\nkubernetesVersion: v1.35.0', { kubernetesVersion: 'relevant' }],
+  [
+    'kind: ClusterConfiguration',
+    'kind: ClusterConfiguration\nkubernetesVersion: v1.35.0',
+    { kubernetesVersion: 'relevant' },
+  ],
+  ['ETCD_NAME=a', 'ETCD_NAME=a\nOPTIONS="--max-wals=1"', { OPTIONS: 'relevant' }],
+  ['ETCD_NAME=a', 'ETCD_NAME=a\nDAEMON_ARGS="--max-wals 1"', { 'max-wals': 'tested' }],
   ['ExecStart=/opt/a/etcd', 'ExecStart=/opt/b/etcd', { 'startup command': 'relevant' }],
 ])('classifies the differences between %j and %j', (before, after, expected) => {
   const differences = listDifferences(apply(before), apply(after));
-  const kinds = differences.map(({ name, isTested, affectsPerformance }) => [name, isTested ? 'tested' : affectsPerformance ? 'relevant' : 'harmless']);
+  const kinds = differences.map(({ name, isTested, affectsPerformance }) => [
+    name,
+    isTested ? 'tested' : affectsPerformance ? 'relevant' : 'harmless',
+  ]);
   expect(Object.fromEntries(kinds)).toEqual(expected);
   expect(JSON.stringify(differences)).not.toContain('s3cret');
 });
 
 describe('a started member', () => {
   it('gets tuning flags, a new log file and a local metrics port', () => {
-    const flags = ['--max-wals=1', '--custom', `--log-outputs=stderr,${folder}/new.log`, '--listen-metrics-urls=http://127.0.0.1:2381'];
+    const flags = [
+      '--max-wals=1',
+      '--custom',
+      `--log-outputs=stderr,${folder}/new.log`,
+      '--listen-metrics-urls=http://127.0.0.1:2381',
+    ];
     expect(admit({ flags, env: { ETCD_MAX_TXN_OPS: '9' } })).toMatchObject({ flags, env: { ETCD_MAX_TXN_OPS: '9' } });
   });
 
   it('gets no identity, public address or existing file', () => {
-    const flags = ['-name', 'a', '--force-new-cluster', '--listen-metrics-urls=http://0.0.0.0:1', `--log-outputs=file://${write('')}`];
+    const flags = [
+      '-name',
+      'a',
+      '--force-new-cluster',
+      '--listen-metrics-urls=http://0.0.0.0:1',
+      `--log-outputs=file://${write('')}`,
+    ];
     const admitted = admit({ flags, env: { ETCD_DISCOVERY_SRV: 'example.com', ETCD_LOG_OUTPUTS: write('') } });
     expect([admitted.flags, admitted.env]).toEqual([[], {}]);
   });

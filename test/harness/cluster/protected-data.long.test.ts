@@ -1,7 +1,17 @@
 /** No route into a started member reaches the data, the log or the peers of an existing one. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -39,7 +49,7 @@ const OTHERS = {
   'initial-cluster': `a=${peerUrl},b=${peerUrl.replace('127.0.0.1', 'localhost')}`,
   'initial-cluster-state': 'existing',
 };
-const ALL = { ...DIRECTORIES, ...OTHERS };
+const ALL = { ...DIRECTORIES, ...OTHERS, 'max-wals': '3' };
 
 function write(name: string, content: string | Buffer): string {
   writeFileSync(join(folder, name), content);
@@ -63,7 +73,10 @@ async function runUntilStarted(argv: string[]): Promise<string> {
   const start = vi.spyOn(MemberProcess.prototype, 'start');
   const stop = new AbortController();
   const hasWal = ({ dataDir }: MemberProcess) => statSync(join(dataDir, 'member/wal'), { throwIfNoEntry: false });
-  const timer = setInterval(() => start.mock.contexts.length > 0 && start.mock.contexts.every(hasWal) && stop.abort(), 5);
+  const timer = setInterval(
+    () => start.mock.contexts.length > 0 && start.mock.contexts.every(hasWal) && stop.abort(),
+    5,
+  );
   const { stderr } = await runCli(argv, { signal: stop.signal }).finally(() => clearInterval(timer));
   return stop.signal.aborted ? 'started' : stderr;
 }
@@ -73,9 +86,14 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
   beforeAll(async () => {
     const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock });
     await target.faults!.terminate('member-1');
-    cpSync(target.members[0]!.dataDir!, DIRECTORIES['data-dir'], { recursive: true, filter: (path) => !path.endsWith('.tmp') });
+    cpSync(target.members[0]!.dataDir!, DIRECTORIES['data-dir'], {
+      recursive: true,
+      filter: (path) => !path.endsWith('.tmp'),
+    });
     await target.stop();
     writeFileSync(OTHERS['log-outputs'], 'stopped\n');
+    // Most of a new WAL segment is preallocated space, which is slow to hash.
+    for (const name of readdirSync(DIRECTORIES['wal-dir'])) truncateSync(join(DIRECTORIES['wal-dir'], name), 65_536);
     before = checksums();
   });
   afterEach(() => {
@@ -100,7 +118,10 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
   const routes = (settings: object): [string, string[]][] => [
     ...[run, assess, cluster].flatMap((command): [string, string[]][] => [
       [`${command.name} with flags`, command(...etcdFlags(flags(settings)))],
-      [`${command.name} with split flags`, command(...etcdFlags(Object.entries(settings).flatMap(([name, value]) => [`-${name}`, value])))],
+      [
+        `${command.name} with split flags`,
+        command(...etcdFlags(Object.entries(settings).flatMap(([name, value]) => [`-${name}`, value]))),
+      ],
     ]),
     ['gate with flags', gate(...flags(settings))],
     ['gate with variables', gate(...variables(settings).map((pair) => pair.join('=')))],
@@ -113,7 +134,9 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
   };
 
   for (const [name, path] of Object.entries(DIRECTORIES)) {
-    it.each(routes({ [name]: path }))(`keeps its ${name} from %s`, (_, argv) => expectUntouched(argv, /holds the data of an etcd member/));
+    it.each(routes({ [name]: path }))(`keeps its ${name} from %s`, (_, argv) =>
+      expectUntouched(argv, /holds the data of an etcd member/),
+    );
   }
 
   it.each(routes(OTHERS))('keeps its log and peers from %s', (_, argv) => expectUntouched(argv));
@@ -122,8 +145,14 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
     ...routes({ 'config-file': FILE }),
     ['run --config-file', run('--config-file', FILE)],
     ['assess --config-file', assess('--config-file', FILE)],
-    ['a disk comparison', ['run', 'event-flood', ...shared, '--members=1', '--disk-model=gp3,io2', '--config-file', FILE]],
-    ...Object.entries(CONFIG_FORMATS).map(([name, format]) => [`gate as ${name}`, gate(`config=${write(name, format(ALL))}`)]),
+    [
+      'a disk comparison',
+      ['run', 'event-flood', ...shared, '--members=1', '--disk-model=gp3,io2', '--config-file', FILE],
+    ],
+    ...Object.entries(CONFIG_FORMATS).map(([name, format]) => [
+      `gate as ${name}`,
+      gate(`config=${write(name, format(ALL))}`),
+    ]),
   ])('is untouched if its configuration file goes to %s', (_, argv) => expectUntouched(argv));
 
   it.each([
@@ -144,8 +173,12 @@ describeWithPeers(['etcd'], 'an empty --data-dir and --wal-dir', () => {
     const directories = { 'data-dir': join(folder, `${kind}-data`), 'wal-dir': join(folder, `${kind}-wal`) };
     const entries = () => Object.values(directories).map((path) => readdirSync(path, { recursive: true }).join());
     for (const path of Object.values(directories)) mkdirSync(path);
-    const target = await startTarget({ kind, binary: peerPath('etcd'), members: 1, flags: flags(directories) }, { clock });
-    const put = () => withControl(target.connection, async (control) => Number((await control.put({ key: 'a' })).header!.revision));
+    const target = await startTarget(
+      { kind, binary: peerPath('etcd'), members: 1, flags: flags(directories) },
+      { clock },
+    );
+    const put = () =>
+      withControl(target.connection, async (control) => Number((await control.put({ key: 'a' })).header!.revision));
     try {
       expect(entries()).toEqual([expect.stringContaining('member-1/member'), expect.stringContaining('.wal')]);
       const revisions = [await put()];

@@ -107,7 +107,12 @@ function etcdmarkThatExits(code: number): string {
 type Strings = Readonly<Record<string, string>>;
 
 /** Runs the steps after the build as GitHub does. `overrides` replaces values of expressions and GITHUB_ variables. */
-async function runAction(etcdmark: string, inputs: Strings, overrides: Strings = {}, place = mkdtempSync(join(folder, 'job-'))) {
+async function runAction(
+  etcdmark: string,
+  inputs: Strings,
+  overrides: Strings = {},
+  place = mkdtempSync(join(folder, 'job-')),
+) {
   const content = (file: string): string =>
     existsSync(join(place, file)) ? readFileSync(join(place, file), 'utf8') : '';
   const output = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(content('output'))?.[1] ?? '';
@@ -177,7 +182,10 @@ const CONFIG = 'my cluster/etcd.yaml';
 function checkOutChange(): { place: string; base: string; head: string } {
   const [origin, place] = [mkdtempSync(join(folder, 'origin-')), mkdtempSync(join(folder, 'job-'))];
   const git = (...args: string[]): string =>
-    execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: origin, encoding: 'utf8' }).trim();
+    execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], {
+      cwd: origin,
+      encoding: 'utf8',
+    }).trim();
   const commit = (cpu: number): string => {
     const container = { image: 'registry.k8s.io/etcd:3.6.16-0', resources: { limits: { cpu } } };
     writeFileSync(join(origin, CONFIG), JSON.stringify({ kind: 'Pod', spec: { containers: [container] } }));
@@ -460,7 +468,9 @@ describe('the GitLab component', () => {
     const env = { ...jobEnvironment({ config: CONFIG, baseline: '3.6.16' }), CI_MERGE_REQUEST_DIFF_BASE_SHA: base };
     execFileSync('sh', ['-ec', [`gate_checkout=${etcdmark}`, ...job.script].join('\n')], { cwd: place, env });
     const copy = join(etcdmark, 'base-etcd.yaml');
-    expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(`--baseline 3.6.16 config=${copy} --candidate 3.6.16 config=${CONFIG} `);
+    expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(
+      `--baseline 3.6.16 config=${copy} --candidate 3.6.16 config=${CONFIG} `,
+    );
     expect(readFileSync(copy, 'utf8')).toContain('"cpu":2');
   });
 

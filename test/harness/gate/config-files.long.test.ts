@@ -35,7 +35,10 @@ it.each([
   [manifest({ ...BASE, 'initial-cluster-token': 's3cret2' }), 0, 'Not tested: initial-cluster-token'],
   [`${manifest(BASE)}    resources: { limits: { cpu: 500m } }`, 3, 'resources.limits.cpu unset → 500m'],
 ])('measures nothing if the sides are identical (%#)', async (candidate, expected, text) => {
-  const outputs = ['report', 'markdown', 'junit', 'history'].map((flag) => [`--${flag}`, join(folder, flag + expected)]);
+  const outputs = ['report', 'markdown', 'junit', 'history'].map((flag) => [
+    `--${flag}`,
+    join(folder, flag + expected),
+  ]);
   const { exitCode, stdout, stderr } = await gate('', [manifest(BASE), candidate], '--details', ...outputs.flat());
   expect([exitCode, stdout]).toEqual([expected, expect.stringContaining(text)]);
   expect(stdout + stderr + outputs.map(([, path]) => readFileSync(path!, 'utf8')).join()).not.toContain('s3cret');
@@ -48,7 +51,10 @@ it('reports several candidates that need no measurement', async () => {
 });
 
 it('asks for a version if the file has no image tag', async () => {
-  expect(await gate('', [yaml(BASE), yaml(BASE)])).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('no image tag') });
+  expect(await gate('', [yaml(BASE), yaml(BASE)])).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('no image tag'),
+  });
 });
 
 describeWithPeers(['etcd'], 'a real etcd', () => {
@@ -69,7 +75,10 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     const { stdout } = await gate('', texts, '--time-budget=100s', '--json');
     expect(JSON.parse(stdout)).toMatchObject({
       verdict: 'pass',
-      differences: [{ name: 'etcd', baseline: '3.6.16', candidate: '3.6.17' }, { name: 'max-wals', candidate: '6', isTested: true }],
+      differences: [
+        { name: 'etcd', baseline: '3.6.16', candidate: '3.6.17' },
+        { name: 'max-wals', candidate: '6', isTested: true },
+      ],
     });
   });
 
@@ -78,7 +87,10 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     [{ 'experimental-max-wals': '1' }, 2, 'has no flag --experimental-max-wals'],
     [{ 'heartbeat-interval': '900' }, 1, 'does not start with the settings in'],
   ])('rejects %j before the measurement', async (settings, exitCode, message) => {
-    expect(await gate(etcd, [BASE, settings].map(manifest))).toMatchObject({ exitCode, stderr: expect.stringContaining(message) });
+    expect(await gate(etcd, [BASE, settings].map(manifest))).toMatchObject({
+      exitCode,
+      stderr: expect.stringContaining(message),
+    });
   });
 
   it('runs a workload with the settings of --config-file', async () => {

@@ -1,6 +1,7 @@
 /** Reads etcd's flags from a command line or a shell script, without running anything. */
 import { UsageError } from '../../../common/base/errors.ts';
 import type { Entry, EtcdConfig } from './config.ts';
+import { isSetting, variableSetting } from './setting-names.ts';
 
 const FLAG = /^--?([a-z][^=\s]*)(?:=(.*))?$/is;
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
@@ -96,11 +97,19 @@ export function readCommand(
   // The argument can hold a secret.
   if (stray !== -1) throw new UsageError(`etcd's argument ${stray + 1} is not a flag: write it as --NAME=VALUE`);
   const launcher = before.filter((word) => !ASSIGNMENT.test(word) && !['exec', 'export', 'env'].includes(word));
+  // The flags already show the values of these variables.
+  const inlined: string[] =
+    command
+      .slice(start + 1)
+      .join(' ')
+      .match(/(?<=\$[({]?)\w+/g) ?? [];
   // Another path can hold another version.
   const program = command[start]!.replace(/^(\/usr(\/local)?\/bin\/)?etcd$/, '');
   return {
     flags: parseFlags(args),
-    variables: [...variables],
+    variables: [...variables].filter(
+      ([name]) => !inlined.includes(name) || name.startsWith('GO') || isSetting(variableSetting(name)),
+    ),
     details: [{ name: 'startup command', value: [...launcher, program].join(' '), affectsPerformance: true }],
   };
 }

@@ -38,8 +38,7 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const words = command.filter((word) => !ARGUMENTS_VARIABLE.test(word.replace(/^\$/, '')));
   const read = readCommand([...(words.length > 0 ? words : ['etcd']), ...appended, ...flags], variables);
   return {
-    flags: read.flags,
-    variables: read.variables.filter(([name]) => !ARGUMENTS_VARIABLE.test(name)),
+    ...read,
     details: [...read.details, ...listDetails(directives, RELEVANT_DIRECTIVE)],
   };
 }

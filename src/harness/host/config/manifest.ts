@@ -4,6 +4,7 @@ import {
   asEntries,
   asList,
   asMapping,
+  assertSpelling,
   asText,
   type Detail,
   type EtcdConfig,
@@ -15,7 +16,7 @@ import { variableSetting } from './setting-names.ts';
 const ETCD_IMAGE = /(^|[/-])etcd(-(amd64|arm64))?([:@][^/]*)?$/;
 /** The fields of a workload, pod or container that decide which CPU, memory, disk and network etcd gets. */
 const RELEVANT_FIELD =
-  /^(replicas|volumeClaimTemplates|resources|hostNetwork|runtimeClassName|nodeName|nodeSelector|affinity|topologySpreadConstraints|initContainers|sidecars|lifecycle|envFrom)=/;
+  /^(replicas|volumeClaimTemplates|resources|hostNetwork|runtimeClassName|nodeName|nodeSelector|affinity|topologySpreadConstraints|initContainers|sidecars|lifecycle|envFrom|<<)=/;
 
 export function readManifest(document: Mapping): EtcdConfig | undefined {
   const { template, ...outer } = asMapping(document['spec']);
@@ -27,6 +28,7 @@ export function readManifest(document: Mapping): EtcdConfig | undefined {
     all.find(({ name }) => name === 'etcd');
   if (container === undefined) return undefined;
   const { command, args, env, image, resources, name: _name, ...fields } = container;
+  assertSpelling(Object.keys(fields), ['command', 'args', 'env', 'image', 'resources']);
   const words = [command, args].flatMap(asList).map(asText);
   const injected = asList(env)
     .map(asMapping)

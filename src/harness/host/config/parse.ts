@@ -11,7 +11,7 @@ import { isSetting, variableSetting } from './setting-names.ts';
 
 const READERS = [readManifest, readKubeadm, readTalos, readRancher, readEtcdYaml];
 /** Other documents that can configure etcd or its disk, such as a ConfigMap with its variables. */
-const RELEVANT_DOCUMENT = /^\w*(Etcd|Volume|StorageClass|LimitRange)|ETCD_/;
+const RELEVANT_DOCUMENT = /^\w*(Etcd|Volume|StorageClass|LimitRange)|ETCD_|\bmachine=/;
 
 /** Throws UsageError if the text is no etcd configuration. */
 export function parseConfig(text: string): EtcdConfig {

@@ -1,5 +1,5 @@
 /** Reads and validates a configuration file that the user names. */
-import { UsageError } from '../../../common/base/errors.ts';
+import { nearest, UsageError } from '../../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { assertSpelling, type Entry, type EtcdConfig } from './config.ts';
@@ -69,5 +69,9 @@ function assertKnownSettings({ flags = [], keys = [], variables = [] }: EtcdConf
     throw new UsageError(`unknown setting '${name}': see etcd --help`);
   }
   // Scripts and images have their own variables with this prefix, such as ETCD_VERSION.
-  assertSpelling(variables.map(([name]) => variableSetting(name)).filter(Boolean), SPELLINGS);
+  for (const [variable] of variables) {
+    const name = variableSetting(variable);
+    const meant = isSetting(name) ? undefined : nearest(name, SPELLINGS)?.toUpperCase().replaceAll('-', '_');
+    if (meant !== undefined) throw new UsageError(`unknown variable ${variable}: did you mean ETCD_${meant}?`);
+  }
 }

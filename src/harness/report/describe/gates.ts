@@ -147,7 +147,7 @@ function candidateTable(gates: Gates, metrics: readonly MetricName[]): DataTable
   const setting = /^[^\s=]+=/.exec(labels[0]!)?.[0];
   const isSweep = setting !== undefined && labels.every((text) => text.startsWith(setting) && !text.includes(' '));
   const label = (index: number): string => labels[index]?.slice(isSweep ? setting.length : 0) ?? '–';
-  const corner = isSweep ? `Metric / ${setting.slice(0, -1)}` : 'Metric';
+  const corner = isSweep ? `Metric by ${setting.slice(0, -1)}` : 'Metric';
   const bestColumn = (cell: string): string[] => (hasBest(gates, metrics) ? [cell] : []);
   const rows = metrics.map((metric): Cell[] => {
     const { name, format } = shownMetric(metric);
