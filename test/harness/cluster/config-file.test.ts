@@ -11,6 +11,7 @@ import { isSetting } from '../../../src/harness/host/config/setting-names.ts';
 import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/settings-text.ts';
 import { ALIASES, FLAGS } from '../../../src/server/config/flags.ts';
 import { CONFIG_FORMATS } from '../../support/config-files.ts';
+import { candidateLabels } from '../../../src/harness/report/describe/gate-differences.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-config-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -126,6 +127,7 @@ it.each([
   ['etcd-args: [max-wals=1]', 'did you mean etcd-arg'],
   ['etcd-arg: [initial-cluster-token s3cret]', 'NAME=VALUE'],
   ['datastore-endpoint: mysql://a:s3cret@db', 'does not run etcd'],
+  ['etcd:\n\tlocal: s3cret', 'the tab at line 2'],
   ['token: *s3cret', 'not valid YAML'],
   ['a: 1\n---\ntoken: s3cret: b', 'at line 3'],
 ])('rejects %j without quoting a value', (text, message) => {
@@ -171,6 +173,21 @@ it.each([
   ]);
   expect(Object.fromEntries(kinds)).toEqual(expected);
   expect(JSON.stringify(differences)).not.toContain('s3cret');
+});
+
+it('labels candidates by their settings, or by their files if those are too long', () => {
+  const texts = ['max-wals: 2', 'name: a', 'backend-batch-limit: 5000\nsnapshot-count: 5000'];
+  const documents = texts.map((text, i) => ({
+    baseline: { target: 'etcd config=old' },
+    candidate: { target: `etcd config=new${i}` },
+    differences: listDifferences(apply('max-wals: 1'), apply(text)),
+  }));
+  expect(candidateLabels({ documents, notMeasured: ['etcd tls'] })).toEqual([
+    'max-wals=2',
+    'max-wals=unset',
+    'config=new2',
+    'tls',
+  ]);
 });
 
 describe('a started member', () => {

@@ -75,7 +75,9 @@ function parsePart(text: string, linesBefore: number): unknown {
   } catch (error) {
     const message = errorMessage(error);
     if (!message.includes('not valid YAML')) throw error;
-    const problem = /the key "[\w+-]+"/.exec(message)?.[0].concat(' is set twice') ?? 'not valid YAML';
+    const problem =
+      /the key "[\w+-]+"/.exec(message)?.[0].concat(' is set twice') ??
+      (message.includes('Tabs') ? 'YAML does not allow the tab' : 'not valid YAML');
     const line = /at line (\d+)/.exec(message)?.[1];
     throw new UsageError(line === undefined ? problem : `${problem} at line ${linesBefore + Number(line)}`);
   }

@@ -4,8 +4,8 @@ import type { ResultOf } from '../../results/result.ts';
 import type { Item } from '../blocks.ts';
 import { gateSummary } from './gate-summary.ts';
 
-/** A candidate with more differences is labeled by its file. */
-const MAX_LABEL_SETTINGS = 2;
+/** Half a terminal line. If several settings need more, the candidate is labeled by its file. */
+const MAX_LABEL_CHARS = 40;
 
 export const UNTESTED_STEP =
   'Test the remaining differences on two running clusters, with --baseline HOST:PORT --candidate HOST:PORT';
@@ -53,7 +53,8 @@ export function candidateLabels({ documents, notMeasured }: ResultOf<'gates'>): 
       .map(({ name, baseline, candidate }) =>
         (baseline ?? candidate) === undefined ? name : `${name}=${candidate ?? 'unset'}`,
       );
-    if (settings.length > 0 && settings.length <= MAX_LABEL_SETTINGS) return settings.join(' ');
+    const label = settings.join(' ');
+    if (settings.length === 1 || (label !== '' && label.length <= MAX_LABEL_CHARS)) return label;
     const own = target.split(/\s+/).filter((word) => !shared.includes(word));
     return own.map((word) => word.replace(/^--?/, '')).join(' ') || target;
   });
