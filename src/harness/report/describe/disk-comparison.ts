@@ -182,7 +182,7 @@ function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
   // The plan spells out a short name, such as nvme.
   const named = planned.map(({ name, offer }, i) => costs.rows[i]!.with(0, { mark: offer!.verdict, text: name }));
   const basis =
-    'A capacity plan for these workloads chooses the disk. Unlike the simulation, it includes backend commits and growth, and does not depend on this host.';
+    'The recommendation comes from this capacity plan, which includes backend commits and growth. The fsync p99 here is that of the model alone. The grid adds the workload and the scheduling delays of the simulating host.';
   return section(
     'Storage cost',
     table({ ...costs, rows: named }),
