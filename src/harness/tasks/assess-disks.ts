@@ -5,6 +5,7 @@ import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
 import { readFreeBytes } from '../cluster/index.ts';
+import { parseFlags } from '../host/config/command.ts';
 import { attempt } from '../host/tree.ts';
 import { LONG_WORKLOAD_S } from '../judge/run/disks.ts';
 import type { ResultOf } from '../report/index.ts';
@@ -24,7 +25,14 @@ export function listComparedDisks(
   { presetFlags = [] }: TaskContext,
 ): ComparedDisk[] | undefined {
   if (paths.length > 1) {
-    const given = { '--disk-model': args.diskModel, '--endpoints': args.endpoints, '--data-root': args.dataRoot };
+    const memberFlags = new Map(parseFlags(args.etcdFlag));
+    const given = {
+      '--data-dir': memberFlags.get('data-dir'),
+      '--wal-dir': memberFlags.get('wal-dir'),
+      '--disk-model': args.diskModel,
+      '--endpoints': args.endpoints,
+      '--data-root': args.dataRoot,
+    };
     const [flag] = Object.entries(given).find(([name, value]) => value && !presetFlags.includes(name)) ?? [];
     if (flag)
       throw new UsageError(

@@ -58,6 +58,7 @@ it.each([
   ['ROOT/a ROOT/missing', /missing does not exist/],
   ['ROOT/a ROOT/a/', /given twice/],
   ['ROOT/a ROOT/b --disk-model gp3', /remove --disk-model/],
+  ['ROOT/a ROOT/b --etcd-flag=--wal-dir=ROOT', /remove --wal-dir/],
   ['ROOT/a ROOT/b --data-root ROOT', /remove --data-root/],
 ])('refuses assess %s before the first step', async (flags, message) => {
   const { stderr, exitCode } = await call(`assess ${flags} --output ROOT/out`);
@@ -79,6 +80,7 @@ it('writes a report for a plan that links to no other file', async () => {
   ];
   for (const page of pages) {
     expect(page).toMatch(/Ordered and measured.*3,000.*Capacity plan/s);
+    expect(page).not.toMatch(/>Memory<\/th>(<td[^\n]*?)>unknown</);
     const links = [...page.matchAll(/href="(?!https:)([^"]*)"/g)].map(([, link]) => link);
     expect(links.filter((link) => !page.includes(`id="${link.slice(1)}"`))).toEqual([]);
   }

@@ -83,7 +83,9 @@ function serverText(run: Run): string {
 export function undersizedWorkloads(runs: readonly Run[]): Item[] {
   const texts = runs.flatMap((run) => {
     const { warnings = [], profile, total, schedule } = run;
-    const short = warnings.filter(({ code }) => ['fewer-jobs', 'silent-source'].includes(code)).map(({ text }) => text);
+    const short = warnings
+      .filter(({ code }) => ['fewer-jobs', 'silent-source', 'missing-objects'].includes(code))
+      .map(({ text }) => text);
     if (!fellBehind(run)) return short;
     return [
       ...short,

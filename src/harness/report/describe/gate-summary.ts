@@ -153,7 +153,7 @@ function explainInterval(result: MetricResult): string | undefined {
 }
 
 /** Rows that lack the same evidence share a note. */
-function missingEvidenceTexts(rows: readonly MetricResult[]): string[] {
+export function missingEvidenceTexts(rows: readonly MetricResult[]): string[] {
   return [...new Set(rows.flatMap((result) => explainInterval(result) ?? []))].map((text) => {
     const names = rows.filter((result) => explainInterval(result) === text).map(metricLabel);
     return `${names.join('; ')}: ${text}`;

@@ -25,7 +25,7 @@ import { shownMetric } from '../metric.ts';
 import type { ReportOptions } from '../options.ts';
 import { acceptSection, profileDiffSection } from './gate-cause.ts';
 import { hasValues, metricChangeText, metricMark } from './gate-metric.ts';
-import { gateSummary, warningText } from './gate-summary.ts';
+import { gateSummary, missingEvidenceTexts, warningText } from './gate-summary.ts';
 import { sideText, toChartChange } from './gate.ts';
 import { AND, ifKnown, joined, reproduceSection } from './parts.ts';
 import {
@@ -184,6 +184,9 @@ function candidateNote(gate: GateDocument, label: string, metrics: readonly Metr
       [
         summaryWithDifferences(gate).text,
         ...warnings.map(warningText),
+        ...missingEvidenceTexts(
+          gate.results.filter(({ metric }) => gate.verdict === 'inconclusive' && metrics.includes(metric)),
+        ),
         tradeOff,
         ...differences.map(({ text }) => text),
       ],

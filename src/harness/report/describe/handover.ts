@@ -8,10 +8,10 @@ import { describePlan } from './plan.ts';
 import { checkMark } from './probe-answer.ts';
 import { mainCharts, runEvidence } from './run-evidence.ts';
 
-export function orderSection(plan: Plan, probe: Probe): Blocks {
+export function orderSection(plan: Plan, probe: Probe, host: Run['environment']): Blocks {
   const { order, diskSizeBytes } = plannedSize(plan);
   const disk = recommendedDisk(plan) ?? currentVolume(plan);
-  const { environment: host, volume } = probe;
+  const { volume } = probe;
   const checked = (label: string, id: string, ordered: string | undefined): Cell[] => {
     const check = checksOf(probe).find((other) => other.id === id);
     const format = (value: number): string => formatCheck(value, check?.unit ?? 'ms');
@@ -32,11 +32,11 @@ export function orderSection(plan: Plan, probe: Probe): Blocks {
     checked('Throughput', 'throughput', formatCheck(disk?.mibPerS ?? order.mibPerS, 'MiB/s')),
     checked('WAL fsync p99', 'wal-fsync', disk && `${formatMs(disk.syncP99Ms)} (expected)`),
     ['Disk', disk?.name ?? '–', joined([volume.model, volume.device, volume.filesystem], ', ') || 'unknown', '–'],
-    ['CPUs', String(instance?.cpus ?? order.cpus), ifKnown(host?.cpuLimit ?? host?.cpuCount, String) ?? 'unknown', '–'],
+    ['CPUs', String(instance?.cpus ?? order.cpus), ifKnown(host.cpuLimit ?? host.cpuCount, String) ?? 'unknown', '–'],
     [
       'Memory',
       formatBytes(instance?.memoryBytes ?? plannedSize(plan).machineMemoryBytes),
-      ifKnown(host?.memoryBytes, formatBytes) ?? 'unknown',
+      formatBytes(host.memoryBytes),
       '–',
     ],
   ];

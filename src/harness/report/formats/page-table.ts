@@ -37,12 +37,8 @@ export function tableHtml(table: DataTable, label = 'Table'): Html {
         ${row.map(cellHtml)}
       </tr>`,
   );
-  return html`<div
-      class="scroll${stacked && ' stacked'}${isGrid && ' grid'}"
-      tabindex="0"
-      role="region"
-      aria-label="${printable(label)}"
-    >
+  const classes = ['scroll', stacked && 'stacked', isGrid && 'grid'].filter(Boolean).join(' ');
+  return html`<div class="${classes}" tabindex="0" role="region" aria-label="${printable(label)}">
       <table>
         <thead>
           <tr>
