@@ -55,7 +55,9 @@ describe('an interruption', () => {
   });
 
   it('between two disk models is inconclusive', () => {
-    const disks = [{ model: 'gp3', run: buildRun({ durationS: 2 }), verdict: 'pass' as const }];
+    const disks = [
+      { model: 'gp3', run: buildRun({ durationS: 2, changes: { disk: undefined } }), verdict: 'pass' as const },
+    ];
     const comparison = withHeadline(diskComparison({ disks }, ['gp3', 'io2']));
     expect(comparison).toMatchObject({ verdict: 'inconclusive', reason: 'partial' });
     expect(renderJUnit(comparison)).toContain('Not measured: io2.');

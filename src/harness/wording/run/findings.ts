@@ -269,8 +269,11 @@ export function commonFindings(runs: readonly Run[]): Finding[] {
     .filter(({ code }, i) => all.findIndex((other) => other.code === code) === i)
     .map((worst) => {
       const affected = runs.filter(({ findings }) => findings.some(({ code }) => code === worst.code));
+      const { disk } = affected[0]!;
+      // A failed probe has its own cause, which must not be confused with that of the workloads.
       const appliesToAll =
-        affected.length === runs.length || (worst.code.startsWith('disk-') && affected[0]!.disk !== undefined);
+        (affected.length === runs.length && disk?.verdict !== 'fail') ||
+        (worst.code.startsWith('disk-') && disk !== undefined);
       return appliesToAll
         ? worst
         : { ...worst, title: `${worst.title} (${affected.map(({ profile }) => profile.name).join(', ')})` };
