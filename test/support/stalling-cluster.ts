@@ -8,14 +8,21 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withControl } from '../../src/harness/cluster/control/index.ts';
 import { memberFlags, planMembers } from '../../src/harness/cluster/spawned.ts';
-import { peerPath } from './peers.ts';
 
 export type Stall = 'pause' | 'freeze';
 export type StallingCluster = Awaited<ReturnType<typeof startStallingCluster>>;
 
 const portOf = (url: string) => Number(new URL(url).port);
 
-export async function startStallingCluster(electionMs: number, rttMs = 0) {
+interface Options {
+  readonly binary: string;
+  readonly electionMs: number;
+  readonly rttMs?: number;
+  /** A data directory for each member, which the caller removes. */
+  readonly dataDirs?: readonly string[];
+}
+
+export async function startStallingCluster({ binary, electionMs, rttMs = 0, dataDirs }: Options) {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-stalling-'));
   const spec = { kind: 'etcd', binary: '', members: 3, linkRttMs: 0 } as const;
   const plans = await planMembers(spec, root, 'http');
@@ -35,12 +42,14 @@ export async function startStallingCluster(electionMs: number, rttMs = 0) {
     }).listen(portOf(peerUrl), '127.0.0.1'),
   );
   const logs = plans.map(() => '');
-  const members = plans.map((plan, i) => {
-    const flags = memberFlags(plan, plans, [`--election-timeout=${electionMs}`]);
-    const child = spawn(peerPath('etcd'), flags, { stdio: ['ignore', 'ignore', 'pipe'], env: {} });
+  const start = (i: number) => {
+    const flags = memberFlags(plans[i]!, plans, [`--election-timeout=${electionMs}`]);
+    if (dataDirs) flags.push(`--data-dir=${dataDirs[i]}`);
+    const child = spawn(binary, flags, { stdio: ['ignore', 'ignore', 'pipe'], env: {} });
     child.stderr.on('data', (chunk: Buffer) => (logs[i] += chunk.toString()));
     return { child, exited: once(child, 'exit') };
-  });
+  };
+  const members = plans.map((_, i) => start(i));
   const termsLed = () =>
     logs.map((log) => [...log.matchAll(/became leader at term (\d+)/g)].map(([, term]) => Number(term)));
   const leader = () => {
@@ -61,6 +70,19 @@ export async function startStallingCluster(electionMs: number, rttMs = 0) {
       await sleep(ms);
       paused.kill('SIGCONT');
     },
+    /** Restarts one member after the other, and waits `gapMs` before each. */
+    async restartAll(signal: NodeJS.Signals, gapMs: number) {
+      for (const [i, { child, exited }] of members.entries()) {
+        await sleep(gapMs);
+        child.kill(signal);
+        await exited;
+        const { length } = logs[i]!;
+        members[i] = start(i);
+        while (isStarting(logs[i]!.slice(length), i)) await sleep(100);
+      }
+    },
+    /** When each election was won, as Unix time in ms. Needs the JSON log of etcd 3.5 or later. */
+    electedAtMs: () => [...logs.join('').matchAll(/"ts":"([^"]+)".*became leader at term/g)].map(([, ts]) => Date.parse(ts!)),
     async moveLeader() {
       const from = plans[members.findIndex(({ child }) => child === leader())]!;
       await withControl({ endpoints: [new URL(from.clientUrl).host] }, async (control) => {

@@ -23,7 +23,7 @@ import type { Timeline } from '../results/diagnosis/timeline.ts';
 import { pluralize, formatMs } from '../results/run/index.ts';
 import { explain } from '../wording/diagnosis/answer.ts';
 import { wordCheck } from '../wording/diagnosis/checks.ts';
-import { cacheChecksText, slowTailText, unloggedListsText } from '../wording/diagnosis/notes.ts';
+import { cacheChecksText, plannedRestartsText, slowTailText, unloggedListsText } from '../wording/diagnosis/notes.ts';
 import { atText, dayAndTime, nonEmptyTexts } from '../wording/diagnosis/phrases.ts';
 import { needText } from '../wording/settings.ts';
 import { raiseTimeoutStep } from '../wording/diagnosis/slowness.ts';
@@ -77,9 +77,9 @@ export function diagnose(
 }
 
 function toStoredTimeouts(found: DiagnosedTimeouts): Diagnosis['timeouts'] {
-  const { current, recommended, isRaised, need, rttMs, syncMs, silencesMs } = found;
+  const { current, recommended, isRaised, need, rttMs, syncMs, silences, state } = found;
   const optional = definedOf({ current, because: isRaised ? needText(need) : undefined, peerRttMs: rttMs });
-  return { ...optional, recommended, longestFsyncMs: syncMs, silencesMs: [...silencesMs] };
+  return { ...optional, recommended, longestFsyncMs: syncMs, silencesMs: silences.map(({ ms }) => ms), timeoutsInForceMs: silences.map(({ electionMs }) => electionMs), state };
 }
 
 /** Returns only the cause and its text, for `--watch`. */
@@ -92,6 +92,7 @@ function collectNotes(context: DiagnosisContext): string[] {
   const [tail] = slowTails(context);
   return nonEmptyTexts([
     tail && slowTailText(tail),
+    plannedRestartsText(context.plannedRestarts.map(({ member }) => member)),
     cacheChecksText(context.events),
     unloggedListsText(membersWithUnloggedLists(context)),
   ]);

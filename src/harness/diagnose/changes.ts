@@ -5,6 +5,7 @@ import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
 import { type KernelCounters, processCounterIncrease } from '../host/processes.ts';
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
 import { formatMs } from '../results/run/index.ts';
+import { ElectionCounter } from '../judge/elections.ts';
 
 type ToSample = (reading: Reading, t: number) => MemberSample;
 
@@ -15,6 +16,7 @@ type ToSample = (reading: Reading, t: number) => MemberSample;
 export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelCounters | undefined): ToSample {
   let withMetrics: Reading | undefined;
   let leader: bigint | undefined;
+  const elections = new ElectionCounter();
   let [kernelBefore, lastT] = [kernelAtStart, 0];
   return (reading, t) => {
     const {
@@ -31,6 +33,7 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
       return { ...when, answerMs: null, silentMs, error: `no response for ${formatMs(silentMs)}` };
     if (metricsError !== undefined && status === undefined) return { ...when, answerMs: null, error: metricsError };
     const leaderBefore = leader;
+    const term = status?.leader ? status.raftTerm : undefined;
     const process = kernel && kernelBefore && processBetween(kernelBefore, kernel);
     [leader, kernelBefore] = [status?.leader || leader, kernel];
     const answered = {
@@ -44,14 +47,20 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
       // The first reading has no deltas yet, but its response time can still reveal a stall.
       const changes = sampleBetween(withMetrics ?? reading, reading);
       withMetrics = reading;
-      return { ...answered, answerMs, ...changes };
+      const { leaderChanges, leadersSeen } = changes;
+      const byTerm = definedOf({
+        leaderChanges: leaderChanges === undefined ? undefined : elections.next(leaderChanges, term),
+        // Each term has at most one leader.
+        leadersSeen: leadersSeen && Math.min(leadersSeen, term ?? Infinity),
+      });
+      return { ...answered, answerMs, ...changes, ...byTerm };
     }
     return {
       ...answered,
       answerMs: pingMs,
       metricsError: `${metricsUrl}: ${metricsError}`,
       isLeader: status.leader === status.header?.memberId,
-      leaderChanges: leader === (leaderBefore ?? leader) ? 0 : 1,
+      leaderChanges: elections.next(leader === (leaderBefore ?? leader) ? 0 : 1, term),
       appliedIndex: status.raftAppliedIndex,
       databaseBytes: status.dbSize,
       inUseBytes: status.dbSizeInUse,

@@ -1,18 +1,25 @@
 /** Selects the disk and network measurements that recommendations are based on. */
 import { diskVerdictOf, isMeasured } from '../results/run/index.ts';
-import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Verdict } from '../results/run/index.ts';
-import { linkRttMs } from './peer-rtt.ts';
+import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Settings, Verdict } from '../results/run/index.ts';
+import { isNetworkDelay, linkRttMs } from './peer-rtt.ts';
 import { toBuckets } from './run/timeline.ts';
 import { confirmTimesMs } from './run/time-spent.ts';
 import { longestFsyncMs, memberChecks } from './run/disks.ts';
 import { diskFsyncMs, longestProbedMs } from './disk/stored.ts';
 import { classifyBand } from './disk/percentile.ts';
 import type { Ruling } from './ruling.ts';
+import { toSettings } from './settings.ts';
+import { decidingStallMs } from './silences.ts';
 
 /** The input to the recommendation rules. */
 export interface AdviceInput {
   readonly run: MeasuredRun;
   readonly facts: Facts;
+}
+
+/** The settings that the run had, with the timeouts that the user has stated since. */
+export function currentSettings({ run, facts }: AdviceInput): Settings {
+  return { ...run.target.settings, ...toSettings(facts.timeouts) };
 }
 
 /** A duration in ms and its origin. `isInterpolated` marks values from etcd's coarse histogram buckets. */
@@ -51,9 +58,14 @@ export function diskLatency({ run }: AdviceInput): DiskLatency | undefined {
 
 /** Returns the longest fsync attributable to the disk, in the probe or under load. */
 export function longestFsync(run: MeasuredRun): TimedEvidence {
-  const measured = longestFsyncMs(run);
-  const probed = run.disk && longestProbedFsync(run.disk);
-  return probed !== undefined && probed.measured > measured ? probed : { id: 'members-longest', measured };
+  const members = { id: 'members-longest', measured: longestFsyncMs(run) } as const;
+  return run.disk ? decidingStall([members, longestProbedFsync(run.disk)]) : members;
+}
+
+/** `stalls` must not be empty. */
+export function decidingStall(stalls: readonly TimedEvidence[]): TimedEvidence {
+  const ms = decidingStallMs(stalls.map(({ measured }) => measured));
+  return stalls.find(({ measured }) => measured === ms)!;
 }
 
 /** A host pause silences a leader just as an fsync does. Ignores the slow fsyncs of an inconclusive probe, because other processes may have caused them. */
@@ -63,7 +75,7 @@ export function longestProbedFsync(probe: Probe): TimedEvidence {
     verdict === 'inconclusive' ? 0 : longestProbedMs(probe),
     probe.hostDelays?.longestPauseMs ?? 0,
   ];
-  return { id: pauseMs > stallMs ? 'probed-pause' : 'probed-longest', measured: Math.max(stallMs, pauseMs), path };
+  return decidingStall([{ id: 'probed-longest', measured: stallMs, path }, { id: 'probed-pause', measured: pauseMs, path }]);
 }
 
 export function probedDiskLatency(probe: Probe): DiskLatency | undefined {
@@ -91,11 +103,19 @@ export function peerRtt({ run, facts }: AdviceInput): TimedEvidence | undefined 
   // Prefer timed reads: etcd's metric includes a busy member's response time and is updated only every 30 s.
   if (reads.length > 1 && reads.length >= run.target.members) {
     const [leaderMs, farthestMs] = [Math.min(...reads), Math.max(...reads)];
-    return { id: 'rtt', measured: Math.max(leaderMs, farthestMs - leaderMs), origin: 'reads' };
+    const measured = Math.max(leaderMs, farthestMs - leaderMs);
+    if (isNetworkDelay(measured, pingTimesMs(run))) return { id: 'rtt', measured, origin: 'reads' };
   }
   const metric = run.server.peerRttMs;
   if (isOnOneHost(run) || !isMeasured(metric)) return undefined;
   const isInterpolated = metric.buckets !== undefined;
   const measured = isInterpolated ? linkRttMs(toBuckets(metric)) : metric.mean;
   return { id: 'rtt', measured, origin: 'metric', isInterpolated };
+}
+
+function pingTimesMs({ samples = [] }: MeasuredRun): number[][] {
+  const timed = samples.filter(({ metrics }) => 'pingMs' in metrics);
+  return [...new Set(timed.map(({ member }) => member))].map((name) =>
+    timed.flatMap(({ member, metrics }) => (member === name ? metrics['pingMs']! : [])),
+  );
 }

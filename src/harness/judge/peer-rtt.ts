@@ -3,6 +3,7 @@
  * other opens a new connection each time, so it also times DNS and the TCP and TLS handshakes. Source: etcd 3.5 to 3.7, rafthttp.
  */
 import { type Buckets, quantileMs, quantileLowerBoundMs } from '../results/run/buckets.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 /**
  * The faster half of the samples measures the link. This quantile is that half's p90, and stays in it if the probe
@@ -31,4 +32,21 @@ export function linkRttMs(times: Buckets): number {
   const meanMs = (1_000 * times.sumS) / times.count;
   // Pasted metrics can lack the sum.
   return Math.min(meanMs || Infinity, quantileMs(times, linkQuantile(times)) ?? 0);
+}
+
+/** A follower's linearizable read passes between members four times, and can wait for a CPU each time. */
+const HOPS_PER_READ = 4;
+/** Assumed: with fewer reads from a member, one stall can delay them all. */
+const MIN_TIMED_READS = 5;
+
+/**
+ * Whether an RTT from timed reads can be the basis for timeouts. `localMs` has each member's response times for calls that need no
+ * peer: if these vary enough to explain the RTT, it shows a busy host. An RTT that the defaults cover needs no such proof.
+ */
+export function isNetworkDelay(rttMs: number, localMs: readonly (readonly number[])[]): boolean {
+  if (rttMs <= DEFAULT_THRESHOLDS.heartbeatDefault.value) return true;
+  return localMs.every((times) => {
+    const sorted = times.toSorted((a, b) => a - b);
+    return times.length >= MIN_TIMED_READS && HOPS_PER_READ * (sorted[times.length >> 1]! - sorted[0]!) < rttMs;
+  });
 }

@@ -2,6 +2,8 @@
 import type { Recommendation, Settings } from '../results/run/index.ts';
 import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+import { resolveKnown, type CurrentState } from '../results/current-state.ts';
+import { definedOf } from '../../common/base/defined.ts';
 
 /** etcd's defaults for the settings that must never be lowered. */
 export const NEVER_LOWERED_DEFAULTS: Readonly<Record<string, number>> = {
@@ -30,10 +32,55 @@ export function mustBeRaised({ setting, answer, need }: Recommendation): boolean
 
 export type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
 
+export type PartialTimeouts = { readonly [Name in keyof Timeouts]?: number | undefined };
+export type TimeoutState = Pick<CurrentState, keyof Timeouts | 'distribution'>;
+
+/** Defaults above etcd's. Source: k3s pkg/etcd/etcd.go, which RKE2 uses too; kubespray roles/etcd_defaults/defaults/main.yml. */
+const DISTRIBUTION_TIMEOUTS: Readonly<Record<string, Timeouts>> = {
+  k3s: { heartbeatMs: 500, electionMs: 5_000 },
+  rke2: { heartbeatMs: 500, electionMs: 5_000 },
+  kubespray: { heartbeatMs: 250, electionMs: 5_000 },
+};
+
+/** An unknown value is assumed to be the distribution's default, or the nearest one that etcd accepts beside the known value. */
+export function resolveTimeouts(sources: {
+  readonly given?: PartialTimeouts | undefined;
+  readonly observed?: PartialTimeouts | undefined;
+  readonly distribution?: string | undefined;
+}): TimeoutState {
+  const { given = {}, observed = {} } = sources;
+  const { heartbeatDefault, electionDefault, electionPerHeartbeat } = DEFAULT_THRESHOLDS;
+  const distribution = resolveKnown({ observed: sources.distribution, assumed: 'systemd' });
+  const defaults = DISTRIBUTION_TIMEOUTS[distribution.value];
+  const maxHeartbeatMs = Math.floor((given.electionMs ?? observed.electionMs ?? Infinity) / electionPerHeartbeat.value);
+  const heartbeatMs = resolveKnown({
+    given: given.heartbeatMs,
+    observed: observed.heartbeatMs,
+    assumed: Math.min(defaults?.heartbeatMs ?? heartbeatDefault.value, Math.max(1, maxHeartbeatMs)),
+  });
+  const electionMs = resolveKnown({
+    given: given.electionMs,
+    observed: observed.electionMs,
+    assumed: Math.max(defaults?.electionMs ?? electionDefault.value, heartbeatMs.value * electionPerHeartbeat.value),
+  });
+  return { heartbeatMs, electionMs, distribution };
+}
+
+export function timeoutValues({ heartbeatMs, electionMs }: Pick<TimeoutState, keyof Timeouts>): Timeouts {
+  return { heartbeatMs: heartbeatMs.value, electionMs: electionMs.value };
+}
+
 /** Unknown timeouts are assumed to be etcd's defaults. */
-export function timeoutsOf({ heartbeatIntervalMs, electionTimeoutMs }: Settings): Timeouts {
-  return {
-    heartbeatMs: heartbeatIntervalMs ?? DEFAULT_THRESHOLDS.heartbeatDefault.value,
-    electionMs: electionTimeoutMs ?? DEFAULT_THRESHOLDS.electionDefault.value,
-  };
+export function timeoutsOf({ heartbeatIntervalMs: heartbeatMs, electionTimeoutMs: electionMs }: Settings): Timeouts {
+  return timeoutValues(resolveTimeouts({ observed: { heartbeatMs, electionMs } }));
+}
+
+export function toSettings({ heartbeatMs, electionMs }: PartialTimeouts = {}): Settings {
+  return definedOf({ heartbeatIntervalMs: heartbeatMs, electionTimeoutMs: electionMs });
+}
+
+/** The timeouts that the user or a distribution chose. Empty if etcd's defaults are merely assumed. */
+export function chosenSettings(state: TimeoutState): Settings {
+  const isKnown = state.heartbeatMs.origin !== 'assumed' || state.electionMs.origin !== 'assumed';
+  return isKnown || state.distribution.value in DISTRIBUTION_TIMEOUTS ? toSettings(timeoutValues(state)) : {};
 }

@@ -1,10 +1,39 @@
 /** Finds the elections that a leader survived, and for how long it had been silent. */
 import { filterByKind, isNear, type MemberEvent } from '../results/diagnosis/events.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
-import { LEADER_READ_EVERY_MS, type MemberSample } from '../results/diagnosis/timeline.ts';
-import type { MeasuredRun, Settings } from '../results/run/index.ts';
-import { timeoutsOf } from './settings.ts';
-import { definedOf } from '../../common/base/defined.ts';
+import { LEADER_READ_EVERY_MS, MAX_SILENCE_MS, type MemberSample } from '../results/diagnosis/timeline.ts';
+import { latencyFromBuckets } from '../results/run/buckets.ts';
+import type { MeasuredRun } from '../results/run/index.ts';
+import { largest } from '../results/stats/index.ts';
+import { longestMs } from './disk/bounds.ts';
+import { runSamples } from './run/timeline.ts';
+import { timeoutsOf, type Timeouts } from './settings.ts';
+
+export interface Silence {
+  /** 0 if the length was not seen. */
+  readonly ms: number;
+  /** The election timeout that was in force, and proved too short. */
+  readonly electionMs: number;
+}
+
+type TimeoutsAt = (t: number) => Timeouts;
+
+/** A silence that caused an election lasted at least one timeout, even if it was not seen. */
+export function isOutage({ ms, electionMs }: Silence): boolean {
+  return ms === UNSEEN_MS ? electionMs >= MAX_SILENCE_MS : ms > MAX_SILENCE_MS;
+}
+
+/** The longest stall that a timeout should cover. If only outages could cause an election, returns the longest of those. */
+export function decidingStallMs(stallsMs: readonly number[]): number {
+  const coveredMs = largest(stallsMs.filter((ms) => ms <= MAX_SILENCE_MS), 0);
+  return coveredMs >= timeoutsOf({}).electionMs / 2 ? coveredMs : largest(stallsMs, 0);
+}
+
+/** An upper bound for a sample's longest WAL fsync, or a lower bound if its histogram has none. */
+export function sampledSyncMs({ syncs, longestSyncMs = 0 }: MemberSample): number {
+  const [minMs = 0, maxMs = longestSyncMs] = longestMs(syncs && latencyFromBuckets(syncs)) ?? [];
+  return Number.isFinite(maxMs) ? maxMs : minMs;
+}
 
 /** The length of a silence that only its election revealed. */
 const UNSEEN_MS = 0;
@@ -13,11 +42,8 @@ const NEAR_ELECTION_S = 15;
 /** Members are sampled at different times, so one can report a change this much later than another. */
 const SAMPLE_SKEW_S = 2;
 
-type LeaderSample = Pick<MemberSample, 't' | 'isLeader' | 'isRestarted' | 'leaderSilentMs'>;
-
 /** The shortest observed delay that can explain an election. A silence can begin before a read, and after a heartbeat was due. */
-function minSilenceMs(settings: Settings): number {
-  const { heartbeatMs, electionMs } = timeoutsOf(settings);
+function minSilenceMs({ heartbeatMs, electionMs }: Timeouts): number {
   return Math.max(electionMs / 2, electionMs - heartbeatMs - LEADER_READ_EVERY_MS);
 }
 
@@ -30,33 +56,48 @@ export function handoverTimes(samples: readonly Pick<MemberSample, 't' | 'handov
  * The silences in one member's answered samples. `changes` are the times of all leader changes. A leader that was asked to hand over
  * was not silent, however slow its reads were. One that was watched and kept answering shut down or exited.
  */
-export function sampledSilencesMs(
-  samples: readonly LeaderSample[],
+export function sampledSilences(
+  samples: readonly MemberSample[],
   changes: readonly number[],
-  settings: Settings,
+  timeoutsAt: TimeoutsAt,
   handovers: readonly number[],
-): number[] {
+): (Silence & { readonly endT: number })[] {
   const found = samples.slice(1).flatMap((after, i) => {
     const before = samples[i]!;
     const isDeposed = before.isLeader === true && after.isLeader === false;
     const hadChange = before.isLeader === true && changes.some((t) => t > before.t && t <= after.t + SAMPLE_SKEW_S);
     if (!isDeposed && !hadChange) return [];
     if (handovers.some((t) => t >= before.t - SAMPLE_SKEW_S && t <= after.t + 2 * SAMPLE_SKEW_S)) return [];
-    const watched = samples.flatMap(({ t, leaderSilentMs }) =>
-      t >= before.t - SAMPLE_SKEW_S && t <= after.t + NEAR_ELECTION_S ? (leaderSilentMs ?? []) : [],
+    const timeouts = timeoutsAt(before.t);
+    const near = samples.filter(({ t }) => t >= before.t - SAMPLE_SKEW_S && t <= after.t + NEAR_ELECTION_S);
+    // A read that was lost in an election waits on, although the member already hears its peers.
+    const rejoined = near.find(
+      ({ t, hasLeader, isLeader, leaderChanges }) => t >= after.t && hasLeader && (!isLeader || leaderChanges),
     );
-    if (watched.length === 0) return isDeposed && after.isRestarted !== true ? UNSEEN_MS : [];
-    return Math.max(...watched) >= minSilenceMs(settings) ? Math.max(...watched) : [];
+    const during = near.filter(({ t }) => t <= (rejoined?.t ?? Infinity));
+    const [longest] = during
+      .filter(({ leaderSilentMs }) => leaderSilentMs !== undefined)
+      .sort((a, b) => b.leaderSilentMs! - a.leaderSilentMs!);
+    if (longest ? longest.leaderSilentMs! < minSilenceMs(timeouts) : !isDeposed || after.isRestarted) return [];
+    const ms = silenceLengthMs(longest, largest(during.map(sampledSyncMs), 0), minSilenceMs(timeouts));
+    return { ms, electionMs: timeouts.electionMs, endT: (longest ?? after).t };
   });
-  return [...new Set(found)];
+  return [...new Map(found.map((silence) => [silence.endT, silence])).values()];
+}
+
+/** A read also waits for etcdmark's own process and for the election. An fsync that explains most of the wait is more exact. */
+function silenceLengthMs(longest: MemberSample | undefined, syncMs: number, minMs: number): number {
+  const waitMs = (longest?.leaderSilentMs ?? 0) - (longest?.lagMs ?? 0);
+  if (waitMs < minMs) return syncMs >= minMs ? syncMs : UNSEEN_MS;
+  return syncMs >= Math.max(minMs, waitMs / 2) ? Math.min(syncMs, waitMs) : waitMs;
 }
 
 /** The silences in logs. Only a leader logs a late heartbeat. Without one, it takes every member's log to show that none stopped. */
-export function loggedSilencesMs(
+export function loggedSilences(
   members: readonly MemberInfo[],
   events: readonly MemberEvent[],
-  settings: Settings,
-): number[] {
+  timeoutsAt: TimeoutsAt,
+): Silence[] {
   const stops = filterByKind(
     events,
     'crash',
@@ -70,31 +111,40 @@ export function loggedSilencesMs(
     'peer-down',
   );
   const late = filterByKind(events, 'late-heartbeat');
+  const syncs = filterByKind(events, 'slow-sync');
   return filterByKind(events, 'election').flatMap(({ t }) => {
-    const lateMs = Math.max(0, ...late.flatMap((event) => (isNear(event, t, NEAR_ELECTION_S) ? (event.ms ?? []) : [])));
+    const timeouts = timeoutsAt(t);
+    const { heartbeatMs, electionMs } = timeouts;
+    // A delay is logged when it ends, which can be long after the election.
+    const longestNearMs = (delays: readonly MemberEvent[]): number =>
+      largest(delays.flatMap(({ ms = 0, t: fromT, endT }) => t >= fromT - ms / 1_000 - NEAR_ELECTION_S && t <= endT + NEAR_ELECTION_S ? ms : []), 0);
+    const lateMs = longestNearMs(late);
     // etcd logs by how much the gap exceeded two heartbeat intervals.
-    if (lateMs >= minSilenceMs(settings)) return lateMs + timeoutsOf(settings).heartbeatMs;
+    if (lateMs >= minSilenceMs(timeouts)) return { ms: lateMs + heartbeatMs, electionMs };
     const hasAllLogs =
       members.length > 2 &&
       members.every(({ loggedFromT = Infinity }) => loggedFromT < t) &&
       filterByKind(events, 'log-end').every((end) => end.t >= t);
-    return hasAllLogs && !stops.some((stop) => isNear(stop, t, NEAR_ELECTION_S)) ? UNSEEN_MS : [];
+    if (!hasAllLogs || stops.some((stop) => isNear(stop, t, NEAR_ELECTION_S))) return [];
+    const syncMs = longestNearMs(syncs);
+    return { ms: syncMs >= minSilenceMs(timeouts) ? syncMs : UNSEEN_MS, electionMs };
   });
 }
 
 /** A profile that pauses or kills members causes its elections on purpose. */
-export function runSilencesMs({ samples = [], events = [], target }: MeasuredRun): number[] {
+export function runSilences(run: MeasuredRun): Silence[] {
+  const { events = [], target } = run;
   if (events.some(({ kind }) => kind === 'fault')) return [];
   const changes = events.flatMap(({ kind, t }) => (kind === 'leader-change' ? t : []));
   if (changes.length === 0) return [];
-  const handovers = handoverTimes(samples.map(({ t, metrics }) => ({ t, handovers: metrics['handovers'] ?? 0 })));
+  const samples = runSamples(run);
+  const timeouts = timeoutsOf(target.settings ?? {});
+  const handovers = handoverTimes(samples);
   const found = [...new Set(samples.map(({ member }) => member))].flatMap((name) => {
-    const own = samples.flatMap(({ t, member, metrics: { isLeader, leaderSilentMs } }): LeaderSample[] =>
-      member === name ? [{ t, isLeader: isLeader === 1, ...definedOf({ leaderSilentMs }) }] : [],
-    );
-    return sampledSilencesMs(own, changes, target.settings ?? {}, handovers).filter((ms) => ms !== UNSEEN_MS);
+    const own = samples.filter(({ member, answerMs }) => member === name && answerMs !== null);
+    return sampledSilences(own, changes, () => timeouts, handovers).filter(({ ms }) => ms !== UNSEEN_MS);
   });
-  const isExplained = events.some(({ kind }) => kind === 'member-down') || handovers.length > 0;
+  const isExplained = samples.some(({ answerMs, isRestarted }) => answerMs === null || isRestarted) || handovers.length > 0;
   // A run stops at the first election, whose silence may have begun before the run did.
-  return found.length > 0 || isExplained ? found : [UNSEEN_MS];
+  return found.length > 0 || isExplained ? found : [{ ms: UNSEEN_MS, electionMs: timeouts.electionMs }];
 }

@@ -1,6 +1,8 @@
 /** Recommends the heartbeat interval and election timeout from the peer RTT and the times for which the leader was silent. */
 import { isMeasured, type PeerRtt, type Probe, type Settings } from '../results/run/index.ts';
 import {
+  currentSettings,
+  decidingStall,
   diskLatency,
   isOnOneHost,
   longestProbedFsync,
@@ -14,7 +16,7 @@ import {
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice, type Timeouts, timeoutsOf } from './settings.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
-import { runSilencesMs } from './silences.ts';
+import { isOutage, runSilences, type Silence } from './silences.ts';
 import { MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
 import { largest } from '../results/stats/index.ts';
 
@@ -63,12 +65,12 @@ export interface TimeoutFacts {
   readonly rttMs: number | undefined;
   /** The longest fsync, during which a leader sends no heartbeats. */
   readonly syncMs: number;
-  /** For each election that the leader survived, how long it was silent; 0 if that was not seen. */
-  readonly silencesMs: readonly number[];
+  /** One for each election that the leader survived. */
+  readonly silences: readonly Silence[];
 }
 
 /** The facts of a run or of probes, with their origins. */
-interface TimeoutInput extends Pick<TimeoutFacts, 'settings' | 'silencesMs'> {
+interface TimeoutInput extends Pick<TimeoutFacts, 'settings' | 'silences'> {
   /** The settings that the members ran with. */
   readonly current: Settings;
   readonly rtt: TimedEvidence | undefined;
@@ -79,7 +81,8 @@ interface TimeoutInput extends Pick<TimeoutFacts, 'settings' | 'silencesMs'> {
 
 export function timeouts(context: AdviceInput): TimeoutAdvice[] {
   const { run } = context;
-  const { kind, settings: current = {} } = run.target;
+  const { kind } = run.target;
+  const current = currentSettings(context);
   // Default values on members started for the run are not a user's choice.
   const hasDefaults =
     current.heartbeatIntervalMs === heartbeatDefault.value && current.electionTimeoutMs === electionDefault.value;
@@ -90,7 +93,7 @@ export function timeouts(context: AdviceInput): TimeoutAdvice[] {
     unknown: { id: run.target.members === 1 ? 'one-member' : isOnOneHost(run) ? 'one-machine' : 'no-rtt' },
     disk: diskLatency(context),
     longest: longestFsync(run),
-    silencesMs: runSilencesMs(run),
+    silences: runSilences(run),
   });
 }
 
@@ -105,11 +108,11 @@ export function timeoutsForPeers(probes: readonly Probe[], peers: readonly Probe
   return adviseTimeouts({
     current: {},
     settings: {},
-    silencesMs: [],
+    silences: [],
     rtt: farthest && { id: 'probed-rtt', measured: farthest.rtt.meanMs, ...farthest, peers: size },
     unknown: peers[0] ? { id: 'local-peers', port: peers[0].address.split(':').at(-1)! } : { id: 'no-rtt' },
     disk: probedDiskLatency(slowest),
-    longest: probes.map(longestProbedFsync).reduce((a, b) => (b.measured > a.measured ? b : a)),
+    longest: decidingStall(probes.map(longestProbedFsync)),
   });
 }
 
@@ -133,23 +136,23 @@ function isLoopback(address: string): boolean {
 }
 
 function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
-  const { current, settings, rtt, unknown, disk, longest, silencesMs } = context;
+  const { current, settings, rtt, unknown, disk, longest, silences } = context;
   const { heartbeatIntervalMs = null, electionTimeoutMs = null } = current;
-  const facts = { settings, rttMs: rtt?.measured, syncMs: longest.measured, silencesMs };
+  const facts = { settings, rttMs: rtt?.measured, syncMs: longest.measured, silences };
   const heartbeat = { id: 'heartbeat-interval', need: heartbeatNeed(rtt?.measured, settings) } as const;
   const need = electionNeed(heartbeat.need.needed, facts);
   const id = need.id === 'stall' && longest.id === 'probed-pause' ? 'pause' : need.id;
   const election = { id: 'election-timeout', need: { ...need, id } } as const;
   const electionFor = (syncMs: number): number => plannedTimeouts(0, syncMs, settings).electionMs;
   const isRaisedByDisk = electionFor(longest.measured) > electionFor(0);
-  const faults: TimeoutEvidence[] = isRaisedByDisk ? [longest] : [];
+  const faults: TimeoutEvidence[] = isRaisedByDisk || longest.measured > MAX_SILENCE_MS ? [longest] : [];
   if (disk !== undefined && disk.band !== 'healthy' && !disk.isUndecided) faults.push(disk.evidence);
   // Longer timeouts hide a slow disk, so this comes before any advice to raise them.
   if (faults.some((fault) => fault.id !== 'probed-pause')) faults.push({ id: 'fix-disk' });
-  const silentMs = longestSilenceMs(silencesMs);
+  const silentMs = longestSilenceMs(silences);
   if (silentMs !== undefined) faults.push({ id: 'election', measured: silentMs });
   if (rtt !== undefined) {
-    const { heartbeatMs, electionMs } = plannedTimeouts(rtt.measured, longest.measured, settings, silencesMs);
+    const { heartbeatMs, electionMs } = plannedTimeouts(rtt.measured, longest.measured, settings, silences);
     const because: TimeoutEvidence[] = [...faults, rtt, { id: 'heartbeat', measured: heartbeatMs }];
     return [
       { ...heartbeat, ...compareValues(heartbeatIntervalMs, heartbeatMs), because: [...faults, rtt] },
@@ -178,15 +181,15 @@ export function plannedTimeouts(
   rttMs: number,
   syncMs: number,
   settings: Settings,
-  silencesMs: readonly number[] = [],
+  silences: readonly Silence[] = [],
 ): Timeouts {
   const heartbeatMs = recommendHeartbeat(rttMs, settings);
-  return { heartbeatMs, electionMs: recommendElection(heartbeatMs, { settings, rttMs, syncMs, silencesMs }) };
+  return { heartbeatMs, electionMs: recommendElection(heartbeatMs, { settings, rttMs, syncMs, silences }) };
 }
 
 /** The longest silence that a timeout should cover. Undefined if none caused an election. */
-function longestSilenceMs(silencesMs: readonly number[]): number | undefined {
-  const short = silencesMs.filter((ms) => ms <= MAX_SILENCE_MS);
+function longestSilenceMs(silences: readonly Silence[]): number | undefined {
+  const short = silences.flatMap((silence) => (isOutage(silence) ? [] : silence.ms));
   return short.length === 0 ? undefined : largest(short);
 }
 
@@ -208,44 +211,48 @@ function heartbeatNeed(rttMs: number | undefined, settings: Settings): TimeoutNe
 
 /** Keeps a longer current value, because it may be deliberate. */
 function recommendElection(heartbeatMs: number, facts: TimeoutFacts): number {
-  const { settings, syncMs, silencesMs } = facts;
-  const isSufficient =
-    longestSilenceMs(silencesMs) === undefined &&
-    timeoutsOf(settings).electionMs >= (heartbeatMs + syncMs) * keptElectionPerStall.value;
+  const { settings } = facts;
+  const isSufficient = silenceNeeds(heartbeatMs, facts, keptElectionPerStall.value).every(
+    ({ needed }) => needed <= timeoutsOf(settings).electionMs,
+  );
   const { needed } = minElectionTimeout(heartbeatMs, facts, isSufficient ? 0 : electionPerStall.value);
   return Math.max(settings.electionTimeoutMs ?? 0, needed);
 }
 
 /** A timeout that must be raised gets a larger margin than one that is kept. */
 export function electionNeed(neededHeartbeatMs: number, facts: TimeoutFacts): TimeoutNeed {
-  const { settings, rttMs, syncMs, silencesMs } = facts;
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs ?? 0, syncMs, settings, silencesMs);
+  const { settings, rttMs, syncMs, silences } = facts;
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs ?? 0, syncMs, settings, silences);
   const isKept = electionMs === settings.electionTimeoutMs;
   const countedMs = isKept ? Math.min(neededHeartbeatMs, heartbeatMs) : heartbeatMs;
   const minimum = minElectionTimeout(countedMs, facts, keptElectionPerStall.value);
   const needed = isKept ? Math.min(electionMs, minimum.needed) : electionMs;
-  if (minimum.id === 'default' && silencesMs.some((ms) => ms > MAX_SILENCE_MS))
+  if (minimum.id === 'default' && (syncMs > MAX_SILENCE_MS || silences.some(isOutage)))
     return { id: 'outage', measured: MAX_SILENCE_MS, needed };
   return { ...minimum, id: isKept && rttMs === undefined ? 'no-rtt' : minimum.id, needed };
 }
 
-/** Returns the minimum election timeout. A follower waits for a silence plus the heartbeat interval in which it began. */
+/** A follower waits for a silence plus the heartbeat interval in which it began. No timeout should cover an outage. */
+function silenceNeeds(heartbeatMs: number, { syncMs, silences }: TimeoutFacts, perStall: number): TimeoutNeed[] {
+  const coverMs = (ms: number): number => (heartbeatMs + ms) * perStall;
+  const elections = silences
+    .filter((silence) => !isOutage(silence))
+    .sort((a, b) => b.ms - a.ms)
+    .map(({ ms, electionMs }): TimeoutNeed => {
+      const doubledMs = Math.min(TIMEOUTS_AFTER_ELECTION * electionMs, coverMs(MAX_SILENCE_MS));
+      return { id: 'election', measured: ms, needed: Math.max(coverMs(ms), doubledMs) };
+    });
+  return syncMs > MAX_SILENCE_MS ? elections : [...elections, { id: 'stall', measured: syncMs, needed: coverMs(syncMs) }];
+}
+
 function minElectionTimeout(heartbeatMs: number, facts: TimeoutFacts, perStall: number): TimeoutNeed {
-  const { settings, rttMs = 0, syncMs, silencesMs } = facts;
+  const { rttMs = 0, syncMs } = facts;
   const needs: TimeoutNeed[] = [
     { id: 'default', measured: syncMs, needed: electionDefault.value },
     { id: 'round-trips', measured: rttMs, needed: rttMs * electionPerRtt.value },
     { id: 'heartbeats', measured: heartbeatMs, needed: heartbeatMs * electionPerHeartbeat.value },
-    { id: 'stall', measured: syncMs, needed: (heartbeatMs + syncMs) * perStall },
+    ...silenceNeeds(heartbeatMs, facts, perStall),
   ];
-  const silentMs = longestSilenceMs(silencesMs);
-  if (silentMs !== undefined) {
-    const needed = Math.max(
-      (heartbeatMs + silentMs) * perStall,
-      TIMEOUTS_AFTER_ELECTION * timeoutsOf(settings).electionMs,
-    );
-    needs.unshift({ id: 'election', measured: silentMs, needed });
-  }
   const need = needs.reduce((largestSoFar, need) => (need.needed > largestSoFar.needed ? need : largestSoFar));
   return { ...need, needed: roundToHeartbeats(need.needed, heartbeatMs) };
 }

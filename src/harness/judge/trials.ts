@@ -4,6 +4,7 @@ import type { TriedTimeouts } from '../results/documents.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { roundToHeartbeats, type TimeoutFacts } from './timeouts.ts';
 import type { Timeouts } from './settings.ts';
+import { isOutage, type Silence } from './silences.ts';
 
 /** Each round replays one silence and kills one leader. Assumed: ten failovers give a stable median. */
 export const ROUNDS = 10;
@@ -11,15 +12,22 @@ export const ROUNDS = 10;
 /** Followers wait for one to two timeouts, so this is the middle of the silences that may or may not cause an election. */
 const UNSEEN_SILENCE_PER_TIMEOUT = 1.5;
 
+/** True if there are silences to replay, but none of their lengths was seen. */
+export function isSilenceAssumed(silences: readonly Silence[]): boolean {
+  const covered = silences.filter((silence) => !isOutage(silence));
+  return covered.length > 0 && covered.every(({ ms }) => ms === 0);
+}
+
 /** The silences to replay, longest first. A measured one can have begun up to one read earlier. No timeout should cover an outage. */
 export function silencesToReplayMs(
-  { syncMs, silencesMs }: Pick<TimeoutFacts, 'syncMs' | 'silencesMs'>,
-  current: Timeouts,
+  { syncMs, silences }: Pick<TimeoutFacts, 'syncMs' | 'silences'>,
 ): number[] {
-  const measured = silencesMs.flatMap((ms) => (ms > 0 && ms <= MAX_SILENCE_MS ? ms + LEADER_READ_EVERY_MS : []));
-  const unseen =
-    measured.length === 0 && silencesMs.includes(0) ? [UNSEEN_SILENCE_PER_TIMEOUT * current.electionMs] : [];
-  const stalls = syncMs >= DEFAULT_THRESHOLDS.heartbeatDefault.value ? [syncMs] : [];
+  const covered = silences.filter((silence) => !isOutage(silence));
+  const measured = covered.flatMap(({ ms }) => (ms > 0 ? ms + LEADER_READ_EVERY_MS : []));
+  const unseen = isSilenceAssumed(silences)
+    ? covered.map(({ electionMs }) => Math.min(MAX_SILENCE_MS, UNSEEN_SILENCE_PER_TIMEOUT * electionMs))
+    : [];
+  const stalls = syncMs >= DEFAULT_THRESHOLDS.heartbeatDefault.value && syncMs <= MAX_SILENCE_MS ? [syncMs] : [];
   return [...new Set([...measured, ...unseen, ...stalls].map(Math.round))].sort((a, b) => b - a).slice(0, ROUNDS);
 }
 

@@ -1,6 +1,6 @@
 /** Formats etcd settings as configuration snippets for each distribution. */
 import type { Recommendation } from '../results/run/index.ts';
-import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
+import { NEVER_LOWERED_DEFAULTS, resolveTimeouts } from '../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { withDefaults } from '../judge/timeouts.ts';
 
@@ -27,14 +27,8 @@ const [RETENTION, SNAPSHOT_COUNT] = ['auto-compaction-retention', 'snapshot-coun
 
 type Values = Readonly<Record<string, number | string>>;
 
-/**
- * Defaults above etcd's. Source: k3s pkg/etcd/etcd.go, which RKE2 uses too; kubespray roles/etcd_defaults/defaults/main.yml; openshift/api
- * operator/v1/types_etcd.go.
- */
+/** Defaults above etcd's, other than timeouts. Source: openshift/api operator/v1/types_etcd.go. */
 const DISTRIBUTION_DEFAULTS: Readonly<Partial<Record<SettingFormat, typeof NEVER_LOWERED_DEFAULTS>>> = {
-  k3s: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
-  rke2: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
-  kubespray: { [HEARTBEAT]: 250, [ELECTION]: 5000 },
   openshift: { [QUOTA]: 8 * 2 ** 30 },
 };
 
@@ -46,7 +40,9 @@ export function isTimeout({ setting }: AdvisedSetting): boolean {
 }
 
 function defaultsOf(format: SettingFormat): typeof NEVER_LOWERED_DEFAULTS {
-  return { ...NEVER_LOWERED_DEFAULTS, ...DISTRIBUTION_DEFAULTS[format] };
+  const { heartbeatMs, electionMs } = resolveTimeouts({ distribution: format });
+  const timeouts = { [HEARTBEAT]: heartbeatMs.value, [ELECTION]: electionMs.value };
+  return { ...NEVER_LOWERED_DEFAULTS, ...timeouts, ...DISTRIBUTION_DEFAULTS[format] };
 }
 
 /**

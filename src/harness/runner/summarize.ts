@@ -93,6 +93,7 @@ export function summarize(measured: RunMeasurements): RunParts {
     },
     server: {
       ...serverStats(log.readings.values(), total.completed + (warmup?.total.completed ?? 0)),
+      ...definedOf({ leaderChanges: log.elections() }),
       unseenMembers: listMembersWithoutMetrics(target, log),
       walSizeBytes: walSizeBytes(target.members) ?? null,
     },

@@ -54,6 +54,8 @@ type ApiTypes = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudg
     disk: string | Probe | readonly (string | Probe)[];
   } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
     whatIf: string | Optional<{ nodes: number; pods: number; jobs: number }>;
+    heartbeatInterval: number | string;
+    electionTimeout: number | string;
     jobs: number | string;
     quota: number | string;
     autoCompactionRetention: number | string;

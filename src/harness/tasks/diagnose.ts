@@ -23,6 +23,7 @@ import { measuredSeconds, inputFile } from './value-kinds.ts';
 import { readPrometheusHistory, PROMETHEUS_OPTIONS } from './prometheus-options.ts';
 import type { Thresholds } from '../judge/thresholds.ts';
 import { CLUSTER_OPTIONS, clusterSettings } from './target-options.ts';
+import { givenTimeouts, TIMEOUT_OPTIONS } from './timeout-options.ts';
 
 export const DIAGNOSE_OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -35,6 +36,7 @@ export const DIAGNOSE_OPTIONS = {
   },
   limits: limitOption,
   strictCommits: STRICT_OPTION,
+  ...TIMEOUT_OPTIONS,
   ...PROMETHEUS_OPTIONS,
 };
 
@@ -48,6 +50,7 @@ function resolveLimits({ limits, strictCommits }: DiagnoseArguments): Thresholds
 
 export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext): Promise<Diagnosis> {
   const { clock, signal, progress, argv, version } = context;
+  const given = { givenTimeouts: givenTimeouts(args) };
   const reading = { phase: 'reading logs', aboutS: 1 };
   const watching = { phase: 'watching', aboutS: args.durationS };
   progress.plan([...(args.log.length > 0 ? [reading] : []), ...(args.offline ? [] : [watching])]);
@@ -88,8 +91,9 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
     }
   }
   if (parts.length === 0) signal.throwIfAborted();
+  parts[0] = { ...parts[0]!, ...given };
   if (signal.aborted && parts.every(({ gaps = [] }) => gaps.length === 0))
-    parts[0] = { ...parts[0]!, gaps: [{ text: 'the diagnosis was interrupted', next: 'Run the command again.' }] };
+    parts[0] = { ...parts[0], gaps: [{ text: 'the diagnosis was interrupted', next: 'Run the command again.' }] };
   const about = { partial: signal.aborted, command: formatCommandLine(argv), environment: collectEnvironment(version) };
   return diagnose(parts, facts, about, resolveLimits(args));
 }
@@ -142,11 +146,12 @@ export async function watchCauses(
   const [windowS, limits] = [args.durationS, resolveLimits(args)];
   const { clock, signal, progress } = context;
   const connection = controlOptions(clusterSettings(args, context), context.signal);
+  const given = { givenTimeouts: givenTimeouts(args) };
   let last: Cause | undefined;
   let next: { readonly cause: Cause; readonly sinceS: number } | undefined;
   const onSecond = (timeline: Timeline): void => {
     progress.update({ phase: 'watching', elapsedS: timeline.durationS });
-    const answer = findCause(lastSeconds(timeline, windowS), limits);
+    const answer = findCause({ ...lastSeconds(timeline, windowS), ...given }, limits);
     if (answer.cause !== next?.cause) next = { cause: answer.cause, sinceS: timeline.durationS };
     const isSettled = timeline.durationS - next.sinceS >= MIN_STABLE_S;
     if (!isSettled || answer.cause === last || (answer.cause === 'unknown' && timeline.durationS < windowS)) return;

@@ -67,6 +67,8 @@ import { stoppedRun } from './conclude.ts';
 import { LostGeneratorError } from './knee.ts';
 import { INTERRUPTED } from '../results/run/run.ts';
 import { parseImage } from '../host/config/read-file.ts';
+import { toSettings } from '../judge/settings.ts';
+import { givenTimeouts, TIMEOUT_OPTIONS, timeoutFlags } from './timeout-options.ts';
 
 /** Workload options. `output` is optional because the API, unlike the commands, stores runs only on request. */
 export type LoadArguments<Table extends OptionTable = typeof LOAD_OPTIONS & typeof YOUR_CLUSTER> = Omit<
@@ -103,6 +105,7 @@ export const LOAD_OPTIONS = {
   ...NEIGHBOUR_OPTIONS,
   liveEtcdAtRisk: LIVE_ETCD_OPTION,
   peer: PEER_OPTIONS.peer,
+  ...TIMEOUT_OPTIONS,
   ...TARGET_OPTIONS,
 };
 
@@ -144,7 +147,7 @@ async function startTargetFor(
   const { kind, version, settings } = target;
   const members = target.members.map(({ name, clientUrl, pid, dataDir }) => ({ name, clientUrl, pid, dataDir }));
   log.info('target is ready', { kind, version, members, settings });
-  if (spec.kind === 'endpoints') return target;
+  if (spec.kind === 'endpoints') return { ...target, settings: { ...settings, ...toSettings(givenTimeouts(args)) } };
   // Real etcd needs no warm-up, and a warm-up would consume the backup's free pages.
   if (backup === undefined || kind === 'bundled') {
     progress.update({ phase: 'warming up the members', elapsedS: 0 });
@@ -203,7 +206,8 @@ export function withLoadSetup<Arguments extends LoadArguments, Outcome>(
 
 /** Replaces a configuration file with its settings, and a version with its binary. */
 async function resolveMembers(args: LoadArguments, context: TaskContext): Promise<Partial<LoadArguments>> {
-  const given = args.endpoints === undefined ? targetSpec(args, context) : undefined;
+  const etcdFlag = [...timeoutFlags(givenTimeouts(args), args.configFile !== undefined), ...args.etcdFlag];
+  const given = args.endpoints === undefined ? targetSpec({ ...args, etcdFlag }, context) : undefined;
   if (given === undefined || given.kind === 'endpoints') return {};
   const { spec, file } = loadMemberSettings(given, context);
   // A disk model needs the bundled server.

@@ -2,7 +2,10 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { DURATION_MS, parseInUnit } from '../../common/base/units.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { grouped, option, withRules, type ValueKind } from './options.ts';
+import { grouped, option, withRules, type ValueKind, type Values } from './options.ts';
+import { definedOf } from '../../common/base/defined.ts';
+import { resolveTimeouts, type PartialTimeouts } from '../judge/settings.ts';
+import { resolveConflicts } from './conflicts.ts';
 
 /** etcd does not start with fewer. Source: Validate in server/embed/config.go. */
 const MIN_HEARTBEATS_PER_ELECTION = 5;
@@ -44,3 +47,20 @@ export const TIMEOUT_OPTIONS = grouped('Your cluster', {
     },
   ),
 });
+
+type TimeoutArguments = Values<typeof TIMEOUT_OPTIONS>;
+
+/** Undefined if neither option is set. Throws UsageError if etcd would reject the pair. */
+export function givenTimeouts(args: TimeoutArguments): PartialTimeouts | undefined {
+  const { heartbeatInterval: heartbeatMs, electionTimeout: electionMs } = resolveConflicts(TIMEOUT_OPTIONS, args, {});
+  return (heartbeatMs ?? electionMs) === undefined ? undefined : definedOf({ heartbeatMs, electionMs });
+}
+
+/** The flags that start members with the given timeouts. A configuration file supplies the value that was not given. */
+export function timeoutFlags(given: PartialTimeouts | undefined, hasConfigFile: boolean): string[] {
+  if (given === undefined) return [];
+  const { heartbeatMs, electionMs } = resolveTimeouts({ given });
+  return Object.entries({ '--heartbeat-interval': heartbeatMs, '--election-timeout': electionMs }).flatMap(
+    ([flag, { value, origin }]) => (hasConfigFile && origin === 'assumed' ? [] : `${flag}=${value}`),
+  );
+}

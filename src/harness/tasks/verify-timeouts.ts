@@ -9,12 +9,12 @@ import { serializeModel } from '../../common/disk-models/index.ts';
 import { modelFromProbe } from '../assemble/disk-model.ts';
 import type { StartedSpec } from '../cluster/index.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
-import { longestFsync, longestProbedFsync, peerRtt } from '../judge/evidence.ts';
+import { currentSettings, longestFsync, longestProbedFsync, peerRtt } from '../judge/evidence.ts';
 import { longestPlannedSyncMs } from '../judge/plan/chosen.ts';
-import { runSilencesMs } from '../judge/silences.ts';
+import { decidingStallMs, isOutage, runSilences } from '../judge/silences.ts';
 import { farthestPeer, plannedTimeouts, type TimeoutFacts } from '../judge/timeouts.ts';
-import { timeoutsOf } from '../judge/settings.ts';
-import { alternativeTimeouts, ROUNDS, shortestHeldMs, silencesToReplayMs } from '../judge/trials.ts';
+import { chosenSettings, timeoutsOf, toSettings, type PartialTimeouts } from '../judge/settings.ts';
+import { alternativeTimeouts, isSilenceAssumed, ROUNDS, shortestHeldMs, silencesToReplayMs } from '../judge/trials.ts';
 import type { Diagnosis } from '../results/diagnosis/schema.ts';
 import { MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
 import type { Result, ResultOf } from '../results/result.ts';
@@ -22,19 +22,31 @@ import type { Probe, Run } from '../results/run/index.ts';
 import { AFTER_PAUSE_MS, tryTimeouts } from '../runner/try-timeouts.ts';
 import type { TaskContext } from './context.ts';
 import { sum } from '../results/stats/index.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 
 /** What to replay. `probe` is the disk that bundled members simulate. */
 export interface Observation extends TimeoutFacts {
   readonly probe?: Probe | undefined;
+  /** The election timeout in `settings` is a distribution's default, or follows from the heartbeat interval. */
+  readonly isAssumed?: boolean;
+}
+
+export function withGivenTimeouts(observed: Observation, given: PartialTimeouts = {}): Observation {
+  const isAssumed = observed.isAssumed === true && given.electionMs === undefined;
+  const settings = { ...observed.settings, ...toSettings(given) };
+  const { heartbeatMs, electionMs } = timeoutsOf(settings);
+  // A stored value that etcd would reject beside a given one is out of date.
+  const isValid = electionMs >= DEFAULT_THRESHOLDS.electionPerHeartbeat.value * heartbeatMs;
+  return { ...observed, isAssumed, settings: isValid ? settings : toSettings(given) };
 }
 
 export function observedInRuns(runs: readonly Run[]): Observation {
   const rttsMs = runs.flatMap((run) => peerRtt({ run, facts: run.facts ?? {} })?.measured ?? []);
   return {
-    settings: runs[0]!.target.settings ?? {},
+    settings: currentSettings({ run: runs[0]!, facts: runs[0]!.facts ?? {} }),
     rttMs: rttsMs.length === 0 ? undefined : Math.max(...rttsMs),
-    syncMs: Math.max(...runs.map((run) => longestFsync(run).measured)),
-    silencesMs: runs.flatMap(runSilencesMs),
+    syncMs: decidingStallMs(runs.map((run) => longestFsync(run).measured)),
+    silences: runs.flatMap(runSilences),
     probe: runs[0]!.disk,
   };
 }
@@ -49,15 +61,15 @@ export function observedIn(stored: Result): Observation | undefined {
     return { ...observedInProbes(stored.hosts.flatMap(({ probe }) => probe ?? [])), rttMs };
   }
   if (stored.kind !== 'plan') return undefined;
-  return { settings: {}, rttMs: stored.cluster?.peerRttMs, syncMs: longestPlannedSyncMs(stored), silencesMs: [] };
+  return { settings: {}, rttMs: stored.cluster?.peerRttMs, syncMs: longestPlannedSyncMs(stored), silences: [] };
 }
 
 function observedInProbes(probes: readonly Probe[]): Observation {
   return {
     settings: {},
     rttMs: farthestPeer(probes.flatMap(({ peers = [] }) => peers))?.rtt.meanMs,
-    syncMs: Math.max(0, ...probes.map((probe) => longestProbedFsync(probe).measured)),
-    silencesMs: [],
+    syncMs: decidingStallMs(probes.map((probe) => longestProbedFsync(probe).measured)),
+    silences: [],
   };
 }
 
@@ -66,12 +78,14 @@ function observedInDiagnosis({ timeouts }: Pick<Diagnosis, 'timeouts'>): Observa
     throw new UsageError(
       'this diagnosis is from an earlier release, which stored too little to replay: create a new one with etcdmark diagnose --json',
     );
-  const { current, peerRttMs, longestFsyncMs, silencesMs } = timeouts;
+  const { state, current, peerRttMs, longestFsyncMs, silencesMs, timeoutsInForceMs = [] } = timeouts;
+  const settings = state ? chosenSettings(state) : toSettings(current);
   return {
-    settings: definedOf({ heartbeatIntervalMs: current?.heartbeatMs, electionTimeoutMs: current?.electionMs }),
+    settings,
+    isAssumed: current === undefined,
     rttMs: peerRttMs,
     syncMs: longestFsyncMs,
-    silencesMs,
+    silences: silencesMs.map((ms, i) => ({ ms, electionMs: timeoutsInForceMs[i] ?? timeoutsOf(settings).electionMs })),
   };
 }
 
@@ -83,13 +97,13 @@ export async function verifyTimeouts(
   binary: string | undefined,
   { clock, signal, progress }: TaskContext,
 ): Promise<Verification> {
-  const { settings, rttMs, syncMs, silencesMs } = observed;
+  const { settings, rttMs, syncMs, silences } = observed;
   const current = timeoutsOf(settings);
-  const recommended = plannedTimeouts(rttMs ?? 0, syncMs, settings, silencesMs);
+  const recommended = plannedTimeouts(rttMs ?? 0, syncMs, settings, silences);
   const isUnchanged = current.heartbeatMs === recommended.heartbeatMs && current.electionMs === recommended.electionMs;
   const main = isUnchanged ? [current] : [current, recommended];
   const candidates = [...main, ...alternativeTimeouts(current, recommended)];
-  const replayedMs = silencesToReplayMs(observed, current);
+  const replayedMs = silencesToReplayMs(observed);
   const pausesMs = Array.from({ length: ROUNDS }, (_, i) => replayedMs[i % replayedMs.length] ?? 0);
   const watchS = sum(pausesMs, (ms) => ms + AFTER_PAUSE_MS) / 1_000;
   const slowestS = Math.max(...candidates.map(({ electionMs }) => electionMs)) / 1_000;
@@ -134,9 +148,9 @@ export async function verifyTimeouts(
         server: spec.kind,
         rounds: ROUNDS,
         silencesMs: replayedMs,
-        isSilenceAssumed: silencesMs.length > 0 && Math.max(...silencesMs) === 0,
-        isCurrentAssumed: settings.electionTimeoutMs === undefined,
-        hadOutage: silencesMs.some((ms) => ms > MAX_SILENCE_MS),
+        isSilenceAssumed: isSilenceAssumed(silences),
+        isCurrentAssumed: observed.isAssumed === true || settings.electionTimeoutMs === undefined,
+        hadOutage: syncMs > MAX_SILENCE_MS || silences.some(isOutage),
         hasDiskModel: probe !== undefined,
         ...definedOf({ peerRttMs: rttMs, shortestHeldMs: shortestHeldMs(trials) }),
       },

@@ -1,9 +1,14 @@
 /** Which elections count as silences of the leader, and the timeouts that follow from them. */
 import { describe, expect, it } from 'vitest';
-import { handoverTimes, loggedSilencesMs, sampledSilencesMs } from '../../../src/harness/judge/silences.ts';
+import { handoverTimes, loggedSilences, sampledSilences } from '../../../src/harness/judge/silences.ts';
 import { electionNeed, plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
 import { alternativeTimeouts, shortestHeldMs, silencesToReplayMs } from '../../../src/harness/judge/trials.ts';
 import type { MemberEvent } from '../../../src/harness/results/diagnosis/events.ts';
+
+const defaults = () => ({ heartbeatMs: 100, electionMs: 1_000 });
+const silencesOf = (lengthsMs: number[], electionMs = 1_000) => lengthsMs.map((ms) => ({ ms, electionMs }));
+const sampledSilencesMs = (samples: object[], changes: number[], handovers: number[]) =>
+  sampledSilences(samples, changes, defaults, handovers).map(({ ms }) => ms);
 
 describe('samples', () => {
   const leader = { t: 1, isLeader: true };
@@ -38,6 +43,10 @@ describe('samples', () => {
     ['a requested handover in Prometheus', [leader, { t: 31, isLeader: false, handovers: 1 }], []],
     ['a leader that was not watched', [leader, { t: 31, isLeader: false }], [0]],
     ['a leader that restarted', [leader, { t: 31, isLeader: false, isRestarted: true }], []],
+    ['a delay of etcdmark itself', [leader, { t: 3, isLeader: false, leaderSilentMs: 8_500, lagMs: 6_000 }], [2_500]],
+    ['a wait that etcdmark caused entirely', [leader, { t: 3, isLeader: false, leaderSilentMs: 6_100, lagMs: 6_000 }], [0]],
+    ['an fsync that explains the wait', [leader, { t: 3, isLeader: false, leaderSilentMs: 3_500, longestSyncMs: 2_320 }], [2_320]],
+    ['a read that still waits after the member has rejoined', [leader, { t: 3, isLeader: false, hasLeader: true, leaderSilentMs: 2_900 }, { t: 9, leaderSilentMs: 8_590 }], [2_900]],
     ['a leader that never returned', [leader], []],
     [
       'a follower',
@@ -48,7 +57,7 @@ describe('samples', () => {
       [],
     ],
   ])('with %s', (_, samples, expected) => {
-    expect(sampledSilencesMs(samples, [3], {}, handoverTimes(samples))).toEqual(expected);
+    expect(sampledSilencesMs(samples, [3], handoverTimes(samples))).toEqual(expected);
   });
 
   it.each([
@@ -56,13 +65,13 @@ describe('samples', () => {
     [5.1, []],
     [20, [1_700]],
   ])('with a slow read, and a handover that another sample shows at %d s', (t, expected) => {
-    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], {}, [t])).toEqual(
+    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], [t])).toEqual(
       expected,
     );
   });
 
   it('with a slow read but no election', () => {
-    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [], {}, [])).toEqual([]);
+    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [], [])).toEqual([]);
   });
 });
 
@@ -79,11 +88,12 @@ describe('logs', () => {
   it.each([
     ['a late heartbeat', members.slice(2), [event('late-heartbeat', 101, 1_400)], [1_500]],
     ['every member running', members, [], [0]],
+    ['an fsync that ends long after the election', members, [event('slow-sync', 123, 25_000)], [25_000]],
     ['a missing log', members.slice(1), [], []],
     ['a crash', members, [event('crash', 99)], []],
     ['a log that ends before the election', members, [event('log-end', 60)], []],
   ])('with %s', (_, logged, events, expected) => {
-    expect(loggedSilencesMs(logged, [...events, event('election', 100)], {})).toEqual(expected);
+    expect(loggedSilences(logged, [...events, event('election', 100)], defaults)).toEqual(silencesOf(expected));
   });
 });
 
@@ -93,11 +103,29 @@ it.each([
   [[0], 5_000, 10_000, 'election'],
   [[900], 1_000, 2_000, 'election'],
   [[1_200, 1_900], 1_000, 3_000, 'election'],
+  [[0], 10_000, 10_000, 'outage'],
   [[11_000], 1_000, 1_000, 'outage'],
 ])('silences of %j ms with a timeout of %s ms need %i ms (%s)', (silencesMs, electionTimeoutMs, neededMs, id) => {
   const settings = electionTimeoutMs ? { electionTimeoutMs } : {};
-  expect(plannedTimeouts(1, 0, settings, silencesMs).electionMs).toBe(neededMs);
-  expect(electionNeed(100, { settings, rttMs: 1, syncMs: 0, silencesMs })).toMatchObject({ id, needed: neededMs });
+  const silences = silencesOf(silencesMs, electionTimeoutMs);
+  expect(plannedTimeouts(1, 0, settings, silences).electionMs).toBe(neededMs);
+  expect(electionNeed(100, { settings, rttMs: 1, syncMs: 0, silences })).toMatchObject({ id, needed: neededMs });
+});
+
+it('applies the margin to the heartbeat interval as well as the silence', () => {
+  const settings = { heartbeatIntervalMs: 500, electionTimeoutMs: 2_500 };
+  expect(plannedTimeouts(1, 0, settings, silencesOf([4_000], 2_500)).electionMs).toBe(7_000);
+});
+
+it.each([
+  [10_000, 15_200],
+  [10_001, 1_000],
+])('an fsync of %i ms needs a timeout of %i ms', (syncMs, electionMs) => {
+  expect(plannedTimeouts(1, syncMs, {}).electionMs).toBe(electionMs);
+});
+
+it('keeps a timeout that was raised after the election', () => {
+  expect(plannedTimeouts(1, 0, { electionTimeoutMs: 2_000 }, silencesOf([0])).electionMs).toBe(2_000);
 });
 
 describe('a replay', () => {
@@ -107,8 +135,9 @@ describe('a replay', () => {
     [1_900, [1_200, 0], [1_900, 1_450]],
     [0, [0], [1_500]],
     [0, [11_000], []],
+    [25_000, [], []],
   ])('of an fsync of %i ms and silences of %j ms pauses for %j ms', (syncMs, silencesMs, expected) => {
-    expect(silencesToReplayMs({ syncMs, silencesMs }, current)).toEqual(expected);
+    expect(silencesToReplayMs({ syncMs, silences: silencesOf(silencesMs) })).toEqual(expected);
   });
 
   it('never tries less than the current timeout', () => {

@@ -12,7 +12,7 @@ import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/live-etcd.ts';
 import { option, required, toggle } from '../../tasks/options.ts';
 import { oneOf, storedResult, etcdBinary } from '../../tasks/value-kinds.ts';
 import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
-import { verifyTimeouts, observedInRuns, observedIn, type Observation } from '../../tasks/verify-timeouts.ts';
+import { verifyTimeouts, observedInRuns, observedIn, withGivenTimeouts, type Observation } from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
 import { UNSHARED_REPORT_OPTION, print, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -20,6 +20,7 @@ import type { ResultOf } from '../../results/result.ts';
 import { RELEASES_OPTION, resolveEtcd } from '../../tasks/released-etcd.ts';
 import { conclude } from '../../tasks/conclude.ts';
 import { missingSizing } from '../../store/capacity-inputs.ts';
+import { givenTimeouts, TIMEOUT_OPTIONS } from '../../tasks/timeout-options.ts';
 
 export const adviseCommand = defineCommand({
   name: 'advise',
@@ -45,6 +46,7 @@ export const adviseCommand = defineCommand({
       ),
     ),
     ...PEER_OPTIONS,
+    ...TIMEOUT_OPTIONS,
     verify: {
       ...toggle('--verify', 'Try the current, recommended and other timeouts on three local members (1 to 5 min)'),
       rules: [{ ignores: ['--format'] }],
@@ -63,6 +65,7 @@ export const adviseCommand = defineCommand({
     report: UNSHARED_REPORT_OPTION,
   },
   run: async (args, context) => {
+    const timeouts = givenTimeouts(args);
     const stored = await readResult(args.run);
     const verify = async (
       observed: Observation,
@@ -83,7 +86,7 @@ export const adviseCommand = defineCommand({
     const observed = args.verify && observedIn(stored);
     if (observed) {
       const { peerRtt } = await peerFacts(args, context);
-      return verify({ ...observed, rttMs: peerRtt?.meanMs ?? observed.rttMs }, { recommendations: [] });
+      return verify({ ...withGivenTimeouts(observed, timeouts), rttMs: peerRtt?.meanMs ?? observed.rttMs }, { recommendations: [] });
     }
     if (stored.kind !== 'run' && stored.kind !== 'assessment') {
       const what = stored.kind === 'probe' ? 'disk probe' : `${stored.kind} document`;
@@ -91,7 +94,7 @@ export const adviseCommand = defineCommand({
         `${args.run} is a ${what}: advise needs a run. With --verify, it also takes the JSON of plan, probe, fleet probe, and diagnose without --watch`,
       );
     }
-    const facts = await peerFacts(args, context);
+    const facts = { ...(await peerFacts(args, context)), ...(timeouts && { timeouts }) };
     const runs = runsIn(stored).map((run) => withAdvice(run, { ...facts, ...missingSizing(run) }));
     const findings = commonFindings(runs);
     const recommendations = strictestRecommendations(runs.map((run) => run.recommendations));

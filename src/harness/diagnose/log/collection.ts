@@ -63,7 +63,8 @@ export class LogCollection {
   addOwn(line: Line): { writer: Writer; isNew: boolean } | undefined {
     const { entry, happening, location, atMs } = line;
     if (!this.#isInPeriod(atMs)) return undefined;
-    const writer = this.writers.of(location, extractIdentity(entry));
+    const identity = extractIdentity(entry);
+    const writer = this.writers.of(location, identity);
     writer.lines++;
     if (atMs !== UNDATED_MS) this.#extendSpan(writer, location.file, atMs);
     const first = findDuplicateWriter(this.#seen, line, writer.index, (other) => this.writers.canBeSame(writer, other));
@@ -74,6 +75,7 @@ export class LogCollection {
     this.lines++;
     this.#extendTo(atMs);
     if (happening !== undefined) this.#own.add(writer.index, atMs, happening);
+    if (identity.electionMs) this.#own.add(writer.index, atMs, { kind: 'election-timeout', ms: identity.electionMs });
     return { writer, isNew: true };
   }
 

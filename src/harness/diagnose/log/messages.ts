@@ -262,7 +262,7 @@ export interface Identity {
 }
 
 const IDENTITY_MESSAGE =
-  /^(?:(?:raft\.node: |(?:re)?starting member )?([\da-f]{12,16}) (?:became|is starting|elected|changed|lost|in cluster)|name = (\S+)|etcd Version: (\S+)|election = (\S+)|data dir = (.+)|dedicated WAL dir = (.+)|(?:peer|Client)TLS: (.+))/;
+  /^(?:(?:raft\.node: |(?:re)?starting member )?([\da-f]{12,16}) (?:became|is starting|elected|changed|lost|in cluster)|name = (\S+)|etcd Version: (\S+)|election = (\S+)|data dir = (.+)|dedicated WAL dir = (.+)|(?:peer|Client)TLS: (.+)|(?:heartbeat = |failed to send out heartbeat on time \(exceeded the )(\S+))/;
 
 /** Extracts what a line reveals about the member that wrote it. */
 export function extractIdentity({ format, message, fields }: Entry): Identity {
@@ -276,7 +276,7 @@ export function extractIdentity({ format, message, fields }: Entry): Identity {
     name: message === 'starting an etcd server' ? asString(fields['name']) : found?.[2],
     version: asString(fields['etcd-version']) ?? found?.[3],
     ...(format === 'capnslog' && { hasOldLog: true }),
-    heartbeatMs: parseDurationMs(fields['heartbeat-interval']),
+    heartbeatMs: parseDurationMs(fields['heartbeat-interval'] ?? found?.[8]),
     electionMs: parseDurationMs(fields['election-timeout'] ?? found?.[4]),
     distribution:
       detectRancherDistribution(dataDirectory) ??

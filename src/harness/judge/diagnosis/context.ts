@@ -11,6 +11,7 @@ import { addBuckets, longestMs, type Buckets } from '../../results/run/buckets.t
 import { filterByKind, type MemberEvent } from '../../results/diagnosis/events.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
 import type { Cause, MemberInfo } from '../../results/diagnosis/schema.ts';
+import { type Departure, findPlannedRestarts, withoutRestart } from '../restarts.ts';
 
 /** Only a run can blame its load generator or etcd itself. */
 export type CauseKind = Cause | 'generator' | 'etcd';
@@ -51,6 +52,8 @@ export interface DiagnosisContext {
   readonly events: readonly MemberEvent[];
   /** The times of unplanned leader changes, in seconds from the start. */
   readonly changes: readonly number[];
+  /** Graceful restarts during a live watch. The timeline omits their samples. */
+  readonly plannedRestarts: readonly Departure[];
   readonly limits: Thresholds;
   /** Set if this case covers only one window of the requested period. */
   readonly isEpisode?: boolean;
@@ -98,23 +101,26 @@ export interface MissedLimit extends TimeSpent {
 
 export const FASTEST_QUANTILE = 0.05;
 
-export function buildDiagnosisContext(timeline: Timeline, limits: Thresholds): DiagnosisContext {
+export function buildDiagnosisContext(whole: Timeline, limits: Thresholds): DiagnosisContext {
+  const plannedRestarts = findPlannedRestarts(whole);
+  const timeline = { ...whole, samples: plannedRestarts.reduce(withoutRestart, whole.samples) };
   const members = timeline.members.map((info) => observeMember(info, timeline));
   const { events = [] } = timeline;
-  return { timeline, members, events, changes: leaderChanges(members, events), limits };
+  return { timeline, members, events, changes: leaderChanges(members, events), plannedRestarts, limits };
 }
 
 function observeMember(info: MemberInfo, { samples: all, machine, events = [] }: Timeline): ObservedMember {
   // Subtract etcdmark's own lag, which would otherwise look like a slow member.
-  const lagAt = (t: number): number =>
-    Math.max(0, ...machine.filter((sample) => sample.t >= t - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs));
+  const lagAt = (t: number, spanS = 0): number =>
+    Math.max(0, ...machine.filter((sample) => sample.t >= t - spanS - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs));
   const samples = all
     .filter(({ member }) => member === info.name)
     .map((sample) => {
-      const { t, answerMs, readMs, statusMs, silentMs } = sample;
+      const { t, answerMs, readMs, statusMs, silentMs, leaderSilentMs } = sample;
       const lagMs = lagAt(t);
       const without = (ms: number | undefined): number | undefined => (ms === undefined ? ms : Math.max(0, ms - lagMs));
       return {
+        ...(leaderSilentMs !== undefined && { lagMs: lagAt(t, leaderSilentMs / 1_000) }),
         ...sample,
         answerMs: answerMs === null ? null : Math.max(0, answerMs - lagMs),
         ...definedOf({ readMs: without(readMs), statusMs: without(statusMs), silentMs: without(silentMs) }),

@@ -36,6 +36,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
     seen: moved.flatMap(({ seen }) => seen),
     isUndated: dated.length === 0,
     members,
+    givenTimeouts: parts.find(({ givenTimeouts }) => givenTimeouts)?.givenTimeouts,
     samples: moved.flatMap(({ samples }) => samples).sort((a, b) => a.t - b.t),
     events: moved.flatMap(({ events }) => events),
     machine: moved.flatMap(({ machine }) => machine),

@@ -9,7 +9,7 @@ import {
   type Place,
 } from '../diagnosis/context.ts';
 import { type CauseRuling, rankCauses } from '../diagnosis/cause.ts';
-import { runSilencesMs } from '../silences.ts';
+import { runSilences } from '../silences.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
 import { isMiss, type JudgedMetric } from './reasons.ts';
@@ -34,7 +34,7 @@ const COMPONENT_BY_DOUBT: Readonly<Record<string, Place>> = {
 export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]): RunCauses | undefined {
   const isStopped = reasons.some(({ metric }) => metric === 'partial');
   const isStoppedAtQuota = isStopped && isAtQuota(run);
-  const isStoppedBySilence = isStopped && runSilencesMs(run).length > 0;
+  const isStoppedBySilence = isStopped && runSilences(run).length > 0;
   const missed = reasons.filter(isMiss);
   if ((missed.length === 0 && !isStoppedAtQuota && !isStoppedBySilence) || volumeFaultText(run) !== undefined)
     return undefined;

@@ -15,6 +15,7 @@ import { boundBlockedTime, judgeMemberDisk, type LongCall, type MemberDisk } fro
 import type { DiskCheck, Doubt } from '../disk/types.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { ALL_MEMBERS, runWaits } from './timeline.ts';
+import { decidingStallMs } from '../silences.ts';
 
 /** Maps each disk check to its `metric` path in a run's reasons. */
 export const DISK_METRICS: Readonly<Record<string, string>> = {
@@ -129,5 +130,5 @@ export function longestFsyncMs(run: MeasuredRun): number {
       return cpuMs < DEFAULT_THRESHOLDS.dominantShare.value * maxMs ? Math.min(maxMs, run.server.walFsyncMs.max!) : [];
     }),
   );
-  return Math.max(0, ...diskBoundMs);
+  return decidingStallMs(diskBoundMs);
 }

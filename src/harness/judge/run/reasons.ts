@@ -16,6 +16,8 @@ import { DISK_METRICS, memberChecks } from './disks.ts';
 import { type Confounder, findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
 import { GENERATOR_LOST } from '../../results/run/run.ts';
+import { findDepartures } from '../restarts.ts';
+import { runSamples } from './timeline.ts';
 
 /** The external factor that makes a missed limit inconclusive, and its code. */
 interface Confounded {
@@ -129,9 +131,15 @@ function thresholdRulings(run: MeasuredRun): RunRuling[] {
   );
 }
 
-/** Counts leader changes, allowing one for each injected fault. */
-export function unplannedElections({ server, events = [] }: MeasuredRun): number {
-  return Math.max(0, (server.leaderChanges ?? 0) - events.filter(({ kind }) => kind === 'fault').length);
+/** Counts leader changes, allowing one for each injected fault, and for each leader of a running cluster that shut down gracefully. */
+export function unplannedElections(run: MeasuredRun): number {
+  const { server, target, events = [] } = run;
+  if (!server.leaderChanges) return 0;
+  const planned =
+    target.kind === 'endpoints'
+      ? findDepartures(runSamples(run)).filter(({ hasHandedOver }) => hasHandedOver)
+      : [];
+  return Math.max(0, server.leaderChanges - planned.length - events.filter(({ kind }) => kind === 'fault').length);
 }
 
 function electionRulings(run: MeasuredRun): RunRuling[] {

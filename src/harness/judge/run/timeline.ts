@@ -36,13 +36,31 @@ export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSampl
     const isGone = lastSign?.kind === 'member-down';
     return [...taken, last, ...(isGone ? [{ member, t: durationS, seconds: 0, answerMs: null }] : [])];
   });
+  const { heartbeatIntervalMs: heartbeatMs, electionTimeoutMs: electionMs } = target.settings ?? {};
+  const timeouts = definedOf({ heartbeatMs, electionMs });
   const members = [...new Set(samples.map(({ member }) => member))].map((name) => ({
     name,
     endpoint: name === ALL_MEMBERS ? '' : name,
-    ...definedOf({ electionMs: target.settings?.electionTimeoutMs }),
-    ...(runWaits(run).some(({ member }) => member === name) && { local: { pid: 0, disks: [] } }),
+    ...timeouts,
+    ...(runWaits(run).some(({ member }) => member === name) && { local: { pid: 0, disks: [], ...timeouts } }),
   }));
   return { startedAt, durationS, members, samples: samples.sort((a, b) => a.t - b.t), machine: [] };
+}
+
+/** All samples of a run, with what they show about restarts and the leader. A member that goes down gets an unanswered one. */
+export function runSamples(run: MeasuredRun): MemberSample[] {
+  const { samples = [], events = [] } = run;
+  const stalls = events.filter(({ kind, call }) => kind === 'slow-fsync' && call === undefined);
+  const answered = samples.map((sample) => ({
+    ...memberSample(sample, run),
+    hasLeader: sample.metrics['hasLeader'] === 1,
+    isRestarted: sample.metrics['restarts'] === 1,
+    longestSyncMs: stalls.find(({ member, t }) => member === sample.member && t === sample.t)?.durationMs ?? 0,
+  }));
+  const unanswered = events.flatMap(({ kind, member = ALL_MEMBERS, t }) =>
+    kind === 'member-down' ? { member, t, seconds: 0, answerMs: null } : [],
+  );
+  return [...answered, ...unanswered].sort((a, b) => a.t - b.t);
 }
 
 export function isAtQuota({ server, target }: MeasuredRun): boolean {
@@ -59,7 +77,7 @@ export function runWaits(run: MeasuredRun): CpuWait[] {
 }
 
 function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run: MeasuredRun): MemberSample {
-  const { answerMs = 0, pingMs, readMs, isLeader, leaderSilentMs, handovers } = metrics;
+  const { answerMs = 0, pingMs, readMs, isLeader, leaderSilentMs, lagMs, handovers } = metrics;
   const counted = (name: string): number => (metrics[`${name}PerS`] ?? 0) * seconds;
   return {
     member,
@@ -67,7 +85,7 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
     seconds,
     // Metrics are scraped after the other calls.
     answerMs: answerMs + (pingMs ?? 0),
-    ...definedOf({ statusMs: pingMs, readMs, leaderSilentMs, handovers, process: processStats(metrics, seconds, run) }),
+    ...definedOf({ statusMs: pingMs, readMs, leaderSilentMs, lagMs, handovers, process: processStats(metrics, seconds, run) }),
     isLeader: isLeader === 1,
     lateHeartbeats: Math.round(counted('heartbeatFailures')),
     slowRequests: Math.round(counted('slowApplies')),

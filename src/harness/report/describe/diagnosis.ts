@@ -37,6 +37,7 @@ import type { ReportOptions } from '../options.ts';
 import { checkLabel } from '../../wording/diagnosis/checks.ts';
 import { reproduceSection, nextStepsSection } from './parts.ts';
 import { verifyRow, timeoutsRow, SETTINGS_TITLE } from './setting-rows.ts';
+import { timeoutValues } from '../../judge/settings.ts';
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }: ReportOptions): Blocks {
   const { verdict, text, headline = text, detail, steps, evidence } = diagnosis;
@@ -98,7 +99,8 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
 
 function timeoutsSection({ timeouts }: Diagnosis): Blocks {
   if (timeouts?.because === undefined) return undefined;
-  const { recommended, current, because } = timeouts;
+  const { recommended, because, state } = timeouts;
+  const current = timeouts.current ?? (state && { ...timeoutValues(state), isAssumed: true });
   const rows = [timeoutsRow(recommended, current, `${capitalize(because)}.`), verifyRow('DIAGNOSIS.json')];
   return section(SETTINGS_TITLE, facts(rows));
 }

@@ -14,13 +14,13 @@ const { heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
 type Sentence = string | false | undefined;
 
 /** `current` is undefined if the user's timeouts are unknown. They may already be longer, as on k3s. */
-export function timeoutsRow(advised: Timeouts, current: Timeouts | undefined, ...basis: Sentence[]): Fact {
+export function timeoutsRow(advised: Timeouts, current: (Timeouts & { readonly isAssumed?: boolean }) | undefined, ...basis: Sentence[]): Fact {
   const values = `${formatMs(advised.heartbeatMs)} heartbeat, ${formatMs(advised.electionMs)} election timeout`;
   const { heartbeatMs = heartbeatDefault.value, electionMs = electionDefault.value } = current ?? {};
   const action =
     advised.heartbeatMs === heartbeatMs && advised.electionMs === electionMs
       ? `Keep the ${current ? 'current values' : 'defaults'} (${values}).`
-      : current
+      : current && !current.isAssumed
         ? `Set ${values} (now ${formatMs(heartbeatMs)} and ${formatMs(electionMs)}).`
         : `Set at least ${values}.`;
   const cost = advised.electionMs > electionMs && failoverCostText(advised.electionMs, electionMs);

@@ -22,8 +22,10 @@ type Replay = NonNullable<Advice['replay']>;
 
 export function describeTrials(tried: readonly TriedTimeouts[], { alternatives = [], replay }: Advice): Blocks {
   const all = [...tried, ...alternatives].sort((a, b) => a.electionMs - b.electionMs);
+  const [current, recommended] = tried;
+  const substitute = tried.at(-1)!.falseElections > 0 ? all.find(({ electionMs }) => electionMs === replay?.shortestHeldMs) : undefined;
   return [
-    answer({ subject: 'Timeout test', ...headline(tried, replay), second: { text: costText(tried) } }),
+    answer({ subject: 'Timeout test', ...headline(tried, substitute), second: { text: costText(current!, substitute ?? recommended) } }),
     table(trialTable(all, tried, replay)),
     replay && [
       chart('timeouts-chart', () => timeoutsChart(all, replay.shortestHeldMs)),
@@ -34,21 +36,21 @@ export function describeTrials(tried: readonly TriedTimeouts[], { alternatives =
   ];
 }
 
-function headline([current, recommended]: readonly TriedTimeouts[], replay: Replay | undefined): Headline {
+function headline([current, recommended]: readonly TriedTimeouts[], substitute: TriedTimeouts | undefined): Headline {
+  const detail = substitute && `Use ${formatMs(substitute.electionMs)} instead.`;
   const outcome = (name: string, { electionMs, falseElections }: TriedTimeouts): string =>
     `${name} ${formatMs(electionMs)} election timeout allowed ${falseElections === 0 ? 'no unnecessary elections' : pluralize(falseElections, 'unnecessary election')}`;
-  if (recommended === undefined) return { text: `${outcome('The current', current!)}.` };
-  const isAnyBetter = recommended.falseElections > 0 && replay?.shortestHeldMs !== undefined;
+  if (recommended === undefined) return { text: `${outcome('The current', current!)}.`, detail };
   return {
     text: `${outcome('The recommended', recommended)}; the current ${formatMs(current!.electionMs)} allowed ${current!.falseElections || 'none'}.`,
-    detail: isAnyBetter ? `Use ${formatMs(replay.shortestHeldMs!)} instead.` : undefined,
+    detail,
   };
 }
 
-function costText([current, recommended]: readonly TriedTimeouts[]): string {
-  const nowMs = formatMs(current!.failoverMs);
-  return recommended
-    ? `When a leader fails, writes stop for ${formatMs(recommended.failoverMs)} instead of ${nowMs}.`
+function costText(current: TriedTimeouts, chosen: TriedTimeouts | undefined): string {
+  const nowMs = formatMs(current.failoverMs);
+  return chosen
+    ? `When a leader fails, writes stop for ${formatMs(chosen.failoverMs)} instead of ${nowMs}.`
     : `When a leader fails, writes stop for ${nowMs}.`;
 }
 
@@ -100,14 +102,14 @@ function trialTable(
   };
 }
 
-function methodText({ server, rounds, silencesMs, peerRttMs }: Replay): string {
+function methodText({ server, rounds, silencesMs, peerRttMs, isSilenceAssumed }: Replay): string {
   const [longest, shortest] = [silencesMs[0], silencesMs.at(-1)].map((ms) => ifKnown(ms, formatMs));
   const pause = longest === shortest ? longest : `${shortest} to ${longest}`;
   return joined(
     [
       `Each timeout ran on three local ${server === 'etcd' ? 'etcd' : 'bundled'} members${peerRttMs ? ` with a peer RTT of ${formatMs(peerRttMs)}` : ''}.`,
       pause
-        ? `In each of ${rounds} rounds, the leader was paused for ${pause}, as long as it was silent in your cluster, and later killed.`
+        ? `In each of ${rounds} rounds, the leader was paused for ${pause} (${isSilenceAssumed ? 'assumed' : 'based on the stalls in your cluster'}), and later killed.`
         : `There was no silent leader to replay, so each of ${rounds} rounds only wrote and then killed the leader.`,
       'Elections and failed writes are counted before the kill. The failover time is the median from the kill to the next successful write.',
     ],
@@ -128,8 +130,8 @@ function limitTexts({
     isSilenceAssumed &&
       'The leader lost an election, but the length of its silence was not seen, so the pause is assumed.',
     hadOutage &&
-      `The leader was silent for over ${formatMs(MAX_SILENCE_MS)}. Such an outage needs an election, so it is not replayed.`,
-    isCurrentAssumed && 'Your current timeouts are unknown, so etcd’s defaults stand in for them.',
+      `A stall lasted over ${formatMs(MAX_SILENCE_MS)}. Such an outage needs an election, so it is not replayed.`,
+    isCurrentAssumed && 'Your current timeouts are unknown, so the defaults stand in for them. To state them, add --heartbeat-interval and --election-timeout.',
     silencesMs.length > 0 &&
       'Slow fsyncs and frozen links are replayed as pauses of the leader, and more often than they occurred.',
     peerRttMs === undefined

@@ -38,10 +38,12 @@ export type ProblemKind = keyof typeof PROBLEM_LABELS;
  * `starting`: the log begins mid-startup. `unit-start`: systemd starts the member. `log-end`: a member's last line in a
  * file, with the time for which the journal continues. `launch`: k3s or RKE2 begins its startup. `waiting`, `ready`:
  * k3s, RKE2 or Talos is waiting for something, or has it. `state-end`: the last Talos line, up to which the last state
- * holds. `cache-check`: a fast large read that kube-apiserver sends by itself.
+ * holds. `cache-check`: a fast large read that kube-apiserver sends by itself. `election-timeout`: the value that a member
+ * logs at its start.
  */
 type OrdinaryKind =
   | 'start'
+  | 'election-timeout'
   | 'starting'
   | 'unit-start'
   | 'stop'

@@ -130,18 +130,26 @@ const LogSummarySchema = object({
 export type LogSummary = z.infer<typeof LogSummarySchema>;
 
 const timeouts = object(fields(number, 'heartbeatMs', 'electionMs'));
+const origin = z.enum(['observed', 'given', 'assumed']);
 const TimeoutsSchema = object({
-  /** Absent if unknown. The recommendation then assumes etcd's defaults. */
+  /** What the recommendation starts from. Releases up to 1.4.0 stored neither this nor `timeoutsInForceMs`. */
+  state: object({
+    ...fields(object({ value: number, origin }), 'heartbeatMs', 'electionMs'),
+    distribution: object({ value: text, origin }),
+  }).optional(),
+  /** Absent if the election timeout is only assumed. */
   current: timeouts.optional(),
   recommended: timeouts,
   /** Why the election timeout must be raised. Absent if it can stay. */
   because: text.optional(),
   /** Set only if the network is slow. */
   peerRttMs: number.optional(),
-  /** 0 unless a disk is too slow. */
+  /** 0 unless a disk is too slow. An fsync over 10 s counts only if no shorter one could cause an election. */
   longestFsyncMs: number,
   /** For each election that the leader survived, how long it was silent; 0 if that was not seen. */
   silencesMs: listOf(number),
+  /** For each of these elections, the election timeout at that time. */
+  timeoutsInForceMs: listOf(number).optional(),
 });
 
 export const DiagnosisSchema = documentSchema('diagnosis', {

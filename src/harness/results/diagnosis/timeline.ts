@@ -24,6 +24,10 @@ export interface MemberSample {
   readonly readMs?: number;
   /** The longest wait for a linearizable read while the member was watched as the leader. */
   readonly leaderSilentMs?: number;
+  /** The longest delay of etcdmark's own process during that wait. */
+  readonly lagMs?: number;
+  /** An upper bound for the longest WAL fsync, in a sample without `syncs`. */
+  readonly longestSyncMs?: number;
   /** Why the member did not respond. */
   readonly error?: string;
   /** Why /metrics failed although the member responded. The sample then has only the values from its status. */
@@ -149,6 +153,8 @@ export interface Timeline {
   readonly usedLogs?: readonly UsedLog[];
   /** Descriptions of the sources other than the live cluster. */
   readonly sources?: readonly string[];
+  /** The current timeouts, as the user stated them. */
+  readonly givenTimeouts?: Pick<MemberInfo, 'heartbeatMs' | 'electionMs'> | undefined;
   readonly gaps?: readonly Gap[];
 }
 

@@ -450,6 +450,8 @@ export type LoadObjects = z.infer<typeof LoadObjectsSchema>;
 /** External inputs to the recommendations, stored so that these can be reproduced. */
 const FactsSchema = storedObject({
   peerRtt: PeerRttSchema.optional(),
+  /** The current timeouts, as given to `advise`. */
+  timeouts: storedObject({ heartbeatMs: duration.optional(), electionMs: duration.optional() }).optional(),
   /** Set by --strict-commits. */
   isStrict: z.literal(true).optional(),
   /** The quota that a plan would recommend for the user's cluster. Absent if the cluster was not described. */

@@ -56,6 +56,7 @@ export function sampleBetween(before: Reading, after: Reading, t: number, proces
     if (counted !== undefined && seconds > 0) metrics[rateName] = counted / seconds;
   }
   if (values.handovers) metrics['handovers'] = values.handovers;
+  if (change.isRestarted) metrics['restarts'] = 1;
   const cpu = values.cpuSeconds;
   if (cpu !== undefined && processors !== undefined && after.isRemote !== true && seconds > 0) {
     metrics['cpuPercent'] = 100 * shareOfTime(cpu / processors, seconds);

@@ -1,9 +1,9 @@
 /** Stores the members' metrics and events during a run, in bounded memory. */
-import { MIN_SILENCE_MS } from '../../cluster/metrics/leader-watch.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
 import { MAX_SERIES_POINTS } from '../../results/merged-series.ts';
 import type { RunSample, RunEvent } from '../../results/run/index.ts';
 import { eventsBetween, sampleBetween } from './changes.ts';
+import { ElectionCounter } from '../../judge/elections.ts';
 
 const MAX_EVENTS_PER_KIND = 200;
 
@@ -16,6 +16,9 @@ export class MemberLog {
   private readonly eventsByKind = new Map<RunEvent['kind'], RunEvent[]>();
   /** Counters reset at a restart, so the readings on both sides of one are never dropped. */
   private readonly atRestart = new Set<Reading>();
+  private readonly counters = new Map<string, ElectionCounter>();
+  /** For each member, the elections that a new term confirmed, and the leader changes since its term was last read. */
+  private readonly leaderChanges = new Map<string, Record<'confirmed' | 'unconfirmed', number>>();
   private readonly startMs: number;
   private readonly processorsPerMember: number | undefined;
 
@@ -36,7 +39,10 @@ export class MemberLog {
     list.push(reading);
     if (before === undefined) return;
     for (const event of eventsBetween(before, reading, this.secondOf(reading.atMs))) this.addEvent(event);
-    if (changeBetween(before, reading).isRestarted) this.atRestart.add(before).add(reading);
+    const { values, isRestarted } = changeBetween(before, reading);
+    const { confirmed = 0, unconfirmed = 0 } = this.leaderChanges.get(reading.member) ?? {};
+    this.leaderChanges.set(reading.member, { confirmed, unconfirmed: unconfirmed + (values.leaderChanges ?? 0) });
+    if (isRestarted) this.atRestart.add(before).add(reading);
     if (list.length > MAX_SERIES_POINTS + this.atRestart.size) this.dropOneReading(list);
   }
 
@@ -61,12 +67,34 @@ export class MemberLog {
     return list.length > 1 && list.at(-1)!.walFsync !== undefined && !this.unresponsive.has(member);
   }
 
-  /** Whether a leader was silent and the leadership was lost, although all members are running. */
-  hasSilentLeader(): boolean {
-    const wasSilent = [...this.readings.values()]
-      .flat()
-      .some(({ answers }) => (answers?.leaderSilentMs ?? 0) >= MIN_SILENCE_MS);
-    return wasSilent && this.eventsByKind.has('leader-change') && this.unresponsive.size === 0;
+  /** Whether the leader was lost without a handover, although all members kept running. */
+  hasLostLeader(): boolean {
+    const members = [...this.readings.values()];
+    const wasLost = this.eventsByKind.has('leader-change') || members.some(([first]) => first!.values.hasLeader === 0);
+    const wasMoved = members.some((list) => changeBetween(list[0]!, list.at(-1)!).values.handovers);
+    return wasLost && !wasMoved && this.unresponsive.size + this.atRestart.size === 0;
+  }
+
+  /** A member's term matters at the start, and once the leader has changed. */
+  needsTerm(member: string): boolean {
+    const hasLeader = this.readings.get(member)?.at(-1)?.values.hasLeader === 1;
+    return hasLeader && (!this.counters.has(member) || this.eventsByKind.has('leader-change'));
+  }
+
+  addTerm(member: string, term: number): void {
+    if (!this.counters.has(member)) this.counters.set(member, new ElectionCounter());
+    const { confirmed = 0, unconfirmed = 0 } = this.leaderChanges.get(member) ?? {};
+    const elections = this.counters.get(member)!.next(unconfirmed, term);
+    this.leaderChanges.set(member, { confirmed: confirmed + elections, unconfirmed: 0 });
+  }
+
+  /** The elections, counted by term. Undefined if no member was seen to run throughout. */
+  elections(): number | undefined {
+    const absent = [...this.unresponsive, ...[...this.atRestart].map(({ member }) => member)];
+    const counts = [...this.leaderChanges].flatMap(([member, { confirmed, unconfirmed }]) =>
+      this.counters.has(member) && !absent.includes(member) ? confirmed + unconfirmed : [],
+    );
+    return counts.length === 0 ? undefined : Math.max(...counts);
   }
 
   events(): RunEvent[] {

@@ -4,6 +4,8 @@ import { type Interrupt, onInterrupt } from '../../../common/platform/interrupt.
 import type { Reading } from '../../cluster/metrics/readings.ts';
 import { INTERVAL_MS, sampleMembers, type SamplerOptions } from '../../cluster/metrics/sampler.ts';
 import { MemberLog } from './member-log.ts';
+import { MIN_SILENCE_MS } from '../../cluster/metrics/leader-watch.ts';
+import { watchLag } from './lag.ts';
 
 const PROBE_OPTIONS = {
   // The latency of these calls is split into network and queueing time, so neither a commit nor a metrics scrape may delay
@@ -40,11 +42,25 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
   const log = new MemberLog(startMs, processorsPerMember);
   const endpoints = control.endpoints.map(({ text }) => text);
   const firstRoundMs = clock.nowMs() + ROUND_MS;
+  const lag = watchLag(clock);
+  const termReads = new Map<string, Promise<void>>();
+  // No metric has the term. If it cannot be read, etcd's counter of leader changes stands in.
+  const readTerm = async (member: string, endpoint: string): Promise<void> => {
+    const limit = { timeoutMs: PROBE_OPTIONS.callTimeoutMs };
+    const list = await control.at(endpoint).memberList({ linearizable: false }, limit).catch(() => undefined);
+    if (list?.header?.raftTerm) log.addTerm(member, list.header.raftTerm);
+  };
   const sampler = sampleMembers({
     ...options,
     ...PROBE_OPTIONS,
     endpoints,
-    onReading: (reading) => record(reading, log),
+    onReading: (reading, index) => {
+      const { member, answers: { leaderSilentMs = 0 } = {} } = reading;
+      const own = leaderSilentMs >= MIN_SILENCE_MS && { lagMs: lag.longestMs(leaderSilentMs + INTERVAL_MS) };
+      record({ ...reading, answers: { ...reading.answers, ...own } }, log);
+      const endpoint = endpoints[index];
+      if (endpoint !== undefined && log.needsTerm(member)) termReads.set(member, readTerm(member, endpoint));
+    },
   });
   const endRound = (): void => onRound([...log.readings.values()].flatMap((list) => list.slice(-1)));
   const stopListening = onInterrupt(options.signal, () => void sampler.abort());
@@ -58,7 +74,7 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     timer.cancel();
-    return (stopping ??= sampler.finish().finally(stopListening).then(endRound));
+    return (stopping ??= sampler.finish().finally(() => lag.stop()).then(() => Promise.all(termReads.values())).finally(stopListening).then(endRound));
   };
   return { log, stop };
 }

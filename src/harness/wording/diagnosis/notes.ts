@@ -19,3 +19,7 @@ export function cacheChecksText(events: readonly MemberEvent[]): string | undefi
   if (checks.length === 0) return undefined;
   return `kube-apiserver's periodic cache checks account for ${pluralize(countOccurrences(checks), 'large read')} of up to ${formatMs(longestEvent(checks)!.ms ?? 0)}, which is normal.`;
 }
+
+export function plannedRestartsText(members: readonly string[]): string | undefined {
+  return members.length === 0 ? undefined : `A planned restart of ${members.join(', ')} does not count as a fault.`;
+}

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, it } from 'vitest';
 import { withControl } from '../../../../src/harness/cluster/control/index.ts';
-import { runSilencesMs } from '../../../../src/harness/judge/silences.ts';
+import { runSilences } from '../../../../src/harness/judge/silences.ts';
 import type { Diagnosis } from '../../../../src/harness/results/diagnosis/schema.ts';
 import type { ResultOf } from '../../../../src/harness/results/result.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
@@ -32,7 +32,7 @@ async function withCluster<T>(
   use: (cluster: StallingCluster) => Promise<T>,
   rttMs = 0,
 ): Promise<T> {
-  const cluster = await startStallingCluster(electionMs, rttMs);
+  const cluster = await startStallingCluster({ binary: peerPath('etcd'), electionMs, rttMs });
   return use(cluster).finally(() => cluster.stop());
 }
 
@@ -84,7 +84,7 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
       return running;
     });
     expect(result.server.leaderChanges).toBeGreaterThan(0);
-    expect(runSilencesMs(result)).toEqual([]);
+    expect(runSilences(result)).toEqual([]);
   });
 
   it.concurrent('finds no silence on a steady slow link', async ({ expect }) => {

@@ -6,6 +6,10 @@ import type { DiagnosisContext, MemberFinding, ObservedMember } from '../context
 import { addBuckets, countOver, longestMs } from '../../../results/run/buckets.ts';
 import { longestEvent, filterByKind, countOccurrences, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { slowCalls, type SlowCalls } from '../slow-calls.ts';
+import { instantMs } from '../../../../common/base/instant.ts';
+
+/** No older log is from etcd 3.7. Source: etcd's CHANGELOG-3.7.md, which has no release before 2026. */
+const BEFORE_ETCD_3_7 = '2026-01-01T00:00:00Z';
 
 /** `perS` is 0 if the reads were not counted, and `longestMs` is undefined if none was timed. */
 type Reads = Readonly<{ perS: number; slow: number; longestMs: number | undefined }>;
@@ -86,11 +90,13 @@ export function largeReads({ members, events }: DiagnosisContext): ClientCause |
  * are no traffic metrics for them. A member of unknown version counts only if it logged delays. Source: etcd 3.7,
  * etcdserver/v3_server.go.
  */
-export function membersWithUnloggedLists({ members, timeline: { logLines = 0 } }: DiagnosisContext): ObservedMember[] {
+export function membersWithUnloggedLists({ members, timeline }: DiagnosisContext): ObservedMember[] {
+  const { logLines = 0, isUndated, startedAt } = timeline;
+  const releaseT = isUndated ? -Infinity : (instantMs(BEFORE_ETCD_3_7) - instantMs(startedAt)) / 1_000;
   return members.filter(({ info: { version, hasOldLog }, answered, events }) => {
     if (logLines === 0 || answered.some(({ sentBytes }) => sentBytes !== undefined)) return false;
     if (version !== undefined) return version.localeCompare('3.7', 'en', { numeric: true }) >= 0;
-    return !hasOldLog && filterByKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').length > 0;
+    return !hasOldLog && filterByKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').some(({ endT }) => endT >= releaseT);
   });
 }
 

@@ -26,10 +26,11 @@ import {
   quantileUpperBoundMs,
 } from '../../../results/run/buckets.ts';
 import { largest } from '../../../results/stats/index.ts';
-import { handoverTimes, sampledSilencesMs } from '../../silences.ts';
+import { handoverTimes, sampledSilences } from '../../silences.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { hasFastFsyncs } from './disk.ts';
+import { timeoutsOf } from '../../settings.ts';
 
 /** If `peer` is unset, the round trip is to the leader. */
 export type RoundTrip = Readonly<{ member: string; peer?: string; ms: number }>;
@@ -96,11 +97,9 @@ export function frozenLinks(context: DiagnosisContext): NetworkCause | undefined
   const { members, changes, timeline } = context.miss?.whole() ?? context;
   const handovers = handoverTimes(timeline.samples);
   const found = members.flatMap(({ info, answered }) =>
-    sampledSilencesMs(answered, changes, {}, handovers).flatMap((measured) => {
-      const end = answered.find(({ leaderSilentMs }) => leaderSilentMs === measured);
-      if (end === undefined) return [];
+    sampledSilences(answered, changes, () => timeoutsOf({}), handovers).flatMap(({ ms: measured, endT }) => {
       const slowestMs = members.map(({ samples, syncs, maxDiskMs }) => {
-        const during = samples.filter(({ t }) => t >= end.t - (measured + UNSAMPLED_MS) / 1_000 && t <= end.t + 1);
+        const during = samples.filter(({ t }) => t >= endT - (measured + UNSAMPLED_MS) / 1_000 && t <= endT + 1);
         const isDiskRuledOut = syncs.count > 0 && maxDiskMs < measured / 4;
         if (during.length === 0 || !isDiskRuledOut) return Infinity;
         return largest(during.map(({ answerMs, statusMs = 0 }) => Math.max(answerMs ?? Infinity, statusMs)));

@@ -14,8 +14,8 @@ export function shortTimeouts(context: DiagnosisContext): TimeoutCause | undefin
   const { members, changes, limits } = context;
   if (changes.length === 0) return undefined;
   const defaultMs = limits.electionDefault.value;
-  const { current, recommended, silencesMs } = diagnoseTimeouts(context);
-  const stallMs = Math.max(longestStallMs(members), largest(silencesMs, 0));
+  const { current, recommended, silences } = diagnoseTimeouts(context);
+  const stallMs = Math.max(longestStallMs(members), largest(silences.map(({ ms }) => ms), 0));
   // Only samples at 1 s intervals can rule out a stall.
   const wasWatched = (t: number): boolean =>
     members.every(({ answered }) =>
@@ -23,7 +23,7 @@ export function shortTimeouts(context: DiagnosisContext): TimeoutCause | undefin
     );
   const isShort = current
     ? current.electionMs < defaultMs
-    : silencesMs.length === 0 && changes.length > 1 && changes.every(wasWatched);
+    : silences.length === 0 && changes.length > 1 && changes.every(wasWatched);
   // Followers wait for one to two timeouts, but several short delays can add up.
   if (!isShort || stallMs >= (current ? defaultMs : defaultMs / 2)) return undefined;
   const needed = Math.max(defaultMs, recommended.electionMs);

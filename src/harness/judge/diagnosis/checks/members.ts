@@ -2,7 +2,8 @@
 import { earlierChanges, isWatched } from '../context.ts';
 import { coveredS } from '../coverage.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
-import { diagnoseTimeouts, shortestTimeouts } from '../timeouts.ts';
+import { diagnoseTimeouts } from '../timeouts.ts';
+import { currentTimeouts } from '../timeouts-in-force.ts';
 
 export const memberCount: CheckRule<'odd number of members', { voting: number; tolerated: number }> = {
   id: 'odd number of members',
@@ -66,7 +67,7 @@ export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: nu
   },
 };
 
-/** The timeout is known only for local members and from logs. */
+/** The timeout is known only for local members, from logs and from --election-timeout. */
 export const electionTimeout: CheckRule<
   'election timeout',
   { member: string; measured: number; needed: number; isForStalls?: true }
@@ -74,9 +75,9 @@ export const electionTimeout: CheckRule<
   id: 'election timeout',
   limit: 'electionDefault',
   check(context, minMs) {
-    const known = shortestTimeouts(context);
-    if (known === undefined) return undefined;
-    const shortest = { member: known.member, measured: known.timeouts.electionMs };
+    const { member, state } = currentTimeouts(context);
+    if (member === undefined || state.electionMs.origin === 'assumed') return undefined;
+    const shortest = { member, measured: state.electionMs.value };
     const { need, isRaised } = diagnoseTimeouts(context);
     // The tuning guide's margin over the RTT is a precaution, so falling short of it is no failure.
     if (isRaised && (need.id === 'stall' || need.id === 'election'))

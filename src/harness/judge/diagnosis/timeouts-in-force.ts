@@ -1,0 +1,53 @@
+/** Finds the timeouts that a diagnosed cluster has now, and those that it had earlier. */
+import { instantMs } from '../../../common/base/instant.ts';
+import { filterByKind } from '../../results/diagnosis/events.ts';
+import { resolveTimeouts, timeoutValues, type Timeouts, type TimeoutState } from '../settings.ts';
+import type { DiagnosisContext, ObservedMember } from './context.ts';
+
+/** A local member without the flags is known to have the defaults. */
+export function memberTimeouts({ info, events }: ObservedMember, { timeline }: DiagnosisContext): TimeoutState {
+  const distribution = info.distribution ?? timeline.members.find((member) => member.distribution)?.distribution;
+  // Rotated logs can be read in any order, so the latest line counts.
+  const electionMs = filterByKind(events, 'election-timeout').at(-1)?.ms ?? info.electionMs;
+  const observed = info.local
+    ? timeoutValues(resolveTimeouts({ observed: info.local, distribution }))
+    : { heartbeatMs: info.heartbeatMs, electionMs };
+  return resolveTimeouts({ given: timeline.givenTimeouts, observed, distribution });
+}
+
+/** Among the members about which most is known, the one that calls an election soonest. */
+export function currentTimeouts(context: DiagnosisContext): { member?: string; state: TimeoutState } {
+  const unknown = ({ electionMs, heartbeatMs }: TimeoutState): number =>
+    electionMs.origin !== 'assumed' ? 0 : heartbeatMs.origin !== 'assumed' ? 1 : 2;
+  const [first] = context.members
+    .map((member) => ({ member: member.info.name, state: memberTimeouts(member, context) }))
+    .sort((a, b) => unknown(a.state) - unknown(b.state) || a.state.electionMs.value - b.state.electionMs.value);
+  return first ?? { state: resolveTimeouts({ given: context.timeline.givenTimeouts }) };
+}
+
+/**
+ * Returns the shortest timeouts in force at a time. Timeouts change only when a member starts. Before a start, they are those that an
+ * earlier start logged, or else the defaults.
+ */
+export function timeoutHistory(context: DiagnosisContext): (t: number) => Timeouts {
+  const { state } = currentTimeouts(context);
+  const current = timeoutValues(state);
+  const defaults = timeoutValues(resolveTimeouts({ distribution: state.distribution.value }));
+  const zeroS = instantMs(context.timeline.startedAt) / 1_000;
+  const members = context.members.map(({ events, answered }) => {
+    const startedAtS = answered.findLast(({ source }) => source === undefined || source === 'prometheus')?.startedAtS;
+    const processT = (startedAtS ?? -Infinity) - zeroS;
+    const lastStartT = Math.max(processT, filterByKind(events, 'start').at(-1)?.t ?? -Infinity);
+    return { logged: filterByKind(events, 'election-timeout'), processT, lastStartT };
+  });
+  return (t) => {
+    const loggedMs = members.flatMap(({ logged, processT }) => {
+      const last = logged.findLast((event) => event.t <= t);
+      // A process's start time is rounded to seconds.
+      return last === undefined || (processT <= t && processT > last.t + 1) ? [] : (last.ms ?? []);
+    });
+    const wasRestarted = members.some(({ lastStartT }) => lastStartT > t);
+    const unloggedMs = Math.min(current.electionMs, wasRestarted ? defaults.electionMs : Infinity);
+    return { ...current, electionMs: loggedMs.length > 0 ? Math.min(...loggedMs) : unloggedMs };
+  };
+}
