@@ -1,10 +1,11 @@
 // Checks that `diagnose` and `run` count elections as etcd's logs do, and that the timeout from each stops them.
 //
-//   npm run bench -- timeout-advice [--busy] [--fault links|disks] [--output DIRECTORY]
+//   npm run bench -- timeout-advice [--busy] [--fault links|disks|restarts] [--output DIRECTORY]
 //
 // The links of three real members freeze for 2.5 to 3 s, or their disks stall for 2.3 s. Each command gets its own cluster, and then
 // another with the timeout that it recommended. All run side by side, for two to three minutes. --busy adds a busy loop per CPU, and
-// --output keeps the results. Needs `npm run peers` (or ETCD=path), and what support/slow-disk/README.md lists.
+// --output keeps the results. `--fault restarts` instead checks that a rolling restart is a fault with SIGKILL, but not with SIGTERM.
+// Needs `npm run peers` (or ETCD=path), and what support/slow-disk/README.md lists.
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -68,7 +69,8 @@ async function trial(command, step, electionMs, disks) {
     const found = await (disks ? task : whileStalling(cluster, 'freeze', FREEZES_MS, FREEZE_GAP_MS, task));
     const name = `${disks ? 'disks' : 'links'}-${command}-${step}.json`;
     if (args.output) writeFileSync(join(args.output, name), JSON.stringify(found.result));
-    const within = (edgeMs) => cluster.electedAtMs().filter((ms) => ms > found.fromMs + edgeMs && ms < found.toMs - edgeMs);
+    const within = (edgeMs) =>
+      cluster.electedAtMs().filter((ms) => ms > found.fromMs + edgeMs && ms < found.toMs - edgeMs);
     return { ...found, logged: within(0).length, minLogged: within(EDGE_MS).length };
   } finally {
     ended.abort();
@@ -93,13 +95,42 @@ async function followAdvice(command, disks) {
   };
 }
 
-const followAll = (disks) => Promise.all(Object.keys(COMMANDS).map((command) => followAdvice(command, disks)));
-const stalling = (STALL_EVERY_S, use) => withSlowVolume({ SYNC_MS: 0.5, SIZE: '2G', STALL_MS: 2300, STALL_EVERY_S }, use);
+async function restart(command, signal) {
+  const cluster = await startStallingCluster({ binary: ETCD, electionMs: 1000 });
+  try {
+    const restarts = sleep(8000).then(() => cluster.restartAll(signal, 5000));
+    const { result, advisedMs } = await COMMANDS[command](cluster.endpoints).finally(() => restarts);
+    if (args.output) writeFileSync(join(args.output, `${signal}-${command}.json`), JSON.stringify(result));
+    const isFault =
+      command === 'run' ? result.findings.some(({ code }) => code === 'leader-changes') : result.cause === 'pause';
+    return {
+      signal,
+      command,
+      verdict: result.verdict,
+      isFault,
+      ok: isFault === (signal === 'SIGKILL') && advisedMs === 1000,
+    };
+  } finally {
+    await cluster.stop();
+  }
+}
+
+const followAll = (disks) =>
+  Promise.all(
+    Object.keys(COMMANDS).map((command) =>
+      followAdvice(command, disks).catch(({ message }) => ({ command, ok: false, error: message })),
+    ),
+  );
+const stalling = (STALL_EVERY_S, use) =>
+  withSlowVolume({ SYNC_MS: 0.5, SIZE: '2G', STALL_MS: 2300, STALL_EVERY_S }, use);
 
 for (let i = 0; args.busy && i < availableParallelism(); i++) new Worker('for (;;);', { eval: true }).unref();
-const rows = await Promise.all([
-  args.fault === 'disks' ? [] : followAll(),
-  args.fault === 'links' ? [] : stalling(11, (a) => stalling(13, (b) => stalling(15, (c) => followAll([a, b, c])))),
-]);
+const FAULTS = {
+  links: () => followAll(),
+  disks: () => stalling(11, (a) => stalling(13, (b) => stalling(15, (c) => followAll([a, b, c])))),
+  restarts: () =>
+    Promise.all([restart('diagnose', 'SIGTERM'), restart('diagnose', 'SIGKILL'), restart('run', 'SIGTERM')]),
+};
+const rows = await Promise.all((args.fault ? [args.fault] : ['links', 'disks']).map((fault) => FAULTS[fault]()));
 console.table(rows.flat());
 process.exitCode = rows.flat().every(({ ok }) => ok) ? 0 : 1;

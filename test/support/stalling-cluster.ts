@@ -82,7 +82,8 @@ export async function startStallingCluster({ binary, electionMs, rttMs = 0, data
       }
     },
     /** When each election was won, as Unix time in ms. Needs the JSON log of etcd 3.5 or later. */
-    electedAtMs: () => [...logs.join('').matchAll(/"ts":"([^"]+)".*became leader at term/g)].map(([, ts]) => Date.parse(ts!)),
+    electedAtMs: () =>
+      [...logs.join('').matchAll(/"ts":"([^"]+)".*became leader at term/g)].map(([, ts]) => Date.parse(ts!)),
     async moveLeader() {
       const from = plans[members.findIndex(({ child }) => child === leader())]!;
       await withControl({ endpoints: [new URL(from.clientUrl).host] }, async (control) => {

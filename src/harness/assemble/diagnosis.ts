@@ -79,7 +79,14 @@ export function diagnose(
 function toStoredTimeouts(found: DiagnosedTimeouts): Diagnosis['timeouts'] {
   const { current, recommended, isRaised, need, rttMs, syncMs, silences, state } = found;
   const optional = definedOf({ current, because: isRaised ? needText(need) : undefined, peerRttMs: rttMs });
-  return { ...optional, recommended, longestFsyncMs: syncMs, silencesMs: silences.map(({ ms }) => ms), timeoutsInForceMs: silences.map(({ electionMs }) => electionMs), state };
+  return {
+    ...optional,
+    recommended,
+    longestFsyncMs: syncMs,
+    silencesMs: silences.map(({ ms }) => ms),
+    timeoutsInForceMs: silences.map(({ electionMs }) => electionMs),
+    state,
+  };
 }
 
 /** Returns only the cause and its text, for `--watch`. */

@@ -75,7 +75,10 @@ export function longestProbedFsync(probe: Probe): TimedEvidence {
     verdict === 'inconclusive' ? 0 : longestProbedMs(probe),
     probe.hostDelays?.longestPauseMs ?? 0,
   ];
-  return decidingStall([{ id: 'probed-longest', measured: stallMs, path }, { id: 'probed-pause', measured: pauseMs, path }]);
+  return decidingStall([
+    { id: 'probed-longest', measured: stallMs, path },
+    { id: 'probed-pause', measured: pauseMs, path },
+  ]);
 }
 
 export function probedDiskLatency(probe: Probe): DiskLatency | undefined {

@@ -1,5 +1,4 @@
 /** Tells a graceful restart from a crash, in samples that were taken once per second. */
-import { filterByKind, isNear } from '../results/diagnosis/events.ts';
 import type { MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
@@ -40,11 +39,8 @@ function keptServing(samples: readonly MemberSample[], fromT: number): boolean {
   return during.some(({ t }) => t > fromT + SETTLE_S / 2) && during.every(isServing);
 }
 
-/**
- * A member's only restart is planned if its log shows a clean shutdown, or if it is part of a rolling restart: several members
- * restarted one after the other, and the leader handed over.
- */
-export function findPlannedRestarts({ samples, events = [] }: Timeline): Departure[] {
+/** Finds a rolling restart: several members restarted once, one after the other, and the leader handed over. */
+export function findPlannedRestarts({ samples }: Timeline): Departure[] {
   const restarts = findDepartures(samples)
     .filter(({ backT }) => backT !== undefined)
     .sort((a, b) => a.fromT - b.fromT);
@@ -52,11 +48,7 @@ export function findPlannedRestarts({ samples, events = [] }: Timeline): Departu
   const handovers = restarts.flatMap(({ hasHandedOver }) => hasHandedOver ?? []);
   // A member can be back for up to one sampling interval before that is seen, and stop up to one after it was last seen.
   const isInTurn = restarts.slice(1).every(({ fromT }, i) => fromT > restarts[i]!.backT! - SETTLE_S / 2);
-  if (restarts.length > 1 && isInTurn && handovers.length > 0 && handovers.every(Boolean)) return restarts;
-  const stops = filterByKind(events, 'stop');
-  return restarts.filter(({ member, fromT }) =>
-    stops.some((stop) => stop.member === member && isNear(stop, fromT, SETTLE_S)),
-  );
+  return restarts.length > 1 && isInTurn && handovers.length > 0 && handovers.every(Boolean) ? restarts : [];
 }
 
 /** Drops a member's samples from its shutdown until it has rejoined, and turns one leader change per leader into a handover. */

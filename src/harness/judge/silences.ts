@@ -16,7 +16,8 @@ export interface Silence {
   readonly electionMs: number;
 }
 
-type TimeoutsAt = (t: number) => Timeouts;
+/** The timeouts in force at an election. `delayMs` is the delay that was logged with it. */
+export type TimeoutsAt = (t: number, delayMs?: number) => Timeouts;
 
 /** A silence that caused an election lasted at least one timeout, even if it was not seen. */
 export function isOutage({ ms, electionMs }: Silence): boolean {
@@ -25,7 +26,10 @@ export function isOutage({ ms, electionMs }: Silence): boolean {
 
 /** The longest stall that a timeout should cover. If only outages could cause an election, returns the longest of those. */
 export function decidingStallMs(stallsMs: readonly number[]): number {
-  const coveredMs = largest(stallsMs.filter((ms) => ms <= MAX_SILENCE_MS), 0);
+  const coveredMs = largest(
+    stallsMs.filter((ms) => ms <= MAX_SILENCE_MS),
+    0,
+  );
   return coveredMs >= timeoutsOf({}).electionMs / 2 ? coveredMs : largest(stallsMs, 0);
 }
 
@@ -43,7 +47,7 @@ const NEAR_ELECTION_S = 15;
 const SAMPLE_SKEW_S = 2;
 
 /** The shortest observed delay that can explain an election. A silence can begin before a read, and after a heartbeat was due. */
-function minSilenceMs({ heartbeatMs, electionMs }: Timeouts): number {
+export function minSilenceMs({ heartbeatMs, electionMs }: Timeouts): number {
   return Math.max(electionMs / 2, electionMs - heartbeatMs - LEADER_READ_EVERY_MS);
 }
 
@@ -113,12 +117,18 @@ export function loggedSilences(
   const late = filterByKind(events, 'late-heartbeat');
   const syncs = filterByKind(events, 'slow-sync');
   return filterByKind(events, 'election').flatMap(({ t }) => {
-    const timeouts = timeoutsAt(t);
-    const { heartbeatMs, electionMs } = timeouts;
     // A delay is logged when it ends, which can be long after the election.
     const longestNearMs = (delays: readonly MemberEvent[]): number =>
-      largest(delays.flatMap(({ ms = 0, t: fromT, endT }) => t >= fromT - ms / 1_000 - NEAR_ELECTION_S && t <= endT + NEAR_ELECTION_S ? ms : []), 0);
+      largest(
+        delays.flatMap(({ ms = 0, t: fromT, endT }) =>
+          t >= fromT - ms / 1_000 - NEAR_ELECTION_S && t <= endT + NEAR_ELECTION_S ? ms : [],
+        ),
+        0,
+      );
     const lateMs = longestNearMs(late);
+    const syncMs = longestNearMs(syncs);
+    const timeouts = timeoutsAt(t, Math.max(lateMs, syncMs));
+    const { heartbeatMs, electionMs } = timeouts;
     // etcd logs by how much the gap exceeded two heartbeat intervals.
     if (lateMs >= minSilenceMs(timeouts)) return { ms: lateMs + heartbeatMs, electionMs };
     const hasAllLogs =
@@ -126,7 +136,6 @@ export function loggedSilences(
       members.every(({ loggedFromT = Infinity }) => loggedFromT < t) &&
       filterByKind(events, 'log-end').every((end) => end.t >= t);
     if (!hasAllLogs || stops.some((stop) => isNear(stop, t, NEAR_ELECTION_S))) return [];
-    const syncMs = longestNearMs(syncs);
     return { ms: syncMs >= minSilenceMs(timeouts) ? syncMs : UNSEEN_MS, electionMs };
   });
 }
@@ -144,7 +153,8 @@ export function runSilences(run: MeasuredRun): Silence[] {
     const own = samples.filter(({ member, answerMs }) => member === name && answerMs !== null);
     return sampledSilences(own, changes, () => timeouts, handovers).filter(({ ms }) => ms !== UNSEEN_MS);
   });
-  const isExplained = samples.some(({ answerMs, isRestarted }) => answerMs === null || isRestarted) || handovers.length > 0;
+  const isExplained =
+    samples.some(({ answerMs, isRestarted }) => answerMs === null || isRestarted) || handovers.length > 0;
   // A run stops at the first election, whose silence may have begun before the run did.
   return found.length > 0 || isExplained ? found : [{ ms: UNSEEN_MS, electionMs: timeouts.electionMs }];
 }

@@ -242,7 +242,9 @@ function silenceNeeds(heartbeatMs: number, { syncMs, silences }: TimeoutFacts, p
       const doubledMs = Math.min(TIMEOUTS_AFTER_ELECTION * electionMs, coverMs(MAX_SILENCE_MS));
       return { id: 'election', measured: ms, needed: Math.max(coverMs(ms), doubledMs) };
     });
-  return syncMs > MAX_SILENCE_MS ? elections : [...elections, { id: 'stall', measured: syncMs, needed: coverMs(syncMs) }];
+  return syncMs > MAX_SILENCE_MS
+    ? elections
+    : [...elections, { id: 'stall', measured: syncMs, needed: coverMs(syncMs) }];
 }
 
 function minElectionTimeout(heartbeatMs: number, facts: TimeoutFacts, perStall: number): TimeoutNeed {

@@ -19,9 +19,7 @@ export function isSilenceAssumed(silences: readonly Silence[]): boolean {
 }
 
 /** The silences to replay, longest first. A measured one can have begun up to one read earlier. No timeout should cover an outage. */
-export function silencesToReplayMs(
-  { syncMs, silences }: Pick<TimeoutFacts, 'syncMs' | 'silences'>,
-): number[] {
+export function silencesToReplayMs({ syncMs, silences }: Pick<TimeoutFacts, 'syncMs' | 'silences'>): number[] {
   const covered = silences.filter((silence) => !isOutage(silence));
   const measured = covered.flatMap(({ ms }) => (ms > 0 ? ms + LEADER_READ_EVERY_MS : []));
   const unseen = isSilenceAssumed(silences)

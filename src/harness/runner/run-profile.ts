@@ -350,7 +350,11 @@ class ProfileRun {
       // A generator ignores a stop that arrives before its start, so an earlier stop is sent again.
       if (this.stopReason !== undefined) this.stopLoad();
       await interruptible(Promise.all([running, actions.done]), afterGrace);
-      if (this.stopReason !== undefined && this.options.target.kind === 'endpoints' && this.sampler!.log.hasLostLeader())
+      if (
+        this.stopReason !== undefined &&
+        this.options.target.kind === 'endpoints' &&
+        this.sampler!.log.hasLostLeader()
+      )
         await pause(clock, Math.max(0, Math.min(WATCH_SILENCES_MS, lastMs - TAIL_MS - clock.nowMs())), signal);
       this.reportProgress(Math.max(0, clock.nowMs() - startMs) / 1_000);
       return true;

@@ -3,7 +3,7 @@
  * it wrote.
  */
 import { randomUUID } from 'node:crypto';
-import { AlarmType, type Message } from '../../common/api/index.ts';
+import { AlarmType, ApiError, GrpcCode, type Message } from '../../common/api/index.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import { OperationError, UsageError, errorMessage } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
@@ -55,8 +55,11 @@ export async function assertSafe(
   allowKubernetes: boolean,
 ): Promise<void> {
   if (target.kind !== 'endpoints') return;
+  // An election can lose a request. The server then cancels it at its deadline, sometimes before the client notices that.
+  const isLost = (error: unknown): boolean =>
+    isTransient(error) || (error instanceof ApiError && error.code === GrpcCode.CANCELLED);
   const retried = <T>(attempt: () => Promise<T>): Promise<T> =>
-    retryWhile(isTransient, attempt, { clock: realClock(), signal: target.connection.signal });
+    retryWhile(isLost, attempt, { clock: realClock(), signal: target.connection.signal });
   if (!allowKubernetes) await retried(() => assertNoKubernetes(control, target.connection.keyPrefix));
   const { alarms } = await retried(() => control.alarm({}));
   if (alarms.length > 0) {

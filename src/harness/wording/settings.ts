@@ -128,9 +128,11 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
   stall: ({ measured }) =>
     `the election timeout must cover an fsync stall of ${formatMs(measured)}; fix the disk first`,
   pause: ({ measured }) => `the election timeout must cover a host pause of ${formatMs(measured)}; fix the host first`,
-  election: ({ measured }) => measured > 0 ? `${silenceText(measured)}; fix the cause first` : 'this value is a first guess: a running leader was replaced, but the length of its silence was not seen',
-  outage: ({ measured }) =>
-    `a stall lasted over ${formatMs(measured)}, and no timeout should cover such an outage`,
+  election: ({ measured }) =>
+    measured > 0
+      ? `${silenceText(measured)}; fix the cause first`
+      : 'this value is a first guess: a running leader was replaced, but the length of its silence was not seen',
+  outage: ({ measured }) => `a stall lasted over ${formatMs(measured)}, and no timeout should cover such an outage`,
   quota: ({ sizing }) => uncapitalize(QUOTA_REASONS[sizing.quotaReason]),
   uncompacted: ({ sizing }) =>
     sizing.autoCompaction?.replacedBytes ? 'the retention is too long' : 'no compaction was observed',

@@ -54,6 +54,8 @@ describe('a wrong call', () => {
     [['plan', '--nodes', '5', '--etcd-version', 'new'], 2, /write 3\.5 or 3\.6/],
     [['plan', '--nodes', '5', '--since', '90d'], 2, /--since needs --prometheus/],
     [['plan', '--nodes', '5', '--disk', 'gp9'], 2, /unknown disk model 'gp9'/],
+    [['diagnose', '--election-timeout', '2.5'], 2, /'2.5' is not a whole number of milliseconds/],
+    [['run', 'steady-state', '--heartbeat-interval=500', '--election-timeout=1s'], 2, /must be at least 5 times/],
     [['diagnose', '--watch', '--log', 'x'], 2, /--watch and --log cannot be combined/],
     [['diagnose', '--log', '/no/file'], 2, /--log \/no\/file cannot be read/],
     [['diagnose', '--endpoints', '127.0.0.1:1'], 1, /127\.0\.0\.1:1 refused the connection/],

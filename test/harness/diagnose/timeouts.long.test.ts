@@ -16,3 +16,32 @@ it('shows the timeout and its cost in the summary of an old log, without the cav
   const summary = (await runCli(args)).stdout.replaceAll(/\s+/g, ' ');
   expect(summary).toMatch(/2\.1 s election timeout.*2\.1 s to 4\.2 s.*--verify/);
 });
+
+async function diagnoseLines(prefix: string, ...entries: object[]): Promise<Diagnosis> {
+  const common = { level: 'warn', ts: '2022-08-11T14:02:30.387Z', caller: 'wal/wal.go:805' };
+  const log = save(
+    'lines.log',
+    entries.map((entry) => `${prefix}${JSON.stringify({ ...common, ...entry })}\n`).join(''),
+  );
+  return JSON.parse((await runCli(['diagnose', '--offline', '--log', log, '--json'])).stdout) as Diagnosis;
+}
+
+const slowSync = (took: string) => ({ msg: 'slow fdatasync', took });
+const LATE = {
+  msg: 'leader failed to send out heartbeat on time',
+  'heartbeat-interval': '250ms',
+  'exceeded-duration': '780ms',
+};
+
+it.each([
+  ['the defaults of k3s', 'Aug 11 14:02:30 node-a k3s[812]: ', [slowSync('2.103s')], 500, 5_000],
+  ['a logged heartbeat interval', '', [slowSync('1.15s'), LATE], 250, 2_250],
+  ['the defaults after an outage', '', [slowSync('25s')], 100, 1_000],
+])('keeps %s', async (_, prefix, entries, heartbeatMs, electionMs) => {
+  const { cause, timeouts } = await diagnoseLines(prefix, ...entries);
+  expect([cause, timeouts!.recommended]).toEqual(['disk', { heartbeatMs, electionMs }]);
+});
+
+it('omits the caveat about etcd 3.7 for a log that predates it', async () => {
+  expect((await diagnoseLines('', LATE)).evidence.join()).not.toContain('3.7');
+});

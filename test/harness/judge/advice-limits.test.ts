@@ -15,7 +15,7 @@ it.each<[number, number, Settings, number, number]>([
   [1, 0, { heartbeatIntervalMs: 500 }, 500, 2500],
   [1, 1100, { electionTimeoutMs: 1500 }, 100, 1500],
   [1, 1101, { electionTimeoutMs: 1500 }, 100, 1900],
-  [1, 60_000, {}, 100, 50_000],
+  [1, 60_000, {}, 100, 1_000],
 ])(
   'a round trip of %i ms and a sync of %i ms with %j need %i and %i ms',
   (rtt, sync, settings, heartbeatMs, electionMs) => {

@@ -44,9 +44,21 @@ describe('samples', () => {
     ['a leader that was not watched', [leader, { t: 31, isLeader: false }], [0]],
     ['a leader that restarted', [leader, { t: 31, isLeader: false, isRestarted: true }], []],
     ['a delay of etcdmark itself', [leader, { t: 3, isLeader: false, leaderSilentMs: 8_500, lagMs: 6_000 }], [2_500]],
-    ['a wait that etcdmark caused entirely', [leader, { t: 3, isLeader: false, leaderSilentMs: 6_100, lagMs: 6_000 }], [0]],
-    ['an fsync that explains the wait', [leader, { t: 3, isLeader: false, leaderSilentMs: 3_500, longestSyncMs: 2_320 }], [2_320]],
-    ['a read that still waits after the member has rejoined', [leader, { t: 3, isLeader: false, hasLeader: true, leaderSilentMs: 2_900 }, { t: 9, leaderSilentMs: 8_590 }], [2_900]],
+    [
+      'a wait that etcdmark caused entirely',
+      [leader, { t: 3, isLeader: false, leaderSilentMs: 6_100, lagMs: 6_000 }],
+      [0],
+    ],
+    [
+      'an fsync that explains the wait',
+      [leader, { t: 3, isLeader: false, leaderSilentMs: 3_500, longestSyncMs: 2_320 }],
+      [2_320],
+    ],
+    [
+      'a read that still waits after the member has rejoined',
+      [leader, { t: 3, isLeader: false, hasLeader: true, leaderSilentMs: 2_900 }, { t: 9, leaderSilentMs: 8_590 }],
+      [2_900],
+    ],
     ['a leader that never returned', [leader], []],
     [
       'a follower',
@@ -65,9 +77,7 @@ describe('samples', () => {
     [5.1, []],
     [20, [1_700]],
   ])('with a slow read, and a handover that another sample shows at %d s', (t, expected) => {
-    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], [t])).toEqual(
-      expected,
-    );
+    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], [t])).toEqual(expected);
   });
 
   it('with a slow read but no election', () => {
@@ -103,7 +113,6 @@ it.each([
   [[0], 5_000, 10_000, 'election'],
   [[900], 1_000, 2_000, 'election'],
   [[1_200, 1_900], 1_000, 3_000, 'election'],
-  [[0], 10_000, 10_000, 'outage'],
   [[11_000], 1_000, 1_000, 'outage'],
 ])('silences of %j ms with a timeout of %s ms need %i ms (%s)', (silencesMs, electionTimeoutMs, neededMs, id) => {
   const settings = electionTimeoutMs ? { electionTimeoutMs } : {};
@@ -122,6 +131,10 @@ it.each([
   [10_001, 1_000],
 ])('an fsync of %i ms needs a timeout of %i ms', (syncMs, electionMs) => {
   expect(plannedTimeouts(1, syncMs, {}).electionMs).toBe(electionMs);
+});
+
+it('treats an election in spite of a 10 s timeout as an outage', () => {
+  expect(plannedTimeouts(1, 0, { electionTimeoutMs: 10_000 }, silencesOf([0], 10_000)).electionMs).toBe(10_000);
 });
 
 it('keeps a timeout that was raised after the election', () => {

@@ -12,7 +12,13 @@ import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/live-etcd.ts';
 import { option, required, toggle } from '../../tasks/options.ts';
 import { oneOf, storedResult, etcdBinary } from '../../tasks/value-kinds.ts';
 import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
-import { verifyTimeouts, observedInRuns, observedIn, withGivenTimeouts, type Observation } from '../../tasks/verify-timeouts.ts';
+import {
+  verifyTimeouts,
+  observedInRuns,
+  observedIn,
+  withGivenTimeouts,
+  type Observation,
+} from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
 import { UNSHARED_REPORT_OPTION, print, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -86,7 +92,10 @@ export const adviseCommand = defineCommand({
     const observed = args.verify && observedIn(stored);
     if (observed) {
       const { peerRtt } = await peerFacts(args, context);
-      return verify({ ...withGivenTimeouts(observed, timeouts), rttMs: peerRtt?.meanMs ?? observed.rttMs }, { recommendations: [] });
+      return verify(
+        { ...withGivenTimeouts(observed, timeouts), rttMs: peerRtt?.meanMs ?? observed.rttMs },
+        { recommendations: [] },
+      );
     }
     if (stored.kind !== 'run' && stored.kind !== 'assessment') {
       const what = stored.kind === 'probe' ? 'disk probe' : `${stored.kind} document`;

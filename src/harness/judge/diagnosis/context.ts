@@ -112,7 +112,10 @@ export function buildDiagnosisContext(whole: Timeline, limits: Thresholds): Diag
 function observeMember(info: MemberInfo, { samples: all, machine, events = [] }: Timeline): ObservedMember {
   // Subtract etcdmark's own lag, which would otherwise look like a slow member.
   const lagAt = (t: number, spanS = 0): number =>
-    Math.max(0, ...machine.filter((sample) => sample.t >= t - spanS - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs));
+    Math.max(
+      0,
+      ...machine.filter((sample) => sample.t >= t - spanS - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs),
+    );
   const samples = all
     .filter(({ member }) => member === info.name)
     .map((sample) => {

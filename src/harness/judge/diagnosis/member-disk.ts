@@ -84,7 +84,12 @@ function runDiskChecks(member: ObservedMember, context: DiagnosisContext): reado
     thresholds: withTolerance(context.limits, wasDisturbed(member, context)),
     isStrict: context.limits.slowApply.value <= context.limits.backendCommitP99.value,
     // An election timeout that is too short is a separate cause, not a disk problem.
-    timeouts: { electionTimeoutMs: Math.max(STALL_MS, context.timeline.givenTimeouts?.electionMs ?? info.local?.electionMs ?? info.electionMs ?? 0) },
+    timeouts: {
+      electionTimeoutMs: Math.max(
+        STALL_MS,
+        context.timeline.givenTimeouts?.electionMs ?? info.local?.electionMs ?? info.electionMs ?? 0,
+      ),
+    },
   };
   const slices = answered.map(({ t, seconds, syncs, commits }) => ({ fromS: t - seconds, toS: t, syncs, commits }));
   const { windows, ...whole } = diskTimes(slices, [limits]);

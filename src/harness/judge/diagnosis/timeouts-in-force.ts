@@ -1,8 +1,9 @@
 /** Finds the timeouts that a diagnosed cluster has now, and those that it had earlier. */
 import { instantMs } from '../../../common/base/instant.ts';
 import { filterByKind } from '../../results/diagnosis/events.ts';
-import { resolveTimeouts, timeoutValues, type Timeouts, type TimeoutState } from '../settings.ts';
+import { resolveTimeouts, timeoutsOf, timeoutValues, type TimeoutState } from '../settings.ts';
 import type { DiagnosisContext, ObservedMember } from './context.ts';
+import { minSilenceMs, type TimeoutsAt } from '../silences.ts';
 
 /** A local member without the flags is known to have the defaults. */
 export function memberTimeouts({ info, events }: ObservedMember, { timeline }: DiagnosisContext): TimeoutState {
@@ -27,12 +28,12 @@ export function currentTimeouts(context: DiagnosisContext): { member?: string; s
 
 /**
  * Returns the shortest timeouts in force at a time. Timeouts change only when a member starts. Before a start, they are those that an
- * earlier start logged, or else the defaults.
+ * earlier start logged, or else etcd's defaults, which ask for the least.
  */
-export function timeoutHistory(context: DiagnosisContext): (t: number) => Timeouts {
+export function timeoutHistory(context: DiagnosisContext): TimeoutsAt {
   const { state } = currentTimeouts(context);
   const current = timeoutValues(state);
-  const defaults = timeoutValues(resolveTimeouts({ distribution: state.distribution.value }));
+  const earlier = { ...current, electionMs: Math.min(current.electionMs, timeoutsOf({}).electionMs) };
   const zeroS = instantMs(context.timeline.startedAt) / 1_000;
   const members = context.members.map(({ events, answered }) => {
     const startedAtS = answered.findLast(({ source }) => source === undefined || source === 'prometheus')?.startedAtS;
@@ -40,14 +41,16 @@ export function timeoutHistory(context: DiagnosisContext): (t: number) => Timeou
     const lastStartT = Math.max(processT, filterByKind(events, 'start').at(-1)?.t ?? -Infinity);
     return { logged: filterByKind(events, 'election-timeout'), processT, lastStartT };
   });
-  return (t) => {
+  return (t, delayMs = 0) => {
     const loggedMs = members.flatMap(({ logged, processT }) => {
       const last = logged.findLast((event) => event.t <= t);
       // A process's start time is rounded to seconds.
       return last === undefined || (processT <= t && processT > last.t + 1) ? [] : (last.ms ?? []);
     });
+    if (loggedMs.length > 0) return { ...current, electionMs: Math.min(...loggedMs) };
     const wasRestarted = members.some(({ lastStartT }) => lastStartT > t);
-    const unloggedMs = Math.min(current.electionMs, wasRestarted ? defaults.electionMs : Infinity);
-    return { ...current, electionMs: loggedMs.length > 0 ? Math.min(...loggedMs) : unloggedMs };
+    // A delay that is too short for the current timeout can still explain an election under an earlier one.
+    const isOlder = delayMs >= minSilenceMs(earlier) && delayMs < minSilenceMs(current);
+    return wasRestarted || (isOlder && state.electionMs.origin === 'given') ? earlier : current;
   };
 }

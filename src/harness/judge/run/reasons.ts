@@ -136,9 +136,7 @@ export function unplannedElections(run: MeasuredRun): number {
   const { server, target, events = [] } = run;
   if (!server.leaderChanges) return 0;
   const planned =
-    target.kind === 'endpoints'
-      ? findDepartures(runSamples(run)).filter(({ hasHandedOver }) => hasHandedOver)
-      : [];
+    target.kind === 'endpoints' ? findDepartures(runSamples(run)).filter(({ hasHandedOver }) => hasHandedOver) : [];
   return Math.max(0, server.leaderChanges - planned.length - events.filter(({ kind }) => kind === 'fault').length);
 }
 

@@ -85,7 +85,14 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
     seconds,
     // Metrics are scraped after the other calls.
     answerMs: answerMs + (pingMs ?? 0),
-    ...definedOf({ statusMs: pingMs, readMs, leaderSilentMs, lagMs, handovers, process: processStats(metrics, seconds, run) }),
+    ...definedOf({
+      statusMs: pingMs,
+      readMs,
+      leaderSilentMs,
+      lagMs,
+      handovers,
+      process: processStats(metrics, seconds, run),
+    }),
     isLeader: isLeader === 1,
     lateHeartbeats: Math.round(counted('heartbeatFailures')),
     slowRequests: Math.round(counted('slowApplies')),

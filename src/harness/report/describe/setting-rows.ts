@@ -14,7 +14,11 @@ const { heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
 type Sentence = string | false | undefined;
 
 /** `current` is undefined if the user's timeouts are unknown. They may already be longer, as on k3s. */
-export function timeoutsRow(advised: Timeouts, current: (Timeouts & { readonly isAssumed?: boolean }) | undefined, ...basis: Sentence[]): Fact {
+export function timeoutsRow(
+  advised: Timeouts,
+  current: (Timeouts & { readonly isAssumed?: boolean }) | undefined,
+  ...basis: Sentence[]
+): Fact {
   const values = `${formatMs(advised.heartbeatMs)} heartbeat, ${formatMs(advised.electionMs)} election timeout`;
   const { heartbeatMs = heartbeatDefault.value, electionMs = electionDefault.value } = current ?? {};
   const action =

@@ -23,9 +23,14 @@ type Replay = NonNullable<Advice['replay']>;
 export function describeTrials(tried: readonly TriedTimeouts[], { alternatives = [], replay }: Advice): Blocks {
   const all = [...tried, ...alternatives].sort((a, b) => a.electionMs - b.electionMs);
   const [current, recommended] = tried;
-  const substitute = tried.at(-1)!.falseElections > 0 ? all.find(({ electionMs }) => electionMs === replay?.shortestHeldMs) : undefined;
+  const substitute =
+    tried.at(-1)!.falseElections > 0 ? all.find(({ electionMs }) => electionMs === replay?.shortestHeldMs) : undefined;
   return [
-    answer({ subject: 'Timeout test', ...headline(tried, substitute), second: { text: costText(current!, substitute ?? recommended) } }),
+    answer({
+      subject: 'Timeout test',
+      ...headline(tried, substitute),
+      second: { text: costText(current!, substitute ?? recommended) },
+    }),
     table(trialTable(all, tried, replay)),
     replay && [
       chart('timeouts-chart', () => timeoutsChart(all, replay.shortestHeldMs)),
@@ -131,7 +136,8 @@ function limitTexts({
       'The leader lost an election, but the length of its silence was not seen, so the pause is assumed.',
     hadOutage &&
       `A stall lasted over ${formatMs(MAX_SILENCE_MS)}. Such an outage needs an election, so it is not replayed.`,
-    isCurrentAssumed && 'Your current timeouts are unknown, so the defaults stand in for them. To state them, add --heartbeat-interval and --election-timeout.',
+    isCurrentAssumed &&
+      'Your current timeouts are unknown, so the defaults stand in for them. To state them, add --heartbeat-interval and --election-timeout.',
     silencesMs.length > 0 &&
       'Slow fsyncs and frozen links are replayed as pauses of the leader, and more often than they occurred.',
     peerRttMs === undefined

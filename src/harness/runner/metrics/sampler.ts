@@ -47,7 +47,10 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
   // No metric has the term. If it cannot be read, etcd's counter of leader changes stands in.
   const readTerm = async (member: string, endpoint: string): Promise<void> => {
     const limit = { timeoutMs: PROBE_OPTIONS.callTimeoutMs };
-    const list = await control.at(endpoint).memberList({ linearizable: false }, limit).catch(() => undefined);
+    const list = await control
+      .at(endpoint)
+      .memberList({ linearizable: false }, limit)
+      .catch(() => undefined);
     if (list?.header?.raftTerm) log.addTerm(member, list.header.raftTerm);
   };
   const sampler = sampleMembers({
@@ -74,7 +77,12 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     timer.cancel();
-    return (stopping ??= sampler.finish().finally(() => lag.stop()).then(() => Promise.all(termReads.values())).finally(stopListening).then(endRound));
+    return (stopping ??= sampler
+      .finish()
+      .finally(() => lag.stop())
+      .then(() => Promise.all(termReads.values()))
+      .finally(stopListening)
+      .then(endRound));
   };
   return { log, stop };
 }

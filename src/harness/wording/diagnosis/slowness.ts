@@ -336,6 +336,8 @@ export function raiseTimeoutStep({ current, assumed, recommended }: DiagnosedTim
   const { heartbeatMs, electionMs } = assumed;
   const heartbeat =
     recommended.heartbeatMs > heartbeatMs ? `--heartbeat-interval to ${recommended.heartbeatMs} and ` : '';
-  const unknown = current ? '' : ` This assumes a current timeout of ${formatMs(electionMs)}: if yours differs, run diagnose with --election-timeout.`;
+  const unknown = current
+    ? ''
+    : ` This assumes a current timeout of ${formatMs(electionMs)}: if yours differs, run diagnose with --election-timeout.`;
   return `Until the cause is fixed, raise ${heartbeat}--election-timeout to at least ${recommended.electionMs} on all members, as a multiple of the heartbeat interval.${unknown} ${failoverCostText(recommended.electionMs, electionMs)}`;
 }

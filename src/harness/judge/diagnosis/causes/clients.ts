@@ -96,7 +96,12 @@ export function membersWithUnloggedLists({ members, timeline }: DiagnosisContext
   return members.filter(({ info: { version, hasOldLog }, answered, events }) => {
     if (logLines === 0 || answered.some(({ sentBytes }) => sentBytes !== undefined)) return false;
     if (version !== undefined) return version.localeCompare('3.7', 'en', { numeric: true }) >= 0;
-    return !hasOldLog && filterByKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').some(({ endT }) => endT >= releaseT);
+    return (
+      !hasOldLog &&
+      filterByKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').some(
+        ({ endT }) => endT >= releaseT,
+      )
+    );
   });
 }
 

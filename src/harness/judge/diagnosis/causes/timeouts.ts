@@ -15,7 +15,13 @@ export function shortTimeouts(context: DiagnosisContext): TimeoutCause | undefin
   if (changes.length === 0) return undefined;
   const defaultMs = limits.electionDefault.value;
   const { current, recommended, silences } = diagnoseTimeouts(context);
-  const stallMs = Math.max(longestStallMs(members), largest(silences.map(({ ms }) => ms), 0));
+  const stallMs = Math.max(
+    longestStallMs(members),
+    largest(
+      silences.map(({ ms }) => ms),
+      0,
+    ),
+  );
   // Only samples at 1 s intervals can rule out a stall.
   const wasWatched = (t: number): boolean =>
     members.every(({ answered }) =>
