@@ -1,6 +1,6 @@
 // Checks that `diagnose` and `run` count elections as etcd's logs do, and that the timeout from each stops them.
 //
-//   npm run bench -- timeout-advice [--busy] [--fault links|disks|restarts] [--output DIRECTORY]
+//   npm run bench -- timeout-advice [--busy] [--fault links|disks|restarts] [--command diagnose|run] [--output DIRECTORY]
 //
 // The links of three real members freeze for 2.5 to 3 s, or their disks stall for 2.3 s. Each command gets its own cluster, and then
 // another with the timeout that it recommended. All run side by side, for two to three minutes. --busy adds a busy loop per CPU, and
@@ -19,11 +19,14 @@ import { ETCD, etcdmark } from './support/etcdmark.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 
 const { values: args } = parseArgs({
-  options: { busy: { type: 'boolean' }, fault: { type: 'string' }, output: { type: 'string' } },
+  options: { busy: { type: 'boolean' }, fault: { type: 'string' }, command: { type: 'string' }, output: { type: 'string' } },
 });
 const { module, remove } = await loadTranspiled('test/support/stalling-cluster.ts');
 const { startStallingCluster, whileStalling } = module;
 process.on('exit', remove);
+// Many processes start at once, which delays their first connection.
+process.env.ETCDCTL_DIAL_TIMEOUT = '10s';
+process.env.ETCDCTL_COMMAND_TIMEOUT = '10s';
 
 const FREEZES_MS = [2500, 3000, 2750];
 const FREEZE_GAP_MS = 7000;
@@ -117,7 +120,7 @@ async function restart(command, signal) {
 
 const followAll = (disks) =>
   Promise.all(
-    Object.keys(COMMANDS).map((command) =>
+    (args.command ? [args.command] : Object.keys(COMMANDS)).map((command) =>
       followAdvice(command, disks).catch(({ message }) => ({ command, ok: false, error: message })),
     ),
   );

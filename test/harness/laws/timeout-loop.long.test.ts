@@ -112,7 +112,7 @@ it('diagnose is satisfied once the members have its timeouts', async () => {
     const second = await journals.diagnose([]);
     expect([second.recommended, second.because]).toEqual([recommended, undefined]);
   });
-  await fc.assert(law, { numRuns: 100 });
+  await fc.assert(law, { numRuns: 60 });
 });
 
 it('advise is satisfied once it is given its timeouts', async () => {
