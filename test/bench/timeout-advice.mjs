@@ -14,6 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { withControl } from '../../dist/harness/cluster/control/index.js';
+import { parseReading } from '../../dist/harness/cluster/metrics/readings.js';
 import { loadTranspiled } from '../conformance/program-files.mjs';
 import { ETCD, etcdmark } from './support/etcdmark.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
@@ -98,10 +99,16 @@ async function followAdvice(command, disks) {
   };
 }
 
+/** Both commands read from every member once per second. Gives up after a minute. */
+async function untilSampled(endpoints) {
+  const countReads = async (url) => parseReading(url, 0, await (await globalThis.fetch(`${url}/metrics`)).text()).values.ranges;
+  for (let i = 0; i < 60 && Math.min(...(await Promise.all(endpoints.split(',').map(countReads)))) < 8; i++) await sleep(1000);
+}
+
 async function restart(command, signal) {
   const cluster = await startStallingCluster({ binary: ETCD, electionMs: 1000 });
   try {
-    const restarts = sleep(8000).then(() => cluster.restartAll(signal, 5000));
+    const restarts = untilSampled(cluster.endpoints).then(() => cluster.restartAll(signal, 4000));
     const { result, advisedMs } = await COMMANDS[command](cluster.endpoints).finally(() => restarts);
     if (args.output) writeFileSync(join(args.output, `${signal}-${command}.json`), JSON.stringify(result));
     const isFault =
@@ -113,6 +120,8 @@ async function restart(command, signal) {
       isFault,
       ok: isFault === (signal === 'SIGKILL') && advisedMs === 1000,
     };
+  } catch ({ message }) {
+    return { signal, command, ok: false, error: message };
   } finally {
     await cluster.stop();
   }
