@@ -1,9 +1,14 @@
 /** Tells a graceful restart from a crash, in samples that were taken once per second. */
 import type { MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+import { stallLimitMs } from './disk/stalls.ts';
 
 /** One sampling interval, plus the longest wait for a sample's read. */
 const SETTLE_S = 3;
+/** Assumed: on a busy host, a read takes up to this many times the median. */
+const USUAL_READ_SPREAD = 2;
+/** A longer read may have waited for an election, however busy the host is. */
+const MAX_READ_MS = stallLimitMs();
 
 /** A member stopped responding after `fromT`. `backT` is the time of the first sample of its new process. */
 export interface Departure {
@@ -34,8 +39,10 @@ export function findDepartures(samples: readonly MemberSample[]): Departure[] {
 /** After a leader crashes, reads wait for an election. A leader that shuts down hands over first, so they do not. */
 function keptServing(samples: readonly MemberSample[], fromT: number): boolean {
   const during = samples.filter(({ t }) => t >= fromT && t <= fromT + SETTLE_S);
+  const readsMs = samples.flatMap(({ readMs }) => readMs ?? []).sort((a, b) => a - b);
+  const maxMs = USUAL_READ_SPREAD * (readsMs[readsMs.length >> 1] ?? 0) + DEFAULT_THRESHOLDS.heartbeatDefault.value;
   const isServing = ({ answerMs, hasLeader, readMs = Infinity }: MemberSample): boolean =>
-    answerMs !== null && hasLeader === true && readMs - answerMs < DEFAULT_THRESHOLDS.heartbeatDefault.value;
+    answerMs !== null && hasLeader === true && readMs < Math.min(maxMs, MAX_READ_MS);
   return during.some(({ t }) => t > fromT + SETTLE_S / 2) && during.every(isServing);
 }
 

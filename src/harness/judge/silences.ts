@@ -74,15 +74,16 @@ export function sampledSilences(
     if (handovers.some((t) => t >= before.t - SAMPLE_SKEW_S && t <= after.t + 2 * SAMPLE_SKEW_S)) return [];
     const timeouts = timeoutsAt(before.t);
     const near = samples.filter(({ t }) => t >= before.t - SAMPLE_SKEW_S && t <= after.t + NEAR_ELECTION_S);
+    if (near.some(({ t, isRestarted }) => isRestarted && t > before.t && t <= after.t + 2 * SAMPLE_SKEW_S)) return [];
     // A read that was lost in an election waits on, although the member already hears its peers.
     const rejoined = near.find(
       ({ t, hasLeader, isLeader, leaderChanges }) => t >= after.t && hasLeader && (!isLeader || leaderChanges),
     );
-    const during = near.filter(({ t }) => t <= (rejoined?.t ?? Infinity));
+    const during = near.filter(({ t, isRestarted }) => !isRestarted && t <= (rejoined?.t ?? Infinity));
     const [longest] = during
       .filter(({ leaderSilentMs }) => leaderSilentMs !== undefined)
       .sort((a, b) => b.leaderSilentMs! - a.leaderSilentMs!);
-    if (longest ? longest.leaderSilentMs! < minSilenceMs(timeouts) : !isDeposed || after.isRestarted) return [];
+    if (longest ? longest.leaderSilentMs! < minSilenceMs(timeouts) : !isDeposed) return [];
     const ms = silenceLengthMs(longest, largest(during.map(sampledSyncMs), 0), minSilenceMs(timeouts));
     return { ms, electionMs: timeouts.electionMs, endT: (longest ?? after).t };
   });
