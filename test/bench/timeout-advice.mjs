@@ -20,7 +20,12 @@ import { ETCD, etcdmark } from './support/etcdmark.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 
 const { values: args } = parseArgs({
-  options: { busy: { type: 'boolean' }, fault: { type: 'string' }, command: { type: 'string' }, output: { type: 'string' } },
+  options: {
+    busy: { type: 'boolean' },
+    fault: { type: 'string' },
+    command: { type: 'string' },
+    output: { type: 'string' },
+  },
 });
 const { module, remove } = await loadTranspiled('test/support/stalling-cluster.ts');
 const { startStallingCluster, whileStalling } = module;
@@ -101,8 +106,10 @@ async function followAdvice(command, disks) {
 
 /** Both commands read from every member once per second. Gives up after a minute. */
 async function untilSampled(endpoints) {
-  const countReads = async (url) => parseReading(url, 0, await (await globalThis.fetch(`${url}/metrics`)).text()).values.ranges;
-  for (let i = 0; i < 60 && Math.min(...(await Promise.all(endpoints.split(',').map(countReads)))) < 8; i++) await sleep(1000);
+  const countReads = async (url) =>
+    parseReading(url, 0, await (await globalThis.fetch(`${url}/metrics`)).text()).values.ranges;
+  for (let i = 0; i < 60 && Math.min(...(await Promise.all(endpoints.split(',').map(countReads)))) < 8; i++)
+    await sleep(1000);
 }
 
 async function restart(command, signal) {

@@ -59,7 +59,11 @@ describe('samples', () => {
       [leader, { t: 3, isLeader: false, hasLeader: true, leaderSilentMs: 2_900 }, { t: 9, leaderSilentMs: 8_590 }],
       [2_900],
     ],
-    ['a read that waited for a restart', [leader, { t: 3, isLeader: false, isRestarted: true, leaderSilentMs: 1_770 }], []],
+    [
+      'a read that waited for a restart',
+      [leader, { t: 3, isLeader: false, isRestarted: true, leaderSilentMs: 1_770 }],
+      [],
+    ],
     ['a leader that never returned', [leader], []],
     [
       'a follower',

@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import { describeTrials } from '../../../src/harness/report/describe/trials.ts';
 
-const trial = (electionMs: number, falseElections: number, failoverMs: number) => ({ heartbeatMs: 100, electionMs, falseElections, failoverMs });
+const trial = (electionMs: number, falseElections: number, failoverMs: number) => ({
+  heartbeatMs: 100,
+  electionMs,
+  falseElections,
+  failoverMs,
+});
 
 it('quotes the failover time of the timeout that held, and says that a pause was assumed', () => {
   const replay = { server: 'etcd', rounds: 10, silencesMs: [1_500], isSilenceAssumed: true, shortestHeldMs: 3_000 };
