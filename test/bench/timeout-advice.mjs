@@ -108,7 +108,7 @@ async function followAdvice(command, disks) {
 async function untilSampled(endpoints) {
   const countReads = async (url) =>
     parseReading(url, 0, await (await globalThis.fetch(`${url}/metrics`)).text()).values.ranges;
-  for (let i = 0; i < 60 && Math.min(...(await Promise.all(endpoints.split(',').map(countReads)))) < 8; i++)
+  for (let i = 0; i < 60 && Math.min(...(await Promise.all(endpoints.split(',').map(countReads)))) < 5; i++)
     await sleep(1000);
 }
 

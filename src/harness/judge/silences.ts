@@ -83,8 +83,11 @@ export function sampledSilences(
     const [longest] = during
       .filter(({ leaderSilentMs }) => leaderSilentMs !== undefined)
       .sort((a, b) => b.leaderSilentMs! - a.leaderSilentMs!);
-    if (longest ? longest.leaderSilentMs! < minSilenceMs(timeouts) : !isDeposed) return [];
+    if ((longest?.leaderSilentMs ?? Infinity) < minSilenceMs(timeouts)) return [];
     const ms = silenceLengthMs(longest, largest(during.map(sampledSyncMs), 0), minSilenceMs(timeouts));
+    // Without a measured wait, only a member that was deposed and kept running is known to have been silent.
+    const keptRunning = isDeposed && !near.some(({ isRestarted }) => isRestarted);
+    if ((ms === UNSEEN_MS || longest === undefined) && !keptRunning) return [];
     return { ms, electionMs: timeouts.electionMs, endT: (longest ?? after).t };
   });
   return [...new Map(found.map((silence) => [silence.endT, silence])).values()];

@@ -64,6 +64,7 @@ describe('samples', () => {
       [leader, { t: 3, isLeader: false, isRestarted: true, leaderSilentMs: 1_770 }],
       [],
     ],
+    ['a delay of etcdmark before an exit', [leader, { t: 2, isLeader: true, leaderSilentMs: 900, lagMs: 800 }], []],
     ['a leader that never returned', [leader], []],
     [
       'a follower',
