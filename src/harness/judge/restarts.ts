@@ -5,7 +5,7 @@ import { stallLimitMs } from './disk/stalls.ts';
 
 /** One sampling interval, plus the longest wait for a sample's read. */
 const SETTLE_S = 3;
-/** Assumed: on a busy host, a read takes up to this many times the median. */
+/** Assumed: on a busy host, a read takes up to this many times the median or the previous read. */
 const USUAL_READ_SPREAD = 2;
 /** A longer read may have waited for an election, however busy the host is. */
 const MAX_READ_MS = stallLimitMs();
@@ -40,7 +40,8 @@ export function findDepartures(samples: readonly MemberSample[]): Departure[] {
 function keptServing(samples: readonly MemberSample[], fromT: number): boolean {
   const during = samples.filter(({ t }) => t >= fromT && t <= fromT + SETTLE_S);
   const readsMs = samples.flatMap(({ readMs }) => readMs ?? []).sort((a, b) => a - b);
-  const maxMs = USUAL_READ_SPREAD * (readsMs[readsMs.length >> 1] ?? 0) + DEFAULT_THRESHOLDS.heartbeatDefault.value;
+  const usualMs = Math.max(readsMs[readsMs.length >> 1] ?? 0, samples.findLast(({ t }) => t < fromT)?.readMs ?? 0);
+  const maxMs = USUAL_READ_SPREAD * usualMs + DEFAULT_THRESHOLDS.heartbeatDefault.value;
   const isServing = ({ answerMs, hasLeader, readMs = Infinity }: MemberSample): boolean =>
     answerMs !== null && hasLeader === true && readMs < Math.min(maxMs, MAX_READ_MS);
   return during.some(({ t }) => t > fromT + SETTLE_S / 2) && during.every(isServing);
