@@ -9,7 +9,14 @@ const trial = (electionMs: number, falseElections: number, failoverMs: number) =
 });
 
 it('quotes the failover time of the timeout that held, and says that a pause was assumed', () => {
-  const replay = { server: 'etcd', rounds: 10, silencesMs: [1_500], isSilenceAssumed: true, isCurrentAssumed: false, shortestHeldMs: 3_000 };
+  const replay = {
+    server: 'etcd',
+    rounds: 10,
+    silencesMs: [1_500],
+    isSilenceAssumed: true,
+    isCurrentAssumed: false,
+    shortestHeldMs: 3_000,
+  };
   const tried = [trial(1_000, 9, 1_400), trial(2_000, 1, 3_270)];
   const text = JSON.stringify(describeTrials(tried, { alternatives: [trial(3_000, 0, 4_010)], replay }));
   expect(text).toContain('4.01 s instead of 1.4 s');
