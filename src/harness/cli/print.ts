@@ -48,22 +48,21 @@ export async function print(
 }
 
 /**
- * Writes the --junit, --markdown and --report files. `directory` contains an assessment's runs, which the HTML report
- * links to.
+ * Writes the --junit, --markdown and --report files. An assessment's HTML report links to the runs in `directory`.
  */
 export async function saveReports(
   result: Result,
   { junit, markdown, report }: Readonly<Partial<Record<'junit' | 'markdown' | 'report', string | undefined>>>,
   { save, tryOutput, progress }: CommandContext,
-  directory?: string,
+  { directory, ...options }: RenderOptions & { readonly directory?: string | undefined } = {},
 ): Promise<void> {
   if (junit !== undefined) await tryOutput(() => save('--junit', junit, renderJUnit(result)));
   if (markdown !== undefined)
-    await tryOutput(async () => save('--markdown', markdown, await render(result, 'markdown')));
+    await tryOutput(async () => save('--markdown', markdown, await render(result, 'markdown', options)));
   if (report === undefined) return;
   await tryOutput(async () => {
     const links = await linksToRuns(result, directory, report);
-    await save('--report', report, await render(result, 'html', { links }));
+    await save('--report', report, await render(result, 'html', { ...options, links }));
     progress.note(`wrote ${report}`);
   });
 }

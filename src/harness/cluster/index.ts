@@ -51,7 +51,7 @@ const EARLY_JIT_FLAGS = process.versions.node.startsWith('20.') ? ['--interrupt-
 
 export async function startTarget(given: TargetSpec, options: StartOptions): Promise<Target> {
   if (given.kind === 'endpoints')
-    return connectToEndpoints(given.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS);
+    return connectToEndpoints(given.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS, true);
   const { spec } = await configure(loadConfigFile(given));
   if (spec.kind === 'etcd') return spawnCluster([spec.binary], spec, options);
   const program = [process.execPath, SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS, memberProgram(), 'serve'] as const;
@@ -76,10 +76,10 @@ function memberProgram(): string {
 
 /**
  * Validates the target before anything starts: the endpoints are etcd, the binary is executable, or the disk model
- * exists. Throws the same errors as `startTarget`.
+ * exists. Throws the same errors as `startTarget`, and by default also for a paused member.
  */
-export async function checkTarget(spec: TargetSpec): Promise<void> {
-  if (spec.kind === 'endpoints') await connectToEndpoints(spec.connection, ENDPOINT_TIMEOUT_MS);
+export async function checkTarget(spec: TargetSpec, { skipsPaused = false } = {}): Promise<void> {
+  if (spec.kind === 'endpoints') await connectToEndpoints(spec.connection, ENDPOINT_TIMEOUT_MS, skipsPaused);
   else if (spec.kind === 'etcd') await assertExecutable(spec.binary);
   else if (spec.diskModel !== undefined) readModel(spec.diskModel);
 }
@@ -92,24 +92,34 @@ export function readModel(text: string): DiskModel {
   });
 }
 
-/** Connects to a running cluster. Every endpoint must respond as etcd. */
-async function connectToEndpoints(connection: ControlOptions, timeoutMs: number): Promise<Target> {
+/** Connects to a running cluster. Every endpoint must respond as etcd, except that of a paused member with `skipsPaused`. */
+async function connectToEndpoints(
+  connection: ControlOptions,
+  timeoutMs: number,
+  skipsPaused: boolean,
+): Promise<Target> {
   const urls = endpointUrls(connection);
   if (urls.length === 0) throw new UsageError('--endpoints is empty: use host:port,host:port');
-  return withControl({ dialTimeoutMs: timeoutMs, ...connection, timeoutMs }, async (control) => {
+  const dialTimeoutMs = connection.dialTimeoutMs ?? timeoutMs;
+  return withControl({ ...connection, dialTimeoutMs, timeoutMs }, async (control) => {
+    const answers = await Promise.allSettled(control.endpoints.map(({ text }) => control.at(text).status({})));
+    const responsive = connection.endpoints.filter((_, i) => !isSilent(answers[i]!));
+    if (skipsPaused && responsive.length > 0 && responsive.length < urls.length) {
+      const target = await connectToEndpoints({ ...connection, endpoints: responsive }, timeoutMs, false);
+      const { members = [], unreachable = [] } = target.others ?? {};
+      // Otherwise a silent endpoint belongs to no member, and is probably a wrong address.
+      if (responsive.length + members.length + unreachable.length >= urls.length) return target;
+    }
     const statuses = await Promise.all(
-      control.endpoints.map(({ text }, i) =>
-        control
-          .at(text)
-          .status({})
-          .catch(async (error: unknown) => {
-            // An HTTP request gives a better error about what is listening there.
-            if (error instanceof EndpointError) await fetchVersion(urls[i]!, timeoutMs, connection);
-            // Some versions allow the Status call only for root.
-            if (!(error instanceof ApiError && error.name === 'permissionDenied')) throw error;
-            return { header: undefined, version: await fetchVersion(urls[i]!, timeoutMs, connection) };
-          }),
-      ),
+      answers.map(async (answer, i) => {
+        if (answer.status === 'fulfilled') return answer.value;
+        const error: unknown = answer.reason;
+        // An HTTP request gives a better error about what is listening there.
+        if (error instanceof EndpointError) await fetchVersion(urls[i]!, timeoutMs, connection);
+        // Some versions allow the Status call only for root.
+        if (!(error instanceof ApiError && error.name === 'permissionDenied')) throw error;
+        return { header: undefined, version: await fetchVersion(urls[i]!, timeoutMs, connection) };
+      }),
     );
     const proxies = await findProxies(control);
     const installations = urls.map((url) => installationAt(hostTree(), url));
@@ -140,6 +150,11 @@ async function connectToEndpoints(connection: ControlOptions, timeoutMs: number)
       stop: () => Promise.resolve(),
     };
   });
+}
+
+function isSilent(answer: PromiseSettledResult<unknown>): boolean {
+  const error: unknown = answer.status === 'rejected' && answer.reason;
+  return error instanceof EndpointError && ['silent', 'deadline'].includes(error.problem);
 }
 
 /** Settings of the local members. If they differ, the highest value is used, so that no recommendation lowers one. */

@@ -26,6 +26,7 @@ import type { Reading } from '../cluster/metrics/readings.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { retryWhile } from './retries.ts';
+import { etcdctlCommand } from '../results/commands.ts';
 
 /**
  * Returns the key prefix of a run. The prefix is unique on an external cluster or a backup, so that the cleanup and the
@@ -202,11 +203,14 @@ export async function cleanUp(
  * Builds an etcdctl command that deletes a prefix. The endpoints are explicit, because the shell's environment may
  * point to another cluster.
  */
-export function buildDeleteCommand(prefixToDelete: ByteString, { endpoints, tls }: ControlOptions): string {
+export function buildDeleteCommand(
+  prefixToDelete: ByteString,
+  { endpoints, tls, commandTarget }: ControlOptions,
+): string {
   const urls = endpoints.map((endpoint) =>
     endpointToUrl(typeof endpoint === 'string' ? endpoint : endpoint.text, tls !== undefined),
   );
-  return `etcdctl del --prefix ${shellWord(prefixToDelete)} --endpoints=${shellWord(urls.join(','))}`;
+  return etcdctlCommand(`del --prefix ${shellWord(prefixToDelete)}`, { ...commandTarget, endpoints: urls });
 }
 
 async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): Promise<void> {

@@ -207,7 +207,15 @@ function targetInfo(target: Target, log: MemberLog): TargetInfo {
     endpoints: [...target.endpoints],
     settings,
     ...definedOf({ diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill }),
-    ...definedOf({ isQuotaRaised, isBehindProxy, tls, links, snapshot, flags }),
+    ...definedOf({
+      isQuotaRaised,
+      isBehindProxy,
+      tls,
+      links,
+      snapshot,
+      flags,
+      access: target.connection.commandTarget,
+    }),
     ...(spawned ? { colocated: true, cpuCount: availableParallelism() } : {}),
   };
 }

@@ -22,21 +22,30 @@ interface RunPaths {
 /** Runs with the same time and name get the suffixes `-2`, `-3` and so on, up to this number. */
 const MAX_NAME_COLLISIONS = 100;
 
+/** Creates a result's directory in advance, so that its summary can name it. Pass it to the writer as `created`. */
+export function createResultDirectory(
+  result: ResultOf<'run' | 'assessment' | 'disk-comparison'>,
+  root: string,
+): Promise<string> {
+  const title = result.kind === 'run' ? `${result.profile.name} ${modelLabel(result.target.diskModel)}` : 'assess';
+  return newRunDirectory(root, directoryName(runsIn(result)[0]!.startedAt, title));
+}
+
 /**
  * Stores a Run and its reports in a new directory `<root>/<UTC time>-<name>/`. run.json is written first, so that an error
  * in a report does not lose the measurement. Never replaces a file and never follows a link.
  */
-export async function writeRunDirectory(run: Run, { root }: { readonly root: string }): Promise<RunPaths> {
+export async function writeRunDirectory(
+  run: Run,
+  { root, created }: { readonly root: string; readonly created?: string | undefined },
+): Promise<RunPaths> {
   const text = serializeRun(withHeadline(run));
-  const directory = await newRunDirectory(
-    root,
-    directoryName(run.startedAt, `${run.profile.name} ${modelLabel(run.target.diskModel)}`),
-  );
+  const directory = created ?? (await createResultDirectory(run, root));
   const paths = { directory, run: join(directory, 'run.json'), report: join(directory, 'report.html') };
   await writeNew(paths.run, text);
   removeIfUnused(dirname(partialRunPath(run, root)), 'run.json');
-  await writeNew(paths.report, await render(run, 'html'));
-  await writeNew(join(directory, 'summary.md'), await render(run, 'markdown'));
+  await writeNew(paths.report, await render(run, 'html', { resultPath: directory }));
+  await writeNew(join(directory, 'summary.md'), await render(run, 'markdown', { resultPath: directory }));
   await writeNew(join(directory, 'junit.xml'), renderJUnit(run));
   await writeNew(join(directory, 'metrics.prom'), renderPrometheusText(run));
   await writeNew(join(directory, 'latency.hlog'), renderIntervalLog(run));
@@ -54,9 +63,10 @@ export async function writeComparisonPage(comparison: ResultOf<'disk-comparison'
 export async function writeAssessmentDirectory(
   assessment: ResultOf<'assessment' | 'disk-comparison'>,
   root: string,
+  created?: string,
 ): Promise<string> {
   const runs = runsIn(assessment);
-  const directory = await newRunDirectory(root, directoryName(runs[0]!.startedAt, 'assess'));
+  const directory = created ?? (await createResultDirectory(assessment, root));
   const [name, document] =
     assessment.kind === 'assessment' ? [PLAN_FILE, assessment.plan] : [COMPARISON_FILE, assessment];
   if (document) await writeNew(join(directory, name), `${JSON.stringify(withHeadline(document))}\n`);
@@ -64,8 +74,8 @@ export async function writeAssessmentDirectory(
   for (const run of runs) links.push(relative(directory, (await writeRunDirectory(run, { root: directory })).report));
   for (const run of runs) removeIfUnused(dirname(partialRunPath(run, root)), 'run.json');
   const report = join(directory, 'report.html');
-  await writeNew(report, await render(assessment, 'html', { links }));
-  await writeNew(join(directory, 'summary.md'), await render(assessment, 'markdown'));
+  await writeNew(report, await render(assessment, 'html', { links, resultPath: directory }));
+  await writeNew(join(directory, 'summary.md'), await render(assessment, 'markdown', { resultPath: directory }));
   await writeNew(join(directory, 'junit.xml'), renderJUnit(assessment));
   return report;
 }

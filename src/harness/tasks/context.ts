@@ -1,13 +1,15 @@
 /** The context in which tasks run. A task measures and judges, but never prints. */
 import type { Clock } from '../../common/base/clock.ts';
 import { endsWithSecretFlag, withoutSecrets } from '../../common/base/secrets.ts';
-import { shellWord } from '../../common/base/shell.ts';
+import { shellWord, withOptions } from '../../common/base/shell.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import type { CliContext } from '../../common/platform/process.ts';
 import type { Result } from '../report/index.ts';
 import type { LiveMetrics } from '../report/live-metrics.ts';
 import type { ProgressReporter } from '../results/progress.ts';
 import type { SuiteTimes } from '../results/run/index.ts';
+import { definedOf } from '../../common/base/defined.ts';
+import type { CommandTarget } from '../results/commands.ts';
 
 export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'> {
   /** Flags set only by `etcdmark.yaml` or a variable, and individual list entries such as `--set jobs`. */
@@ -38,6 +40,18 @@ export function formatCommandLine(argv: readonly string[]): string {
     return /^--(prometheus-?)?user$/i.test(argv[i - 1] ?? '') ? redactPassword(word) : withoutSecrets(word);
   });
   return ['etcdmark', ...words.map(shellWord)].join(' ');
+}
+
+/** Like `formatCommandLine`, with flags for the endpoints and certificates that were detected or came from ETCDCTL_* variables. */
+export function commandLineFor(argv: readonly string[], target: CommandTarget | undefined): string {
+  const { endpoints, caCert, cert, key } = target ?? {};
+  const flags = definedOf({ '--endpoints': endpoints?.join(','), '--cacert': caCert, '--cert': cert, '--key': key });
+  const missing = Object.entries(flags).filter(([flag]) => !argv.some((word) => word.split('=')[0] === flag));
+  return withOptions(formatCommandLine(argv), {
+    ...Object.fromEntries(missing),
+    ...(target?.insecureSkipTlsVerify &&
+      !argv.some((word) => word.startsWith('--insecure')) && { '--insecure-skip-tls-verify': true }),
+  });
 }
 
 /** `Name: secret` becomes `Name=HIDDEN`. */

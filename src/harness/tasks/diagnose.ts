@@ -16,13 +16,14 @@ import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
 import { progressFromFraction, type Step } from '../results/progress.ts';
 import type { Result } from '../report/index.ts';
-import { formatCommandLine, type TaskContext } from './context.ts';
+import { commandTarget } from './command-target.ts';
+import { commandLineFor, type TaskContext } from './context.ts';
 import { limitOption, STRICT_OPTION } from './limit-option.ts';
 import { option, listOption, toggle, type Values } from './options.ts';
 import { measuredSeconds, inputFile } from './value-kinds.ts';
 import { readPrometheusHistory, PROMETHEUS_OPTIONS } from './prometheus-options.ts';
 import type { Thresholds } from '../judge/thresholds.ts';
-import { CLUSTER_OPTIONS, clusterSettings } from './target-options.ts';
+import { CLUSTER_OPTIONS, clusterSettings, connectionSettings } from './target-options.ts';
 
 export const DIAGNOSE_OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -57,6 +58,8 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
   if (parts.length === 0 || !(args.offline || signal.aborted)) {
     const settings = clusterSettings(args, context);
     const connection = controlOptions(settings, signal);
+    // Logs and stored metrics can be from another cluster than the etcd on this host.
+    const isTargetKnown = parts.length === 0 || connectionSettings(args, context.env).endpoints !== undefined;
     const onSecond = ({ durationS: elapsedS }: Timeline): void => {
       progress.begin(watching);
       progress.update({ phase: watching.phase, elapsedS, leftS: Math.max(0, args.durationS - elapsedS) });
@@ -86,11 +89,16 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
         progress.note('no etcd is responding on this host; using only logs and stored metrics');
       else parts[0] = { ...parts[0], gaps: [...(parts[0].gaps ?? []), gap] };
     }
+    if (isTargetKnown && parts[0]) parts[0] = { ...parts[0], target: commandTarget(settings, context) };
   }
   if (parts.length === 0) signal.throwIfAborted();
   if (signal.aborted && parts.every(({ gaps = [] }) => gaps.length === 0))
     parts[0] = { ...parts[0]!, gaps: [{ text: 'the diagnosis was interrupted', next: 'Run the command again.' }] };
-  const about = { partial: signal.aborted, command: formatCommandLine(argv), environment: collectEnvironment(version) };
+  const about = {
+    partial: signal.aborted,
+    command: commandLineFor(argv, parts[0]?.target),
+    environment: collectEnvironment(version),
+  };
   return diagnose(parts, facts, about, resolveLimits(args));
 }
 
@@ -141,12 +149,14 @@ export async function watchCauses(
 ): Promise<void> {
   const [windowS, limits] = [args.durationS, resolveLimits(args)];
   const { clock, signal, progress } = context;
-  const connection = controlOptions(clusterSettings(args, context), context.signal);
+  const settings = clusterSettings(args, context);
+  const connection = controlOptions(settings, signal);
+  const target = commandTarget(settings, context);
   let last: Cause | undefined;
   let next: { readonly cause: Cause; readonly sinceS: number } | undefined;
   const onSecond = (timeline: Timeline): void => {
     progress.update({ phase: 'watching', elapsedS: timeline.durationS });
-    const answer = findCause(lastSeconds(timeline, windowS), limits);
+    const answer = findCause(lastSeconds({ ...timeline, target }, windowS), limits);
     if (answer.cause !== next?.cause) next = { cause: answer.cause, sinceS: timeline.durationS };
     const isSettled = timeline.durationS - next.sinceS >= MIN_STABLE_S;
     if (!isSettled || answer.cause === last || (answer.cause === 'unknown' && timeline.durationS < windowS)) return;

@@ -20,6 +20,7 @@ import { type Slo, withSlo } from '../runner/objective.ts';
 import { compactHistory } from '../runner/safety.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { GENERATOR_LOST } from '../results/run/run.ts';
+import { etcdmarkCommand } from '../results/commands.ts';
 
 export interface Trial {
   /** The scheduled rate. */
@@ -204,7 +205,7 @@ export async function runTrial(
       const cause = warnings.find(({ code }) => code === 'cut-short')!.text;
       const why =
         !mayCompact && (await isNearlyFull(run, control))
-          ? `${cause}: free space with etcdmark runbook recover-space, then add --allow-compaction to compact after each trial`
+          ? `${cause}: add --allow-compaction to compact after each trial, and first free space with ${etcdmarkCommand('runbook recover-space', target.connection.commandTarget)}`
           : cause;
       throw new OperationError(`the max throughput search stopped early: ${why}`);
     }

@@ -56,7 +56,7 @@ export async function runPreflightChecks(
   }
   const neighbourBytes = checkNeighbour(spec, load);
   if (load.output !== undefined) await prepareRunRoot(load.output);
-  await checkTarget(spec);
+  await checkTarget(spec, { skipsPaused: true });
   if (spec.kind === 'endpoints') {
     await assertEndpointsSafe(spec.connection, load.allowKubernetes);
     return;

@@ -47,7 +47,7 @@ import { flagValues } from '../results/run/member-flags.ts';
 import { timeCpuSuite } from '../runner/cpu-suite.ts';
 import { partialRunWriter } from '../store/run-directory.ts';
 import { fitProfile, minJobsDurationS, type Profile, idleSourcesWarning, profileWarnings } from '../workload/index.ts';
-import { formatCommandLine, type TaskContext } from './context.ts';
+import { commandLineFor, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { STRICT_OPTION } from './limit-option.ts';
 import { LIVE_ETCD_OPTION } from './live-etcd.ts';
@@ -280,7 +280,7 @@ async function runOnFreshTarget(
     durationS: args.durationS,
     rateScale: args.rateScale,
     allowKubernetes: args.allowKubernetes,
-    command: formatCommandLine(context.argv),
+    command: commandLineFor(context.argv, target.connection.commandTarget),
     environment: collectEnvironment(context.version, args.label),
     facts: {
       ...facts,

@@ -32,6 +32,7 @@ import {
 } from './value-kinds.ts';
 import { RELEASES_OPTION } from './released-etcd.ts';
 import { definedOf } from '../../common/base/defined.ts';
+import { commandTarget } from './command-target.ts';
 
 /** Three members tolerate one failure, and are the usual size of a Kubernetes control plane. */
 export const DEFAULT_MEMBERS = 3;
@@ -159,13 +160,13 @@ export interface WithMemberEnv {
 }
 
 /** Builds the target from the options and the ETCDCTL_* variables. */
-export function targetSpec(
-  args: Values<typeof TARGET_OPTIONS> & WithMemberEnv,
-  { env, signal }: TaskContext,
-): TargetSpec {
+export function targetSpec(args: Values<typeof TARGET_OPTIONS> & WithMemberEnv, context: TaskContext): TargetSpec {
   const { etcd, endpoints, members, dataRoot, diskModel, etcdFlag, configFile, memberEnv } = args;
-  if (endpoints !== undefined)
-    return { kind: 'endpoints', connection: controlOptions(connectionSettings(args, env), signal) };
+  if (endpoints !== undefined) {
+    const settings = connectionSettings(args, context.env);
+    const connection = { ...controlOptions(settings, context.signal), commandTarget: commandTarget(settings, context) };
+    return { kind: 'endpoints', connection };
+  }
   const shared = {
     members: members ?? DEFAULT_MEMBERS,
     flags: configFile === undefined ? etcdFlag : [...etcdFlag, `--config-file=${configFile}`],

@@ -98,6 +98,7 @@ export const adviseCommand = defineCommand({
     const sizing = combineRunSizings(runs);
     if (args.verify) return verify(observedInRuns(runs), { recommendations, sizing });
     const updated = stored.kind === 'run' ? runs[0]! : bundleAssessment(runs);
+    const source = { resultPath: args.run, peerRttMs: facts.peerRtt?.meanMs };
     if (args.format !== undefined && !args.json) {
       const snippets = buildSnippets(combineAdvice(runs));
       context.stdout.write(snippetText(snippets, args.format));
@@ -110,9 +111,10 @@ export const adviseCommand = defineCommand({
         args.json ? { schemaVersion: 1, kind: 'advice', findings, recommendations, sizing } : updated,
         args,
         context,
+        source,
       );
     }
-    await saveReports(updated, args, context);
+    await saveReports(updated, args, context, source);
     return EXIT.done;
   },
 });

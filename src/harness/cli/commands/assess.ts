@@ -7,7 +7,7 @@ import { VolumeFaultError } from '../../cluster/index.ts';
 import { withHeadline, type ResultOf } from '../../report/index.ts';
 import { type Probe, VOLUME_FAILED } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
-import { writeAssessmentDirectory } from '../../store/run-directory.ts';
+import { createResultDirectory, writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { assessDisks, listComparedDisks } from '../../tasks/assess-disks.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
 import { assertNoVolumeFault } from '../../tasks/load-options.ts';
@@ -67,16 +67,18 @@ export const assessCommand = defineCommand({
         probes,
         probes.some(({ path }) => !storedPaths.includes(path)),
       );
+      // If this fails, so does storing the runs, which reports the error.
+      const resultPath = await createResultDirectory(assessment, args.output).catch(() => undefined);
       // Print before storing, because the disk may be full by now.
-      await print(assessment, args, context, detailOptions(args));
+      await print(assessment, args, context, { ...detailOptions(args), resultPath });
       let directory: string | undefined;
       await context.tryOutput(async () => {
-        const report = await writeAssessmentDirectory(assessment, args.output);
+        const report = await writeAssessmentDirectory(assessment, args.output, resultPath);
         log.info('stored the runs', { report });
         printPath('\nReport', report, args, context);
         directory = dirname(report);
       });
-      await saveReports(assessment, args, context, directory);
+      await saveReports(assessment, args, context, { directory, resultPath: directory });
     };
     const saveProbe = async (measured: Probe, error: unknown): Promise<void> => {
       const probe = signal.aborted ? withHeadline(markInterrupted(measured, ['the workloads'])) : measured;

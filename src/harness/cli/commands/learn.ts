@@ -51,9 +51,11 @@ export const learnCommand = defineCommand({
   },
   run: async ({ apiserver, durationS, maxRate, output, json, ...args }, context) => {
     const { clock, progress, signal, stdout, stderr } = context;
-    const connection = controlOptions(clusterSettings(args, context), signal);
+    const given = controlOptions(clusterSettings(args, context), signal);
     // Verifies that every endpoint is an etcd server.
-    const { members } = await startTarget({ kind: 'endpoints', connection }, { clock, signal });
+    const { members, connection } = await startTarget({ kind: 'endpoints', connection: given }, { clock, signal });
+    if (members.length < given.endpoints.length)
+      progress.note(`not every endpoint responds; using ${members.map(({ name }) => name).join(', ')}`);
 
     const proxy = members.find(({ isProxy }) => isProxy);
     if (proxy !== undefined && apiserver === undefined) {

@@ -78,9 +78,14 @@ export const reportCommand = defineCommand({
     const prefersText = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
     const format = args.format ?? (output === undefined && prefersText ? 'text' : 'html');
     const links = await linksToRuns(result, paths[0], output ?? '.');
-    await printOrSave(json ? result : shown, { json, format, output }, context, { links, details: args.details });
+    const resultPath = paths.length === 1 && !(await isHistory(paths[0]!)) ? paths[0] : undefined;
+    await printOrSave(json ? result : shown, { json, format, output }, context, {
+      links,
+      resultPath,
+      details: args.details,
+    });
     await saveReports(result, { junit: args.junit }, context);
-    await saveReports(shown, { ...args, junit: undefined }, context, paths[0]);
+    await saveReports(shown, { ...args, junit: undefined }, context, { directory: paths[0], resultPath });
     return EXIT.done;
   },
 });

@@ -3,7 +3,7 @@ import { splitList } from '../../../common/base/units.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { volumeFaultText } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
-import { writeComparisonPage, writeRunDirectory } from '../../store/run-directory.ts';
+import { createResultDirectory, writeComparisonPage, writeRunDirectory } from '../../store/run-directory.ts';
 import { compareDisks } from '../../tasks/disk-comparison.ts';
 import { assertNoVolumeFault } from '../../tasks/load-options.ts';
 import { toggle } from '../../tasks/options.ts';
@@ -63,20 +63,23 @@ export const runCommand = defineCommand({
     const measured = models.length > 1 ? await compareDisks(models, args, context) : await runTask(args, context);
     const result = await conclude(measured, context);
     const runs = runsIn(result);
+    // If this fails, so does storing the run, which reports the error.
+    const resultPath =
+      result.kind === 'run' ? await createResultDirectory(result, args.output).catch(() => undefined) : undefined;
     // Print before storing, because the disk may be full by now.
     if (args.json || runs.every((run) => volumeFaultText(run) === undefined))
-      await print(result, args, context, detailOptions(args));
+      await print(result, args, context, { ...detailOptions(args), resultPath });
     if (!args.json) stdout.write('\n');
     for (const run of runs) {
       await context.tryOutput(async () => {
-        const { report, directory } = await writeRunDirectory(run, { root: args.output });
+        const { report, directory } = await writeRunDirectory(run, { root: args.output, created: resultPath });
         log.info('stored the run', { report });
         printPath('Report', report, args, context);
         if (result.kind !== 'disk-comparison' || run !== runs.at(-1)) return;
         printPath('Disk comparison', await writeComparisonPage(result, directory), args, context);
       });
     }
-    await saveReports(result, args, context);
+    await saveReports(result, args, context, { resultPath });
     assertNoVolumeFault(runs);
     return verdictExitCode(result.verdict);
   },

@@ -105,8 +105,7 @@ export class Caller {
 
   async unary(method: Method, request: Request, options: CallOptions = {}): Promise<Response> {
     const timeoutMs = options.timeoutMs ?? this.#timeoutMs;
-    const remaining = countdown(timeoutMs);
-    return this.#atAnyEndpoint(remaining, RETRYABLE_METHODS.has(method), async (channel, client) => {
+    return this.#atAnyEndpoint(timeoutMs, RETRYABLE_METHODS.has(method), async (channel, client, remaining) => {
       for (let attempt = 0; ; attempt++) {
         try {
           const metadata = await this.#metadata(client, remaining());
@@ -133,9 +132,8 @@ export class Caller {
   }
 
   bidi(method: Method, options: CallOptions = {}): Promise<BidiStream<Request, Response>> {
-    const remaining = countdown(this.#timeoutMs);
     const { signal, timeoutMs } = options;
-    return this.#atAnyEndpoint(remaining, false, async (channel, client) => {
+    return this.#atAnyEndpoint(this.#timeoutMs, false, async (channel, client, remaining) => {
       signal?.throwIfAborted();
       const translate = (error: unknown): Promise<Error> => {
         this.#signal?.throwIfAborted();
@@ -161,25 +159,27 @@ export class Caller {
 
   /**
    * Runs `body` against the first reachable endpoint, starting with the one that responded last. A `repeatable` call is
-   * also retried on the next endpoint if the connection is lost mid-call.
+   * also retried on the next endpoint if the connection is lost mid-call. Each endpoint gets the whole timeout,
+   * because a paused one uses it up.
    */
   async #atAnyEndpoint<T>(
-    remaining: () => number,
+    timeoutMs: number,
     repeatable: boolean,
-    body: (channel: Channel, client: Client) => Promise<T>,
+    body: (channel: Channel, client: Client, remaining: () => number) => Promise<T>,
   ): Promise<T> {
     this.#signal?.throwIfAborted();
     const failures: EndpointError[] = [];
-    const first = this.#current;
-    for (let i = 0; i < this.#channels.length; i++) {
-      const index = (first + i) % this.#channels.length;
-      const channel = this.#channels[index]!;
+    const rotated = [...this.#channels.slice(this.#current), ...this.#channels.slice(0, this.#current)];
+    for (const channel of rotated.sort((a, b) => Number(a.isSilent) - Number(b.isSilent))) {
+      const remaining = countdown(timeoutMs);
       try {
-        const result = await body(channel, await interruptible(channel.ready(remaining()), this.#signal));
-        this.#current = index;
+        const result = await body(channel, await interruptible(channel.ready(remaining()), this.#signal), remaining);
+        channel.isSilent = false;
+        this.#current = this.#channels.indexOf(channel);
         return result;
       } catch (error) {
         if (!(error instanceof EndpointError)) throw error;
+        channel.isSilent = error.problem === 'silent';
         const canRetry = error.unsent || (repeatable && LOST_CONNECTION.has(error.problem));
         if (!canRetry) throw error;
         failures.push(error);

@@ -10,6 +10,8 @@ const DIAGNOSIS_TIMEOUT_MS = 500;
 
 export class Channel {
   readonly endpoint: Endpoint;
+  /** The last call got no response at all, so other endpoints are tried first. */
+  isSilent = false;
   readonly #tls: TlsOptions | undefined;
   readonly #dialTimeoutMs: number;
   #client: Client | undefined;

@@ -4,6 +4,7 @@ import { errorMessage, OperationError, UsageError } from '../../../common/base/e
 import { splitAddresses } from '../../../common/base/units.ts';
 import { readUserBytes } from '../../../common/platform/user-file.ts';
 import type { Interrupt } from '../../../common/platform/interrupt.ts';
+import type { CommandTarget } from '../../results/commands.ts';
 
 /** Cluster details that cannot be discovered over the connection. */
 interface ClusterHints {
@@ -42,9 +43,11 @@ export interface ControlOptions extends ClusterHints {
   /** If set, endpoints without a scheme use TLS. */
   readonly tls?: TlsOptions | undefined;
   readonly user?: { readonly name: string; readonly password: string } | undefined;
+  /** The same cluster, for suggested commands. */
+  readonly commandTarget?: CommandTarget;
   /** Cancels every gRPC call and HTTP request that uses these options. */
   readonly signal: Interrupt;
-  /** Timeout for each unary call, including the time to connect. */
+  /** Timeout for each unary call at each endpoint, including the time to connect. */
   readonly timeoutMs?: number | undefined;
   readonly dialTimeoutMs?: number | undefined;
 }

@@ -35,6 +35,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
     observedS: Math.min(durationS, sum(parts.map((part) => part.durationS))),
     seen: moved.flatMap(({ seen }) => seen),
     isUndated: dated.length === 0,
+    target: parts.find(({ target }) => target)?.target,
     members,
     samples: moved.flatMap(({ samples }) => samples).sort((a, b) => a.t - b.t),
     events: moved.flatMap(({ events }) => events),

@@ -58,14 +58,16 @@ import { failureChart } from './probe-failure.ts';
 import { latencyCells } from './run-figures.ts';
 import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
+import { verifyResultRow } from './verify-row.ts';
 
-export function describeAssessment(result: ResultOf<'assessment'>, { links = [], summary }: ReportOptions): Blocks {
+export function describeAssessment(result: ResultOf<'assessment'>, options: ReportOptions): Blocks {
+  const { links = [], summary } = options;
   const { runs, plan } = result;
   const [first] = runs;
   if (first === undefined) throw new UsageError('a report needs at least one run');
   const probe = result.disk ?? runs.find((run) => run.disk !== undefined)?.disk;
   const findings = commonFindings(runs);
-  const advice = combineAdvice(runs);
+  const advice = { ...combineAdvice(runs), verify: verifyResultRow('assessment', first.command, options) };
   const machine = hostLabel(first.environment);
   const head = {
     subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),

@@ -36,9 +36,10 @@ import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { checkLabel } from '../../wording/diagnosis/checks.ts';
 import { reproduceSection, nextStepsSection } from './parts.ts';
-import { verifyRow, timeoutsRow, SETTINGS_TITLE } from './setting-rows.ts';
+import { timeoutsRow, SETTINGS_TITLE } from './setting-rows.ts';
+import { verifyResultRow } from './verify-row.ts';
 
-export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }: ReportOptions): Blocks {
+export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: ReportOptions): Blocks {
   const { verdict, text, headline = text, detail, steps, evidence } = diagnosis;
   const head = { subject: 'Diagnosis', verdict, text: headline, detail };
   const toDo = nextStepsSection(steps);
@@ -54,7 +55,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
   const watched =
     live === 0 ? [] : [`${pluralize(live, 'member')}, watched for ${formatSeconds(Math.round(durationS))}`];
   const about = [...watched, ...sources].join('; ');
-  if (summary) {
+  if (options.summary) {
     const notes = evidence.map((sentence) => ({ text: sentence }));
     const next = steps.slice(0, 1).map((step) => `Next: ${uncapitalize(step)}`);
     return answer({
@@ -62,7 +63,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
       partial,
       about,
       checks: checkRows(checks),
-      settings: flat(timeoutsSection(diagnosis)),
+      settings: flat(timeoutsSection(diagnosis, options)),
       notes,
       next,
     });
@@ -74,7 +75,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
   return [
     answer({ ...head, partial, about, checks: checkRows(checks, 0), startedAt }),
     toDo,
-    timeoutsSection(diagnosis),
+    timeoutsSection(diagnosis, options),
     section(
       'Evidence',
       chart('incident', () => incidentChart(diagnosis)),
@@ -96,10 +97,13 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
   ];
 }
 
-function timeoutsSection({ timeouts }: Diagnosis): Blocks {
+function timeoutsSection({ timeouts, command }: Diagnosis, options: ReportOptions): Blocks {
   if (timeouts?.because === undefined) return undefined;
   const { recommended, current, because } = timeouts;
-  const rows = [timeoutsRow(recommended, current, `${capitalize(because)}.`), verifyRow('DIAGNOSIS.json')];
+  const rows = [
+    timeoutsRow(recommended, current, `${capitalize(because)}.`),
+    verifyResultRow('diagnosis', command, options),
+  ];
   return section(SETTINGS_TITLE, facts(rows));
 }
 

@@ -37,8 +37,10 @@ import { probeReasons, saturationText } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
 import { commonBudgetMs, probeEvidence } from './probe-evidence.ts';
 import { settingsSection } from './settings.ts';
+import { verifyResultRow } from './verify-row.ts';
 
-export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Blocks {
+export function describeFleet(fleet: Fleet, options: ReportOptions = {}): Blocks {
+  const { details } = options;
   const { hosts, storageClasses } = fleet;
   const measured = hosts.filter(hasProbe);
   const latencies = measured.map(({ host, probe }) => ({ label: host, latency: judgedLatency(probe) }));
@@ -84,7 +86,7 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
         ),
       ),
     ),
-    settingsSection({ recommendations: fleet.timeouts }),
+    settingsSection({ recommendations: fleet.timeouts, verify: verifyResultRow('fleet', fleet.command, options) }),
     details ? roundTrips : reportOnly(roundTrips),
     details === true &&
       terminalOnly(measured.map(({ host, probe }) => section(host, describeProbe(probe, { details })))),

@@ -28,7 +28,7 @@ export function probeVerdictLine(probe: Probe): string {
 export function probeText(probe: Probe): string {
   const rows = probeRows(probe).filter(({ mark }) => mark !== 'pass');
   const sentences = [
-    `${probeOutcome(probe)}.`,
+    `${probeOutcome(probe).replace(/^is inconclusive: /, '')}.`,
     ...rows.map((row) => `${rowText(row)}.`),
     ...probeNotes(probe).map(({ text }) => text),
     formatClusterAssumptions(probe.cluster),

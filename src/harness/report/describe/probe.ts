@@ -30,8 +30,10 @@ import { failureChart } from './probe-failure.ts';
 import { recipeView, fioText, recipeText } from './probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
 import { settingsPanel, settingsSection } from './settings.ts';
+import { verifyResultRow } from './verify-row.ts';
 
-export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, details }: ReportOptions = {}): Blocks {
+export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions = {}): Blocks {
+  const { brief, summary, details } = options;
   const { path, volume, partial, startedAt, environment, history = [] } = probe;
   const { table: recipeTable, reasons = [] } = recipeView(probe);
   const about = joined([hostLabel(environment), path, volume.device, volume.filesystem, volume.class]);
@@ -65,7 +67,7 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
         table(recipeTable),
       ]),
     inFull(why),
-    settingsSection({ recommendations }),
+    settingsSection({ recommendations, verify: verifyResultRow('probe', probe.command, options) }),
     historySection(probe, history),
     inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
     reproduceSection(probe.command, environment, [

@@ -26,6 +26,7 @@ import { hostProblem } from './probe-host.ts';
 import { decidingText, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
 import { settingsSection } from './settings.ts';
+import { verifyResultRow } from './verify-row.ts';
 
 export function describeProbes({ probes, history }: ResultOf<'probes'>, options: ReportOptions): Blocks {
   const byTime = probes.toSorted((a, b) => (a.startedAt ?? '').localeCompare(b.startedAt ?? ''));
@@ -43,7 +44,10 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
     ...recommendDisk(disks),
     partial: disks.some(({ partial }) => partial),
   });
-  const settings = settingsSection({ recommendations: probeTimeouts(probes[0]!) });
+  const settings = settingsSection({
+    recommendations: probeTimeouts(probes[0]!),
+    verify: verifyResultRow('probes', probes[0]!.command, options),
+  });
   const histories = disks.map((probe) => historySection(probe, findHistory(probe)));
   if (options.summary) return [head, settings, histories];
   // Scripts read these sentences.

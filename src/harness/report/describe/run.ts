@@ -26,9 +26,11 @@ import { runChecks } from './run-checks.ts';
 import { runFigures } from './run-figures.ts';
 import { mainCharts, runEvidence } from './run-evidence.ts';
 import { combineAdvice, settingChanges, settingsPanel, settingsSection, sizingWarnings } from './settings.ts';
+import { verifyResultRow } from './verify-row.ts';
 
-export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
-  const [{ verdict, reasons = [], cause, findings }, advice] = [run, combineAdvice([run])];
+export function describeRun(run: Run, options: ReportOptions = {}, subject = run.profile.name): Blocks {
+  const { verdict, reasons = [], cause, findings } = run;
+  const advice = { ...combineAdvice([run]), verify: verifyResultRow('run', run.command, options) };
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(
     ({ code }) => !['cut-short', 'no-metrics', volumeFaultCode(run)].includes(code),
@@ -57,7 +59,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
       ...warnings.map(({ text }): Item => ({ mark: 'warning', text })),
     ],
   };
-  if (summary) {
+  if (options.summary) {
     const titles = secondaryCards.map(({ mark, title }): Item => ({ mark, text: `${title}.` }));
     return answer({
       ...head,

@@ -27,7 +27,7 @@ export function timeoutsRow(advised: Timeouts, current: Timeouts | undefined, ..
   return ['Timeouts', joined([action, ...basis, cost], ' ')];
 }
 
-/** A report does not know where its result is stored, so `result` is a name such as RUN that the user replaces. */
+/** `result` is a file that another command in the same report writes. */
 export function verifyRow(result: string): Fact {
   return ['Verify', `To try these timeouts on local members: etcdmark advise ${result} --verify`];
 }

@@ -28,15 +28,7 @@ import {
 } from '../blocks.ts';
 import { isTimeout } from '../settings-text.ts';
 import { joined } from './parts.ts';
-import {
-  compactionRow,
-  quotaRow,
-  roundTripText,
-  SETTINGS_TITLE,
-  snapshotRow,
-  timeoutsRow,
-  verifyRow,
-} from './setting-rows.ts';
+import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
 import { type Snippets, snippetsSection } from './settings-snippets.ts';
 
 /** The input for the settings section. A probe has no `runs`. */
@@ -44,6 +36,8 @@ export interface Advice {
   readonly recommendations: readonly Recommendation[];
   readonly sizing?: Sizing | undefined;
   readonly runs?: readonly Run[];
+  /** The row that follows raised timeouts. */
+  readonly verify?: Fact;
   /** The space available to etcd on the probed volume. */
   readonly roomBytes?: number | undefined;
   /** The sizing of a generic benchmark, which applies only to an application with the same write rate. */
@@ -216,7 +210,7 @@ function settingRows(advice: Advice): Fact[] {
   ];
   const rows = [
     heartbeat && election && timeouts(heartbeat, election, advice),
-    election && mustBeRaised(election) ? verifyRow(advice.runs ? 'RUN' : 'RESULT.json') : undefined,
+    election && mustBeRaised(election) ? advice.verify : undefined,
     quota && quotaFact(quota, advice),
     retention && compactionRow(String(retention.recommended), advice.sizing),
     snapshots && snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text),

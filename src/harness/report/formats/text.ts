@@ -80,12 +80,21 @@ function withItems(block: Block, kept: number): Block {
   return block.type === 'answer' ? { ...block, notes: items } : block.type === 'list' ? { ...block, items } : block;
 }
 
+/** A command after a colon, up to the end of the text. Another sentence cannot follow it, except inside quotes. */
+const FINAL_COMMAND =
+  /(?<=: )(?:etcdmark|etcdctl|etcdutl|talosctl|kubectl|env -u|fio(?= --)) (?:'[^']*'|\\'|(?!\. \p{Lu})[^'\\])*$/u;
+/** A command with flags inside a sentence, with the word after each flag. */
+const INLINE_COMMAND = /(?<!\S)(?:etcdmark|etcdctl)(?: (?!with )[\w/][\w/-]*){1,2}(?: --\S+(?: (?!--)\S+)?)+/u;
+const COMMAND = new RegExp(` ?(${FINAL_COMMAND.source}|${INLINE_COMMAND.source}) ?`, 'u');
+
+/** A command counts as one word, so that it stays on one line and can be pasted. */
+function splitAroundCommands(text: string): string[] {
+  return text.split(COMMAND).flatMap((part, i) => (i % 2 === 1 ? part : part === '' ? [] : splitWords(part)));
+}
+
 /** Breaks `text` at spaces into lines of at most `width` columns. Later lines start with `indent`. */
 function wrap(text: string, width: number, indent = ''): string {
-  // A command at the end of a sentence stays whole, so that it can be copied.
-  const [, sentence, command] =
-    /^(.*:) ((?:etcdmark|etcdctl del|fio(?= --)) (?!.*\. \p{Lu}).*)$/u.exec(printable(text)) ?? [];
-  const [first = '', ...words] = sentence && command ? [...splitWords(sentence), command] : splitWords(text);
+  const [first = '', ...words] = splitAroundCommands(printable(text));
   const lines = [first];
   for (const word of words) {
     const longer = `${lines.at(-1)} ${word}`;

@@ -6,6 +6,7 @@
 import type { Buckets } from '../run/buckets.ts';
 import type { MemberEvent } from './events.ts';
 import type { MemberInfo, UsedLog } from './schema.ts';
+import type { CommandTarget } from '../commands.ts';
 
 /** A member's activity since its previous sample. Values that the member does not report are absent. */
 export interface MemberSample {
@@ -150,6 +151,8 @@ export interface Timeline {
   /** Descriptions of the sources other than the live cluster. */
   readonly sources?: readonly string[];
   readonly gaps?: readonly Gap[];
+  /** The target of suggested commands. Undefined if it is unknown, as with a log. */
+  readonly target?: CommandTarget | undefined;
 }
 
 /** The timeout of the linearizable read, which hangs while there is no leader. */

@@ -84,6 +84,18 @@ const TargetSchema = storedObject({
   /** The members run on one host, so their peer RTT does not reflect a real network. */
   colocated: z.boolean().optional(),
   endpoints: z.array(z.string()).optional(),
+  /** How suggested commands reach a running cluster. It has paths and names, but no secret. */
+  access: storedObject({
+    endpoints: z.array(z.string()).readonly(),
+    caCert: z.string().optional(),
+    cert: z.string().optional(),
+    key: z.string().optional(),
+    insecureSkipTlsVerify: z.boolean().optional(),
+    userName: z.string().optional(),
+    metricsEndpoints: z.array(z.string()).readonly().optional(),
+    keyPrefix: z.string().optional(),
+    variables: z.array(z.string()).readonly().optional(),
+  }).optional(),
   dataDirectory: z.string().optional(),
   /** The volume of members that were started for the run. */
   volume: VolumeSchema.optional(),

@@ -16,6 +16,7 @@ import { checkText } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { COMMIT_STEP, diskText } from './disk.ts';
 import { namesText, nonEmptyTexts, spanText } from './phrases.ts';
+import { clusterRunbook } from './commands.ts';
 
 const MAX_SHOWN_RESOURCE_TYPES = 5;
 
@@ -123,15 +124,15 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
 };
 
 /** The sentences that follow a failed check. */
-const ADVICE: Partial<Wording<CheckRuling, string>> = {
+const ADVICE: Partial<Wording<CheckRuling, string, DiagnosisContext>> = {
   'odd number of members': () => 'An even number adds no fault tolerance, so add or remove one member.',
   'election timeout': ({ needed, isForStalls }) =>
     isForStalls === undefined
       ? `Brief delays can trigger a leader election. etcd's default is ${formatMs(needed)}.`
       : `To prevent elections during such stalls, it must be ${formatMs(needed)}.`,
   'equal quotas': () => 'The smallest quota limits the whole cluster, so set the largest on all members.',
-  fragmentation: () => 'To reclaim the rest: etcdmark runbook defragment',
-  certificates: () => 'To renew it: etcdmark runbook renew-certificates',
+  fragmentation: (_, { timeline }) => `To reclaim the rest: ${clusterRunbook('defragment', timeline)}`,
+  certificates: (_, { timeline }) => `To renew it: ${clusterRunbook('renew-certificates', timeline)}`,
   'closed client port': () => 'Set --client-cert-auth, or restrict the client port with a firewall.',
   'encryption at rest': () => 'Set --encryption-provider-config on kube-apiserver.',
   'no swap': () => 'Swapping can stall etcd.',
@@ -152,7 +153,9 @@ const REQUIRED_DATA: Partial<Record<CheckRuling['id'], string>> = {
 export function wordCheck(found: CheckRuling, context: DiagnosisContext): Check {
   const { id, verdict, source, isLimited, unread } = found;
   const advice =
-    verdict === 'fail' && id in ADVICE && lookUpWording(ADVICE as Wording<CheckRuling, string>, found, undefined);
+    verdict === 'fail' &&
+    id in ADVICE &&
+    lookUpWording(ADVICE as Wording<CheckRuling, string, DiagnosisContext>, found, context);
   const isUnread = unread !== undefined && id in REQUIRED_DATA;
   const text = isUnread
     ? `Could not read the ${REQUIRED_DATA[id]} of ${namesText(unread)}.`

@@ -1,10 +1,12 @@
 /** Commands for the next steps. Talos has neither a shell nor SSH, so it has its own. Source: the talosctl reference. */
-import { type OptionChanges, withOptions } from '../../../common/base/shell.ts';
+import { type CommandTarget, etcdctlCommand, etcdmarkCommand } from '../../results/commands.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import { TALOS_SUPPORT } from '../../results/diagnosis/talos.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
-type Members = { readonly members: readonly Partial<MemberInfo>[] };
+type Members = Pick<Timeline, 'target'> & { readonly members: readonly Partial<MemberInfo>[] };
+
+type Target = CommandTarget | undefined;
 
 const TEXTS = {
   kernelLog: { generic: 'journalctl -k', talos: 'talosctl dmesg' },
@@ -15,18 +17,22 @@ const TEXTS = {
   },
   listeners: { generic: 'ss -ltnp', talos: 'talosctl netstat --listening --programs' },
   addresses: { generic: 'ip address', talos: 'talosctl get addresses' },
-  memberList: { generic: 'etcdctl member list', talos: 'talosctl etcd members' },
-  alarmList: { generic: 'etcdctl alarm list', talos: 'talosctl etcd alarm list' },
-  alarmDisarm: { generic: 'etcdctl alarm disarm', talos: 'talosctl etcd alarm disarm' },
-  status: { generic: 'etcdmark diagnose', talos: 'talosctl etcd status' },
+  memberList: { generic: (target: Target) => etcdctlCommand('member list', target), talos: 'talosctl etcd members' },
+  alarmList: { generic: (target: Target) => etcdctlCommand('alarm list', target), talos: 'talosctl etcd alarm list' },
+  alarmDisarm: {
+    generic: (target: Target) => etcdctlCommand('alarm disarm', target),
+    talos: 'talosctl etcd alarm disarm',
+  },
+  status: { generic: (target: Target) => etcdmarkCommand('diagnose', target), talos: 'talosctl etcd status' },
   roundTrips: { generic: 'etcdmark probe --peer OTHER-MEMBER:2379', talos: 'etcdmark fleet probe --kubernetes' },
   watch: {
-    generic: 'If the problem is intermittent, keep watching until it recurs: etcdmark diagnose --watch',
+    generic: (target: Target) =>
+      `If the problem is intermittent, keep watching until it recurs: ${etcdmarkCommand('diagnose --watch', target)}`,
     talos: `If the problem is intermittent, save the logs right after it recurs with ${TALOS_SUPPORT}. Then run: etcdmark diagnose --offline --log support.zip`,
   },
   watchThere: {
-    generic:
-      "To capture CPU and disk usage when the problem recurs, run this on a member's host: etcdmark diagnose --watch",
+    generic: (target: Target) =>
+      `To capture CPU and disk usage when the problem recurs, run this on a member's host: ${etcdmarkCommand('diagnose --watch', target)}`,
     talos: "When the problem recurs, check the node's CPU and disk usage: talosctl dashboard",
   },
 } as const;
@@ -36,14 +42,12 @@ function isTalos({ members }: Members): boolean {
 }
 
 export function distributionText(id: keyof typeof TEXTS, cluster: Members): string {
-  return TEXTS[id][isTalos(cluster) ? 'talos' : 'generic'];
+  const text = TEXTS[id][isTalos(cluster) ? 'talos' : 'generic'];
+  return typeof text === 'string' ? text : text(cluster.target);
 }
 
 /** Names the distribution, because `runbook` cannot detect it from another host. */
-export function runbookText(name: string, { distribution }: Partial<MemberInfo>, options: OptionChanges = {}): string {
-  return withOptions(`etcdmark runbook ${name}`, { ...options, '--distribution': distribution ?? false });
-}
-
-export function clusterRunbook(name: string, { members }: Timeline): string {
-  return runbookText(name, members.find(({ distribution }) => distribution) ?? {});
+export function clusterRunbook(call: string, { members, target }: Members): string {
+  const { distribution } = members.find((member) => member.distribution) ?? {};
+  return etcdmarkCommand(`runbook ${call}`, target, { '--distribution': distribution ?? false });
 }

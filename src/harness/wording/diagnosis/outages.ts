@@ -9,8 +9,9 @@ import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
 import { formatBytes, formatSeconds, formatPercent } from '../../results/run/index.ts';
 import type { Wording } from '../wording.ts';
-import { clusterRunbook, distributionText, runbookText } from './commands.ts';
+import { clusterRunbook, distributionText } from './commands.ts';
 import { atText, type CauseText, namesText, quoteText, spanText, timesText } from './phrases.ts';
+import { etcdctlCommand, etcdmarkCommand } from '../../results/commands.ts';
 
 export const ABSENCE: Wording<AbsenceCause, CauseText, DiagnosisContext> = {
   'absent-member': ({ silent }, { timeline }) => ({
@@ -109,7 +110,8 @@ export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
     evidence: [fileText(last)],
     steps: [
       `Restart ${namesText(members)} with --quota-backend-bytes=${largestBytes}, one member at a time.`,
-      `If ${distributionText('alarmList', timeline)} then shows only NOSPACE, clear the alarm: ${distributionText('alarmDisarm', timeline)}`,
+      `List the alarms: ${distributionText('alarmList', timeline)}`,
+      `If NOSPACE is the only one, clear the alarm: ${distributionText('alarmDisarm', timeline)}`,
     ],
   }),
   'no-space': ({ member, last }, { timeline }) => ({
@@ -126,7 +128,7 @@ export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
     steps: [
       {
         'clear-alarm': `If the alarm is still active, free up space and clear it: ${clusterRunbook('recover-space', timeline)}`,
-        'plan-quota': 'Work out which quota the cluster needs: etcdmark plan',
+        'plan-quota': `Work out which quota the cluster needs: ${etcdmarkCommand('plan', timeline.target)}`,
       }[remedy],
     ],
   }),
@@ -152,9 +154,9 @@ export const DAMAGE: Wording<DamageCause, CauseText, DiagnosisContext> = {
     detail: 'etcd rejects all writes while the CORRUPT alarm is active.',
     evidence: [quoteText(timeline, event)],
     steps: [
-      'Copy the data directories, then compare the members: etcdctl endpoint hashkv --cluster',
-      `If a majority agrees, replace ${member ?? 'the member that differs'}: ${runbookText('replace-member', memberNamed(timeline, member ?? event?.member))}`,
-      restoreStep(memberNamed(timeline, member ?? event?.member)),
+      `Copy the data directories, then compare the members: ${etcdctlCommand('endpoint hashkv --cluster', timeline.target)}`,
+      `If a majority agrees, replace ${member ?? 'the member that differs'}: ${clusterRunbook('replace-member', timeline)}`,
+      restoreStep(timeline),
     ],
   }),
   'corrupt-files': ({ member, event, isWal }, { timeline }) => ({
@@ -164,8 +166,8 @@ export const DAMAGE: Wording<DamageCause, CauseText, DiagnosisContext> = {
     evidence: [quoteText(timeline, event)],
     steps: [
       `Keep a copy of ${directoryText(memberNamed(timeline, member))}`,
-      `If a majority is healthy, replace ${member}: ${runbookText('replace-member', memberNamed(timeline, member))}`,
-      restoreStep(memberNamed(timeline, member)),
+      `If a majority is healthy, replace ${member}: ${clusterRunbook('replace-member', timeline)}`,
+      restoreStep(timeline),
     ],
   }),
   'full-disk': ({ member, event }, { timeline }) => ({
@@ -182,8 +184,8 @@ export const DAMAGE: Wording<DamageCause, CauseText, DiagnosisContext> = {
   }),
 };
 
-function restoreStep(info: Partial<MemberInfo>): string {
-  return `Otherwise, restore a backup: ${runbookText('restore', info)}`;
+function restoreStep(timeline: Timeline): string {
+  return `Otherwise, restore a backup: ${clusterRunbook('restore', timeline)}`;
 }
 
 export const START: Wording<StartCause, CauseText, DiagnosisContext> = {
@@ -194,7 +196,7 @@ export const START: Wording<StartCause, CauseText, DiagnosisContext> = {
     remark: systemdText(restarts),
     evidence: [quoteText(timeline, event)],
     steps: event.refusal
-      ? startFailureSteps(event.refusal, memberNamed(timeline, member))
+      ? startFailureSteps(event.refusal, memberNamed(timeline, member), timeline)
       : ['Fix the reported error. Keep the data directory.', ...(timeline.gaps ?? []).map(({ next }) => next)],
   }),
   'earlier-failed-start': ({ member, event }, { timeline }) => ({
@@ -223,21 +225,21 @@ const START_FAILURES: Readonly<Record<StartFailure, string>> = {
   access: 'etcd has no permission to access its files.',
 };
 
-function startFailureSteps(refusal: StartFailure, member: Partial<MemberInfo>): string[] {
+function startFailureSteps(refusal: StartFailure, member: Partial<MemberInfo>, { target }: Timeline): string[] {
   const directory = directoryText(member);
-  const cluster = { members: [member] };
+  const cluster = { members: [member], target };
   if (refusal === 'removed' && member.distribution === 'k3s')
     return ['To rejoin with an empty data directory, restart k3s with --server set to another server.'];
   return {
     removed: [
       `To rejoin, first move ${directory} aside. A removed member must be added with an empty data directory.`,
-      `Add the member again (this example adds a third member): ${runbookText('grow 2-to-3', member, { '--add': 'NAME=PEER-URL' })}`,
+      `Add the member again (this example adds a third member): ${clusterRunbook('grow 2-to-3 --add NAME=PEER-URL', cluster)}`,
     ],
     unit: ['Check that the binary, user and files named in the unit exist: systemctl cat UNIT'],
     settings: ['Correct the setting named in the error. The data is not the cause, so keep it.'],
     'no-data': [
       `Check that ${directory} is the right path, and that its volume is mounted.`,
-      `If the data is lost: ${runbookText('replace-member', member)}`,
+      `If the data is lost: ${clusterRunbook('replace-member', cluster)}`,
     ],
     'member-list': [
       `Compare --name and --initial-cluster with the member list: ${distributionText('memberList', cluster)}`,

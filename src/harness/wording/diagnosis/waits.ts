@@ -6,7 +6,7 @@ import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import { formatSeconds } from '../../results/run/index.ts';
 import type { Wording } from '../wording.ts';
-import { distributionText, runbookText } from './commands.ts';
+import { clusterRunbook, distributionText } from './commands.ts';
 import { memberNamed } from './outages.ts';
 import { atText, type CauseText } from './phrases.ts';
 
@@ -79,7 +79,8 @@ function lineText({ member, text }: MemberEvent): string {
 function stepsFor({ member: name, wait }: MemberEvent, timeline: Timeline): string[] {
   const member = memberNamed(timeline, name);
   const look = inspectStep(member);
-  const replace = `If the other servers are healthy, you can replace this one: ${runbookText('replace-member', member)}`;
+  const replace = `If the other servers are healthy, you can replace this one: ${clusterRunbook('replace-member', timeline)}`;
+  const memberList = distributionText('memberList', timeline);
   const peers =
     'Check that the other members are healthy, and that ports 2379 and 2380 are reachable in both directions.';
   const steps: Record<Obstacle, string[]> = {
@@ -88,19 +89,16 @@ function stepsFor({ member: name, wait }: MemberEvent, timeline: Timeline): stri
       replace,
       resetText(member),
     ],
-    'not-member': ["Compare the member's name and address with the member list: etcdctl member list", replace],
+    'not-member': [`Compare the member's name and address with the member list: ${memberList}`, replace],
     defragment: [
-      `Take a backup, then shrink the database while etcd runs during the wait: ${runbookText('recover-space', member)}`,
+      `Take a backup, then shrink the database while etcd runs during the wait: ${clusterRunbook('recover-space', timeline)}`,
       'If the database cannot be shrunk, move it to a faster disk.',
     ],
     learner: [
       peers,
       "A learner is promoted once it has caught up. Check the leader's log to see why this one has not.",
     ],
-    join: [
-      peers,
-      'Look for a member that is down or a leftover learner, since either blocks new joins: etcdctl member list',
-    ],
+    join: [peers, `Look for a member that is down or a leftover learner, since either blocks new joins: ${memberList}`],
     'no-container': [
       `Look for the reason in ${member.distribution === 'rke2' ? 'logs/kubelet.log and ' : ''}containerd/containerd.log, under /var/lib/rancher/${member.distribution ?? '*'}/agent`,
     ],

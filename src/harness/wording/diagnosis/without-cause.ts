@@ -56,10 +56,10 @@ const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
     evidence: silent.map(({ member, error }) => `${member}: ${error}`),
     steps: ['Watch for longer: --for 10m'],
   }),
-  'silent-at-the-end': ({ on, silent }) => ({
+  'silent-at-the-end': ({ on, silent }, { timeline }) => ({
     sentences: [`Inconclusive: ${namesText(on)} had stopped responding when the watch ended.`],
     evidence: silent.map(errorText),
-    steps: ['Diagnose again to see whether the cluster recovers: etcdmark diagnose'],
+    steps: [`Diagnose again to see whether the cluster recovers: ${distributionText('status', timeline)}`],
   }),
   'hidden-members': ({ silent }) => ({
     sentences: [

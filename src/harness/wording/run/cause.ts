@@ -13,8 +13,9 @@ import { checkNames, checkText, remedyText, sharedDiskText } from '../disk-check
 type Words = Pick<RunCause, 'because' | 'evidence' | 'steps'>;
 
 export function describeCause({ causes, context }: RunCauses, largerQuotaBytes: number): RunCause {
+  const timeline = { ...context.timeline, target: context.miss.run.target.access };
   const all = causes.map((found) => {
-    const { because, detail, evidence, steps } = causeWords(found, context);
+    const { because, detail, evidence, steps } = causeWords(found, { ...context, timeline });
     const words = {
       because,
       evidence: nonEmptyTexts([detail, ...evidence]),
@@ -32,7 +33,7 @@ export function describeCause({ causes, context }: RunCauses, largerQuotaBytes: 
       code === 'slo-below-fsync' ? `In addition, ${because}. ${evidence[0]}` : `Possible side effect: ${because}.`,
     );
   // A step that ends in a command gets no period, so that it can be pasted.
-  const steps = first.steps.map((step) => (/\.$|: (etcdmark |--|go )/.test(step) ? step : `${step}.`));
+  const steps = first.steps.map((step) => (/\.$|: (etcdmark |etcdctl |env -u |--|go )/.test(step) ? step : `${step}.`));
   return { ...first, evidence: [...first.evidence, ...also], steps };
 }
 

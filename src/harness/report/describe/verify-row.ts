@@ -1,0 +1,25 @@
+/** The command that tries a result's recommended timeouts. */
+import { shellWord, withOptions } from '../../../common/base/shell.ts';
+import type { Fact } from '../blocks.ts';
+import type { ReportOptions } from '../options.ts';
+
+/** A second run would refuse to replace the files of the first. */
+const ONLY_JSON = {
+  '--report': false,
+  '--junit': false,
+  '--markdown': false,
+  '--save-model': false,
+  '--force': false,
+  '--details': false,
+  '--json': true,
+};
+
+/** A result that is not stored is first produced again by `command`. Without either, there is no row. */
+export function verifyResultRow(kind: string, command: string | undefined, options: ReportOptions): Fact {
+  const { resultPath, peerRttMs } = options;
+  const path = shellWord(resultPath?.replace(/^-/, './-') ?? `${kind}.json`);
+  const advise = withOptions(`etcdmark advise ${path} --verify`, { '--peer-rtt-ms': peerRttMs?.toString() ?? false });
+  // Not &&, because a result that fails has a nonzero exit code.
+  const line = resultPath === undefined ? command && `${withOptions(command, ONLY_JSON)} > ${path}; ${advise}` : advise;
+  return ['Verify', line && `To try these timeouts on local members: ${line}`];
+}
