@@ -3,9 +3,12 @@ import { COUNTERS, GAUGES, HISTOGRAMS } from '../cluster/metrics/names.ts';
 import { LINK_QUANTILE, MAX_HANDSHAKE_ROUND_TRIPS } from '../judge/peer-rtt.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../judge/thresholds.ts';
 import type { Alert } from '../results/documents.ts';
+import { etcdmarkCommand } from '../results/commands.ts';
 
 const MEMBER = '{{ $labels.instance }}';
-const DIAGNOSE = 'etcdmark diagnose';
+/** An alert's instance label is a metrics address, so the client endpoints are unknown. */
+const command = (call: string): string => etcdmarkCommand(call, undefined);
+const DIAGNOSE = command('diagnose');
 const { dbSizeBytes: SIZE, dbInUseBytes: IN_USE, quotaBytes: QUOTA } = GAUGES;
 
 const LINK = 'job, instance, To';
@@ -48,7 +51,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       forMinutes: 5,
       unit: 'short',
       text: `${MEMBER} is down, or Prometheus cannot scrape it.`,
-      nextStep: `${DIAGNOSE}, then etcdmark runbook replace-member if the member is permanently lost`,
+      nextStep: `${DIAGNOSE}, then ${command('runbook replace-member')} if the member is permanently lost`,
       source: ETCD_MIXIN,
     },
     {
@@ -101,7 +104,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       forMinutes: 1,
       unit: 'short',
       text: `${MEMBER} has no leader, so it rejects all writes.`,
-      nextStep: `${DIAGNOSE}, then etcdmark runbook lost-quorum if a majority of the members is lost`,
+      nextStep: `${DIAGNOSE}, then ${command('runbook lost-quorum')} if a majority of the members is lost`,
       source: ETCD_MIXIN,
     },
     {
@@ -198,7 +201,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       forMinutes: 10,
       unit: 'percentunit',
       text: `The database on ${MEMBER} uses {{ $value | humanizePercentage }} of its quota. At 100%, etcd rejects all writes.`,
-      nextStep: 'etcdmark runbook recover-space',
+      nextStep: command('runbook recover-space'),
       source: quotaFullShare.source,
     },
     {
@@ -213,7 +216,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       forMinutes: 30,
       unit: 'percentunit',
       text: `At the current growth rate, the database on ${MEMBER} will exceed its quota within 24 hours.`,
-      nextStep: 'etcdmark plan, to see which objects use the space',
+      nextStep: `${command('plan')}, to see which objects use the space`,
       source: 'assumed: a day is enough time to react',
     },
     {
@@ -227,7 +230,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       forMinutes: 60,
       unit: 'percentunit',
       text: `Only {{ $value | humanizePercentage }} of the database file on ${MEMBER} is in use.`,
-      nextStep: 'etcdmark runbook defragment',
+      nextStep: command('runbook defragment'),
       source: limits.fragmentedShare.source,
     },
     {

@@ -140,6 +140,27 @@ it.each([
   expect(faultsOf(sentence, ['assess']).join()).toContain(fault);
 });
 
+/** Without endpoints, these commands use the etcd on the host where they are pasted. */
+const CLUSTER_COMMAND =
+  /etcdmark (runbook |learn\b|diagnose(?! --offline)|plan --endpoints)|etcdctl (alarm|compact|defrag|del|endpoint|get|member|move-leader|put)\b/;
+
+it('leaves every command that connects to a cluster to the command builder', () => {
+  const files = readdirSync(join(SOURCE, 'harness'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts'))
+    .filter((name) => CLUSTER_COMMAND.test(readFileSync(join(SOURCE, 'harness', name), 'utf8')));
+  const found = files.flatMap((name) =>
+    sentencesIn(join('harness', name)).flatMap((text) => (CLUSTER_COMMAND.test(text) ? `${name}: ${text}` : [])),
+  );
+  const mentions = [
+    // These describe another tool's output, or an input file.
+    /^(probe\/other-tools|tasks\/plan-options|tasks\/verify-timeouts)\.ts: /,
+    // These are about the etcd on the probed host.
+    /^wording\/disk-checks\.ts: To check whether this still happens/,
+    /^fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
+  ];
+  expect(found.filter((text) => !mentions.some((mention) => mention.test(text)))).toEqual([]);
+});
+
 it('finds no fault in any sentence of a judge or a report', () => {
   const files = ['harness/judge', 'harness/report/describe']
     .flatMap((folder) =>

@@ -78,7 +78,8 @@ export const reportCommand = defineCommand({
     const prefersText = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
     const format = args.format ?? (output === undefined && prefersText ? 'text' : 'html');
     const links = await linksToRuns(result, paths[0], output ?? '.');
-    const resultPath = paths.length === 1 && !(await isHistory(paths[0]!)) ? paths[0] : undefined;
+    // A pipe cannot be read again.
+    const resultPath = paths.length === 1 && !/^(-|\/dev\/(stdin|fd\/\d+))$/.test(paths[0]!) ? paths[0] : undefined;
     await printOrSave(json ? result : shown, { json, format, output }, context, {
       links,
       resultPath,

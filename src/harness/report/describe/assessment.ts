@@ -67,7 +67,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   if (first === undefined) throw new UsageError('a report needs at least one run');
   const probe = result.disk ?? runs.find((run) => run.disk !== undefined)?.disk;
   const findings = commonFindings(runs);
-  const advice = { ...combineAdvice(runs), verify: verifyResultRow('assessment', first.command, options) };
+  const advice = { ...combineAdvice(runs), verify: verifyResultRow(options) };
   const machine = hostLabel(first.environment);
   const head = {
     subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),

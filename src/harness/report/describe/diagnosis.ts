@@ -100,10 +100,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: Rep
 function timeoutsSection({ timeouts, command }: Diagnosis, options: ReportOptions): Blocks {
   if (timeouts?.because === undefined) return undefined;
   const { recommended, current, because } = timeouts;
-  const rows = [
-    timeoutsRow(recommended, current, `${capitalize(because)}.`),
-    verifyResultRow('diagnosis', command, options),
-  ];
+  const rows = [timeoutsRow(recommended, current, `${capitalize(because)}.`), verifyResultRow(options, command)];
   return section(SETTINGS_TITLE, facts(rows));
 }
 

@@ -86,7 +86,7 @@ export function describeFleet(fleet: Fleet, options: ReportOptions = {}): Blocks
         ),
       ),
     ),
-    settingsSection({ recommendations: fleet.timeouts, verify: verifyResultRow('fleet', fleet.command, options) }),
+    settingsSection({ recommendations: fleet.timeouts, verify: verifyResultRow(options, fleet.command) }),
     details ? roundTrips : reportOnly(roundTrips),
     details === true &&
       terminalOnly(measured.map(({ host, probe }) => section(host, describeProbe(probe, { details })))),

@@ -67,7 +67,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
         table(recipeTable),
       ]),
     inFull(why),
-    settingsSection({ recommendations, verify: verifyResultRow('probe', probe.command, options) }),
+    settingsSection({ recommendations, verify: verifyResultRow(options, probe.command) }),
     historySection(probe, history),
     inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
     reproduceSection(probe.command, environment, [

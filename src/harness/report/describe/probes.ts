@@ -46,7 +46,7 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
   });
   const settings = settingsSection({
     recommendations: probeTimeouts(probes[0]!),
-    verify: verifyResultRow('probes', probes[0]!.command, options),
+    verify: verifyResultRow(options, probes[0]!.command),
   });
   const histories = disks.map((probe) => historySection(probe, findHistory(probe)));
   if (options.summary) return [head, settings, histories];

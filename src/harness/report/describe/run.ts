@@ -30,12 +30,12 @@ import { verifyResultRow } from './verify-row.ts';
 
 export function describeRun(run: Run, options: ReportOptions = {}, subject = run.profile.name): Blocks {
   const { verdict, reasons = [], cause, findings } = run;
-  const advice = { ...combineAdvice([run]), verify: verifyResultRow('run', run.command, options) };
+  const advice = { ...combineAdvice([run]), verify: verifyResultRow(options) };
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(
     ({ code }) => !['cut-short', 'no-metrics', volumeFaultCode(run)].includes(code),
   );
-  const { checks, notes, passed } = runChecks(run, summary);
+  const { checks, notes, passed } = runChecks(run, options.summary);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];
   // A terminal shows only the text of a card.
   const secondaryCards = findings

@@ -3,6 +3,8 @@ import { shellWord, withOptions } from '../../../common/base/shell.ts';
 import type { Fact } from '../blocks.ts';
 import type { ReportOptions } from '../options.ts';
 
+const STORES_NOTHING = /^etcdmark (diagnose|probe|fleet)\b/;
+
 /** A second run would refuse to replace the files of the first. */
 const ONLY_JSON = {
   '--report': false,
@@ -15,11 +17,12 @@ const ONLY_JSON = {
 };
 
 /** A result that is not stored is first produced again by `command`. Without either, there is no row. */
-export function verifyResultRow(kind: string, command: string | undefined, options: ReportOptions): Fact {
-  const { resultPath, peerRttMs } = options;
-  const path = shellWord(resultPath?.replace(/^-/, './-') ?? `${kind}.json`);
+export function verifyResultRow({ resultPath, peerRttMs }: ReportOptions, command = ''): Fact {
+  const [, name] = STORES_NOTHING.exec(command) ?? [];
+  if (resultPath === undefined && name === undefined) return ['Verify', undefined];
+  const path = shellWord(resultPath?.replace(/^-/, './-') ?? `etcdmark-${name}.json`);
   const advise = withOptions(`etcdmark advise ${path} --verify`, { '--peer-rtt-ms': peerRttMs?.toString() ?? false });
   // Not &&, because a result that fails has a nonzero exit code.
-  const line = resultPath === undefined ? command && `${withOptions(command, ONLY_JSON)} > ${path}; ${advise}` : advise;
-  return ['Verify', line && `To try these timeouts on local members: ${line}`];
+  const line = resultPath === undefined ? `${withOptions(command, ONLY_JSON)} > ${path}; ${advise}` : advise;
+  return ['Verify', `To try these timeouts on local members: ${line}`];
 }

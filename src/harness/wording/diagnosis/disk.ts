@@ -9,7 +9,7 @@ import { pluralize, formatBytes, formatCount, formatMs, formatSeconds } from '..
 import { checkRow, checkText, remedyText, describeCpuShortage } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { atText, beforeChangesText, type CauseText, changedText, syncTexts, timesText, toSentence } from './phrases.ts';
-import { etcdmarkCommand } from '../../results/commands.ts';
+import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
 
 export const COMMIT_STEP = remedyText('faster-commits');
 
@@ -65,7 +65,7 @@ export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
       ...others.map((other) => `The disk on ${other.member.info.name} is also too slow. ${diskText(other, context)}`),
       beforeChangesText(context, changesAfterStalls, stall),
     ];
-    const steps = neighbour ? [moveStep(neighbour)] : probeSteps(disk.member.info, context);
+    const steps = neighbour ? [moveStep(neighbour)] : probeSteps(disk.member.info, context.timeline.target);
     if (doubt !== undefined) {
       const summary = `Slow fsyncs on ${member} may be a side effect.`;
       return { summary, because: `fsyncs on ${member} were slow`, detail, omitsChanges: true, evidence, steps };
@@ -110,7 +110,7 @@ export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
       because: `writes waited too long for the disk on ${member}`,
       detail: `A WAL fsync took over ${formatMs(measured)}.`,
       evidence,
-      steps: probeSteps(info, context),
+      steps: probeSteps(info, timeline.target),
     };
   },
   'doubtful-disk': ({ disk, earlierChanges, shortage }, context) => {
@@ -168,14 +168,14 @@ function moveStep({ writer, disks }: NoisyNeighbor): string {
     : `Move other data off ${disks.join(', ')}, or give etcd a dedicated disk.`;
 }
 
-function probeSteps(info: MemberInfo, { timeline }: DiagnosisContext): string[] {
+function probeSteps(info: MemberInfo, target: CommandTarget | undefined): string[] {
   const benchmark = `Benchmark the disk on ${info.name}: ${probeText(info)}`;
   if (info.distribution === 'talos') return [benchmark];
   if (info.local?.dataDirectory !== undefined)
     return [benchmark, 'Compare the result with other disks: etcdmark disks'];
   return [
     benchmark,
-    `To see which other processes use the disk, run this on the host of ${info.name}: ${etcdmarkCommand('diagnose', timeline.target)}`,
+    `To see which other processes use the disk, run this on the host of ${info.name}: ${etcdmarkCommand('diagnose', target)}`,
   ];
 }
 

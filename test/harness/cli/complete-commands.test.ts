@@ -1,0 +1,69 @@
+/** A suggested command reaches the cluster or the result that it was printed for, and no other. */
+import { resolve } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { splitShellWords } from '../../../src/common/base/shell.ts';
+import { settingsFromEnvironment } from '../../../src/harness/cluster/control/index.ts';
+import { verifyResultRow } from '../../../src/harness/report/describe/verify-row.ts';
+import { toText } from '../../../src/harness/report/formats/text.ts';
+import { etcdctlCommand, etcdmarkCommand } from '../../../src/harness/results/commands.ts';
+import { commandTarget } from '../../../src/harness/tasks/command-target.ts';
+import { commandLineFor } from '../../../src/harness/tasks/context.ts';
+import { runCli } from '../../support/cli.ts';
+
+const env = { ETCDCTL_ENDPOINTS: 'a:1,b:2', ETCDCTL_CACERT: "/Dr. O'Neil: ca.pem", ETCDCTL_USER: 'root:secret' };
+const target = commandTarget(settingsFromEnvironment(env), { env });
+
+describe('a command for a cluster', () => {
+  it('has flags for the endpoints and certificates in the environment', () => {
+    const words = ['etcdmark', 'diagnose', '--endpoints', 'a:1,b:2', '--cacert', env.ETCDCTL_CACERT];
+    expect(splitShellWords(etcdmarkCommand('diagnose', target))).toEqual(words);
+    expect(splitShellWords(commandLineFor(['diagnose'], target))).toEqual(words);
+  });
+
+  it('has absolute paths and the user name, but no password', () => {
+    const typed = commandTarget({ endpoints: ['a:1'], key: 'key.pem', user: 'root:se:cret' }, { env: {} });
+    expect(splitShellWords(etcdmarkCommand('plan', typed)).slice(4)).toEqual([
+      '--key',
+      resolve('key.pem'),
+      '--user',
+      'root',
+    ]);
+  });
+
+  it('unsets the variables that etcdctl rejects beside their flags', () => {
+    expect(etcdctlCommand('alarm list', target)).toMatch(
+      /^env -u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT etcdctl alarm list --endpoints=a:1,b:2 /,
+    );
+  });
+
+  it.each(['runbook recover-space --run', 'diagnose', 'plan'])(
+    'is a usage error for an unknown target: %s',
+    async (call) => {
+      const { exitCode, stderr } = await runCli(splitShellWords(etcdmarkCommand(call, undefined)).slice(1));
+      expect(stderr).toContain('HOST:PORT');
+      expect(exitCode).toBe(2);
+    },
+  );
+
+  it.each([
+    ['Free up space now: ', etcdmarkCommand('runbook recover-space', target), ''],
+    ['Next: clear the alarm: ', etcdctlCommand('alarm disarm', target), ''],
+    ['To measure the database, run ', 'etcdmark plan --snapshot FILE', ', or give its size.'],
+  ])('stays on one line after "%s"', (before, command, after) => {
+    expect(toText([{ type: 'paragraph', text: before + command + after }], { width: 40 })).toContain(command);
+  });
+});
+
+describe('the command that verifies timeouts', () => {
+  it('names the stored result, and an RTT that is not stored', () => {
+    expect(verifyResultRow({ resultPath: 'my runs/1', peerRttMs: 250 })[1]).toMatch(
+      /: etcdmark advise 'my runs\/1' --verify --peer-rtt-ms 250$/,
+    );
+  });
+
+  it('first saves a result that is not stored', () => {
+    expect(verifyResultRow({}, 'etcdmark diagnose --log a.log --report a.html')[1]).toContain(
+      ': etcdmark diagnose --log a.log --json > etcdmark-diagnose.json; etcdmark advise etcdmark-diagnose.json --verify',
+    );
+  });
+});
