@@ -33,16 +33,18 @@ function withoutStyle(page: string): string {
   return page.replaceAll(/<(style|script)\b[^]*?<\/\1>/g, '<$1></$1>').replaceAll(/'sha256-[^']*'/g, "'sha256'");
 }
 
+const STORED = { resultPath: 'runs/slow' };
+
 describe('the reports of a Run', () => {
   it.each([
     ['healthy', healthy],
     ['slow', slow],
   ])('match the golden files for a %s run', async (name, run) => {
-    expectGolden(`report/${name}.html`, withoutStyle(await render(run, 'html')));
-    expectGolden(`report/${name}.md`, await render(run, 'markdown'));
+    expectGolden(`report/${name}.html`, withoutStyle(await render(run, 'html', STORED)));
+    expectGolden(`report/${name}.md`, await render(run, 'markdown', STORED));
     expectGolden(`report/${name}.xml`, renderJUnit(run));
     expectGolden(`report/${name}.prom`, renderPrometheusText(run));
-    expectGolden(`report/${name}.txt`, await render(run, 'text', { color: false, width: 100 }));
+    expectGolden(`report/${name}.txt`, await render(run, 'text', { ...STORED, color: false, width: 100 }));
     // Compressed histograms differ between versions of zlib.
     expectGolden(`report/${name}.hlog`, renderIntervalLog(run).replaceAll(/,HISTFAA\S+$/gm, ',HISTOGRAM'));
   });
@@ -50,9 +52,9 @@ describe('the reports of a Run', () => {
   it('match the golden files for an assessment', async () => {
     const runs = [healthy, slow];
     const assessment = { schemaVersion: 1, kind: 'assessment', verdict: 'fail', runs } as const;
-    expectGolden('report/assessment.md', await render(assessment, 'markdown'));
+    expectGolden('report/assessment.md', await render(assessment, 'markdown', STORED));
     expectGolden('report/assessment.xml', renderJUnit(assessment));
-    expectGolden('report/assessment.txt', await render(assessment, 'text'));
+    expectGolden('report/assessment.txt', await render(assessment, 'text', STORED));
   });
 
   it('match the golden file for two runs', async () => {
