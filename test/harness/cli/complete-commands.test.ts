@@ -30,6 +30,11 @@ describe('a command for a cluster', () => {
     ]);
   });
 
+  it('is not followed by the source of a check on its line', () => {
+    const command = etcdmarkCommand('runbook defragment', target);
+    expect(toText([{ type: 'list', items: [{ text: `Run: ${command}`, aside: 'Source' }] }])).toContain(`${command}\n`);
+  });
+
   it('unsets the variables that etcdctl rejects beside their flags', () => {
     expect(etcdctlCommand('alarm list', target)).toMatch(
       /^env -u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT etcdctl alarm list --endpoints=a:1,b:2 /,

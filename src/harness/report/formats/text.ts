@@ -157,10 +157,10 @@ function renderLines(block: Block, options: Layout): string[] {
     case 'cards':
       return renderLines({ type: 'list', items: block.items.map(cardItem) }, options);
     case 'list':
-      return block.items.map((item) => `  ${sign(item.mark ?? 'info', options)}${hanging(itemText(item), 4, options)}`);
+      return block.items.map((item) => `  ${sign(item.mark ?? 'info', options)}${hangingItem(item, 4, options)}`);
     case 'steps':
       return block.items.flatMap((item, i) => [
-        `${`${i + 1}.`.padStart(4)} ${hanging(itemText(item), 5, options)}`,
+        `${`${i + 1}.`.padStart(4)} ${hangingItem(item, 5, options)}`,
         ...(item.code === undefined ? [] : [`       ${printable(item.code)}`]),
       ]);
     case 'facts': {
@@ -172,6 +172,13 @@ function renderLines(block: Block, options: Layout): string[] {
     case 'chart':
       return [];
   }
+}
+
+/** After a command, the aside starts a new line, so that it is not pasted along. */
+function hangingItem(item: Item, column: number, options: TextOptions): string {
+  const { aside, ...rest } = item;
+  const parts = aside && FINAL_COMMAND.test(item.text) ? [itemText(rest), `(${aside})`] : [itemText(item)];
+  return parts.map((part) => hanging(part, column, options)).join(`\n${' '.repeat(column)}`);
 }
 
 function itemText({ title, text, aside }: Item): string {
