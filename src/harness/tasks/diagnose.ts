@@ -24,6 +24,7 @@ import { measuredSeconds, inputFile } from './value-kinds.ts';
 import { readPrometheusHistory, PROMETHEUS_OPTIONS } from './prometheus-options.ts';
 import type { Thresholds } from '../judge/thresholds.ts';
 import { CLUSTER_OPTIONS, clusterSettings, connectionSettings } from './target-options.ts';
+import { givenTimeouts, TIMEOUT_OPTIONS } from './timeout-options.ts';
 
 export const DIAGNOSE_OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -36,6 +37,7 @@ export const DIAGNOSE_OPTIONS = {
   },
   limits: limitOption,
   strictCommits: STRICT_OPTION,
+  ...TIMEOUT_OPTIONS,
   ...PROMETHEUS_OPTIONS,
 };
 
@@ -49,6 +51,7 @@ function resolveLimits({ limits, strictCommits }: DiagnoseArguments): Thresholds
 
 export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext): Promise<Diagnosis> {
   const { clock, signal, progress, argv, version } = context;
+  const given = { givenTimeouts: givenTimeouts(args) };
   const reading = { phase: 'reading logs', aboutS: 1 };
   const watching = { phase: 'watching', aboutS: args.durationS };
   progress.plan([...(args.log.length > 0 ? [reading] : []), ...(args.offline ? [] : [watching])]);
@@ -92,8 +95,9 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
     if (isTargetKnown && parts[0]) parts[0] = { ...parts[0], target: commandTarget(settings, context) };
   }
   if (parts.length === 0) signal.throwIfAborted();
+  parts[0] = { ...parts[0]!, ...given };
   if (signal.aborted && parts.every(({ gaps = [] }) => gaps.length === 0))
-    parts[0] = { ...parts[0]!, gaps: [{ text: 'the diagnosis was interrupted', next: 'Run the command again.' }] };
+    parts[0] = { ...parts[0], gaps: [{ text: 'the diagnosis was interrupted', next: 'Run the command again.' }] };
   const about = {
     partial: signal.aborted,
     command: commandLineFor(argv, parts[0]?.target),
@@ -151,12 +155,12 @@ export async function watchCauses(
   const { clock, signal, progress } = context;
   const settings = clusterSettings(args, context);
   const connection = controlOptions(settings, signal);
-  const target = commandTarget(settings, context);
+  const given = { givenTimeouts: givenTimeouts(args), target: commandTarget(settings, context) };
   let last: Cause | undefined;
   let next: { readonly cause: Cause; readonly sinceS: number } | undefined;
   const onSecond = (timeline: Timeline): void => {
     progress.update({ phase: 'watching', elapsedS: timeline.durationS });
-    const answer = findCause(lastSeconds({ ...timeline, target }, windowS), limits);
+    const answer = findCause({ ...lastSeconds(timeline, windowS), ...given }, limits);
     if (answer.cause !== next?.cause) next = { cause: answer.cause, sinceS: timeline.durationS };
     const isSettled = timeline.durationS - next.sinceS >= MIN_STABLE_S;
     if (!isSettled || answer.cause === last || (answer.cause === 'unknown' && timeline.durationS < windowS)) return;

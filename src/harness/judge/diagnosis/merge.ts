@@ -37,6 +37,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
     isUndated: dated.length === 0,
     target: parts.find(({ target }) => target)?.target,
     members,
+    givenTimeouts: parts.find(({ givenTimeouts }) => givenTimeouts)?.givenTimeouts,
     samples: moved.flatMap(({ samples }) => samples).sort((a, b) => a.t - b.t),
     events: moved.flatMap(({ events }) => events),
     machine: moved.flatMap(({ machine }) => machine),

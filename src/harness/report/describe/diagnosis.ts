@@ -38,6 +38,7 @@ import { checkLabel } from '../../wording/diagnosis/checks.ts';
 import { reproduceSection, nextStepsSection } from './parts.ts';
 import { timeoutsRow, SETTINGS_TITLE } from './setting-rows.ts';
 import { verifyResultRow } from './verify-row.ts';
+import { timeoutValues } from '../../judge/settings.ts';
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: ReportOptions): Blocks {
   const { verdict, text, headline = text, detail, steps, evidence } = diagnosis;
@@ -99,7 +100,8 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: Rep
 
 function timeoutsSection({ timeouts, command }: Diagnosis, options: ReportOptions): Blocks {
   if (timeouts?.because === undefined) return undefined;
-  const { recommended, current, because } = timeouts;
+  const { recommended, because, state } = timeouts;
+  const current = timeouts.current ?? (state && { ...timeoutValues(state), isAssumed: true });
   const rows = [timeoutsRow(recommended, current, `${capitalize(because)}.`), verifyResultRow(options, command)];
   return section(SETTINGS_TITLE, facts(rows));
 }
