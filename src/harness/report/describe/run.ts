@@ -26,14 +26,16 @@ import { runChecks } from './run-checks.ts';
 import { runFigures } from './run-figures.ts';
 import { mainCharts, runEvidence } from './run-evidence.ts';
 import { combineAdvice, settingChanges, settingsPanel, settingsSection, sizingWarnings } from './settings.ts';
+import { verifyResultRow } from './verify-row.ts';
 
-export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
-  const [{ verdict, reasons = [], cause, findings }, advice] = [run, combineAdvice([run])];
+export function describeRun(run: Run, options: ReportOptions = {}, subject = run.profile.name): Blocks {
+  const { verdict, reasons = [], cause, findings } = run;
+  const advice = { ...combineAdvice([run]), verify: verifyResultRow(options) };
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(
     ({ code }) => !['cut-short', 'no-metrics', volumeFaultCode(run)].includes(code),
   );
-  const { checks, notes, passed } = runChecks(run, summary);
+  const { checks, notes, passed } = runChecks(run, options.summary);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];
   // A terminal shows only the text of a card.
   const secondaryCards = findings
@@ -57,7 +59,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
       ...warnings.map(({ text }): Item => ({ mark: 'warning', text })),
     ],
   };
-  if (summary) {
+  if (options.summary) {
     const titles = secondaryCards.map(({ mark, title }): Item => ({ mark, text: `${title}.` }));
     return answer({
       ...head,

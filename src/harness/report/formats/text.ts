@@ -80,12 +80,21 @@ function withItems(block: Block, kept: number): Block {
   return block.type === 'answer' ? { ...block, notes: items } : block.type === 'list' ? { ...block, items } : block;
 }
 
+/** A command after a colon, up to the end of the text. Another sentence cannot follow it, except inside quotes. */
+const FINAL_COMMAND =
+  /(?<=: )(?:etcdmark|etcdctl|etcdutl|talosctl|kubectl|env -u|fio(?= --)) (?:'[^']*'|\\'|(?!\. \p{Lu})[^'\\])*$/u;
+/** A command with flags inside a sentence, with the word after each flag. */
+const INLINE_COMMAND = /(?<!\S)(?:etcdmark|etcdctl)(?: (?!with )[\w/][\w/-]*){1,2}(?: --\S+(?: (?!--)\S+)?)+/u;
+const COMMAND = new RegExp(` ?(${FINAL_COMMAND.source}|${INLINE_COMMAND.source}) ?`, 'u');
+
+/** A command counts as one word, so that it stays on one line and can be pasted. */
+function splitAroundCommands(text: string): string[] {
+  return text.split(COMMAND).flatMap((part, i) => (i % 2 === 1 ? part : part === '' ? [] : splitWords(part)));
+}
+
 /** Breaks `text` at spaces into lines of at most `width` columns. Later lines start with `indent`. */
 function wrap(text: string, width: number, indent = ''): string {
-  // A command at the end of a sentence stays whole, so that it can be copied.
-  const [, sentence, command] =
-    /^(.*:) ((?:etcdmark|etcdctl del|fio(?= --)) (?!.*\. \p{Lu}).*)$/u.exec(printable(text)) ?? [];
-  const [first = '', ...words] = sentence && command ? [...splitWords(sentence), command] : splitWords(text);
+  const [first = '', ...words] = splitAroundCommands(printable(text));
   const lines = [first];
   for (const word of words) {
     const longer = `${lines.at(-1)} ${word}`;
@@ -148,10 +157,10 @@ function renderLines(block: Block, options: Layout): string[] {
     case 'cards':
       return renderLines({ type: 'list', items: block.items.map(cardItem) }, options);
     case 'list':
-      return block.items.map((item) => `  ${sign(item.mark ?? 'info', options)}${hanging(itemText(item), 4, options)}`);
+      return block.items.map((item) => `  ${sign(item.mark ?? 'info', options)}${hangingItem(item, 4, options)}`);
     case 'steps':
       return block.items.flatMap((item, i) => [
-        `${`${i + 1}.`.padStart(4)} ${hanging(itemText(item), 5, options)}`,
+        `${`${i + 1}.`.padStart(4)} ${hangingItem(item, 5, options)}`,
         ...(item.code === undefined ? [] : [`       ${printable(item.code)}`]),
       ]);
     case 'facts': {
@@ -163,6 +172,13 @@ function renderLines(block: Block, options: Layout): string[] {
     case 'chart':
       return [];
   }
+}
+
+/** After a command, the aside starts a new line, so that it is not pasted along. */
+function hangingItem(item: Item, column: number, options: TextOptions): string {
+  const { aside, ...rest } = item;
+  const parts = aside && FINAL_COMMAND.test(item.text) ? [itemText(rest), `(${aside})`] : [itemText(item)];
+  return parts.map((part) => hanging(part, column, options)).join(`\n${' '.repeat(column)}`);
 }
 
 function itemText({ title, text, aside }: Item): string {
