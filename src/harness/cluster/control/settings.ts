@@ -50,7 +50,7 @@ export interface ControlOptions extends ClusterHints {
 }
 
 /** etcdctl's defaults. Source: etcd v3.6 etcdctl/ctlv3/ctl.go. */
-const DEFAULT_ENDPOINT = '127.0.0.1:2379';
+export const DEFAULT_ENDPOINT = '127.0.0.1:2379';
 export const DEFAULT_DIAL_TIMEOUT_MS = 2000;
 export const DEFAULT_COMMAND_TIMEOUT_MS = 5000;
 
