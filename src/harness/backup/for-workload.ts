@@ -52,16 +52,22 @@ async function validateBackup(path: string, signal: AbortSignal): Promise<Backup
     const scan = await scanBackup(file, { signal, withoutChecksum: SNAPSHOT_SAVE_HINT });
     if (scan.revision === 0) throw new BoltDamage('the backup contains no keys');
     const bolt = readBolt(file);
-    // Bucket source: etcd, server/storage/schema. An alarm's key is an AlarmMember, whose field 2 is the alarm type.
-    const alarms = Array.from(bolt.entries('alarm'), ({ key }) => Number(decodeVarintFields(key).get(2)));
-    if (alarms.includes(AlarmType.CORRUPT)) {
+    const alarms = storedAlarms(bolt);
+    if (alarms.includes('CORRUPT')) {
       throw new BoltDamage('the backup was taken during a CORRUPT alarm; use an earlier backup');
     }
-    const hasNoSpaceAlarm = alarms.includes(AlarmType.NOSPACE);
+    const hasNoSpaceAlarm = alarms.includes('NOSPACE');
     return { ...scan, path, version: readClusterVersion(bolt), hasNoSpaceAlarm, shortLeases: findShortLeases(bolt) };
   } finally {
     file.close();
   }
+}
+
+/** The names of the alarms that were active when the backup was taken. */
+export function storedAlarms(bolt: BoltReader): string[] {
+  // Bucket source: etcd, server/storage/schema. An alarm's key is an AlarmMember, whose field 2 is the alarm type.
+  const types = Array.from(bolt.entries('alarm'), ({ key }) => Number(decodeVarintFields(key).get(2)));
+  return (['NOSPACE', 'CORRUPT'] as const).filter((name) => types.includes(AlarmType[name]));
 }
 
 function readClusterVersion(bolt: BoltReader): string | undefined {

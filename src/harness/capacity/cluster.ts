@@ -5,7 +5,8 @@ import { defaultSnapshotCount, isBefore36 } from '../judge/wal.ts';
 import type { LoadObjects, Settings } from '../results/run/index.ts';
 import type { Contents, Plan } from '../results/plan.ts';
 import { PODS_PER_NODE } from '../workload/index.ts';
-import { type Compaction, APISERVER_COMPACTION } from '../judge/plan/compaction.ts';
+import type { Compaction } from '../results/current-state.ts';
+import { APISERVER_COMPACTION } from '../judge/plan/compaction.ts';
 
 /** A number computed from figures. It reads them through `read`, so that an estimate can vary them. */
 export type Quantity = (read: Read) => number;
@@ -56,6 +57,8 @@ export interface Cluster {
   readonly workload?: string | undefined;
   /** Undefined for a cluster that does not exist yet. */
   readonly present?: CurrentDatabase | undefined;
+  /** The settings that the user stated. `present` and `settings` include them. */
+  readonly given?: Readonly<Record<'quotaBytes' | 'heartbeatMs' | 'electionMs', number | undefined>>;
   readonly nodes: number;
   readonly pods: number;
   readonly kinds: readonly ObjectKind[];

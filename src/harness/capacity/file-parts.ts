@@ -4,7 +4,7 @@
  * Live data and retained history grow with the load. History that was never compacted and free pages do not grow, because new data
  * reuses their space. Unexplained space is either: the estimate treats it as live data, and its low end as reusable space.
  */
-import type { Needs, FileParts } from '../results/plan.ts';
+import type { Contents, Needs, FileParts } from '../results/plan.ts';
 import { formatBytes, formatPercent } from '../results/run/index.ts';
 import { readValue, measured } from './estimate.ts';
 import { type Overhead, modelSizes } from './needs.ts';
@@ -20,11 +20,15 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
   if (cluster.measured === undefined) return cluster;
   const { warnings = [], contents, replacedCompaction } = cluster;
   const { fileBytes, inUseBytes = fileBytes, hasSizes, isGiven, isFilling } = cluster.measured;
-  const { database } = modelSizes(cluster, overhead);
+  const { database, history } = modelSizes(cluster, overhead);
   const modeledBytes = database(readValue);
   const restBytes = Math.max(0, Math.min(fileBytes - modeledBytes, inUseBytes - modeledBytes / overhead.file.value));
+  const surplusBytes = isGiven ? 0 : Math.max(0, countedHistoryBytes(contents) - history(readValue));
   // If the objects were counted and nothing compacts them, the rest can only be history.
-  const bytes = contents !== undefined && !isGiven && replacedCompaction?.mode === 'none' ? 0 : restBytes;
+  const bytes =
+    contents !== undefined && !isGiven && replacedCompaction?.mode === 'none'
+      ? 0
+      : Math.max(0, restBytes - surplusBytes);
   // If the object sizes were measured, the rest cannot belong to nodes or pods.
   const nodeBytes = hasSizes && !isGiven ? 0 : Math.max(0, bytes - NORMAL_FREE_BYTES);
   const likelyBytes = isFilling ? modeledBytes : Math.min(fileBytes, modeledBytes);
@@ -33,7 +37,7 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
   const warning =
     (fileBytes - bytes) * AGREEMENT_FACTOR <= fileBytes
       ? `${formatPercent(bytes / fileBytes)} of the ${formatBytes(fileBytes)} database is unexplained: it may be live data, or space that can be reclaimed. The estimate applies --growth to it, but not --what-if.${hint}`
-      : likelyBytes * AGREEMENT_FACTOR <= modeledBytes &&
+      : likelyBytes * AGREEMENT_FACTOR < modeledBytes &&
         `The database file (${formatBytes(fileBytes)}) is smaller than its objects and write rates suggest (${formatBytes(modeledBytes)}). A new or defragmented file grows back, so the range of the estimate includes the larger size.`;
   return {
     ...cluster,
@@ -43,6 +47,13 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
     sizeFactor: (read) => read(size) / Math.max(1, database(read)),
     warnings: warning ? [warning, ...warnings] : warnings,
   };
+}
+
+/** The pages that a backup's history takes. The history of a running etcd is only an estimate, so it counts as zero. */
+function countedHistoryBytes(contents: Contents | undefined): number {
+  if (contents === undefined || contents.watchedS !== undefined) return 0;
+  const { fileBytes, freeBytes, liveBytes, historyBytes } = contents;
+  return ((fileBytes - freeBytes) * historyBytes) / Math.max(1, liveBytes + historyBytes);
 }
 
 /** The cluster after a compaction and a defragmentation: its file then holds only what its objects and writes need. */

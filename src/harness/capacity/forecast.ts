@@ -51,11 +51,20 @@ export class Forecast {
     return this.distantDay(factor, this.horizon.months) ?? this.horizonDay;
   }
 
-  /** The day on which growth, or history that nothing compacts, takes the file to `bytes`. The horizon at the latest. */
-  dayAtSize(bytes: number): string {
+  /** Like `reaches`, but an existing database that nothing compacts stays that way. */
+  reachesUnchanged(bytes: number): Plan['quotaReached'] {
+    const grown = this.reaches(bytes);
     const fillsInS = (this.cluster.measured && secondsUntilUsed(this.cluster, this.overhead, bytes)) ?? Infinity;
-    const filled = this.dayAfter(Math.min(this.horizon.months, fillsInS / MONTH_S));
-    return [filled, this.dueDay(this.growthTo(bytes).value)].sort()[0]!;
+    if (fillsInS > MAX_FORECAST_MONTHS * MONTH_S) return grown;
+    const filled = this.dayAfter(fillsInS / MONTH_S);
+    const earlier = (day: string | null): string => (day !== null && day < filled ? day : filled);
+    return { value: earlier(grown.value), low: earlier(grown.low), high: earlier(grown.high) };
+  }
+
+  /** The day on which the database of `cluster` reaches `bytes`. Null if that is beyond the horizon. */
+  staysBelowUntil(cluster: Cluster, bytes: number): string | null {
+    const { value } = new Forecast(cluster, this.overhead, this.horizon).growthTo(bytes);
+    return this.distantDay(value, this.horizon.months);
   }
 
   byMonth(cluster: Cluster): Plan['byMonth'] {

@@ -129,6 +129,9 @@ export function withTrend(observed: Observed | undefined, trend: Trend): Observe
       fileBytes: Math.max(present.fileBytes ?? 0, observed?.present?.fileBytes ?? 0),
       inUseBytes: observed?.present?.inUseBytes ?? present.inUseBytes,
       quotaBytes: observed?.present?.quotaBytes ?? present.quotaBytes,
+      alarms: observed?.present?.alarms?.length
+        ? observed.present.alarms
+        : (present.alarms ?? observed?.present?.alarms),
     },
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],

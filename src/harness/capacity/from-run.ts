@@ -6,7 +6,7 @@ import { measured } from './estimate.ts';
 import { observedLoad } from './from-profile.ts';
 import { databaseSize, computeOverhead } from './needs.ts';
 import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
-import { resolveSpace } from './remedies.ts';
+import { resolveSpace } from './space.ts';
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, withShorterRetention } from './sizing.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
@@ -74,8 +74,8 @@ export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing
   const current = withRetention(clusterFromRun(run, objects), DEFAULT_GROWTH_FACTOR);
   const overhead = computeOverhead(current);
   // Of a plan's steps, a run recommends only those that are etcd settings.
-  const { steps } = resolveSpace(current, overhead, DEFAULT_GROWTH_FACTOR, 0);
-  const isTooLong = steps.some(({ id }) => id === 'shorter-retention');
+  const { due } = resolveSpace(current, overhead, DEFAULT_GROWTH_FACTOR, 0);
+  const isTooLong = due?.steps.some(({ id }) => id === 'shorter-retention');
   const cluster = isTooLong ? withShorterRetention(current, overhead, DEFAULT_GROWTH_FACTOR) : current;
   const sizing = sizeCluster(cluster, overhead, DEFAULT_GROWTH_FACTOR);
   return {

@@ -7,11 +7,14 @@ import { scaleAll, type Cluster } from './cluster.ts';
 import { withoutSlack } from './file-parts.ts';
 import { estimateUsage, type Overhead } from './needs.ts';
 
+type MemoryLimits = Pick<ClusterNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes'>;
+
 interface Memory {
   readonly sizes: Pick<ClusterNeeds, 'machineMemoryBytes'> &
-    Pick<ClusterNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes' | 'newerMemoryBytes'>;
-  /** The database size at which a host with this much memory runs out of it. */
-  readonly maxDatabaseBytesWith: (memoryBytes: number) => number;
+    Pick<ClusterNeeds['order'], 'newerMemoryBytes'> &
+    MemoryLimits;
+  /** The database size at which etcd reaches one of these limits. */
+  readonly maxDatabaseBytesWith: (limits: MemoryLimits) => number;
 }
 
 /** The size of a full list of the largest resource type. */
@@ -19,24 +22,43 @@ export function largestListBytes({ kinds }: Needs): number {
   return Math.max(...kinds.map(({ count, valueBytes }) => count * valueBytes));
 }
 
-/** `cluster` has its size at the plan's horizon. If its version is unknown, the memory covers etcd 3.5, which needs the most. */
-export function planMemory(cluster: Cluster, overhead: Overhead): Memory {
-  const memoryUsage = (
-    subject: Cluster,
-    version = cluster.version ?? '3.5',
-  ): Record<'databaseBytes' | 'peakBytes', number> => {
-    const needs = estimateUsage({ ...subject, version }, overhead);
-    const databaseBytes = needs.databaseBytes.value;
-    return {
-      databaseBytes,
-      peakBytes: peakMemoryBytes(needs.memoryBytes.value, databaseBytes, largestListBytes(needs)),
-    };
+/** An unknown version counts as etcd 3.5, which needs the most memory. */
+function memoryUsage(cluster: Cluster, overhead: Overhead): Record<'databaseBytes' | 'peakBytes', number> {
+  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead);
+  const databaseBytes = needs.databaseBytes.value;
+  return { databaseBytes, peakBytes: peakMemoryBytes(needs.memoryBytes.value, databaseBytes, largestListBytes(needs)) };
+}
+
+/** The memory left under the tighter of the two limits, each with its own etcd version. */
+function spareBytes(
+  cluster: Cluster,
+  overhead: Overhead,
+  { memoryLimitBytes = Infinity, newerMemoryLimitBytes }: MemoryLimits,
+): number {
+  const bytes = memoryLimitBytes - memoryUsage(cluster, overhead).peakBytes;
+  return newerMemoryLimitBytes === undefined
+    ? bytes
+    : Math.min(bytes, newerMemoryLimitBytes - memoryUsage({ ...cluster, version: '3.6' }, overhead).peakBytes);
+}
+
+export function exceedsMemoryLimits(cluster: Cluster, overhead: Overhead, limits: MemoryLimits): boolean {
+  return spareBytes(cluster, overhead, limits) < 0;
+}
+
+/**
+ * `cluster` has its size at the plan's horizon. If it `omitsCustomResources`, the limit leaves room for them: etcd gets all the memory that
+ * its host can spare.
+ */
+export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomResources: boolean): Memory {
+  const sizesFor = (peakBytes: number): ReturnType<typeof memorySizes> => {
+    const sizes = memorySizes(peakBytes);
+    return omitsCustomResources ? { ...sizes, limitBytes: sizes.hostBytes - SYSTEM_BYTES } : sizes;
   };
-  const planned = memoryUsage(cluster);
-  const { limitBytes, hostBytes } = memorySizes(planned.peakBytes);
-  const newer = memorySizes(memoryUsage(cluster, '3.6').peakBytes);
+  const planned = memoryUsage(cluster, overhead);
+  const { limitBytes, hostBytes } = sizesFor(planned.peakBytes);
+  const newer = sizesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead).peakBytes);
   // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
-  const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll(withoutSlack(cluster), factor)));
+  const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll(withoutSlack(cluster), factor), overhead));
   const slope = (double!.peakBytes - single!.peakBytes) / (double!.databaseBytes - single!.databaseBytes);
   return {
     sizes: {
@@ -47,7 +69,7 @@ export function planMemory(cluster: Cluster, overhead: Overhead): Memory {
         newerMemoryBytes: newer.hostBytes,
       }),
     },
-    maxDatabaseBytesWith: (memoryBytes) =>
-      planned.databaseBytes + (memoryBytes - SYSTEM_BYTES - planned.peakBytes) / Math.max(DATABASE_COPIES, slope || 0),
+    maxDatabaseBytesWith: (limits) =>
+      planned.databaseBytes + spareBytes(cluster, overhead, limits) / Math.max(DATABASE_COPIES, slope || 0),
   };
 }

@@ -15,7 +15,8 @@ import {
 } from './cluster.ts';
 import { addToTypicalCluster, withJobsMix } from './loads.ts';
 import type { Settings } from '../results/run/index.ts';
-import { type Compaction, parseAutoCompaction, NO_COMPACTION, maxHistoryS } from '../judge/plan/compaction.ts';
+import type { Compaction } from '../results/current-state.ts';
+import { parseAutoCompaction, NO_COMPACTION, maxHistoryS } from '../judge/plan/compaction.ts';
 
 export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
   /** Inferred from the name by default. */
@@ -273,6 +274,8 @@ function sharedSize(kinds: readonly ObservedKind[], observed: Observed): Figure 
 
 /** Each resource type slows the plan down, and any type beyond the largest 100 is less than 1% of the database. */
 const MAX_PLANNED_KINDS = 100;
+/** The name under which the other types are merged. */
+export const SMALL_KINDS = 'small kinds';
 
 export function mergeSmallKinds(kinds: readonly ObservedKind[]): readonly ObservedKind[] {
   const bytesOf = ({ count, valueBytes = OTHER_BYTES[1] }: ObservedKind): number => count * valueBytes;
@@ -285,7 +288,7 @@ export function mergeSmallKinds(kinds: readonly ObservedKind[]): readonly Observ
   const count = sum(small, (kind) => kind.count);
   const hasSizes = small.every((kind) => kind.count === 0 || kind.valueBytes !== undefined);
   const added = {
-    name: 'small kinds',
+    name: SMALL_KINDS,
     count,
     valueBytes: (hasSizes && sum(small, bytesOf) / count) || undefined,
     writeBytes: sum(small, (kind) => writesOf(kind) * writeBytesOf(kind)) / sum(small, writesOf) || undefined,

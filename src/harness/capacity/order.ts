@@ -130,8 +130,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const host = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
   const diskName = (volume ?? volumes[0])?.name;
   const machine = provider && chooseInstance(provider, host, { ...demands[0]!, diskName, writtenBytesPerYear });
-  const hostBytes = machine?.instance?.memoryBytes ?? machineMemoryBytes;
-  const addMemoryAtBytes = Math.min(...workloads.map((workload) => workload.memory.maxDatabaseBytesWith(hostBytes)));
+  const addMemoryAtBytes = Math.min(...workloads.map((workload) => workload.memory.maxDatabaseBytesWith(memory)));
   const volumeLimits =
     disks.length === 1 ? demands.flatMap((demand) => findVolumeLimit(volumes[0]!, demand) ?? []) : [];
   const quotaVolume = hasCurrentVolume ? volumes[0] : volume;

@@ -33,7 +33,9 @@ import { maxBy } from './covering.ts';
 import { computeDiskLoad, currentBytes, MIN_BURST_FACTOR, type SizedWorkload, sizeWorkload } from './sized-workload.ts';
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './sizing.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
-import { decideOutlook } from '../judge/plan/outlook.ts';
+import { assumedQuotaWarnings, currentState } from './current-state.ts';
+import { allowedJobs } from './allowed-jobs.ts';
+import { computeOutlook } from './outlook.ts';
 import { splitFile, withMeasuredFile } from './file-parts.ts';
 import { MONTH_S, Forecast } from './forecast.ts';
 import { listRemedies } from './remedies.ts';
@@ -96,7 +98,9 @@ function planWorkload(options: PlanOptions, months: number, growth: number): Wor
   const planned = target ? size(resizeCluster(cluster, target)) : now;
   const forecast = new Forecast(planned.cluster, planned.overhead, { growthPerMonth, nowMs, months });
   const assumptions = listAssumptions(planned.cluster, planned.overhead, options.isJobDurationGiven);
-  const outlook = computeOutlook(planned, forecast, currentBytes(now), assumptions);
+  // A smaller --what-if cluster does not help one that is full today.
+  const subject = planned.space.due === undefined && hasFullQuota(now) ? now : planned;
+  const outlook = computeOutlook(subject, forecast, currentBytes(now), assumptions);
   return { now, planned, forecast, outlook, assumptions, inputs: listInputs({ ...options, cluster: compacted }) };
 }
 
@@ -134,6 +138,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     kind: 'plan',
     verdict: overallPlanVerdict({ ...needs, managed }, outlook),
     outlook,
+    current: currentState(cluster),
     file: splitFile(cluster, needsNow),
     source,
     members: cluster.members,
@@ -146,7 +151,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     settings: managed ? [] : recommendSettings(cluster, needs, peerRttMs),
     prices: { currency, region, asOf, sources },
     inputs: mergeInputs(workloads),
-    warnings: listWarnings(workloads, outlook),
+    warnings: [...assumedQuotaWarnings(cluster), ...listWarnings(workloads, outlook)],
     growthPerMonth,
     carries: maxBy(limits, ({ nodes }) => -nodes.value),
     largest: largestKind(needs)!,
@@ -157,7 +162,17 @@ export function computePlan(options: PlanOptions): ComputedPlan {
       presentQuotaBytes: currentQuotaBytes === undefined ? options.testedQuotaBytes : currentQuotaBytes,
       leftOut: cluster.leftOut,
       contents: cluster.contents,
-      jobsFit: fewestJobs,
+      jobsFit: fewestJobs && {
+        ...fewestJobs,
+        ...(!managed && {
+          allowed: allowedJobs(
+            allPlanned,
+            needs,
+            fewestJobs.quotas.findLast((fit) => fit.quotaBytes <= quotaBytes)!.jobs,
+            ordering,
+          ),
+        }),
+      },
       target: target && needs,
     }),
   };
@@ -192,30 +207,12 @@ function selectPrices(options: PlanOptions): { provider: ProviderName | undefine
   return { provider, prices: lacksRegion ? PROVIDERS.aws.prices : prices };
 }
 
-function computeOutlook(
-  { cluster, overhead, space, sizing, assumedSizes }: SizedWorkload,
-  forecast: Forecast,
-  todayBytes: number,
-  assumptions: readonly string[],
-): ComputedPlan['outlook'] {
-  const { quotaBytes, limitBytes, steps, after } = space;
-  const { restsOnSizes = false } = assumedSizes;
-  const dueDay = steps.length === 0 ? undefined : forecast.dayAtSize(limitBytes);
-  const decided = decideOutlook({
-    quotaBytes,
-    isQuotaKnown: Boolean(sizing.currentQuotaBytes),
-    todayBytes,
-    planned: databaseSize(cluster, overhead),
-    dueDay,
-    onlyNeedsQuota: steps.every(({ id }) => id === 'raise-quota') && dueDay !== forecast.today,
-    restsOnSizes,
-    isMeasured: sizing.isMeasured,
-    assumption: assumptions.slice(0, 2).join(' and the ') || 'write rate',
-  });
-  const dates = { alert: forecast.reaches(limitBytes), full: forecast.reaches(quotaBytes) };
-  const outlook = { ...decided, forecast: dates, steps };
-  const savesSpace = steps.some(({ savesBytes }) => savesBytes > 0);
-  return savesSpace ? { ...outlook, byMonth: forecast.byMonth(after) } : outlook;
+function hasFullQuota(workload: SizedWorkload): boolean {
+  const { cluster, sizing } = workload;
+  return (
+    currentState(cluster).alarms.value.includes('NOSPACE') ||
+    isNearQuota(currentBytes(workload), sizing.currentQuotaBytes ?? 0)
+  );
 }
 
 type Limits = Pick<Plan, 'beyond' | 'isQuotaFull' | 'enoughUntil'>;
@@ -240,7 +237,7 @@ function forecastLimits(
   const { id: figure, needed: most } = limit;
   const untilLimit = figure === 'databaseBytes' ? forecast.growthTo(most).value : most / cluster[figure];
   const beyond = exceedsLimit(limit, 1) ? { figure, most, day: forecast.dueDay(untilLimit) } : undefined;
-  const isQuotaFull = isNearQuota(currentBytes(now), sizing.currentQuotaBytes ?? 0) || undefined;
+  const isQuotaFull = hasFullQuota(now) || undefined;
   if (present === undefined) return definedOf({ beyond, isQuotaFull });
 
   const alertBytes = alertThresholdBytes(sizing);

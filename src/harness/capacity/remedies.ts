@@ -1,7 +1,6 @@
-/** Finds the steps that bring a database back within its quota, and the state of the database after them. */
+/** Chooses the settings and removals that make a database smaller. */
 import {
   isWorthwhile,
-  largerQuota,
   filterWorthwhile,
   removalRemedy,
   canChange,
@@ -13,10 +12,11 @@ import type { Sizing } from '../results/run/index.ts';
 import { largestKind } from './assumed-size.ts';
 import { scaleAll, type ObjectKind, EVENTS, scaleKind, EVENT_TTL_S, type Cluster } from './cluster.ts';
 import { readValue } from './estimate.ts';
-import { withoutSlack, splitFile } from './file-parts.ts';
+import { withoutSlack } from './file-parts.ts';
 import { PRUNED_AFTER_S, withFewerFinished } from './jobs-fit.ts';
 import { type Overhead, estimateUsage, expectedDatabaseBytes } from './needs.ts';
-import { sizeCluster, secondsUntilUsed, retentionOf, withShorterRetention } from './sizing.ts';
+import { SMALL_KINDS } from './observed.ts';
+import { sizeCluster, retentionOf, withShorterRetention } from './sizing.ts';
 
 /** Assumed lower bounds: events must last until someone reads them, and a paginated list must finish before its revision is compacted. */
 const MIN_SETTINGS = { eventTtlS: 900, compactEveryS: 60 };
@@ -32,31 +32,27 @@ interface Change extends Omit<Remedy, 'savesBytes'> {
   readonly apply: (cluster: Cluster) => Cluster;
 }
 
-export interface Resolution {
-  /** The quota that the database is compared with before any step: the current one, or else the one that its contents need. */
-  readonly quotaBytes: number;
-  /** The database is too large at this size. */
-  readonly limitBytes: number;
-  /** Empty if the database has room through the horizon. */
-  readonly steps: readonly Remedy[];
-  readonly after: Cluster;
+interface Goal {
+  /** The cluster's growth factor at the horizon, and on the day of the steps. */
+  readonly growth: number;
+  readonly dueGrowth: number;
+  /** The quota must hold a file of this size, whatever the steps free. */
+  readonly heldBytes: number;
 }
 
-/** `growth` is the cluster's growth factor at the horizon, which is `horizonS` away. */
-export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: number, horizonS: number): Resolution {
-  const sizingOf = (subject: Cluster): Sizing => sizeCluster(subject, overhead, growth);
+/** The changes that keep the contents within the smallest possible quota, and the cluster after them. */
+export function shrinkContents(
+  cluster: Cluster,
+  overhead: Overhead,
+  { growth, dueGrowth, heldBytes }: Goal,
+): { steps: Remedy[]; after: Cluster } {
+  const sizingOf = (subject: Cluster): Sizing => sizeCluster({ ...subject, fileBytes: heldBytes }, overhead, growth);
   const bytesAt = (subject: Cluster, factor: number): number =>
     expectedDatabaseBytes(scaleAll(subject, factor), overhead);
   let after = withoutSlack(cluster);
-  const needed = sizingOf(after);
-  const quotaBytes = needed.currentQuotaBytes || needed.quotaBytes;
-  const limitBytes = alertThresholdBytes({ ...needed, quotaBytes });
-  const fillsUp = (secondsUntilUsed(cluster, overhead, limitBytes) ?? Infinity) <= horizonS && cluster.measured;
-  if (bytesAt(cluster, growth) < limitBytes && !fillsUp) return { quotaBytes, limitBytes, steps: [], after: cluster };
-
   const steps: Remedy[] = [];
   const take = ({ apply, ...remedy }: Change): void => {
-    steps.push({ ...remedy, savesBytes: bytesAt(after, 1) - bytesAt(apply(after), 1) });
+    steps.push({ ...remedy, savesBytes: bytesAt(after, dueGrowth) - bytesAt(apply(after), dueGrowth) });
     after = apply(after);
   };
   const settings = listSettings(cluster, overhead, growth).filter(({ apply }) =>
@@ -84,35 +80,7 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   }
   if (bytesAt(reduced, growth) < maxBytes) removals.forEach(take);
   else steps.push({ id: 'split-data', savesBytes: 0, needed: maxBytes });
-  const sizing = sizingOf(after);
-  const larger = largerQuota(quotaBytes, sizing, cluster.present?.managed);
-  const reclaiming = reclaimSteps(cluster, after, overhead, limitBytes);
-  const explained = { ...after, unexplained: undefined };
-  const isConditional = reclaiming.some((step) => step.isUpperBound) && bytesAt(explained, growth) < limitBytes;
-  const others = [...steps, ...larger].map((step) => ({ ...step, isConditional }));
-  return { quotaBytes, limitBytes, steps: [...reclaiming, ...others], after };
-}
-
-/** Compaction and defragmentation of an existing file. kube-apiserver compacts its own history, and only a provider can defragment its etcd. */
-function reclaimSteps(cluster: Cluster, after: Cluster, overhead: Overhead, limitBytes: number): Remedy[] {
-  if (cluster.measured === undefined) return [];
-  const { fileBytes, inUseBytes = fileBytes } = cluster.measured;
-  const matters = ({ savesBytes }: Remedy): boolean => isWorthwhile(savesBytes, Math.max(fileBytes, limitBytes));
-  if (cluster.present?.managed)
-    return [{ id: 'ask-provider', savesBytes: fileBytes - inUseBytes } as const].filter(matters);
-  const { historyBytes, freeBytes, unexplainedBytes } = splitFile(cluster, estimateUsage(cluster, overhead));
-  const isUpperBound = isWorthwhile(unexplainedBytes, fileBytes);
-  const compactedBytes = (after.replacedCompaction ? historyBytes : 0) + (isUpperBound ? unexplainedBytes : 0);
-  const savesBytes = compactedBytes + freeBytes;
-  const reclaiming: Remedy[] = [
-    { id: 'compact', savesBytes: compactedBytes, isUpperBound },
-    { id: 'defragment', savesBytes, isUpperBound, leavesBytes: fileBytes - savesBytes },
-  ];
-  const isUncompacted = cluster.replacedCompaction?.mode === 'none';
-  return [
-    ...reclaiming.filter(matters),
-    ...(isUncompacted ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) } as const] : []),
-  ];
+  return { steps, after: { ...after, fileBytes: heldBytes } };
 }
 
 /** Ways to reduce the database size, each on its own and whether or not it is needed. Only the JSON lists them. */
@@ -205,9 +173,13 @@ function removeLargest(
   const writer = contents?.kinds.find((kind) => kind.name === name)?.writer;
   const removed = Math.min(MAX_REMOVAL.share, bytes / (kindBytes * overhead.file.value));
   return {
-    id: historyBytes > liveBytes ? 'fewer-writes' : removalRemedy(name, writer, cluster.hasKubernetes),
+    id:
+      historyBytes > liveBytes && name !== SMALL_KINDS
+        ? 'fewer-writes'
+        : removalRemedy(name, writer, cluster.hasKubernetes),
     kind: name,
     share: removed,
+    isSpread: name === SMALL_KINDS,
     apply: changeKinds(
       (kind) => kind.name === name,
       (kind) => scaleKind(kind, 1 - removed),

@@ -8,7 +8,7 @@ import { type Cluster, scaleAll } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { largestListBytes, planMemory } from './memory.ts';
 import { estimateUsage, expectedDatabaseBytes, modelWalWrites, type Overhead, revocationRate } from './needs.ts';
-import { type Resolution, resolveSpace } from './remedies.ts';
+import { type Resolution, resolveSpace } from './space.ts';
 import { growthUntil } from './scaling.ts';
 import { sizeCluster } from './sizing.ts';
 
@@ -54,7 +54,7 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
     stored,
     storedAtHorizon,
     sizing,
-    memory: planMemory(storedAtHorizon, overhead),
+    memory: planMemory(storedAtHorizon, overhead, sizing.isKubernetes && !sizing.isMeasured),
     cpus: cpusFor(writeRatesWithBursts(computeWriteLoad(atHorizon)).burstWritesPerS, largestListBytes(uses)),
     assumedSizes: checkAssumedSizes(tuned, usesWithoutSteps, maxDatabaseBytes(sizing)),
   };

@@ -24,6 +24,8 @@ export interface CurrentDatabase {
   /** The file size without free pages. */
   readonly inUseBytes?: number | undefined;
   readonly quotaBytes?: number | undefined;
+  /** The active alarms. Undefined if the source does not show them. */
+  readonly alarms?: readonly string[] | undefined;
   /** The service that runs this etcd. The user then cannot change `quotaBytes`. */
   readonly managed?: ManagedProvider | undefined;
 }

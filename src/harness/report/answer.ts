@@ -68,6 +68,7 @@ function decidingReasonCode(result: Result): string {
 
 function planReason(plan: Plan): string {
   const { disk, present, restsOnSizes } = plannedSize(plan).order;
+  if (plan.current?.alarms.value.includes('CORRUPT')) return 'corrupt';
   if (plan.isQuotaFull) return 'quota-full';
   if (disk === null && plan.managed === undefined) return 'no-disk';
   if (plan.beyond !== undefined) return 'beyond-limits';

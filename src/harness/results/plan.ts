@@ -32,6 +32,8 @@ export const REMEDY_IDS = [
   'raise-quota',
   'larger-tier',
   'ask-provider',
+  'disarm',
+  'repair',
 ] as const;
 export type RemedyId = (typeof REMEDY_IDS)[number];
 
@@ -141,7 +143,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     restsOnSizes: z.literal(true).optional(),
     /** The custom resource that is most of the database, if its size was assumed. */
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
-    /** etcd's peak memory, for use as a container's limit. `machineMemoryBytes` adds the system and rounds up. */
+    /** A container limit that covers etcd's peak memory. `machineMemoryBytes` adds the system and rounds up. */
     memoryLimitBytes: number.optional(),
     /** The same two figures for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
     ...fields(number.optional(), 'newerMemoryLimitBytes', 'newerMemoryBytes'),
@@ -174,7 +176,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     volume: text.optional(),
     /** Releases up to 1.2.0 did not store the sizing. It is added when such a plan is read, so its type is not optional. */
     sizing: SizingSchema.optional() as unknown as typeof SizingSchema,
-    /** The database size at which the memory of `machine.instance`, or else the recommended memory, runs out. Absent if that memory covers a full quota. */
+    /** The database size that the memory limits cover, if below the quota. Releases up to 1.4.0 used the host's memory instead. */
     addMemoryAtBytes: number.optional(),
     /** The minimum quota for the estimate, and the recommended quota from `sizing`. Releases up to 1.1.0 recommended `quotaBytes`. */
     quota: object({
@@ -228,12 +230,17 @@ export type FileParts = z.infer<typeof FilePartsSchema>;
 
 /** Whether the database fits its quota as it is, and what to do if it does not. */
 const OutlookSchema = object({
-  /** `uncertain`: only the high estimate is too large. `outgrows`: the estimate is too large on `day`. `full`: the quota is in danger now. */
+  /** `uncertain`: only the high estimate is too large. `outgrows`: the estimate is too large on `day`. `full`: the quota is in danger now, or an alarm is active. */
   state: z.enum(['fits', 'uncertain', 'outgrows', 'full']),
   verdict,
   /** The current quota, or else the one that the database's contents need. */
   quotaBytes: number,
+  /** The day on which the steps are due. Their amounts are for that day. */
   day: text.optional(),
+  /** The database size on that day, before and after the steps. Releases up to 1.4.0 stored neither these nor `lastsUntil`. */
+  ...fields(number.optional(), 'beforeBytes', 'afterBytes'),
+  /** When the database reaches the alert threshold again after the steps; null if not within the horizon. */
+  lastsUntil: text.nullish(),
   /** When the database triggers the alert of that quota, and when it fills it. */
   forecast: object({ alert: dates, full: dates }).optional(),
   /** The input to check. Set only if it could change the outlook. */
@@ -247,12 +254,24 @@ const OutlookSchema = object({
       savesBytes: number,
       leavesBytes: number.optional(),
       isUpperBound: flag.optional(),
+      /** Set for an alternative to the other steps. */
+      lastsUntil: text.nullish(),
     }),
   ),
   /** `byMonth` after the steps. Set only if a step shrinks the database. */
   byMonth: listOf(object({ month: text, ...SIZES })).optional(),
 });
 export type Outlook = z.infer<typeof OutlookSchema>;
+
+const origin = z.enum(['observed', 'given', 'assumed']);
+const CurrentStateSchema = object({
+  alarms: object({ value: texts, origin }),
+  ...fields(object({ value: number, origin }), 'quotaBytes', 'heartbeatMs', 'electionMs'),
+  compaction: object({
+    value: object({ mode: text, ...fields(number.optional(), 'everyS', 'retentionS', 'revisions') }),
+    origin,
+  }),
+});
 
 /** The plan schema of early releases. */
 export const PlanWithoutOrderSchema = documentSchema('plan', {
@@ -286,6 +305,8 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   verdict: verdict.optional(),
   /** Releases up to 1.3.0 did not store the outlook. It is added when such a plan is read, so its type is not optional. */
   outlook: OutlookSchema.optional() as unknown as typeof OutlookSchema,
+  /** The state that the plan starts from. Releases up to 1.4.0 did not store it. */
+  current: CurrentStateSchema.optional(),
   /** The parts of today's database file. */
   file: FilePartsSchema.optional(),
   /** From --label. The label `cluster` is the cluster's name. */
@@ -307,7 +328,7 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   alertReached: dates,
   /** When the database triggers the alert of the quota in `order.sizing`, and when it fills that quota. */
   forecast: object({ alert: dates, full: dates }).optional(),
-  /** The database has already reached the alert of the current quota. The plan then fails. */
+  /** The database has already reached the alert of the current quota, or has a NOSPACE alarm. The plan then fails. */
   isQuotaFull: z.literal(true).optional(),
   /** The last day on which the current volume meets the recommendation, and neither the quota nor another limit is reached. */
   enoughUntil: text.nullish(),
@@ -327,6 +348,8 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
       object({ ...fields(number, 'quotaBytes', 'jobs'), ...fields(number.optional(), 'leastJobs', 'prunedJobs') }),
       1,
     ),
+    /** How many jobs can run today until the first limit of the recommendation is reached at the horizon. */
+    allowed: object({ jobs: number, limit: z.enum(['quota', 'memory', 'cpu', 'volume']) }).optional(),
     pruning: object(fields(number, 'keptS', 'prunedS', 'savesBytes')).optional(),
   }).optional(),
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),

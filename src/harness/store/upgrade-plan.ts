@@ -22,7 +22,7 @@ function reconstructOutlook(plan: Plan): Outlook {
   const isTooLarge = beyond?.figure === 'databaseBytes';
   const day = quotaDay ?? (isTooLarge ? beyond.day : undefined);
   const quotaBytes = (quotaDay && sizing.currentQuotaBytes) || sizing.quotaBytes;
-  const raise = largerQuota(quotaBytes, sizing, plan.managed).map(toStoredRemedy);
+  const raise = largerQuota(quotaBytes, sizing, plan.managed).map((step) => toStoredRemedy(step));
   return {
     state: isQuotaFull ? 'full' : day ? 'outgrows' : restsOnSizes ? 'uncertain' : 'fits',
     verdict: isQuotaFull ? 'fail' : isTooLarge || restsOnSizes ? 'inconclusive' : 'pass',

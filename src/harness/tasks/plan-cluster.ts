@@ -19,6 +19,7 @@ import {
   observeProfile,
   PODS_PER_NODE,
   readCurrentDatabase,
+  readMetricAlarms,
   computeTrend,
   typicalCluster,
   withTrend,
@@ -26,8 +27,12 @@ import {
   type Observed,
   type PlanOptions,
   type StatedCompaction,
+  type Trend,
 } from '../capacity/index.ts';
 import { controlOptions, withControl } from '../cluster/control/index.ts';
+import { parseAlarms } from '../cluster/members.ts';
+import { etcdmarkCommand } from '../results/commands.ts';
+import { commandTarget } from './command-target.ts';
 import { findProxies, withoutCache } from '../cluster/non-members.ts';
 import type { Run, StatedCluster } from '../results/run/index.ts';
 import { loadRun } from '../store/read-result.ts';
@@ -36,7 +41,7 @@ import { progressFromFraction } from '../results/progress.ts';
 import type { TaskContext } from './context.ts';
 import { givenFlags } from './options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './plan-options.ts';
-import { readPrometheusHistory } from './prometheus-options.ts';
+import { prometheusServer, readPrometheusHistory } from './prometheus-options.ts';
 import { connectionSettings, DEFAULT_MEMBERS } from './target-options.ts';
 import { type ClusterArguments, selectProfileNames, loadSelectedProfiles } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
@@ -116,8 +121,7 @@ export async function describeCluster(
   profile: Profile | undefined,
   context: TaskContext,
 ): Promise<ClusterDescription> {
-  const history = await readPrometheusHistory(args, context, HISTORY_S);
-  const trend = history && computeTrend(history);
+  const trend = await readTrend(args, context);
   const stated = statedCompaction(args);
   if (args.run !== undefined) return describeRunCluster(await loadRun(args.run), stated);
   if (args.nodes !== undefined && profile === undefined) return assumedCluster(args, args.nodes, stated);
@@ -146,6 +150,20 @@ export async function describeCluster(
     version,
     growthPerMonth: trend?.growthPerMonth,
   };
+}
+
+async function readTrend(args: PlanArguments, context: TaskContext): Promise<Trend | undefined> {
+  const history = await readPrometheusHistory(args, context, HISTORY_S);
+  if (history === undefined) return undefined;
+  const trend = computeTrend(history);
+  // etcd itself knows its alarms better than its metrics do.
+  if (args.endpoints !== undefined) return trend;
+  const alarms = await readMetricAlarms(
+    prometheusServer(args.prometheus!, args, context.signal),
+    args.selector ?? '',
+    history.toMs,
+  );
+  return { ...trend, present: { ...trend.present, alarms } };
 }
 
 function statedCompaction({
@@ -230,12 +248,10 @@ function clusterFromObjects({ object }: PlanArguments, stated: StatedCompaction)
 
 type ObservedEtcd = Observed & { readonly members?: number; readonly version?: string | undefined };
 
-async function observe(
-  args: PlanArguments,
-  { clock, env, progress, signal }: TaskContext,
-): Promise<ObservedEtcd | undefined> {
-  const { apiserver, snapshot, context, compactionInterval: compactEveryS } = args;
-  if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context, signal });
+async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
+  const { clock, env, progress, signal } = context;
+  const { apiserver, snapshot, compactionInterval: compactEveryS } = args;
+  if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context: args.context, signal });
   if (snapshot !== undefined) {
     const phase = 'reading the backup';
     progress.update({ phase, elapsedS: 0, leftS: estimateFilePassS(snapshot) });
@@ -267,14 +283,20 @@ async function observe(
     if (proxy !== undefined)
       progress.note(`${proxy} is an etcd grpc-proxy, which hides the member count: add --members N`);
     const reader = proxy === undefined ? control : withoutCache(control);
-    const { version, dbSize = 0, dbSizeInUse = 0 } = (await control.status({}).catch(() => undefined)) ?? {};
+    const { version, dbSize = 0, dbSizeInUse = 0, errors } = (await control.status({}).catch(() => undefined)) ?? {};
     const usage = { fileBytes: dbSize, inUseBytes: dbSizeInUse };
     const current = await readCurrentDatabase(usage, connection, clock);
-    const store = await findStore(reader, connection.keyPrefix);
+    const alarms = errors && [...new Set(parseAlarms(errors).alarms)];
+    const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
+      if (!alarms?.length || signal.aborted) throw error;
+      const command = etcdmarkCommand('diagnose', commandTarget(connectionSettings(args, env), context));
+      throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
+    });
     const file = dbSizeInUse > 0 ? usage : undefined;
     return {
       ...(await observeEtcd(reader, clock, { store, file, compactEveryS })),
       ...current,
+      present: { ...current.present, alarms },
       ...(proxy === undefined && { members: members.length }),
       version,
     };

@@ -1,6 +1,6 @@
 /** Command-line and library options of `plan`. */
 import { UsageError } from '../../common/base/errors.ts';
-import { parseQuantity, SHARE, splitList } from '../../common/base/units.ts';
+import { splitList } from '../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
 import { DEFAULT_HORIZON, type GivenObjects, type Size } from '../capacity/index.ts';
 import { MANAGED_PROVIDERS } from '../results/plan.ts';
@@ -16,9 +16,21 @@ import {
   type Rule,
   withRules,
 } from './options.ts';
-import { bytes, oneOf, percent, rate, seconds, text, wholeNumber, inputFile, storedResult } from './value-kinds.ts';
+import {
+  bytes,
+  oneOf,
+  parsePercentage,
+  percent,
+  rate,
+  seconds,
+  text,
+  wholeNumber,
+  inputFile,
+  storedResult,
+} from './value-kinds.ts';
 import { PROMETHEUS_OPTIONS } from './prometheus-options.ts';
 import { CONNECTION_OPTIONS, memberCount, connectionOptions } from './target-options.ts';
+import { TIMEOUT_OPTIONS } from './timeout-options.ts';
 import { objectCount, YOUR_CLUSTER } from './your-cluster.ts';
 
 /** `secrets=2600:2.9kB:10/min` */
@@ -72,7 +84,7 @@ const growth: ValueKind<{ readonly perMonth: number; readonly perYear?: number }
   parse: (value, flag) => {
     const [share = '', period = 'month', ...rest] = value.split(/\/|\bper\b/i).map((part) => part.trim());
     if (rest.length === 0 && /^mo(nth)?$/i.test(period)) return { perMonth: percent.parse(share, flag) };
-    const perYear = rest.length === 0 && /^y(r|ear)?$/i.test(period) ? parseQuantity(share, SHARE, flag) : undefined;
+    const perYear = rest.length === 0 && /^y(r|ear)?$/i.test(period) ? parsePercentage(share, flag) : undefined;
     if (perYear === undefined)
       throw new UsageError(`${flag}: '${value}' is not a growth rate: write 2%/month or 30%/year`);
     return { perMonth: (1 + perYear) ** (1 / 12) - 1, perYear };
@@ -109,6 +121,7 @@ const NEEDS_PROMETHEUS: Rule = { requires: ['--prometheus'], error: (flag) => `$
 
 export const PLAN_OPTIONS = {
   ...YOUR_CLUSTER,
+  ...TIMEOUT_OPTIONS,
   ...grouped('Existing cluster (choose one source)', {
     apiserver: source(
       option(
@@ -148,7 +161,7 @@ export const PLAN_OPTIONS = {
   ),
   label: listOption('--label', clusterLabel, 'Cluster name for the report, or a label such as team=ci'),
   whatIf: option('--what-if', target, 'Plan for the same cluster at this size'),
-  quota: option('--quota', bytes, 'Current quota, such as 2GiB; shows when it fills up'),
+  quota: option('--quota', bytes, 'Current quota, such as 2GiB or 2147483648; shows when it fills up'),
   databaseInUse: option(
     '--database-in-use',
     bytes,
@@ -189,7 +202,7 @@ export const PLAN_OPTIONS = {
     ),
     ...MANAGED_PROVIDERS.map((name) => ({
       with: `--provider ${name}`,
-      ignores: ['--disk', '--prices', '--strict-commits'],
+      ignores: ['--disk', '--prices', '--strict-commits', '--heartbeat-interval', '--election-timeout'],
     })),
   ),
   disk: option(

@@ -32,6 +32,7 @@ import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { clusterField, formatBytes, formatMs, type StatedCluster } from '../results/run/index.ts';
 import { growthText } from '../wording/sizing.ts';
 import { computePace, type Pace } from '../workload/index.ts';
+import { commandTarget } from './command-target.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
 import { makePlan } from './make-plan.ts';
 import {
@@ -43,6 +44,7 @@ import {
 } from './plan-cluster.ts';
 import type { PlanArguments } from './plan-options.ts';
 import { readPrices, unusedPriceWarnings } from './price-file.ts';
+import { connectionSettings } from './target-options.ts';
 import { statedCluster } from './your-cluster.ts';
 
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<ResultOf<'plan'>> {
@@ -73,6 +75,15 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
       ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
       ...(managed && { present: managedDatabase(cluster, managed, args.quota) }),
+      settings: {
+        ...cluster.settings,
+        ...definedOf({ heartbeatIntervalMs: args.heartbeatInterval, electionTimeoutMs: args.electionTimeout }),
+      },
+      given: {
+        quotaBytes: args.quota || undefined,
+        heartbeatMs: args.heartbeatInterval,
+        electionMs: args.electionTimeout,
+      },
       workload: loads[i]?.name,
       inputs: [...(cluster.inputs ?? []), ...inputs],
       members: args.members ?? cluster.members,
@@ -94,6 +105,8 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     peerRttMs,
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(clusters, args.whatIf, stated),
+    commandTarget:
+      args.endpoints === undefined ? undefined : commandTarget(connectionSettings(args, context.env), context),
     isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
   });
   const planned = plannedSize(plan).disks.map(({ name }) => name);

@@ -3,6 +3,7 @@ import { unescape } from 'node:querystring';
 import { UsageError } from '../../common/base/errors.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
 import { readHistory, type History, type Period } from '../cluster/metrics/history.ts';
+import type { Prometheus } from '../cluster/metrics/prometheus.ts';
 import type { TaskContext } from './context.ts';
 import { grouped, listOption, option, secret, type ValueKind, type Values } from './options.ts';
 import { seconds, text, inputFile } from './value-kinds.ts';
@@ -77,7 +78,7 @@ export async function readPrometheusHistory(
   { clock, signal, progress }: TaskContext,
   defaultSinceS: number,
 ): Promise<History | undefined> {
-  const { prometheus, prometheusCacert: ca, selector = '', sinceS = defaultSinceS, untilMs = Infinity } = args;
+  const { prometheus, selector = '', sinceS = defaultSinceS, untilMs = Infinity } = args;
   if (prometheus === undefined) {
     for (const name of [
       'selector',
@@ -90,7 +91,16 @@ export async function readPrometheusHistory(
     }
     return undefined;
   }
-  const server = {
+  const server = prometheusServer(prometheus, args, signal);
+  const toMs = Math.min(untilMs, clock.wallMs());
+  const period: Period = { fromMs: Math.max(0, toMs - sinceS * 1_000), toMs };
+  progress.update({ phase: `reading ${server.url}`, elapsedS: 0 });
+  return readHistory(server, selector, period);
+}
+
+export function prometheusServer(prometheus: URL, args: PrometheusArguments, signal: AbortSignal): Prometheus {
+  const { prometheusCacert: ca } = args;
+  return {
     // Strip UI and API paths, because users copy the URL from their browser.
     url: prometheus.origin + prometheus.pathname.replace(/(\/(graph|query|vmui|api\/v1(\/\w+)?))?\/?$/, ''),
     headers: buildHeaders(args, prometheus),
@@ -98,10 +108,6 @@ export async function readPrometheusHistory(
     signal,
     warnings: new Set<string>(),
   };
-  const toMs = Math.min(untilMs, clock.wallMs());
-  const period: Period = { fromMs: Math.max(0, toMs - sinceS * 1_000), toMs };
-  progress.update({ phase: `reading ${server.url}`, elapsedS: 0 });
-  return readHistory(server, selector, period);
 }
 
 function buildHeaders(args: PrometheusArguments, url: URL): Record<string, string> {

@@ -83,13 +83,25 @@ export const milliseconds = quantity(
   isAny,
   'a number of milliseconds, 0 or more',
 );
-export const bytes = quantity(
-  'SIZE',
-  quantityParser(SIZE_BYTES),
-  isAny,
-  'a size: write a number with a unit, such as 2.9kB',
-);
-export const percent = quantity('N%', quantityParser(SHARE), (share) => share <= 1, 'a percentage from 0% to 100%');
+/** Assumed: a smaller number without a unit may be meant as MB or GB. */
+const MIN_PLAIN_BYTES = 100_000;
+
+function parseSizeBytes(value: string, flag: string): number | undefined {
+  const withUnit = parseQuantity(value, SIZE_BYTES, flag);
+  if (withUnit !== undefined) return withUnit;
+  const plain = parseQuantity(value, COUNT, flag) ?? 0;
+  return plain >= MIN_PLAIN_BYTES && Number.isInteger(plain) ? plain : undefined;
+}
+
+/** A size with a unit, or in plain bytes as etcd prints it. */
+export const bytes = quantity('SIZE', parseSizeBytes, isAny, 'a size: write a number with a unit, such as 2.9kB');
+
+/** Zero is the only number that means the same with and without a percent sign. */
+export function parsePercentage(value: string, flag: string): number | undefined {
+  return /^0+(\.0+)?$/.test(value.trim()) ? 0 : parseQuantity(value, SHARE, flag);
+}
+
+export const percent = quantity('N%', parsePercentage, (share) => share <= 1, 'a percentage from 0% to 100%');
 export const confidence = quantity(
   'NUMBER',
   quantityParser(SHARE, ''),

@@ -1,12 +1,15 @@
 /** Instructions for reducing the database size. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
+import { type CommandTarget, etcdctlCommand, etcdmarkCommand } from '../results/commands.ts';
 import type { Outlook } from '../results/plan.ts';
-import { formatBytes, formatRetention, formatSeconds } from '../results/run/index.ts';
+import { formatBytes, formatMonth, formatRetention, formatSeconds } from '../results/run/index.ts';
 import { type Wording, lookUpWording } from './wording.ts';
 
 const saving = ({ savesBytes, isUpperBound }: Remedy): string =>
   `${isUpperBound ? 'up to' : 'about'} ${formatBytes(savesBytes)}`;
+const remaining = ({ leavesBytes, isUpperBound }: Remedy): string =>
+  `${isUpperBound ? 'as little as' : 'about'} ${formatBytes(leavesBytes!)}`;
 const share = (remedy: Remedy): string => `${Math.ceil(100 * (remedy.share ?? 1))}%`;
 
 /** Source: Argo's manual, "Running at Massive Scale" and "Environment Variables". */
@@ -15,6 +18,17 @@ const ARGO_WRITE_ADVICE =
 const TEKTON_ADVICE =
   'archive them, and set ttlSecondsAfterFinished in Tekton’s event-based pruner. If you use the Tekton operator, disable its daily pruner first.';
 const EKS_UPDATE = 'aws eks update-cluster-config --name CLUSTER';
+/** Source: AWS, EKS pricing and user guide. A month has 730 hours. */
+const EKS_TIER_TERMS =
+  'The tier costs at least $1.65 per hour (about $1,200 per month), and returning to Standard requires a database under 8 GB.';
+
+function largerTierText({ lastsUntil }: Remedy): string {
+  if (lastsUntil)
+    return `To postpone this until ${formatMonth(lastsUntil)}, move to an EKS Provisioned Control Plane tier, which has a 16 GB quota.`;
+  return lastsUntil === null
+    ? 'Alternatively, move to an EKS Provisioned Control Plane tier, whose 16 GB quota lasts through the planning horizon.'
+    : 'Alternatively, move to an EKS Provisioned Control Plane tier, which has a 16 GB quota.';
+}
 
 function pruneText(remedy: Remedy, how: string): string {
   return remedy.needed === undefined
@@ -27,14 +41,22 @@ function retentionFlags({ needed }: Remedy): string {
 }
 
 /** A step's text, and its command or setting if it has one. */
-const REMEDIES: Wording<Remedy, readonly [text: string, command?: string]> = {
-  compact: (remedy) => [
-    `Compact the history to free ${saving(remedy)} inside the file. Clients can then no longer read or watch old revisions.`,
-    'etcdmark runbook recover-space',
+const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], CommandTarget | undefined> = {
+  compact: (remedy, target) => [
+    `Compact and defragment to shrink the file by ${saving(remedy)}, to ${remaining(remedy)}.${remedy.disarms ? ' This also disarms the NOSPACE alarm.' : ''} Clients can then no longer read or watch old revisions.`,
+    etcdmarkCommand('runbook recover-space --run', target),
   ],
-  defragment: (remedy) => [
-    `Defragment to shrink the file by ${saving(remedy)}, to ${remedy.isUpperBound ? 'as little as' : 'about'} ${formatBytes(remedy.leavesBytes!)}.`,
-    'etcdmark runbook defragment',
+  defragment: (remedy, target) => [
+    `Defragment to shrink the file by ${saving(remedy)}, to ${remaining(remedy)}.`,
+    etcdmarkCommand('runbook defragment --run', target),
+  ],
+  disarm: (_, target) => [
+    'Disarm the NOSPACE alarm. Until then, etcd rejects writes even if the database has room.',
+    etcdctlCommand('alarm disarm', target),
+  ],
+  repair: (_, target) => [
+    'Find and replace the corrupt member, and then plan again. Do not disarm the alarm before that.',
+    etcdmarkCommand('diagnose', target),
   ],
   'auto-compact': (remedy) => [
     'Enable auto-compaction on each member, so that the history stops growing.',
@@ -48,11 +70,11 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string]> = {
     const [current, ttl] = [formatSeconds(remedy.measured ?? 3600), formatRetention(remedy.needed!)];
     return remedy.managed
       ? [
-          `Shorten the event TTL to free ${saving(remedy)}, assuming that it is ${current} now.`,
+          `Shorten the event TTL to free ${saving(remedy)}, assuming that it is ${current} now. Existing events keep their TTL, so this takes ${current}.`,
           `${EKS_UPDATE} --kube-api-server-config eventTtl=${ttl}`,
         ]
       : [
-          `Shorten kube-apiserver’s event TTL (eventTTLMinutes on OpenShift) to free ${saving(remedy)}, assuming that it is ${current} now.`,
+          `Shorten kube-apiserver’s event TTL (eventTTLMinutes on OpenShift) to free ${saving(remedy)}, assuming that it is ${current} now. Existing events keep their TTL, so this takes ${current}.`,
           `--event-ttl=${ttl}`,
         ];
   },
@@ -81,7 +103,9 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string]> = {
     pruneText(remedy, 'lower Helm’s --history-max. This leaves fewer revisions to roll back to.'),
   ],
   'fewer-objects': (remedy) => [
-    `Reduce the number or size of ${remedy.kind} by ${share(remedy)} to free ${saving(remedy)}.`,
+    remedy.isSpread
+      ? `No single resource type is large enough to help. Remove unused CRDs, or ${share(remedy)} of the objects across all types, to free ${saving(remedy)}.`
+      : `Reduce the number or size of ${remedy.kind} by ${share(remedy)} to free ${saving(remedy)}.`,
   ],
   'find-objects': (remedy) =>
     remedy.managed
@@ -96,21 +120,29 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string]> = {
   'split-data': ({ needed }) => [
     `Split the data across several clusters, or limit its growth. Removing objects cannot keep it below ${formatBytes(needed!)}.`,
   ],
-  'raise-quota': ({ needed, isConditional }) => [
-    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)} on each member. Its volume needs the recommended size first.`,
+  'raise-quota': ({ needed, isConditional, isMinimum }) => [
+    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)} on each member${isMinimum ? ', unless it is already larger' : ''}. Give each volume the recommended size first, and restart one member at a time.`,
     `--quota-backend-bytes=${needed}`,
   ],
-  'ask-provider': ({ savesBytes }) => [
-    `Ask your provider’s support to defragment etcd, which shrinks the file by about ${formatBytes(savesBytes)}.`,
+  // Source: AWS, EKS best practices guide.
+  'ask-provider': ({ savesBytes, managed }) => [
+    managed === 'eks'
+      ? `Check the size again in 15 minutes. EKS defragments etcd automatically, which shrinks the file by about ${formatBytes(savesBytes)}. If the size stays the same, contact AWS support.`
+      : `Ask your provider’s support to defragment etcd, which shrinks the file by about ${formatBytes(savesBytes)}.`,
   ],
-  'larger-tier': () => [
-    'Alternatively, move to an EKS Provisioned Control Plane tier, which has a 16 GB quota and costs $1.65 per hour or more.',
+  'larger-tier': (remedy) => [
+    `${largerTierText(remedy)} ${EKS_TIER_TERMS}`,
     `${EKS_UPDATE} --control-plane-scaling-config tier=tier-xl`,
   ],
 };
 
-export function toStoredRemedy(remedy: Remedy): Outlook['steps'][number] {
-  const [text, command] = lookUpWording(REMEDIES, remedy, undefined);
-  const { id, savesBytes, leavesBytes, isUpperBound } = remedy;
-  return { id, text, savesBytes, ...definedOf({ command, leavesBytes, isUpperBound: isUpperBound || undefined }) };
+export function toStoredRemedy(remedy: Remedy, target?: CommandTarget): Outlook['steps'][number] {
+  const [text, command] = lookUpWording(REMEDIES, remedy, target);
+  const { id, savesBytes, leavesBytes, isUpperBound, lastsUntil, repeatsFirst } = remedy;
+  return {
+    id,
+    text: repeatsFirst ? `${text} Then repeat step 1.` : text,
+    savesBytes,
+    ...definedOf({ command, lastsUntil, leavesBytes, isUpperBound: isUpperBound || undefined }),
+  };
 }

@@ -55,11 +55,13 @@ export function uncompactedText({ autoCompaction, currentQuotaBytes, quotaBytes 
     return `The history retention is too long. With it, the database reaches ${formatBytes(replacedBytes)} at this write rate`;
   if (fillsInS === undefined)
     return 'No compaction was observed. Without it, the history grows until the quota is full';
-  const time =
-    fillsInS < 2 * DAY_S
-      ? formatSeconds(Math.round(fillsInS))
-      : `${formatNumber(Number((fillsInS / DAY_S).toPrecision(2)))} days`;
-  return `No compaction was observed. Without it, the ${formatBytes(currentQuotaBytes ?? quotaBytes)} quota fills up in about ${time} at this write rate`;
+  return `No compaction was observed. Without it, the ${formatBytes(currentQuotaBytes ?? quotaBytes)} quota fills up in about ${fillTimeText(fillsInS)} at this write rate`;
+}
+
+export function fillTimeText(fillsInS: number): string {
+  return fillsInS < 2 * DAY_S
+    ? formatSeconds(Math.round(fillsInS))
+    : `${formatNumber(Number((fillsInS / DAY_S).toPrecision(2)))} days`;
 }
 
 export function walText({ walBytes, replacedSnapshotCount: replaced }: Sizing): string {

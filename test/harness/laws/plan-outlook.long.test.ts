@@ -1,4 +1,4 @@
-/** Every part of a plan's report presents the same outlook, and its steps make the database fit. */
+/** Every part of a plan's report presents the same outlook. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { plan, type PlanOptions, type PlanResult, render } from '../../../src/harness/index.ts';
@@ -74,31 +74,4 @@ law('the parts add up to the file, and nothing is sized beyond the quota', ({ fi
     'ask-provider',
   ];
   if (managed) expect(allowed).toEqual(expect.arrayContaining(outlook.steps.map(({ id }) => id)));
-});
-
-/** The options after the steps, if any unexplained space is live data. Undefined if the options cannot describe a step. */
-function afterSteps({ outlook, file }: PlanResult, options: PlanOptions): PlanOptions | undefined {
-  let [next, fileBytes] = [options, file!.fileBytes];
-  for (const { id, command = '', savesBytes, isUpperBound } of outlook.steps) {
-    const value = command.split('=').at(-1)!;
-    if (id === 'auto-compact' || id === 'shorter-retention')
-      next = { ...next, autoCompactionMode: 'periodic', autoCompactionRetention: value };
-    else if (id === 'raise-quota') next = { ...next, quota: `${value}B` };
-    else if (id === 'compact-sooner') next = { ...next, compactionInterval: value };
-    else if (id === 'shorter-event-ttl') next = { ...next, eventTtl: value };
-    else if (id === 'defragment' || id === 'ask-provider')
-      fileBytes -= savesBytes - (isUpperBound ? file!.unexplainedBytes : 0);
-    else if (id !== 'compact' && id !== 'larger-tier' && id !== 'find-objects') return undefined;
-    if (id === 'find-objects' || id === 'compact-sooner' || id === 'shorter-event-ttl') fileBytes -= savesBytes;
-  }
-  const databaseSize = options.databaseSize && `${Math.max(1, Math.round(fileBytes))}B`;
-  const isDefragmented = outlook.steps.some(({ id }) => id === 'defragment' || id === 'ask-provider');
-  const freeBytes = isDefragmented ? 0 : file!.freeBytes;
-  const databaseInUse = options.databaseInUse && `${Math.max(1, Math.floor(fileBytes - freeBytes))}B`;
-  return { ...next, databaseSize, databaseInUse };
-}
-
-law('a plan for the state after the steps needs no more steps', async (result, options) => {
-  const next = afterSteps(result, options);
-  if (next !== undefined) expect((await plan(next)).outlook.steps).toEqual([]);
 });

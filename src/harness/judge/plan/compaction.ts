@@ -1,13 +1,7 @@
 /** How etcd's history is compacted, and how much history that keeps. */
 import { DURATION_MS, parseQuantity } from '../../../common/base/units.ts';
+import type { Compaction } from '../../results/current-state.ts';
 import type { Settings } from '../../results/run/index.ts';
-
-export type Compaction =
-  /** kube-apiserver compacts once per interval, to the revision of one interval ago. */
-  | { readonly mode: 'interval'; readonly everyS: number }
-  | { readonly mode: 'periodic'; readonly retentionS: number }
-  | { readonly mode: 'revision'; readonly revisions: number }
-  | { readonly mode: 'none' };
 
 /** Source: kube-apiserver, --etcd-compaction-interval. */
 export const APISERVER_COMPACTION = { mode: 'interval', everyS: 300 } as const;

@@ -23,6 +23,16 @@ export type Remedy = Ruling<
     isUpperBound?: boolean;
     /** The step is needed only if the unexplained space turns out to be live data. */
     isConditional?: boolean;
+    /** The step also disarms the NOSPACE alarm. */
+    disarms?: boolean;
+    /** This step takes effect only after another compaction and defragmentation, which is the first step. */
+    repeatsFirst?: boolean;
+    /** The current quota is unknown, so it may already be larger. */
+    isMinimum?: boolean;
+    /** The objects belong to many small resource types. */
+    isSpread?: boolean;
+    /** When a larger tier reaches its alert threshold; null if not within the horizon. */
+    lastsUntil?: string | null;
     /** The file size after a defragmentation. */
     leavesBytes?: number;
     /** The resource type to reduce, and by which share. */

@@ -20,7 +20,7 @@ import { instanceFigure } from './plan-requirements.ts';
 import { exceededLimitText, extrapolationText } from './plan-limits.ts';
 import { requiredSettingsText } from './plan-settings.ts';
 import { basisText, currentVolumeText, speedText, probeFirstText } from './plan-volume.ts';
-import { outlookText, forecastMonth } from './plan-outlook.ts';
+import { outlookText, forecastMonth, isEmergency } from './plan-outlook.ts';
 
 const FSYNC_LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
 
@@ -40,7 +40,7 @@ export function decision(plan: Plan): Decision {
   return {
     verdict: overallPlanVerdict(plan, plan.outlook),
     text: joined(sentences, ' '),
-    figures: [volumeFigure(plan), instanceFigure(plan), costFigure(plan)],
+    figures: isEmergency(plan) ? [] : [volumeFigure(plan), instanceFigure(plan), costFigure(plan)],
   };
 }
 
@@ -98,7 +98,15 @@ export function managedDecision(plan: Plan, provider: ManagedProvider): Decision
         value: usedShare(plan),
         note: `of ${formatBytes(sizing.quotaBytes)}`,
       },
-      ...(fullMonth ? [{ label: 'Quota full', value: fullMonth, note: 'etcd then rejects writes' }] : []),
+      ...(fullMonth
+        ? [
+            {
+              label: 'Quota full',
+              value: fullMonth,
+              note: plan.outlook.byMonth ? 'without the steps' : 'etcd then rejects writes',
+            },
+          ]
+        : []),
     ],
   };
 }

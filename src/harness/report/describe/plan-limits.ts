@@ -105,9 +105,9 @@ export function scalingLimitText(plan: Plan): string | undefined {
 }
 
 /** Rounds down to two significant digits, so that the printed number still fits the quota. */
-function formatJobCount(jobs: number): string {
-  const step = 10 ** Math.max(0, String(jobs).length - 2);
-  return formatCount(jobs - (jobs % step));
+function roundJobsDown(jobs: number): number {
+  const step = 10 ** Math.max(0, String(Math.floor(jobs)).length - 2);
+  return step * Math.floor(jobs / step);
 }
 
 type QuotaJobs = NonNullable<Plan['jobsFit']>['quotas'][number];
@@ -125,19 +125,29 @@ function jobsGrowth(plan: Plan): number {
 /** A summary does not repeat the pruning that is one of its steps. */
 export function jobsFact(plan: Plan, isSummary = true): Fact {
   const isRepeated = isSummary && plan.outlook.steps.some(({ id }) => id?.startsWith('prune-'));
-  const { pruning, durationS } = plan.jobsFit ?? {};
+  const { pruning, durationS, allowed, atOnce = 0 } = plan.jobsFit ?? {};
   const fit = jobsForRecommendedQuota(plan);
   if (fit === undefined) return ['Jobs', undefined];
   const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
   const growth = jobsGrowth(plan);
-  const atHorizon = (count: number): string => formatJobCount(Math.floor(growth * count));
+  const atHorizon = (count: number): string => formatCount(roundJobsDown(growth * count));
   const assumption = durationS === undefined ? '' : ` (assuming ${formatSeconds(durationS)} per job)`;
+  const quota = `${formatBytes(quotaBytes)} quota`;
+  const { jobs: allowedJobs = jobs, limit = 'quota' } = allowed ?? {};
+  const limitName = { quota, memory: 'memory limit', cpu: 'vCPU count', volume: 'volume' }[limit];
+  // Rounding must not forbid the jobs that the plan is for.
+  const roundAllowed = (factor: number): string =>
+    formatCount(Math.max(roundJobsDown(factor * allowedJobs), allowedJobs >= atOnce ? atOnce : 0));
   const sentences = [
-    `The ${formatBytes(quotaBytes)} quota supports about ${atHorizon(jobs)} concurrent jobs${assumption}.`,
-    growth > 1 && `To leave room for growth, run at most ${formatJobCount(jobs)} today.`,
-    leastJobs !== undefined && `In the worst case, the quota supports only ${atHorizon(leastJobs)}.`,
+    `The ${limitName} supports about ${roundAllowed(growth)} concurrent jobs${assumption}.`,
+    growth > 1 && `To leave room for growth, run at most ${roundAllowed(1)} today.`,
+    limit !== 'quota' && !isSummary && `With larger hardware, the ${quota} supports about ${atHorizon(jobs)}.`,
+    leastJobs !== undefined &&
+      (!isSummary || leastJobs < allowedJobs) &&
+      `In the worst case, the quota supports only ${atHorizon(leastJobs)}.`,
     pruning &&
       !isRepeated &&
+      (!isSummary || limit === 'quota') &&
       `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} raises the estimate to ${atHorizon(prunedJobs)}.`,
   ];
   return ['Jobs', joined(sentences, ' ')];
@@ -148,7 +158,7 @@ export function jobsSection(plan: Plan): Blocks {
   if (jobsFit === undefined || jobsForRecommendedQuota(plan) === undefined) return undefined;
   const { pruning } = jobsFit;
   const sentences = [
-    `At these job counts, the database can reach the alert threshold (${formatPercent(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota).`,
+    `At the job counts that the quota supports, the database can reach the alert threshold (${formatPercent(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota).`,
     pruning && `Deleting finished runs sooner would free ${formatBytes(pruning.savesBytes)} today.`,
     jobs?.pipeline &&
       'Check that keep-finished matches your setup. The Tekton operator prunes once a day (keep-finished=24h). Plain Tekton and Argo keep finished runs by default, which eventually fills any quota.',

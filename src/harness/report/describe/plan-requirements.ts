@@ -69,7 +69,17 @@ function terabytes(bytes: number): string {
 export function memoryFact(plan: Plan): Fact {
   const { memoryLimitBytes: limitBytes, newerMemoryLimitBytes: newerBytes = limitBytes } = plannedSize(plan).order;
   const newer = newerBytes && newerBytes !== limitBytes ? ` (${formatBytes(newerBytes)} for etcd 3.6 or later)` : '';
-  return ['Memory', ifKnown(limitBytes, (bytes) => `${formatBytes(bytes)} as a container limit${newer}`)];
+  const { addMemoryAtBytes } = plannedSize(plan).order;
+  const advice =
+    addMemoryAtBytes !== undefined && !isThresholdForHost(plan)
+      ? `. Add memory if the database grows beyond ${formatBytes(addMemoryAtBytes)}.`
+      : '';
+  return ['Memory', ifKnown(limitBytes, (bytes) => `${formatBytes(bytes)} as a container limit${newer}${advice}`)];
+}
+
+/** Releases up to 1.4.0 computed `addMemoryAtBytes` for the host's memory, which is more than the container limit. */
+function isThresholdForHost({ current }: Plan): boolean {
+  return current === undefined;
 }
 
 /** The host requirements, independent of the instance type. */
@@ -102,7 +112,9 @@ export function instanceFact(plan: Plan): Fact {
   const sentences = [
     instance ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)})` : hostText(plan),
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
-    addMemoryAtBytes !== undefined && `Add memory if the database grows beyond ${formatBytes(addMemoryAtBytes)}`,
+    addMemoryAtBytes !== undefined &&
+      isThresholdForHost(plan) &&
+      `Add memory if the database grows beyond ${formatBytes(addMemoryAtBytes)}`,
   ].filter(Boolean);
   return [instance ? 'Instance' : 'Host', sentences.join('. ') + (sentences.length > 1 ? '.' : '')];
 }

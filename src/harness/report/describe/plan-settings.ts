@@ -2,6 +2,7 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
+import type { Timeouts } from '../../judge/settings.ts';
 import { minVolumeFor } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Plan } from '../../results/plan.ts';
@@ -40,16 +41,20 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
   const { peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
   const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
   const electionMs = Number(recommendedValue('election-timeout'));
+  // Only the steps that verify a volume write plan.json.
+  const savesPlan = !isSummary || plan.outlook.state === 'fits';
+  const current = knownTimeouts(plan);
   return [
     timeoutsRow(
       {
         heartbeatMs: Number(recommendedValue('heartbeat-interval')),
         electionMs,
       },
-      undefined,
+      current,
+      current && plan.current?.heartbeatMs.origin === 'assumed' && 'Assumes the default heartbeat interval.',
       !isSummary && isRttAssumed && roundTripText(rttAcrossZones.value, true),
     ),
-    ...(electionMs > electionDefault.value ? [verifyRow('plan.json')] : []),
+    ...(savesPlan && electionMs > (current?.electionMs ?? electionDefault.value) ? [verifyRow('plan.json')] : []),
     [
       'Latency',
       leastWriteMs
@@ -58,11 +63,16 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
     ],
     quotaFact(plan, isSummary),
     ...(retention && !isStep ? [compactionRow(String(retention), sizing, true)] : []),
-    ['Compaction', isStep && sizing.autoCompaction?.fillsInS !== undefined ? `${uncompactedText(sizing)}.` : undefined],
+    ['Compaction', isStep && sizing.autoCompaction?.fillsInS ? `${uncompactedText(sizing)}.` : undefined],
     ...(sizing.replacedSnapshotCount
       ? [snapshotRow(sizing.snapshotCount, isSummary ? undefined : walText(sizing))]
       : []),
   ];
+}
+
+function knownTimeouts({ current }: Plan): Timeouts | undefined {
+  if (current === undefined || current.electionMs.origin === 'assumed') return undefined;
+  return { heartbeatMs: current.heartbeatMs.value, electionMs: current.electionMs.value };
 }
 
 function quotaFact(plan: Plan, isSummary: boolean): Fact {
@@ -98,12 +108,15 @@ export function settingsWarning(plan: Plan): string | undefined {
   const { disks, order } = plannedSize(plan);
   const { sizing, present } = order;
   const [disk] = disks;
+  const [alarm] = plan.current?.alarms.value ?? [];
   if (present?.lacks.some(({ resource, has }) => resource === 'sizeBytes' && has < sizing.minVolumeBytes))
     return resizeFirstText(sizing);
   if (disk !== undefined && planDiskVerdict(plan) === 'fail') {
     // A probed disk's name is a path, and a line break in it would end the snippet's comment.
     return `${disk.name} fails this plan, and etcd settings cannot compensate: ${disk.text}.`.replace(/\s+/g, ' ');
   }
+  if (alarm !== undefined)
+    return `These settings do not clear a ${alarm} alarm. Follow the plan’s steps to restore writes.`;
   return plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
 }
 

@@ -12,6 +12,7 @@ import { iopsChart } from '../charts/iops.ts';
 import { AND, joined, roughly, OR } from './parts.ts';
 import { formatMoney } from './plan-cost.ts';
 import { horizonText } from './plan-growth.ts';
+import { isEmergency } from './plan-outlook.ts';
 
 /** Formats a size, IOPS or throughput. Throughput uses the unit of the disk's provider. */
 export function formatResource(plan: Plan, resource: keyof Resources, value: number | null | undefined): string {
@@ -103,7 +104,11 @@ export function volumeTable(plan: Plan): DataTable {
     ['Recommended', { ...order, sizeBytes: diskSizeBytes }] as const,
     order.minimum && (['Minimum', order.minimum] as const),
     present && ([currentTitle, { ...usableResources(present), ...(!isSizeKnown && { sizeBytes: null }) }] as const),
-    chosen && chosen !== present && chosen.iops !== null && (['Provision', usableResources(chosen)] as const),
+    chosen &&
+      (present || !isEmergency(plan)) &&
+      chosen !== present &&
+      chosen.iops !== null &&
+      (['Provision', usableResources(chosen)] as const),
   ].flatMap((column) => (column ? [column] : []));
   return {
     columns: ['Per member', ...columns.map(([title]) => title)],

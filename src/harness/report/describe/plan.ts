@@ -57,7 +57,7 @@ import {
 import { planSettings, settingsFacts } from './plan-settings.ts';
 import { volumeTable } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
-import { stepsSection, fileFact, forecastText } from './plan-outlook.ts';
+import { stepsSection, fileFact, forecastText, isEmergency } from './plan-outlook.ts';
 
 const SUBJECT = 'Capacity plan';
 
@@ -103,10 +103,9 @@ function planSummary(plan: Plan): Blocks {
       testedFact(plan),
       jobsFact(plan),
       ...settingsFacts(plan, true),
-      ...(hasChoice ? [] : [diskFact(plan)]),
+      ...(hasChoice || (isEmergency(plan) && !currentVolume(plan)) ? [] : [diskFact(plan)]),
       memoryFact(plan),
-      instanceFact(plan),
-      costFact(plan),
+      ...(isEmergency(plan) ? [] : [instanceFact(plan), costFact(plan)]),
     ]),
   ];
 }
@@ -115,7 +114,7 @@ function fullReport(plan: ResultOf<'plan'>): Blocks {
   return [
     facts([fileFact(plan), testedFact(plan), ['Not included', notIncludedText(plan)]]),
     growthSection(plan),
-    planDiskSection(plan),
+    isEmergency(plan) ? section('Volume', table(volumeTable(plan))) : planDiskSection(plan),
     planSettings(plan),
     section('Workload', plan.target === undefined && paragraph(paceText(plan))),
     jobsSection(plan),
@@ -231,7 +230,8 @@ function inputItems({ inputs, mainAssumption }: Plan): Item[] {
 
 function sourceList(plan: Plan): Blocks {
   const disks = shownDisks(plan);
-  const priceSources = disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
+  const priceSources =
+    !isEmergency(plan) && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
   const { provider } = plannedSize(plan).order.machine ?? {};
   const instanceSources = [(provider && PROVIDERS[provider].source) ?? []].flat();
   const all = new Set([...priceSources, ...instanceSources, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE]);
