@@ -23,6 +23,7 @@ import { DISTRIBUTIONS, detectDistribution, type DistributionId } from '../host/
 import { hostTree } from '../host/index.ts';
 import { installationAt, localInstallations, type Installation } from '../host/installation.ts';
 import { READ_TIMEOUT_MS } from '../results/diagnosis/timeline.ts';
+import type { CommandTarget } from '../results/commands.ts';
 
 export interface Directories {
   readonly dataDirectory: string;
@@ -58,6 +59,8 @@ export interface ClusterState extends Directories {
   readonly access: Pick<ConnectionSettings, 'caCert' | 'cert' | 'key' | 'insecureSkipTlsVerify'> & {
     readonly user?: string;
   };
+  /** The target of suggested commands. Undefined if it is unknown, as with a backup. */
+  readonly target?: CommandTarget | undefined;
   /** Flags from a local member that a new member also needs, such as the TLS flags. */
   readonly sharedFlags: readonly string[];
   readonly experimentalFlags?: readonly string[];
@@ -126,6 +129,10 @@ async function queryCluster(
       listed.members.map(async (member) => {
         if (member.endpoint === '') return member;
         const endpoint = endpointToUrl(member.endpoint, connection.tls !== undefined);
+        const wasAsked = named.endpoints.some(
+          ({ text }) => endpointToUrl(text, connection.tls !== undefined) === endpoint,
+        );
+        if (wasAsked && !listed.statuses.has(member.endpoint)) return { ...member, endpoint };
         const status = await withControl({ ...connection, endpoints: [endpoint] }, (own) => fetchStatus(own, endpoint));
         return { ...member, endpoint, ...definedOf({ status }) };
       }),

@@ -12,6 +12,7 @@ import {
   moveLeader,
   formatMemberNames,
   withRetries,
+  runbookCommand,
   shellSetupStep,
   unreachableText,
   requireHealthyVoters,
@@ -34,7 +35,7 @@ export function leavingMembers(cluster: ClusterState, { member: name }: RunbookI
   const { answering, silent, hasMajority } = classifyVoters(cluster);
   if (!hasMajority)
     throw new OperationError(
-      `${unreachableText(silent)}, so the cluster has no quorum: see etcdmark runbook lost-quorum`,
+      `${unreachableText(silent)}, so the cluster has no quorum: see ${runbookCommand('lost-quorum', cluster)}`,
     );
   const waiting = pendingLearners(cluster);
   const lost = members.filter((member) => member.status === undefined && !waiting.includes(member));
@@ -50,7 +51,7 @@ export function leavingMembers(cluster: ClusterState, { member: name }: RunbookI
     );
   }
   if (answering.every((member) => leaving.includes(member)))
-    throw new UsageError('cannot replace the only member: see etcdmark runbook restore');
+    throw new UsageError(`cannot replace the only member: see ${runbookCommand('restore', cluster)}`);
   // etcd refuses to add a member while another is unreachable.
   const others = lost.filter((member) => !leaving.includes(member));
   if (others.length > 0) {
@@ -153,7 +154,7 @@ function additionSteps(
   const unnamedLearner = others.find(({ name }) => name === '');
   if (unnamedLearner !== undefined) {
     throw new UsageError(
-      `a learner was added but has not started: resume with --add NAME=${unnamedLearner.peerUrls[0]}, or replace it with etcdmark runbook replace-member --member ${unnamedLearner.id}`,
+      `a learner was added but has not started: resume with --add NAME=${unnamedLearner.peerUrls[0]}, or replace it with ${runbookCommand(`replace-member --member ${unnamedLearner.id}`, cluster)}`,
     );
   }
   const known = others.flatMap(({ name, peerUrls }) => peerUrls.map((peerUrl) => ({ name, peerUrl })));

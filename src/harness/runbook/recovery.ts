@@ -9,6 +9,7 @@ import {
   endpointsOf,
   formatMemberNames,
   withRetries,
+  runbookCommand,
   shellSetupStep,
   classifyVoters,
   writeCheckStep,
@@ -30,13 +31,13 @@ export function chooseSurvivor(cluster: ClusterState, { member: name }: RunbookI
   const voters = [...answering.sort((a, b) => b.status!.appliedIndex - a.status!.appliedIndex), ...silent];
   if (hasMajority) {
     throw new UsageError(
-      `the cluster still has quorum (${answering.length} of ${voters.length} members are reachable): see etcdmark runbook replace-member`,
+      `the cluster still has quorum (${answering.length} of ${voters.length} members are reachable): see ${runbookCommand('replace-member', cluster)}`,
     );
   }
   const survivor = name === undefined ? answering[0] : voters.find((voter) => voter.name === name || voter.id === name);
   if (survivor === undefined) {
     throw new OperationError(
-      `${name === undefined ? 'no member is reachable' : `${name} is not a voting member`}: use --member to choose a member that still has its data (${formatMemberNames(voters)}), or see etcdmark runbook restore`,
+      `${name === undefined ? 'no member is reachable' : `${name} is not a voting member`}: use --member to choose a member that still has its data (${formatMemberNames(voters)}), or see ${runbookCommand('restore', cluster)}`,
     );
   }
   const revision = survivor.status === undefined ? 'an unknown revision' : `revision ${survivor.status.revision}`;
@@ -88,7 +89,10 @@ export function lostQuorum(cluster: ClusterState, details: RunbookInputs): Proce
       },
       shellSetupStep(cluster),
       writeCheckStep([survivor]),
-      { title: `Add the other members back: etcdmark runbook grow 1-to-${voters.length + 1} ${adds}`, lines: [] },
+      {
+        title: `Add the other members back: ${runbookCommand(`grow 1-to-${voters.length + 1} ${adds}`, cluster)}`,
+        lines: [],
+      },
     ],
   };
 }

@@ -1,5 +1,5 @@
 /** Executes runbook steps in order, checks cluster health between them, and stops at the first failure. */
-import { AlarmAction, AlarmType } from '../../common/api/index.ts';
+import { AlarmAction, AlarmType, ApiError } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
@@ -10,7 +10,9 @@ import { parseAlarms } from '../cluster/members.ts';
 import { pluralize, formatBytes, formatCount, formatMs } from '../results/run/index.ts';
 import { stepsText } from '../results/runbook.ts';
 import { LONG_TIMEOUTS, fetchStatus, type ClusterMember, type ClusterState } from './cluster-state.ts';
-import { CHECK_KEY, type Action, type NewMember, type Runbook, type Step } from './steps.ts';
+import { CHECK_KEY, runbookCommand, type Action, type NewMember, type Runbook, type Step } from './steps.ts';
+import { etcdmarkCommand } from '../results/commands.ts';
+import { raiseQuotaTexts, remainingAlarmTexts } from './space.ts';
 
 /** Long enough for a write to survive a leader election. */
 const CALL_TIMEOUT_MS = 15_000;
@@ -27,6 +29,8 @@ const POLL_MS = 500;
 const MAX_LAG_ENTRIES = 1_000;
 const TRANSIENT_PROMOTE_ERROR = /not in sync|can only promote|no leader|timed out|unhealthy cluster/;
 
+class StillFullError extends Error {}
+
 export interface RunOptions {
   readonly connection: ControlOptions;
   readonly cluster: ClusterState;
@@ -40,9 +44,10 @@ export interface RunOptions {
  * Throws OperationError on the first failure or on interruption. The message includes the cluster state and how to
  * resume.
  */
-export async function runSteps({ steps }: Runbook, options: RunOptions): Promise<void> {
-  const { signal, onLine } = options;
+export async function runSteps({ name, steps }: Runbook, options: RunOptions): Promise<void> {
+  const { cluster, signal, onLine } = options;
   const runner = new Runner(options);
+  const alarmTexts = remainingAlarmTexts(name, cluster);
   try {
     for (const [i, step] of steps.entries()) {
       try {
@@ -52,6 +57,8 @@ export async function runSteps({ steps }: Runbook, options: RunOptions): Promise
         // Repeat a preceding manual step, because it may not have been done. Step 0 sets up the shell.
         const left = steps.slice(steps[i - 1]?.isByHand === true ? i - 1 : Math.max(1, i));
         onLine(`Remaining steps:\n\n${stepsText([steps[0]!, ...left])}\n`);
+        if (error instanceof StillFullError || (error instanceof ApiError && error.name === 'noSpace'))
+          for (const text of name === 'recover-space' ? raiseQuotaTexts(cluster) : alarmTexts) onLine(text);
         const why = signal.aborted ? 'interrupted' : errorMessage(error);
         throw new OperationError(
           `stopped at "${step.title}" (step ${i + 1} of ${steps.length}): ${why}. All earlier steps completed. ${await runner.state(left)}`,
@@ -59,6 +66,7 @@ export async function runSteps({ steps }: Runbook, options: RunOptions): Promise
         );
       }
     }
+    for (const text of alarmTexts) onLine(text);
   } finally {
     runner.close();
   }
@@ -97,21 +105,24 @@ class Runner {
 
   /** Describes the current members and alarms, and the command that runs the steps in `left`. */
   async state(left: readonly Step[]): Promise<string> {
+    const { cluster } = this.#options;
     const briefly = { timeoutMs: FINAL_STATUS_TIMEOUT_MS };
     const answers = await Promise.all([
       this.#control.memberList({ linearizable: false }, briefly),
       this.#control.status({}, briefly),
     ]).catch(() => undefined);
-    if (answers === undefined) return 'The cluster state is unknown: run etcdmark diagnose';
+    if (answers === undefined)
+      return `The cluster state is unknown: run ${etcdmarkCommand('diagnose', cluster.target)}`;
     const [{ members }, { errors }] = answers;
     const voters = members.filter(({ isLearner }) => !isLearner);
+    const { alarms } = parseAlarms(errors);
     const facts = [
       `${pluralize(voters.length, 'voting member')} (${voters
         .map(({ name }) => name)
         .sort()
         .join(', ')})`,
       ...members.filter(({ isLearner }) => isLearner).map(({ peerUrls }) => `a learner at ${peerUrls[0]}`),
-      ...parseAlarms(errors).alarms.map((alarm) => `a ${alarm} alarm`),
+      ...alarms.map((alarm) => `a ${alarm} alarm`),
     ];
     const mustRemove = left.some(
       ({ action }) => action?.kind === 'remove' && members.some(({ id }) => id === numericId(action.member)),
@@ -124,12 +135,12 @@ class Runner {
     const state = `The cluster now has ${facts.join(' and ')}`;
     // Repeating the original command would replace the member again.
     if (adds.length === 0 && left.every(({ action }) => [undefined, 'promote', 'write'].includes(action?.kind))) {
-      return `${state}. Only the final write check remains`;
+      return alarms.length > 0 ? `${state}, so it rejects writes` : `${state}. Only the final write check remains`;
     }
     const command =
       adds.length === 0 || mustRemove
         ? `the same command again${adds.length === 0 ? '' : `, with${adds.join('')}`}`
-        : `etcdmark runbook grow ${voters.length}-to-${voters.length + adds.length}${adds.join('')} --run, with the same endpoints`;
+        : runbookCommand(`grow ${voters.length}-to-${voters.length + adds.length}${adds.join('')} --run`, cluster);
     return `${state}. To resume, run ${command}`;
   }
 
@@ -236,7 +247,7 @@ class Runner {
       }
     }
     const left = (await this.#control.alarm({})).alarms;
-    if (left.length > 0) throw new Error('an alarm was raised again: the database still exceeds its quota');
+    if (left.length > 0) throw new StillFullError('an alarm was raised again: the database still exceeds its quota');
     return alarms.length === 0 ? 'no alarm was active' : '';
   }
 

@@ -6,7 +6,7 @@ import { KUBEADM } from './kubeadm.ts';
 import { grow, replaceMember } from './membership.ts';
 import { lostQuorum, restore } from './recovery.ts';
 import { renewCertificates, upgrade } from './rolling.ts';
-import { defragment, recoverSpace } from './space.ts';
+import { defragment, recoverSpace, remainingAlarmTexts } from './space.ts';
 import { hasAlarm, type RunbookInputs, type Runbook, type ProcedureBuilder } from './steps.ts';
 import { VENDOR_PAGES, vendorProcedure } from './vendors.ts';
 
@@ -42,7 +42,11 @@ export function writeRunbook(name: string, cluster: ClusterState, details: Runbo
   const isVendorProcedure = usesVendorProcedure(name, cluster);
   const { about, steps } = isVendorProcedure ? vendorProcedure(name, cluster, details) : own(cluster, details);
   const differs = isVendorProcedure || !API_ONLY_RUNBOOKS.includes(name);
-  return { name, about: [...about, ...(differs ? [distributionNote(cluster)] : [])], steps };
+  return {
+    name,
+    about: [...about, ...remainingAlarmTexts(name, cluster), ...(differs ? [distributionNote(cluster)] : [])],
+    steps,
+  };
 }
 
 function distributionNote({ distribution, isDistributionGuessed = distribution === undefined }: ClusterState): string {

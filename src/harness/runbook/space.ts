@@ -7,12 +7,14 @@ import {
   endpointsOf,
   hasAlarm,
   statusCheckStep,
+  runbookCommand,
   shellSetupStep,
   requireHealthyVoters,
   writeCheckStep,
   type Procedure,
   type Step,
 } from './steps.ts';
+import { etcdctlCommand, etcdmarkCommand } from '../results/commands.ts';
 
 /** Seconds per GiB in use. Source: 3.7 s/GB (etcd#20952) and 2 to 2.7 s/GB (gardener/etcd-backup-restore#1052), measured by others. */
 const DEFRAG_S_PER_GIB = { low: 2, high: 4 };
@@ -35,11 +37,34 @@ function defragmentSteps(members: readonly ClusterMember[], isFull: boolean): St
   }));
 }
 
+/** The way out if the live data alone fills the quota. */
+export function raiseQuotaTexts(cluster: ClusterState): string[] {
+  const { settingsFormat } = DISTRIBUTIONS[cluster.distribution ?? 'systemd'];
+  const plan = etcdmarkCommand('plan', cluster.target, { '--format': settingsFormat ?? false });
+  return [`If the alarm returns, the quota is too small. Size it with: ${plan}`, disarmText(cluster)];
+}
+
+/** The alarm is stored in the database, so it survives a restart with a larger quota. */
+function disarmText({ target }: ClusterState): string {
+  return `Once every member runs with a larger quota, clear the alarm: ${etcdctlCommand('alarm disarm', target)}`;
+}
+
+/** What to say if the runbook `name` ends with the NOSPACE alarm still active. */
+export function remainingAlarmTexts(name: string, cluster: ClusterState): string[] {
+  // A restored cluster has the alarms of its backup.
+  if (!hasAlarm(cluster, 'NOSPACE') || ['recover-space', 'restore'].includes(name)) return [];
+  return [
+    'This runbook does not clear the NOSPACE alarm, so etcd still rejects writes.',
+    `To free space and clear the alarm: ${runbookCommand('recover-space --run', cluster)}`,
+    // etcdctl would disarm a CORRUPT alarm too.
+    ...(hasAlarm(cluster, 'CORRUPT') ? [] : [`Alternatively, raise the quota. ${disarmText(cluster)}`]),
+  ];
+}
+
 export function recoverSpace(cluster: ClusterState): Procedure {
   const members = requireHealthyVoters(cluster);
   const isFull = hasAlarm(cluster, 'NOSPACE');
   const at = endpointsOf(members);
-  const { settingsFormat } = DISTRIBUTIONS[cluster.distribution ?? 'systemd'];
   const revision = latestRevision(cluster);
   return {
     about: [
@@ -47,11 +72,7 @@ export function recoverSpace(cluster: ClusterState): Procedure {
         ? 'The database is full, and etcd is rejecting writes.'
         : 'No NOSPACE alarm is active, but these steps still free space.',
       `Compaction deletes the history before revision ${revision}. Current values are kept. Watches that are behind must restart.`,
-      ...(isFull && settingsFormat !== undefined
-        ? [
-            `If the alarm returns, the quota is too small. Size it with: etcdmark plan --endpoints ${at[0]} --format ${settingsFormat}`,
-          ]
-        : []),
+      ...(isFull ? raiseQuotaTexts(cluster) : []),
     ],
     steps: [
       shellSetupStep(cluster),
@@ -85,9 +106,6 @@ export function defragment(cluster: ClusterState): Procedure {
     about: [
       `Reclaims ${free.join(', ')}.`,
       'Defragmentation blocks a member, so members are defragmented one at a time, with the leader last.',
-      ...(isFull
-        ? ['This runbook does not clear the NOSPACE alarm. To clear it too, use etcdmark runbook recover-space.']
-        : []),
     ],
     steps: [
       shellSetupStep(cluster),

@@ -7,6 +7,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import type { StepSchema, RunbookSchema } from '../results/runbook.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
+import { etcdmarkCommand } from '../results/commands.ts';
 
 export type Action =
   | { readonly kind: 'look' }
@@ -75,6 +76,15 @@ export function shellSetupStep({ access }: ClusterState): Step {
 
 export function ctl(endpoints: readonly string[] | string, command: string): string {
   return `etcdctl --endpoints=${shellWord([endpoints].flat().join(','))} ${command}`;
+}
+
+/** The command for another runbook on the same cluster. `call` is its name and its own arguments. */
+export function runbookCommand(call: string, { target, given }: ClusterState): string {
+  return etcdmarkCommand(`runbook ${call}`, target, {
+    '--distribution': given?.distribution ?? false,
+    '--data-dir': given?.dataDirectory ?? false,
+    '--wal-dir': given?.walDirectory ?? false,
+  });
 }
 
 export function endpointsOf(members: readonly ClusterMember[]): string[] {
@@ -152,7 +162,7 @@ export function requireHealthyVoters(cluster: ClusterState): ClusterMember[] {
   const { answering, silent, hasMajority } = classifyVoters(cluster);
   if (silent.length > 0) {
     throw new OperationError(
-      `${unreachableText(silent)}: fix that first, or see etcdmark runbook ${hasMajority ? 'replace-member' : 'lost-quorum'}`,
+      `${unreachableText(silent)}: fix that first, or see ${runbookCommand(hasMajority ? 'replace-member' : 'lost-quorum', cluster)}`,
     );
   }
   assertNotCorrupt(cluster);
@@ -172,6 +182,6 @@ export function assertNotCorrupt(cluster: ClusterState, leaving: readonly Cluste
   const next =
     corrupt === undefined || cluster.members.length === 1 ? 'restore' : `replace-member --member ${corrupt.id}`;
   throw new OperationError(
-    `${corrupt?.name ?? 'the cluster'} has a CORRUPT alarm, and disarming it would hide the corruption: see etcdmark runbook ${next}`,
+    `${corrupt?.name ?? 'the cluster'} has a CORRUPT alarm, and disarming it would hide the corruption: see ${runbookCommand(next, cluster)}`,
   );
 }

@@ -31,6 +31,7 @@ import { defineGroup } from '../group.ts';
 import { print } from '../print.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { commandTarget } from '../../tasks/command-target.ts';
 
 const newMember: ValueKind<NewMember> = {
   placeholder: 'NAME=PEER-URL',
@@ -162,7 +163,7 @@ async function handleRunbook(name: string, args: RunbookArguments, context: Comm
       ? undefined
       : await withUnpacked(snapshot, (unpacked) => readBackup(snapshot, unpacked), { signal });
   const overrides = definedOf({ distribution, dataDirectory, walDirectory });
-  const cluster = await readCluster(connection, settings, overrides).catch((error: unknown) => {
+  const state = await readCluster(connection, settings, overrides).catch((error: unknown) => {
     const stopped = stoppedCluster(settings, overrides, backup?.members);
     if (!args.run && usesVendorProcedure(name, stopped)) {
       progress.note(errorMessage(error));
@@ -182,6 +183,8 @@ async function handleRunbook(name: string, args: RunbookArguments, context: Comm
     );
     return { ...stopped, version: backup?.version };
   });
+  const isTargetKnown = settings.endpoints !== undefined || state.members.some(({ status }) => status !== undefined);
+  const cluster = { ...state, target: isTargetKnown ? commandTarget(settings, context) : undefined };
   const runbook = (args.run ? runbookToRun : writeRunbook)(name, cluster, {
     member: args.member,
     add: args.add ?? [],
