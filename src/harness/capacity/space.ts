@@ -71,7 +71,8 @@ function chooseSteps(cluster: Cluster, overhead: Overhead, problem: Problem): Pi
   const { steps: changes, after } = shrinkContents(cluster, overhead, { growth, dueGrowth, heldBytes });
   const sizing = sizeCluster(after, overhead, growth);
   const newLimitBytes = alertThresholdBytes(sizing);
-  const raise = managed
+  const keepsQuota = managed ?? (isBlocked && !knownQuotaBytes && Math.max(sizing.peakBytes, leavesBytes) < limitBytes);
+  const raise = keepsQuota
     ? []
     : largerQuota(quotaBytes, sizing, undefined).map((step) => ({ ...step, isMinimum: !knownQuotaBytes }));
   const enable: Remedy[] =
@@ -87,7 +88,9 @@ function chooseSteps(cluster: Cluster, overhead: Overhead, problem: Problem): Pi
   const shrinksLast =
     !managed && dueGrowth === 1 && remainingBytes >= newLimitBytes && changes.some(({ savesBytes }) => savesBytes > 0);
   const isNeeded = file.fileBytes >= newLimitBytes && remainingBytes < newLimitBytes && reclaim.savesBytes > 0;
-  const reclaims = isNeeded || isWorthwhile(reclaim.savesBytes, Math.max(file.fileBytes, limitBytes));
+  // A file below the threshold reuses its own space, but only a compaction shows what its unexplained part is.
+  const helps = file.fileBytes >= limitBytes || file.unexplainedBytes > 0;
+  const reclaims = isNeeded || (helps && isWorthwhile(reclaim.savesBytes, Math.max(file.fileBytes, limitBytes)));
   const disarm: Remedy[] = isBlocked ? [{ id: 'disarm', savesBytes: 0 }] : [];
   const unblock = reclaims ? [reclaim] : disarm;
   const staysBlocked = isBlocked && remainingBytes >= limitBytes;

@@ -3,6 +3,7 @@ import { mkdtempSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, it, vi } from 'vitest';
+import { controlOptions, withControl } from '../../../src/harness/cluster/control/index.ts';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
 import { type Certificates, makeCertificates } from '../../common/wire/support/certificates.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
@@ -10,8 +11,8 @@ import { type RealEtcd, startRealEtcd } from '../../support/real-etcd.ts';
 import { planned } from './planned.ts';
 
 const MAIN = join(import.meta.dirname, '../../../dist/main.js');
-const QUOTA_BYTES = 6 * 2 ** 20;
-const VALUE = 'v'.repeat(300_000);
+const QUOTA_BYTES = 4 * 2 ** 20;
+const VALUE = 'v'.repeat(20_000);
 const PATIENCE = { timeout: 90_000, interval: 200 };
 
 function paste(line: string) {
@@ -45,7 +46,11 @@ async function startCluster({ directory, caFile, server, client }: Certificates)
     ];
     return execa(peerPath('etcd'), [...own, ...flags], { cwd: root, stdio: 'ignore', reject: false });
   };
-  const members = [0, 1, 2].map(start);
+  let members = [0, 1, 2].map(start);
+  const stop = async (): Promise<void> => {
+    for (const member of members) member.kill('SIGKILL');
+    await Promise.all(members);
+  };
   const connection = [
     `--endpoints=${clientUrls.join(',')}`,
     `--cacert=${caFile}`,
@@ -57,6 +62,7 @@ async function startCluster({ directory, caFile, server, client }: Certificates)
   const ready = () => vi.waitFor(() => etcdctl(['endpoint', 'status']).then(() => etcdctl(['get', 'a'])), PATIENCE);
   return {
     connection,
+    settings: { endpoints: clientUrls, caCert: caFile, cert: client.certFile, key: client.keyFile },
     etcdctl,
     ready,
     async backUp(): Promise<string> {
@@ -72,31 +78,27 @@ async function startCluster({ directory, caFile, server, client }: Certificates)
     },
     async restartWith(more: string[]): Promise<void> {
       flags.push(...more);
-      for (const [i, member] of members.entries()) {
-        member.kill();
-        await member;
-        members[i] = start(i);
-        await ready();
-      }
+      await stop();
+      members = [0, 1, 2].map(start);
+      await ready();
     },
-    async stop(): Promise<void> {
-      for (const member of members) member.kill('SIGKILL');
-      await Promise.all(members);
-    },
+    stop,
   };
 }
 
 type Cluster = Awaited<ReturnType<typeof startCluster>>;
 
 /** Writes `keys` keys in turn until etcd raises its alarm. */
-async function fill({ etcdctl }: Cluster, keys: number): Promise<void> {
-  for (let i = 0; ; i++) {
-    const isAccepted = await etcdctl(['put', `/app/${i % keys}`], VALUE).then(
-      () => true,
-      () => false,
-    );
-    if (!isAccepted && (await etcdctl(['alarm', 'list'])).stdout.includes('NOSPACE')) return;
-  }
+async function fill({ settings }: Cluster, keys: number): Promise<void> {
+  const options = {
+    ...controlOptions(settings, AbortSignal.timeout(PATIENCE.timeout)),
+    timeoutMs: 30_000,
+    dialTimeoutMs: 30_000,
+  };
+  await withControl(options, async (client) => {
+    for (let i = 0; (await client.alarm({})).alarms.length === 0; i++)
+      await client.put({ key: `/app/${i % keys}`, value: Buffer.from(VALUE) }).catch(() => undefined);
+  });
 }
 
 async function fillWithFreePages(cluster: Cluster): Promise<void> {

@@ -19,29 +19,14 @@ it.each<[string, string, string, string[]]>([
   ['--nodes 300 --provider eks', 'pass', 'fits', []],
   ['--nodes 300 --database-size 2GB --quota 8GiB', 'pass', 'fits', []],
   ['--nodes 300 --database-size 5GB --database-in-use 300MB --quota 8GiB', 'pass', 'fits', []],
-  ['--nodes 300 --database-size 7.2GB --quota 8GiB', 'fail', 'full', ['compact', 'defragment', 'find-objects']],
+  ['--nodes 300 --database-size 7.2GB --quota 8GiB', 'fail', 'full', ['compact', 'find-objects']],
   ['--nodes 300 --database-size 7.2GB --database-in-use 300MB --quota 8GiB', 'fail', 'full', ['defragment']],
-  [
-    '--nodes 400 --database-size 4.8GiB --quota 8GiB',
-    'inconclusive',
-    'outgrows',
-    ['compact', 'defragment', 'find-objects'],
-  ],
-  [
-    '--nodes 300 --database-size 1.2GiB --quota 2GiB',
-    'inconclusive',
-    'outgrows',
-    ['compact', 'defragment', 'raise-quota'],
-  ],
+  ['--nodes 400 --database-size 4.8GiB --quota 8GiB', 'inconclusive', 'outgrows', ['compact', 'find-objects']],
+  ['--nodes 300 --database-size 1.2GiB --quota 2GiB', 'inconclusive', 'outgrows', ['compact', 'raise-quota']],
   [TEKTON, 'inconclusive', 'uncertain', []],
   [`${TEKTON} --set keep-finished=24h`, 'inconclusive', 'outgrows', ['prune-tekton']],
   [`${PATRONI} --disk gp2:10GiB`, 'pass', 'fits', []],
-  [
-    `${PATRONI} --database-size 2.1GB --quota 2GiB`,
-    'fail',
-    'full',
-    ['compact', 'defragment', 'auto-compact', 'raise-quota'],
-  ],
+  [`${PATRONI} --database-size 2.1GB --quota 2GiB`, 'fail', 'full', ['compact', 'auto-compact', 'raise-quota']],
   [`${PATRONI} --database-size 200kB --quota 2GiB`, 'inconclusive', 'outgrows', ['auto-compact']],
   [`${SEGMENTS} --auto-compaction-retention 24`, 'fail', 'full', ['shorter-retention']],
   [
@@ -66,7 +51,7 @@ it('adds no Kubernetes rollout to another application', async () => {
 
 it('sizes a backup that is mostly history for what remains of it', async () => {
   const plan = await planned('--snapshot', at('only-history.db.gz'), '--quota=32MB');
-  expect(stepsOf(plan)).toEqual(['compact', 'defragment', 'auto-compact']);
+  expect(stepsOf(plan)).toEqual(['compact', 'auto-compact']);
   expect(plan.file).toMatchObject({ unexplainedBytes: 0 });
   expect(plan.file!.historyBytes / MIB).toBeCloseTo(26, 0);
   expect(plan.byMonth.at(-1)!.highBytes).toBe(plan.file!.fileBytes);

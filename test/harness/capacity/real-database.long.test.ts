@@ -76,17 +76,10 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
         while ((await fileBytes(client)) < 0.85 * 64 * MIB) await put(client, keys);
         const { verdict, outlook, order } = await planned('--endpoints', endpoint);
         expect([verdict, order.sizing.quotaBytes]).toEqual(['fail', 64 * MIB]);
-        expect(outlook.steps.map(({ id }) => id)).toEqual(['compact', 'defragment', 'auto-compact']);
-        for (const { command } of outlook.steps.slice(0, 2)) {
-          const { exitCode, stderr } = await runCli([
-            ...command!.split(' ').slice(1),
-            '--endpoints',
-            endpoint,
-            '--run',
-          ]);
-          expect(exitCode, stderr).toBe(0);
-        }
-        const ratio = (await fileBytes(client)) / outlook.steps[1]!.leavesBytes!;
+        expect(outlook.steps.map(({ id }) => id)).toEqual(['compact', 'auto-compact']);
+        const { exitCode, stderr } = await runCli(outlook.steps[0]!.command!.split(' ').slice(1));
+        expect(exitCode, stderr).toBe(0);
+        const ratio = (await fileBytes(client)) / outlook.steps[0]!.leavesBytes!;
         await annotate(`real file / predicted: ${ratio.toFixed(2)}`);
         expect(ratio).toSatisfy(within25Percent);
         expect((await planned('--endpoints', endpoint)).verdict).toBe('pass');

@@ -63,13 +63,13 @@ describe('a plan', () => {
   it('says at which size the memory runs out, unless it covers a full quota', async () => {
     const small = await planned('--nodes=400', '--disk=gp3');
     expect(small.order.addMemoryAtBytes).toBeGreaterThan(small.order.databaseBytes.value);
-    // The limit is that of the named instance, which has twice the memory that etcd needs.
+    // The container limit applies, although the named instance has more memory.
     expect([small.machineMemoryBytes, small.order.machine!.instance!.memoryBytes]).toEqual([8 * GIB, 16 * GIB]);
-    expect(small.order.addMemoryAtBytes! / GIB).toBeCloseTo(3.4, 0);
+    expect(small.order.addMemoryAtBytes).toBeLessThan(small.order.newerMemoryLimitBytes! / 2);
     const unnamed = await planned('--nodes=400', '--provider=metal');
     expect(unnamed.order.addMemoryAtBytes).toBeLessThan(unnamed.machineMemoryBytes / 2);
-    const large = await planned('--nodes=300', '--disk=gp3', '--database-size=1GB', '--quota=2GiB', '--months=0');
-    expect([large.order.addMemoryAtBytes, large.order.sizing.quotaBytes]).toEqual([undefined, 2 * GIB]);
+    const large = await planned('--object=flags=100:1kB:1/min', '--disk=gp3', '--quota=20MB', '--months=0');
+    expect([large.order.addMemoryAtBytes, large.order.sizing.quotaBytes]).toEqual([undefined, 20e6]);
   });
 
   it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])('%s assumes no compaction', async (flag) => {

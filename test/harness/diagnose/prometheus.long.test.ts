@@ -10,6 +10,7 @@ import { hashSync } from 'bcryptjs';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { httpGet } from '../../../src/harness/cluster/http.ts';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
+import { plan } from '../../../src/harness/index.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { histogram, offline, START_MS } from './support.ts';
 
@@ -17,6 +18,14 @@ const MINUTES = 720;
 const basics = (startedS: number, minutes: number): string =>
   `up 1\nprocess_start_time_seconds ${startedS}\nprocess_cpu_seconds_total ${minutes}\n`;
 const healthy = (minute: number): string => basics(1, minute) + histogram({ 1: 1_000 * minute });
+
+const withAlarm = (minute: number, writes: number): string =>
+  [
+    'etcd_mvcc_db_total_size_in_bytes 1000000',
+    `etcd_server_proposals_applied_total ${1 + minute}`,
+    `etcd_debugging_mvcc_total_put_size_in_bytes ${100 * writes}`,
+    'etcd_debugging_server_alarms{alarm_type="NOSPACE"} 1\n',
+  ].join('\n');
 
 /** What each cluster answers in a minute. */
 const CLUSTERS: Record<string, (minute: number) => string> = {
@@ -32,6 +41,9 @@ const CLUSTERS: Record<string, (minute: number) => string> = {
       : basics(START_MS / 1_000 + 24_010, minute - 400) + histogram({ 1: 1_000 * (minute - 400) }),
   down: (minute) => (minute < 600 ? healthy(minute) : 'up 0\n'),
   forgotten: (minute) => (minute < 600 ? healthy(minute) : ''),
+  full: (minute) => withAlarm(minute, Math.min(minute, 700)),
+  // The gauge of an alarm that was raised twice stays at 1.
+  disarmed: (minute) => withAlarm(minute, minute),
   elections: (minute) => `${healthy(minute)}etcd_server_leader_changes_seen_total ${minute < 100 ? 1 : 5}\n`,
 };
 
@@ -85,6 +97,14 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
   });
 
   it.each([
+    ['full', 'fail', ['NOSPACE']],
+    ['disarmed', 'pass', []],
+  ])('gives a plan the alarms of the %s cluster', async (name, verdict, alarms) => {
+    const result = await plan({ ...access, since: '2h', selector: `cluster=${name}`, disk: 'gp3' });
+    expect([result.verdict, result.current!.alarms.value]).toEqual([verdict, alarms]);
+  });
+
+  it.each([
     ['healthy', 'none', /^No problems found in 12 h/],
     ['slow', 'disk', /over 64 ms.* from 2025-03-04 (14:5|15:0)/],
     ['slower', 'disk', /over 16 ms.* from 2025-03-04 (14:5|15:0)/],
@@ -104,7 +124,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
   });
 
   it.each([
-    [{}, /has 7 etcd clusters: .*--selector 'cluster="slow"' \(m1\)/],
+    [{}, /has 9 etcd clusters: .*--selector 'cluster="slow"' \(m1\)/],
     [{ selector: 'cluster=other' }, /has no data for etcd_server_has_leader\{cluster="other"\}/],
     [{ selector: 'a="b"} or up{' }, /is not a valid label selector/],
     [{ selector: 'a=~"("' }, /rejected the query.*--selector/],

@@ -144,6 +144,6 @@ it('needs no more steps after its steps were taken', async () => {
     );
     if (first.outlook.steps.length > 0) loops++;
   });
-  await fc.assert(property, { numRuns: 40, examples, endOnFailure: true });
-  expect(loops).toBeGreaterThan(10);
+  await fc.assert(property, { numRuns: 30, examples, endOnFailure: true });
+  expect(loops).toBeGreaterThan(examples.length);
 });

@@ -106,10 +106,14 @@ export function databaseFact(plan: Plan): Fact {
   const isFilling = order.sizing.isMeasured
     ? plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity)
     : plan.outlook.state === 'full';
+  // Without compaction, the estimate applies only once the recommended retention is set.
+  const uncompactedFile = plan.outlook.steps.some(({ id }) => id === 'auto-compact') && plan.file;
   const sizes = [
-    `${formatBytes(plan.databaseBytes.value)} ${isFilling ? 'at this load' : 'now'}`,
+    uncompactedFile
+      ? `${formatBytes(uncompactedFile.fileBytes)} now`
+      : `${formatBytes(plan.databaseBytes.value)} ${isFilling ? 'at this load' : 'now'}`,
     plan.target && `${formatBytes(databaseBytes.value)} at the planned size`,
-    plan.outlook.byMonth
+    uncompactedFile || plan.outlook.byMonth
       ? joined([sizeAfterSteps(plan), growthFactor(plan) > 1 && `by ${until}`, 'after the steps'], ' ')
       : laterBytes > databaseBytes.value && `${formatBytes(laterBytes)} by ${until}`,
   ];

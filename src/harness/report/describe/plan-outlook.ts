@@ -73,9 +73,13 @@ export function stepsSection(plan: Plan): Blocks {
   const shrinking = managed
     ? `The reported size drops only when ${MANAGED_SERVICES[managed].title} defragments etcd.`
     : leavesFreePages && 'New data reuses the freed space. To shrink the file itself, defragment after the last step.';
+  const fillIn =
+    steps.some(({ command }) => command?.includes('HOST:PORT')) &&
+    'Replace HOST:PORT with a member’s address, and add its certificates.';
   const items = steps.map(({ text, command }) => ({ text, code: command }));
   return (
-    steps.length > 0 && section('Steps', list(items, 'steps'), note(joined([...effectSentences(plan), shrinking], ' ')))
+    steps.length > 0 &&
+    section('Steps', list(items, 'steps'), note(joined([fillIn, ...effectSentences(plan), shrinking], ' ')))
   );
 }
 

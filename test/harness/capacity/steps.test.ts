@@ -1,0 +1,171 @@
+/** A plan starts from the cluster's current state, and its steps and limits agree with each other. */
+import { describe, expect, it } from 'vitest';
+import { type Observed, observedCluster, resolveCompaction } from '../../../src/harness/capacity/index.ts';
+import { mergeSmallKinds } from '../../../src/harness/capacity/observed.ts';
+import { render } from '../../../src/harness/index.ts';
+import type { Plan } from '../../../src/harness/results/plan.ts';
+import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
+import { bytes, percent } from '../../../src/harness/tasks/value-kinds.ts';
+import { planned } from './planned.ts';
+
+const GIB = 2 ** 30;
+const planOf = (line: string) => planned(...line.split(' '));
+const stepIds = ({ outlook }: Plan) => outlook.steps.map(({ id }) => id);
+const kind = (name: string, count: number) => ({ name, count, valueBytes: 100_000, updatesPerS: 0, createsPerS: 0 });
+
+function planObserved(seen: Pick<Observed, 'kinds' | 'present' | 'contents'>): Plan {
+  const observed = { source: '', sizeSpread: 1, rateSpread: 1, ...seen };
+  const cluster = observedCluster(observed, { members: 3, ...resolveCompaction(observed) });
+  return makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
+}
+
+describe('an active alarm', () => {
+  it.each([
+    ['free pages', 'NOSPACE', 2, 0.1, 2, ['compact']],
+    ['free pages and an unknown quota', 'NOSPACE', 0.5, 0.1, undefined, ['compact']],
+    ['live data', 'NOSPACE', 2, 2, 2, ['raise-quota', 'disarm']],
+    ['live data and an unknown quota', 'NOSPACE', 2, 2, undefined, ['raise-quota', 'disarm']],
+    ['live data at the maximum quota', 'NOSPACE', 8, 8, 8, ['fewer-objects', 'compact']],
+    ['a quota that was already raised', 'NOSPACE', 2, 2, 8, ['disarm']],
+    ['corruption', 'CORRUPT', 2, 0.1, 2, ['repair']],
+  ])('fails a plan with %s', (_, alarm, fileGiB, liveGiB, quotaGiB, steps) => {
+    const present = {
+      fileBytes: fileGiB * GIB,
+      inUseBytes: liveGiB * GIB,
+      quotaBytes: quotaGiB && quotaGiB * GIB,
+      alarms: [alarm],
+    };
+    const plan = planObserved({ kinds: [kind('reports.example.io', Math.round((liveGiB * GIB) / 100_000))], present });
+    expect([plan.outlook.verdict, stepIds(plan)]).toEqual(['fail', steps]);
+  });
+
+  it('is assumed for a file at its quota, whose report has no prices', async () => {
+    const plan = await planOf(
+      '--nodes 300 --database-size 2.15GB --database-in-use 220MB --quota 2147483648 --disk gp3',
+    );
+    expect(plan.current!.alarms).toEqual({ value: ['NOSPACE'], origin: 'assumed' });
+    expect(plan.outlook.steps).toMatchObject([
+      { command: 'etcdmark runbook recover-space --run --endpoints HOST:PORT' },
+    ]);
+    expect((await render(plan, 'text', { summary: true })) + (await render(plan, 'markdown'))).not.toMatch(/\$\d/);
+  });
+});
+
+it.each([
+  ['1.7GB', false],
+  ['2.1GB', true],
+  ['3GB', false],
+  ['2.1GB --quota 8GiB', false],
+])('warns about the default quota at %s: %s', async (size, warns) => {
+  const { warnings } = await planOf(`--nodes 5 --disk gp3 --database-size ${size}`);
+  expect(warnings.some((text) => text.includes('--quota'))).toBe(warns);
+});
+
+it('keeps the stated timeouts', async () => {
+  const { settings, current } = await planOf('--nodes 5 --disk gp3 --heartbeat-interval 500 --election-timeout 8s');
+  expect(settings.slice(0, 2).map(({ recommended }) => recommended)).toEqual([500, 8000]);
+  expect(current!.electionMs).toEqual({ value: 8000, origin: 'given' });
+});
+
+it.each([
+  ['200/s', 'full', ['auto-compact']],
+  ['5/min', 'outgrows', ['auto-compact']],
+  ['1/h', 'fits', []],
+])('judges an uncompacted database at %s by when its history fills the quota', async (rate, state, steps) => {
+  const plan = await planOf(
+    `--object a=100:1kB:${rate} --auto-compaction-retention 0 --database-size 1MB --quota 2GiB --disk gp3`,
+  );
+  expect([plan.outlook.state, stepIds(plan)]).toEqual([state, steps]);
+});
+
+it('computes a removal for its due date', async () => {
+  const { outlook } = await planOf('--provider eks --database-size 3GiB --growth 10%');
+  const { beforeBytes = 0, afterBytes = 0, steps } = outlook;
+  expect(beforeBytes / GIB).toBeCloseTo(6.4);
+  expect(beforeBytes - steps[0]!.savesBytes).toBeCloseTo(afterBytes, -3);
+  expect((afterBytes / beforeBytes) * 3 * 1.1 ** 24).toBeCloseTo(0.95 * 6.4);
+  expect(outlook.byMonth![0]!.bytes).toBe(3 * GIB);
+});
+
+it.each([
+  ['7GiB --growth 1%', [null]],
+  ['7GiB --growth 5%', [expect.any(String)]],
+  ['13GB', []],
+  ['7.2GB --database-in-use 3GB', []],
+])('offers a larger EKS tier at %s only with how long it lasts', async (flags, dates) => {
+  const { steps } = (await planOf(`--provider eks --database-size ${flags}`)).outlook;
+  expect(steps.filter(({ id }) => id === 'larger-tier').map(({ lastsUntil }) => lastsUntil)).toEqual(dates);
+});
+
+it('keeps a step that saves little if the database needs it', async () => {
+  expect(stepIds(await planOf('--provider aks --database-size 6GiB --database-in-use 5.8GiB --months 1'))).toEqual([
+    'ask-provider',
+  ]);
+});
+
+it('has steps for a full cluster even if --what-if shrinks it', async () => {
+  const { outlook } = await planOf('--provider eks --nodes 3000 --quota 2GiB --what-if nodes=10');
+  expect([outlook.state, outlook.steps.length > 0]).toEqual(['full', true]);
+});
+
+it('does not compare a file with objects that are unknown', async () => {
+  expect((await planOf('--provider gke --database-size 2GiB --database-in-use 300MiB')).warnings).toEqual([]);
+});
+
+it('does not present the merged small resource types as one type', () => {
+  const { steps } = planObserved({
+    kinds: mergeSmallKinds(Array.from({ length: 1000 }, (_, i) => kind(`r${i}.example.io`, 100))),
+  }).outlook;
+  expect(steps).toMatchObject([{ id: 'fewer-objects', text: expect.not.stringContaining('small kinds') }]);
+});
+
+it('counts the history of a Kubernetes backup as history', () => {
+  const contents = {
+    fileBytes: 8.2e6,
+    freeBytes: 0,
+    liveBytes: 1e6,
+    historyBytes: 7e6,
+    encrypted: 0,
+    kinds: [],
+    namespaces: [],
+    rewritten: [],
+    remedies: [],
+  };
+  const { file, warnings } = planObserved({
+    kinds: [kind('secrets', 10)],
+    present: { fileBytes: 8.2e6, inUseBytes: 8.2e6 },
+    contents,
+  });
+  expect([Math.round(file!.historyBytes / 1e6), warnings]).toEqual([7, []]);
+});
+
+it.each([3, 400])('has a memory limit for %i nodes that covers the size at which to add memory', async (nodes) => {
+  const flags = `--nodes ${nodes} --etcd-version 3.6 --disk gp3`;
+  const { order } = await planOf(flags);
+  const grown = await planOf(`${flags} --months 0 --database-size ${Math.floor(order.addMemoryAtBytes!)}`);
+  expect(grown.order.memoryLimitBytes).toBeLessThanOrEqual(order.memoryLimitBytes!);
+});
+
+it('allows only as many jobs as the recommended hardware supports', async () => {
+  const withJobs = (jobs: number) =>
+    planOf(`--nodes 150 --set jobs=${Math.floor(jobs)} --set job-duration=8m --disk gp3`);
+  const hardware = ({ order }: Plan) => [order.memoryLimitBytes, order.machine!.instance!.cpus, order.volume];
+  const first = await withJobs(200);
+  const { jobs } = first.jobsFit!.allowed!;
+  expect(hardware(await withJobs(jobs))).toEqual(hardware(first));
+  expect(hardware(await withJobs(1.2 * jobs))).not.toEqual(hardware(first));
+});
+
+it('reads a large plain number as bytes, and rejects a small one', () => {
+  expect(['2147483648', '5.368709e+09', '2,147,483,648'].map((text) => bytes.parse(text, '--quota'))).toEqual([
+    2 * GIB,
+    5_368_709_000,
+    2 * GIB,
+  ]);
+  expect(() => bytes.parse('8192', '--quota')).toThrow('is not a size');
+});
+
+it('accepts only zero without a percent sign', () => {
+  expect(percent.parse('0', '--growth')).toBe(0);
+  expect(() => percent.parse('1', '--growth')).toThrow('is not a percentage');
+});
