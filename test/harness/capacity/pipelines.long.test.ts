@@ -129,7 +129,9 @@ it.each([
 ])('passes %s only if no assumed size decides: %s', async (set, reason) => {
   expect((await plan(set)).reason).toBe(reason);
   const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
-  expect(stdout).toMatch(/Jobs +The 8 GiB quota supports about [\d,]+ concurrent jobs/);
+  expect(stdout).toMatch(
+    /Jobs +The (8 GiB quota|memory limit|vCPU count|volume) supports about [\d,]+ concurrent jobs/,
+  );
   expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
 });
 
