@@ -92,7 +92,10 @@ function applySteps(
       appFactor *= 1 - Number(/(\d+)%/.exec(text)![1]) / 100;
     else if (id === 'move-events' || (id !== 'find-objects' && !command.includes('='))) return undefined;
     for (const [, name, value] of command.matchAll(/(\w[\w-]+)=(\S+)/g)) flags[OPTION_NAMES[name!] ?? name!] = value;
-    if (id !== 'shorter-retention') usedBytes -= savesBytes;
+    // A new retention lets etcd compact the old history itself.
+    if (id === 'shorter-retention' || id === 'auto-compact')
+      usedBytes = Math.min(usedBytes, growth * (file!.liveBytes + file!.unexplainedBytes));
+    else usedBytes -= savesBytes;
     if (managed || text.endsWith('repeat step 1.')) fileBytes = usedBytes;
   }
   // Steps that are taken in time keep the file just below the threshold.

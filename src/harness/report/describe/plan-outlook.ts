@@ -64,7 +64,7 @@ export function isEmergency({ outlook }: Plan): boolean {
   return outlook.state === 'full';
 }
 
-export function stepsSection(plan: Plan): Blocks {
+export function stepsSection(plan: Plan, isSummary = false): Blocks {
   const { outlook, managed, order } = plan;
   const { steps } = outlook;
   const { id: lastFreeing = 'compact' } = steps.findLast(({ savesBytes }) => savesBytes > 0) ?? {};
@@ -76,11 +76,10 @@ export function stepsSection(plan: Plan): Blocks {
   const fillIn =
     steps.some(({ command }) => command?.includes('HOST:PORT')) &&
     'Replace HOST:PORT with a member’s address, and add its certificates.';
+  // For an estimated database, the summary's Database row already shows what the steps achieve.
+  const effects = isSummary && !order.sizing.isMeasured ? [] : effectSentences(plan);
   const items = steps.map(({ text, command }) => ({ text, code: command }));
-  return (
-    steps.length > 0 &&
-    section('Steps', list(items, 'steps'), note(joined([fillIn, ...effectSentences(plan), shrinking], ' ')))
-  );
+  return steps.length > 0 && section('Steps', list(items, 'steps'), note(joined([fillIn, ...effects, shrinking], ' ')));
 }
 
 /** What the steps achieve, and how long that lasts. */

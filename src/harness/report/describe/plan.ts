@@ -70,7 +70,7 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   if (summary) {
     return [
       answer(header),
-      stepsSection(plan),
+      stepsSection(plan, true),
       managed ? managedSummary(plan, managed) : planSummary(plan),
       // A long summary truncates its lists, but not its sections.
       section('Warnings', warnings),
