@@ -33,7 +33,7 @@ import { clusterField, formatBytes, formatMs, type StatedCluster } from '../resu
 import { growthText } from '../wording/sizing.ts';
 import { computePace, type Pace } from '../workload/index.ts';
 import { commandTarget } from './command-target.ts';
-import { formatCommandLine, type TaskContext } from './context.ts';
+import { commandLineFor, type TaskContext } from './context.ts';
 import { makePlan } from './make-plan.ts';
 import {
   describeCluster,
@@ -89,6 +89,8 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       members: args.members ?? cluster.members,
       ...(args.etcdVersion !== undefined && { version: args.etcdVersion }),
     }));
+  const connection =
+    args.endpoints === undefined ? undefined : commandTarget(connectionSettings(args, context.env), context);
   const plan = makePlan({
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
@@ -105,8 +107,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     peerRttMs,
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(clusters, args.whatIf, stated),
-    commandTarget:
-      args.endpoints === undefined ? undefined : commandTarget(connectionSettings(args, context.env), context),
+    commandTarget: connection,
     isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
   });
   const planned = plannedSize(plan).disks.map(({ name }) => name);
@@ -126,7 +127,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
     ...profiles.reduce<Pace>((pace, profile) => ({ ...computePace(profile), ...pace }), {}),
-    command: formatCommandLine(context.argv),
+    command: commandLineFor(context.argv, connection),
   };
 }
 
