@@ -78,6 +78,7 @@ export function simulatedRun({
       members: named,
       endpoints: [],
       settings: {},
+      connection: {},
     } as unknown as Target,
     seed: 1,
     loads: [{ kind: 'load', classes: recorder.classes(), ledger: newLedger().report(), ...unmeasured }],

@@ -1,11 +1,12 @@
 /** The state that a plan starts from. */
+import { resolveTimeouts } from '../judge/settings.ts';
 import { isNearQuota } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { type CurrentState, resolveKnown } from '../results/current-state.ts';
 import { formatBytes, formatPercent } from '../results/run/index.ts';
 import type { Cluster } from './cluster.ts';
 
-const { quotaDefault, heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
+const { quotaDefault } = DEFAULT_THRESHOLDS;
 
 /** Assumed: a full file is within this share of its quota, because it grows in steps and etcdctl rounds its size. */
 const FULL_TOLERANCE = 0.05;
@@ -15,6 +16,8 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
   const { quotaBytes, managed, alarms } = present;
   const fileBytes = measured?.fileBytes ?? 0;
   const isAtQuota = !managed && quotaBytes !== undefined && fileBytes >= (1 - FULL_TOLERANCE) * quotaBytes;
+  const observed = { heartbeatMs: settings.heartbeatIntervalMs, electionMs: settings.electionTimeoutMs };
+  const { heartbeatMs, electionMs } = resolveTimeouts({ given, observed });
   return {
     alarms: resolveKnown({ observed: alarms, assumed: isAtQuota ? ['NOSPACE'] : [] }),
     quotaBytes: resolveKnown({
@@ -26,16 +29,8 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
       value: cluster.replacedCompaction ?? cluster.compaction,
       origin: compactionOrigin === 'measured' ? 'observed' : compactionOrigin,
     },
-    heartbeatMs: resolveKnown({
-      given: given?.heartbeatMs,
-      observed: settings.heartbeatIntervalMs,
-      assumed: heartbeatDefault.value,
-    }),
-    electionMs: resolveKnown({
-      given: given?.electionMs,
-      observed: settings.electionTimeoutMs,
-      assumed: electionDefault.value,
-    }),
+    heartbeatMs,
+    electionMs,
   };
 }
 

@@ -80,7 +80,7 @@ export function toSettings({ heartbeatMs, electionMs }: PartialTimeouts = {}): S
 }
 
 /** The timeouts that the user or a distribution chose. Empty if etcd's defaults are merely assumed. */
-export function chosenSettings(state: TimeoutState): Settings {
+export function chosenSettings(state: Pick<TimeoutState, keyof Timeouts> & Partial<TimeoutState>): Settings {
   const isKnown = state.heartbeatMs.origin !== 'assumed' || state.electionMs.origin !== 'assumed';
-  return isKnown || state.distribution.value in DISTRIBUTION_TIMEOUTS ? toSettings(timeoutValues(state)) : {};
+  return isKnown || (state.distribution?.value ?? '') in DISTRIBUTION_TIMEOUTS ? toSettings(timeoutValues(state)) : {};
 }

@@ -61,7 +61,13 @@ export function observedIn(stored: Result): Observation | undefined {
     return { ...observedInProbes(stored.hosts.flatMap(({ probe }) => probe ?? [])), rttMs };
   }
   if (stored.kind !== 'plan') return undefined;
-  return { settings: {}, rttMs: stored.cluster?.peerRttMs, syncMs: longestPlannedSyncMs(stored), silences: [] };
+  return {
+    settings: stored.current ? chosenSettings(stored.current) : {},
+    isAssumed: stored.current?.electionMs.origin === 'assumed',
+    rttMs: stored.cluster?.peerRttMs,
+    syncMs: longestPlannedSyncMs(stored),
+    silences: [],
+  };
 }
 
 function observedInProbes(probes: readonly Probe[]): Observation {

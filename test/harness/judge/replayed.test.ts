@@ -10,3 +10,13 @@ it('replays the peer RTT of a plan', async () => {
   expect(plannedTimeouts(rttMs!, syncMs, settings)).toEqual({ heartbeatMs: 230, electionMs: 2_300 });
   expect(planned.settings.slice(0, 2).map(({ recommended }) => recommended)).toEqual([230, 2_300]);
 });
+
+it.each([
+  [{ heartbeatInterval: 500, electionTimeout: 5_000 }, 5_000, false],
+  [{ heartbeatInterval: 500 }, 2_500, true],
+])('starts from the timeouts that a plan was given: %o', async (given, electionTimeoutMs, isAssumed) => {
+  expect(observedIn(await plan({ nodes: 10, ...given }))).toMatchObject({
+    settings: { heartbeatIntervalMs: 500, electionTimeoutMs },
+    isAssumed,
+  });
+});
