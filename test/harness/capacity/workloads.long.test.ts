@@ -118,7 +118,7 @@ describe('a plan for stored runs', () => {
   const plan = (runs: Run[]) => planForRuns(runs, disks.map(parseCandidateDisk));
 
   it('agrees with the plan for their profiles', async () => {
-    const { order } = await planned('--nodes=150', `--disk=${disks}`, ...flagsFor(THREE));
+    const { order } = await planned('--nodes=150', `--disk=${disks.join()}`, ...flagsFor(THREE));
     expect(plan(THREE.map((name) => runOf(name)))!.order).toEqual(order);
   });
 
