@@ -28,6 +28,7 @@ const GP2_MAX_GIB = 16_384;
 const GP2_CREDITS = 5_400_000;
 const GP2_WRITE_BYTES = 256 * 1024;
 const UNMEASURED_NOTE = 'No published measurement of appends was found. Probe the disk to verify its latency.';
+const ONE_MEASUREMENT_NOTE = 'Based on a single published measurement.';
 const SAME_AS_GP3_NOTE = 'Modeled with the latency of gp3, for which there are more measurements.';
 
 /** Marks a model that covers a whole product class, and so cannot give a verdict on one product. */
@@ -275,6 +276,7 @@ const LOCAL_MODELS: readonly DiskModel[] = [
     name: 'sata-ssd',
     title: 'Enterprise SATA SSD with power-loss protection',
     ...citeEvidence('sata-ssd'),
+    note: ONE_MEASUREMENT_NOTE,
     bytesPerS: 400e6,
     latency: lognormal(320, 0.447, 0.001, 5, 20),
   },
@@ -307,6 +309,7 @@ const UNLISTED: readonly DiskModel[] = [
     ...local,
     ...productClassCaveat(),
     ...citeEvidence('sd-card'),
+    note: ONE_MEASUREMENT_NOTE,
     name: 'sd-card',
     title: 'SD card, high-speed',
     bytesPerS: 20e6,
