@@ -26,7 +26,7 @@ function timeoutMs(minMs: number, maxMs: number, example: string): ValueKind<num
 }
 
 /** Both values are in milliseconds. */
-export const TIMEOUT_OPTIONS = grouped('Your cluster', {
+export const TIMEOUT_OPTIONS = grouped('Current timeouts', {
   heartbeatInterval: option(
     '--heartbeat-interval',
     timeoutMs(1, MAX_ELECTION_MS / MIN_HEARTBEATS_PER_ELECTION, '250 or 250ms'),

@@ -14,7 +14,7 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 it('an image pull holds up the syncs of a member on a model', async () => {
   const command = 'run ci-200-jobs --duration 2s --members 1 --disk-model gp3 --neighbour image-pull --json';
   const run = JSON.parse((await runCli([...command.split(' '), '--output', directory])).stdout) as Run;
-  expect(run.target).toMatchObject({ neighbour: 'image-pull', diskModelConfidence: 'medium' });
+  expect(run.target).toMatchObject({ neighbour: 'image-pull', diskModelConfidence: 'high' });
   expect(run.server.walFsyncMs.max).toBeGreaterThanOrEqual(256);
   expect(run.warnings?.map(({ code }) => code)).toContain('fewer-jobs');
 });

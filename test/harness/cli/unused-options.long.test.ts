@@ -68,6 +68,7 @@ const VALUES = new Map(
     --accepted=@accepted.yaml --executable=@program --object=secrets=7000:7kB --what-if=nodes=70 --provider=gcp
     --until=2020-01-01T00:00:00Z --selector=job=seven --add=e7=http://${address} --format=markdown --turn=0
     --auto-compaction-mode=revision --auto-compaction-retention=1m --growth=7% plan--label=seven
+    --heartbeat-interval=700 --election-timeout=7000
     alerts--format=grafana advise--format=flags report--format=text`).map((pair): [string, string] => {
     const [, name, value] = /^(NAME=VALUE|[^=]+)=(.*)$/.exec(pair)!;
     return [name!, value!];
@@ -97,7 +98,8 @@ const CLUSTER = '--nodes --pods --database-size --profile --set --jobs --peer-rt
 const CONNECTION = '--cacert --cert --key --insecure-skip-tls-verify --user --metrics-endpoints --etcd-prefix';
 const FILES = '--report --junit --markdown';
 const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --strict-host --warn-above-ms --accept --duration --details --json ${FILES}`;
-const OF_LOAD = `${CLUSTER} ${CONNECTION} --duration --rate-scale --seed --client --generators --label --peer --strict-commits --json`;
+const TIMEOUTS = '--heartbeat-interval --election-timeout';
+const OF_LOAD = `${CLUSTER} ${CONNECTION} ${TIMEOUTS} --duration --rate-scale --seed --client --generators --label --peer --strict-commits --json`;
 
 const CALLS: readonly Call[] = [
   { line: 'fleet probe --kubernetes --print-yaml' },
