@@ -28,9 +28,9 @@ async function textOf(result: Result): Promise<string> {
   return `${page} ${summary}`.replaceAll('&quot;', '"').replaceAll(/\s+/g, ' ');
 }
 
-/** Every size that is called a quota, except the user's current one. */
+/** Every size that is called a quota, except the user's current one, known or assumed. */
 function quotasIn(text: string): string[] {
-  const advice = text.replaceAll(new RegExp(`current ${SIZE} quota`, 'g'), '');
+  const advice = text.replaceAll(new RegExp(`current ${SIZE} quota|default quota of ${SIZE}`, 'g'), '');
   const patterns = [
     `${SIZE} quota`,
     `[Qq]uotas? (?:of |to |for these objects: |Keep |Raise from \\S+ \\S+ to )?${SIZE}`,
