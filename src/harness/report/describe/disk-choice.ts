@@ -33,7 +33,7 @@ function plannedChoice(grid: DiskGrid, plan: Plan): Pick<AnswerBlock, 'text' | '
   const [{ offer, verdict }] = grid.best as [DiskRow];
   const basis =
     verdict === 'inconclusive' &&
-    `The choice rests on the disk’s model (fsync p99 ${formatMs(offer!.syncP99Ms)}), not on the inconclusive runs.`;
+    `The choice is based on the disk’s model (fsync p99 ${formatMs(offer!.syncP99Ms)}), not on the inconclusive runs.`;
   return { text: plannedHeadline(grid), detail: joined([...costSentences(grid, plan), basis], ' ') };
 }
 

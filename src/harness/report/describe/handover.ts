@@ -44,7 +44,7 @@ export function orderSection(plan: Plan, probe: Probe, host: Run['environment'])
     'Ordered and measured',
     table({ columns: ['Per member', 'Ordered', 'Measured', 'Required'], rows, words: true }),
     paragraph(
-      'The order includes a safety margin. The verdict rests on the required values, and does not cover CPUs or memory.',
+      'The order includes a safety margin. The verdict is based on the required values, and does not cover CPUs or memory.',
     ),
   );
 }
