@@ -66,7 +66,7 @@ export async function fetchVersion(url: string, timeoutMs: number, access: HttpA
   return version;
 }
 
-function describeHttpError(error: unknown, url: string, timeoutMs: number, tls: TlsOptions | undefined): string {
+export function describeHttpError(error: unknown, url: string, timeoutMs: number, tls: TlsOptions | undefined): string {
   const code = errorCode(error);
   const certificate = certificateProblem(error, tls);
   if (certificate !== undefined) return certificate;

@@ -21,7 +21,7 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
   return (reading, t) => {
     const {
       member,
-      answers: { answerMs = 0, pingMs = 0, readMs = 0, leaderSilentMs } = {},
+      answers: { answerMs = 0, pingMs = 0, readMs = 0, leaderSilentMs, lagMs } = {},
       status,
       kernel,
       metricsError,
@@ -41,7 +41,7 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
       statusMs: pingMs,
       readMs,
       ...(status && parseAlarms(status.errors)),
-      ...definedOf({ process, leaderSilentMs }),
+      ...definedOf({ process, leaderSilentMs, lagMs }),
     };
     if (metricsError === undefined || status === undefined) {
       // The first reading has no deltas yet, but its response time can still reveal a stall.

@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { UsageError } from '../../common/base/errors.ts';
 import type { Interrupt } from '../../common/platform/interrupt.ts';
+import { commandTarget } from '../cluster/command-target.ts';
 import { controlOptions, settingsFromEnvironment, type ConnectionSettings } from '../cluster/control/index.ts';
 import { TOKEN_KINDS, type TargetSpec, type TokenKind } from '../cluster/index.ts';
 
@@ -44,7 +45,8 @@ export function parseSide(text: string, flag: string, env: Variables, signal: In
   }
   if (ENDPOINTS.test(what)) {
     const settings = { ...settingsFromEnvironment(env), ...parseAccess(words, flag, env), endpoints: what.split(',') };
-    return { kind: 'endpoints', connection: controlOptions(settings, signal) };
+    const connection = { ...controlOptions(settings, signal), commandTarget: commandTarget(settings, { env }) };
+    return { kind: 'endpoints', connection };
   }
   if (/(^|\s)(--)?(user|password)[=\s]/.test(text)) {
     throw new UsageError(

@@ -1,5 +1,7 @@
 /** Measures the resource usage of a target's members during a slice. */
 import { mapDefined } from '../../common/base/defined.ts';
+import { OperationError } from '../../common/base/errors.ts';
+import { describeHttpError } from '../cluster/http.ts';
 import { httpGet, type Target } from '../cluster/index.ts';
 import { changeBetween, parseReading, type Change, type Reading } from '../cluster/metrics/readings.ts';
 import { parseMetrics, sumMetric } from '../cluster/metrics/text.ts';
@@ -29,6 +31,8 @@ export interface ServerUsage {
 
 /** Timeout for scraping /metrics from a member under load. */
 export const METRICS_TIMEOUT_MS = 5_000;
+/** Assumed: longer than a busy CI host stalls. A started member without metrics fails its side, so a stall must not cause that. */
+const STARTED_METRICS_TIMEOUT_MS = 30_000;
 
 type Moment = 'before the load' | 'after the load';
 
@@ -56,16 +60,19 @@ function subtractCounters(counters: HeapCounters, other: HeapCounters): HeapCoun
 }
 
 export function readMemberCounters({ kind, members, connection }: Target, moment: Moment): Promise<MemberCounters[]> {
+  const timeoutMs = kind === 'endpoints' ? METRICS_TIMEOUT_MS : STARTED_METRICS_TIMEOUT_MS;
   return Promise.all(
     members.map(async ({ name, pid, metricsUrl }) => {
       const readProcess = (): ProcessCounters => (pid === undefined ? {} : processTreeCounters(hostTree(), pid));
       const scrape = (): Promise<string> =>
-        httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection).then(
+        httpGet(`${metricsUrl}/metrics`, timeoutMs, connection).then(
           ({ body }) => body,
           (error: unknown) => {
             // k3s and RKE2 serve no metrics on the client port. Latency can still be compared.
             if (kind === 'endpoints') return '';
-            throw error;
+            connection.signal?.throwIfAborted();
+            const problem = describeHttpError(error, metricsUrl, timeoutMs, connection.tls);
+            throw new OperationError(`${metricsUrl}/metrics ${problem}`);
           },
         );
       // Serving /metrics costs the member milliseconds of CPU time, which must not be attributed to the workload.

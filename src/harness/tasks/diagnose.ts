@@ -16,7 +16,7 @@ import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
 import { progressFromFraction, type Step } from '../results/progress.ts';
 import type { Result } from '../report/index.ts';
-import { commandTarget } from './command-target.ts';
+import { commandTarget } from '../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from './context.ts';
 import { limitOption, STRICT_OPTION } from './limit-option.ts';
 import { option, listOption, toggle, type Values } from './options.ts';

@@ -32,7 +32,7 @@ import {
 import { controlOptions, withControl } from '../cluster/control/index.ts';
 import { parseAlarms } from '../cluster/members.ts';
 import { etcdmarkCommand } from '../results/commands.ts';
-import { commandTarget } from './command-target.ts';
+import { commandTarget } from '../cluster/command-target.ts';
 import { findProxies, withoutCache } from '../cluster/non-members.ts';
 import type { Run, StatedCluster } from '../results/run/index.ts';
 import { loadRun } from '../store/read-result.ts';

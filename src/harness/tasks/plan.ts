@@ -32,7 +32,7 @@ import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { clusterField, formatBytes, formatMs, type StatedCluster } from '../results/run/index.ts';
 import { growthText } from '../wording/sizing.ts';
 import { computePace, type Pace } from '../workload/index.ts';
-import { commandTarget } from './command-target.ts';
+import { commandTarget } from '../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from './context.ts';
 import { makePlan } from './make-plan.ts';
 import {

@@ -32,7 +32,7 @@ import {
 } from './value-kinds.ts';
 import { RELEASES_OPTION } from './released-etcd.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import { commandTarget } from './command-target.ts';
+import { commandTarget } from '../cluster/command-target.ts';
 
 /** Three members tolerate one failure, and are the usual size of a Kubernetes control plane. */
 export const DEFAULT_MEMBERS = 3;

@@ -6,7 +6,7 @@ import { settingsFromEnvironment } from '../../../src/harness/cluster/control/in
 import { verifyResultRow } from '../../../src/harness/report/describe/verify-row.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { etcdctlCommand, etcdmarkCommand } from '../../../src/harness/results/commands.ts';
-import { commandTarget } from '../../../src/harness/tasks/command-target.ts';
+import { commandTarget } from '../../../src/harness/cluster/command-target.ts';
 import { commandLineFor } from '../../../src/harness/tasks/context.ts';
 import { runCli } from '../../support/cli.ts';
 

@@ -157,7 +157,8 @@ describeWithNewEtcd('an etcd in the shape of', () => {
     ]);
     expect(without.stdout).not.toMatch(/lost quorum|No problems found/);
     expect(without.stdout).toContain('--metrics-endpoints');
-    expect(output(named)).not.toMatch(/lost quorum|--metrics-endpoints/);
+    // A suggested command repeats the flag with its URLs.
+    expect(output(named)).not.toMatch(/lost quorum|--metrics-endpoints(?! http:\/\/127)/);
     // The metrics of another member do not count.
     const run = await measure(fromAfar, 'k3s', '--metrics-endpoints', of('RKE2').metricsUrl);
     expect(run.server.dbSizeBytes).toBeNull();

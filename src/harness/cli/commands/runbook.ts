@@ -31,7 +31,7 @@ import { defineGroup } from '../group.ts';
 import { print } from '../print.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { SUMMARIES } from '../summaries.ts';
-import { commandTarget } from '../../tasks/command-target.ts';
+import { commandTarget } from '../../cluster/command-target.ts';
 
 const newMember: ValueKind<NewMember> = {
   placeholder: 'NAME=PEER-URL',

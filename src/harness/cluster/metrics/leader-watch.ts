@@ -4,6 +4,7 @@
  */
 import type { ByteString } from '../../../common/base/bytes.ts';
 import type { Clock } from '../../../common/base/clock.ts';
+import { watchLag } from './lag.ts';
 import type { Reading } from './readings.ts';
 import { sum } from '../../results/stats/index.ts';
 import { pause } from '../../../common/platform/clock.ts';
@@ -13,7 +14,18 @@ import { type ControlClient, EndpointError, isTransient } from '../control/index
 /** How often a silent member is asked. This limits by how much a measured silence is too long. */
 const POLL_EVERY_MS = 100;
 /** Half of the default election timeout. A shorter wait causes no election, and is not worth a scrape. */
-export const MIN_SILENCE_MS = 500;
+const MIN_SILENCE_MS = 500;
+
+/** A wait for the leader, and the part of it that etcdmark's own process may have caused. */
+interface Wait {
+  readonly leaderSilentMs: number;
+  readonly lagMs?: number;
+}
+
+function longer(a: Wait | undefined, b: Wait): Wait {
+  const netMs = ({ leaderSilentMs, lagMs = 0 }: Wait): number => leaderSilentMs - lagMs;
+  return a !== undefined && netMs(a) >= netMs(b) ? a : b;
+}
 
 interface Options {
   readonly control: ControlClient;
@@ -28,8 +40,8 @@ export class LeaderWatch {
   private readonly options: Options;
   private leader: string | undefined;
   /** The longest finished read of each endpoint since it was last taken. */
-  private readonly longestMs = new Map<string, number>();
-  private pending: { readonly endpoint: string; readonly sinceMs: number; readonly done: Promise<void> } | undefined;
+  private readonly longest = new Map<string, Wait>();
+  private pending: { readonly endpoint: string; readonly soFar: () => Wait; readonly done: Promise<void> } | undefined;
   private isRefused = false;
 
   /** Reads from the leader until `signal` aborts. */
@@ -43,11 +55,10 @@ export class LeaderWatch {
   }
 
   /** The longest wait at this endpoint since the last call, including one that continues. Undefined if it was not watched. */
-  take(endpoint: string): number | undefined {
-    const finishedMs = this.longestMs.get(endpoint);
-    this.longestMs.delete(endpoint);
-    if (this.pending?.endpoint !== endpoint) return finishedMs;
-    return Math.max(finishedMs ?? 0, this.options.clock.nowMs() - this.pending.sinceMs);
+  take(endpoint: string): Wait | undefined {
+    const finished = this.longest.get(endpoint);
+    this.longest.delete(endpoint);
+    return this.pending?.endpoint === endpoint ? longer(finished, this.pending.soFar()) : finished;
   }
 
   /** Resolves when the current silence, if any, has ended or counts as an outage. */
@@ -60,8 +71,14 @@ export class LeaderWatch {
     while (!signal.aborted && !this.isRefused) {
       if (this.leader !== undefined) {
         const sinceMs = clock.nowMs();
-        this.pending = { endpoint: this.leader, sinceMs, done: this.measure(this.leader, sinceMs) };
+        const lag = watchLag(clock);
+        const soFar = (): Wait => {
+          const leaderSilentMs = clock.nowMs() - sinceMs;
+          return { leaderSilentMs, ...(leaderSilentMs >= MIN_SILENCE_MS && { lagMs: lag.edgesMs() }) };
+        };
+        this.pending = { endpoint: this.leader, soFar, done: this.measure(this.leader, soFar) };
         await this.pending.done;
+        lag.stop();
         this.pending = undefined;
       }
       await pause(clock, LEADER_READ_EVERY_MS, signal);
@@ -69,7 +86,7 @@ export class LeaderWatch {
   }
 
   /** Stays with the member if it loses the leadership, because it hears of that only when its silence ends. */
-  private async measure(endpoint: string, sinceMs: number): Promise<void> {
+  private async measure(endpoint: string, soFar: () => Wait): Promise<void> {
     const { clock, key, scrape } = this.options;
     const ended = new AbortController();
     const stop = (): void => ended.abort();
@@ -106,7 +123,7 @@ export class LeaderWatch {
     await reading;
     limit.cancel();
     this.options.signal.removeEventListener('abort', stop);
-    const silentMs = hasExited ? 0 : clock.nowMs() - sinceMs;
-    if (!this.isRefused) this.longestMs.set(endpoint, Math.max(this.longestMs.get(endpoint) ?? 0, silentMs));
+    const wait = hasExited ? { leaderSilentMs: 0 } : soFar();
+    if (!this.isRefused) this.longest.set(endpoint, longer(this.longest.get(endpoint), wait));
   }
 }

@@ -29,7 +29,7 @@ export interface Reading extends Figures {
   /** The member runs on another host, so its CPU count is unknown. */
   readonly isRemote?: boolean;
   /** Latencies of the metrics scrape, a member-local call and a linearizable read. */
-  readonly answers?: Readonly<Partial<Record<'answerMs' | 'pingMs' | 'readMs' | 'leaderSilentMs', number>>>;
+  readonly answers?: Readonly<Partial<Record<'answerMs' | 'pingMs' | 'readMs' | 'leaderSilentMs' | 'lagMs', number>>>;
 }
 
 const USED_NAMES = [COUNTERS, GAUGES, HISTOGRAMS].flatMap((names) => Object.values<string>(names));

@@ -117,11 +117,11 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
     const parsed = parseReading(member.name, askedMs + metrics.ms, metrics.value ?? '');
     const endpoint = members.length > 1 && (metrics.value ?? ping?.value) !== undefined ? endpoints[index] : undefined;
     if (endpoint !== undefined && parsed.values.isLeader === 1) leader.follow(endpoint);
-    const leaderSilentMs = endpoint === undefined ? undefined : leader.take(endpoint);
+    const wait = endpoint === undefined ? undefined : leader.take(endpoint);
     const reading = {
       ...parsed,
       ...definedOf({ metricsError: metrics.error, status: ping?.value, kernel: kernel.read(member), silentMs }),
-      answers: definedOf({ pingMs: ping?.ms, readMs: confirmed?.ms, answerMs: metrics.ms, leaderSilentMs }),
+      answers: definedOf({ pingMs: ping?.ms, readMs: confirmed?.ms, answerMs: metrics.ms, ...wait }),
     };
     onReading(reading, index);
   }

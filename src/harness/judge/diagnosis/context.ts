@@ -111,19 +111,18 @@ export function buildDiagnosisContext(whole: Timeline, limits: Thresholds): Diag
 
 function observeMember(info: MemberInfo, { samples: all, machine, events = [] }: Timeline): ObservedMember {
   // Subtract etcdmark's own lag, which would otherwise look like a slow member.
-  const lagAt = (t: number, spanS = 0): number =>
+  const lagAt = (t: number): number =>
     Math.max(
       0,
-      ...machine.filter((sample) => sample.t >= t - spanS - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs),
+      ...machine.filter((sample) => sample.t >= t - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs),
     );
   const samples = all
     .filter(({ member }) => member === info.name)
     .map((sample) => {
-      const { t, answerMs, readMs, statusMs, silentMs, leaderSilentMs } = sample;
+      const { t, answerMs, readMs, statusMs, silentMs } = sample;
       const lagMs = lagAt(t);
       const without = (ms: number | undefined): number | undefined => (ms === undefined ? ms : Math.max(0, ms - lagMs));
       return {
-        ...(leaderSilentMs !== undefined && { lagMs: lagAt(t, leaderSilentMs / 1_000) }),
         ...sample,
         answerMs: answerMs === null ? null : Math.max(0, answerMs - lagMs),
         ...definedOf({ readMs: without(readMs), statusMs: without(statusMs), silentMs: without(silentMs) }),

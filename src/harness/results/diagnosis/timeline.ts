@@ -25,7 +25,7 @@ export interface MemberSample {
   readonly readMs?: number;
   /** The longest wait for a linearizable read while the member was watched as the leader. */
   readonly leaderSilentMs?: number;
-  /** The longest delay of etcdmark's own process during that wait. */
+  /** The part of that wait that delays of etcdmark's own process may have caused. */
   readonly lagMs?: number;
   /** An upper bound for the longest WAL fsync, in a sample without `syncs`. */
   readonly longestSyncMs?: number;

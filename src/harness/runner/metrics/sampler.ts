@@ -4,8 +4,6 @@ import { type Interrupt, onInterrupt } from '../../../common/platform/interrupt.
 import type { Reading } from '../../cluster/metrics/readings.ts';
 import { INTERVAL_MS, sampleMembers, type SamplerOptions } from '../../cluster/metrics/sampler.ts';
 import { MemberLog } from './member-log.ts';
-import { MIN_SILENCE_MS } from '../../cluster/metrics/leader-watch.ts';
-import { watchLag } from './lag.ts';
 
 const PROBE_OPTIONS = {
   // The latency of these calls is split into network and queueing time, so neither a commit nor a metrics scrape may delay
@@ -42,7 +40,6 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
   const log = new MemberLog(startMs, processorsPerMember);
   const endpoints = control.endpoints.map(({ text }) => text);
   const firstRoundMs = clock.nowMs() + ROUND_MS;
-  const lag = watchLag(clock);
   const termReads = new Map<string, Promise<void>>();
   // No metric has the term. If it cannot be read, etcd's counter of leader changes stands in.
   const readTerm = async (member: string, endpoint: string): Promise<void> => {
@@ -58,9 +55,8 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
     ...PROBE_OPTIONS,
     endpoints,
     onReading: (reading, index) => {
-      const { member, answers: { leaderSilentMs = 0 } = {} } = reading;
-      const own = leaderSilentMs >= MIN_SILENCE_MS && { lagMs: lag.longestMs(leaderSilentMs + INTERVAL_MS) };
-      record({ ...reading, answers: { ...reading.answers, ...own } }, log);
+      const { member } = reading;
+      record(reading, log);
       const endpoint = endpoints[index];
       if (endpoint !== undefined && log.needsTerm(member)) termReads.set(member, readTerm(member, endpoint));
     },
@@ -79,7 +75,6 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
     timer.cancel();
     return (stopping ??= sampler
       .finish()
-      .finally(() => lag.stop())
       .then(() => Promise.all(termReads.values()))
       .finally(stopListening)
       .then(endRound));

@@ -1,14 +1,19 @@
 /** The target of the commands that a task suggests. */
 import { resolve } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
-import { DEFAULT_ENDPOINT, type ConnectionSettings } from '../cluster/control/settings.ts';
+import { DEFAULT_ENDPOINT, type ConnectionSettings } from './control/settings.ts';
 import type { CommandTarget } from '../results/commands.ts';
-import type { TaskContext } from './context.ts';
+
+interface Presets {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** The flags that a variable or the settings file supplied. */
+  readonly presetFlags?: readonly string[] | undefined;
+}
 
 /** `settings` are those that the task connected with, from `connectionSettings` or `clusterSettings`. */
 export function commandTarget(
   settings: ConnectionSettings,
-  { env, presetFlags = [] }: Pick<TaskContext, 'env' | 'presetFlags'>,
+  { env, presetFlags = [] }: Presets,
 ): CommandTarget {
   const { endpoints = [DEFAULT_ENDPOINT], caCert, cert, key, user, password } = settings;
   // A flag with only the name would override the variable or setting that also has the password.
