@@ -131,7 +131,7 @@ export const API_ERRORS = {
 
 export type ApiErrorName = keyof typeof API_ERRORS;
 
-/** An error that a client receives as a gRPC status. `name` is its row in the table, or 'other'. */
+/** An error that a client receives as a gRPC status. `name` is its key in `API_ERRORS`, or 'other'. */
 export class ApiError extends Error {
   override readonly name: ApiErrorName | 'other';
   readonly code: GrpcCode;

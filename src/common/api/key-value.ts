@@ -137,7 +137,7 @@ export function writeKey(key: ByteString | ByteSource, into: Uint8Array, offset:
   return typeof key === 'string' ? writeByteString(key, into, offset) : writeBytes(key, into, offset);
 }
 
-/** Writes a ByteString. Throws if a character is above 255, which is a bug of the caller. */
+/** Writes a ByteString. Throws if a character is above 255, which is a bug in the caller. */
 function writeByteString(text: ByteString, into: Uint8Array, offset: number): number {
   let seen = 0;
   for (let i = 0; i < text.length; i++) {

@@ -33,7 +33,7 @@ const lock = '/v3lockpb.Lock/';
 const election = '/v3electionpb.Election/';
 const health = '/grpc.health.v1.Health/';
 
-/** By method name. Where two services have a method of one name, the service's name is part of it. */
+/** All RPCs, keyed by method name. If two services have a method with the same name, the key includes the service. */
 export const METHODS = {
   range: unary(kv + 'Range', 'RangeRequest', 'RangeResponse'),
   put: unary(kv + 'Put', 'PutRequest', 'PutResponse'),
@@ -109,7 +109,7 @@ export const METHODS = {
 
 export type MethodName = keyof typeof METHODS;
 
-/** The names of the methods that stream as `S` says. */
+/** The names of the methods whose streaming mode is `S`. */
 export type MethodsThat<S extends Streaming> = {
   [M in MethodName]: (typeof METHODS)[M]['streaming'] extends S ? M : never;
 }[MethodName];

@@ -14,7 +14,7 @@ export class DecodeError extends Error {
 const TWO_32 = 4294967296;
 const scratch = new DataView(new ArrayBuffer(8));
 
-/** The number of bytes that `value` takes. */
+/** The size of `value` in bytes when encoded as a varint. */
 export function varintSize(value: number): number {
   if (value < 0) return 10;
   if (value < 0x80) return 1;
@@ -67,7 +67,10 @@ function writeHalves(low: number, high: number, into: Uint8Array, offset: number
   return writeVarint(low >>> 0, into, offset);
 }
 
-/** Joins two halves to a signed 64-bit integer: exact within ±(2^53 - 1), ±2^53 beyond (see `Scalars` in `schema.ts`). */
+/**
+ * Combines two 32-bit halves into a signed 64-bit integer: exact within ±(2^53 - 1), ±2^53 beyond (see `Scalars` in
+ * `schema.ts`).
+ */
 function int64FromHalves(low: number, high: number): number {
   const value = (high | 0) * TWO_32 + (low >>> 0);
   if (value > 9007199254740991) return 9007199254740992;
@@ -101,7 +104,7 @@ const WIRE_START_GROUP = 3;
 const WIRE_END_GROUP = 4;
 export const WIRE_FIXED32 = 5;
 
-/** The reader only skips groups. No message of etcd has one, so deeply nested groups are an attack. */
+/** The nesting limit for protobuf groups, which the reader skips. etcd uses no groups, so deep nesting is malicious. */
 const MAX_GROUP_DEPTH = 32;
 
 /**
@@ -132,7 +135,7 @@ export class Reader<B extends Uint8Array = Uint8Array> {
     this.end = end;
   }
 
-  /** Starts on another message, so that one reader can be used for many. */
+  /** Points the reader at another message, so that the reader can be reused. */
   reset(bytes: B, start = 0, end = bytes.length): void {
     checkBounds(bytes, start, end);
     this.bytes = bytes;
@@ -156,7 +159,7 @@ export class Reader<B extends Uint8Array = Uint8Array> {
     return tag;
   }
 
-  /** The length before the value of a `bytes`, `string` or message field. The value lies within `end`. */
+  /** Reads the length prefix of a `bytes`, `string` or message field. Throws if the value would extend past `end`. */
   length(): number {
     const first = this.pos < this.end ? this.bytes[this.pos]! : 0x80;
     let length = first;
@@ -333,7 +336,7 @@ export function wireTypeOf(type: string): number {
   }
 }
 
-/** The tag before each value of a field: field number and wire type. For repeated scalars it is that of the unpacked form. */
+/** The tag before each value of a field: field number and wire type. Repeated scalars get the unpacked tag. */
 export function tagOf<M extends MessageName>(message: M, field: keyof Schema[M] & string): number {
   const [number, type] = (SCHEMA[message] as Readonly<Record<string, FieldRow>>)[field]!;
   return ((number << 3) | wireTypeOf(type.replace(/\[\]$|\?$/, ''))) >>> 0;

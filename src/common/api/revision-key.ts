@@ -6,7 +6,7 @@
 export const REVISION_KEY_BYTES = 17;
 const TWO_32 = 2 ** 32;
 const SEPARATOR = 0x5f;
-/** Follows the key of a tombstone. */
+/** The byte appended to a revision key to mark a tombstone. */
 const TOMBSTONE_MARK = 0x74;
 
 /** Writes 17 bytes, or 18 for a tombstone, at `offset` and returns the offset after them. */

@@ -14,10 +14,10 @@ import type { ByteString } from '../base/bytes.ts';
 /**
  * The scalar types and what they are in TypeScript.
  *
- * A 64-bit integer is a `number` where the server makes the value: every revision, count, Raft term and index is at most
- * 2^53 - 1, and the code that makes it asserts that. A client may send any 64-bit value. The decoder turns values beyond
- * ±(2^53 - 1) into ±2^53, which is still greater (or less) than every value that the server makes and never equal to one.
- * None of these fields is sent back to the client. Ids are sent back, so they are lossless bigints.
+ * A 64-bit integer is a `number` where the server generates the value: every revision, count, Raft term and index is at
+ * most 2^53 - 1, and the generating code asserts that. A client may send any 64-bit value. The decoder clamps values
+ * beyond ±(2^53 - 1) to ±2^53, which is still strictly greater (or less) than every server-generated value. None of
+ * these fields is echoed to the client. IDs are echoed, so they are lossless bigints.
  */
 export interface Scalars {
   /** Bytes that are compared: keys, range ends, lock names. */

@@ -1,6 +1,6 @@
-/** Ways to allocate less on hot paths: objects that are used again, and small byte arrays cut from large ones. */
+/** Object pools and slab allocation, which reduce allocations on hot paths. */
 
-/** Unused objects. `take` returns the one given last, because the processor's caches probably still hold it. */
+/** A pool of reusable objects. `take` is LIFO, because the newest object is probably still in the CPU cache. */
 export class FreeList<T> {
   private readonly items: (T | undefined)[] = [];
   private count = 0;
@@ -20,14 +20,14 @@ export class FreeList<T> {
 
 export interface SlabSizes {
   readonly slabBytes: number;
-  /** A larger piece gets memory of its own. It would waste the end of a slab, or keep a whole slab in memory. */
+  /** Larger arrays are allocated separately, because they would waste the end of a slab or keep a whole slab alive. */
   readonly largestPieceBytes: number;
 }
 
 /**
- * Cuts small byte arrays from large ones, because an allocation costs some hundred nanoseconds and gives the garbage
- * collector one more object. A slab stays in memory as long as any piece of it, so use one slab for pieces that are dropped
- * at about the same time.
+ * A slab allocator for small byte arrays. A separate allocation costs a few hundred nanoseconds and adds garbage
+ * collection work. A slab stays in memory while any slice of it is referenced, so share a slab only between arrays with
+ * similar lifetimes.
  */
 export class Slab<Bytes extends Uint8Array> {
   private readonly sizes: SlabSizes;
@@ -35,7 +35,7 @@ export class Slab<Bytes extends Uint8Array> {
   private slab: Bytes;
   private used: number;
 
-  /** Allocates no slab before the first piece is taken. */
+  /** The first slab is allocated lazily, by `take`. */
   constructor(sizes: SlabSizes, allocate: (bytes: number) => Bytes) {
     this.sizes = sizes;
     this.allocate = allocate;
@@ -51,7 +51,7 @@ export class Slab<Bytes extends Uint8Array> {
       this.slab = this.allocate(slabBytes);
       this.used = 0;
     }
-    // The cast holds: a subarray of a Buffer is a Buffer.
+    // The cast is safe: a subarray of a Buffer is a Buffer.
     return this.slab.subarray(this.used, (this.used += length)) as Bytes;
   }
 }

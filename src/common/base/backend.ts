@@ -22,7 +22,7 @@ export const BUCKETS = [
   'authRoles',
 ] as const;
 
-/** Every bucket except that of the revisions. `commit` writes the consistent index and its term to `meta`. */
+/** Every bucket except the revision bucket. `commit` writes the consistent index and its term to `meta`. */
 export type Bucket = (typeof BUCKETS)[number];
 
 /** `main` counts the requests that changed something, `sub` the changes within one request. */
@@ -69,7 +69,7 @@ export interface Backend {
   readonly flushedIndex: number;
   /** Called after a commit was written and synced. */
   onCommitted: ((durationMs: number) => void) | undefined;
-  /** Called after `flushedIndex` has risen. */
+  /** Called after `flushedIndex` has advanced. */
   onFlushed: ((flushedIndex: number) => void) | undefined;
   /** Called once if writing fails. The backend cannot go on, so the member must stop. */
   onFailed: ((error: Error) => void) | undefined;
@@ -105,9 +105,9 @@ export interface BackendSnapshot {
 }
 
 export interface BackendBackup {
-  /** Gets the next block. There is none after the last one, which is the SHA-256 of all others. */
+  /** Passes the next block to `receive`, or undefined at the end. The last block is the SHA-256 of all others. */
   next(receive: (error: Error | undefined, block: BackupBlock | undefined) => void): void;
-  /** Must always be called, also after an error and before the end. */
+  /** Must always be called, even after an error or if the backup was not read to the end. */
   close(): void;
 }
 

@@ -6,7 +6,7 @@
 /** A string in which every character code is one byte (0 to 255). */
 export type ByteString = string;
 
-/** Bytes that are produced when they are written, always the same ones. */
+/** Bytes that are generated on demand. Every `writeTo` call must produce the same bytes. */
 export interface ByteSource {
   readonly length: number;
   writeTo(into: Uint8Array, offset: number): void;

@@ -1,4 +1,4 @@
-/** The clock that code is given. The real one is in `platform/`, the tests and the simulator have others. */
+/** The injectable clock interface. The real clock is in `platform/`; tests and the simulator provide their own. */
 
 /** A pending callback. `cancel` does nothing after it has run. */
 export interface Timer {
@@ -15,9 +15,8 @@ export interface Clock {
   /** Calls `callback` once, right after the current turn of the event loop. */
   soon(callback: () => void): void;
   /**
-   * Calls `callback` once in a later turn, after the callbacks of `soon` that are waiting by then. Long work that runs in
-   * small steps uses it to delay other work as little as possible. The wait is limited to a few turns, so that the work also
-   * proceeds under load.
+   * Calls `callback` once in a later event loop turn, after all pending `soon` callbacks. Long-running incremental
+   * tasks use this to yield to other work. The wait is limited to a few turns, so that they do not starve under load.
    */
   afterOthers(callback: () => void): void;
 }

@@ -1,5 +1,6 @@
 /**
- * CRC-32C (Castagnoli), the checksum of etcd's WAL and HashKV: reflected polynomial 0x82f63b78, computed by slicing by eight.
+ * CRC-32C (Castagnoli), the checksum of etcd's WAL and HashKV: reflected polynomial 0x82f63b78, computed with the
+ * slicing-by-8 algorithm.
  *
  * Source: RFC 3720 appendix B.4; Kounavis and Berry, "A systematic approach to building high performance
  * software-based CRC generators" (2005).

@@ -3,7 +3,7 @@ export function definedOf<T extends object>(members: T): { [K in keyof T]?: Excl
   return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined)) as never;
 }
 
-/** The same keys with other values, without the keys for which `map` gives undefined. */
+/** Maps the values of a record, and omits the keys for which `map` returns undefined. */
 export function mapDefined<Key extends string, From, To>(
   record: Readonly<Partial<Record<Key, From>>>,
   map: (value: From, key: Key) => To | undefined,

@@ -1,6 +1,6 @@
 /**
- * The disk that code is given. The real one is in `platform/`; the tests and the simulator have recording, faulty and
- * simulated ones. Every call is synchronous and throws `DiskError`.
+ * The injectable disk interface. The real disk is in `platform/`; tests and the simulator provide recording,
+ * fault-injecting and simulated disks. Every call is synchronous and throws `DiskError` on failure.
  *
  * The bytes of a file are durable after `datasync` or `sync` of that file. The name of a created, renamed or removed file is durable after
  * `syncDirectory` of its directory. Nothing else survives a power failure.
@@ -9,7 +9,7 @@ import { OperationError } from './errors.ts';
 
 /**
  * - `read`: an existing file, for reading only.
- * - `read-uncached`: the same, past the kernel's cache. Fails with `EINVAL` if the filesystem cannot do that.
+ * - `read-uncached`: like `read`, bypassing the page cache. Fails with `EINVAL` if the filesystem cannot do that.
  * - `create`: a new file, for reading and writing. Fails with `EEXIST` if the name exists, even as a dangling link.
  * - `read-write`: an existing regular file, for reading and writing. Fails with `ELOOP` if the name is a symbolic link.
  */
@@ -33,7 +33,7 @@ export interface Disk {
   rename(from: string, to: string): void;
   /** Removes a file. Fails with `ENOENT` if it does not exist. */
   remove(path: string): void;
-  /** Makes changes of the names in a directory durable. */
+  /** Fsyncs a directory, which makes created, renamed and removed entries durable. */
   syncDirectory(directory: string): void;
   /** Follows symbolic links. Returns undefined if the name does not exist. */
   stat(path: string): FileFacts | undefined;

@@ -1,6 +1,9 @@
 import { withoutSecrets } from './secrets.ts';
 
-/** A short piece of a user's file that is safe to show. Old versions of etcd log the password of a slow login. */
+/**
+ * Returns a short excerpt of a user's file with secrets redacted. Old etcd versions log the password of a slow
+ * authentication request.
+ */
 export function excerptOf(text: string): string {
   const safe = withoutSecrets(text.slice(0, 1_000))
     .replace(/((?:password|token|secret|\bvalue)\\?"? ?[:=]) ?(?:"(?:[^"\\]|\\.)*"?|\S+)/gi, '$1HIDDEN')

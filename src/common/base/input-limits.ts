@@ -18,7 +18,7 @@ export const INPUT_LIMITS = {
   duration: { what: 'the duration of a run, probe or other measurement', max: 7 * DAY_S, unit: 'seconds' },
   yamlFile: { what: 'a YAML file, such as a profile', max: MIB, unit: 'bytes' },
   depth: { what: 'nesting in YAML and JSON', max: 64, unit: 'levels' },
-  /** More than the longest run of any release has. */
+  /** More entries than the result file of the longest run contains, in any release. */
   json: { what: 'objects and arrays in one JSON file', max: 4_000_000, unit: 'entries' },
   mapping: { what: 'one mapping in YAML', max: 10_000, unit: 'keys' },
   aliases: { what: 'one anchor in YAML', max: 100, unit: 'uses' },
@@ -35,7 +35,7 @@ export const INPUT_LIMITS = {
   /** Ten times the highest rate of one generator process on a fast machine. */
   rate: { what: 'the rate of one source', max: 2_000_000, unit: 'per second' },
   storedResult: { what: 'a stored result', max: 512 * MIB, unit: 'bytes' },
-  /** A few hundred answers of etcd, or one of an apiserver with some thousand custom resources. */
+  /** Enough for a few hundred etcd scrapes, or one kube-apiserver scrape with a few thousand custom resources. */
   metrics: { what: 'relevant series in saved metrics or kube-apiserver metrics', max: 200_000, unit: 'lines' },
   /** Without etcd_server_id, each scrape counts as a member. */
   members: { what: 'the members in saved metrics', max: 1_000, unit: 'members' },
@@ -45,16 +45,16 @@ export const INPUT_LIMITS = {
   plannedBytes: { what: 'the objects and history at the end of a plan', max: 1_024 * GIB, unit: 'bytes' },
   plannedWrites: { what: 'the writes at the end of a plan', max: 2_000_000, unit: 'per second' },
   fioJobs: { what: 'the jobs in one fio output file', max: 1_000, unit: 'jobs' },
-  /** etcd sends some hundred KiB. Each byte can become a hundred in memory. */
+  /** etcd's profiles are a few hundred KiB. Parsing can expand them a hundredfold in memory. */
   goProfile: { what: 'an uncompressed Go profile', max: 2 * MIB, unit: 'bytes' },
   backup: { what: 'the uncompressed size of a compressed backup', max: 32 * GIB, unit: 'bytes' },
-  /** A support bundle of Talos has some hundred files and some ten MiB for each node. */
+  /** A Talos support bundle has a few hundred files and tens of MiB per node. */
   zippedLogs: { what: 'the uncompressed size of a log archive', max: 4 * GIB, unit: 'bytes' },
   zippedFiles: { what: 'the files in a log archive', max: 50_000, unit: 'files' },
   textFile: { what: 'any other text file', max: 32 * MIB, unit: 'bytes' },
 } as const satisfies Record<string, InputLimit>;
 
-/** `32 MiB`, `7 days`, `100,000 watches`. */
+/** Formats a limit, for example `32 MiB`, `7 days` or `100,000 watches`. */
 export function limitText({ max, unit }: InputLimit): string {
   if (unit === 'seconds') return `${max / DAY_S} days`;
   if (unit !== 'bytes') return `${max.toLocaleString('en-US')} ${unit}`;
@@ -62,7 +62,7 @@ export function limitText({ max, unit }: InputLimit): string {
   return max >= MIB ? `${max / MIB} MiB` : `${max / KIB} KiB`;
 }
 
-/** `name` is the file or flag. Throws UsageError. */
+/** Throws UsageError if `value` exceeds the limit. `name` identifies the file or flag in the message. */
 export function assertWithin(limit: InputLimit, value: number, name: string): void {
   if (value > limit.max) throw new UsageError(`${name} is over the limit of ${limitText(limit)} for ${limit.what}`);
 }

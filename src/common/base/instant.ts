@@ -1,11 +1,11 @@
 /* eslint-disable no-restricted-globals -- these convert a given time and read no clock */
 
-/** Milliseconds since 1970 of a time in ISO 8601. */
+/** Parses an ISO 8601 timestamp into milliseconds since the Unix epoch. */
 export function instantMs(text: string): number {
   return Date.parse(text);
 }
 
-/** ISO 8601 in UTC; empty for a number that is no time. */
+/** Formats a timestamp as ISO 8601 in UTC. Returns an empty string if `ms` is not a valid time. */
 export function instantText(ms: number): string {
   return new Date(ms).toJSON() ?? '';
 }

@@ -1,5 +1,5 @@
 /**
- * The network that code is given. A duplex is a TCP socket, a TLS socket or an in-memory connection.
+ * The injectable network interface. A duplex is a TCP socket, a TLS socket or an in-memory connection.
  *
  * Buffers are not copied. A chunk passed to `onData` is valid only during that call. Bytes passed to `write` are sent in
  * order, and the last `pendingBytes` of them must not be changed yet.
@@ -13,7 +13,7 @@ export interface DuplexHandler {
   onDrain(): void;
   /** The other end will send nothing more. */
   onEnd(): void;
-  /** The last event: both directions are closed. `error` is undefined after a regular end. */
+  /** The last event: both directions are closed. `error` is undefined after a clean close. */
   onClose(error: Error | undefined): void;
 }
 
@@ -41,7 +41,9 @@ export interface Address {
 /** Opens connections. A duplex may be written to before it is connected. A failure to connect is reported by `onClose`. */
 export interface Network {
   connect(address: Address, onConnected: () => void): Duplex;
-  /** Accepts connections until the listener is closed. `onReady` gets the bound address, or the error if there is none. */
+  /**
+   * Accepts connections until the listener is closed. `onReady` gets the bound address, or the error if binding failed.
+   */
   listen(
     address: Address,
     onConnection: (duplex: Duplex, remoteAddress: string) => void,

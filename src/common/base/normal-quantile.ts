@@ -26,7 +26,7 @@ function tailQuantile(q: number): number {
   return polynomial(C, q) / (polynomial(D, q) * q + 1);
 }
 
-/** `coefficients` start with that of the highest power. */
+/** Evaluates a polynomial. `coefficients` are ordered from the highest power down. */
 function polynomial(coefficients: readonly number[], x: number): number {
   let value = 0;
   for (const coefficient of coefficients) value = value * x + coefficient;

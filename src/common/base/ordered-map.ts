@@ -1,11 +1,11 @@
 /**
- * A map that is ordered by the bytes of its keys. It is a B+tree whose nodes are flat arrays, so the garbage collector has
- * only some ten thousand objects more to visit for a million keys. Inner nodes store how many entries are below each child,
- * so counting a range costs no more than finding its two ends.
+ * A map that is ordered by the bytes of its keys. It is a B+tree whose nodes are flat arrays, so a million keys add
+ * only tens of thousands of objects for the garbage collector to trace. Inner nodes store how many entries are below
+ * each child, so counting a range costs no more than finding its two ends.
  */
 import type { ByteString } from './bytes.ts';
 
-/** The most entries of a leaf and the most children of an inner node. */
+/** The maximum number of entries in a leaf, and of children in an inner node. */
 const CAPACITY = 64;
 /** A smaller node is merged with a neighbour if both fit into one node. */
 const SPARSE = CAPACITY / 4;

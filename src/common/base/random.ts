@@ -12,7 +12,7 @@ export interface Random {
   float(): number;
   /** A whole number in [0, bound), for 0 < bound ≤ 2^53. */
   below(bound: number): number;
-  /** A new independent stream. With one stream each, a change in one consumer does not change another's numbers. */
+  /** Returns an independent generator. Give each consumer its own, so that changing one does not affect the others. */
   fork(): Random;
 }
 

@@ -1,4 +1,4 @@
-/** Says what is wrong with a value in a user's file, where its schema has no words of its own. */
+/** Default validation messages for users' files, used where the schema defines no custom message. */
 import type { z } from 'zod';
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -13,7 +13,7 @@ const TYPES: Readonly<Record<string, string>> = {
 
 const COUNTED: Readonly<Record<string, string>> = { string: ' characters', array: ' entries' };
 
-/** For the option `error` of `safeParse`. The text follows the name of the key. */
+/** An error map for the `error` option of Zod's `safeParse`. The message is printed after the key's name. */
 export function mistakeText(issue: z.core.$ZodRawIssue): string {
   const { input } = issue;
   if (input === undefined) return 'missing';

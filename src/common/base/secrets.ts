@@ -1,14 +1,20 @@
-/** Keeps secrets out of errors, logs and reports. Found by their form, so that no caller must know them. */
+/** Redacts secrets from errors, logs and reports. Secrets are matched by pattern, so callers need not know them. */
 
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[^]*?-----END [A-Z ]*PRIVATE KEY-----|[^]*)/g;
-/** `scheme://user:password@`; not the `/@` of a package's path. The scheme is looked at last, so that a long word takes linear time. */
+/**
+ * Matches `scheme://user:password@`, but not the `/@` in a scoped package's path. The scheme is checked with a
+ * lookbehind, so that matching a long word takes linear time.
+ */
 const URL_WITH_USER = /(:\/\/)(?<=[a-z][a-z0-9+.-]*:\/\/)(?!\/)[^\s"']*[^\s"'/]@/gi;
 /** `user:password@host:port`. */
 const USER_BEFORE_HOST = /(^|[\s"'=,])([^\s"'=,:/@]+):[^\s"'/][^\s"']*@(?=[\w.[\]:-]+:\d)/g;
-/** `user=name:password` in a side of a gate. Once it is hidden, a quote after it is no part of it. */
+/**
+ * Matches `user=name:password` in a gate's --baseline or --candidate. Skips an already redacted password that is
+ * followed by a quote, so that the quote is kept.
+ */
 const USER_WORD = /(\buser=[^\s:]*):(?!PASSWORD['"])\S+/g;
 
-/** `API_TOKEN=value` in a side of a gate. */
+/** Matches a secret environment variable, such as `API_TOKEN=value`, in a gate's --baseline or --candidate. */
 const SECRET_VARIABLE = /\b([A-Z0-9_]*(?:PASSWORD|SECRET|_TOKEN|_KEY))=[^\s'"]+/g;
 /** etcd's flags that take a secret. A discovery URL contains its token. */
 const SECRET_FLAG_NAME = '(?<![\\w-])--?(?:discovery(?:-password|-token|-user)?|initial-cluster-token)';

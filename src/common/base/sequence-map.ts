@@ -1,13 +1,14 @@
 /**
- * A map for keys that are rising numbers and are mostly removed soon, for example calls by their number.
+ * A map for short-lived entries with increasing integer keys, such as in-flight calls by sequence number.
  *
- * A `Map` under such use slows down the garbage collector. V8 replaces its table again and again, and each old table still
- * points to the next one for the sake of iterators. When one table has reached the old generation, all later tables and their
- * entries survive the collections of the young generation. Half of all calls did so: a collection took 2.3 ms instead of
- * 0.3 ms, and the load generator sent its requests that much later. Source: V8, src/objects/ordered-hash-table.cc, Rehash.
+ * With this access pattern, a `Map` slows down garbage collection. V8 keeps replacing the hash table, and each old
+ * table points to its successor to keep iterators valid. Once one table is promoted to the old generation, all later
+ * tables and their entries survive young-generation collections. With a `Map`, half of all calls survived: a collection
+ * took 2.3 ms instead of 0.3 ms, which delayed the load generator's requests by as much. Source: V8,
+ * src/objects/ordered-hash-table.cc, Rehash.
  */
 const MIN_SLOTS = 16;
-/** When the map becomes empty, its arrays are halved if less than this share was used since the last time. */
+/** When the map becomes empty, its arrays are halved if peak occupancy since it was last empty is below this ratio. */
 const SHRINK_BELOW = 1 / 8;
 /** The key of an empty slot. NaN equals no key, not even itself. */
 const EMPTY = NaN;
@@ -90,7 +91,7 @@ export class SequenceMap<V> {
     return this.numbers[slot] !== number && !Number.isNaN(this.numbers[slot]);
   }
 
-  /** Called when the map is empty. Gives back the memory that only a burst has needed. */
+  /** Called when the map is empty. Releases capacity left over from a burst. */
   private shrink(): void {
     if (this.values.length > MIN_SLOTS && this.maxInSlots < SHRINK_BELOW * this.values.length)
       this.resize(this.values.length / 2);
@@ -103,7 +104,8 @@ export class SequenceMap<V> {
     this.values = newSlots(slots);
     for (let from = 0; from < values.length; from++) {
       if (Number.isNaN(numbers[from])) continue;
-      // No slot is taken twice: keys in different slots of the smaller array are in different slots of the larger one.
+      // Collisions are impossible: keys in different slots of the smaller array are in different slots of the larger
+      // one.
       const slot = numbers[from]! & (slots - 1);
       this.numbers[slot] = numbers[from]!;
       this.values[slot] = values[from];

@@ -1,6 +1,6 @@
-/** Words for a POSIX shell. */
+/** Quotes, splits and edits POSIX shell command lines. */
 
-/** Quoted if the shell would change it. */
+/** Quotes an argument if it contains characters that are special to the shell. */
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
@@ -18,7 +18,7 @@ export type OptionChanges = Readonly<Record<`--${string}`, string | boolean>>;
 /** Flags without a value, which may still be followed by `true` or `false`. */
 const TOGGLES = ['details', 'force', 'json', 'quiet'];
 
-/** The same command with other options. `command` consists of words that `shellWord` has quoted. */
+/** Returns `command` with options added, replaced or removed. Its arguments must have been quoted by `shellWord`. */
 export function withOptions(command: string, changes: OptionChanges): string {
   const words: string[] = command.match(QUOTED_WORD) ?? [];
   const end = words.includes('--') ? words.indexOf('--') : words.length;
@@ -35,7 +35,10 @@ export function withOptions(command: string, changes: OptionChanges): string {
   return [...kept, ...added, ...words.slice(end)].join(' ');
 }
 
-/** The same for `--data-root`, `--dataRoot=x` and `--no-data-root`. Undefined for a word that is no flag. */
+/**
+ * Returns a normalized flag name, which is the same for `--data-root`, `--dataRoot=x` and `--no-data-root`. Returns
+ * undefined if the argument is not a flag.
+ */
 function nameOf(word: string): string | undefined {
   return /^'?--(?:no-)?([\w-]+)/.exec(word)?.[1]!.replaceAll('-', '').toLowerCase();
 }

@@ -119,7 +119,7 @@ function listInterpretations(digits: string, isWhole: boolean): string[] {
   const decimal = digits.replace(',', '.');
   if (mayBeThousands(digits)) {
     const thousands = digits.replace(/\D/, '');
-    // Programs write fractions with a point and any number of digits, but nobody writes twenty as 20,000.
+    // A point may be a decimal point with three digits after it, but `20,000` never means twenty with a decimal comma.
     if (digits.includes('.')) return isWhole ? [decimal, thousands] : [decimal];
     return isWhole || digits.endsWith('000') ? [thousands] : [decimal, thousands];
   }

@@ -22,7 +22,7 @@ import {
   VERSION,
 } from './format.ts';
 
-/** Both are valid only until the next entry is read. */
+/** A bucket entry. `key` and `value` are valid only until the next entry is read. */
 export interface BoltEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -43,11 +43,11 @@ export interface BoltReader {
   /** The entries of one bucket. A missing bucket has none. Throws BoltDamage. */
   entries(bucket: ByteString): Generator<BoltEntry, void, void>;
   /**
-   * All buckets. Read the entries of each one before you take the next. Then this also checks that every page of the file
-   * has exactly one use. Throws BoltDamage.
+   * Iterates over all buckets. Consume each bucket's entries before advancing to the next. A complete iteration also
+   * verifies that every page of the file is referenced exactly once. Throws BoltDamage.
    */
   all(): Generator<BoltBucket, void, void>;
-  /** The pages that are not free. It reads the whole file. Throws BoltDamage. */
+  /** Returns the total size of the pages in use. Reads the whole file. Throws BoltDamage. */
   inUseBytes(): number;
 }
 
@@ -58,11 +58,11 @@ export class BoltDamage extends OperationError {}
 const MAX_PAGE_RUN_BYTES = 256 * 2 ** 20;
 const MIN_PAGE_BYTES = 1024;
 const MAX_PAGE_BYTES = 64 * 1024;
-/** The free list then has its length in its first eight bytes. */
+/** If a free list page has this element count, the real count is in the first eight bytes after the page header. */
 const LONG_FREE_LIST = 0xffff;
 /** Deeper than any tree in a file that fits on a disk. */
 const MAX_DEPTH = 64;
-/** The most that is read ahead while pages follow each other. */
+/** The maximum read-ahead for sequential page reads. */
 const READ_AHEAD_BYTES = 256 * 1024;
 
 interface Meta {
@@ -73,7 +73,7 @@ interface Meta {
   readonly transaction: bigint;
 }
 
-/** A page and its further pages, whose elements are being visited. */
+/** A page that is being traversed, including its overflow pages. */
 interface OpenPage {
   readonly number: number;
   readonly bytes: Uint8Array;
@@ -82,7 +82,7 @@ interface OpenPage {
   readonly count: number;
   /** The index of the next element. */
   next: number;
-  /** Every key must be below this one. */
+  /** The exclusive upper bound for the keys in this page. */
   readonly end: Uint8Array | undefined;
 }
 
@@ -220,7 +220,7 @@ class Reader implements BoltReader {
     return { number, bytes, view, isLeaf: type === PAGE_LEAF, count, next: 0, end };
   }
 
-  /** Reads a page with its further pages and marks them as used. */
+  /** Reads a page with its overflow pages and marks them as used. */
   #page(
     number: number,
     types: number,
@@ -250,7 +250,7 @@ class Reader implements BoltReader {
     }
   }
 
-  /** Reads ahead as long as the pages follow each other. */
+  /** Reads bytes from the file, with read-ahead when access is sequential. */
   #read(position: number, length: number): Uint8Array {
     const aheadEnd = this.#aheadStart + this.#ahead.length;
     if (position < this.#aheadStart || position + length > aheadEnd) {
@@ -268,7 +268,7 @@ class Reader implements BoltReader {
   }
 }
 
-/** A small bucket has its only page in its value in the root bucket. */
+/** Opens an inline bucket: a small bucket whose only page is embedded in its entry in the root bucket. */
 function openInline(bytes: Uint8Array, bucket: ByteString): OpenPage {
   const view = viewOf(bytes);
   const isLeaf = bytes.length >= PAGE_HEADER_BYTES && view.getUint16(8, true) === PAGE_LEAF;
@@ -299,7 +299,10 @@ function leafElement(page: OpenPage, index: number): Element {
   return { key: bytes.subarray(start, keyEnd), value: bytes.subarray(keyEnd, end), isBucket };
 }
 
-/** The meta page that counts. The second one is searched at every page size, because the first may be unreadable. */
+/**
+ * Returns the newest valid meta page. Tries every page size to find the second meta page, because the first may be
+ * unreadable.
+ */
 function readMeta(file: Pick<DiskFile, 'read'>, fileBytes: number): Meta {
   const found: Meta[] = [];
   const reasons: string[] = [];

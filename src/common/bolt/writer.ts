@@ -36,9 +36,9 @@ export interface BoltOutput {
 }
 
 const PAGE_BYTES = 4096;
-/** bbolt keeps a bucket of this size in the page that names the bucket. */
+/** bbolt stores buckets up to this size inline, in the parent bucket's page. */
 const MAX_INLINE_BYTES = PAGE_BYTES / 4;
-/** etcd begins each transaction with the next higher number, which then replaces the second meta page. */
+/** The transaction ID in meta page 0. etcd's next transaction increments it, and so overwrites meta page 1. */
 const TRANSACTION = 2;
 
 /** Reads all entries once. `buckets` must be sorted by name. */
@@ -57,7 +57,7 @@ export function writeBolt(buckets: readonly BoltContent[]): BoltOutput {
   };
 }
 
-/** The pages after the meta pages. The last one is the root. Counting yields empty pages. */
+/** Yields the pages that follow the meta pages, ending with the root. Yields nothing if `builder` only counts pages. */
 function* allPages(buckets: readonly BoltContent[], builder: PageBuilder): Generator<Uint8Array, void, void> {
   const roots: BoltEntry[] = [];
   for (const { name, entries } of buckets) {
@@ -75,10 +75,10 @@ function* allPages(buckets: readonly BoltContent[], builder: PageBuilder): Gener
   yield* builder.take();
 }
 
-/** Numbers the pages, and makes them if it is writing. */
+/** Assigns page numbers. With `isWriting`, also serializes the pages. */
 class PageBuilder {
   nextPage = META_PAGES;
-  /** How many pages the last one consists of. */
+  /** The number of pages that the last finished node occupies, including overflow pages. */
   lastPages = 0;
   readonly #isWriting: boolean;
   #finished: Uint8Array[] = [];
@@ -110,10 +110,10 @@ class PageBuilder {
 
 const NO_PAGES: readonly Uint8Array[] = [];
 
-/** A tree that grows at its right edge. It keeps one unfinished page for each level. */
+/** A B+tree that is built by appending keys in order. It keeps one unfinished page per level. */
 class Tree {
   readonly #pages: PageBuilder;
-  /** The first one is the leaf. */
+  /** The unfinished node at each level, starting with the leaf. */
   readonly #levels: Node[] = [new Node(true)];
 
   constructor(pages: PageBuilder) {
@@ -124,7 +124,7 @@ class Tree {
     this.#add(0, key, value, flags);
   }
 
-  /** Finishes the tree and returns the value that stands for it in the root bucket. */
+  /** Finishes the tree and returns the value of its entry in the root bucket. */
   end(maxInlineBytes: number): Uint8Array {
     const leaf = this.#levels[0]!;
     if (this.#levels.length === 1 && leaf.sizeBytes <= maxInlineBytes) {
@@ -199,7 +199,7 @@ class Node {
   clear(): void {
     this.#elements.length = 0;
     this.#dataBytes = 0;
-    // A single large value must not keep its memory for the rest of the file.
+    // Release a buffer that grew to hold one large value.
     if (this.#data.length > 16 * PAGE_BYTES) this.#data = new Uint8Array(PAGE_BYTES);
   }
 

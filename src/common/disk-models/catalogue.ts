@@ -72,7 +72,7 @@ function gp2(sizeGiB: number): DiskModel {
   };
 }
 
-/** Applies the defaults for what a name omits: 3,000 IOPS, or 100 GiB if performance depends on size. */
+/** Fills in the values that a volume name omits: 3,000 IOPS, or 100 GiB if performance depends on size. */
 function volumeWithDefaults(type: VolumeType, given: Partial<Volume> = {}): Volume {
   return sizedVolume(type, { sizeGiB: 100, iops: 3000, mibPerS: 0 }, given);
 }
@@ -391,8 +391,8 @@ function parseVolumeModel(text: string): DiskModel | undefined {
 }
 
 /**
- * Applies a name's details to any other model. Size does not affect performance. IOPS and throughput can be set unless the disk is sold in
- * fixed tiers.
+ * Applies the suffixes of a volume name, such as `:6000iops`, to a model that is not in `MODEL_BUILDERS`. Size does not
+ * affect performance. IOPS and throughput can be set unless the disk is sold in fixed tiers.
  */
 function withStatedLimits(kind: string, details: readonly string[]): DiskModel | undefined {
   const model = namedModel(kind);

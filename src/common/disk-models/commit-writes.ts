@@ -13,8 +13,8 @@ export const MAX_WRITE_PAGES = 64;
 const REWRITTEN_PAGES = [1, 1, 1, 1];
 
 /**
- * Returns the writes of a commit with `bytes` of new data. They fill the gaps left by the last compaction, which are wider under a heavier
- * workload.
+ * Returns the size in pages of each write in a commit with `bytes` of new data. The writes fill the runs of free pages
+ * left by the last compaction, which are longer under a heavier workload.
  */
 export function commitPages(bytes: number, pageBytes = PAGE_BYTES): number[] {
   const pages = Math.ceil((bytes * LEAF_BYTES_PER_BYTE) / pageBytes);
@@ -29,7 +29,7 @@ export interface Size {
   readonly pages: number;
 }
 
-/** The mean of `commitPages`. */
+/** Returns the mean number of writes and pages in a commit, as a continuous approximation of `commitPages`. */
 export function commitSize(bytes: number): Size {
   const pages = (bytes * LEAF_BYTES_PER_BYTE) / PAGE_BYTES;
   const writes = Math.max(Math.sqrt(pages), pages / MAX_WRITE_PAGES);

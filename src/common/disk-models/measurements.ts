@@ -70,7 +70,7 @@ const MEASUREMENTS: readonly (readonly [products: readonly string[], PublishedMe
   [['sd-card'], { typicalMs: [1.3], pattern: 'append', method: 'fio with fdatasync', source: SD_CARD }],
 ];
 
-/** `name` is that of a built-in model, with or without a size and limits. */
+/** Returns the measurements for a built-in model. Any size or limits in `name` are ignored. */
 export function publishedMeasurements(name: string): PublishedMeasurement[] {
   const [product = ''] = name.split(':');
   return MEASUREMENTS.filter(([products]) => products.includes(product)).map(([, measurement]) => measurement);

@@ -71,8 +71,8 @@ export interface QuantilePoint {
 }
 
 /**
- * A token bucket. The limit is `burstPerS` while there are credits and `baselinePerS` when they are used up. Credits come back
- * at the baseline rate, up to `credits`.
+ * A token bucket. The limit is `burstPerS` while there are credits and `baselinePerS` when they are used up. Credits
+ * refill at the baseline rate, up to `credits`.
  */
 export interface LimitModel {
   readonly unit: 'writes' | 'bytes';

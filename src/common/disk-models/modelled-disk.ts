@@ -67,8 +67,8 @@ interface Sleeper {
 /** The intended busy-wait time at the end of each sleep. */
 const SPIN_MS = 0.015;
 /**
- * The sleeper learns the oversleep that 30% of its waits stay below. A higher share would include waits of a preempted thread,
- * which say nothing about the timer, and the thread would then wake too early and spin on a busy machine.
+ * The quantile of observed oversleep that the sleeper compensates for. A higher quantile would include preemption
+ * delays, which are unrelated to the timer, so on a busy host the thread would wake too early and spin.
  */
 const OVERSLEEP_QUANTILE = 0.3;
 /** The adjustment to the oversleep estimate after each sleep. */

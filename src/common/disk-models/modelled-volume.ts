@@ -54,12 +54,15 @@ export function modelledVolume(given: DiskModel): ModelledVolume {
   };
 }
 
-/** Charges every limit, and returns when all have admitted the request. */
+/** Charges a request to every rate limit, and returns the time at which all of them have admitted it. */
 type Admit = (nowMs: number, cost: Readonly<Record<LimitModel['unit'], number>>) => number;
 /** Returns the earliest start time of an fsync that is due at `nowMs`. */
 type StartDelay = (nowMs: number, random: Random) => number;
 
-/** Replaces latencies that include waits for a rate limit by that limit, so that the waits follow the simulated workload. */
+/**
+ * If the measured latencies include throttling, replaces them with the unthrottled latency and an explicit IOPS limit,
+ * so that throttling depends on the simulated workload.
+ */
 function withoutThrottling(model: DiskModel): DiskModel {
   const { unthrottledSyncMs, iops } = model.volume ?? {};
   if (unthrottledSyncMs === undefined || iops === undefined) return model;
@@ -72,7 +75,10 @@ function withoutThrottling(model: DiskModel): DiskModel {
   };
 }
 
-/** Charges the limits with the backend commits that follow from the WAL's writes. The pause counts from the end of a commit. */
+/**
+ * Simulates the backend commits that result from WAL writes, and charges them to the rate limits. The commit interval
+ * starts when the previous commit ends.
+ */
 function createCommits(admit: Admit): (nowMs: number, walBytes: number) => void {
   const pauseMs = 1000 / BACKEND_COMMITS_PER_S;
   let dueMs: number | undefined;
@@ -174,7 +180,7 @@ export function modelQuantileMs({ latency }: DiskModel, q: number): number {
   return bodyMs(high);
 }
 
-/** Interpolates between the points on a logarithmic scale, because latencies differ by factors. */
+/** Interpolates between the points on a logarithmic scale, because latencies span orders of magnitude. */
 function quantileAt(points: readonly QuantilePoint[], q: number): number {
   const above = points.findIndex((point) => point.q >= q);
   const high = points[above === -1 ? points.length - 1 : above];
@@ -208,7 +214,7 @@ export function tokenBucket({ baselinePerS, burstPerS, credits: capacity }: Limi
       if (capacity > 0) {
         filledMs ??= atMs;
         const filled = Math.min(capacity, credits + ((atMs - filledMs) * baselinePerS) / 1000);
-        // Missing credits come at the baseline rate, and the request waits for them.
+        // If there are too few credits, the request waits for them to refill at the baseline rate.
         if (filled < tokens) atMs += ((tokens - filled) / baselinePerS) * 1000;
         credits = Math.max(filled, tokens) - tokens;
         filledMs = atMs;

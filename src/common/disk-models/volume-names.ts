@@ -17,7 +17,7 @@ const IOPS: Dimension = {
   factorOf: (unit) => (unit.endsWith('iops') ? COUNT.factorOf(unit.slice(0, -'iops'.length).trim()) : undefined),
 };
 
-/** Sizes of fixed-size disks. The sources are those of their models. */
+/** Sizes of fixed-size disks. For sources, see their models in `catalogue.ts`. */
 const SIZES_GIB = new Map(
   Object.entries({
     'azure-p4': 32,
@@ -92,7 +92,7 @@ export function assertCreatable(product: string, type: VolumeType, given: Partia
   );
 }
 
-/** Describes the provider's rule that `given` violates, as a predicate whose subject is the product. */
+/** Describes the provider's rule that `given` violates, as a phrase that follows the product name. */
 function findViolatedRule(type: VolumeType, given: Partial<Volume>): string | undefined {
   const { base, min, max, ratios, unit } = type;
   const { sizeGiB, iops, mibPerS } = given;

@@ -1,8 +1,8 @@
-/** Finds the programs of the harness that `deploy/build/bundle.mjs` has joined, which start in half the time. */
+/** Locates the harness bundles built by `deploy/build/bundle.mjs`, which start twice as fast as unbundled code. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 
-/** The joined form of a compiled file, unless the compiled files are newer, as during `npm run dev`. */
+/** Returns the bundle for a compiled entry point, or the compiled file if the bundle is stale, as in `npm run dev`. */
 export function bundledEntry(compiled: string): URL {
   const urlOf = (path: string): URL => new URL(`../../../dist/${path}`, import.meta.url);
   const changedMs = (path: string): number => statSync(urlOf(path), { throwIfNoEntry: false })?.mtimeMs ?? 0;

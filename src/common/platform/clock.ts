@@ -2,8 +2,8 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock } from '../base/clock.ts';
 
-// performance.now() counts from the start of the thread. hrtime is CLOCK_MONOTONIC, the same in all processes of a machine.
-// A thread that loses its CPU between the two readings gets too low a value, so the highest of three counts.
+// performance.now() counts from the start of the thread. hrtime is CLOCK_MONOTONIC, the same in all processes of a
+// machine. Preemption between the two readings makes the offset too low, so take the highest of three samples.
 const ORIGIN_MS = Math.max(
   ...Array.from({ length: 3 }, () => Number(process.hrtime.bigint()) / 1e6 - performance.now()),
 );

@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 import { OperationError } from '../base/errors.ts';
 import { backgroundTimers } from './clock.ts';
 
-/** Marks a wait that must continue after Ctrl-C, such as a cleanup, or that something else ends. */
+/** Marks a wait that must continue after Ctrl-C, such as a cleanup, or that is canceled by other means. */
 export const UNINTERRUPTIBLE = undefined;
 
 export type Interrupt = AbortSignal | typeof UNINTERRUPTIBLE;
@@ -35,7 +35,7 @@ export async function interruptible<T>(work: Promise<T>, signal: Interrupt): Pro
   return work;
 }
 
-/** Calls `use` with a signal that aborts `graceMs` after `signal`, for the waits that complete a partial result. */
+/** Calls `use` with a signal that aborts `graceMs` after `signal`, which leaves time to collect a partial result. */
 export async function withGracePeriod<T>(
   signal: Interrupt,
   use: (afterGrace: AbortSignal) => Promise<T>,
@@ -47,12 +47,13 @@ export async function withGracePeriod<T>(
   return use(grace.signal).finally(stopListening);
 }
 
-/** Names what a failed cleanup left behind, so it is reported even after an interrupt. */
+/** A cleanup failure. The message lists leftover resources, so it is reported even after an interrupt. */
 export class CleanupError extends OperationError {}
 
 /**
- * Resolves to undefined if an interrupt ends the step, so that the caller can keep the results of earlier steps. Any error
- * after the interrupt counts, because callers of a canceled request wrap its error in their own.
+ * Resolves to undefined if an interrupt ends the step, so that the caller can keep the results of earlier steps. Any
+ * error after the interrupt is attributed to it (except a CleanupError), because callers of a canceled request wrap its
+ * error in their own.
  */
 export function unlessInterrupted<T>(step: Promise<T>, signal: Interrupt): Promise<T | undefined> {
   return step.catch((error: unknown) => {

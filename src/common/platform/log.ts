@@ -18,7 +18,7 @@ export interface Logger {
 
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** `caller` names the part of the program, where etcd prints a source line. */
+/** Creates a JSON logger. `caller` is a component name, whereas etcd logs a source location in that field. */
 export function jsonLogger(options: {
   readonly level: LogLevel;
   readonly caller: string;

@@ -105,8 +105,9 @@ function openFile(path: string, descriptor: number): DiskFile {
 }
 
 /**
- * The most bytes that can be reserved; Infinity if the filesystem does not say. Reserving more would do harm even though it
- * fails: some filesystems first allocate all free space, so that other writers find the volume full for a moment.
+ * The maximum size that can be preallocated, or Infinity if the filesystem reports no size. Reserving more would do
+ * harm even though it fails: some filesystems first allocate all free space, so that other writers find the volume full
+ * for a moment.
  */
 function reservableBytes(path: string): number {
   const { totalBytes, freeBytes, availableBytes } = attempt('free bytes', path, () => readVolumeSpace(path));
@@ -114,7 +115,7 @@ function reservableBytes(path: string): number {
   return totalBytes === 0 ? Infinity : process.geteuid?.() === 0 ? freeBytes : availableBytes;
 }
 
-/** Makes the bytes of a file durable, or the names in a directory. */
+/** Fsyncs a file or a directory. */
 export function syncPath(path: string, flags: number = constants.O_RDONLY): void {
   const descriptor = openSync(path, flags);
   try {

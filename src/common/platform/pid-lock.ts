@@ -1,4 +1,4 @@
-/** Keeps a second process out of a directory, also if one of the two lacks flock(1), as on macOS or in a small image. */
+/** An exclusive directory lock that works even if a process lacks flock(1), as on macOS or in a minimal image. */
 import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -6,10 +6,13 @@ import { type Disk, DiskError, type DiskLock } from '../base/disk.ts';
 import { errorCode } from '../base/errors.ts';
 
 const MARK = /^locked-by-(\d+)(\.flock)?$/;
-/** A file with the own PID can also be that of an earlier process, as in a container that was restarted. */
+/**
+ * The directories that this process has locked. A lock file with our PID is not proof, because PIDs are reused, as in a
+ * restarted container.
+ */
 const held = new Set<string>();
 
-/** Takes the lock of the kernel where it can, and always leaves a mark for those who cannot. */
+/** Locks a directory with flock if available, and always writes a PID file for processes that lack flock. */
 export function lockDirectory(disk: Pick<Disk, 'lock'>, directory: string): DiskLock {
   let flock: DiskLock;
   try {
@@ -28,8 +31,8 @@ export function lockDirectory(disk: Pick<Disk, 'lock'>, directory: string): Disk
 }
 
 /**
- * Each process first leaves its mark, and then looks for others. So of two that start together, at most one goes on. It sees only the
- * processes of its own PID namespace.
+ * Each process writes its PID file before it checks for others, so at most one of two racing processes gets the lock.
+ * Only processes in the same PID namespace are detected.
  */
 function lockByPid(directory: string, hasFlock: boolean): DiskLock {
   const key = resolve(directory);
@@ -42,7 +45,7 @@ function lockByPid(directory: string, hasFlock: boolean): DiskLock {
     const [, pid, hadFlock] = MARK.exec(name) ?? [];
     const file = join(key, name);
     if (pid === undefined || file === own) continue;
-    // The kernel has passed its lock on to this process, so its owner is gone, whoever has that PID now.
+    // The file is stale if its owner held the flock that we now hold, even if its PID has been reused.
     const isGone = (hasFlock && hadFlock !== undefined) || Number(pid) === process.pid;
     if (!isGone && isRunning(Number(pid)) && isOfThisBoot(file)) {
       release();

@@ -1,4 +1,4 @@
-/** What the server and the harness share about their process: exit codes, context, compiled files and a certain end. */
+/** Process utilities shared by the server and the harness: exit codes, CLI context, file locations and forced exit. */
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { constants, getPriority, setPriority } from 'node:os';
@@ -27,11 +27,11 @@ export interface CliContext {
   readonly version: string;
   /** Aborted on the first Ctrl-C or SIGTERM, or when the terminal closes. A command then finishes with the data it has. */
   readonly signal: AbortSignal;
-  /** From now on, other programs get the processor first. */
+  /** Lowers the CPU scheduling priority of this process. */
   readonly lowerPriority?: () => void;
 }
 
-/** The context of this process. Call it once, because it handles the signals. */
+/** Creates the CLI context for this process. Call it only once, because it installs signal handlers. */
 export function processContext(version: string): CliContext {
   const interruption = new AbortController();
   // After the first signal the command finishes with the data it has. The second signal ends the process.
@@ -42,7 +42,7 @@ export function processContext(version: string): CliContext {
     });
   }
   const { stdout, stderr, env } = process;
-  // A closed pipe or terminal must not end the work.
+  // Ignore write errors, so that a closed pipe or terminal does not crash the command.
   for (const stream of [stdout, stderr]) stream.on('error', () => undefined);
   const lowerPriority = (): void => setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
   return { stdout, stderr, env, argv: process.argv.slice(2), version, signal: interruption.signal, lowerPriority };
@@ -63,7 +63,7 @@ export function reportError(error: unknown, isDebug: boolean, context: CliContex
   return error instanceof UsageError ? EXIT.usageError : EXIT.operationError;
 }
 
-/** `deploy/build/bundle.mjs` defines it in the files that it makes. They are all in one folder. */
+/** Defined by `deploy/build/bundle.mjs` in the bundles that it builds, which all share one directory. */
 declare const IS_BUNDLE: boolean | undefined;
 
 /**
@@ -71,10 +71,10 @@ declare const IS_BUNDLE: boolean | undefined;
  * `dist/`, even when the caller runs from `src/`.
  */
 export function compiledEntry(path: string): URL {
-  // The executable file (deploy/build/executable.mjs) contains the code of its threads.
+  // The standalone executable (deploy/build/executable.mjs) embeds the worker scripts as assets.
   if (sea.isSea()) return new URL(`data:text/javascript;base64,${Buffer.from(sea.getAsset(path)).toString('base64')}`);
   if (typeof IS_BUNDLE !== 'undefined') return new URL(basename(path), import.meta.url);
-  // src/common/platform and dist/common/platform are equally deep.
+  // This relative path works from both src/common/platform and dist/common/platform.
   return new URL(`../../../dist/${path}`, import.meta.url);
 }
 
@@ -98,7 +98,7 @@ const KILL_PARENT = '(sleep 1; kill -s KILL "$PPID") & read -r _; kill "$!"';
 export function hardExit(code: number): never {
   // The shell gets its own process group, so that a signal to ours does not end it.
   const shell = spawn('/bin/sh', ['-c', KILL_PARENT], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
-  // Without a shell, process.exit must do.
+  // If the shell cannot be started, rely on process.exit alone.
   shell.on('error', () => undefined);
   process.exit(code);
 }

@@ -1,4 +1,4 @@
-/** Reads text that is piped in, within the limit of a text file. */
+/** Reads text from stdin, subject to the size limit for text files. */
 import { addAbortSignal } from 'node:stream';
 import { assertWithin, INPUT_LIMITS } from '../base/input-limits.ts';
 import { decodeText } from './user-file.ts';

@@ -1,4 +1,4 @@
-/** Reads the text files that users write, however their editor or shell has saved them. */
+/** Reads user-supplied text files, and normalizes their encoding and line endings. */
 import { channel } from 'node:diagnostics_channel';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { isScalar, Lexer, LineCounter, parseDocument, Parser, visit, type Document } from 'yaml';
@@ -11,13 +11,16 @@ export function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes).replace(/\r\n?/g, '\n');
 }
 
-/** Without a byte order mark, the zero byte of the first character tells. Source: YAML 1.2, "Character Encodings". */
+/**
+ * Detects the encoding from the byte order mark, or else from the position of a zero byte in the first character.
+ * Source: YAML 1.2, "Character Encodings".
+ */
 export function encodingOf([first, second]: Uint8Array): string {
   if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le';
   return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8';
 }
 
-/** `what` stands before the path in errors: `--rules`. Throws UsageError. */
+/** Reads a text file. `what` is a label, such as `--rules`, that precedes the path in errors. Throws UsageError. */
 export function readUserText(path: string, what: string, limit: InputLimit = INPUT_LIMITS.textFile): string {
   try {
     return decodeText(readUserBytes(path, limit));
@@ -27,7 +30,7 @@ export function readUserText(path: string, what: string, limit: InputLimit = INP
   }
 }
 
-/** Gets the path of each file that is read here. */
+/** A diagnostics channel that publishes the path of each file that this module reads. */
 export const userFileReads = channel('etcdmark:user-file');
 
 const CHUNK_BYTES = 2 ** 16;
@@ -57,8 +60,8 @@ export function readUserYaml(path: string, what: string): unknown {
 }
 
 /**
- * A number like `20.000` stays text, for `parseQuantity` to decide. `name` stands for the text in errors, and `partLimit` holds for the
- * entries below each top-level key. Throws UsageError.
+ * Parses YAML. An ambiguous number such as `20.000` stays a string for `parseQuantity` to interpret. `name` identifies
+ * the input in errors, and `partLimit` limits the entries under each top-level key. Throws UsageError.
  */
 export function parseYaml(written: string, name: string, partLimit?: InputLimit): unknown {
   return parseKeeping(mayBeThousands, written, name, partLimit);
@@ -76,7 +79,7 @@ function parseKeeping(
   partLimit?: InputLimit,
 ): unknown {
   if (written.trimStart().startsWith('```')) throw new UsageError(`${name} is Markdown: remove the lines with \`\`\``);
-  // Text that was copied from a page has no-break spaces where YAML needs plain ones.
+  // Text copied from a web page can contain non-breaking spaces where YAML needs regular spaces.
   const text = written.replace(/^[ \u00a0-]*(?:[\w.-]+:[ \u00a0]+)?/gm, (start) => start.replaceAll('\u00a0', ' '));
   assertYamlWithinLimits(text, name, partLimit);
   try {
@@ -98,7 +101,7 @@ function parseKeeping(
   }
 }
 
-/** Building a document recurses into each level, and needs memory for each key. */
+/** Checks depth and size before the document is built, because building it is recursive and allocates for each key. */
 function assertYamlWithinLimits(text: string, name: string, partLimit: InputLimit | undefined): void {
   const parser = new Parser();
   for (const token of new Lexer().lex(text)) {
@@ -113,7 +116,10 @@ function assertYamlWithinLimits(text: string, name: string, partLimit: InputLimi
   }
 }
 
-/** For use before `JSON.parse`, which takes any depth, while the code after it recurses, and makes 60 bytes of a `{}`. Throws UsageError. */
+/**
+ * Checks depth and entry count before `JSON.parse`, which allocates 60 bytes for each `{}` and accepts nesting too deep
+ * for the recursive code that uses its result. Throws UsageError.
+ */
 export function assertJsonWithinLimits(text: string, name: string): void {
   let [depth, count, isInString] = [0, 0, false];
   for (let at = 0; at < text.length; at++) {
@@ -127,7 +133,7 @@ export function assertJsonWithinLimits(text: string, name: string): void {
   }
 }
 
-/** The library's own check compares each key with all others, which takes seconds for a large mapping. */
+/** Rejects duplicate keys. The yaml package's own check is quadratic, and takes seconds for a large mapping. */
 function assertUniqueKeys(document: Document, lines: LineCounter): void {
   visit(document, {
     Map: (_, { items }) => {

@@ -1,8 +1,8 @@
-/** Finds the line of a mistake in a YAML file. */
+/** Finds the line number of a validation error in a YAML file. */
 import { isMap, isNode, isScalar, LineCounter, parseDocument } from 'yaml';
 import { MistakeError, UsageError } from '../base/errors.ts';
 
-/** A missing key has no node, so its parent tells the line. */
+/** Returns the line number of the value at `path`. For a missing key, returns the line of its closest ancestor. */
 export function lineOf(text: string, path: readonly PropertyKey[]): number {
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { lineCounter });
@@ -16,7 +16,7 @@ export function lineOf(text: string, path: readonly PropertyKey[]): number {
   return 1;
 }
 
-/** Gives a MistakeError of `read` the file and the line. */
+/** Calls `read`, and rethrows a MistakeError as a UsageError prefixed with the file name and line number. */
 export function withLines<T>(file: string, text: string, read: () => T): T {
   try {
     return read();

@@ -10,8 +10,9 @@
  * Client: create a `ClientPool` and a `PreparedMethod` for each method, and call `unary` or `stream`. For hundreds of thousands
  * of calls, extend `UnaryClientCall` and start the calls on `connectionAt`.
  *
- * The way of a Put: `transport/sockets` → `http2/connection` → `http2/frame-reader` → `grpc/server` → `grpc/server-call` →
- * the handler → `grpc/server-call` → `grpc/grpc-stream` → `http2/flow-control` → `http2/output` → `transport/sockets`.
+ * The path of a Put: `transport/sockets` → `http2/connection` → `http2/frame-reader` → `grpc/server` →
+ * `grpc/server-call` → the handler → `grpc/server-call` → `grpc/grpc-stream` → `http2/flow-control` → `http2/output` →
+ * `transport/sockets`.
  */
 export type { Call, MessageWriter, PeerInfo, StreamCall, StreamHandler, UnaryCall, UnaryHandler } from './grpc/call.ts';
 export { PreparedMethod, UnaryClientCall } from './grpc/client-call.ts';

@@ -2,9 +2,11 @@
 import type { Timer } from '../../base/clock.ts';
 import type { Connection } from '../http2/connection.ts';
 
-/** A connection may always have this much unread, whatever the others do. */
+/** The unread response bytes that each connection is allowed even when the server-wide limit is exceeded. */
 const FAIR_UNREAD_BYTES = 1_048_576;
-/** Any connection can free memory. Polling for that keeps the check out of the code that sends frames. */
+/**
+ * How often waiting calls are retried. Any connection can free memory, and polling keeps that check off the send path.
+ */
 const RETRY_MS = 5;
 
 export class Admission {

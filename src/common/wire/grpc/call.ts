@@ -1,4 +1,4 @@
-/** A call as a handler of the server sees it. */
+/** The call interfaces that server-side handlers use. */
 import type { GrpcCode } from '../../api/index.ts';
 import type { OutgoingPart } from '../http2/output-blocks.ts';
 import type { Metadata } from './metadata.ts';
@@ -28,16 +28,16 @@ export interface Call {
 
 /** A call that can send a long message in parts, as fast as its client reads. */
 export interface PacedCall extends Call {
-  /** Sent bytes that wait for the client's window or for the socket. */
+  /** Outgoing bytes that are buffered because of flow control or socket backpressure. */
   readonly bufferedBytes: number;
   /**
-   * Starts a message of `sizeBytes`, at most 2^32 - 1, with some or all of its parts. The parts are not copied, so they must not
-   * change any more. Their blocks are given back when they are sent.
+   * Starts a message of `sizeBytes`, at most 2^32 - 1, with some or all of its parts. The parts are not copied, so they
+   * must not change afterwards. Their blocks return to the pool once sent.
    */
   startMessage(sizeBytes: number, parts: readonly OutgoingPart[]): void;
   /** Sends a copy of the next bytes of the started message. */
   continueMessage(bytes: Uint8Array): void;
-  /** Calls `listener` once, when the client has read on and few bytes are left. `bufferedBytes` must be above 0. */
+  /** Calls `listener` once, when the send buffer has nearly drained. `bufferedBytes` must be above 0. */
   awaitDrain(listener: () => void): void;
   /** Ends the call with OK, after all sent messages. */
   end(): void;
@@ -48,7 +48,7 @@ export interface PacedCall extends Call {
  * a cancelled call too: until then it counts against `maxConcurrentStreams`.
  */
 export interface UnaryCall extends PacedCall {
-  /** What the call is about. The handler sets it for the `CallObserver`. */
+  /** The decoded request. The handler sets it so that the `CallObserver` can log it. */
   subject?: object | undefined;
   /** The request message, valid only until the handler returns. Copy what must live longer. */
   readonly request: Buffer;
@@ -84,7 +84,7 @@ export interface StreamCall extends PacedCall {
   sendWith(sizeBytes: number, write: MessageWriter): boolean;
   /** `listener` is called when `send` may be called again after it returned false. */
   onDrain(listener: () => void): void;
-  /** Stops `onMessage`. The client must wait when its window is full. */
+  /** Pauses `onMessage`. The client blocks once its flow-control window is exhausted. */
   pause(): void;
   resume(): void;
 }

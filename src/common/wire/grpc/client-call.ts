@@ -1,4 +1,4 @@
-/** One call on the client, from its headers to the server's trailers, and what the caller passes and gets. */
+/** A client-side call, from the request headers to the server's trailers, with its option and callback types. */
 import { GrpcCode } from '../../api/index.ts';
 import { AssertionError } from '../../base/errors.ts';
 import type { Connection } from '../http2/connection.ts';
@@ -19,7 +19,7 @@ export interface CallOptions {
   /** The current time, if the caller has just read the clock. Reading it costs as much as writing a small request. */
   readonly nowMs?: number;
   readonly metadata?: Metadata;
-  /** The number of the pool's connection to use. Calls on one connection are sent in order. */
+  /** The index of the pool connection to use. Calls on one connection are sent in order. */
   readonly connection?: number;
 }
 
@@ -48,7 +48,7 @@ export interface ClientStream extends Cancellable {
   readonly bufferedBytes: number;
   /** Tells the server that no more messages follow. */
   halfClose(): void;
-  /** Stops `onMessage`. The server must wait when its window is full. */
+  /** Pauses `onMessage`. The server blocks once its flow-control window is exhausted. */
   pause(): void;
   resume(): void;
 }
@@ -100,11 +100,11 @@ const RESET_TO_STATUS = new Map<number, GrpcCode>([
   [ErrorCode.InadequateSecurity, GrpcCode.PERMISSION_DENIED],
 ]);
 
-/** The connection of a call, as the call uses it. */
+/** The connection interface that a call depends on. */
 interface CallConnection extends Connection {
   /** The server has never answered, so it has not started any call. */
   readonly neverConnected: boolean;
-  /** The call has ended before its stream was opened. */
+  /** Removes a queued call that ended before its stream was opened. */
   withdraw(call: ClientCall): void;
 }
 
@@ -219,7 +219,7 @@ export abstract class ClientCall extends GrpcStream implements Cancellable {
   }
 }
 
-/** A call with one request and one response. For very many calls, extend it and keep the data of each call in its object. */
+/** A unary call. At high request rates, subclass it and keep per-call state in the instance. */
 export abstract class UnaryClientCall extends ClientCall {
   private request: OutgoingMessage | undefined;
   /** The response message is `response[responseStart, responseEnd)`. */

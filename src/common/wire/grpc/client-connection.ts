@@ -22,7 +22,10 @@ import { metadataFields, UnaryClientCall, type ClientCall } from './client-call.
 import { formatTimeout, type Deadlines } from './deadlines.ts';
 import { HeaderReader, readResponseHeaders, type ResponseHeaders } from './headers.ts';
 
-/** The most streams until the server's settings arrive. RFC 9113 recommends that a server allows at least this many. */
+/**
+ * The concurrent stream limit until the server's SETTINGS arrive. RFC 9113 recommends that servers allow at least this
+ * many.
+ */
 const STREAMS_BEFORE_SETTINGS = 100;
 const KEEPALIVE_PING = 1n;
 
@@ -38,7 +41,7 @@ interface ClientConnectionOptions {
   readonly onReady: () => void;
   /** The connection takes no more calls, because the server is shutting down or the stream ids are used up. */
   readonly onRetired: () => void;
-  /** The connection has ended. Its calls are told after this. */
+  /** Called when the connection has ended, before its calls are notified. */
   readonly onLost: (reason: string) => void;
 }
 
@@ -89,7 +92,9 @@ export class ClientConnection extends Connection {
     return this.streams.size + this.waiting.size;
   }
 
-  /** Opens the call's stream, now or when the server allows it. Only while `isOpen`. `nowMs` is that of CallOptions. */
+  /**
+   * Opens the call's stream, or queues the call at the stream limit. Requires `isOpen`. For `nowMs`, see CallOptions.
+   */
   start(call: ClientCall, nowMs: number | undefined): void {
     if (call.deadlineMs !== undefined) this.options.deadlines.set(call.deadlineMs);
     if (this.waiting.size === 0 && this.mayOpen()) {
@@ -105,7 +110,7 @@ export class ClientConnection extends Connection {
     this.waiting.forEach(visit);
   }
 
-  /** The call has ended before its stream was opened. */
+  /** Removes a queued call that ended before its stream was opened. */
   withdraw(call: ClientCall): void {
     this.waiting.delete(call);
   }
@@ -140,11 +145,14 @@ export class ClientConnection extends Connection {
     return Buffer.concat([Buffer.from(block), this.encoder.encode(metadataFields(ownMetadata, false))]);
   }
 
-  /** Calls of one method with equal timeouts share the block. A timeout does not change the encoder's table. */
+  /**
+   * Appends `grpc-timeout` to a method's header block. The result is reused for calls with the same timeout, which is
+   * safe because the field does not change the HPACK table.
+   */
   private withTimeout(methodId: number, common: Buffer, leftMs: number): Buffer {
     const timeoutMs = Math.max(1, Math.ceil(leftMs));
     const known = this.timedBlocks[methodId];
-    // As long as a prepared block is valid, it is the same Buffer.
+    // A prepared block returns the same Buffer while it is valid, so an identity check is enough.
     if (known?.common === common && known.timeoutMs === timeoutMs) return known.bytes;
     const field = { name: 'grpc-timeout', value: formatTimeout(timeoutMs), index: false };
     const bytes = Buffer.concat([Buffer.from(common), this.encoder.encode([field])]);
@@ -217,7 +225,7 @@ export class ClientConnection extends Connection {
 
   protected receivePingAck(): void {}
 
-  // ---------------------------------------------------------------- the end
+  // ---------------------------------------------------------------- shutdown
 
   protected receiveGoaway(lastStreamId: number, code: number, reason: string): void {
     this.retire();

@@ -1,9 +1,9 @@
 /**
- * The gRPC client: a fixed number of connections to a set of endpoints. A lost connection is opened again after a growing
- * delay. When its server shuts down regularly, it is replaced.
+ * The gRPC client: a fixed number of connections to a set of endpoints. A lost connection is reopened with exponential
+ * backoff. A connection whose server shuts down gracefully is replaced.
  *
- * A call uses the connection that its options name, or else the next one that is ready, in turn. If no connection is ready or
- * connecting, the call fails at once with UNAVAILABLE. No call is ever sent twice.
+ * A call uses the connection that its options name, or else the ready connections in round-robin order. If no
+ * connection is ready or connecting, the call fails at once with UNAVAILABLE. No call is ever sent twice.
  */
 import { GrpcCode } from '../../api/index.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
@@ -160,7 +160,7 @@ export class ClientPool {
     return this.slots[number]?.connection;
   }
 
-  /** The error of a call that needs a missing connection. */
+  /** Returns the UNAVAILABLE error for a call on a connection that is down. */
   unavailableAt(number: number): GrpcError {
     return this.unavailable({ connection: number });
   }
@@ -229,7 +229,7 @@ export class ClientPool {
     for (const listener of listeners) listener();
   }
 
-  /** The server shuts down regularly. Connects again, at once unless this connection too was short. */
+  /** Reconnects after a graceful server shutdown: immediately, or with backoff if the connection was short-lived. */
   private replace(slot: Slot, connection: ClientConnection): void {
     if (slot.connection !== connection) return;
     const wasUpMs = this.options.clock.nowMs() - slot.dialledAtMs;
@@ -259,7 +259,7 @@ export class ClientPool {
   }
 }
 
-/** The stream of a call that had no connection. */
+/** A no-op stream, returned when no connection is available. */
 class EndedStream implements ClientStream {
   readonly bufferedBytes = 0;
   send(): boolean {
@@ -275,14 +275,14 @@ interface BackoffOptions {
   readonly firstMs: number;
   readonly maxMs: number;
   readonly factor: number;
-  /** Each delay differs randomly by up to this share, up or down. */
+  /** The maximum random deviation of each delay, as a fraction in either direction. */
   readonly jitter: number;
 }
 
 /** gRPC's values, except for the first delay: a restarted server is often ready in less than a second. */
 const DEFAULT_BACKOFF: BackoffOptions = { firstMs: 100, maxMs: 20_000, factor: 1.6, jitter: 0.2 };
 
-/** The growing delay before a connection is opened again. Source: gRPC, "Connection Backoff Protocol". */
+/** Exponential backoff for reconnecting. Source: gRPC, "Connection Backoff Protocol". */
 class Backoff {
   private readonly options: BackoffOptions;
   private readonly random: Random;

@@ -6,7 +6,7 @@ const CHECK_INTERVAL_MS = 4;
 
 /** An open call. */
 export interface DeadlineEntry {
-  /** Undefined if the call has no deadline, or none any more. */
+  /** Undefined if the call has no deadline, or if the deadline was cleared. */
   readonly deadlineMs: number | undefined;
   /** May be called for a call that has just ended. */
   deadlinePassed(): void;
@@ -30,7 +30,7 @@ export class Deadlines {
     this.forEachOpen = forEachOpen;
   }
 
-  /** Call it for every new call that has a deadline. */
+  /** Schedules a check for this deadline. Must be called for every new call that has a deadline. */
   set(deadlineMs: number): void {
     if (deadlineMs < this.checkMs - CHECK_INTERVAL_MS) this.arm(deadlineMs);
   }
@@ -78,7 +78,7 @@ export function parseTimeout(text: string): number | undefined {
   return match === null ? undefined : Number(match[1]) * UNIT_MS[match[2]!]!;
 }
 
-/** Rounds up to whole milliseconds, and to whole seconds above 27 hours. So equal timeouts have equal texts. */
+/** Formats a `grpc-timeout`, rounded up to milliseconds (seconds above 27 hours) so that equal timeouts match. */
 export function formatTimeout(timeoutMs: number): string {
   const wholeMs = Math.max(1, Math.ceil(timeoutMs));
   if (wholeMs <= MAX_TIMEOUT_VALUE) return `${wholeMs}m`;

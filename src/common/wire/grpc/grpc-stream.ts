@@ -20,7 +20,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
   private assembler: MessageAssembler | undefined = undefined;
   private paused = false;
   private resuming = false;
-  /** Bytes that arrived during a pause: at most one window. */
+  /** Data received while paused, at most one flow-control window. */
   private held: Buffer[] | undefined = undefined;
   private endPending = false;
   /** Ignores everything that arrives, because the call has been answered or has ended. */
@@ -56,7 +56,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
     if (endStream) this.endReceiving();
   }
 
-  /** The peer has ended its direction. Calls `receiveEnd` after the messages that are still held. */
+  /** Handles the peer's half-close. Calls `receiveEnd` once all buffered messages have been delivered. */
   protected endReceiving(): void {
     if (this.paused) this.endPending = true;
     else this.finishReceiving();
@@ -109,7 +109,10 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
     return true;
   }
 
-  /** Only half of the stream's window may be open, so a larger message needs a grant. */
+  /**
+   * Whether a message needs extra flow-control window. Window updates are batched, so as little as half of the stream's
+   * window may be available.
+   */
   private isLarge(bytes: number): boolean {
     return bytes * 2 > this.connection.limits.streamWindowBytes;
   }
@@ -186,7 +189,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
     if (last) this.connection.streams.localEnd(this);
   }
 
-  /** Like `writeMessage`, but `write` writes the message directly to the output buffer if there is window for it. */
+  /** Like `writeMessage`, but `write` writes the message directly to the output buffer if flow control allows. */
   protected writeMessageWith(sizeBytes: number, write: MessageWriter, last: boolean): void {
     const bytes = PREFIX_BYTES + sizeBytes;
     const offset = this.connection.sending.begin(this, bytes);
@@ -280,7 +283,7 @@ export class MessageAssembler {
     return this.filled === 0;
   }
 
-  /** Takes bytes until their end or until the owner stops. Returns the offset after the bytes taken. */
+  /** Consumes bytes up to `end`, or until the owner asks to stop. Returns the offset of the first unconsumed byte. */
   push(bytes: Buffer, start: number, end: number): number {
     while (start < end) {
       if (this.filled === 0 && end - start >= PREFIX_BYTES) {
@@ -341,7 +344,7 @@ export type MessageEncoding = 'identity' | 'gzip';
 const PLAIN = 0;
 const COMPRESSED = 1;
 
-/** The error texts are grpc-go's. */
+/** The status for a rejected message. The error messages match grpc-go's. */
 interface MessageRefusal {
   readonly code: GrpcCode;
   readonly message: string;

@@ -12,15 +12,15 @@ const CACHE_SLOTS = 16;
 const MAX_CACHED_BLOCK_BYTES = 256;
 
 /**
- * The results of earlier header blocks. On a busy connection nearly every request has the same few bytes of header. A result
- * stays valid as long as the dynamic table of the decoder does not change.
+ * A cache of decoded header blocks. On a busy connection, nearly every request has the same few header bytes. An entry
+ * stays valid until the decoder's HPACK dynamic table changes.
  */
 export class BlockCache<T> {
   private readonly blocks: Buffer[] = new Array<Buffer>(CACHE_SLOTS).fill(Buffer.alloc(0));
   private readonly versions = new Int32Array(CACHE_SLOTS).fill(-1);
   private readonly results = new Array<T | undefined>(CACHE_SLOTS).fill(undefined);
 
-  /** The result of an equal block that was stored with the same version of the table. */
+  /** Returns the cached result for an identical block, if it was decoded with the same HPACK table version. */
   find(source: Buffer, start: number, end: number, version: number): T | undefined {
     const length = end - start;
     if (length > MAX_CACHED_BLOCK_BYTES || length === 0) return undefined;
@@ -31,7 +31,7 @@ export class BlockCache<T> {
     return this.results[slot];
   }
 
-  /** Only for a block that has not changed the table. */
+  /** Caches a decoded block. The block must not have modified the HPACK dynamic table. */
   store(source: Buffer, start: number, end: number, version: number, result: T): void {
     if (end - start > MAX_CACHED_BLOCK_BYTES || end === start) return;
     const slot = slotOf(source, start, end);
@@ -41,7 +41,7 @@ export class BlockCache<T> {
   }
 }
 
-/** Different blocks mostly differ in their length, or near their middle (the path) or end. */
+/** A cheap hash. Header blocks usually differ in their length, near their middle (the path) or at their end. */
 function slotOf(source: Buffer, start: number, end: number): number {
   const mixed = (end - start) * 31 + source[(start + end) >> 1]! * 7 + source[end - 1]! * 3 + source[start + 2]!;
   return mixed & (CACHE_SLOTS - 1);
@@ -58,7 +58,7 @@ export class HeaderReader<T> {
     this.decode = decode;
   }
 
-  /** Equal blocks get the same object, so it must not be changed. Throws ConnectionError if the compression is broken. */
+  /** Identical blocks share one result object, so do not modify it. Throws ConnectionError on invalid HPACK data. */
   read(block: Buffer, start: number, end: number): T {
     const { decoder } = this;
     const { version } = decoder;
@@ -91,7 +91,7 @@ export interface RequestHeaders {
   readonly encoding: MessageEncoding;
   /** HTTP/2 does not allow these fields, so the stream must be reset. */
   readonly malformed: boolean;
-  /** Without pseudo-fields, as in the trailers of a request. */
+  /** True if the block has no pseudo-headers, as in request trailers. */
   readonly isTrailers: boolean;
   /** The number of bytes of the body, if the client has announced it. */
   readonly contentBytes: number | undefined;
@@ -101,7 +101,7 @@ export interface RequestHeaders {
 
 const GRPC_CONTENT_TYPE = /^application\/grpc(?:$|[+;])/;
 const FORBIDDEN = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
-/** Fields of gRPC and HTTP/2 that mean nothing to a handler. */
+/** Transport-level headers that are omitted from the metadata passed to handlers. */
 const CONSUMED = new Set(['te', 'grpc-accept-encoding', 'accept-encoding']);
 
 export function readRequestHeaders(decoder: HpackDecoder, block: Buffer, start: number, end: number): RequestHeaders {
@@ -131,7 +131,7 @@ class RequestFields {
 
   private takePseudo(name: string, value: string): void {
     const isKnown = name === ':method' || name === ':path' || name === ':scheme' || name === ':authority';
-    // Each may come at most once, and only before the ordinary fields.
+    // Each pseudo-header may appear only once, and must precede the regular headers.
     if (!isKnown || this.pseudo.has(name) || this.fields.length > 0 || this.contentType !== '') this.malformed = true;
     this.pseudo.set(name, value);
   }
@@ -157,7 +157,7 @@ class RequestFields {
     };
   }
 
-  /** The texts are grpc-go's. */
+  /** Returns the error response if the request is not valid gRPC. The messages match grpc-go's. */
   private rejection(method: string, timeoutMs: number | undefined): Rejection | undefined {
     const { contentType, timeout, encoding } = this;
     if (!GRPC_CONTENT_TYPE.test(contentType)) {

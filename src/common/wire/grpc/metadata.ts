@@ -10,7 +10,7 @@ const TEXT = /^[\x20-\x7e]*$/;
 export class Metadata {
   static readonly empty = new Metadata([]);
 
-  /** Name, value, name, value and so on, as they are sent. */
+  /** A flat list of alternating names and values, in wire format. */
   readonly fields: readonly string[];
 
   private constructor(fields: readonly string[]) {

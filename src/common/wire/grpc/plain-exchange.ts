@@ -52,7 +52,7 @@ export class PlainExchange extends Stream {
     if (endStream) this.listener?.onBodyEnd();
   }
 
-  /** Returns used bytes to the client's window. */
+  /** Credits consumed body bytes to the client's flow-control window. */
   consumed(bytes: number): void {
     this.connection.receiving.credit(this, bytes);
   }

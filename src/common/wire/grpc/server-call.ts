@@ -18,7 +18,7 @@ export type MethodEntry =
   | { readonly kind: 'unary'; readonly handler: UnaryHandler }
   | { readonly kind: 'stream'; readonly handler: StreamHandler };
 
-/** The connection of a call, as the call uses it. */
+/** The connection interface that a call depends on. */
 export interface CallConnection extends Connection {
   readonly peer: PeerInfo;
   readonly admission: Admission;
@@ -32,7 +32,7 @@ export interface CallConnection extends Connection {
   reportHandlerError(error: unknown, path: string): void;
   countReceived(path: string, bytes: number): void;
   countSent(path: string, bytes: number): void;
-  /** No handler works on the call any more. */
+  /** Called when a call's handler is done, so that the call stops counting against `maxConcurrentStreams`. */
   callReleased(): void;
 }
 
@@ -55,7 +55,7 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
   private headersSent = false;
   /** The handler has ended the call. */
   private answered = false;
-  /** The connection no longer counts the call. */
+  /** The call no longer counts against the connection's `maxConcurrentStreams`. */
   private released = false;
   private trailers: readonly HeaderField[] | undefined = undefined;
   private startedMs = 0;
@@ -89,12 +89,14 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
 
   // ---------------------------------------------------------------- receiving the request
 
-  /** Starts the handler of a stream. That of a unary call starts when its request is complete. */
+  /**
+   * Starts the call. A streaming handler runs as soon as it is admitted; a unary handler waits for the full request.
+   */
   begin(): void {
     const { entry, headers } = this;
     this.startedMs = this.connection.reportStart(this.path, this.metadata);
     if (headers.rejection !== undefined) this.reject(headers.rejection);
-    // The client no longer waits, so its request must not be executed.
+    // The deadline has already expired, so the request must not be executed.
     else if (headers.timeoutMs === 0) this.deadlinePassed();
     else if (entry === undefined) this.fail(GrpcCode.UNIMPLEMENTED, this.connection.unservedPath(this.path));
     else if (entry.kind === 'stream') this.beginStream(entry.handler);
@@ -172,7 +174,7 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
     this.borrowing = false;
   }
 
-  /** For the handler the call is cancelled, because the messages it waits for will never come. */
+  /** Fails the call with this status. The handler sees a cancellation, because no more messages will arrive. */
   protected refuseMessage(code: GrpcCode, message: string): void {
     if (this.answered || this.cancelled) return;
     this.trailers = statusFields(code, message);
@@ -277,7 +279,7 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
     this.endAfterQueue();
   }
 
-  /** A response without a body, whose only header block also has the status. */
+  /** Sends a trailers-only response: a single header block with the status, and no body. */
   private reject({ httpStatus, code, message }: Rejection): void {
     if (!this.answer(code)) return;
     this.trailers = [
@@ -289,7 +291,7 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
     this.endAfterQueue();
   }
 
-  /** Ends the handler's work, once. Returns false if the call was cancelled, so there is nobody to answer. */
+  /** Marks the call as answered; throws if it already was. Returns false if it was cancelled and needs no response. */
   private answer(code: GrpcCode): boolean {
     if (this.answered) throw new AssertionError(`${this.path}: the call was answered twice`);
     this.answered = true;
@@ -344,7 +346,7 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
     this.cancel(GrpcCode.CANCELLED);
   }
 
-  /** The client gets a response too, because it may not watch its own deadline. */
+  /** Sends DEADLINE_EXCEEDED, because the client might not enforce its own deadline. */
   deadlinePassed(): void {
     this.refuseMessage(GrpcCode.DEADLINE_EXCEEDED, 'context deadline exceeded');
   }
@@ -359,8 +361,8 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
     this.deadlineMs = undefined;
     this.connection.reportEnd(this, code, this.startedMs);
     for (const listener of this.cancelListeners?.splice(0) ?? []) this.run(listener);
-    // A unary handler still works on the call. The call counts until the handler answers it, or else a client could start any
-    // number of calls by resetting them.
+    // A unary call with a running handler counts against the concurrency limit until the handler responds. Otherwise a
+    // client could bypass the limit by resetting its streams.
     if (this.entry?.kind !== 'unary' || this.message === undefined) this.release();
   }
 

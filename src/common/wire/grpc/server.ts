@@ -40,8 +40,8 @@ export interface ServerOptions {
   readonly keepaliveTimeoutMs?: number;
   readonly observer?: CallObserver;
   /**
-   * Gets the errors that handlers throw, and other unexpected errors while a client's bytes are processed. Their calls or
-   * connections have ended. Without it such an error ends the process.
+   * Receives errors thrown by handlers, and other unexpected errors in processing a client's data. The affected call or
+   * connection is terminated. Without this callback, such an error crashes the process.
    */
   readonly onHandlerError?: (error: unknown, path: string) => void;
 }
@@ -94,7 +94,7 @@ export class GrpcServer {
     this.services.add(serviceOf(path) ?? '');
   }
 
-  /** The clients have so much unread that those who read slowly must not get more. */
+  /** True if unread responses exceed the server-wide limit, so that sending to slow clients must pause. */
   get hasTooMuchQueued(): boolean {
     return this.queued.bytes > this.limits.maxServerUnreadAnswerBytes;
   }
@@ -103,7 +103,7 @@ export class GrpcServer {
     return this.methods.get(path);
   }
 
-  /** The error text for a path without a handler. The texts are grpc-go's. */
+  /** The error message for a path without a handler. The messages match grpc-go's. */
   unservedPath(path: string): string {
     const service = serviceOf(path);
     if (service === undefined) return `malformed method name: ${JSON.stringify(path)}`;
@@ -126,7 +126,7 @@ export class GrpcServer {
     if (this.isDraining) connection.drain();
   }
 
-  /** `drain` or `close` has been called, so new connections are turned away. */
+  /** `drain` or `close` has been called, so new connections are rejected. */
   get isGoingAway(): boolean {
     return this.isDraining;
   }
@@ -177,9 +177,9 @@ const DRAIN_PING = 0xd7a1n;
 const KEEPALIVE_PING = 1n;
 /** `drain` does not wait longer than this for the client's answer to its ping. */
 const DRAIN_PING_TIMEOUT_MS = 5000;
-/** The connection ends after more early pings than this. The value is etcd's, through grpc-go. */
+/** How many too-frequent pings are tolerated before the connection is closed. etcd inherits this value from grpc-go. */
 const MAX_PING_STRIKES = 2;
-/** The shortest time between two pings of a client without open calls. The value is etcd's, through grpc-go. */
+/** The minimum ping interval for a client without open calls. etcd inherits this value from grpc-go. */
 const IDLE_PING_INTERVAL_MS = 7_200_000;
 
 class ServerConnection extends Connection implements CallConnection {
@@ -197,7 +197,7 @@ class ServerConnection extends Connection implements CallConnection {
   /** The number of bytes of the preface that have arrived. */
   private prefaceBytes = 0;
   private lastStreamId = 0;
-  /** The calls that a handler may still work on, even if their stream is closed. */
+  /** The number of calls whose handler may still be running, even if their stream is closed. */
   private activeCalls = 0;
   /** Streams above this one were opened after the final GOAWAY, and are ignored. */
   private lastAcceptedId = MAX_STREAM_ID;
@@ -257,7 +257,7 @@ class ServerConnection extends Connection implements CallConnection {
     }
     if (id % 2 === 0) throw protocolError(`client stream ${id} is even`);
     if (id <= this.lastStreamId) {
-      // Trailers may have been on their way when we closed the stream.
+      // Trailers may have been in flight when we closed the stream.
       if (!headers.isTrailers || !endStream) throw protocolError(`client stream ${id} is not new`);
       this.strayFrame(id, undefined);
       return;
@@ -330,7 +330,7 @@ class ServerConnection extends Connection implements CallConnection {
     });
   }
 
-  // ---------------------------------------------------------------- reports of the calls
+  // ---------------------------------------------------------------- call accounting
 
   callReleased(): void {
     this.activeCalls--;
@@ -369,7 +369,10 @@ class ServerConnection extends Connection implements CallConnection {
 
   // ---------------------------------------------------------------- keepalive
 
-  /** Pings are free as long as the server sends something in between: grpc-go measures its window with a ping per frame. */
+  /**
+   * Enforces the minimum ping interval. A ping is exempt if the server has sent something since the previous one,
+   * because grpc-go sends a ping per frame to size its flow-control window.
+   */
   protected receivePing(): void {
     const nowMs = this.clock.nowMs();
     const { frames } = this.sending;
@@ -402,7 +405,7 @@ class ServerConnection extends Connection implements CallConnection {
     });
   }
 
-  // ---------------------------------------------------------------- the end
+  // ---------------------------------------------------------------- shutdown
 
   /**
    * Accepts no more calls, and closes the connection when the open ones have ended. It needs two GOAWAYs: streams that the
@@ -444,7 +447,7 @@ class ServerConnection extends Connection implements CallConnection {
 
   protected receiveSettings(): void {}
 
-  /** The client opens no more streams, and closes the connection when the open ones have ended. */
+  /** Nothing to do: after its GOAWAY the client opens no streams, and closes the connection once the open ones end. */
   protected receiveGoaway(): void {}
 
   protected lost(): void {

@@ -24,12 +24,12 @@ const NAMES = [
   'Unauthenticated',
 ];
 
-/** `Unavailable` for 14. An unknown code reads `Code(99)`, as Go prints it. */
+/** Returns a status code's name, such as `Unavailable` for 14. An unknown code is formatted as in Go: `Code(99)`. */
 export function statusName(code: number): string {
   return NAMES[code] ?? `Code(${code})`;
 }
 
-/** A received code. Every unknown code counts as UNKNOWN. */
+/** Converts a received status number to a GrpcCode. Unrecognized numbers map to UNKNOWN. */
 export function toStatusCode(code: number): GrpcCode {
   return Number.isInteger(code) && code >= 0 && code < NAMES.length ? (code as GrpcCode) : GrpcCode.UNKNOWN;
 }
@@ -60,7 +60,7 @@ export function statusFields(code: GrpcCode, message: string): HeaderField[] {
 
 const PLAIN = /^[\x20-\x24\x26-\x7e]*$/;
 const ESCAPED = /%([0-9a-fA-F]{2})/;
-/** Longer messages are cut, because they would exceed the peer's limit for headers. */
+/** Longer messages are truncated, because they would exceed the peer's limit for headers. */
 const MAX_MESSAGE_BYTES = 4096;
 
 /** UTF-8, percent-encoded except for printable ASCII. Source: gRPC over HTTP/2, "Status-Message". */

@@ -1,6 +1,6 @@
 /**
- * An HTTP/2 connection over a byte duplex: the part that client and server share. It passes frames to their streams, applies
- * the peer's settings, and ends regularly (`finish`) or because of an error (`abort`).
+ * An HTTP/2 connection over a byte duplex: the part that client and server share. It passes frames to their streams,
+ * applies the peer's settings, and closes gracefully (`finish`) or because of an error (`abort`).
  *
  * Frames are processed in the chunk that the duplex delivered, without copying. A peer's protocol error ends the stream or the
  * connection with the code of RFC 9113. It never throws out of `onData`.
@@ -52,14 +52,14 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
   private readonly handshakeTimer: Timer;
   private lingerTimer: Timer | undefined;
   private reading = true;
-  /** The stream that still uses bytes of the current chunk. */
+  /** The stream that still references the current receive buffer without having copied it. */
   private borrower: Stream | undefined;
   protected settingsReceived = false;
   /** Bytes have arrived since this was last set to false, so the peer is alive. */
   protected heard = false;
   ended = false;
 
-  /** `takeTurns` is explained at `SendFlow`. */
+  /** `takeTurns` selects round-robin sending across streams; see `SendFlow`. */
   constructor(
     duplex: Duplex,
     clock: Clock,
@@ -85,9 +85,9 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
 
   /** A complete header block arrived: `bytes[start, end)`, valid during the call. It must be decoded. */
   abstract headers(id: number, bytes: Buffer, start: number, end: number, endStream: boolean): void;
-  /** The stream has never been open. The peer may only send frames on it that open it. */
+  /** Whether the stream is idle (never opened). The peer may only send frames that open such a stream. */
   protected abstract isIdleStream(id: number): boolean;
-  /** For GOAWAY: the highest stream of the peer that is or was processed. */
+  /** The highest peer-initiated stream ID that may have been processed, as reported in GOAWAY. */
   protected abstract lastPeerStreamId(): number;
   protected abstract receivePing(): void;
   protected abstract receivePingAck(payload: bigint): void;
@@ -95,7 +95,7 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
   /** The peer's settings have been applied. */
   protected abstract receiveSettings(): void;
   protected abstract streamClosed(): void;
-  /** The connection has ended. Its streams are told after this. */
+  /** Called when the connection has ended, before its streams are notified. */
   protected abstract lost(reason: string): void;
 
   onData(chunk: Uint8Array): void {
@@ -112,7 +112,9 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     this.limitPendingOutput();
   }
 
-  /** A bug. The server overrides this, so that a client which finds a bug loses only its own connection. */
+  /**
+   * Handles an internal error. The server overrides this, so that a bug closes only the connection that triggered it.
+   */
   protected unexpectedError(error: unknown): void {
     throw error;
   }
@@ -171,7 +173,10 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     stream.receiveReset(code, `the peer reset the stream: ${errorCodeName(code)}`);
   }
 
-  /** The client overrides this: a server may end any number of the client's streams. */
+  /**
+   * Counts a stream reset against the rate limit. The client disables this, because a server may reset any number of
+   * streams.
+   */
   protected countReset(): void {
     this.abuse.resets.count();
   }
@@ -227,7 +232,10 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     this.abuse.idleFrames.count();
   }
 
-  /** A frame on a closed or half-closed stream. The peer may not know yet, so only too many of them are an error. */
+  /**
+   * Handles a frame on a closed or half-closed stream. The peer may not have seen the close yet, so such frames are a
+   * connection error only above a rate limit.
+   */
   protected strayFrame(id: number, stream: Stream | undefined): void {
     if (this.isIdleStream(id)) throw protocolError(`frame on idle stream ${id}`);
     this.abuse.idleFrames.count();
@@ -237,7 +245,7 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
 
   // ---------------------------------------------------------------- streams
 
-  /** Sends our SETTINGS: those of client and server, and the given ones. */
+  /** Sends the initial SETTINGS frame, with the settings common to client and server plus `settings`. */
   protected open(settings: Settings): void {
     const { streamWindowBytes, maxHeaderListBytes } = this.limits;
     const common = [
@@ -252,7 +260,9 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     this.streams.add(stream, id, this.peerSettings.initialWindowBytes, this.limits.streamWindowBytes);
   }
 
-  /** `stream` uses bytes of the current chunk. Its `settle` is called before they become invalid. */
+  /**
+   * Records that `stream` references the current receive buffer. Its `settle` is called before the buffer is reused.
+   */
   borrow(stream: Stream): void {
     if (this.borrower !== stream) this.settleBorrower();
     this.borrower = stream;
@@ -270,9 +280,9 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     stream.receiveReset(code, reason);
   }
 
-  // ---------------------------------------------------------------- the end
+  // ---------------------------------------------------------------- shutdown
 
-  /** Stops reading from a peer that does not read our answers, so that they cannot fill the memory. */
+  /** Applies backpressure: stops reading from a peer that is not reading our output, to bound memory use. */
   protected limitPendingOutput(): void {
     if (!this.output.blocked || !this.reading || this.output.pendingBytes < this.limits.maxPendingOutputBytes) return;
     this.reading = false;
@@ -300,7 +310,7 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     this.handshakeTimer.cancel();
     this.output.discard();
     this.duplex.end();
-    // First, because whoever hears that a call has failed may start the next one at once, which needs another connection.
+    // Report the lost connection before failing its calls, so that an immediate retry picks another connection.
     this.lost(reason);
     this.streams.loseAll(reason);
   }
@@ -308,7 +318,7 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
 
 /** The open streams of a connection by id. Every stream is closed here. */
 class StreamTable {
-  /** By half of the id, because the ids of one side are all odd. */
+  /** Keyed by stream ID / 2, because client-initiated IDs are all odd. */
   private readonly byId = new SequenceMap<Stream>();
   private readonly frames: FrameWriter;
   private readonly sending: SendFlow;
@@ -348,13 +358,13 @@ class StreamTable {
     this.byId.set(id >>> 1, stream);
   }
 
-  /** We have ended our direction. Closes the stream if the peer has ended its own. */
+  /** Half-closes the local side of a stream, and closes the stream if the peer has already half-closed. */
   localEnd(stream: Stream): void {
     stream.localEnded = true;
     if (stream.remoteEnded) this.close(stream);
   }
 
-  /** Closes a stream and tells the peer, but does not call the stream. */
+  /** Sends RST_STREAM and closes the stream, without calling its `receiveReset`. */
   reset(stream: Stream, code: number): void {
     if (stream.closed) return;
     this.frames.resetStream(stream.id, code);
@@ -368,7 +378,7 @@ class StreamTable {
     this.onClosed();
   }
 
-  /** The connection has ended: closes every stream and tells it. */
+  /** Closes and notifies every stream after the connection has ended. */
   loseAll(reason: string): void {
     const streams = this.all();
     this.byId.clear();

@@ -37,8 +37,8 @@ export class SendFlow {
   frames = 0;
 
   /**
-   * With `takeTurns` (server), each waiting stream sends one frame at a time. Without it (client), a stream sends all it can
-   * before the next one, which keeps requests in order.
+   * With `takeTurns` (server), waiting streams send round-robin, one frame each. Without it (client), a stream sends
+   * all it can before the next one, which keeps requests in order.
    */
   constructor(output: Output, highWaterBytes: number, takeTurns: boolean, total: QueueTotal) {
     this.total = total;
@@ -155,7 +155,7 @@ export class SendFlow {
   }
 }
 
-/** Moves the first `bytes` of a stream's queue to `offset` in `into`, and gives back the blocks that this empties. */
+/** Moves the first `bytes` of a stream's queue to `offset` in `into`, and returns emptied blocks to the pool. */
 function takeQueued(stream: Stream, into: Buffer, offset: number, bytes: number): void {
   stream.queuedBytes -= bytes;
   const { queue } = stream;
@@ -176,7 +176,7 @@ function takeQueued(stream: Stream, into: Buffer, offset: number, bytes: number)
   if (taken > 0) queue.splice(0, taken);
 }
 
-/** The streams that have something to send and window for it, in sending order. A linked list, so that it never allocates. */
+/** The streams with queued data and an open send window, in sending order. An intrusive list, so it never allocates. */
 class SenderList {
   first: Stream | undefined = undefined;
   private last: Stream | undefined = undefined;
@@ -211,9 +211,9 @@ class SenderList {
 }
 
 /**
- * The connection's window is returned when bytes arrive, so it limits the bytes on the network. A stream's window is returned
- * when its bytes are used, so a stream that nobody reads makes its sender wait. For a message that is larger than the stream's
- * window, the stream requests more window from the assembly budget.
+ * Receive-side flow control. The connection window is replenished when data arrives, so it limits the bytes in flight.
+ * A stream window is replenished when data is consumed, so an unread stream blocks its sender. For a message larger
+ * than its window, a stream requests extra window from the `AssemblyBudget`.
  */
 export class ReceiveFlow {
   private readonly frames: FrameWriter;
@@ -250,7 +250,7 @@ export class ReceiveFlow {
     this.frames.windowUpdate(0, owed);
   }
 
-  /** Returns used bytes to the stream's window. Small amounts are collected first. */
+  /** Credits consumed bytes to the stream's receive window. Small amounts are batched into one WINDOW_UPDATE. */
   credit(stream: Stream, bytes: number): void {
     stream.uncreditedBytes += bytes;
     if (stream.uncreditedBytes < this.limits.streamWindowBytes / 2 || stream.remoteEnded || stream.closed) return;
@@ -259,12 +259,12 @@ export class ReceiveFlow {
     this.openStream(stream, owed);
   }
 
-  /** Requests window for a large message. It is opened as soon as the budget allows. */
+  /** Requests extra receive window for a large message. The window is granted as soon as the memory budget allows. */
   requestGrant(stream: Stream, bytes: number): void {
     this.budget.request(stream, bytes);
   }
 
-  /** The large message is complete, or its stream is closed. */
+  /** Releases the memory reserved for a large message, once the message is complete or its stream is closed. */
   returnGrant(stream: Stream): void {
     this.budget.forget(stream);
     if (stream.grantedBytes === 0) return;
@@ -305,7 +305,7 @@ class AssemblyBudget {
     this.serve();
   }
 
-  /** Removes the stream's request, if it still waits. */
+  /** Cancels the stream's pending request for memory, if any. */
   forget(stream: Stream): void {
     if (this.waiting.delete(stream)) this.serve();
   }

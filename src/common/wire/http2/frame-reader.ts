@@ -26,7 +26,7 @@ export interface FrameEvents {
   pingAck(payload: bigint): void;
   goaway(lastStreamId: number, code: number, reason: string): void;
   windowUpdate(id: number, increment: number): void;
-  /** PRIORITY or an unknown type. */
+  /** Called for a PRIORITY frame or a frame of unknown type. */
   ignoredFrame(): void;
   /** The connection has ended, and no more frames are read. */
   readonly ended: boolean;
@@ -119,7 +119,7 @@ export class FrameReader {
   }
 }
 
-/** The most characters of a GOAWAY's text that are kept. */
+/** A GOAWAY frame's debug text is truncated to this length. */
 const MAX_REASON_BYTES = 256;
 
 /** Checks the sizes, stream ids, padding and order of frames, and reports each as an event. */
@@ -228,7 +228,7 @@ export class FrameParser implements FrameSink {
   }
 }
 
-/** The most CONTINUATION frames of one header block. */
+/** The maximum number of CONTINUATION frames per header block. */
 const MAX_CONTINUATIONS = 64;
 
 /**
@@ -283,7 +283,7 @@ function expectSize(bytes: number, start: number, end: number, frame: string): v
   if (end - start !== bytes) throw sizeError(frame);
 }
 
-/** The padding at the end of a frame. The byte with its length comes on top. */
+/** Returns the length of a frame's trailing padding, excluding the Pad Length byte. */
 function paddingBytes(bytes: Buffer, start: number, end: number): number {
   const padding = start < end ? bytes[start]! : 0;
   if (start + 1 + padding > end) throw protocolError('padding is longer than its frame');

@@ -34,7 +34,7 @@ export class HpackDecoder {
     this.table = new DynamicTable(maxTableBytes);
   }
 
-  /** Changes whenever the meaning of an index may change. */
+  /** The dynamic table's version, which changes whenever an index may refer to a different field. */
   get version(): number {
     return this.table.version;
   }

@@ -1,6 +1,6 @@
 /**
- * HPACK encoding. A field marked `index` is added to the dynamic table and costs one byte from then on. Other fields do not
- * change the table, so it soon stays the same, and encoded blocks can be sent again (`PreparedBlock`).
+ * HPACK encoding. A field marked `index` is added to the dynamic table and costs one byte from then on. Other fields do
+ * not change the table, so it soon stabilizes and encoded blocks can be reused (`PreparedBlock`).
  *
  * Source: RFC 7541 sections 4.2, 5 and 6.
  */
@@ -10,7 +10,7 @@ import { huffmanEncode, huffmanLength } from './huffman.ts';
 export interface HeaderField {
   readonly name: string;
   readonly value: string;
-  /** Set it for fields that are the same in every call, not for changing or secret ones. */
+  /** Whether to add the field to the dynamic table. Use it for constant fields, not for changing or secret ones. */
   readonly index: boolean;
 }
 
@@ -19,7 +19,7 @@ const LITERAL_INDEXED = 0x40;
 const TABLE_SIZE = 0x20;
 const LITERAL = 0x00;
 const HUFFMAN = 0x80;
-/** Larger than the few constant fields that are indexed. */
+/** The maximum size of the dynamic table, which is ample for the few constant fields that are indexed. */
 const TABLE_LIMIT_BYTES = 4096;
 
 export class HpackEncoder {
@@ -30,7 +30,7 @@ export class HpackEncoder {
   private smallestResize = -1;
   private lastResize = -1;
 
-  /** A block may be sent again until this changes. */
+  /** The dynamic table's version. An encoded header block can be reused until the version changes. */
   get version(): number {
     return this.table.version;
   }
@@ -44,7 +44,7 @@ export class HpackEncoder {
     this.lastResize = limit;
   }
 
-  /** The next block must announce a table size, so an earlier block must not be sent now. */
+  /** True if the next header block must start with a table size update, so that cached blocks cannot be used. */
   get hasPendingResize(): boolean {
     return this.lastResize >= 0;
   }
@@ -73,7 +73,7 @@ export class HpackEncoder {
       return;
     }
     const nameIndex = staticNameIndex(name) || this.dynamicIndex(this.table.findName(name));
-    // Never remove a field for a new one. When the table is full, the repeated fields are already in it.
+    // Never evict table entries: by the time the table is full, it already holds the frequently sent fields.
     const inserts = field.index && this.table.sizeBytes + fieldSize(name, value) <= this.table.maxBytes;
     if (inserts) this.integer(LITERAL_INDEXED, 6, nameIndex);
     else this.integer(LITERAL, 4, nameIndex);

@@ -101,7 +101,7 @@ export class DynamicTable {
   private limitBytes: number;
   count = 0;
   sizeBytes = 0;
-  /** Changes whenever the meaning of an index changes. A block that was encoded or decoded before may be reused until then. */
+  /** Incremented on every insert or resize, which invalidates cached encoded and decoded header blocks. */
   version = 0;
 
   constructor(limitBytes: number) {

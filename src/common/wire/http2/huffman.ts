@@ -37,15 +37,15 @@ function assignCodes(lengths: Uint8Array): Uint32Array {
   return codes;
 }
 
-/** A step has the next state in its low 16 bits, a symbol in the next 8, and these flags. */
+/** A decoder table entry has the next state in its low 16 bits, a symbol in the next 8, and these flags. */
 const EMITS = 1 << 24;
 const FAILS = 1 << 25;
 
 const { steps: STEPS, mayEnd: MAY_END } = buildDecoder();
 
 /**
- * Decodes `source[start, end)` into `into`, which must have 8/5 of its length. Returns the number of bytes written, or -1 if
- * the code is invalid: it contains EOS, or its padding is not at most seven ones.
+ * Decodes `source[start, end)` into `into`, which must be at least 8/5 as long as the input. Returns the number of
+ * bytes written, or -1 if the input contains EOS or has invalid padding (anything but up to seven 1 bits).
  */
 export function huffmanDecode(source: Uint8Array, start: number, end: number, into: Uint8Array): number {
   let state = 0;
@@ -94,7 +94,10 @@ export function huffmanEncode(text: string, into: Uint8Array, offset: number): n
   return offset;
 }
 
-/** A state is an inner node of the code's tree. Four bits lead from a node to another one and pass at most one symbol. */
+/**
+ * Builds the decoder's state machine. Each state is an inner node of the Huffman tree. Each transition consumes four
+ * bits and emits at most one symbol.
+ */
 function buildDecoder(): { steps: Uint32Array; mayEnd: Uint8Array } {
   // children[2 * node + bit] is another node, or -1 - symbol.
   const children: number[] = [0, 0];
@@ -115,7 +118,7 @@ function buildDecoder(): { steps: Uint32Array; mayEnd: Uint8Array } {
   for (let node = 0; node < nodes; node++) {
     for (let nibble = 0; nibble < 16; nibble++) steps[(node << 4) | nibble] = walk(children, node, nibble);
   }
-  // Padding is the start of EOS, which is all ones: at most seven of them.
+  // Valid padding is a prefix of the EOS code: up to seven 1 bits.
   const mayEnd = new Uint8Array(nodes);
   for (let node = 0, ones = 0; ones <= 7; ones++) {
     mayEnd[node] = 1;

@@ -9,22 +9,27 @@ export interface Rate {
 }
 
 export interface ConnectionLimits {
-  /** The most streams that the peer may have open, and the most calls that the handlers may be working on. */
+  /** The maximum number of streams that the peer may have open, and of calls with a running handler. */
   readonly maxConcurrentStreams: number;
-  /** The size of one request's header fields, counted as in RFC 9113 section 6.5.2. Also the most bytes of a header block. */
+  /** The maximum size of a request's headers, as defined in RFC 9113 section 6.5.2. Also limits the encoded block. */
   readonly maxHeaderListBytes: number;
   /** The receive window of each stream. At least 65,535 bytes, which a peer assumes until it gets our SETTINGS. */
   readonly streamWindowBytes: number;
-  /** The receive window of the connection. It is returned when bytes arrive, so it limits unread network buffers, not memory. */
+  /**
+   * The connection's receive window. It is replenished when data arrives, so it limits unread socket buffers, not
+   * process memory.
+   */
   readonly connectionWindowBytes: number;
   readonly maxMessageBytes: number;
-  /** Memory for all messages together that are larger than the stream window. At least `maxMessageBytes`. */
+  /** The total memory for reassembling messages larger than the stream window. At least `maxMessageBytes`. */
   readonly assemblyBudgetBytes: number;
   /** When more bytes than this wait in a stream's send queue, `send` tells the caller to wait. */
   readonly sendHighWaterBytes: number;
-  /** When more response bytes than this wait because the client does not read them, new calls wait. */
+  /** New calls on a connection are delayed while its client has more unread response bytes than this. */
   readonly maxUnreadAnswerBytes: number;
-  /** The same limit for all connections together. Beyond it, calls wait whose clients already have much unread. */
+  /**
+   * The server-wide limit on unread response bytes. Above it, new calls from clients with a large backlog are delayed.
+   */
   readonly maxServerUnreadAnswerBytes: number;
   /** When more bytes than this wait to be written, for example acknowledgements, the connection stops reading. */
   readonly maxPendingOutputBytes: number;
@@ -90,7 +95,7 @@ class RateLimit {
   }
 }
 
-/** Counts the frames of one peer that cost this process more than the peer. */
+/** Per-peer rate limits for frames that are cheaper to send than to process. */
 export class AbuseLimits {
   readonly settings: RateLimit;
   readonly pings: RateLimit;

@@ -1,20 +1,20 @@
 /**
- * A pool of buffers for outgoing bytes, shared by all connections. Fresh buffers would cost a collection of the whole heap
- * every few large responses, and every call would wait for it.
+ * A pool of buffers for outgoing bytes, shared by all connections. Allocating new buffers would trigger a full garbage
+ * collection every few large responses, which stalls all calls.
  */
 import { assert } from '../../base/errors.ts';
 
 export const BLOCK_BYTES = 65_536;
-/** 8 MiB: two responses at once with 10,000 keys of 256 bytes each. More blocks are left to the garbage collector. */
+/** 8 MiB, enough for two concurrent responses with 10,000 keys of 256 bytes. Excess blocks are garbage collected. */
 const MAX_POOLED_BLOCKS = 128;
 const pool: Buffer[] = [];
 
-/** A block with arbitrary content. The garbage collector takes care of blocks that are not given back. */
+/** Takes an uninitialized block from the pool. Blocks that are never returned are garbage collected. */
 export function takeBlock(): Buffer {
   return pool.pop() ?? Buffer.allocUnsafeSlow(BLOCK_BYTES);
 }
 
-/** Returns a block from `takeBlock`. Nothing may use it any more. */
+/** Returns a block to the pool. The block must not be used afterwards. */
 export function giveBlock(block: Buffer): void {
   if (pool.length >= MAX_POOLED_BLOCKS) return;
   assert(!pool.includes(block), 'a block was given back twice');
@@ -24,11 +24,13 @@ export function giveBlock(block: Buffer): void {
 /** Bytes that wait to be sent. */
 export interface OutgoingPart {
   readonly bytes: Buffer;
-  /** The block to give back after `bytes` are sent or dropped. Undefined if a later part is in the same block. */
+  /**
+   * The block to return to the pool after `bytes` are sent or dropped. Undefined if a later part is in the same block.
+   */
   readonly block: Buffer | undefined;
 }
 
-/** A part with memory of its own, which must not change any more. */
+/** Wraps bytes as a part with no pooled block to release. The bytes must not be modified afterwards. */
 export function ownPart(bytes: Buffer): OutgoingPart {
   return { bytes, block: undefined };
 }

@@ -1,4 +1,4 @@
-/** The frames that a connection sends. They are collected during one turn of the event loop and leave in one write. */
+/** A connection's outgoing frames. All frames from one event loop turn are batched into a single write. */
 import type { Clock } from '../../base/clock.ts';
 import type { Duplex } from '../../base/network.ts';
 import { BLOCK_BYTES, giveBlock, takeBlock } from './output-blocks.ts';
@@ -23,8 +23,8 @@ interface FullBlock {
 const NO_BLOCK = Buffer.alloc(0);
 
 /**
- * The output buffer of a connection. Frames are encoded directly into a pooled block, which is given back when the duplex no
- * longer needs it. An idle connection holds no block.
+ * The output buffer of a connection. Frames are encoded directly into a pooled block, which is returned to the pool
+ * when the duplex no longer needs it. An idle connection holds no block.
  */
 export class Output {
   private readonly duplex: Duplex;
@@ -57,7 +57,7 @@ export class Output {
     return this.offset;
   }
 
-  /** Sends everything before `offset` at the end of this turn. */
+  /** Sends everything before `offset` at the end of this event loop turn. */
   commit(offset: number): void {
     this.offset = offset;
     if (!this.scheduled) {
@@ -111,7 +111,7 @@ export class Output {
     this.flushed = 0;
   }
 
-  /** Gives back the blocks whose bytes have been sent. Bytes are sent in order, so the pending ones are the last ones. */
+  /** Returns fully sent blocks to the pool. Data is sent in order, so only the newest blocks can still be pending. */
   private reclaim(): void {
     if (this.full.length === 0 || this.discarded) return;
     const sentBytes = this.writtenBytes - this.duplex.pendingBytes;
@@ -119,7 +119,7 @@ export class Output {
   }
 }
 
-/** Writes every kind of frame except DATA with a payload, which `SendFlow` writes because it needs window. */
+/** Writes every kind of frame except DATA with a payload, which `SendFlow` writes because it is flow-controlled. */
 export class FrameWriter {
   private readonly output: Output;
 

@@ -43,7 +43,7 @@ export const ErrorCode = {
 
 const ERROR_NAMES = Object.keys(ErrorCode);
 
-/** `EnhanceYourCalm` for 11. */
+/** Returns the name of an HTTP/2 error code, such as `EnhanceYourCalm` for 11. */
 export function errorCodeName(code: number): string {
   return ERROR_NAMES[code] ?? `error ${code}`;
 }

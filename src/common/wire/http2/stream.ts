@@ -4,7 +4,10 @@ import type { OutgoingPart } from './output-blocks.ts';
 /** Shared by all streams until something is queued, because most calls never queue anything. */
 const EMPTY_QUEUE: OutgoingPart[] = [];
 
-/** The connection keeps to the stream states of RFC 9113 section 5.1. Subclasses say what the bytes mean. */
+/**
+ * The base class for streams. The connection manages their states (RFC 9113 section 5.1), and subclasses interpret the
+ * data.
+ */
 export abstract class Stream {
   /** 0 until the stream is opened. */
   id = 0;
@@ -19,9 +22,9 @@ export abstract class Stream {
   sendWindow = 0;
   /** The bytes that the peer may still send. */
   receiveWindow = 0;
-  /** Bytes that we have used but not yet returned to the peer's window. */
+  /** Consumed bytes that have not yet been credited to the peer with a WINDOW_UPDATE. */
   uncreditedBytes = 0;
-  /** Window beyond the initial one that was opened for a large message. */
+  /** The extra receive window granted for a large message. */
   grantedBytes = 0;
 
   /** The parts to send. `queueOffset` bytes of the first one are already sent. */
@@ -45,7 +48,7 @@ export abstract class Stream {
   abstract receiveLoss(reason: string): void;
   /** The bytes last passed to `receiveData` become invalid now: copy what is still needed. */
   abstract settle(): void;
-  /** The queue is empty and `endsAfterQueue` is set: end our direction. */
+  /** Half-closes the local side. Called when the queue is empty and `endsAfterQueue` is set. */
   abstract sendEnd(): void;
   /** The queue has shrunk to half of the high-water mark. */
   abstract notifyDrain(): void;

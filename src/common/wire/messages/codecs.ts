@@ -74,7 +74,7 @@ function rawCodecOf(name: MessageName): RawCodec<MessageName> {
 
 export type Codecs = { readonly [M in MessageName]: Codec<M> };
 
-/** By message name. */
+/** All codecs, keyed by message name. */
 export const codecs = Object.fromEntries(
   (Object.keys(SCHEMA) as MessageName[]).map((name) => [name, codecOf(name, rawCodecOf(name))]),
 ) as unknown as Codecs;

@@ -81,7 +81,7 @@ export const deleteRangeResponseCodec: RawCodec<'DeleteRangeResponse'> = {
   },
 };
 
-/** The size of `writeDeleteRangeResponse` with the same arguments. `prevKvs` are encoded KeyValues. */
+/** The number of bytes that `writeDeleteRangeResponse` writes for these arguments. `prevKvs` are encoded KeyValues. */
 export function deleteRangeResponseSize(
   prefix: Buffer,
   revision: number,

@@ -12,7 +12,7 @@ import { assert } from '../../base/errors.ts';
 /** A reader of Buffers, because they convert text much faster than a Uint8Array. */
 export type BufferReader = Reader<Buffer>;
 
-/** The codec of a message inside other codecs. It does not allocate, and it does not write the message's length. */
+/** A low-level codec that other codecs can nest. It allocates no buffer and writes no length prefix. */
 export interface RawCodec<M extends MessageName> {
   readonly size: (message: MessageInput<M>) => number;
   readonly write: (message: MessageInput<M>, into: Buffer, offset: number) => number;
@@ -95,7 +95,7 @@ export function readText(reader: BufferReader): string {
   return text;
 }
 
-/** A Buffer with the same memory. */
+/** Returns a Buffer view of `bytes`, without copying. */
 export function bufferOver(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

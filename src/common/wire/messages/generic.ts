@@ -298,5 +298,5 @@ const SCALAR_KINDS: { readonly [T in keyof Scalars]: Kind<Scalars[T]> } = {
   bigUint64: big((reader) => reader.bigUint64()),
 };
 
-/** For every enum, because an enum field is a plain number. */
+/** All enums share this codec, because an enum field is a plain number. */
 const ENUM_KIND = number((reader) => reader.int32());

@@ -4,9 +4,9 @@
  *     codecs.PutRequest.encode({ key, value })        // a Buffer
  *     codecs.RangeResponse.decode(bytes).kvs          // every field is present
  *
- * A decoder returns a message or throws DecodeError, whatever the bytes are. Its time and memory are linear in their number. It
- * skips unknown fields. Decoded `bytes` fields are views of the input, so copy what must live longer. If a message field occurs
- * twice, the last one counts; other implementations merge them, but no encoder writes such messages.
+ * For any input, a decoder either returns a message or throws DecodeError, in linear time and memory. It skips unknown
+ * fields. Decoded `bytes` fields are views of the input, so copy any that must outlive it. If a message field occurs
+ * twice, the last one wins; other implementations merge them, but no encoder writes such messages.
  *
  * The messages of the hot path have hand-written codecs (`put.ts`, `range.ts` and so on), and functions that write a response
  * without creating an object. `generic.ts` compiles the other codecs from the schema. `raft-request.ts` puts a client's request

@@ -14,18 +14,18 @@ import {
 } from './fields.ts';
 import { headerSize, writeHeader } from './response-header.ts';
 
-/** A tag of one byte and a length below 2^32. */
+/** The maximum size of a field prefix: a one-byte tag and a varint length below 2^32. */
 const MAX_OPENING_BYTES = 6;
 /** `insert` moves at most this many bytes. */
 const MAX_MOVED_BYTES = 1024;
 const NO_BYTES = Buffer.alloc(0);
 
-/** A part of a message, or a gap for `gapBytes` of KeyValues that were left out. */
+/** A part of a message, or a placeholder for `gapBytes` of KeyValues that were not buffered. */
 export interface MessagePart extends OutgoingPart {
   readonly gapBytes?: number;
 }
 
-/** Returns a gap, or no part if nothing was left out. */
+/** Returns a placeholder part for `gapBytes` of unbuffered KeyValues, or an empty list if there are none. */
 export function gapParts(gapBytes: number): MessagePart[] {
   return gapBytes === 0 ? [] : [{ ...ownPart(NO_BYTES), gapBytes }];
 }
@@ -107,7 +107,7 @@ const KVS = shortTag('RangeResponse', 'kvs');
 const MORE = shortTag('RangeResponse', 'more');
 const COUNT = shortTag('RangeResponse', 'count');
 
-/** The header of a RangeResponse. Followed by its KeyValues and its end, it is a complete message. */
+/** Encodes the header field of a RangeResponse. Append the KeyValues and `encodeRangeEnd` to complete the message. */
 export function encodeRangeHeader(prefix: Buffer, revision: number, raftTerm: number): Buffer {
   const part = Buffer.allocUnsafe(headerSize(prefix, revision, raftTerm));
   writeHeader(prefix, revision, raftTerm, part, 0);
@@ -139,7 +139,7 @@ export function encodeRangeKvs(kvs: readonly Uint8Array[]): Uint8Array[] {
   return [head, last];
 }
 
-/** The end of a RangeResponse. */
+/** Encodes the trailing fields of a RangeResponse: `more` and `count`. */
 export function encodeRangeEnd(more: boolean, count: number): Buffer {
   const part = Buffer.allocUnsafe((more ? 2 : 0) + (count === 0 ? 0 : sizeVarint(count)));
   const offset = more ? writeTrue(MORE, part, 0) : 0;
@@ -149,7 +149,7 @@ export function encodeRangeEnd(more: boolean, count: number): Buffer {
 
 const CHUNK = shortTag('RangeStreamResponse', 'rangeResponse');
 
-/** The start of a RangeStreamResponse whose RangeResponse has `chunkBytes`. */
+/** Encodes the tag and length prefix that wrap a RangeResponse of `chunkBytes` in a RangeStreamResponse. */
 export function encodeChunkOpening(chunkBytes: number): Buffer {
   const part = Buffer.allocUnsafe(sizeDelimited(chunkBytes) - chunkBytes);
   writeOpening(CHUNK, chunkBytes, part, 0);
@@ -168,14 +168,14 @@ writeTrue(SUCCEEDED, HAS_SUCCEEDED, 0);
 /** The tags and lengths before the response of one operation. They are known only when that response is complete. */
 interface Opening {
   readonly tag: number;
-  /** The position in `written` where they belong. */
+  /** The offset in `written` at which to insert the tags and lengths. */
   readonly position: number;
   /** The length of the message when the operation's response began. */
   readonly bytesBefore: number;
   bytes: Buffer;
 }
 
-/** KeyValues that are left out at a position in `written`. */
+/** A placeholder for unbuffered KeyValues that belong at an offset in `written`. */
 interface Gap {
   readonly position: number;
   readonly gapBytes: number;
@@ -188,18 +188,20 @@ export class TxnResponseParts {
   private readonly rangeHeader: Buffer;
   /** The message without `insertions`. */
   private readonly written = new BlockWriter();
-  /** The openings and gaps that are not in `written`, in the order of their positions. */
+  /** The length prefixes and placeholders that must still be spliced into `written`, sorted by position. */
   private readonly insertions: (Opening | Gap)[] = [];
   private insertedBytes = 0;
-  /** The openings of responses that are not complete yet. */
+  /** A stack with the length prefix of each nested response that is still being written. */
   private readonly open: Opening[] = [];
   private readonly admit: (kv: Uint8Array) => boolean;
-  /** The bytes that are left out of the current range. */
+  /** The size of the current range's KeyValues that were not buffered. */
   private gapBytes = 0;
   /** Whether each transaction has succeeded, in the order in which they began. */
   readonly outcomes: boolean[] = [];
 
-  /** KeyValues that `admit` rejects are left out. After one rejection, it must reject all others. */
+  /**
+   * KeyValues that `admit` rejects are counted but not buffered. Once it rejects one, it must reject all later ones.
+   */
   constructor(prefix: Buffer, revision: number, raftTerm: number, admit: (kv: Uint8Array) => boolean) {
     this.admit = admit;
     this.header = encodeRangeHeader(prefix, revision, raftTerm);
@@ -284,7 +286,7 @@ export class TxnResponseParts {
     const inner = sizeDelimited(length);
     const bytes = Buffer.allocUnsafe(sizeDelimited(inner) - length);
     writeOpening(opening.tag, length, bytes, writeOpening(RESPONSES, inner, bytes, 0));
-    // Before a short response, the opening is inserted directly. A million parts of a few bytes each would be slow to send.
+    // For a short response, insert the length prefix in place. A million tiny parts would be slow to send.
     if (this.insertions.at(-1) === opening && this.written.insert(opening.position, bytes)) {
       this.insertions.pop();
       return;

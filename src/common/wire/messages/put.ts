@@ -100,7 +100,7 @@ export const putResponseCodec: RawCodec<'PutResponse'> = {
   },
 };
 
-/** The size of `writePutResponse` with the same arguments. `prevKv` is an encoded KeyValue. */
+/** The number of bytes that `writePutResponse` writes for these arguments. `prevKv` is an encoded KeyValue. */
 export function putResponseSize(
   prefix: Buffer,
   revision: number,

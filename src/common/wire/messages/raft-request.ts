@@ -55,7 +55,7 @@ export function raftRequestMessage(kind: RaftRequestKind): MessageName {
   return messageByKind[kind];
 }
 
-/** The size of `writeRaftRequest` with the same arguments. */
+/** The number of bytes that `writeRaftRequest` writes for these arguments. */
 export function raftRequestSize(
   id: number,
   username: string,

@@ -156,7 +156,7 @@ function readResponse(reader: BufferReader): RangeResponse {
   return range;
 }
 
-/** The size of `writeRangeResponse` with the same arguments. `kvs` are encoded KeyValues. */
+/** The number of bytes that `writeRangeResponse` writes for these arguments. `kvs` are encoded KeyValues. */
 export function rangeResponseSize(
   prefix: Buffer,
   revision: number,

@@ -87,7 +87,7 @@ export function headerSize(prefix: Buffer, revision: number, raftTerm: number): 
 
 export function writeHeader(prefix: Buffer, revision: number, raftTerm: number, into: Buffer, offset: number): number {
   offset = writeOpening(HEADER, prefix.length + headerTailSize(revision, raftTerm), into, offset);
-  // A loop copies so few bytes faster than a native call.
+  // For so few bytes, a loop is faster than a native copy.
   for (let i = 0; i < prefix.length; i++) into[offset++] = prefix[i]!;
   return writeHeaderTail(revision, raftTerm, into, offset);
 }

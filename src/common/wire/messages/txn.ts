@@ -50,7 +50,7 @@ export const requestOpCodec: RawCodec<'RequestOp'> = {
         skipUnknown('RequestOp', reader, tag);
         continue;
       }
-      // Of a oneof, the last member in the message counts.
+      // If several members of the oneof are present, the last one wins.
       op = requestOp();
       const outer = reader.open();
       if (tag === REQUEST_PUT) op.requestPut = putRequestCodec.read(reader);
@@ -246,7 +246,7 @@ function read(reader: BufferReader): Compare {
   return compare;
 }
 
-/** Of the oneof, the last member in the message counts. */
+/** Reads the value to compare with. If several members of the oneof are present, the last one wins. */
 function readOperand(compare: Compare, reader: BufferReader, tag: number): void {
   if (tag === MOD_REVISION) {
     clearOperand(compare);

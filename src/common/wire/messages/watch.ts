@@ -97,7 +97,7 @@ export function encodeWatchEvents(events: readonly (Event<Uint8Array> | Uint8Arr
   return bytes;
 }
 
-/** The size of `writeWatchEvents` with the same arguments. */
+/** The number of bytes that `writeWatchEvents` writes for these arguments. */
 export function watchEventsSize(
   prefix: Buffer,
   revision: number,

@@ -1,10 +1,10 @@
 /**
- * Limits the open connections of a process. Without it, somebody who only opens connections could use up the files that the
- * process may open. The process could then not open its own files any more.
+ * Limits the open connections of a process. Otherwise a client could exhaust the file descriptors just by connecting,
+ * and the process could no longer open its own files.
  */
 import type { Socket } from 'node:net';
 
-/** Shared by limits that count each other's connections. */
+/** A connection counter that several `ConnectionLimit`s can share. */
 export interface OpenConnections {
   count: number;
 }
@@ -22,7 +22,7 @@ export class ConnectionLimit {
     this.#onFull = onFull;
   }
 
-  /** Closes the connection if there are too many. Returns whether it may stay. */
+  /** Returns true if the connection is accepted. Closes it and returns false if the limit has been reached. */
   admit(socket: Socket): boolean {
     if (this.#open.count >= this.#maxOpen) {
       socket.destroy();

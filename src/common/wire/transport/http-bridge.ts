@@ -11,7 +11,8 @@ import type { RequestHeaders } from '../grpc/headers.ts';
 import type { PlainExchange, PlainHandler } from '../grpc/plain-exchange.ts';
 
 /**
- * Not passed on: the trailers that this field announces. Node throws if the field is there and the body is not chunked.
+ * The `Trailer` header is not forwarded, and neither are the trailers that it announces. Node throws if the header is
+ * set and the body is not chunked.
  */
 const TRAILER = 'trailer';
 
@@ -66,7 +67,7 @@ function http1Headers(
 ): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = { host: authority, connection: 'close' };
   if (contentType !== '') headers['content-type'] = contentType;
-  // Without this, the server would take the body of a GET for another request.
+  // Without chunked encoding, the server would parse the body of a GET as another request.
   if (hasBody) headers['transfer-encoding'] = 'chunked';
   for (const [name, value] of metadata) {
     if (name === TRAILER) continue;
@@ -90,7 +91,7 @@ function answer(exchange: PlainExchange, response: IncomingMessage): void {
   response.on('error', () => exchange.abort());
 }
 
-/** Two connected streams. The second one has the properties of a socket that say who the client is. */
+/** Returns two connected streams. The second has the socket properties that identify the client. */
 function streamPair(peer: PeerInfo): [Duplex, Duplex] {
   const near = new PairedStream();
   const far = new PairedStream();
@@ -123,7 +124,7 @@ class PairedStream extends Duplex {
   override _destroy(_error: Error | null, callback: (error: null) => void): void {
     const { other } = this;
     this.other = undefined;
-    // Later, so that the two streams are not destroyed inside each other.
+    // Deferred, so that the two streams do not destroy each other recursively.
     setImmediate(() => other?.destroy());
     callback(null);
   }

@@ -1,4 +1,4 @@
-/** HTTP requests of unknown clients: reading their target, and answering them if the listener throws. */
+/** Helpers for untrusted HTTP requests: parsing the request target, and responding if the listener throws. */
 import type { IncomingMessage, RequestListener } from 'node:http';
 
 /** Gets an error that a listener has thrown, and the target of the request. */
@@ -20,7 +20,7 @@ export function requestTarget({ url = '/' }: IncomingMessage): RequestTarget {
   return { path: target.slice(0, queryAt) || '/', query: new URLSearchParams(target.slice(queryAt + 1)) };
 }
 
-/** Without this, an error that a listener throws would end the process. */
+/** Wraps a request listener so that an exception fails the request instead of crashing the process. */
 export function guardListener(listener: RequestListener, onFailure: RequestFailureListener): RequestListener {
   return (request, response) => {
     try {

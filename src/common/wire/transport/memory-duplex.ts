@@ -24,7 +24,7 @@ class MemoryDuplex implements Duplex {
   private readonly highWaterBytes: number;
   private handler: DuplexHandler | undefined;
   private other: MemoryDuplex | undefined;
-  /** Chunks that are not delivered yet. They are not copied before. */
+  /** Chunks awaiting delivery. They reference the writer's memory, and are copied only on delivery. */
   private readonly chunks: Uint8Array[] = [];
   private scheduled = false;
   private heldBack = false;
@@ -104,7 +104,7 @@ class MemoryDuplex implements Duplex {
     for (let chunk = this.next(other); chunk !== undefined; chunk = this.next(other)) {
       this.pendingBytes -= chunk.length;
       other.handler.onData(chunk);
-      // The chunk is valid only during the call. This makes the error visible if somebody has kept it without copying.
+      // The chunk is valid only during `onData`. Overwrite it to expose handlers that keep it without copying.
       chunk.fill(0xee);
     }
     if (this.heldBack && this.pendingBytes === 0) {

@@ -1,6 +1,6 @@
 /**
- * One port for gRPC and HTTP/1.1, like etcd's. The first bytes of a plain connection show its protocol; a TLS connection agrees
- * on it by ALPN. With `alsoPlain`, a TLS port serves plain connections too.
+ * One port for gRPC and HTTP/1.1, like etcd's. The protocol is detected from the first bytes of a plaintext connection,
+ * and negotiated by ALPN over TLS. With `alsoPlain`, a TLS port also serves plaintext connections.
  *
  * An HTTP/2 request over TLS that is not gRPC goes to the HTTP listener, because `curl https://.../health` uses HTTP/2. Over
  * plain HTTP/2, every request is gRPC.
@@ -36,9 +36,9 @@ export interface PortOptions {
   readonly tls?: ServerTlsFiles;
   /** With `tls`, serve plain connections on the same port too. */
   readonly alsoPlain?: boolean;
-  /** Gets the clients that failed to connect by TLS. */
+  /** Called for each rejected TLS connection. */
   readonly onRejected?: (connection: RejectedConnection) => void;
-  /** Changed TLS files cannot be used, so the old ones stay in use. */
+  /** Called if reloading changed TLS files fails. The previous certificates stay in use. */
   readonly onStaleTls?: (error: Error) => void;
 }
 
@@ -61,7 +61,7 @@ export class Port {
   private readonly http: HttpServer;
   private readonly tls: TlsServer | undefined;
   private readonly sockets = new Set<Socket>();
-  /** The connections that wait. Undefined as soon as clients can be served. */
+  /** Connections accepted before the server is ready. Undefined once it is ready. */
   private early: Socket[] | undefined;
 
   constructor(options: PortOptions) {
@@ -96,7 +96,7 @@ export class Port {
     });
   }
 
-  /** Accepts no more connections and closes idle HTTP connections. Call `GrpcServer.drain` for those of gRPC. */
+  /** Stops accepting connections and closes idle HTTP connections. Use `GrpcServer.drain` for gRPC connections. */
   close(): void {
     this.tcp.close();
     this.http.close();
@@ -178,7 +178,7 @@ export class Port {
 
 /** The name in the verified certificate of a client, which may be empty. Undefined without a certificate. */
 export function commonNameOf(socket: Socket & { readonly commonName?: string }): string | undefined {
-  // The bridge from HTTP/2 sets it.
+  // `bridgeToHttp` sets `commonName` on the streams that it forwards from HTTP/2.
   if (socket.commonName !== undefined) return socket.commonName;
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   // Node's types say that the subject is always there. Without a client certificate the object is empty.

@@ -32,7 +32,7 @@ import {
 interface SelfSignedOptions {
   /** The names and IP addresses for which the certificate is valid. */
   readonly hosts: readonly string[];
-  /** With this common name, a client can show the certificate too. */
+  /** If set, the certificate has this common name and is also valid for client authentication. */
   readonly clientName?: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;

@@ -134,7 +134,7 @@ function listenTcp(
   return { close: () => void server.close() };
 }
 
-/** `host:port`. The port is 0 if the other end is gone. */
+/** Returns the remote address as `host:port`. The port is 0 if the peer has disconnected. */
 export function remoteAddressOf(socket: Socket): string {
   return formatAddress({ host: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
 }

@@ -1,4 +1,4 @@
-/** TLS: the certificate files that etcd's flags name, connections of the client, and the clients that a server rejects. */
+/** TLS support: loading the certificate files from etcd's flags, opening client connections, and rejecting clients. */
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isIP, type TcpSocketConnectOpts } from 'node:net';
@@ -26,15 +26,15 @@ import { connectDuplex, remoteAddressOf } from './sockets.ts';
 export interface ServerTlsFiles {
   readonly certFile: string;
   readonly keyFile: string;
-  /** With this file, every client must show a certificate that this CA has signed. */
+  /** If set, every client must present a certificate signed by this CA. */
   readonly trustedCaFile?: string;
   readonly clientCertAuth?: boolean;
   readonly crlFile?: string;
-  /** In OpenSSL's names. */
+  /** The allowed cipher suites, by their OpenSSL names. */
   readonly cipherSuites?: readonly string[];
   readonly minVersion?: SecureVersion;
   readonly maxVersion?: SecureVersion;
-  /** The member has made the certificate itself, so other members cannot check it. */
+  /** The certificate is self-signed, so other members cannot verify it. */
   readonly selfSigned?: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface ClientTlsFiles {
   readonly certFile?: string;
   readonly keyFile?: string;
   readonly insecureSkipVerify?: boolean;
-  /** Replaces the files if they have been read already. */
+  /** An already loaded TLS context, used instead of the files. */
   readonly secureContext?: SecureContext;
   /** The name that the server's certificate must have, if it is not the endpoint's host. */
   readonly serverName?: string;
@@ -52,7 +52,7 @@ export interface ClientTlsFiles {
 
 /** Throws OperationError if a file cannot be read or used. */
 export function readServerTls(files: ServerTlsFiles): SecureContextOptions {
-  // The list is read for every connection. This only checks that it is valid.
+  // Only validate the revocation list here. It is read again for every connection.
   if (files.crlFile !== undefined) revokedSerials(files.crlFile);
   return checked(
     {
@@ -82,7 +82,7 @@ export function serverTlsOptions(files: ServerTlsFiles): TlsOptions {
  */
 export function followCertificates(server: TlsServer, files: ServerTlsFiles, onFailed: (error: Error) => void): void {
   const read = whenChanged([files.certFile, files.keyFile, files.trustedCaFile], () => readServerTls(files));
-  // Before the server's own listener, which begins the handshake.
+  // Prepended, so that the reload happens before the server's own listener starts the handshake.
   server.prependListener('connection', () => {
     try {
       const changed = read();
@@ -93,7 +93,7 @@ export function followCertificates(server: TlsServer, files: ServerTlsFiles, onF
   });
 }
 
-/** The same for connections to other members: reading `secureContext` gives the certificates as they are now. */
+/** Client TLS for peer connections. Reading `secureContext` reloads the certificates if their files have changed. */
 export function followedClientTls(files: ClientTlsFiles): { readonly secureContext: SecureContext } {
   let secureContext = readClientTls(files);
   const read = whenChanged([files.certFile, files.keyFile, files.trustedCaFile], () => readClientTls(files));
@@ -146,7 +146,7 @@ function readPem(path: string): Buffer {
   }
 }
 
-/** Checks that certificate and key belong together, before they replace valid ones. */
+/** Verifies that the certificate matches the key, before they replace a working pair. */
 function checked<T extends SecureContextOptions>(options: T, path: string): T {
   try {
     createSecureContext(options);
@@ -156,7 +156,7 @@ function checked<T extends SecureContextOptions>(options: T, path: string): T {
   }
 }
 
-// ---------------------------------------------------------------- connections of the client
+// ---------------------------------------------------------------- client connections
 
 /** The server must support HTTP/2. Reads the files once, and throws like `readClientTls`. */
 export function tlsNetwork(files: ClientTlsFiles): Pick<Network, 'connect'> {
@@ -198,21 +198,21 @@ function explainTlsError(error: Error): Error {
 export interface RejectedConnection {
   /** `host:port`. The port is 0 if the client is gone. */
   readonly remoteAddress: string;
-  /** The server name that the client asked for, or an empty text. */
+  /** The server name that the client requested (SNI), or an empty string. */
   readonly serverName: string;
   readonly error: Error;
 }
 
 interface TlsRejection {
   readonly crlFile?: string | undefined;
-  /** An additional rule: the error of a client that must be rejected although its certificate is valid. */
+  /** An extra check for clients with a valid certificate. Return an error to reject the client. */
   readonly refuse?: (socket: TLSSocket) => Error | undefined;
   readonly onRejected: (connection: RejectedConnection) => void;
 }
 
 /**
- * Rejects clients that fail the handshake, have a revoked certificate or break the additional rule. Call it before the server's
- * own listeners are set: they get the socket of a rejected client too, but destroyed.
+ * Rejects clients that fail the handshake, present a revoked certificate or fail the `refuse` check. Call this before
+ * adding other listeners: they still receive a rejected client's socket, but it is already destroyed.
  */
 export function rejectClients(server: TlsServer, options: TlsRejection): void {
   const reject = (socket: TLSSocket, error: Error): void => {
@@ -232,7 +232,10 @@ function requestedName(socket: TLSSocket): string {
   return typeof servername === 'string' ? servername : '';
 }
 
-/** Reads the list for every connection, so changes apply at once. If it cannot be read, every client is rejected. */
+/**
+ * Reads the revocation list for every connection, so changes apply at once. If it cannot be read, every client is
+ * rejected.
+ */
 function revocationError(socket: TLSSocket, crlFile: string | undefined): Error | undefined {
   if (crlFile === undefined) return undefined;
   try {
@@ -243,7 +246,7 @@ function revocationError(socket: TLSSocket, crlFile: string | undefined): Error 
   }
 }
 
-/** The libraries for ASN.1 are loaded only if there is a list, because loading them takes 80 ms. */
+/** Loads the ASN.1 libraries lazily. They take 80 ms to load, and are needed here only for a revocation list. */
 const load = createRequire(import.meta.url);
 
 /**
