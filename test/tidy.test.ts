@@ -15,7 +15,7 @@ const sources = filesIn('src').filter((file) => file.endsWith('.ts'));
 const testCode = [...filesIn('test').filter((file) => /\.(ts|mjs)$/.test(file)), 'vitest.config.ts'];
 const texts = new Map([...documents, ...sources, ...testCode].map((file) => [file, readFileSync(file, 'utf8')]));
 
-describe('tidy', () => {
+describe('the repository', () => {
   it('has no source file that nothing imports', () => {
     const imported = new Set([...sources, ...testCode].flatMap((file) => importsOf(file)));
     // Processes and threads are started by path.
@@ -23,7 +23,7 @@ describe('tidy', () => {
     expect(sources.filter((file) => !imported.has(file) && !isEntry.test(file))).toEqual([]);
   });
 
-  it('uses argv, stdout and exit codes only in the command line', () => {
+  it('uses argv, stdout and exit codes only in the CLI and the process entry points', () => {
     const owned = /\bprocess\.(argv|exit|exitCode|stdout)\b|\bconsole\./;
     const wrong = sources
       .filter((file) => !OWNS_PROCESS.test(file))
@@ -37,13 +37,13 @@ describe('tidy', () => {
     expect(found).toEqual(['src/harness/host/temp-directory.ts']);
   });
 
-  it('has no leftovers', () => {
+  it('has no to-do markers, suppressed type checks or focused tests', () => {
     const leftover = /\b(TODO|FIXME|XXX)\b|@ts-(ignore|nocheck)|\b(describe|it|test)\.only\(/;
     const wrong = [...sources, ...testCode].filter((file) => leftover.test(textOf(file)));
     expect(wrong).toEqual(['test/tidy.test.ts']);
   });
 
-  it.each(['conformance', 'simulation'])('has the text of every planted fault of %s exactly once', async (folder) => {
+  it.each(['conformance', 'simulation'])('has exactly one match for each injected %s bug', async (folder) => {
     const { PLANTED_FAULTS } = (await import(`./${folder}/planted-faults.mjs`)) as { PLANTED_FAULTS: PlantedFault[] };
     const wrong = PLANTED_FAULTS.flatMap(({ name, edits }) =>
       edits
@@ -53,7 +53,7 @@ describe('tidy', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('has everything that the programs in test/ import', () => {
+  it('resolves every relative named import of the .mjs scripts in test/', () => {
     // No compiler checks these files.
     const wrong = testCode
       .filter((file) => file.endsWith('.mjs'))

@@ -6,8 +6,8 @@ import { describeDifference, differ } from './differential.ts';
 
 const REQUESTS = 3000;
 
-describeWithPeers(['etcd'], 'the bundled server beside a real etcd', () => {
-  it(`answers ${REQUESTS} requests alike`, async () => {
+describeWithPeers(['etcd'], 'the bundled server compared with a real etcd', () => {
+  it(`gives the same responses to ${REQUESTS} random requests`, async () => {
     const program = compiledEntry('main.js').href;
     const report = await differ({ seed: 1, requests: REQUESTS, etcd: peerPath('etcd'), program });
     expect(describeDifference(report, 40)).toBe('no difference');

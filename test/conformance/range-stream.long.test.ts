@@ -98,7 +98,7 @@ async function rangeCount({ target }: Side): Promise<number> {
   return Number(/^etcd_mvcc_range_total (\S+)$/m.exec(body)![1]);
 }
 
-describe.skipIf(etcd === undefined)('RangeStream beside etcd 3.7 (skipped without one)', () => {
+describe.skipIf(etcd === undefined)('RangeStream compared with etcd 3.7 (skipped if not installed)', () => {
   let servers: ServerPair;
   let sides: Side[] = [];
 
@@ -145,11 +145,11 @@ describe.skipIf(etcd === undefined)('RangeStream beside etcd 3.7 (skipped withou
     ['descending keys', { ...SMALL, sortOrder: SortOrder.DESCEND, minModRevision: 1 }, GrpcCode.UNIMPLEMENTED],
     ['another order', { ...SMALL, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.MOD }, GrpcCode.UNIMPLEMENTED],
     ['a revision filter', { ...SMALL, maxCreateRevision: 5 }, GrpcCode.UNIMPLEMENTED],
-  ])('refuses %s alike', async (_, request, code) => {
+  ])('rejects %s with the same error', async (_, request, code) => {
     expect((await agreed((side) => read(side, request))).code).toBe(code);
   });
 
-  it('counts the same ranges in its metrics', async () => {
+  it('increments etcd_mvcc_range_total by the same amount', async () => {
     const counted = await agreed(async (side) => {
       const before = await rangeCount(side);
       await read(side, { ...SMALL, limit: 100 });
@@ -203,7 +203,7 @@ describe.skipIf(etcd === undefined)('RangeStream beside etcd 3.7 (skipped withou
     expect((await agreed((side) => read(side, { ...SMALL, revision: 2 }))).code).toBe(GrpcCode.OUT_OF_RANGE);
   });
 
-  it('checks permissions alike', async () => {
+  it('enforces the same permissions', async () => {
     const outcomes = await agreed(async (side) => {
       const { control } = side;
       for (const name of ['root', 'reader']) {

@@ -33,7 +33,7 @@ const WATCHED: (Case & Counted)[] = [
 ];
 
 it.each([...cases, ...WATCHED].map((one) => [nameOf(one), one] as const))(
-  '%s is as on a real control plane',
+  'the profile for %s matches the write counts and duration of a real control plane',
   (_, real) => {
     const { profile: name, parameters } = loadOf(real);
     const profile = loadProfiles([name], { parameters })[0]!;

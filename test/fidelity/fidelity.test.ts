@@ -42,21 +42,24 @@ const profiles = profileNames().map((name) => loadProfile(name));
 const recordedShapes = new Set(Object.values(recorded.scenarios).flatMap(({ shapes }) => Object.keys(shapes)));
 
 describe('the profiles compared with a real kube-apiserver', () => {
-  it.each(profiles.map((profile) => [profile.name, profile] as const))('%s sends nothing else', (_, profile) => {
-    const strange = [...shapesOfProfile(profile, NOT_OF_AN_APISERVER)].filter(
-      ([shape]) => !recordedShapes.has(shape) && NOT_RECORDED[shape] === undefined,
-    );
-    expect(strange).toEqual([]);
-  });
+  it.each(profiles.map((profile) => [profile.name, profile] as const))(
+    '%s sends only request shapes that kube-apiserver sent, apart from listed exceptions',
+    (_, profile) => {
+      const strange = [...shapesOfProfile(profile, NOT_OF_AN_APISERVER)].filter(
+        ([shape]) => !recordedShapes.has(shape) && NOT_RECORDED[shape] === undefined,
+      );
+      expect(strange).toEqual([]);
+    },
+  );
 
-  it('send all its requests, except for the listed ones', () => {
+  it('cover every request shape of kube-apiserver, apart from listed exceptions', () => {
     const sent = new Set(profiles.flatMap((profile) => [...shapesOfProfile(profile, NOT_OF_AN_APISERVER).keys()]));
     const missing = [...recordedShapes].filter((shape) => !sent.has(shape));
     expect(missing.sort()).toEqual(Object.keys(NOT_SENT).sort());
     expect(Object.keys(NOT_RECORDED).filter((shape) => !sent.has(shape) || recordedShapes.has(shape))).toEqual([]);
   });
 
-  it('write a pod and its Job equally often', () => {
+  it('write a pod and its Job in the recorded sequence', () => {
     const arrivals = constant('1/s');
     const job = { resource: 'jobs', size: '2KiB' };
     // kwok writes a pod's status twice before the pod ends.

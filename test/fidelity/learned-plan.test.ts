@@ -24,7 +24,7 @@ const JOB_EVERY_MS = 500;
 
 describeWithNewEtcd('the plan of a learned profile (needs KUBERNETES=folder)', () => {
   it.skipIf(KUBERNETES === '')(
-    'is within 30% of the real database',
+    'predicts the real database size within 30%',
     async () => {
       const folder = mkdtempSync(join(tmpdir(), 'etcdmark-learn-'));
       onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

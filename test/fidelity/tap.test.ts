@@ -60,7 +60,7 @@ async function tapped() {
   return { recorder, tap, call, watch };
 }
 
-it('the tap records requests with metadata, sizes and answers', async () => {
+it('the recording proxy captures requests with their metadata, sizes and responses', async () => {
   const { recorder, tap, call, watch } = await tapped();
   await watch();
   recorder.begin('calls');
@@ -83,7 +83,7 @@ it('the tap records requests with metadata, sizes and answers', async () => {
   expect(recorder.requests[2]).toMatchObject({ answer: { kvs: 1, count: 1 } });
 });
 
-it('the summary counts shapes by scenario and resource', async () => {
+it('the summary counts request shapes by scenario and resource', async () => {
   const { recorder, call, watch } = await tapped();
   await watch();
   recorder.begin('calls');

@@ -21,7 +21,7 @@ const stored = (): string[] => readdirSync(folder).filter((name) => name.include
 const version = (...flags: string[]): string =>
   execFileSync(process.execPath, [...flags, join(root, 'dist/main.js'), 'serve', '--version'], { encoding: 'utf8' });
 
-it('is stored at the first start, used by the next ones, and replaced if V8 refuses it', () => {
+it('caches bytecode at the first start, reuses it, and replaces an incompatible or corrupt cache', () => {
   const answer = version();
   expect(answer).toMatch(/^etcd Version: 3\./);
   const [name, ...others] = stored();

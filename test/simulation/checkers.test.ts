@@ -44,17 +44,17 @@ function eventsAt(agreed: AgreedStore, revision: number): Event[] {
   }));
 }
 
-describe('the ledger', () => {
+describe('the Raft safety checker', () => {
   const entry = { type: ENTRY_NORMAL, index: 1, term: 3, data: new Uint8Array(0) } as const;
 
-  it('reports a leader without a chosen entry', () => {
+  it('reports a leader that lacks a committed entry', () => {
     const ledger = new Ledger();
     ledger.elect('a', 3, 1, [3]);
     ledger.apply(1n, entry);
     expect(() => ledger.elect('b', 4, 1, [2])).toThrow('leader completeness: b, leader of term 4, lacks');
   });
 
-  it('accepts that a leader reports its election after a later leader has chosen entries', () => {
+  it('accepts an election that is reported after a later leader has committed entries', () => {
     const ledger = new Ledger();
     ledger.elect('a', 3, 1, [3]);
     ledger.apply(1n, entry);
@@ -62,7 +62,7 @@ describe('the ledger', () => {
   });
 });
 
-describe('the agreed store', () => {
+describe('the reference store', () => {
   it('knows the events of every revision and the history of every key', () => {
     const agreed = agreedStore();
     expect(agreed.revision).toBe(6);
@@ -162,7 +162,7 @@ describe('the lease checker', () => {
     expect(() => checker.renewed(1n, 600)).toThrow('lease 1 ended');
   });
 
-  it('allows for the fastest clock, and ignores leases that their holder revokes', () => {
+  it('allows for clock drift, and ignores leases that their holder revokes', () => {
     const checker = new LeaseChecker({ slowest: 1, fastest: 1.25 }, timing);
     checker.granted(1n, 1, 0);
     checker.revoked(1n, 800);

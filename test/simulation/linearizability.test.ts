@@ -63,9 +63,9 @@ function isLinearizable(left: readonly Operation[], state: string | undefined): 
   });
 }
 
-describe('the check of one key', () => {
+describe('the linearizability check of one key', () => {
   it.each<{ name: string; history: readonly Short[]; verdict: string }>([
-    { name: 'nothing at all', history: [], verdict: 'ok' },
+    { name: 'an empty history', history: [], verdict: 'ok' },
     {
       name: 'a read of what was written',
       history: [
@@ -100,7 +100,7 @@ describe('the check of one key', () => {
       verdict: 'ok',
     },
     {
-      name: 'a read that goes back',
+      name: 'a non-monotonic read',
       history: [
         ['put', 'a', 0, 9],
         ['get', 'a', 1, 2],
@@ -127,34 +127,34 @@ describe('the check of one key', () => {
       ],
       verdict: 'ok',
     },
-  ])('$name is $verdict', ({ history, verdict }) => {
+  ])('classifies $name as $verdict', ({ history, verdict }) => {
     expect(checkRegister(operationsOf(history))).toBe(verdict);
   });
 
   it.each<{ name: string; history: Operation[]; verdict: string }>([
     {
-      name: 'a swap of what is there',
+      name: 'a successful CAS on a matching value',
       history: [...operationsOf([['put', 'a', 0, 1]]), cas('a', 'b', 2, 3, true)],
       verdict: 'ok',
     },
-    { name: 'a swap of what is not there', history: [cas('a', 'b', 2, 3, true)], verdict: 'illegal' },
+    { name: 'a successful CAS on a missing key', history: [cas('a', 'b', 2, 3, true)], verdict: 'illegal' },
     {
-      name: 'a swap that missed what is there',
+      name: 'a failed CAS on a matching value',
       history: [...operationsOf([['put', 'a', 0, 1]]), cas('a', 'b', 2, 3, false, 'a')],
       verdict: 'illegal',
     },
     {
-      name: 'two swaps of the same',
+      name: 'two successful CAS operations on the same value',
       history: [...operationsOf([['put', 'a', 0, 1]]), cas('a', 'b', 2, 9, true), cas('a', 'c', 3, 8, true)],
       verdict: 'illegal',
     },
     {
-      name: 'a failed swap that saw what is there',
+      name: 'a failed CAS that returns the current value',
       history: [...operationsOf([['put', 'a', 0, 1]]), cas('x', 'b', 2, 3, false, 'a')],
       verdict: 'ok',
     },
     {
-      name: 'an open swap that took effect late',
+      name: 'an unanswered CAS that took effect late',
       history: [
         cas(undefined, 'b', 0, undefined, false),
         ...operationsOf([
@@ -164,11 +164,11 @@ describe('the check of one key', () => {
       ],
       verdict: 'ok',
     },
-  ])('$name is $verdict', ({ history, verdict }) => {
+  ])('classifies $name as $verdict', ({ history, verdict }) => {
     expect(checkRegister(history)).toBe(verdict);
   });
 
-  it('agrees with trying every order', () => {
+  it('agrees with a brute-force search of all orderings', () => {
     const kind = fc.constantFrom<Operation['kind']>('put', 'get', 'delete', 'cas');
     const value = fc.constantFrom('a', 'b', undefined);
     const operation = fc.tuple(kind, value, fc.nat(12), fc.option(fc.integer({ min: 1, max: 8 }), { nil: undefined }));
@@ -216,7 +216,7 @@ describe('the check of one key', () => {
   });
 });
 
-describe('the order of the revisions', () => {
+describe('the revision order check', () => {
   const put = (revision: number, invoked: number, answered: number): Operation => ({
     ...operationsOf([['put', `v${revision}`, invoked, answered]])[0]!,
     request: invoked,
@@ -228,7 +228,7 @@ describe('the order of the revisions', () => {
     modRevision,
   });
 
-  it('is correct for writes and reads in order', () => {
+  it('accepts writes and reads in order', () => {
     expect(checkRevisionOrder([put(2, 0, 1), put(3, 2, 3), get(3, 3, 4, 5)])).toBeUndefined();
   });
 
@@ -242,7 +242,7 @@ describe('the order of the revisions', () => {
       history: [put(2, 0, 1), { ...get(2, 2, 2, 3), value: 'other' }],
       why: 'did not write',
     },
-  ])('is refused for $name', ({ history, why }) => {
+  ])('rejects $name', ({ history, why }) => {
     expect(checkRevisionOrder(history)).toContain(why);
   });
 });

@@ -14,7 +14,7 @@ interface Found {
 }
 
 it(
-  'finds planted faults',
+  'the simulator detects injected bugs',
   () => {
     const args = [MAIN, '--planted', 'quick', '--operations', '1000'];
     const { status, signal, stdout, stderr } = spawnSync('node', args, { encoding: 'utf8' });

@@ -7,7 +7,7 @@ import type { SimulationReport } from './simulation.ts';
 const MAIN = fileURLToPath(new URL('main.mjs', import.meta.url));
 const SEEDS = 4;
 
-it('finds no violation under faults', () => {
+it('the simulator finds no consistency violation under random faults', () => {
   const args = [MAIN, '--seeds', String(SEEDS), '--operations', '1500', '--json'];
   const lines = execFileSync('node', args, { encoding: 'utf8' }).split('\n');
   const reports = lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line) as SimulationReport);

@@ -17,12 +17,12 @@ it.each([
   ['3.6.0', false],
   ['3.10.0', false],
   ['4.0.0', false],
-])('knows whether %s is from before a change that was brought to older minor versions too: %s', (version, isBefore) => {
+])('determines whether %s predates a backported change: %s', (version, isBefore) => {
   const releases = ['3.4.34', '3.5.16', '3.6'];
   expect(before(...releases)(peerVersion(version))).toBe(isBefore);
   expect(from(...releases)(peerVersion(version))).toBe(!isBefore);
 });
 
-it('treats a minor version that never got the change as one without it', () => {
+it('treats a minor version without the backport as predating the change', () => {
   expect(before('3.5.33', '3.6.14', '3.7')(peerVersion('3.4.99'))).toBe(true);
 });

@@ -44,14 +44,14 @@ describe('a stored KeyValue', () => {
     );
   });
 
-  it('has the same bytes as in etcd: ascending fields without zeros', () => {
+  it('encodes like etcd: fields in ascending order, zero values omitted', () => {
     const kv = { key: 'a', createRevision: 2, modRevision: 300, version: 1, value: Uint8Array.of(7), lease: -1n };
     const tail = '30ffffffffffffffffff01';
     expect(Buffer.from(encodeKeyValue(kv)).toString('hex')).toBe(`0a0161100218ac0220012a0107${tail}`);
     expect(encodeKeyValue({ key: '' }).length).toBe(0);
   });
 
-  it('can be written to and read from the middle of other bytes', () => {
+  it('can be written and read at an offset in a larger buffer', () => {
     const kv = { key: '\xff\0', createRevision: 5, modRevision: 6, version: 7, value: Uint8Array.of(1, 2), lease: 9n };
     const into = new Uint8Array(100).fill(0xaa);
     const end = writeKeyValue(kv, into, 10);
@@ -64,7 +64,7 @@ describe('a stored KeyValue', () => {
     expect(() => encodeKeyValue({ key: '\u6f22' })).toThrow(RangeError);
   });
 
-  it('is decoded from random bytes, or throws DecodeError', () => {
+  it('either decodes random bytes or throws DecodeError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
@@ -77,7 +77,7 @@ describe('a stored KeyValue', () => {
     );
   });
 
-  it('throws DecodeError if its end is missing', () => {
+  it('throws DecodeError if it is truncated', () => {
     const bytes = encodeKeyValue({ key: 'abc', value: new Uint8Array(200), lease: 2n ** 40n });
     for (let end = 1; end < bytes.length; end++) {
       try {

@@ -32,13 +32,13 @@ describe('the schema', () => {
 });
 
 describe('methods and errors', () => {
-  it('have unique paths', () => {
+  it('gives every method a unique, well-formed path', () => {
     const paths = Object.values(METHODS).map(({ path }) => path);
     expect(new Set(paths).size).toBe(paths.length);
     for (const path of paths) expect(path).toMatch(/^\/[a-z0-9.]+\.[A-Z][A-Za-z]+\/[A-Z][A-Za-z]+$/);
   });
 
-  it('are recognised by their message', () => {
+  it('identifies an error by its unique message', () => {
     const messages = Object.values(API_ERRORS).map(([, message]) => message);
     expect(new Set(messages).size).toBe(messages.length);
     const sent = apiError('leaseNotFound');

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { FreeList, Slab } from '../../../src/common/base/allocation.ts';
 
 describe('FreeList', () => {
-  it('returns each object once, the last one given first', () => {
+  it('returns each freed object once, in LIFO order', () => {
     fc.assert(
       fc.property(fc.array(fc.boolean()), (gives) => {
         const list = new FreeList<number>();
@@ -22,7 +22,7 @@ describe('FreeList', () => {
 const SIZES = { slabBytes: 64, largestPieceBytes: 16 };
 
 describe('Slab', () => {
-  it('cuts pieces of the requested lengths that share no byte, with few allocations', () => {
+  it('returns non-overlapping buffers of the requested lengths, with few allocations', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 24 }), { maxLength: 60 }), (lengths) => {
         const allocated: number[] = [];

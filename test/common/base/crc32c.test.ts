@@ -10,7 +10,7 @@ describe('crc32c', () => {
     expect(crc32c(new TextEncoder().encode('123456789'))).toBe(0xe3069283);
   });
 
-  it('continues a checksum after any split', () => {
+  it('gives the same checksum when computed incrementally', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, at) => {
         const cut = Math.min(at, bytes.length);

@@ -21,7 +21,7 @@ describe('parseGoDurationMs', () => {
     expect(parseGoDurationMs(text)).toBeUndefined();
   });
 
-  it('adds the parts', () => {
+  it('sums the components of a compound duration', () => {
     const part = fc.tuple(fc.nat(1_000), fc.constantFrom(['h', 3.6e6], ['m', 6e4], ['s', 1e3], ['ms', 1] as const));
     fc.assert(
       fc.property(fc.array(part, { minLength: 1, maxLength: 5 }), (parts) => {

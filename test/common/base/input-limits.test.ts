@@ -9,7 +9,7 @@ it('has the same limits in the code and in docs/limits.md', () => {
   expect(rows.sort()).toEqual(limits.sort());
 });
 
-it('allows the limit itself, and names the input and the limit beyond it', () => {
+it('accepts an input at the limit, and names the input and the limit in the error above it', () => {
   expect(() => assertWithin(INPUT_LIMITS.depth, 64, 'a.yaml')).not.toThrow();
   expect(() => assertWithin(INPUT_LIMITS.depth, 65, 'a.yaml')).toThrow(/^a.yaml is over the limit of 64 levels/);
 });

@@ -51,7 +51,7 @@ const step = fc.oneof(
 );
 
 describe('OrderedMap', () => {
-  it('behaves like sorted pairs', () => {
+  it('behaves like a sorted array of key-value pairs', () => {
     fc.assert(
       fc.property(
         fc.array(step, { maxLength: 400, size: 'max' }),
@@ -77,7 +77,7 @@ describe('OrderedMap', () => {
     );
   });
 
-  it.each(['ascending', 'descending', 'shuffled'])('grows to several levels and shrinks to nothing, %s', (order) => {
+  it.each(['ascending', 'descending', 'shuffled'])('inserts and deletes 20,000 keys in %s order', (order) => {
     const random = seededRandom(7);
     const keys = Array.from({ length: 20_000 }, (_, i) => String(i).padStart(6, '0'));
     const arranged =

@@ -17,7 +17,7 @@ it.each([
   'https://registry.npmjs.org/node_modules/@grpc/grpc-js',
   '10.0.0.1:2379,10.0.0.2:2379',
   '-----BEGIN CERTIFICATE-----',
-])('keeps %j', (text) => {
+])('does not redact %j', (text) => {
   expect(withoutSecrets(text)).toBe(text);
 });
 

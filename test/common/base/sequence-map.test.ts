@@ -53,7 +53,7 @@ describe('SequenceMap', () => {
     );
   });
 
-  it('keeps entries that stay while thousands of others are added and removed', () => {
+  it('keeps long-lived entries while thousands of others are added and removed', () => {
     const map = new SequenceMap<number>();
     map.set(1, 1);
     map.set(7, 7);
@@ -70,7 +70,7 @@ describe('SequenceMap', () => {
     expect(map.get(7)).toBe(7);
   });
 
-  it('finds no key that was not set, whatever number is asked for', () => {
+  it('finds no entry for a negative, fractional, huge or non-finite key that was never set', () => {
     const map = new SequenceMap<string>();
     map.set(3, 'three');
     for (const number of [-1, -16, 0.5, 3.5, NaN, Infinity, -Infinity, 2 ** 60]) {
@@ -80,7 +80,7 @@ describe('SequenceMap', () => {
     expect(map.inOrder()).toEqual([[3, 'three']]);
   });
 
-  it('lets removed entries be collected with the young generation', () => {
+  it('lets V8 garbage-collect removed entries in the young generation', () => {
     // With a Map, most of them move to the old generation.
     const script = `
       import { getHeapSpaceStatistics } from 'node:v8';

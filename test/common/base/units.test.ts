@@ -40,11 +40,11 @@ describe('parseQuantity', () => {
     ['2.300B', '2.3B or 2300B', SIZE_BYTES],
     ['3M', 'minutes (3min) or months (90d)', DURATION_MS],
     ['500m', '500MB or, as in Kubernetes, 0.5B', SIZE_BYTES],
-  ])('names both readings of %s', (text, readings, dimension) => {
+  ])('rejects the ambiguous %s and names both interpretations', (text, readings, dimension) => {
     expect(() => parseQuantity(text, dimension, '--x')).toThrow(`--x: '${text}' can mean ${readings}: write one`);
   });
 
-  it('reads a number as a country writes it, or names it as one of two readings', () => {
+  it('parses a locale-formatted number, or rejects it as ambiguous', () => {
     const locale = fc.constantFrom('en-US', 'de-DE', 'fr-FR', 'de-CH');
     fc.assert(
       fc.property(fc.oneof(fc.nat(999_999), fc.nat()), locale, (count, name) => {
@@ -57,7 +57,7 @@ describe('parseQuantity', () => {
     );
   });
 
-  it('agrees with the durations of Go', () => {
+  it('parses durations like Go', () => {
     const part = fc.tuple(fc.nat(99_999), fc.constantFrom('ns', 'us', 'µs', 'ms', 's', 'm', 'h'));
     fc.assert(
       fc.property(fc.array(part, { minLength: 1, maxLength: 3 }), (parts) => {
@@ -67,14 +67,14 @@ describe('parseQuantity', () => {
     );
   });
 
-  it('converts to the unit of a bare number', () => {
+  it('converts to the given unit, which is also the default for a bare number', () => {
     expect(['80', '80ms', '0.08 s'].map((text) => parseInUnit(text, DURATION_MS, 'ms'))).toEqual([80, 80, 80]);
     expect(parseInUnit('2w', DURATION_MS, 'days')).toBe(14);
     expect(parseInUnit('20M', BYTES_PER_S, 'MiB/s')).toBeUndefined();
   });
 });
 
-it('splits lists, but no number and no path', () => {
+it('splits lists, but not at a thousands separator or inside a socket path', () => {
   expect(splitList('gp3,io2:5,000iops, nodes=5,000,pods=9')).toEqual(['gp3', 'io2:5,000iops', 'nodes=5,000', 'pods=9']);
   expect(splitAddresses(' a:1 b:2, c:3;d:4\nunix:///a b,')).toEqual(['a:1', 'b:2', 'c:3', 'd:4', 'unix:///a b']);
   expect(splitAddresses(',')).toEqual([',']);

@@ -58,7 +58,7 @@ describe('readBolt', () => {
     expect(() => readBolt(fileOf(bytes))).toThrow(new BoltDamage(message));
   });
 
-  it('refuses a page that contains itself', () => {
+  it('rejects a branch page that points to itself', () => {
     const branch = pageOfType(1);
     const damaged = BACKUP.slice();
     viewOf(damaged).setBigUint64(branch * PAGE + 16 + 8, BigInt(branch), true);
@@ -93,7 +93,7 @@ describe('readBolt', () => {
     expect(() => hashOf(withFreeList)).toThrow(`page ${branch} is damaged: it is used twice`);
   });
 
-  it('answers any damage with BoltDamage or the right content', () => {
+  it('throws no error other than BoltDamage for a randomly corrupted file', () => {
     const change = fc.tuple(fc.nat(BACKUP.length - 33), fc.nat(255));
     fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {

@@ -5,7 +5,7 @@ import { readBolt } from '../../../src/common/bolt/reader.ts';
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
 
 describe('writeBolt', () => {
-  it('writes what readBolt reads, in buckets and values of any size', () => {
+  it('round-trips buckets and values of any size through readBolt', () => {
     const sizes = fc.oneof(fc.nat(20), fc.nat(2000), fc.nat(20_000));
     const bucket = fc.uniqueArray(fc.tuple(fc.string({ minLength: 1, maxLength: 40, unit: 'binary-ascii' }), sizes), {
       selector: ([key]) => key,

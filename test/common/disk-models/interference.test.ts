@@ -28,7 +28,7 @@ function delaysMs(model: DiskModel): number[] {
   return delays;
 }
 
-it('a stored model stalls once in each period', () => {
+it('keeps the periodic stalls of a model that is saved and loaded', () => {
   const model = parseModel(serializeModel({ ...unlimited, stalls: { everyS: 15, lengthMs: 2500 } }), 'model.json');
   expect(
     delaysMs(model)
@@ -40,9 +40,9 @@ it('a stored model stalls once in each period', () => {
 it.each([
   ['125 MiB/s', 512, { limits: [flatLimit('bytes', 125 * MIB)] }],
   ['a transfer rate of 1,000 MiB/s', 64, { bytesPerS: 1000 * MIB }],
-  ['less throughput than it wants', 2000, { limits: [flatLimit('bytes', 32 * MIB)] }],
+  ['32 MiB/s', 2000, { limits: [flatLimit('bytes', 32 * MIB)] }],
   ['256 IOPS', 1000, { bytesPerS: 1000 * MIB, limits: [flatLimit('writes', 256)] }],
-])('a layer of an image pull holds up a disk with %s for %d ms', (_, layerMs, limits) => {
+])('pulling an image layer stalls a disk with %s for %d ms', (_, layerMs, limits) => {
   const model = { ...unlimited, ...limits };
   expect(Math.max(...delaysMs(model))).toBeLessThan(10);
   expect(Math.abs(Math.max(...delaysMs(withNeighbour(model, 'image-pull'))) - layerMs)).toBeLessThan(20);
@@ -53,11 +53,11 @@ it.each([
   ['ssd', 168],
   ['gp3', 512],
   ['io2', 85],
-])('a layer of an image pull holds up %s for %d ms', (name, layerMs) => {
+])('pulling an image layer stalls %s for %d ms', (name, layerMs) => {
   expect(Math.abs(Math.max(...delaysMs(withNeighbour(findDiskModel(name), 'image-pull'))) - layerMs)).toBeLessThan(20);
 });
 
-it('refuses a neighbour that could have no effect', () => {
+it('rejects a noisy neighbour that is unknown, or a disk model without a throughput limit', () => {
   expect(() => withNeighbour(unlimited, 'image-pull')).toThrow('has no throughput');
   expect(() => withNeighbour(unlimited, 'constructor')).toThrow('unknown neighbour');
 });

@@ -23,7 +23,7 @@ const MODELS = ALL_DISK_MODELS.map((model) => {
   };
 });
 
-describe('a measured disk', () => {
+describe('a disk model with published measurements', () => {
   it.each(MODELS.filter(({ typicalMs }) => typicalMs.length > 0))(
     '$name has 0.9 to 2 times the published median',
     ({ p50Ms, typicalMs }) => {
@@ -43,7 +43,7 @@ describe('a measured disk', () => {
   );
 
   it.each(MODELS.filter(({ all, appends }) => all.length > appends.length))(
-    '$name is slower than its published overwrites',
+    '$name is slower than the published latencies for overwrites',
     ({ p50Ms, all }) => {
       for (const { typicalMs } of all.filter(({ pattern }) => pattern === 'overwrite'))
         expect(p50Ms).toBeGreaterThan((typicalMs[0] + typicalMs.at(-1)) / 2);
@@ -60,7 +60,7 @@ it.each(MODELS.filter(({ appends }) => appends.length === 0))(
 );
 
 it.each(MODELS)(
-  '$name cites its measurements, and has low confidence only without any',
+  '$name cites its measurements, and has low confidence only if it has none for appends',
   ({ all, appends, confidence, sources }) => {
     expect(sources).toEqual(expect.arrayContaining(all.map(({ source }) => source)));
     expect(confidence === 'low').toBe(appends.length === 0);

@@ -37,7 +37,7 @@ function simulated(realMs: number) {
 }
 
 describe('a modelled disk', () => {
-  it('syncs the real disk, then waits as long as the model says', () => {
+  it('syncs the real disk, then waits for the rest of the modelled latency', () => {
     const { modelled, calls, now } = simulated(0.3);
     const file = modelled.open('f', 'read-write');
     file.write(new Uint8Array(100), 0);
@@ -57,7 +57,7 @@ describe('a modelled disk', () => {
     expect(modelled.fidelity()).toEqual({ syncs: 1, late: 1 });
   });
 
-  it('throws an error of the real sync at once', () => {
+  it('propagates an error from the real sync', () => {
     const failing = {
       open: () => ({
         datasync: () => {

@@ -46,7 +46,7 @@ describe('a token bucket', () => {
     [100, 2000],
     [334, 2703],
     [750, 7200],
-  ])('gives gp2 of %d GiB its %d seconds of burst', (sizeGiB, seconds) => {
+  ])('lets gp2 of %d GiB burst for %d seconds', (sizeGiB, seconds) => {
     const [limit] = findDiskModel(`gp2:${sizeGiB}GiB`).limits;
     const bucket = tokenBucket(limit!);
     let nowMs = 0;
@@ -140,7 +140,7 @@ describe('shipped models', () => {
     expect(delayMs).toBeCloseTo(1 + 100, 6);
   });
 
-  it('multiplies the latency during episodes, for about their share of the time', () => {
+  it('multiplies the latency during slow episodes, for about the configured fraction of the time', () => {
     const model: DiskModel = {
       ...findDiskModel('gp3'),
       latency: { kind: 'lognormal', medianUs: 1000, sigma: 0, outliers: { share: 0, fromMs: 0, toMs: 0 } },
@@ -176,7 +176,7 @@ describe('disk names', () => {
 });
 
 describe('a model file', () => {
-  it('may have a byte order mark, and names another encoding', () => {
+  it('accepts a byte order mark, and rejects UTF-16', () => {
     const text = `\uFEFF${serializeModel(DISK_MODELS[0]!)}`;
     expect(parseModel(text, 'f.json')).toEqual(DISK_MODELS[0]);
     expect(() => parseModel(Buffer.from(text, 'utf16le').toString(), 'f.json')).toThrow('f.json is not UTF-8');
@@ -193,13 +193,13 @@ describe('a model file', () => {
     [serializeModel(DISK_MODELS[0]!).replace('"schemaVersion": 1', '"schemaVersion": 2'), /version 1: schemaVersion/],
     [serializeModel(DISK_MODELS[0]!).replace('"writesPerSync": 2.13', '"writesPerSync": -1'), /writesPerSync/],
     [serializeModel(DISK_MODELS[0]!).replace('"title"', '"extra": 1, "title"'), /extra/],
-  ])('rejects any other text', (text, message) => {
+  ])('rejects invalid JSON and schema violations', (text, message) => {
     expect(() => parseModel(text, 'f.json')).toThrow(message);
   });
 });
 
 describe('the quantiles of a model', () => {
-  it.each(['gp3', 'gp3-busy', 'azure-standard-ssd', 'hdd', 'nfs'])('are those of the syncs that %s gives', (name) => {
+  it.each(['gp3', 'gp3-busy', 'azure-standard-ssd', 'hdd', 'nfs'])('match the sampled sync latencies of %s', (name) => {
     const model = { ...findDiskModel(name), limits: [] };
     const random = seededRandom(7);
     const volume = modelledVolume(model);

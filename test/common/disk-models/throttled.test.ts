@@ -24,10 +24,10 @@ it('keeps a throttled volume fast under a light workload', () => {
   expect(simulatedP99Ms('low-throughput', 1000)).toBeCloseTo(1);
 });
 
-it('slows the WAL down when its commits reach the limit', () => {
+it('slows down WAL fsyncs when the writes reach the throughput limit', () => {
   expect(simulatedP99Ms('low-throughput', 20_000)).toBeGreaterThan(25);
 });
 
-it('keeps the probed latencies if no limit caused them', () => {
+it('keeps the probed latencies if throttling did not cause them', () => {
   expect(simulatedP99Ms('slow-sync', 1000)).toBeCloseTo(80, 0);
 });

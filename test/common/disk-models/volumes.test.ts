@@ -60,18 +60,18 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
   const some = (volume: Volume): Partial<Volume> =>
     Object.fromEntries(FIELDS.filter(() => random.float() < 0.5).map((field) => [field, volume[field]]));
 
-  it('can be created, whatever is needed or given', () => {
+  it("is always sized within the provider's rules", () => {
     const volumes = needs.flatMap((need, i) => [sizedVolume(type, need), sizedVolume(type, need, some(needs.at(-i)!))]);
     expect(volumes.filter((volume) => !isAccepted(volume))).toEqual([]);
   });
 
-  it('meets the need as far as its type can', () => {
+  it('meets the required size, IOPS and throughput, up to the maximums of its type', () => {
     const isShort = (need: Volume): boolean =>
       FIELDS.some((field) => sizedVolume(type, need)[field] < Math.min(need[field], type.max[field]));
     expect(needs.filter(isShort)).toEqual([]);
   });
 
-  it('keeps what is given', () => {
+  it('keeps an explicitly given size, IOPS or throughput', () => {
     const ordered = 'perGiB' in type ? ['sizeGiB'] : type.base.mibPerS === 0 ? ['sizeGiB', 'iops'] : FIELDS;
     for (const [i, need] of needs.entries()) {
       const entries = Object.entries(some(sizedVolume(type, needs.at(-i)!)));
@@ -80,7 +80,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
     }
   });
 
-  it('has a name whose model has its limits, as has the name of that model', () => {
+  it('resolves by name to a model with the same limits, whose own name round-trips', () => {
     for (const { sizeGiB, iops, mibPerS } of needs.map((need) => sizedVolume(type, need))) {
       const model = findDiskModel(`${product}:${iops}iops:${sold(mibPerS)}${type.unit}:${sizeGiB}GiB`);
       expect(model.limits.map(({ baselinePerS }) => baselinePerS)).toEqual([iops, mibPerS * MIB]);
@@ -88,7 +88,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
     }
   });
 
-  it('is refused only with a name that is accepted', () => {
+  it('suggests a valid volume name whenever it rejects an invalid one', () => {
     for (const need of needs) {
       const units = { sizeGiB: 'GiB', iops: 'iops', mibPerS: type.unit };
       const details = Object.entries(some(need)).map(
@@ -120,7 +120,7 @@ describe('the name of a volume', () => {
     ['io2:100GiB:5000iops', 'io2:5000iops', 5000, 1280 * MIB],
     ['pd-ssd:30GiB', 'pd-ssd:30GiB', 6900, 254 * MIB],
     ['azure-premium-v2:100GiB:5000iops:200MB/s', 'azure-premium-v2:5000iops:200MB/s', 5000, 200e6],
-  ])('%s is the model %s', (text, name, iops, bytesPerS) => {
+  ])('resolves %s to the model %s', (text, name, iops, bytesPerS) => {
     const model = readDiskModel(text, () => 'no file is read');
     expect([model.name, ...model.limits.map(({ baselinePerS }) => baselinePerS)]).toEqual([name, iops, bytesPerS]);
   });
@@ -138,21 +138,21 @@ describe('the name of a volume', () => {
     ['pd-ssd:5GiB', '10 to 65,536 GiB: use pd-ssd:10GiB'],
     ['pd-ssd:30GiB:9000iops', 'from its size: use pd-ssd:100GiB'],
     ['gp2:33iops', 'use gp2:100GiB'],
-  ])('%s cannot be created', (text, message) => {
+  ])('rejects %s and suggests a valid volume', (text, message) => {
     expect(() => findDiskModel(text)).toThrow(UsageError);
     expect(() => findDiskModel(text)).toThrow(message);
   });
 
-  it.each(['./gp3:125MiB/s', 'runs-10:30/model', 'gp3:125MiB/s.json'])('is not %s, which is a file', (text) => {
+  it.each(['./gp3:125MiB/s', 'runs-10:30/model', 'gp3:125MiB/s.json'])('treats %s as a model file', (text) => {
     expect(isModelFile(text)).toBe(true);
   });
 });
 
-it('gives the smallest gp3 its free speed', () => {
+it('gives the smallest gp3 volume the baseline 3,000 IOPS and 125 MiB/s', () => {
   expect(smallestVolume(VOLUME_TYPES.gp3)).toEqual({ sizeGiB: 1, iops: 3000, mibPerS: 125 });
 });
 
-it('words a throughput in the unit in which it is sold', () => {
+it("formats throughput in the provider's unit", () => {
   const texts = ['gp3', 'azure-p30', 'Azure-Premium-v2:5000iops', 'disk.json'].map((name) => throughputText(name, 205));
   expect(texts).toEqual(['205 MiB/s', '215 MB/s', '215 MB/s', '205 MiB/s']);
 });
@@ -161,12 +161,12 @@ it.each([
   [32_000, 2080],
   [40_000, 2080 + 364],
   [67_000, 2080 + 1456 + 95.55],
-])('charges %i IOPS of io2 by their tiers', (iops, price) => {
+])('applies tiered pricing to %i IOPS of io2', (iops, price) => {
   const volume = { sizeGiB: 0, iops, mibPerS: 4000 };
   expect(pricePerMonth(PROVIDERS.aws.prices.disks['io2']!, volume, VOLUME_TYPES.io2)).toBeCloseTo(price);
 });
 
-it('knows only of gp3 and io2 that they save up a second', () => {
+it('gives only gp3 and io2 a burst allowance of one second', () => {
   const saving = [...DISK_MODELS, findDiskModel('io2:5000iops')].filter(({ savedS }) => savedS !== undefined);
   expect(saving.map(({ name, savedS }) => `${name} ${savedS}`)).toEqual([
     'gp3 1',

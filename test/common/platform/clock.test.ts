@@ -6,7 +6,7 @@ import { realClock } from '../../../src/common/platform/clock.ts';
 const clock = realClock();
 
 describe('the real clock', () => {
-  it('never decreases and has fractions of a millisecond', () => {
+  it('is monotonic and has sub-millisecond resolution', () => {
     let last = clock.nowMs();
     let fractions = 0;
     for (let i = 0; i < 10_000; i++) {
@@ -38,7 +38,7 @@ describe('the real clock', () => {
     }
   });
 
-  it.each([600 * 3_600_000, Infinity])('does not wake up all the time for a callback in %d ms', async (delayMs) => {
+  it.each([600 * 3_600_000, Infinity])('sets only one timer for a very long delay of %d ms', async (delayMs) => {
     const spy = vi.spyOn(globalThis, 'setTimeout');
     const timer = clock.after(delayMs, () => undefined);
     await new Promise((resolve) => setImmediate(() => setTimeout(resolve, 30)));
@@ -57,7 +57,7 @@ describe('the real clock', () => {
     expect(called).toBe(false);
   });
 
-  it('calls `soon` after the current turn', async () => {
+  it('runs a `soon` callback after the current event loop turn', async () => {
     let called = false;
     const done = new Promise<void>((resolve) =>
       clock.soon(() => {
@@ -71,7 +71,7 @@ describe('the real clock', () => {
     expect(called).toBe(true);
   });
 
-  it('calls `afterOthers` after later calls of `soon`, and after those that they make', async () => {
+  it('runs an `afterOthers` callback after all `soon` callbacks, including nested ones', async () => {
     const order: string[] = [];
     const step = (name: string, then: () => void = () => undefined) => {
       return () => {
@@ -87,7 +87,7 @@ describe('the real clock', () => {
     expect(order).toEqual(['a', 'b', 'c', 'long']);
   });
 
-  it('calls `afterOthers` after a few turns, even if `soon` is called all the time', async () => {
+  it('does not let a stream of `soon` callbacks starve an `afterOthers` callback', async () => {
     let turns = 0;
     let isOver = false;
     const again = (): void => {

@@ -54,7 +54,7 @@ describe('the real disk', () => {
     }
   });
 
-  itOnLinux('keeps a lock until its process ends, in any way', async () => {
+  itOnLinux('holds a lock until the process exits, even on SIGKILL', async () => {
     const script = `
       import { nodeDisk } from ${JSON.stringify(compiledEntry('common/platform/node-disk.js').href)};
       nodeDisk().lock(${JSON.stringify(root)});

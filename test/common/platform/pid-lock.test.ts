@@ -24,7 +24,7 @@ function markOf(pid: number, ending = ''): string {
   return file;
 }
 
-it('is held once, until it is released', () => {
+it('refuses a second lock until the first is released', () => {
   const lock = lockByPid(directory);
   expect(() => lockByPid(directory)).toThrow('EBUSY');
   lock.release();
@@ -32,7 +32,7 @@ it('is held once, until it is released', () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-it('names a running process that holds it, and leaves its mark alone', () => {
+it('names the running process that holds the lock, and keeps its lock file', () => {
   markOf(process.ppid);
   expect(() => lockByPid(directory)).toThrow(`process ${process.ppid} uses it`);
   expect(readdirSync(directory)).toEqual([`locked-by-${process.ppid}`]);
@@ -40,9 +40,9 @@ it('names a running process that holds it, and leaves its mark alone', () => {
 
 it.each([
   ['has ended', () => markOf(spawnSync('true').pid)],
-  ['ran before the machine started', () => utimesSync(markOf(process.ppid), 1, 1)],
+  ['ran before the last boot', () => utimesSync(markOf(process.ppid), 1, 1)],
   ['had the same PID', () => markOf(process.pid)],
-])('is taken over from a process that %s', (_, leave) => {
+])('takes over a stale lock from a process that %s', (_, leave) => {
   leave();
   writeFileSync(join(directory, 'wal'), '');
   lockByPid(directory).release();
@@ -50,14 +50,14 @@ it.each([
 });
 
 it.each([
-  ['with flock by one without', WITH_FLOCK, ''],
-  ['without flock by one with', WITHOUT_FLOCK, '.flock'],
-])('is refused to a process %s', (_, disk, ending) => {
+  ['with flock if the holder has no flock', WITH_FLOCK, ''],
+  ['without flock if the holder has flock', WITHOUT_FLOCK, '.flock'],
+])('refuses the lock to a process %s', (_, disk, ending) => {
   markOf(process.ppid, ending);
   expect(() => lockDirectory(disk, directory)).toThrow(`process ${process.ppid} uses it`);
 });
 
-it('is taken over with flock from a killed process whose PID is in use again', () => {
+it('uses flock to take over the lock of a killed process whose PID was reused', () => {
   markOf(process.ppid, '.flock');
   const lock = lockDirectory(WITH_FLOCK, directory);
   expect(readdirSync(directory)).toEqual([`locked-by-${process.pid}.flock`]);

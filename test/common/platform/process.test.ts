@@ -14,11 +14,11 @@ async function endOf(body: string): Promise<unknown[]> {
   return end;
 }
 
-it('ends with its code, even if handles are open', async () => {
+it('hardExit exits with the given code despite open handles', async () => {
   expect(await endOf('setInterval(() => undefined, 1000); hardExit(7);')).toEqual([7, null]);
 });
 
-it('ends even if a thread is stuck in a system call', async () => {
+it('hardExit kills the process if a thread is stuck in a system call', async () => {
   // The thread waits for a program that waits for input, until this test ends it.
   const stuck = `
     import { Worker } from 'node:worker_threads';

@@ -15,7 +15,7 @@ function report(error: unknown, signal = new AbortController().signal): readonly
   return [reportError(error, false, context), stderr];
 }
 
-it('writes one line, and tells a wrong call from a failure', () => {
+it('prints one line, and returns exit code 2 for a usage error and 1 for a failure', () => {
   expect(report(new UsageError('a\n  b'))).toEqual([2, 'etcdmark: a b\n']);
   expect(report(new OperationError('c'))).toEqual([1, 'etcdmark: c\n']);
 });

@@ -3,20 +3,20 @@ import { assertJsonWithinLimits, decodeText, parseYaml, readUserYaml } from '../
 
 const TEXT = 'name: Zürich\nrack: 3\n';
 
-describe('a file of a user', () => {
+describe('a user-supplied file', () => {
   it.each([
     ['UTF-8', Buffer.from(TEXT)],
-    ['UTF-8 with a mark and CRLF', Buffer.from(`\uFEFF${TEXT.replaceAll('\n', '\r\n')}`)],
+    ['UTF-8 with a BOM and CRLF', Buffer.from(`\uFEFF${TEXT.replaceAll('\n', '\r\n')}`)],
     ['UTF-8 with CR', Buffer.from(TEXT.replaceAll('\n', '\r'))],
     ['UTF-16LE', Buffer.from(TEXT, 'utf16le')],
-    ['UTF-16LE with a mark', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
+    ['UTF-16LE with a BOM', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
     ['UTF-16BE', Buffer.from(TEXT, 'utf16le').swap16()],
-    ['UTF-16BE with a mark', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
-  ])('has the same text in %s', (_, bytes) => {
+    ['UTF-16BE with a BOM', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
+  ])('is decoded correctly from %s', (_, bytes) => {
     expect(decodeText(bytes)).toBe(TEXT);
   });
 
-  it('has each key once in a mapping', () => {
+  it('is rejected if a YAML mapping has a duplicate key', () => {
     expect(() => parseYaml('a:\n  b: 1\n  b: 2', 'x.yaml')).toThrow(
       'the key "b" at line 3, column 3 is already set at line 2: merge the two entries, or remove one',
     );
@@ -29,17 +29,17 @@ describe('a file of a user', () => {
     expect(() => parseYaml('a: [', 'x.yaml')).toThrow(/^x\.yaml is not valid YAML: .* at line 1, column 5$/);
   });
 
-  it('may be copied from a page', () => {
+  it('may be indented with non-breaking spaces, but must not have Markdown fences', () => {
     expect(parseYaml('a:\n\u00a0\u00a0b:\u00a0c\u00a0d', 'x.yaml')).toEqual({ a: { b: 'c\u00a0d' } });
     expect(() => parseYaml('```yaml\na: 1\n```', 'x.yaml')).toThrow('x.yaml is Markdown: remove the lines with ```');
   });
 
-  it('is refused if a comma splits a number', () => {
+  it('is rejected if YAML would split a number at its thousands separator', () => {
     expect(() => parseYaml('a: 1\nb: { count: 20,000 }', 'x.yaml')).toThrow('a comma splits a number at line 2');
   });
 });
 
-it('counts the entries of a part before it parses the rest, but not those of deeper lists', () => {
+it('enforces the entry limit of a YAML section while parsing, without counting nested lists', () => {
   const limit = { what: 'a part', max: 2, unit: 'entries' };
   expect(parseYaml('a:\n  - [1, 2, 3, 4]\n  - 2\n  # end\n', 'x.yaml', limit)).toEqual({ a: [[1, 2, 3, 4], 2] });
   expect(() => parseYaml('a: [1, 2, 3, 4, 5', 'x.yaml', limit)).toThrow('x.yaml is over the limit of 2 entries');

@@ -61,7 +61,7 @@ const READS = Object.entries({
   'a filtered range': range({ ...ALL, minModRevision: 5, keysOnly: true }),
   'a stream': stream(ALL),
   'a stream with a limit and a sort target': stream({ ...ALL, limit: 7, sortTarget: 4 }),
-  'a transaction of one piece': txn({ success: gets(LARGE) }),
+  'a single-chunk transaction': txn({ success: gets(LARGE) }),
   'a nested transaction': txn({
     success: [
       ...gets({ key: keyAt(50) }, { ...ALL, limit: 3 }, { key: 'missing' }, { ...ALL, countOnly: true }),
@@ -71,8 +71,8 @@ const READS = Object.entries({
   }),
 });
 
-describe.each([0, 500_000])('with %i bytes of the budget left', (leftBytes) => {
-  it.each(READS)('%s is paced, and has the same bytes despite later writes', (_what, request) => {
+describe.each([0, 500_000])('with %i bytes of the response memory budget left', (leftBytes) => {
+  it.each(READS)('sends %s under backpressure, unaffected by later writes', (_what, request) => {
     const { read, stall, settle, queued, done, client, deleteAndCompact } = setUp();
     const expected = read(request);
     queued.bytes = BUDGET_BYTES - leftBytes;
@@ -107,7 +107,7 @@ it.each([range(ALL), stream(ALL), txn({ success: gets(ALL) })])(
   },
 );
 
-describe('a paced response', () => {
+describe('a response under backpressure', () => {
   function paced() {
     const parts = setUp();
     const expected = parts.read(range(ALL));
@@ -117,7 +117,7 @@ describe('a paced response', () => {
     return { ...parts, call, expected };
   }
 
-  it('survives a compaction if its client reads on', () => {
+  it('survives a compaction if its client resumes reading', () => {
     const { call, expected, deleteAndCompact, settle, done } = paced();
     const compaction = deleteAndCompact();
     settle();
@@ -143,7 +143,7 @@ describe('a paced response', () => {
     expect(done(deleteAndCompact())).toBeDefined();
   });
 
-  it.each([false, true])('continues in the store of a snapshot, unless that is compacted: %s', (isCompacted) => {
+  it.each([false, true])('survives a snapshot install, unless its revision is compacted (%s)', (isCompacted) => {
     const { call, expected, member, settle } = paced();
     const leader = setUp();
     if (isCompacted) leader.done(leader.deleteAndCompact());

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { MemoryCluster } from '../../support/memory-cluster.ts';
 import { MemberClient } from '../support/member-client.ts';
 
-it('changes the membership one by one if several changes arrive together', () => {
+it('applies concurrent membership changes one at a time', () => {
   const cluster = new MemoryCluster(1);
   const services = cluster.elect();
   const client = new MemberClient(services, cluster.clock);

@@ -55,7 +55,7 @@ describe('a member', () => {
     expect(cluster.fatal).toEqual([]);
   });
 
-  it('without a leader fails the clients that asked for this, lets others wait, and then continues', () => {
+  it('fails require-leader streams while there is no leader, makes other calls wait, and recovers', () => {
     const cluster = new MemoryCluster(3);
     const leader = cluster.elect();
     const client = new MemberClient(leader, cluster.clock);

@@ -42,7 +42,7 @@ describe('an old leader that does not know about the new one', () => {
   });
 
   it.each(['itself', 'through its follower'])(
-    'asked %s, does not renew a lease beyond the time at which the new leader revokes it',
+    'does not renew a lease past its revocation by the new leader (asked %s)',
     (way) => {
       const client = clientOf(way === 'itself' ? deposed : follower);
       // The new leader has extended every lease, but not by this much.
@@ -58,7 +58,7 @@ describe('an old leader that does not know about the new one', () => {
   );
 
   it.each(['itself', 'through its follower'])(
-    'asked %s, does not say that a lease of the new leader is missing',
+    'does not report a lease granted by the new leader as missing (asked %s)',
     (way) => {
       const client = clientOf(way === 'itself' ? deposed : follower);
       const granted = clientOf(successor).unary('leaseGrant', { id: NEW_LEASE, ttl: 60 });
@@ -77,7 +77,7 @@ describe('an old leader that does not know about the new one', () => {
     },
   );
 
-  it('renews a lease during one election timeout after the last contact with a quorum, which the new leader adds', () => {
+  it('can safely renew a lease within one election timeout of its last contact with a quorum', () => {
     const renewal = clientOf(deposed).keepAlive(OLD_LEASE);
     cluster.clock.advance(50);
     expect(renewal.answers.map(({ ttl }) => ttl)).toEqual([TTL_S]);
@@ -85,7 +85,7 @@ describe('an old leader that does not know about the new one', () => {
     expect(successor.member.store.lessor.has(OLD_LEASE)).toBe(true);
   });
 
-  it('leaves renewals and remaining times to the new leader', () => {
+  it('does not prevent the new leader from serving keep-alives and TTL queries', () => {
     cluster.clock.advance(1.5 * electionMs);
     const client = clientOf(successor);
     const renewal = client.keepAlive(OLD_LEASE);

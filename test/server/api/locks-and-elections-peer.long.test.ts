@@ -136,7 +136,7 @@ async function observation(client: ControlClient, told: Transcript): Promise<voi
 }
 
 describeWithPeers(['etcd'], 'locks and elections, compared with a real etcd', () => {
-  it('have the same answers', async () => {
+  it('return the same responses and errors', async () => {
     const specs: TargetSpec[] = [
       { kind: 'etcd', binary: peerPath('etcd'), members: 1 },
       { kind: 'bundled', members: 1 },

@@ -32,7 +32,7 @@ const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? [])
 const bytes = (value: string): Buffer => Buffer.from(value);
 
 describe('Lock', () => {
-  it('is held by one key of the lease until it is unlocked', () => {
+  it('creates one key per lease, and deletes the key on unlock', () => {
     const { client, done, keysUnder } = setUp();
     const first = done(client.unary('lock', { name: 'l', lease: ALICE }));
     expect(first.key).toBe('l/a1');
@@ -43,7 +43,7 @@ describe('Lock', () => {
     expect(keysUnder('l/')).toEqual([]);
   });
 
-  it('goes to the waiting clients in their order', () => {
+  it('is granted to waiting clients in FIFO order', () => {
     const { client, done, isWaiting } = setUp();
     done(client.unary('lock', { name: 'l', lease: ALICE }));
     const bob = client.unary('lock', { name: 'l', lease: BOB });
@@ -72,7 +72,7 @@ describe('Lock', () => {
   it.each([
     ['is cancelled', (call: PendingCall<unknown>): void => call.cancel(), {}],
     ['passes its deadline', (): void => undefined, { timeoutMs: 50 }],
-  ])('leaves the queue when a call that waits %s', (_what, giveUp, options) => {
+  ])('removes a waiter from the queue when its call %s', (_what, giveUp, options) => {
     const { client, done, settle, keysUnder } = setUp();
     done(client.unary('lock', { name: 'l', lease: ALICE }));
     const bob = client.unary('lock', { name: 'l', lease: BOB }, options);
@@ -83,7 +83,7 @@ describe('Lock', () => {
     expect(keysUnder('l/')).toEqual(['l/a1']);
   });
 
-  it('goes to the next client when the lease of the owner expires', () => {
+  it("passes to the next client when the owner's lease is revoked", () => {
     const { client, done, isWaiting } = setUp();
     done(client.unary('lock', { name: 'l', lease: ALICE }));
     const bob = client.unary('lock', { name: 'l', lease: BOB });

@@ -58,7 +58,7 @@ describe('Downgrade', () => {
     expect(send(DowngradeAction.CANCEL)).toMatchObject({ version: '3.6' });
   });
 
-  it('refuses every version but the one below', () => {
+  it('rejects every target except the previous minor version', () => {
     const cluster = new MemoryCluster(1);
     const client = new MemberClient(cluster.elect(), cluster.clock);
     const answerTo = (target: string): string => {

@@ -25,7 +25,7 @@ function stalled() {
 }
 
 describe('RangeStream', () => {
-  it('doubles its chunks, and sends the header and count with the last one', () => {
+  it('doubles the chunk size, and sends the header and count with the last chunk', () => {
     const { open, settle, member } = setUp();
     const stream = open({ ...ALL, limit: 1_000 });
     settle();
@@ -40,7 +40,7 @@ describe('RangeStream', () => {
     ]);
   });
 
-  it('stops reading while the client does not read, and continues afterwards', () => {
+  it('pauses while the client is not reading, and resumes afterwards', () => {
     const { stream, chunksRead, settle } = stalled();
     expect(chunksRead()).toBeLessThan(4);
     stream.resume();

@@ -15,7 +15,7 @@ describe('a range of many keys', () => {
     expect([limited.kvs.length, limited.kvs[0]!.key, limited.more]).toEqual([KEYS - 1, keyAt(KEYS - 1), true]);
   });
 
-  it('shows one revision, even if the keys are deleted and compacted at the same time', () => {
+  it('returns a consistent revision while the keys are deleted and compacted', () => {
     const { client, done, member } = memberWithManyKeys();
     const revision = member.store.currentRevision;
     // All are sent together, so the range has started when the others are applied.
@@ -81,7 +81,7 @@ function turnsBetween({ clock }: Cluster, first: PendingCall<unknown>, second: P
 }
 
 describe.each(CASES)('a transaction that reads many keys, %s', (_what, request) => {
-  it('lets other clients get their answers first, and shows one revision', () => {
+  it('does not block other requests, and reads from a single revision', () => {
     const { cluster, client, done, member } = memberWithManyKeys();
     const revision = member.store.currentRevision;
     letTimePass(cluster);

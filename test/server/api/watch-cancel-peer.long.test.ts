@@ -52,7 +52,7 @@ async function play(endpoint: string): Promise<string[]> {
 }
 
 describeWithPeers(['etcd'], 'cancelling a watch that a compaction has cancelled', () => {
-  it('is answered as by a real etcd', async () => {
+  it('gets the same responses as from a real etcd', async () => {
     const specs: TargetSpec[] = [
       { kind: 'etcd', binary: peerPath('etcd'), members: 1 },
       { kind: 'bundled', members: 1 },

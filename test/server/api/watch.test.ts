@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { WatchPacer } from '../../../src/server/api/watch.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
-it('handles a limited number of watch requests in one turn, and lets the streams take turns', () => {
+it('limits the watch requests per event loop turn, and serves streams round-robin', () => {
   const clock = new ManualClock();
   const pacer = new WatchPacer(clock);
   const turns: string[] = [];
@@ -29,7 +29,7 @@ it('handles a limited number of watch requests in one turn, and lets the streams
   expect(turns.slice(2)).toEqual(['a 256', 'b 256', 'a 88', 'b 43']);
 });
 
-it('pauses a stream once for one request with much work', () => {
+it('pauses a stream after an expensive request, and resumes it only once', () => {
   const clock = new ManualClock();
   const pacer = new WatchPacer(clock);
   const calls: string[] = [];

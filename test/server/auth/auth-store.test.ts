@@ -11,17 +11,17 @@ const addUser = (hashedPassword: string): (() => unknown) => {
   return () => auth.apply(raftRequest({ authUserAdd }), ANONYMOUS, 1, 0);
 };
 
-it('takes a hash of any length, because an unexpected error would end every member', () => {
+it('accepts a 16 MB password hash without an error that would crash every member', () => {
   expect(addUser('A'.repeat(16_000_000))).not.toThrow();
 });
 
 it.each(['A', 'AA', 'AAA', 'A===', '====', '==', 'AA=A', 'AA==AAAA', 'AAA-', 'AAAA\n'])(
-  'refuses the hash %j',
+  'rejects the invalid base64 password hash %j',
   (hash) => {
     expect(addUser(hash)).toThrow('password was given for no password user');
   },
 );
 
-it.each(['', 'AAAA', 'AA==', 'AAA=', '+/09'])('takes the hash %j', (hash) => {
+it.each(['', 'AAAA', 'AA==', 'AAA=', '+/09'])('accepts the base64 password hash %j', (hash) => {
   expect(addUser(hash)).not.toThrow();
 });

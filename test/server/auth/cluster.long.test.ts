@@ -37,7 +37,7 @@ const DENIED = 'etcdserver: permission denied';
 const BAD_TOKEN = 'etcdserver: invalid auth token';
 
 describe('a cluster with users', () => {
-  it('accepts a login on every member, and refuses what the user may not do', () => {
+  it("accepts a token on every member, and enforces the user's permissions", () => {
     const { clientOf, end, login } = setUp();
     const token = login(clientOf(1), 'alice', 'a');
     for (const i of [0, 1, 2]) {
@@ -65,7 +65,7 @@ describe('a cluster with users', () => {
     expect(end(put)).toBe('ok');
   });
 
-  it('ends the rights of a user at once if a role is revoked or the password changes', () => {
+  it('denies access immediately after a role is revoked or the password changes', () => {
     const { clientOf, done, end, login, root } = setUp();
     const alice = clientOf(1);
     login(alice, 'alice', 'a');
@@ -79,7 +79,7 @@ describe('a cluster with users', () => {
     expect(end(alice.unary('put', { key: 'a1', value: bytes('x') }))).toBe('ok');
   });
 
-  it('ends a login that is not used for its time, and not one that is', () => {
+  it('expires an idle token after its TTL, but not a token in use', () => {
     const { cluster, clientOf, end, login } = setUp();
     const [busy, idle] = [clientOf(0), clientOf(0)];
     login(busy, 'alice', 'a');
@@ -132,7 +132,7 @@ describe('a cluster with users', () => {
     expect(end(client.unary('range', { key: 'b' }))).toBe(DENIED);
   });
 
-  it('gives its users to a member that needs a snapshot', () => {
+  it('replicates users to a member that catches up from a snapshot', () => {
     const { cluster, clientOf, done, end, login, root } = setUp();
     const late = [1, 2].find((i) => cluster.services(i) !== cluster.leader)!;
     cluster.crash(late);

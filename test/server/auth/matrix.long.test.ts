@@ -16,13 +16,13 @@ async function matrixOf(program: Program): Promise<string> {
 }
 
 describe('the access matrix', () => {
-  it('has every method that the server answers', () => {
+  it('covers every method except RangeStream and AuthDisable', () => {
     const missing = Object.keys(METHODS).filter((name) => !ROWS.some(({ method }) => method === name));
     // etcd 3.6 has no RangeStream. test/conformance/range-stream.long.test.ts checks its permissions.
     expect(missing).toEqual(['rangeStream', 'authDisable']);
   });
 
-  it('of the bundled server is that of etcd', async () => {
+  it('is the same on the bundled server as on etcd', async () => {
     expectGolden(GOLDEN, await matrixOf('bundled'));
   });
 });

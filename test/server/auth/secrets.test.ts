@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { type Asking, PasswordThread } from '../../../src/server/auth/secrets.ts';
 
-it('a right password is accepted at once the second time, a wrong one never', async () => {
+it('caches a successful password check, but never a failed check', async () => {
   const secrets = new PasswordThread(4);
   onTestFinished(() => secrets.close());
   const asking: Asking = { cancelled: false, peer: { remoteAddress: 'test', encrypted: false } };

@@ -34,7 +34,7 @@ describe('experiment flags', () => {
     expect(names).toEqual(['gp3', 'io2:5000iops', 'mine']);
   });
 
-  it('set the longest time that stopping may take', () => {
+  it('set the shutdown grace period', () => {
     expect(take('--experiment-stop-grace=3s', '--name=a')).toMatchObject({ stopGraceMs: 3000, rest: ['--name=a'] });
     expect(take('--name=a').stopGraceMs).toBeUndefined();
     expect(() => take('--experiment-stop-grace=soon')).toThrow(UsageError);
@@ -44,7 +44,7 @@ describe('experiment flags', () => {
     ['gp9', /unknown disk model 'gp9': use one of .*gp3/],
     ['/models/gone.json', /disk model \/models\/gone.json: ENOENT/],
     ['broken.json', /broken.json is not a disk model/],
-  ])('name the disk model %s that cannot be read', (text, message) => {
+  ])('reject the unknown or unreadable disk model %s', (text, message) => {
     expect(() => modelOf(text)).toThrow(UsageError);
     expect(() => modelOf(text)).toThrow(message);
   });

@@ -9,7 +9,7 @@ function features(gates: string, flags: Partial<typeof CLOSED> = {}) {
 }
 
 describe('feature gates', () => {
-  it('turn on the initial comparison of data, and override the older flag', () => {
+  it('enable the initial corruption check, and override the older flag', () => {
     expect(features('').initialCorruptCheck).toBe(false);
     expect(features('', { initialCorruptCheck: true }).initialCorruptCheck).toBe(true);
     expect(features('InitialCorruptCheck=true').initialCorruptCheck).toBe(true);
@@ -17,7 +17,7 @@ describe('feature gates', () => {
     expect(features('TxnModeWriteWithSharedBuffer=true, InitialCorruptCheck=1').initialCorruptCheck).toBe(true);
   });
 
-  it('turn on lease checkpoints, without which they cannot be persisted', () => {
+  it('enable lease checkpoints, and reject LeaseCheckpointPersist without LeaseCheckpoint', () => {
     expect(features('').leaseCheckpoints).toBe(false);
     expect(features('', { leaseCheckpoints: true }).leaseCheckpoints).toBe(true);
     expect(features('LeaseCheckpoint=true,LeaseCheckpointPersist=true').leaseCheckpoints).toBe(true);
@@ -37,7 +37,7 @@ describe('feature gates', () => {
     expect(open('LeaseCheckpoint=true,TxnModeWriteWithSharedBuffer=false')).toEqual(['LeaseCheckpoint']);
   });
 
-  it('are refused by name if they are unknown, unsupported or have no value', () => {
+  it('are rejected if unknown, unsupported or missing a boolean value', () => {
     expect(() => features('NoSuchGate=true')).toThrow(/unrecognized feature gate: NoSuchGate/);
     expect(() => features('CompactHashCheck=true')).toThrow(/CompactHashCheck is not supported: /);
     expect(() => features('constructor=true')).toThrow(OperationError);

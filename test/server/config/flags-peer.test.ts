@@ -23,13 +23,13 @@ function listedFlags(): Map<string, string | undefined> {
 }
 
 describeWithPeers(['etcd'], 'the flags of a real etcd', () => {
-  it('are all in the table', () => {
+  it('are all known to the bundled server', () => {
     const listed = [...listedFlags().keys()];
     expect(listed.length).toBeGreaterThan(60);
     expect(listed.filter((name) => findFlag(name) === undefined)).toEqual([]);
   });
 
-  it('have the same defaults if they are not supported', () => {
+  it("have the same defaults as the bundled server's unsupported flags", () => {
     const isNew = hasTheirDefaults(versionOfBinary(peerPath('etcd')));
     const wrong = [...listedFlags()].flatMap(([name, initial]) => {
       if (CHANGED_DEFAULTS.has(name) && !isNew) return [];

@@ -26,7 +26,7 @@ const GO_SUITES = [
 ];
 
 describe('tlsLimits', () => {
-  it('sets only the lowest version by default', () => {
+  it('returns no options for the defaults, and minVersion for TLS 1.3', () => {
     expect(tlsLimits('', 'TLS1.2', '')).toEqual({});
     expect(tlsLimits('', 'TLS1.3', '')).toEqual({ minVersion: 'TLSv1.3' });
   });
@@ -39,7 +39,7 @@ describe('tlsLimits', () => {
     expect(tlsLimits(GO_SUITES[0]!, 'TLS1.2', 'TLS1.2').cipherSuites).toEqual(['AES128-SHA']);
   });
 
-  it('refuses what etcd refuses', () => {
+  it('rejects invalid cipher suites and TLS version ranges', () => {
     for (const [suites, min, max] of [
       ['TLS_NO_SUCH_SUITE', 'TLS1.2', ''],
       ['AES128-SHA', 'TLS1.2', ''],
@@ -64,7 +64,7 @@ describe('dialCertificate', () => {
 });
 
 describe('allowedPeers', () => {
-  it('reads either of the two lists, but not both', () => {
+  it('accepts allowed common names or allowed hostnames, but not both', () => {
     expect(allowedPeers('m1,m2', '')).toEqual({ commonNames: ['m1', 'm2'], hostnames: [] });
     expect(allowedPeers('', 'a.example.org')).toEqual({ commonNames: [], hostnames: ['a.example.org'] });
     expect(() => allowedPeers('m1', 'a.example.org')).toThrow(OperationError);

@@ -75,16 +75,16 @@ function bound<T extends object>(object: T): T {
   ) as T;
 }
 
-describe('a crash that takes every unsynced byte', () => {
-  it.each([1, 2, 3])('loses nothing that one member acknowledged (seed %i)', (seed) => {
+describe('a crash that loses or tears unsynced writes', () => {
+  it.each([1, 2, 3])('loses no acknowledged write on a single member (seed %i)', (seed) => {
     expect(lostAcrossCrashes(1, seed)).toEqual([]);
   });
 
-  it.each([4, 5])('loses nothing that three members acknowledged (seed %i)', (seed) => {
+  it.each([4, 5])('loses no acknowledged write on a three-member cluster (seed %i)', (seed) => {
     expect(lostAcrossCrashes(3, seed)).toEqual([]);
   });
 
-  it('is noticed by this test where the log is not synced', () => {
+  it('loses data if WAL syncs are disabled (negative control)', () => {
     let lost: string[];
     try {
       lost = lostAcrossCrashes(1, 1, forgetsSyncs);

@@ -18,7 +18,7 @@ describe('a member', () => {
   afterAll(() => bench.close());
 
   it.each(['//', 'http://[', '/\\[', '*', '/members/hashkv//', '/%', '/v3/kv/%'])(
-    'answers the request for %s on every port',
+    'responds with 4xx to the malformed request target %s on every port',
     async (target) => {
       for (const url of [member.clientUrl, member.peerUrl, metricsUrl]) {
         expect(await statusOf(url, target)).toMatch(/^HTTP\/1\.1 4\d\d /);
@@ -29,7 +29,7 @@ describe('a member', () => {
   );
 });
 
-describe('a member that may open 400 files', () => {
+describe('a member limited to 400 file descriptors', () => {
   const bench = new Workbench();
   const sockets: Socket[] = [];
   afterAll(async () => {
@@ -37,7 +37,7 @@ describe('a member that may open 400 files', () => {
     await bench.close();
   });
 
-  it('goes on writing while somebody opens more connections than that', async () => {
+  it('keeps accepting writes during a connection flood', async () => {
     const [metricsPort] = (await freePorts(1)) as [number];
     const member = await bench.member({
       wrapper: ['sh', '-c', 'ulimit -n 400 && exec "$@"', 'sh'],

@@ -9,7 +9,7 @@ import { ready, Workbench, type BenchMember } from './clusters/support/workbench
 
 const SUITE = 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384';
 
-describe('two members with certificates that they made themselves', () => {
+describe('two members with self-signed certificates', () => {
   let bench: Workbench;
   let members: BenchMember[];
   let httpPort: number;
@@ -62,7 +62,7 @@ describe('two members with certificates that they made themselves', () => {
     await expect(fetch(`http://${second.endpoint}/health`)).rejects.toThrow();
   });
 
-  it('serve no HTTP/1.1 on the gRPC port if it has its own port', async () => {
+  it('serve no HTTP/1.1 on the gRPC port if --listen-client-http-urls is set', async () => {
     const second = members[1]!;
     const ca = certificateOf(second);
     expect(await health({ host: '127.0.0.1', port: httpPort, ca })).toBe(200);

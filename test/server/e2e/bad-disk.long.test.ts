@@ -53,7 +53,7 @@ describe.skipIf(refusal !== undefined)(`a full volume${refusal === undefined ? '
     ['backend', 68, (path: string) => ({ dataDir: join(path, 'data') })],
     ['log', 66, (path: string) => ({ flags: [`--wal-dir=${join(path, 'wal')}`] })],
   ] as const)(
-    'under the %s stops the member, which keeps all acknowledged writes and continues after space is freed',
+    'stops the member when the %s cannot grow, and loses no acknowledged write once space is freed',
     async (_what, megabytes, options) => {
       volume = new SmallVolume(join(bench.root, 'volume'), megabytes);
       const member = await bench.member(options(volume.path));
@@ -72,7 +72,7 @@ describe.skipIf(refusal !== undefined)(`a full volume${refusal === undefined ? '
 });
 
 describe.skipIf(refusal !== undefined)('a new database on a volume without free space', () => {
-  it('cannot be opened, which once ended the process with SIGBUS', () => {
+  it('fails to open with an error instead of SIGBUS', () => {
     const volume = new SmallVolume(join(bench.root, 'volume'), 1);
     try {
       volume.fill();
@@ -85,7 +85,7 @@ describe.skipIf(refusal !== undefined)('a new database on a volume without free 
 });
 
 describe('a damaged database file', () => {
-  it('is named in the error, which says what to do, and is not changed', async () => {
+  it('fails startup with recovery advice, and is not truncated', async () => {
     const member = await bench.member();
     expect(await fill(member, 40)).toHaveLength(40);
     await member.process.terminate();

@@ -59,7 +59,7 @@ describeWithPeers(['etcd'], 'requests of any size', () => {
     expect(await putAndGet('\xff'.repeat(300), 300)).toEqual([expect.any(Number), 1, true, true]);
   });
 
-  it('are refused with the text of etcd if they are too large', async () => {
+  it("are rejected with etcd's error message if they are too large", async () => {
     // A key of 5 bytes and its value need 7 + 4 more bytes, and the log entry about 18 more.
     const valueOf = (messageBytes: number): Buffer => Buffer.alloc(messageBytes - 11);
     const put = (messageBytes: number) => (client: ControlClient) =>

@@ -10,7 +10,7 @@ describeWithPeers(['etcdctl'], '--bootstrap-defrag-threshold-megabytes', () => {
   beforeAll(() => (bench = new Workbench()));
   afterAll(() => bench.close());
 
-  it('makes the file smaller and keeps its data', async () => {
+  it('defragments the database at startup and keeps its data', async () => {
     const member = await bench.member({ flags: ['--bootstrap-defrag-threshold-megabytes=2'] });
     const ctl = async (...args: string[]): Promise<string> => (await bench.ctl([member], args)).stdout;
     const stdin = 'x'.repeat(1_000_000);

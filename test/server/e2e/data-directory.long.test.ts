@@ -29,7 +29,7 @@ async function serve(directory: string, hasFlock: boolean) {
 }
 
 it.each([true, false])(
-  'keeps a second member out, until the first is killed. The first has flock: %s',
+  'locks out a second member until the first is killed (first member has flock: %s)',
   async (hasFlock) => {
     const directory = mkdtempSync(join(tmpdir(), 'data-directory-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));

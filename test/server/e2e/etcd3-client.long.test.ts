@@ -46,7 +46,7 @@ describe('the etcd3 client', () => {
     expect(await client.get('stm/counter').number()).toBe(8);
   });
 
-  it('locks', async () => {
+  it('acquires and releases an exclusive lock', async () => {
     const lock = client.lock('lock/one');
     await lock.acquire();
     await expect(client.lock('lock/one').acquire()).rejects.toThrow();

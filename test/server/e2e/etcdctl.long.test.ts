@@ -186,16 +186,16 @@ describeWithPeers(['etcd', 'etcdctl', 'openssl'], 'etcdctl', () => {
     ['keys', KEYS],
     ['transactions', TRANSACTIONS],
     ['leases', LEASES],
-    ['the runbooks’ lines', RUNBOOKS],
+    ['runbook commands', RUNBOOKS],
     ['locks', CONCURRENCY],
     ['users', USERS],
   ];
-  it.each(both)('prints the same for %s', async (_name, steps) => {
+  it.each(both)('prints the same output as with a real etcd for %s', async (_name, steps) => {
     const [own, real] = await Promise.all([run(ours, steps), run(theirs, steps)]);
     expect(own).toEqual(real);
   });
 
-  it('prints the same for published runbooks over TLS', async () => {
+  it('prints the same output as with a real etcd for published runbooks over TLS', async () => {
     const [certificate, key] = [join(bench.root, 'tls.crt'), join(bench.root, 'tls.key')];
     const made = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2'];
     const subject = ['-subj', '/CN=etcd', '-addext', 'subjectAltName=IP:127.0.0.1'];
@@ -239,13 +239,13 @@ describeWithPeers(['etcd', 'etcdctl', 'openssl'], 'etcdctl', () => {
       return stdout.slice(stdout.lastIndexOf('w/first\nx\n'));
     };
 
-    it('prints the same events', async () => {
+    it('prints the same events as with a real etcd', async () => {
       const [own, real] = [await watch(ours), await watch(theirs)];
       expect(own).toContain('DELETE\nw/key\n2\nw/key\n');
       expect(own).toBe(real);
     });
 
-    it('of a compacted revision ends with the same text', async () => {
+    it('fails on a compacted revision with the same error as with a real etcd', async () => {
       const history = (member: BenchMember): Promise<CtlResult> => bench.ctl([member], ['watch', 'w/key', '--rev=1']);
       const [own, real] = [await history(ours), await history(theirs)];
       // Revision 1 is compacted.

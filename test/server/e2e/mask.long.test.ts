@@ -28,7 +28,7 @@ describe('mask', () => {
     }
   });
 
-  it('keeps everything else', () => {
+  it('preserves meaningful differences in the output', () => {
     expect(mask('127.0.0.1:2379 is healthy\n')).not.toBe(mask('127.0.0.1:2379 is unhealthy\n'));
     expect(mask('[{"HashKV":{"hash":1,"compact_revision":-1}}]')).not.toBe(
       mask('[{"HashKV":{"hash":1,"compact_revision":7}}]'),

@@ -13,7 +13,7 @@ const VALUE = 'v'.repeat(64 << 10);
 const NO_SPACE = 'etcdserver: mvcc: database space exceeded';
 
 describeWithPeers(['etcdctl'], 'a member whose database is full', () => {
-  it('works again after the usual steps', async () => {
+  it('raises NOSPACE, and accepts writes again after compact, defrag and alarm disarm', async () => {
     const member = await bench.member({ flags: ['--quota-backend-bytes=4194304'] });
     const ctl = (...args: string[]) => bench.ctl([member], args);
     const client = connectControl({ endpoints: [member.endpoint], timeoutMs: 20_000 });

@@ -92,7 +92,7 @@ describeWithNewEtcd('unusual calls, compared with a real etcd', () => {
     await bench.close();
   });
 
-  it('have the same answers', async () => {
+  it('get the same status and message, apart from listed differences', async () => {
     const told = ({ httpStatus, code, message }: RawAnswer): object => ({
       httpStatus,
       code,

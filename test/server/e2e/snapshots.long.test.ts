@@ -43,7 +43,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
     expect(await ctl(again, 'get', 'written-later', '--print-value-only')).toBe('x\n');
   });
 
-  it('takes over a promoted member that the database still calls a learner', async () => {
+  it('starts a promoted member as a voter even if the imported database marks it as a learner', async () => {
     const member = await bench.member({});
     await ctl(member, 'put', 'a', 'x');
     const file = readFileSync(await save(member), 'latin1');
@@ -61,7 +61,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
     expect(await ctl(taken, 'member', 'list')).toMatch(/, false\n$/);
   });
 
-  it('restores three members, also from a copy of the snapshot without a log', async () => {
+  it('restores three members, from a restored data directory or a plain copy of the snapshot', async () => {
     const member = await bench.member({}, 'source');
     await fill(member);
     const file = await save(member);
@@ -118,7 +118,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
     expect(readFileSync(database).equals(bytes)).toBe(true);
   });
 
-  it('makes a few backups at a time, and more when their clients have gone', async () => {
+  it('limits concurrent snapshot downloads, and frees the slots when clients disconnect', async () => {
     const member = await bench.member({});
     const put = (i: number): Promise<Response> =>
       fetch(`${member.clientUrl}/v3/kv/put`, {

@@ -35,8 +35,8 @@ const membersOf = async (endpoint: string) => {
   }
 };
 
-describe('configured like etcd', () => {
-  it('by ETCD_* variables, but flags win', async () => {
+describe('etcd-compatible configuration', () => {
+  it('reads ETCD_* variables, with flags taking precedence', async () => {
     const [client, peer] = await freePorts(2);
     const env = {
       ETCD_NAME: 'from-environment',
@@ -57,7 +57,7 @@ describe('configured like etcd', () => {
     expect(existsSync(join(bench.root, 'data', 'member', 'wal'))).toBe(true);
   });
 
-  it('by a configuration file', async () => {
+  it('reads a configuration file, which overrides flags and variables', async () => {
     const [client, peer] = await freePorts(2);
     const path = join(bench.root, 'etcd.yaml');
     const lines = [
@@ -79,7 +79,7 @@ describe('configured like etcd', () => {
     expect((await statusOf(`127.0.0.1:${client}`)).dbSizeQuota).toBe(50_331_648);
   });
 
-  it('with Unix sockets for clients and members, also after a kill has left one behind', async () => {
+  it('listens on Unix sockets for clients and peers, and replaces a stale socket', async () => {
     const socket = (name: string): string => join(bench.root, name);
     const cluster = ['a', 'b'].map((name) => `${name}=unix://${socket(`${name}-peer`)}`).join();
     const members = ['a', 'b'].map((name) =>
@@ -119,7 +119,7 @@ describe('configured like etcd', () => {
     ['a missing configuration file', ['--config-file=/no/such.yaml'], 1, /\/no\/such\.yaml/],
     ['a name that is not in the cluster', ['--name=x', '--initial-cluster=y=http://127.0.0.1:1'], 1, /"x"/],
   ];
-  it.each(refusals)('refuses %s in one line', async (_what, args, code, message) => {
+  it.each(refusals)('rejects %s with a one-line error', async (_what, args, code, message) => {
     const member = bench.spawnable(args);
     member.start();
     expect(await member.ended()).toEqual({ code, signal: null });
@@ -187,7 +187,7 @@ describe('started with a wrong data directory or port', () => {
 });
 
 describe('stopping', () => {
-  it('with SIGTERM transfers the leadership and exits with code 0', async () => {
+  it('transfers leadership and exits with code 0 on SIGTERM', async () => {
     const members = await bench.cluster(3, { flags: ['--election-timeout=5000'] });
     const leader = await leaderOf(members);
     const { raftTerm } = await statusOf(leader.endpoint);
@@ -202,13 +202,13 @@ describe('stopping', () => {
     await ready(leader);
   });
 
-  it('with SIGINT exits with code 0', async () => {
+  it('exits with code 0 on SIGINT', async () => {
     const member = await bench.member();
     member.process.signal('SIGINT');
     expect(await member.process.ended()).toEqual({ code: 0, signal: null });
   });
 
-  it('works with open streams and after the gateway was used', async () => {
+  it('exits cleanly with open streams and after the gateway was used', async () => {
     const member = await bench.member();
     const client = connectControl({ endpoints: [member.endpoint] });
     const watch = await client.watch();
@@ -225,7 +225,7 @@ describe('stopping', () => {
 });
 
 describe('stopping with problems', () => {
-  it('works if clients have connected and sent nothing, or half a TLS handshake', async () => {
+  it('exits cleanly despite idle connections and incomplete handshakes', async () => {
     const [http, metrics] = await freePorts(2);
     const flags = [
       '--auto-tls',
@@ -250,7 +250,7 @@ describe('stopping with problems', () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  it('works if the data was deleted, and names the missing file', async () => {
+  it('exits with code 1 and logs the missing file if the data directory was deleted', async () => {
     const member = await bench.member();
     const control = connectControl({ endpoints: [member.endpoint] });
     // The first writes do not need the log's thread, which prepares it.
@@ -282,7 +282,7 @@ describe('stopping with problems', () => {
 });
 
 describe('the log and the HTTP endpoints', () => {
-  it('have one JSON object per line, with the messages that tools wait for', async () => {
+  it('logs one JSON object per line, including the messages that tools wait for', async () => {
     const member = await bench.member();
     await member.process.terminate();
     const text = member.process.log.trim().split('\n');
@@ -298,7 +298,7 @@ describe('the log and the HTTP endpoints', () => {
     expect(messages.at(-1)).toBe('closed etcd server');
   });
 
-  it('tell systemd when the member is ready, and not before', async () => {
+  it('notifies systemd only when the member is ready', async () => {
     const told = join(bench.root, 'told');
     const tool = join(bench.root, 'systemd-notify');
     writeFileSync(tool, `#!/bin/sh\necho "$NOTIFY_SOCKET $@" >> ${told}\n`);
@@ -318,7 +318,7 @@ describe('the log and the HTTP endpoints', () => {
     expect(text).toMatch(/^\/run\/notify --ready --pid=\d+$/m);
   });
 
-  it('answer like etcd, on the metrics port too', async () => {
+  it('serves health checks and metrics like etcd, on the client and metrics ports', async () => {
     const [metrics] = await freePorts(1);
     const member = await bench.member({ flags: [`--listen-metrics-urls=http://127.0.0.1:${metrics}`] });
     const get = async (url: string) => {

@@ -130,7 +130,7 @@ describeWithNewEtcd('compared with a real etcd', () => {
   });
   afterAll(() => bench.close());
 
-  it.each(['GET', 'HEAD', 'POST', 'PUT'])('answers %s as etcd does', async (method) => {
+  it.each(['GET', 'HEAD', 'POST', 'PUT'])('responds to HTTP %s requests like etcd', async (method) => {
     for (const path of [
       '/health',
       '/health?serializable=true&exclude=NOSPACE',
@@ -165,7 +165,7 @@ describeWithNewEtcd('compared with a real etcd', () => {
     compareMetrics(ours!, theirs!);
   });
 
-  it('has those of three members too, one of which was sent a snapshot, and of timed calls', async () => {
+  it('has the same metrics in a three-member cluster with --metrics=extensive and a snapshot transfer', async () => {
     const told = async (program: Program): Promise<Map<string, Family>> => {
       const prefix = program === 'etcd' ? '--' : '--experimental-';
       const flags = ['--metrics=extensive', '--snapshot-count=100', `${prefix}snapshot-catchup-entries=5`];

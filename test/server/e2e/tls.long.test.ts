@@ -109,7 +109,7 @@ describeWithPeers(['etcdctl', 'openssl'], 'a cluster with mutual TLS', () => {
   });
 
   it.each([undefined, 'revoked'])(
-    'demands them on its peer port, and says whom it turned away (%s)',
+    'requires a valid certificate on the peer port, and logs the rejection (certificate: %s)',
     async (refused) => {
       const port = Number(new URL(members[0]!.process.args.join().match(/listen-peer-urls=(https[^,]+)/)![1]!).port);
       await expect(health(port, refused)).rejects.toThrow();
@@ -157,7 +157,7 @@ describeWithPeers(['etcdctl', 'openssl'], 'a cluster with mutual TLS', () => {
     expect(await range()).toBe(400);
   });
 
-  it('shows a new certificate on every port as soon as its file has changed', async () => {
+  it('serves a new certificate on every port as soon as the file changes', async () => {
     const own = { ca: read('ca.crt'), cert: read('client.crt'), key: read('client.key') };
     const shownAt = (port: number): Promise<string> =>
       new Promise((resolve, reject) => {

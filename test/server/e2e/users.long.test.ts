@@ -85,7 +85,7 @@ describe('users', () => {
     });
   });
 
-  it('find their passwords neither in the log nor on the disk', () => {
+  it('never have their plaintext passwords written to the log or the WAL', () => {
     const wal = join(member.dataDir, 'member', 'wal');
     const files = readdirSync(wal).map((name) => readFileSync(join(wal, name)));
     const log = member.process.lines.map((line) => JSON.stringify(line)).join('\n');
@@ -99,7 +99,7 @@ describe('users', () => {
     expect(log).not.toMatch(/[a-zA-Z]{16}\.\d+/);
   });
 
-  it('keep signed tokens when the member starts again', async () => {
+  it('can still use their JWTs after the member restarts', async () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const key = join(bench.root, 'jwt.key');
     writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }));

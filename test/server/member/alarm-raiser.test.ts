@@ -17,7 +17,7 @@ it('raises no alarm if a write is refused because of another member’s alarm', 
   expect(alarms.answer?.alarms).toEqual([{ memberId: 4711n, alarm: AlarmType.NOSPACE }]);
 });
 
-it('answers a write that exceeds the quota only when the alarm is raised', () => {
+it('raises NOSPACE before it rejects a write that exceeds the quota', () => {
   const cluster = new MemoryCluster(3);
   const services = cluster.elect();
   const client = new MemberClient(services, cluster.clock);

@@ -7,7 +7,7 @@ import { ManualClock } from '../../support/manual-clock.ts';
 const MINUTE_MS = 60_000;
 
 describe('periodicSchedule', () => {
-  it('compacts after one retention, and then every period, at the revision of one retention ago', () => {
+  it('compacts once per retention period, at the revision from one period earlier', () => {
     const schedule = periodicSchedule(10 * MINUTE_MS);
     expect(schedule.intervalMs).toBe(MINUTE_MS);
     const compactions: [minute: number, revision: number][] = [];
@@ -38,7 +38,7 @@ describe('periodicSchedule', () => {
     ]);
   });
 
-  it('starts again on a member that becomes leader again', () => {
+  it('restarts the retention period after a reset', () => {
     const schedule = periodicSchedule(10 * MINUTE_MS);
     for (let minute = 0; minute < 10; minute++) schedule.tick(minute * MINUTE_MS, minute);
     schedule.reset();
@@ -48,7 +48,7 @@ describe('periodicSchedule', () => {
 });
 
 describe('revisionSchedule', () => {
-  it('keeps the last revisions', () => {
+  it('retains the configured number of revisions', () => {
     const schedule = revisionSchedule(1000);
     expect(schedule.intervalMs).toBe(5 * MINUTE_MS);
     expect(schedule.tick(0, 1000)).toBeUndefined();
@@ -87,7 +87,7 @@ describe('CompactionDriver', () => {
     return { clock, driver, steps, commits, registry, addWork: (more: number) => (left += more) };
   }
 
-  it('walks over the index, carries out a batch in several turns, pauses, and starts the next', () => {
+  it('spreads a batch over several event loop turns, and sleeps between batches', () => {
     const { clock, driver, steps, commits } = setUp(4000, 1000);
     let finished = 0;
     driver.whenFinished(() => finished++);
@@ -105,14 +105,14 @@ describe('CompactionDriver', () => {
     expect([commits, finished]).toEqual([[steps.length], 1]);
   });
 
-  it('does not exceed a small batch', () => {
+  it('respects a small batch limit', () => {
     const { clock, driver, steps } = setUp(10, 3);
     driver.wake();
     clock.advance(30);
     expect(steps).toEqual([0, 0, 0, 10].map((atMs) => ({ revisions: 3, atMs })));
   });
 
-  it('pauses while it waits for a read', () => {
+  it('sleeps between attempts while an open read blocks the compaction', () => {
     const { clock, driver, steps } = setUp(2000, 500, true);
     driver.wake();
     clock.advance(10);

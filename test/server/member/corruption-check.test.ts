@@ -18,7 +18,7 @@ describe('contradicted', () => {
     expect(contradicted([answer(1n, 7), answer(2n, 8)])).toEqual([0n]);
   });
 
-  it('does not compare hashes after different compactions', () => {
+  it('does not compare hashes with different compact revisions', () => {
     expect(contradicted([answer(1n, 7), answer(2n, 8, 4), answer(3n, 7)])).toEqual([]);
   });
 });
@@ -79,7 +79,7 @@ describe('the hash at a revision', () => {
     expect(heldWhere(refuse)).toBeUndefined();
   });
 
-  it('does not hide an assertion that fails', () => {
+  it('propagates an assertion error', () => {
     const fail = (): never => {
       throw new AssertionError('a row without a revision');
     };

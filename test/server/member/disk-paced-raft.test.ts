@@ -32,13 +32,13 @@ function pacedFollower() {
 }
 
 describe('raft that waits for the disk', () => {
-  it('campaigns as usual while nothing is saved', () => {
+  it('campaigns as usual while no save is in progress', () => {
     const { ticks, raft } = pacedFollower();
     ticks(MOST_TICKS);
     expect(raft.hasReady()).toBe(true);
   });
 
-  it('counts one tick at most during a save, because etcd’s ticker holds one', () => {
+  it("counts at most one tick during a save, like etcd's ticker", () => {
     const { ticks, raft, save, finishSave } = pacedFollower();
     save();
     ticks(10 * MOST_TICKS);
@@ -50,7 +50,7 @@ describe('raft that waits for the disk', () => {
     expect(raft.hasReady()).toBe(true);
   });
 
-  it('has no Ready during a save, and has one after it', () => {
+  it('withholds Ready until a save has finished', () => {
     const { ticks, raft, save, finishSave } = pacedFollower();
     ticks(MOST_TICKS);
     save();
@@ -62,7 +62,7 @@ describe('raft that waits for the disk', () => {
     expect(wasReady).toBe(true);
   });
 
-  it('is not used without a disk model: then ticks count during a save too', () => {
+  it('differs from a plain RaftNode, which counts every tick', () => {
     const raft = follower(RaftNode);
     for (let i = 0; i < MOST_TICKS; i++) raft.tick();
     expect(raft.hasReady()).toBe(true);

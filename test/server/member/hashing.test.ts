@@ -3,7 +3,7 @@ import { Hashing } from '../../../src/server/member/hashing.ts';
 import type { HashKV } from '../../../src/server/mvcc/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
-it('hashes are calculated one after another, also if a compaction ends one', () => {
+it('computes hashes one at a time, and continues after a compaction aborts a hash', () => {
   const clock = new ManualClock();
   const hashing = new Hashing(clock);
   const events: string[] = [];

@@ -25,7 +25,7 @@ function setUp() {
 }
 
 describe('LeaderAssurance', () => {
-  it('asks a quorum, and relies on the answer for an election timeout after the question', () => {
+  it("caches a quorum's leadership confirmation for one election timeout from the request", () => {
     const { clock, rounds, outcomes, ask, answer } = setUp();
     ask();
     expect(outcomes).toEqual([]);
@@ -40,7 +40,7 @@ describe('LeaderAssurance', () => {
     expect(rounds).toHaveLength(1);
   });
 
-  it('does not rely on an answer from an earlier term', () => {
+  it('does not reuse a confirmation from an earlier term', () => {
     const { state, rounds, outcomes, ask, answer } = setUp();
     ask();
     answer();
@@ -65,7 +65,7 @@ describe('LeaderAssurance', () => {
     expect(outcomes).toEqual([apiError('timeout').message, notLeader, notLeader, notLeader]);
   });
 
-  it('asks again for `confirm`, even after a recent answer', () => {
+  it('bypasses the cached confirmation in `confirm`', () => {
     const { rounds, outcomes, assurance, ask, answer } = setUp();
     ask();
     answer();

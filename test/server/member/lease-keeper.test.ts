@@ -48,7 +48,7 @@ describe('expired leases', () => {
     return calls;
   }
 
-  it('are revoked by the leader, together and at once', () => {
+  it('are revoked by the leader in one batch', () => {
     expect(setUp('leader')).toEqual(['leaseRevoke', 'leaseRevoke', 'flush', 'leaseCheckpoint', 'flush']);
   });
 

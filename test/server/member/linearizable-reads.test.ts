@@ -16,7 +16,7 @@ function setUp() {
 }
 
 describe('LinearizableReads', () => {
-  it('asks once for all reads of a turn, and answers them after the index is applied', () => {
+  it('batches concurrent reads into one ReadIndex request, and serves them once the index is applied', () => {
     const { clock, asked, outcomes, reads, wait } = setUp();
     wait('a');
     wait('b');
@@ -29,7 +29,7 @@ describe('LinearizableReads', () => {
     expect(outcomes).toEqual(['a: ok', 'b: ok']);
   });
 
-  it('does not answer a read with a round that began before it', () => {
+  it('does not serve a read from a ReadIndex request that started earlier', () => {
     const { clock, asked, outcomes, reads, wait } = setUp();
     wait('a');
     clock.settle();
@@ -41,7 +41,7 @@ describe('LinearizableReads', () => {
     expect(asked).toEqual([1, 2]);
   });
 
-  it('asks again every 500 ms, and fails after the timeout', () => {
+  it('retries ReadIndex every 500 ms, and fails after the timeout', () => {
     const { clock, asked, outcomes, wait, metrics } = setUp();
     wait('a');
     clock.advance(1200);
@@ -51,7 +51,7 @@ describe('LinearizableReads', () => {
     expect(metrics).toEqual({ slowReadIndexes: { value: 13 }, readIndexesFailed: { value: 1 } });
   });
 
-  it('fails only the oldest round without an answer when the leader changes', () => {
+  it('fails only the oldest unanswered ReadIndex request when the leader changes', () => {
     const { clock, outcomes, reads, wait, metrics } = setUp();
     wait('answered');
     clock.settle();

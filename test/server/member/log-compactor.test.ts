@@ -84,7 +84,7 @@ describe('LogCompactor', () => {
     expect(compactedIndex).toBe(290);
   });
 
-  it('keeps nothing for a follower that has caught up', () => {
+  it('retains no extra entries for a follower that has caught up', () => {
     compactor.hold(2n, 100)(true);
     match.set(2n, 195);
     apply(200);

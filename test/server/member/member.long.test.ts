@@ -139,7 +139,7 @@ describe('three members', () => {
     expect(cluster.fatal).toEqual([]);
   });
 
-  it('keep a request until they can reach the leader', () => {
+  it("queue a follower's request until the leader is reachable", () => {
     const cluster = new MemoryCluster(3);
     const leader = cluster.elect();
     const follower = [0, 1, 2].map((i) => cluster.services(i)).find((services) => services !== leader)!;
@@ -153,7 +153,7 @@ describe('three members', () => {
     expect([late.outcome, next.outcome]).toEqual(['ok', 'ok']);
   });
 
-  it('keep a removal, even if both members crash right after it', () => {
+  it('persist a member removal even if both members of a two-member cluster crash right after it', () => {
     const cluster = new MemoryCluster(2);
     const leader = cluster.elect();
     const [stays, leaves] = leader === cluster.services(0) ? [0, 1] : [1, 0];
@@ -271,7 +271,7 @@ describe('three members', () => {
   });
 });
 
-describe('the last of two members', () => {
+describe('the remaining member when one of two is removed', () => {
   /** A cluster of two, one of which is being removed, and the index of each. */
   function removing(leaving: string): { cluster: MemoryCluster; stays: number; leaves: number } {
     const cluster = new MemoryCluster(2);
@@ -333,7 +333,7 @@ describe('the last of two members', () => {
   );
 });
 
-it('refuses forwarded requests and answers that cannot be read', () => {
+it('rejects malformed forwarded requests and responses', () => {
   const { member } = new MemoryCluster(1).elect();
   const requests = new LeaderRequests(member);
   const answers: unknown[] = [];
@@ -356,13 +356,13 @@ describe('a proposal from the peer port', () => {
   const context = Buffer.from(memberToJson({ id: 8n, name: '', peerUrls: [], clientUrls: [], isLearner: false }));
 
   it.each<[string, EntryType, Uint8Array]>([
-    ['bytes that are no message', request, Buffer.of(0xff, 0xff)],
-    ['nothing', request, Buffer.alloc(0)],
+    ['invalid protobuf', request, Buffer.of(0xff, 0xff)],
+    ['an empty entry', request, Buffer.alloc(0)],
     ['a request that is cut short', request, Buffer.of(0x22, 0x7f, 1)],
     ['a put that cannot be read', request, Buffer.of(0x22, 2, 0x18, 0x80)],
-    ['a put that no member accepts', request, Buffer.of(0x22, 0)],
-    ['a transaction that no member accepts', request, Buffer.concat([Buffer.of(0x32, txn.length), txn])],
-    ['a change that cannot be read', change, Buffer.of(0x28)],
+    ['a put without a key', request, Buffer.of(0x22, 0)],
+    ['a transaction with an empty key', request, Buffer.concat([Buffer.of(0x32, txn.length), txn])],
+    ['a malformed membership change', change, Buffer.of(0x28)],
     ['a new member without a record', change, addition(7n, Buffer.alloc(0))],
     ['a new member with the record of another one', change, addition(7n, context)],
   ])('is refused before it gets into the log: %s', (_name, entryType, data) => {

@@ -76,7 +76,7 @@ function setUp(answers: ProposeResult[] = []) {
 }
 
 describe('Proposals', () => {
-  it('proposes all requests of a turn together, and finds each by its id', () => {
+  it('batches the requests of an event loop turn, and finds each by its ID', () => {
     const { clock, batches, outcomes, proposals, submit } = setUp();
     submit('a');
     submit('b');
@@ -89,7 +89,7 @@ describe('Proposals', () => {
     expect(proposals.pending).toBe(0);
   });
 
-  it('keeps requests while there is no leader, and proposes them to the next one', () => {
+  it('queues requests while there is no leader, and proposes them later', () => {
     const { clock, batches, submit, proposals } = setUp([{ kind: 'dropped', reason: 'no leader' }]);
     submit('a');
     clock.settle();
@@ -99,7 +99,7 @@ describe('Proposals', () => {
     expect(batches[1]).toEqual(batches[0]);
   });
 
-  it('keeps requests while the leader is not reachable', () => {
+  it('queues requests while the leader is unreachable', () => {
     const { clock, batches, submit, proposals, setInReach } = setUp();
     setInReach(false);
     submit('a');
@@ -138,7 +138,7 @@ describe('Proposals', () => {
     expect(batches[1]).toEqual(batches[0]);
   });
 
-  it('reports for a request that timed out whether it was proposed', () => {
+  it('fails a proposed request with a timeout error if it is never applied', () => {
     const { clock, outcomes, submit } = setUp();
     submit('a');
     clock.advance(8000);

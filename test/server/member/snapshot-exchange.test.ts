@@ -67,7 +67,7 @@ beforeEach(() => {
 const deliver = (index: number): void => exchange.receive(2n, 2, snapshot(index)).finish();
 
 describe('snapshots from the leader', () => {
-  it('are measured from their first byte until they are persisted', () => {
+  it('are timed from their first byte until they are persisted', () => {
     const received = exchange.receive(2n, 2, snapshot(10));
     clock.advance(400);
     received.finish();
@@ -97,7 +97,7 @@ describe('snapshots from the leader', () => {
     expect(compactedIndex).toBe(10);
   });
 
-  it('are refused until raft has installed the last one', () => {
+  it('are refused until raft has installed the previous snapshot', () => {
     deliver(10);
     expect(() => exchange.receive(3n, 2, snapshot(20))).toThrow(/another snapshot/);
     exchange.install(snapshot(10), () => undefined);

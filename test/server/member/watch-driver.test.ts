@@ -29,8 +29,8 @@ function setUp() {
   return { clock, driver, put };
 }
 
-describe('a stream that was full', () => {
-  it('gets the missed events as soon as it has room again, even if nothing more is written', () => {
+describe('a watch stream whose send buffer was full', () => {
+  it('receives the missed events once the buffer drains, without further writes', () => {
     const { clock, driver, put } = setUp();
     const sink = new TestSink();
     const stream = driver.openStream(sink);

@@ -16,7 +16,7 @@ const lines = (pattern: RegExp): string[] =>
     .split('\n')
     .filter((line) => pattern.test(line));
 
-it('counts requests by what their client speaks', () => {
+it('counts requests by client API version', () => {
   const counters = callCounters(registry, false);
   counters.started(PUT, Metadata.of({ 'client-api-version': '3.6' }));
   counters.started(PUT, Metadata.of({ 'client-api-version': '3.6' }));
@@ -30,7 +30,7 @@ it('counts requests by what their client speaks', () => {
   ]);
 });
 
-it('keeps no series for everything that clients may say', () => {
+it('caps the client API version label at 1,000 series', () => {
   const counters = callCounters(registry, false);
   for (let i = 0; i < 2000; i++) counters.started(PUT, Metadata.of({ 'client-api-version': String(i) }));
   const series = lines(/^etcd_server_client_requests_total/);
@@ -38,7 +38,7 @@ it('keeps no series for everything that clients may say', () => {
   expect(series).toContain('etcd_server_client_requests_total{client_api_version="unknown",type="unary"} 1001');
 });
 
-it('times calls where that was asked for, and only there', () => {
+it('records call durations only if extensive metrics are enabled', () => {
   expect(callCounters(registry, false).took).toBeUndefined();
   expect(lines(/handling_seconds/)).toEqual([]);
   const call = { path: PUT, peer: { remoteAddress: '', encrypted: false }, requestBytes: 0, responseBytes: 0 };

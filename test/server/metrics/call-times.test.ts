@@ -26,8 +26,8 @@ function observed() {
   return { call, lines };
 }
 
-describe('a call that has ended', () => {
-  it('is logged where it is unary and took longer than is allowed', () => {
+describe('slow request logging', () => {
+  it('logs only unary calls that exceed the warning threshold', () => {
     const { call, lines } = observed();
     call(METHODS.put.path, 300);
     call(METHODS.watch.path, 301);
@@ -50,7 +50,7 @@ describe('a call that has ended', () => {
 });
 
 describe('requestText', () => {
-  it('has the fields that are set, and of values their sizes', () => {
+  it('prints the fields that are set, and the sizes of values instead of their contents', () => {
     const put = { key: 'a\n"', value: Buffer.from('secret'), lease: 7n, prevKv: true, ignoreValue: false };
     expect(requestText(put)).toBe('key:"a\\n\\"" value_size:6 lease:7 prev_kv:true');
     const txn = { compare: [{ target: 1, key: 'k' }, { key: 'l' }], success: [{ requestPut: put }], failure: [] };
@@ -61,7 +61,7 @@ describe('requestText', () => {
     expect(requestText({ revision: 0, key: '', value: Buffer.alloc(0), leaseGrant: undefined })).toBe('');
   });
 
-  it('ends where nobody would read on', () => {
+  it('truncates a long request to 1,000 characters', () => {
     const text = requestText({ key: 'k'.repeat(2000) });
     expect(text).toHaveLength(1001);
     expect(text.endsWith('k…')).toBe(true);

@@ -38,7 +38,7 @@ describe('MetricsRegistry', () => {
     [-1_048_576, '-1.048576e+06'],
     [1e100, '1e+100'],
     [Infinity, '+Inf'],
-  ])('spells %d as Go does', (value, text) => {
+  ])('formats %d like Go', (value, text) => {
     const registry = new MetricsRegistry();
     registry.gauge('a', 'A.').value = value;
     expect(registry.expose()).toContain(`\na ${text}\n`);

@@ -48,7 +48,7 @@ describe('applied requests', () => {
     expect(count('DeleteRange', 'true')).toBeUndefined();
   });
 
-  it('are no failures where they compact what is compacted', () => {
+  it('count a compaction of an already compacted revision as a success', () => {
     ended(client.unary('put', { key: 'a' }));
     ended(client.unary('compact', { revision: 2 }));
     expect(ended(client.unary('compact', { revision: 2 })).failure).toBeDefined();
@@ -57,8 +57,8 @@ describe('applied requests', () => {
   });
 });
 
-describe('ranges', () => {
-  it('are timed, those that fail apart', () => {
+describe('range requests', () => {
+  it('are timed separately for successes and failures', () => {
     ended(client.unary('put', { key: 'a' }));
     ended(client.unary('range', { key: 'a' }));
     ended(client.unary('range', { key: 'a', rangeEnd: 'b', serializable: true }));
@@ -67,8 +67,8 @@ describe('ranges', () => {
   });
 });
 
-describe('alarms', () => {
-  it('are 1 while they are raised, and 0 once they are not', () => {
+describe('the alarm gauge', () => {
+  it('is 1 while an alarm is active, and 0 after it is disarmed', () => {
     const memberId = services.member.parts.id;
     const labels = `{alarm_type="NOSPACE",server_id="${memberId.toString(16)}"}`;
     expect(samples('etcd_debugging_server_alarms')).toEqual([]);
@@ -79,13 +79,13 @@ describe('alarms', () => {
   });
 });
 
-describe('members', () => {
-  it('are those that this one knows of', () => {
+describe('membership metrics', () => {
+  it('list the known peers', () => {
     const id = services.member.parts.id.toString(16);
     expect(samples('etcd_network_known_peers')).toEqual([`{Local="${id}",Remote="${id}"} 1`]);
   });
 
-  it('that could not be promoted are counted by the reason', () => {
+  it('count failed learner promotions by reason', () => {
     ended(client.unary('memberPromote', { id: 99n }));
     expect(samples('etcd_server_learner_promote_failures')).toEqual(['{Reason="etcdserver: member not found"} 1']);
   });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { MetricsRegistry } from '../../../src/server/metrics/registry.ts';
 import { PendingEvents, receiveFailures } from '../../../src/server/metrics/member-metrics.ts';
 
-it('counts events whose bytes wait for the socket, until nothing of their stream waits', () => {
+it("counts events as pending until their stream's send buffer drains", () => {
   const registry = new MetricsRegistry();
   const pending = new PendingEvents(registry);
   const total = (): number => Number(/^etcd_debugging_mvcc_pending_events_total (\d+)$/m.exec(registry.expose())![1]);
@@ -24,7 +24,7 @@ it('counts events whose bytes wait for the socket, until nothing of their stream
   expect(total()).toBe(0);
 });
 
-it('has a series of failed streams only once one has failed', () => {
+it('exposes the stream failure counter only after the first failure', () => {
   const registry = new MetricsRegistry();
   const failures = receiveFailures(registry);
   expect(registry.expose()).toBe('');

@@ -8,6 +8,6 @@ it.each([
   [{ memberId: 0n, alarm: AlarmType.CORRUPT }, 'alarm:CORRUPT '],
   [{ memberId: 7n, alarm: 9 }, 'memberID:7 alarm:9 '],
   [{ memberId: 0n, alarm: -1 }, 'alarm:-1 '],
-])('%o is told as etcd does', (alarm, text) => {
+])('formats the alarm %o like etcd', (alarm, text) => {
   expect(alarmText(alarm)).toBe(text);
 });

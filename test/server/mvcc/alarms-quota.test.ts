@@ -15,7 +15,7 @@ describe('alarms', () => {
   const raise = (alarm: number, memberId = 1n): Applied =>
     on.apply({ alarm: alarmRequest({ action: AlarmAction.ACTIVATE, alarm, memberId }) });
 
-  it('are listed, raised once, and taken back by their exact name', () => {
+  it('are deduplicated, persisted, listed by type, and disarmed by member and type', () => {
     raise(AlarmType.CORRUPT, 2n);
     raise(AlarmType.NOSPACE, 2n);
     raise(AlarmType.NOSPACE, 1n);
@@ -39,7 +39,7 @@ describe('alarms', () => {
     expect(on.apply({ alarm: alarmRequest({ action: 7 }) }).response).toMatchObject({ alarms: [] });
   });
 
-  it('NOSPACE refuses what needs room, and nothing else', () => {
+  it('NOSPACE rejects only puts, lease grants and transactions with puts', () => {
     on.put('a');
     on.apply({ leaseGrant: { id: 1n, ttl: 60 } });
     raise(AlarmType.NOSPACE);
@@ -58,7 +58,7 @@ describe('alarms', () => {
     expect(refused({ leaseRevoke: { id: 1n } })).toBeUndefined();
   });
 
-  it('CORRUPT refuses all but alarms and checkpoints', () => {
+  it('CORRUPT rejects key and lease requests from the log, except lease checkpoints', () => {
     on.put('a');
     raise(AlarmType.CORRUPT);
     const requests: Partial<InternalRaftRequest>[] = [
@@ -77,7 +77,7 @@ describe('alarms', () => {
 });
 
 describe('quota', () => {
-  it('costs what etcd counts', () => {
+  it('computes the cost of a request like etcd', () => {
     const request = putRequest({ key: 'ab', value: 'cde' });
     expect(requestCost({ put: request })).toBe(261);
     const branch = [
@@ -97,7 +97,7 @@ describe('quota', () => {
     expect(requestCost({ leaseGrant: { id: 1n, ttl: 1 } })).toBe(64);
   });
 
-  it('reports a write that went over, which stands', () => {
+  it('applies the write that exceeds the quota, but returns a no-space error', () => {
     on.reopen({ quotaBytes: 16_384 });
     let applied = on.put('a', 'x'.repeat(3000));
     while (applied.error === undefined) applied = on.put('a', 'x'.repeat(3000));

@@ -68,20 +68,20 @@ describe('request checks', () => {
     ['puts in two nested transactions', [nested([put('a')]), nested([], [put('a')])]],
     ['a nested put within a deleted range', [nested([put('b')]), del('a', 'c')]],
     ['a nested deletion before another one’s put', [nested([del('a')]), nested([put('a')])]],
-  ])('refuse %s', (_what, ops) => {
+  ])('report a duplicate key for %s', (_what, ops) => {
     expect(() => checkTxnRequest(txnRequest({ success: ops }))).toThrow(DUPLICATE);
     expect(() => checkTxnRequest(txnRequest({ failure: ops }))).toThrow(DUPLICATE);
   });
 
   it.each([
     ['overlapping deletions', [del('a', 'd'), del('b')]],
-    ['reads of what is written', [put('a'), get('a'), get('a')]],
-    ['the two branches of a nested transaction', [nested([put('a')], [put('a')])]],
+    ['reads of a written key', [put('a'), get('a'), get('a')]],
+    ['the same put in both branches of a nested transaction', [nested([put('a')], [put('a')])]],
     ['a key at the end of a deleted range', [del('a', 'c'), put('c')]],
     ['a nested deletion of what an earlier nested transaction puts', [nested([put('a')]), nested([del('a')])]],
-    ['an open range with its keys, as etcd does', [del('a', '\0'), put('a'), nested([put('b')])]],
+    ['puts within an open-ended deleted range, as etcd does', [del('a', '\0'), put('a'), nested([put('b')])]],
     ['a range whose end is its start', [del('a', 'a'), put('a')]],
-  ])('let %s pass', (_what, ops) => {
+  ])('accept %s', (_what, ops) => {
     checkTxnRequest(txnRequest({ success: ops, failure: ops }));
   });
 });

@@ -14,7 +14,7 @@ describe('compaction', () => {
   it.each([
     [true, ['y', 'z']],
     [false, ['z']],
-  ])('keeps a tombstone at exactly the compacted revision or not: %s', (keeps, left) => {
+  ])('keeps a tombstone at the compact revision only if configured to (%s)', (keeps, left) => {
     on.reopen({ keepsTombstoneAtCompactRevision: keeps });
     on.put('x');
     on.put('y');
@@ -88,7 +88,7 @@ describe('HashKV', () => {
     expect(() => overtaken.step(1)).toThrow('compacted');
   });
 
-  it('counts what the compaction keeps where no key has a value at its revision', () => {
+  it('includes the revisions kept by a compaction even if all keys are deleted at the hashed revision', () => {
     on.put('a', 'kept');
     on.put('b', 'superseded');
     on.put('b', 'kept, too');

@@ -39,7 +39,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'HashKV', () => {
     return { key: base64(put.key), value: Buffer.from(put.value).toString('base64'), lease: String(put.lease) };
   }
 
-  it('is equal bit by bit, also after a compaction', async () => {
+  it('matches the hash of a real etcd before and after a compaction', async () => {
     const random = seededRandom(11);
     const store = new Store(new MemoryBackend(memoryMedia()));
     const apply = (request: Partial<InternalRaftRequest>): void => {

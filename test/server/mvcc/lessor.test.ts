@@ -16,7 +16,7 @@ function reopened(options: Partial<typeof DEFAULT_LESSOR_OPTIONS> = {}): Lessor 
 }
 
 describe('Lessor', () => {
-  it('grants by the rules', () => {
+  it('enforces the minimum and maximum TTL, and rejects a duplicate or zero lease ID', () => {
     expect(lessor.grant(7n, 60, 0)).toBe(60);
     expect(lessor.grant(8n, 0, 0)).toBe(2);
     expect(lessor.grant(9n, -5, 0)).toBe(2);
@@ -27,7 +27,7 @@ describe('Lessor', () => {
     expect(lessor.size).toBe(4);
   });
 
-  it('counts time only as primary', () => {
+  it('expires and renews leases only while it is the primary', () => {
     lessor.grant(1n, 10, 1000);
     expect(lessor.nextExpiryMs).toBe(Infinity);
     expect(lessor.takeExpired(1e12, 10, 1000)).toEqual([]);
@@ -41,7 +41,7 @@ describe('Lessor', () => {
     expect(lessor.takeExpired(1e12, 10, 1000)).toEqual([]);
   });
 
-  it('names an expired lease again when its revocation was lost', () => {
+  it('returns an expired lease again if it was not revoked within the retry interval', () => {
     lessor.promote(0, 0);
     for (let id = 1n; id <= 5n; id++) lessor.grant(id, 2 + Number(id), 0);
     expect(lessor.takeExpired(60_000, 3, 1000)).toEqual([1n, 2n, 3n]);
@@ -51,7 +51,7 @@ describe('Lessor', () => {
     expect(lessor.takeExpired(61_000, 9, 1000).sort()).toEqual([1n, 3n, 4n, 5n]);
   });
 
-  it('renews to the full TTL, and not what is over', () => {
+  it('renews a lease to its full TTL, unless it is expired or unknown', () => {
     lessor.promote(0, 0);
     lessor.grant(1n, 10, 0);
     expect(lessor.renew(1n, 9_999)).toEqual({ ttlS: 10, clearCheckpoint: false });
@@ -61,7 +61,7 @@ describe('Lessor', () => {
     expect(lessor.timesOf(2n, 0)).toBeUndefined();
   });
 
-  it('never loses the earliest expiry, however often leases are renewed', () => {
+  it('tracks the earliest expiry through any sequence of renewals', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.bigInt({ min: 1n, max: 20n }), fc.nat(100)), { maxLength: 300 }), (renewals) => {
         const own = new Lessor(new MemoryBackend(memoryMedia()), DEFAULT_LESSOR_OPTIONS);
@@ -119,7 +119,7 @@ describe('Lessor', () => {
     expect(() => lessor.keysOf(2n)).toThrow('requested lease not found');
   });
 
-  it('survives a restart, without what is left of the TTL', () => {
+  it('restores leases with their full TTL after a restart', () => {
     lessor.grant(-3n, 600, 0);
     lessor.grant(4n, 60, 0);
     lessor.drop(4n);
@@ -129,7 +129,7 @@ describe('Lessor', () => {
     expect(again.timesOf(-3n, 1000)).toEqual({ grantedTtlS: 600, remainingS: 600 });
   });
 
-  it('checkpoints long leases, and counts on from there after a change of leaders', () => {
+  it('checkpoints long leases, and resumes from the remaining TTL after a leader change', () => {
     lessor.grant(1n, 1000, 0);
     lessor.grant(2n, 300, 0);
     lessor.promote(0, 0);
@@ -151,7 +151,7 @@ describe('Lessor', () => {
     expect(forgetful.timesOf(1n, 0)).toEqual({ grantedTtlS: 1000, remainingS: 1000 });
   });
 
-  it('asks for a checkpoint to be cleared until the log has done so, even for one still on its way', () => {
+  it('requests a checkpoint reset on every renewal until it is applied, even for an in-flight checkpoint', () => {
     lessor.grant(1n, 1000, 0);
     lessor.promote(0, 0);
     const [checkpoint] = lessor.takeCheckpoints(300_000, 10);

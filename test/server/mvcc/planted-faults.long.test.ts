@@ -42,15 +42,20 @@ async function plant(file: string, right: string, wrong: string): Promise<Subjec
 }
 
 const STORE_FAULTS: [what: string, file: string, right: string, wrong: string][] = [
-  ['an inclusive bound excludes', 'server/mvcc/range.js', 'mod <= maxModRevision', 'mod < maxModRevision'],
   [
-    'the past is read one revision too early',
+    'an inclusive bound is treated as exclusive',
+    'server/mvcc/range.js',
+    'mod <= maxModRevision',
+    'mod < maxModRevision',
+  ],
+  [
+    'a historical read is one revision too early',
     'server/mvcc/key-index.js',
     'this.mains.get(row) > revision',
     'this.mains.get(row) >= revision',
   ],
   [
-    'a missing key’s value compares',
+    'a value comparison can succeed on a missing key',
     'server/mvcc/compare.js',
     'compare.target === CompareTarget.VALUE)',
     'compare.target === -1)',
@@ -64,7 +69,7 @@ const STORE_FAULTS: [what: string, file: string, right: string, wrong: string][]
   ['a key keeps its lease when it is deleted', 'server/mvcc/write.js', 'lessor.attach(key, 0n)', 'undefined'],
   ['a lease keeps a key that moved to another', 'server/mvcc/lessor.js', 'before?.keys.delete(key)', 'undefined'],
   [
-    'a new life goes on counting versions',
+    'a new key generation starts at version 2',
     'server/mvcc/key-index.js',
     'return this.startGeneration(key, main, sub, main, 1)',
     'return this.startGeneration(key, main, sub, main, 2)',
@@ -76,7 +81,7 @@ const STORE_FAULTS: [what: string, file: string, right: string, wrong: string][]
     'chains.main(row) >= task.revision',
   ],
   [
-    'compaction forgets second changes of a request',
+    'compaction loses track of sub-revisions',
     'server/mvcc/compactor.js',
     'this.subs.set(main, new Set([sub]))',
     'undefined',
@@ -86,47 +91,52 @@ const STORE_FAULTS: [what: string, file: string, right: string, wrong: string][]
 
 const WATCH_FAULTS: typeof STORE_FAULTS = [
   [
-    'a watch is told of what was before it',
+    'a watch gets events from before its start revision',
     'server/mvcc/watch/watch-hub.js',
     'revision < watcher.nextRevision',
     'revision < watcher.nextRevision - 1',
   ],
   [
-    'reading for a watcher stops one revision short',
+    'a watcher skips a revision while catching up',
     'server/mvcc/watch/watch-hub.js',
     'watcher.nextRevision = next;',
     'watcher.nextRevision = next + 1;',
   ],
   [
-    'a stream that has room again misses what came meanwhile',
+    'a resumed stream misses the events from while it was blocked',
     'server/mvcc/watch/watch-stream.js',
     "watcher.nextRevision > this.hub.revision ? 'synced' : 'unsynced'",
     "'synced'",
   ],
   [
-    'a compacted watch is not told',
+    'a compacted watch is not cancelled',
     'server/mvcc/watch/watch-hub.js',
     'watcher.nextRevision < compactRevision',
     'watcher.nextRevision < compactRevision - 1',
   ],
   [
-    'progress is promised while a watcher is behind',
+    'progress is reported while a watcher is unsynced',
     'server/mvcc/watch/watch-stream.js',
     "watcher.state === 'synced' && ",
     '',
   ],
-  ['a range watch misses its end', 'server/mvcc/watch/interval-set.js', 'interval.end > key)', 'interval.end >= key)'],
+  [
+    'a range watch includes its end key',
+    'server/mvcc/watch/interval-set.js',
+    'interval.end > key)',
+    'interval.end >= key)',
+  ],
 ];
 
-it.each(STORE_FAULTS)('finds that %s', async (_what, file, right, wrong) => {
+it.each(STORE_FAULTS)('the store model test detects an injected bug: %s', async (_what, file, right, wrong) => {
   expect(fc.check(storeProperty(await plant(file, right, wrong)), RUNS).failed).toBe(true);
 });
 
-it.each(WATCH_FAULTS)('finds that %s', async (_what, file, right, wrong) => {
+it.each(WATCH_FAULTS)('the watch model test detects an injected bug: %s', async (_what, file, right, wrong) => {
   expect(fc.check(watchProperty(await plant(file, right, wrong)), RUNS).failed).toBe(true);
 });
 
-it('finds nothing where nothing is planted', async () => {
+it('the model tests pass without an injected bug', async () => {
   const copy = await plant('server/mvcc/index.js', 'export { Alarms', '/* */ export { Alarms');
   expect(copy.Store).not.toBe(SOURCE.Store);
   fc.assert(storeProperty(copy), { numRuns: 20 });

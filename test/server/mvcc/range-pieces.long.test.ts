@@ -44,8 +44,8 @@ function atOnce(request: RangeRequest): unknown {
   return { headerRevision: header!.revision, kvs, more, count };
 }
 
-describe('a range in pieces', () => {
-  it('shows what one at once shows, whatever is written and compacted meanwhile', () => {
+describe('a range read in chunks', () => {
+  it('returns the same result as a single read, despite concurrent writes and compactions', () => {
     const program = fc.array(requestArbitrary, { minLength: 5, maxLength: 40 });
     const wide = fc.oneof(
       rangeArbitrary,
@@ -78,7 +78,7 @@ describe('a range in pieces', () => {
     expect(pieces).toBeGreaterThan(100);
   });
 
-  it('keeps a compaction waiting only for reads below it', () => {
+  it('blocks a compaction only while reading below the compact revision', () => {
     for (let i = 0; i < 10; i++) put(`k${i}`, 'old');
     const old = store.openRange(rangeRequest(ALL), SMALL);
     old.pieces.next();
@@ -95,7 +95,7 @@ describe('a range in pieces', () => {
     expect(readOn(late)).toMatchObject({ count: 10, more: false });
   });
 
-  it('lets go of its revision when it is given up', () => {
+  it('unblocks compaction when the read is abandoned', () => {
     for (let i = 0; i < 10; i++) put('k', String(i));
     const { pieces } = store.openRange(rangeRequest({ ...ALL, revision: 5 }), SMALL);
     pieces.next();
@@ -106,7 +106,7 @@ describe('a range in pieces', () => {
     expect(deleted).toBe(9);
   });
 
-  it('passes over many deleted keys in steps', () => {
+  it('yields repeatedly while skipping many deleted keys', () => {
     for (let i = 0; i < 20; i++) put(`k${i}`, '');
     apply(raftRequest({ deleteRange: deleteRequest({ key: 'k', rangeEnd: 'l' }) }));
     const { pieces } = store.openRange(rangeRequest({ ...ALL, revision: 2, countOnly: true }), SMALL);

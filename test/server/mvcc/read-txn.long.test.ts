@@ -77,8 +77,8 @@ function isPossible(request: TxnRequest): boolean {
   return outcomeOf(() => checkTxnRequest(request)) === undefined;
 }
 
-describe('a transaction that only reads, in pieces', () => {
-  it('answers what it answers at once, whatever is written and compacted meanwhile', () => {
+describe('a read-only transaction in chunks', () => {
+  it('returns the same result as a single read, despite concurrent writes and compactions', () => {
     const program = fc.array(requestArbitrary, { minLength: 10, maxLength: 60 });
     const readings = readingTxnArbitrary.filter(isPossible);
     let stops = 0;
@@ -114,9 +114,9 @@ describe('a transaction that only reads, in pieces', () => {
     ['keys alone', { ...ALL, keysOnly: true }, KEYS],
     ['a descending order with a limit', { ...ALL, sortOrder: SortOrder.DESCEND, limit: 1 }, KEYS],
     ['an order by value', { ...ALL, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE }, 2 * KEYS],
-    ['what passes a filter', { ...ALL, minModRevision: 1000 }, KEYS],
-    ['a number of keys in the past', { ...ALL, revision: 2 + KEYS, countOnly: true }, KEYS / SMALL.keys],
-  ])('reads %s of many keys in many pieces', (_what, range, least) => {
+    ['a revision filter', { ...ALL, minModRevision: 1000 }, KEYS],
+    ['a count at an old revision', { ...ALL, revision: 2 + KEYS, countOnly: true }, KEYS / SMALL.keys],
+  ])('splits a large range into chunks: %s', (_what, range, least) => {
     putMany('a');
     put('x', '');
     apply(raftRequest({ deleteRange: deleteRequest({ key: 'x' }) }));
@@ -126,7 +126,7 @@ describe('a transaction that only reads, in pieces', () => {
     expect(piecesOf(txnRequest({ success: [nested] }))).toBeGreaterThanOrEqual(least);
   });
 
-  it('compares a range of many keys in many pieces, and stops at the first that differs', () => {
+  it('evaluates a range comparison in chunks, and stops at the first mismatch', () => {
     putMany('a');
     const compare = compareOf({ ...ALL, target: 0, version: 1 });
     const stops: boolean[] = [];
@@ -141,7 +141,7 @@ describe('a transaction that only reads, in pieces', () => {
     expect(piecesOf(txnRequest({ compare: [compare], failure: [get({ key: 'k00' })] }))).toBeLessThanOrEqual(3);
   });
 
-  it('reads many single keys, and none, in many pieces', () => {
+  it('splits many single-key reads into chunks, whether or not the key exists', () => {
     const singles = txnRequest({ success: Array.from({ length: KEYS }, () => get({ key: 'k' })) });
     expect(piecesOf(singles)).toBeGreaterThanOrEqual(KEYS / SMALL.keys);
     put('k', '');
@@ -150,7 +150,7 @@ describe('a transaction that only reads, in pieces', () => {
     expect(piecesOf(txnRequest({ compare: compares }))).toBeGreaterThanOrEqual(KEYS);
   });
 
-  it('shares a piece among small reads', () => {
+  it('combines small reads into one chunk', () => {
     putMany('a');
     const request = txnRequest({
       compare: [compareOf({ key: 'k00', version: 1 })],
@@ -163,7 +163,7 @@ describe('a transaction that only reads, in pieces', () => {
     expect(plain(readOn(longer))).toEqual(plain(readOn(opened)));
   });
 
-  it('tells a sink that comes after the first piece what one from the start is told', () => {
+  it('gives the same output to a sink attached before or after the first chunk', () => {
     putMany('a');
     const told = (opened: OpenedTxn): string[] => {
       const lines: string[] = [];
@@ -192,7 +192,7 @@ describe('a transaction that only reads, in pieces', () => {
     }
   });
 
-  it('keeps a compaction waiting for the oldest revision that it may read, until its end or until it is given up', () => {
+  it('blocks compaction of the revisions that it may read until it finishes or is abandoned', () => {
     putMany('old');
     const before = store.currentRevision;
     putMany('new');
@@ -214,7 +214,7 @@ describe('a transaction that only reads, in pieces', () => {
     expect(isKept()).toBe(false);
   });
 
-  it('holds nothing when it is never begun, and refuses what writes', () => {
+  it('does not block compaction before it starts, and rejects write operations', () => {
     putMany('old');
     store.openTxn(txnRequest({ success: [get()] }));
     apply(raftRequest({ txn: txnRequest({ success: [get()] }) }));

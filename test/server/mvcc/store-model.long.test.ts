@@ -3,6 +3,6 @@ import { it } from 'vitest';
 import { storeProperty } from './store-program.ts';
 import { SOURCE } from './subject.ts';
 
-it('Store answers as the model does', () => {
+it('Store matches the reference model for random requests', () => {
   fc.assert(storeProperty(SOURCE), { numRuns: 300 });
 });

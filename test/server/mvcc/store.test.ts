@@ -22,7 +22,7 @@ describe('Store', () => {
     expect([on.store.appliedIndex, on.store.appliedTerm]).toEqual([5, 2]);
   });
 
-  it('puts an empty value where an earlier operation deleted the key that ignore_value relies on', () => {
+  it('puts an empty value for ignore_value if the same transaction has deleted the key', () => {
     on.put('b', 'x');
     const { response, error } = on.apply({
       txn: txnRequest({
@@ -37,7 +37,7 @@ describe('Store', () => {
     expect(plain(on.store.range(rangeRequest({ key: 'b' })))).toMatchObject({ kvs: [{ value: '', version: 1 }] });
   });
 
-  it('refuses a transaction for the first of its operations that is impossible, as etcd does from 3.6 on', () => {
+  it('fails a transaction with the error of its first invalid operation, like etcd 3.6', () => {
     const early = opOf({ requestRange: rangeRequest({ key: 'a', revision: 99 }) });
     const leased = opOf({ requestPut: putRequest({ key: 'a', lease: 5n }) });
     const refusal = (...success: RequestOp[]): string | undefined =>
@@ -48,7 +48,7 @@ describe('Store', () => {
     expect(on.store.currentRevision).toBe(1);
   });
 
-  it('tells no value before a key that one request makes and deletes, though it had an earlier life', () => {
+  it('reports no previous value for a deleted key that one transaction recreates and deletes', () => {
     on.put('b', 'first life');
     on.apply({ deleteRange: deleteRequest({ key: 'b' }) });
     const { events } = on.apply({
@@ -68,7 +68,7 @@ describe('Store', () => {
     ]);
   });
 
-  it('takes as many nested operations as fit into a request', () => {
+  it('accepts 160,000 nested operations in one request', () => {
     const deep = (leaf: RequestOp, width: number, depth: number): RequestOp =>
       depth === 0
         ? leaf
@@ -84,7 +84,7 @@ describe('Store', () => {
     }
   });
 
-  it('lets an unknown comparison hold and an unknown target compare as equal, as etcd does', () => {
+  it('treats an unknown compare operator as true and an unknown target as equal, like etcd', () => {
     const succeeds = (compare: Parameters<typeof compareOf>[0]): unknown =>
       on.store.openTxn(txnRequest({ compare: [compareOf({ key: 'a', ...compare })] })).readFirstPiece()!.succeeded;
     expect(succeeds({ result: 9, target: CompareTarget.MOD, modRevision: 5 })).toBe(true);
@@ -92,7 +92,7 @@ describe('Store', () => {
     expect(succeeds({ result: 1, target: 9 })).toBe(false);
   });
 
-  it('knows transactions that need no log', () => {
+  it('identifies read-only and serializable transactions', () => {
     const read = (serializable: boolean): ReturnType<typeof opOf> =>
       opOf({ requestRange: rangeRequest({ key: 'a', serializable }) });
     const empty = txnRequest({});

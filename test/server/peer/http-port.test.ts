@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { assertPortsFree } from '../../../src/server/peer/http-port.ts';
 import { parseUrl } from '../../../src/server/config/values.ts';
 
-it('names the URL whose port is taken, and keeps free ports free', async () => {
+it('reports the URL of a port in use, and releases a free port after checking it', async () => {
   const taken = createServer();
   await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
   const url = parseUrl('listen-client-urls', `http://127.0.0.1:${(taken.address() as AddressInfo).port}`);
@@ -17,7 +17,7 @@ it('names the URL whose port is taken, and keeps free ports free', async () => {
   await assertPortsFree([url]);
 });
 
-it('leaves the Unix socket of a running process alone, and replaces that of a killed one', async () => {
+it('keeps a Unix socket that is in use, and replaces a stale socket', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-socket-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'member.sock');

@@ -31,7 +31,7 @@ describe('member records', () => {
 });
 
 describe('Membership', () => {
-  it('refuses what etcd refuses', () => {
+  it("rejects invalid additions and promotions with etcd's errors", () => {
     const cluster = new Membership([member(1n), member(2n), member(3n)]);
     cluster.remove(3n);
     expect(() => cluster.checkAdd(member(3n), 1)).toThrow('etcdserver: member not found');
@@ -45,7 +45,7 @@ describe('Membership', () => {
     expect(() => cluster.checkPromote(9n)).toThrow('member not found');
   });
 
-  it('keeps enough started voters for a quorum', () => {
+  it('rejects a change that would leave too few started voters for a quorum', () => {
     const unstarted = new Membership([member(1n), member(2n), member(3n, { name: '' })]);
     expect(() => unstarted.checkStarted('add')).toThrow('not enough started members');
     expect(() => unstarted.checkStarted('remove', 1n)).toThrow('not enough started members');

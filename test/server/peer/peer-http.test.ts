@@ -4,7 +4,7 @@ import { askPeer } from '../../../src/server/peer/peer-http.ts';
 
 afterEach(() => vi.useRealTimers());
 
-it.each(['http', 'https'])('stops waiting for a port that accepts but does not answer by %s', async (protocol) => {
+it.each(['http', 'https'])('times out if a peer accepts an %s connection but never responds', async (protocol) => {
   let accept: (socket: Socket) => void = () => undefined;
   const accepted = new Promise<Socket>((resolve) => (accept = resolve));
   const silent = createServer((socket) => accept(socket.on('error', () => undefined).resume()));

@@ -80,7 +80,7 @@ afterEach(() => {
 });
 
 describe('a stream to another member', () => {
-  it('keeps the connection when the URLs change, and uses the new URL for the next one', async () => {
+  it('keeps the connection when the URLs change, and reconnects to the new URL', async () => {
     const [old, next] = [await openPort(), await openPort()];
     const opened = open(old.url);
     await expect.poll(() => opened.activeSinceMs).toBeDefined();
@@ -93,7 +93,7 @@ describe('a stream to another member', () => {
     expect(opened.url).toBe(next.url);
   });
 
-  it('connects at once when the other member is known to be running', async () => {
+  it('skips the reconnect delay when the peer is known to be running', async () => {
     const clock = new ManualClock();
     const { port, url } = await openPort();
     const waiting = open('http://127.0.0.1:1', clock);
@@ -108,7 +108,7 @@ describe('a stream to another member', () => {
     expect(port.streams).toHaveLength(1);
   });
 
-  it('starts an attempt again that nobody answers when the other member is known to be running', async () => {
+  it('restarts a hanging connection attempt when the peer is known to be running', async () => {
     const silent = createTcp((socket) => socket.on('error', () => undefined).resume());
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const accepted = new Promise((resolve) => silent.once('connection', resolve));
@@ -122,7 +122,7 @@ describe('a stream to another member', () => {
     await new Promise((resolve) => silent.close(resolve));
   });
 
-  it.each(['http', 'https'])('gives up after 5 s if a port accepts but does not answer by %s', async (protocol) => {
+  it.each(['http', 'https'])('times out after 5 s if an %s peer accepts but never responds', async (protocol) => {
     const sockets: Socket[] = [];
     const silent = createTcp((socket) => sockets.push(socket.on('error', () => undefined).resume()));
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));

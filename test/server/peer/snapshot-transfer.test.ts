@@ -77,7 +77,7 @@ describe('receiving a snapshot', () => {
     return told;
   }
 
-  it('works however the bytes are split', async () => {
+  it('reassembles the chunks however the bytes are split', async () => {
     const chunks = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(chunks, fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 }), async (sent, cuts) => {
@@ -103,7 +103,7 @@ describe('receiving a snapshot', () => {
   });
 });
 
-it('can be cancelled', async () => {
+it('stops sending a snapshot when the signal is aborted', async () => {
   const silent = createServer((request) => request.resume());
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;

@@ -38,7 +38,7 @@ it('cancels snapshot transfers when it stops', async () => {
   await new Promise((resolve) => silent.close(resolve));
 });
 
-it('sends on the stream that the other member has opened if it cannot connect to that member', async () => {
+it("uses a peer's inbound stream if it cannot connect to that peer", async () => {
   const taken = createServer();
   await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
   const { port } = taken.address() as AddressInfo;

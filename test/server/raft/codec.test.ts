@@ -79,7 +79,7 @@ function u64(value: number): string {
 }
 
 describe('the peer codec', () => {
-  it('decodes what it encoded', () => {
+  it('round-trips every message type', () => {
     fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
@@ -89,7 +89,7 @@ describe('the peer codec', () => {
     );
   });
 
-  it('encodes the entries of a batch once', () => {
+  it('encodes a batch of entries once for all followers', () => {
     const entries = [{ type: 0 as const, term: 1, index: 1, data: Uint8Array.of(1) }];
     const [to2, to3] = [2n, 3n].map((to) =>
       encodeMessageParts({

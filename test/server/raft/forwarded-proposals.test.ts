@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ForwardedProposals } from '../../../src/server/raft/state.ts';
 
-it('takes each forwarded proposal once, and none that a later one overtook', () => {
+it('rejects duplicate and out-of-order forwarded proposals', () => {
   const proposals = new ForwardedProposals();
   expect(proposals.take(1n, 10, 1)).toBe(true);
   expect(proposals.take(1n, 10, 1)).toBe(false);

@@ -78,7 +78,7 @@ describe('RaftLog', () => {
     );
   });
 
-  it('finds the last entry that may match, as a search from the end does', () => {
+  it('finds the same conflict index by term as a linear backward search', () => {
     const sorted = fc
       .array(fc.integer({ min: 1, max: 6 }), { maxLength: 12 })
       .map((terms) => terms.sort((a, b) => a - b));
@@ -114,7 +114,7 @@ describe('RaftLog', () => {
     expect(() => logOf([1, 1], 3)).toThrow('log entries have been lost');
   });
 
-  it('refuses entries with a gap, and terms that fall', () => {
+  it('rejects entries with an index gap or a decreasing term', () => {
     expect(() => logOf([2, 1])).toThrow(AssertionError);
     expect(() => logOf([1]).appendReceived(1, [entryOf(1, 3)])).toThrow(AssertionError);
   });
@@ -141,7 +141,7 @@ describe('PersistedState', () => {
    * both begin with. A token is made anew each time an entry is put into the log, so the same entry put back later is not
    * taken for the one that was written before.
    */
-  it('counts as persisted what a replay of the writes would find', () => {
+  it('reports the same persisted index as a replay of the finished writes', () => {
     const act = fc.oneof(
       fc.record({ kind: fc.constant('append' as const), n: fc.integer({ min: 1, max: 4 }) }),
       fc.record({ kind: fc.constant('replace' as const), n: fc.nat(6) }),

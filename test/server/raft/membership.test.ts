@@ -35,7 +35,7 @@ describe('the entry data of a membership change', () => {
     );
   });
 
-  it('is raftpb.ConfChange', () => {
+  it('is encoded as raftpb.ConfChange', () => {
     const data = encodeConfChange({ id: 300n, type: CONF_ADD_LEARNER, member: 2n, context: Uint8Array.of(7) });
     expect(Buffer.from(data).toString('hex')).toBe('08ac02' + '1003' + '1802' + '220107');
   });

@@ -4,7 +4,7 @@ import { AssertionError } from '../../../src/common/base/errors.ts';
 import { countVotes, Inflights, majorityReached, quorumSize } from '../../../src/server/raft/progress.ts';
 
 describe('majorityReached', () => {
-  it('is the highest number that more than half of the voters have reached', () => {
+  it('returns the highest index that a majority of voters has reached', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }), (reached) => {
         const slow = Math.max(

@@ -8,9 +8,9 @@ const FOLDER = new URL('../../golden/raft/', import.meta.url);
 describe('scenarios', () => {
   const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
 
-  it('exist', () => expect(files.length).toBeGreaterThan(0));
+  it('finds at least one recorded scenario', () => expect(files.length).toBeGreaterThan(0));
 
-  it.each(files)('%s', (name) => {
+  it.each(files)('replays %s with the recorded output', (name) => {
     const path = new URL(name, FOLDER);
     const recorded = readFileSync(path, 'utf8');
     const now = rerun(recorded);

@@ -3,7 +3,7 @@ import { AssertionError } from '../../../src/common/base/errors.ts';
 import { TestCluster } from './cluster.ts';
 
 describe('terms (Raft paper 5.1)', () => {
-  it('a member that sees a later term takes it over and becomes a follower', () => {
+  it('a member that sees a higher term adopts it and becomes a follower', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.raft(1n).step({
@@ -44,7 +44,7 @@ describe('terms (Raft paper 5.1)', () => {
     expect(cluster.raft(2n).status().term).toBe(0);
   });
 
-  it('a message for another member is an error of the caller', () => {
+  it('a message addressed to another member throws an assertion error', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     expect(() => cluster.raft(1n).step({ type: 'timeoutNow', from: 2n, to: 3n, term: 0 })).toThrow(AssertionError);
   });

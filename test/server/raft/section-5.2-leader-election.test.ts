@@ -50,7 +50,7 @@ describe('leader election (Raft paper 5.2)', () => {
     { voters: 5, granted: 2, refused: 1, role: 'leader' },
     { voters: 5, granted: 1, refused: 3, role: 'follower' },
   ])(
-    'of $voters voters, $granted others for and $refused against make a $role',
+    'with $voters voters, a candidate with $granted peer votes and $refused rejections ends as $role',
     ({ voters, granted, refused, role }) => {
       const ids = Array.from({ length: voters }, (_, i) => BigInt(i + 1));
       const cluster = new TestCluster(ids, PLAIN);
@@ -70,7 +70,7 @@ describe('leader election (Raft paper 5.2)', () => {
     expect(cluster.raft(1n).status().role).toBe('candidate');
   });
 
-  it('a member votes for the first candidate of a term, and answers it again if it asks again', () => {
+  it('a member votes only for the first candidate of a term, and repeats that vote on request', () => {
     const cluster = new TestCluster([1n, 2n, 3n], PLAIN);
     const ask = (from: bigint): unknown => {
       cluster.raft(1n).step({ type: 'vote', from, to: 1n, term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
@@ -102,7 +102,7 @@ describe('leader election (Raft paper 5.2)', () => {
     expect(cluster.raft(1n).status().leader).not.toBe(0n);
   });
 
-  it('a leader that hears from another leader of its term fails', () => {
+  it('a leader throws an assertion error if it hears from another leader in the same term', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     const rival = { type: 'heartbeat', from: 2n, to: 1n, term: 1, commit: 0, readRound: 0 } as const;
@@ -155,7 +155,7 @@ describe('votes wait for the disk (Raft paper 5.2, persistent state)', () => {
     expect(cluster.raft(1n).ready().messagesAfterPersist).toMatchObject([{ rejected: true }]);
   });
 
-  it('a restarted member takes over a later term from its log, without a vote', () => {
+  it('a restarted member adopts a higher term from its log, and clears its vote', () => {
     const cluster = new TestCluster([1n, 2n, 3n], PLAIN);
     const restored = startOf({ voters: [1n, 2n, 3n], learners: [] });
     const entries = [{ type: 0 as const, term: 6, index: 1, data: bytes('a') }];

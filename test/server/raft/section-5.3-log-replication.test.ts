@@ -44,7 +44,7 @@ describe('log replication (Raft paper 5.3)', () => {
     expect(appliedTexts(cluster.get(2n))).toEqual(['a']);
   });
 
-  it('a forwarded proposal that arrives twice is taken once', () => {
+  it('a forwarded proposal that arrives twice is applied once', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.raft(3n).propose([bytes('a')]);
@@ -82,7 +82,7 @@ describe('log replication (Raft paper 5.3)', () => {
     expect(rejections).toBeLessThanOrEqual(2);
   });
 
-  it('appends are sent without waiting for answers, as many as the window allows', () => {
+  it('appends are pipelined up to the in-flight limit', () => {
     const cluster = new TestCluster([1n, 2n, 3n], { maxInflightMessages: 4, maxBytesPerMessage: 1 });
     cluster.elect(1n);
     cluster.raft(1n).propose(Array.from({ length: 10 }, (_, i) => bytes(`${i}`)));
@@ -106,7 +106,7 @@ describe('log replication (Raft paper 5.3)', () => {
     expect(appendsIn(cluster, 3n)[0]!.entries).toBe(appendsIn(cluster, 2n)[0]!.entries);
   });
 
-  it('one answer covers all appends of a Ready', () => {
+  it('a follower acknowledges all appends of a Ready with one response', () => {
     const cluster = new TestCluster([1n, 2n, 3n], { maxBytesPerMessage: 1 });
     cluster.elect(1n);
     cluster.raft(1n).propose([bytes('a'), bytes('b'), bytes('c')]);
@@ -116,7 +116,7 @@ describe('log replication (Raft paper 5.3)', () => {
     expect(messagesAfterPersist).toMatchObject([{ type: 'appendAnswer', rejected: false, index: 4 }]);
   });
 
-  it('the next heartbeat finds a lost append, even if nothing more is proposed', () => {
+  it('a lost append is resent after the next heartbeat, even without new proposals', () => {
     const cluster = clusterWithLateFollower();
     expect(appliedTexts(cluster.get(2n))).toEqual([]);
     cluster.tick(1n);
@@ -144,7 +144,7 @@ describe('log replication (Raft paper 5.3)', () => {
     expect(cluster.raft(1n).status().progress.get(2n)).toMatchObject({ state: 'probe' });
   });
 
-  it('an answer that arrives late or twice changes nothing', () => {
+  it('a late or duplicate append response is ignored', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.raft(1n).propose([bytes('a'), bytes('b')]);
@@ -177,7 +177,7 @@ describe('log replication (Raft paper 5.3)', () => {
     expect(cluster.raft(2n).ready().messagesAfterPersist).toMatchObject([{ rejected: false, index: 3 }]);
   });
 
-  it('a follower believes a commit index only as far as its log matches', () => {
+  it("a follower advances its commit index only as far as its log matches the leader's", () => {
     const follower = new TestCluster([1n, 2n, 3n]).raft(2n);
     const envelope = { from: 1n, to: 2n };
     const entries = entriesOf([1, 1]);

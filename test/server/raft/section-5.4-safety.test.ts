@@ -26,7 +26,7 @@ describe('election restriction (Raft paper 5.4.1)', () => {
     { candidate: [1, 2], voter: [1, 1, 1], granted: true },
     { candidate: [1, 1, 1], voter: [1, 2], granted: false },
     { candidate: [], voter: [1], granted: false },
-  ])('a log of terms $candidate gets the vote of one of $voter: $granted', ({ candidate, voter, granted }) => {
+  ])('vote for log terms $candidate from a member with $voter: $granted', ({ candidate, voter, granted }) => {
     const cluster = clusterOf([candidate, voter]);
     cluster.raft(2n).step({
       type: 'vote',

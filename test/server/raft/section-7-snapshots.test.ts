@@ -54,7 +54,7 @@ describe('snapshots (Raft paper 7)', () => {
     expect(snapshot.snapshot).toEqual({ index: applied, term: 1, confState });
   });
 
-  it('while the transfer has no result, the leader sends neither another snapshot nor entries', () => {
+  it('while a transfer is pending, the leader sends neither another snapshot nor entries', () => {
     const { cluster } = behind();
     const sent: string[] = [];
     cluster.passes = (message) => {
@@ -126,7 +126,7 @@ describe('snapshots (Raft paper 7)', () => {
     expect(cluster.raft(2n).ready()).toMatchObject({ snapshot: undefined, hardState: { commit: 2 } });
   });
 
-  it('a silent follower is not sent a snapshot', () => {
+  it('an unreachable follower is not sent a snapshot', () => {
     const cluster = new TestCluster([1n, 2n, 3n], { checkQuorum: false });
     cluster.isolate(3n);
     cluster.elect(1n);

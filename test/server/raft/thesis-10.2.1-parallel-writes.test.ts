@@ -19,7 +19,7 @@ describe('the leader writes to its disk while its followers do (thesis 10.2.1)',
     expect(ready.messagesAfterPersist).toEqual([]);
   });
 
-  it('the leader counts itself only after its own sync', () => {
+  it('the leader counts toward the commit quorum only after its own sync', () => {
     const cluster = leaderOf([1n]);
     const raft = cluster.raft(1n);
     raft.propose([bytes('a')]);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { appliedTexts, bytes, clusterWithLateFollower, TestCluster } from './cluster.ts';
 
 describe('leadership transfer (thesis 3.10)', () => {
-  it('a voter with the whole log takes over at once, although all members hear their leader', () => {
+  it('an up-to-date voter takes over immediately, even though the leader is healthy', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     expect(cluster.raft(1n).transferLeadership(2n)).toBe(true);
@@ -11,7 +11,7 @@ describe('leadership transfer (thesis 3.10)', () => {
     expect(cluster.raft(1n).status()).toMatchObject({ role: 'follower', leader: 2n });
   });
 
-  it('a voter that lacks entries gets them first', () => {
+  it('a lagging voter catches up before it takes over', () => {
     const cluster = clusterWithLateFollower();
     cluster.raft(1n).transferLeadership(2n);
     cluster.tick(1n);

@@ -81,7 +81,7 @@ describe('membership changes (thesis 4)', () => {
     expect(appliedTexts(cluster.get(1n))).not.toContain('a');
   });
 
-  it('after a silent member is removed, entries are committed without it', () => {
+  it('after an unreachable member is removed, entries are committed without it', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.isolate(3n);
@@ -92,7 +92,7 @@ describe('membership changes (thesis 4)', () => {
     expect(cluster.raft(1n).status().progress.has(3n)).toBe(false);
   });
 
-  it('a removed leader leads on until the others know of the removal; then one of them is elected (4.2.2)', () => {
+  it('a removed leader steps down only after the others know of the removal (4.2.2)', () => {
     const cluster = new TestCluster([1n, 2n]);
     cluster.elect(1n);
     let know = false;

@@ -24,7 +24,7 @@ describe('check-quorum (thesis 6.2)', () => {
     expect(cluster.raft(1n).status().role).toBe('leader');
   });
 
-  it('without check-quorum the leader stays', () => {
+  it('without check-quorum, an isolated leader does not step down', () => {
     const cluster = new TestCluster([1n, 2n, 3n], { checkQuorum: false });
     cluster.elect(1n);
     cluster.isolate(1n);

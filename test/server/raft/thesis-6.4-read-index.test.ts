@@ -12,7 +12,7 @@ describe('linearizable reads by ReadIndex (thesis 6.4)', () => {
     expect(cluster.get(1n).reads).toEqual([{ context: 5, index: 1 }]);
   });
 
-  it('a disconnected leader answers none, and asks the new leader when it hears from it', () => {
+  it('a partitioned leader serves no reads, and forwards them to the new leader after healing', () => {
     const cluster = new TestCluster([1n, 2n, 3n], { preVote: false, checkQuorum: false });
     cluster.elect(1n);
     cluster.isolate(1n);
@@ -30,7 +30,7 @@ describe('linearizable reads by ReadIndex (thesis 6.4)', () => {
     expect(cluster.get(1n).reads).toEqual([{ context: 5, index: 3 }]);
   });
 
-  it.each([1n, 3n])('those of member %s wait until the leader, member 1, has committed in its term', (reader) => {
+  it.each([1n, 3n])('reads on member %s wait until the leader, member 1, has committed in its term', (reader) => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.passes = (message) => message.type !== 'appendAnswer';
     cluster.elect(1n);
@@ -44,7 +44,7 @@ describe('linearizable reads by ReadIndex (thesis 6.4)', () => {
     expect(cluster.get(reader).reads).toEqual([{ context: 5, index: 1 }]);
   });
 
-  it('answers to an earlier round do not confirm a later one', () => {
+  it('heartbeat responses from an earlier round do not confirm a later read', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.raft(1n).readIndex(5);
@@ -82,7 +82,7 @@ describe('linearizable reads by ReadIndex (thesis 6.4)', () => {
     expect(cluster.get(3n).reads).toHaveLength(1000);
   });
 
-  it('the request of a follower confirms the leader, if the two are a majority', () => {
+  it("a follower's read needs no heartbeat round if the follower and leader form a majority", () => {
     for (const { voters, heartbeats } of [
       { voters: [1n, 2n, 3n], heartbeats: 0 },
       { voters: [1n, 2n, 3n, 4n], heartbeats: 3 },
@@ -111,7 +111,7 @@ describe('linearizable reads by ReadIndex (thesis 6.4)', () => {
     expect(cluster.get(3n).reads).toEqual([]);
   });
 
-  it('a single voter confirms itself', () => {
+  it('a single voter serves reads without a heartbeat round', () => {
     const cluster = new TestCluster([1n]);
     cluster.elect(1n);
     cluster.raft(1n).readIndex(5);
@@ -119,7 +119,7 @@ describe('linearizable reads by ReadIndex (thesis 6.4)', () => {
     expect(cluster.get(1n).reads).toEqual([{ context: 5, index: 1 }]);
   });
 
-  it('are refused while too many wait', () => {
+  it('reads are rejected above the limit of pending reads', () => {
     const cluster = new TestCluster([1n, 2n, 3n], { maxPendingReads: 2 });
     expect([1, 2, 3].map((context) => cluster.raft(1n).readIndex(context))).toEqual([true, true, false]);
   });

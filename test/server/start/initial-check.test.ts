@@ -21,7 +21,7 @@ describe('initialCheck', () => {
     ).toMatch(/checking passed/);
   });
 
-  it('fails if one has different data', async () => {
+  it('fails if a peer has a different hash', async () => {
     const started = check([
       { hash: 7, compact_revision: 2 },
       { hash: 8, compact_revision: 2 },

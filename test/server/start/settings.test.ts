@@ -13,7 +13,7 @@ describe('the settings of a member', () => {
     expect(settings('--experimental-enable-lease-checkpoint')).toMatchObject({ leaseCheckpoints: true });
   });
 
-  it('have the quota of etcd, and leases that last longer than an election', () => {
+  it('use --quota-backend-bytes, and a minimum lease TTL above the election timeout', () => {
     expect(settings('--quota-backend-bytes=-1').store.quotaBytes).toBe(-1);
     expect(settings('--quota-backend-bytes=1048576').store.quotaBytes).toBe(1_048_576);
     expect(settings('--heartbeat-interval=500', '--election-timeout=5000').store.leases.minTtlS).toBe(8);

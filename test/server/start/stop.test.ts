@@ -2,7 +2,7 @@ import { expect, it, beforeEach } from 'vitest';
 import { ClosingSteps, exitAfterGrace, type GraceOptions } from '../../../src/server/start/stop.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
-it('runs the last step first and waits for each step', async () => {
+it('runs shutdown steps one at a time, in reverse order', async () => {
   const closing = new ClosingSteps();
   const events: string[] = [];
   let endSecond: () => void = () => undefined;
@@ -18,7 +18,7 @@ it('runs the last step first and waits for each step', async () => {
   expect([events, closing.current, closing.count]).toEqual([['third', 'first'], undefined, 0]);
 });
 
-it('keeps the given number of steps', async () => {
+it('leaves the given number of shutdown steps for a later close', async () => {
   const closing = new ClosingSteps();
   const events: string[] = [];
   for (const name of ['a', 'b', 'c']) closing.add(name, () => void events.push(name));
@@ -28,7 +28,7 @@ it('keeps the given number of steps', async () => {
   expect(events).toEqual(['c', 'b', 'a']);
 });
 
-it('names the failed step and keeps the others', async () => {
+it('names the shutdown step that failed, and keeps the remaining steps', async () => {
   const closing = new ClosingSteps();
   closing.add('lock', () => undefined);
   closing.add('log', () => Promise.reject(new Error('no such file')));
@@ -56,7 +56,7 @@ const begin = (changed: Partial<GraceOptions> = {}) =>
     ...changed,
   });
 
-it('does nothing during the grace period', () => {
+it('does not exit during the grace period', () => {
   begin();
   clock.advance(24_999);
   expect([exits, said]).toEqual([0, []]);
@@ -73,7 +73,7 @@ it('exits after the grace period and logs what the member was waiting for', () =
   expect(exits).toBe(1);
 });
 
-it('can be cancelled', () => {
+it('does not exit after the grace timer is cancelled', () => {
   begin().cancel();
   clock.advance(30_000);
   expect(exits).toBe(0);

@@ -27,8 +27,8 @@ function called(pair: RawPair = rawClient()): RawPair & { outcome: ReturnType<ty
   return { ...pair, outcome };
 }
 
-describe('responses of a server', () => {
-  it('a normal response', () => {
+describe('handling of server responses', () => {
+  it('sends a unary request and delivers the response', () => {
     const { servers, outcome } = called();
     const [server] = servers;
     expect(server!.fieldsOf(1)).toMatchObject({
@@ -42,7 +42,7 @@ describe('responses of a server', () => {
     expect(outcome).toEqual({ calls: 1, error: undefined, response: Buffer.from('response') });
   });
 
-  it('trailers in a later chunk than the message', () => {
+  it('waits for trailers that arrive after the message', () => {
     const { servers, outcome } = called();
     servers[0]!.say(frame(1, 4, 1, HEAD), message(1, 'kept', false));
     expect(outcome.calls).toBe(0);
@@ -50,7 +50,7 @@ describe('responses of a server', () => {
     expect(outcome.response?.toString()).toBe('kept');
   });
 
-  it('messages of several calls before their trailers', () => {
+  it('matches interleaved messages and trailers to their calls', () => {
     const pair = rawClient();
     const outcomes = [0, 1, 2].map(() => unary(pair.pool, METHOD, Buffer.alloc(0)));
     pair.clock.settle();
@@ -60,7 +60,7 @@ describe('responses of a server', () => {
     expect(outcomes.map(({ response }) => response?.toString())).toEqual(['for 1', 'for 3', 'for 5']);
   });
 
-  it('interim headers before the final ones', () => {
+  it('skips 1xx headers before the final headers', () => {
     const { servers, outcome } = called();
     servers[0]!.say(frame(1, 4, 1, headerBlock({ ':status': '103' })), answer(1, 'real'));
     expect(outcome.response?.toString()).toBe('real');
@@ -111,7 +111,7 @@ describe('responses of a server', () => {
     ['a protocol error', frame(0, 0, 0), { code: GrpcCode.UNAVAILABLE }],
     ['PUSH_PROMISE', frame(5, 4, 1, Buffer.alloc(8)), { code: GrpcCode.UNAVAILABLE }],
     ['headers on a stream that was never opened', frame(1, 4, 99, HEAD), { code: GrpcCode.UNAVAILABLE }],
-  ])('%s', (_what, bytes, expected) => {
+  ])('fails the call on %s', (_what, bytes, expected) => {
     const { servers, outcome, clock } = called();
     servers[0]!.say(bytes);
     clock.settle();
@@ -120,7 +120,7 @@ describe('responses of a server', () => {
     expect(outcome.response).toHaveLength(0);
   });
 
-  it('CANCEL by a server that notices the deadline first', () => {
+  it('reports DEADLINE_EXCEEDED if the server cancels the stream at the deadline', () => {
     const { pool, servers, clock } = rawClient();
     const outcome = unary(pool, METHOD, Buffer.alloc(0), { deadlineMs: clock.nowMs() + 1000 });
     clock.advance(1000);
@@ -131,7 +131,7 @@ describe('responses of a server', () => {
     expect(outcome.calls).toBe(1);
   });
 
-  it('GOAWAY that allows the call to finish', () => {
+  it('finishes an open call after GOAWAY, and sends new calls on a new connection', () => {
     const { servers, outcome, pool, clock } = called();
     clock.advance(1000);
     servers[0]!.say(goaway(1, 0));
@@ -144,7 +144,7 @@ describe('responses of a server', () => {
     expect(servers[0]!.closed).toBe(true);
   });
 
-  it('a server that does not speak HTTP/2', () => {
+  it('diagnoses a server that speaks HTTP/1.1 or unexpected TLS', () => {
     const name = (hello: string): string | undefined => {
       const { pool } = rawClient({}, Buffer.from(hello, 'latin1'));
       return pool.trouble;
@@ -154,8 +154,8 @@ describe('responses of a server', () => {
   });
 });
 
-describe('the client respects', () => {
-  it('the window of the server', () => {
+describe('sending requests', () => {
+  it("respects the server's flow-control window", () => {
     const pair = rawClient({}, settingsFrame({ 4: 10 }));
     const { servers, outcome, clock } = called(pair);
     expect(servers[0]!.dataOf(1)).toHaveLength(10);
@@ -169,7 +169,7 @@ describe('the client respects', () => {
     expect(outcome.response?.toString()).toBe('x');
   });
 
-  it('a window that the server reduces later', () => {
+  it('respects a flow-control window that the server reduces later', () => {
     const pair = rawClient({}, settingsFrame({ 4: 8 }));
     const { servers } = called(pair);
     servers[0]!.say(settingsFrame({ 4: 0 }), numberFrame(8, 1, 8));
@@ -178,7 +178,7 @@ describe('the client respects', () => {
     expect(servers[0]!.dataOf(1)).toEqual(grpcMessage('request'));
   });
 
-  it("a limit of 100 streams until the server's settings arrive", () => {
+  it("opens at most 100 streams until the server's SETTINGS arrive", () => {
     const { pool, clock, servers } = rawClient({}, Buffer.alloc(0));
     for (let i = 0; i < 150; i++) unary(pool, METHOD, Buffer.alloc(0));
     clock.settle();
@@ -189,14 +189,14 @@ describe('the client respects', () => {
     expect(servers[0]!.framesOf(1)).toHaveLength(121);
   });
 
-  it('the size of headers: seven bytes from the second call of a method on', () => {
+  it('compresses the headers of a repeated call to seven bytes', () => {
     const { servers, pool, clock } = called();
     unary(pool, METHOD, Buffer.alloc(0));
     clock.settle();
     expect(servers[0]!.framesOf(1, 3)[0]!.payload).toHaveLength(7);
   });
 
-  it('equal timeouts: they are encoded once', () => {
+  it('sends the correct grpc-timeout for repeated calls with the same timeout', () => {
     const { servers, pool, clock } = rawClient();
     for (let i = 0; i < 3; i++) unary(pool, METHOD, Buffer.alloc(0), { deadlineMs: clock.nowMs() + 5000 });
     clock.settle();
@@ -204,7 +204,7 @@ describe('the client respects', () => {
     clock.advance(6000);
   });
 
-  it('the time passed with a call, and reads the clock again if the call had to wait', () => {
+  it("computes grpc-timeout from the caller's timestamp, or from the clock if the call was queued", () => {
     const { servers, pool, clock } = rawClient({}, Buffer.alloc(0));
     const nowMs = clock.nowMs() - 7;
     for (let i = 0; i < 101; i++) unary(pool, METHOD, Buffer.alloc(0), { nowMs, deadlineMs: nowMs + 5000 });
@@ -218,7 +218,7 @@ describe('the client respects', () => {
 });
 
 describe('the pool', () => {
-  it('uses its connections in turn, or the one that a call names', () => {
+  it('picks connections round-robin, unless a call specifies a connection', () => {
     const { servers, pool, clock } = rawClient({ connections: 3 });
     for (let i = 0; i < 6; i++) unary(pool, METHOD, Buffer.alloc(0));
     for (let i = 0; i < 4; i++) unary(pool, METHOD, Buffer.alloc(0), { connection: 1 });
@@ -235,7 +235,7 @@ describe('the pool', () => {
     expect(network.dialled.map(({ port }) => port)).toEqual([1, 2, 1, 2, 1]);
   });
 
-  it('connects again after a growing delay, and says why a connection is not ready', () => {
+  it('reconnects with exponential backoff, and reports why a connection is not ready', () => {
     const pair = rawClient({ backoff: { jitter: 0 } });
     const { pool, clock, network, servers } = pair;
     network.refusal = new Error('connect ECONNREFUSED');
@@ -268,7 +268,7 @@ describe('the pool', () => {
     });
   });
 
-  it('fails a call that starts as soon as another one has failed with the connection', () => {
+  it('fails a call as unprocessed if it starts in the error callback of a lost connection', () => {
     const { pool, servers, clock } = rawClient();
     const errors: unknown[] = [];
     pool.unary(METHOD, Buffer.from('first'), undefined, (first) => {
@@ -284,7 +284,7 @@ describe('the pool', () => {
     ]);
   });
 
-  it('tells when every connection is ready', () => {
+  it('calls onceReady when every connection is ready', () => {
     const { pool, servers, clock } = rawClient({ connections: 2 }, Buffer.alloc(0));
     let ready = 0;
     pool.onceReady(() => ready++);

@@ -68,7 +68,7 @@ describe('deadlines', () => {
     );
   });
 
-  it('may be cleared by the deadline that fires before', () => {
+  it('do not fire for a call that an earlier deadline handler has ended', () => {
     const calls = new Calls();
     const second = new Entry(calls, 10);
     const first = new (class extends Entry {

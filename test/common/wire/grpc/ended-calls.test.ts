@@ -8,7 +8,7 @@ import { grpcPair, unary } from '../support/grpc-pair.ts';
 const OTHER = new PreparedMethod('/t.T/Other');
 
 describe('deadlines', () => {
-  it('reach the server as a time of its clock', () => {
+  it('reach the server as an absolute time on its clock', () => {
     const { clock, pool, server } = grpcPair();
     clock.advance(1000);
     let seen: number | undefined;
@@ -56,7 +56,7 @@ describe('deadlines', () => {
 });
 
 describe('cancellation', () => {
-  it('ends the call once with CANCELLED, and the handler is told', () => {
+  it('ends the call once with CANCELLED, and notifies the handler', () => {
     const { clock, pool, server } = grpcPair();
     let cancelled = 0;
     server.unary('/t.T/Other', (call) => call.onCancel(() => cancelled++));
@@ -70,7 +70,7 @@ describe('cancellation', () => {
     expect(cancelled).toBe(1);
   });
 
-  it('of a connection cancels every call on it', () => {
+  it('cancels every call on a connection that is closed', () => {
     const { clock, pool, server } = grpcPair();
     let cancelled = 0;
     server.stream('/t.T/Other', (call) => call.onCancel(() => cancelled++));

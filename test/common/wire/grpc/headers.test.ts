@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { BlockCache } from '../../../../src/common/wire/grpc/headers.ts';
 
-describe('block cache', () => {
+describe('the header block cache', () => {
   const block = Buffer.from('....abcdef....');
   const find = (cache: BlockCache<string>, version: number, bytes = block): string | undefined =>
     cache.find(bytes, 4, 10, version);
@@ -25,7 +25,7 @@ describe('block cache', () => {
     expect(cache.find(block, 4, 9, 1)).toBeUndefined();
   });
 
-  it('copies the block', () => {
+  it('is unaffected by later changes to the source buffer', () => {
     const cache = new BlockCache<string>();
     const source = Buffer.from(block);
     cache.store(source, 4, 10, 1, 'first');

@@ -68,16 +68,16 @@ describe('a compressed message', () => {
   });
 
   it.each([
-    ['of no encoding', 1, {}, GrpcCode.INTERNAL, 'grpc: compressed flag set with identity or empty encoding'],
+    ['without an encoding', 1, {}, GrpcCode.INTERNAL, 'grpc: compressed flag set with identity or empty encoding'],
     [
-      'of an unknown encoding',
+      'with an unknown encoding',
       1,
       { 'grpc-encoding': 'deflate' },
       GrpcCode.UNIMPLEMENTED,
       'grpc: Decompressor is not installed for grpc-encoding "deflate"',
     ],
     ['with an unknown flag', 2, GZIP, GrpcCode.INTERNAL, 'grpc: received unexpected payload format 2'],
-  ])('%s is refused', async (_name, flag, headers, code, message) => {
+  ])('is rejected if sent %s', async (_name, flag, headers, code, message) => {
     const ask = await asker();
     const { body, ...told } = await ask('/t.T/Echo', prefixed(Buffer.from('x'), flag), headers);
     expect(told).toEqual({ httpStatus: 200, code, message });
@@ -105,7 +105,7 @@ describe('a call', () => {
     ['/Echo', 'malformed method name: "/Echo"'],
     ['/', 'malformed method name: "/"'],
     ['Echo', 'malformed method name: "Echo"'],
-  ])("to the path %s ends with '%s", async (path, message) => {
+  ])('fails for the path %s with: %s', async (path, message) => {
     const ask = await asker();
     expect(await ask(path, prefixed(Buffer.from('x')))).toMatchObject({ code: GrpcCode.UNIMPLEMENTED, message });
   });

@@ -34,7 +34,7 @@ describe('streams', () => {
     expect(ends).toEqual([undefined]);
   });
 
-  it('end with a status after the messages sent before it', () => {
+  it('deliver all pending messages before the error status', () => {
     const { clock, pool, server } = grpcPair();
     server.stream('/t.T/Other', (call) => {
       for (let i = 0; i < 10; i++) call.send(Buffer.alloc(30_000, i));
@@ -128,7 +128,7 @@ describe('streams', () => {
     }
   });
 
-  it('share a connection fairly, even a thousand of them', () => {
+  it('all get their messages when a thousand share a connection', () => {
     const { clock, pool, server } = grpcPair();
     const calls: StreamCall[] = [];
     server.stream('/t.T/Other', opened(calls));

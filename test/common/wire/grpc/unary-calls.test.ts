@@ -29,7 +29,7 @@ describe('unary calls', () => {
     );
   });
 
-  it('get their responses in the order in which the handlers respond', () => {
+  it('get the right responses when the handlers respond out of order', () => {
     const { clock, pool, server } = grpcPair();
     const waiting: { call: UnaryCall; text: string }[] = [];
     server.unary('/t.T/Other', (call) => waiting.push({ call, text: call.request.toString() }));
@@ -143,7 +143,7 @@ describe('unary calls', () => {
     }
   });
 
-  it("end with INTERNAL if the handler throws, and report its error to the server's owner", () => {
+  it('end with INTERNAL if the handler throws, and pass the error to onHandlerError', () => {
     const thrown: unknown[] = [];
     const { clock, pool, server } = grpcPair({
       server: { onHandlerError: (error, path) => thrown.push([error, path]) },

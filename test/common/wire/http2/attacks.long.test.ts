@@ -34,7 +34,7 @@ describe('attacks', () => {
     expect(waiting.length).toBeLessThanOrEqual(DEFAULT_LIMITS.maxConcurrentStreams);
   });
 
-  it('rapid reset: a call with a reset stream counts until its handler answers', () => {
+  it('rapid reset: a reset call counts toward the stream limit until its handler responds', () => {
     const { peer, server } = rawServer({ limits: { maxConcurrentStreams: 10 } });
     const waiting: UnaryCall[] = [];
     server.unary('/t.T/Slow', (call) => waiting.push(call));
@@ -64,7 +64,7 @@ describe('attacks', () => {
     expect(peer.closed).toBe(true);
   });
 
-  it('CONTINUATION flood: the number of its frames is limited', () => {
+  it('CONTINUATION flood: the number of frames in a header block is limited', () => {
     const { peer } = rawServer();
     peer.say(
       frame(1, 0, 1, requestBlock('/t.T/Echo')),
@@ -164,7 +164,7 @@ describe('attacks', () => {
     for (const id of [1, 99, 201]) expect(peer.dataOf(id).equals(grpcMessage(answer))).toBe(true);
   });
 
-  it('waiting calls keep their messages, and cancelled ones free their slots', () => {
+  it('queued calls keep their messages, and cancelled calls free their stream slots', () => {
     const { peer, server, clock } = rawServer({ limits: { maxUnreadAnswerBytes: 1000, maxConcurrentStreams: 3 } });
     server.unary('/t.T/Large', (call) => call.respond(Buffer.alloc(100_000)));
     const events: string[] = [];
@@ -182,7 +182,7 @@ describe('attacks', () => {
     expect([events, peer.dataOf(7)]).toEqual([['stream', 'end'], grpcMessage('unary')]);
   });
 
-  it('unread responses of all clients together are limited, but not those of a client that reads', () => {
+  it('limits buffered responses across all clients, but still serves a client that reads', () => {
     const { peer, server, clock } = rawServer({ limits: { maxServerUnreadAnswerBytes: 5_000_000 } });
     const answer = Buffer.alloc(200_000);
     let handled = 0;
@@ -295,7 +295,7 @@ describe('attacks', () => {
     expect(peer.resetOf(9)).toBeUndefined();
   });
 
-  it('announced large messages take no memory beyond the budget, and do not block other calls', () => {
+  it('large declared message sizes stay within the memory budget, and do not block other calls', () => {
     const { peer } = rawServer({ limits: { assemblyBudgetBytes: 4_000_000, maxMessageBytes: 2_000_000 } });
     const announced = Buffer.alloc(5);
     announced.writeUInt32BE(1_900_000, 1);

@@ -54,18 +54,18 @@ describe('HPACK decoder', () => {
     ['index 0', '80'],
     ['an index beyond the table', 'be'],
     ['a name index beyond the table', '7f0000'],
-    ['an integer without end', 'ffffffffffffffff7f'],
+    ['an overlong integer', 'ffffffffffffffff7f'],
     ['an integer cut short', 'ff'],
     ['a string longer than its block', '000a6162'],
     ['a block that ends before the value', '000161'],
     ['invalid Huffman code', '0081ff0161'],
     ['a size update above the limit', '3fe21f'],
-    ['a size update behind a field', '8220'],
+    ['a size update after a field', '8220'],
   ])('ends the connection on %s', (_what, hex) => {
     expect(broken(hex)).toThrow(ConnectionError);
   });
 
-  it('changes its version exactly when the meaning of an index may have changed', () => {
+  it('changes its table version only when the dynamic table changes', () => {
     const decoder = new HpackDecoder(4096, 65_536);
     const { version } = decoder;
     decode(decoder, '8286840001610162');
@@ -74,7 +74,7 @@ describe('HPACK decoder', () => {
     expect(decoder.version).not.toBe(version);
   });
 
-  it('notes names and values that HTTP/2 does not allow, and continues', () => {
+  it('flags names and values that HTTP/2 forbids as malformed, without throwing', () => {
     for (const hex of ['0001410162', '00000162', '000161020d0a', '0001610220 61', '00023a3a0161']) {
       const decoder = new HpackDecoder(4096, 65_536);
       decode(decoder, `${hex}82`);
@@ -94,7 +94,7 @@ describe('HPACK decoder', () => {
     expect(decoder.tooLarge).toBe(false);
   });
 
-  it('HPACK bomb: a thousand references to one large field cost neither memory nor the connection', () => {
+  it('HPACK bomb: limits the output of a thousand references to a large field, without throwing', () => {
     const decoder = new HpackDecoder(4096, 65_536);
     const large = Buffer.concat([Buffer.from([0x40, 1, 0x61, 0x7f, 0x81, 0x1d]), Buffer.alloc(3840, 0x62)]);
     decode(decoder, large.toString('hex'));

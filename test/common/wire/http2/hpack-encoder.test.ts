@@ -54,7 +54,7 @@ describe('HPACK encoder', () => {
   });
 });
 
-describe('prepared block', () => {
+describe('a prepared header block', () => {
   const fields = [{ name: ':path', value: '/a.B/C', index: true }];
 
   it('is encoded again after a change of the table or its size', () => {
@@ -77,7 +77,7 @@ describe('prepared block', () => {
     }
   });
 
-  it('is not encoded again without a change', () => {
+  it('reuses its encoding while the table is unchanged', () => {
     const encoder = new HpackEncoder();
     const block = new PreparedBlock(fields);
     block.encoded(encoder);

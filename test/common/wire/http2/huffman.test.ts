@@ -23,7 +23,7 @@ function encode(text: string): Buffer {
 }
 
 describe('Huffman code', () => {
-  it('is complete, and its last code is EOS', () => {
+  it('is a complete prefix code that ends with EOS', () => {
     const kraft = HUFFMAN_LENGTHS.reduce((sum, length) => sum + 2 ** -length, 0);
     expect(kraft).toBe(1);
     expect(HUFFMAN_CODES[EOS]).toBe(0x3fffffff);
@@ -42,7 +42,7 @@ describe('Huffman code', () => {
     expect(decode(Buffer.from(hex, 'hex'))).toBe(text);
   });
 
-  it('decodes any encoded bytes', () => {
+  it('round-trips arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         const text = byteStringFrom(bytes);

@@ -118,7 +118,7 @@ it('a response that waits in a socket does not change while others are sent', as
   }
 });
 
-it('a returned block is used again, by one user at a time', () => {
+it('reuses a released block, and rejects a double release', () => {
   // Takes the blocks that other tests have returned.
   const [block] = Array.from({ length: 200 }, takeBlock) as [Buffer];
   giveBlock(block);
@@ -127,7 +127,7 @@ it('a returned block is used again, by one user at a time', () => {
   expect(takeBlock()).not.toBe(block);
 });
 
-it('the blocks of responses are returned, whether these were sent, dropped or reset', () => {
+it('releases the blocks of sent, dropped and reset responses', () => {
   const { server, peer } = rawServer({}, 65_536, WIDE_HELLO);
   const seen = new Set<Buffer>();
   let isDropped = false;

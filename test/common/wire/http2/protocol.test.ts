@@ -48,19 +48,19 @@ describe('errors that end the connection', () => {
     ['padding longer than its frame', frame(1, 0x0c, 1, Buffer.from([9, 1, 2])), 'ProtocolError'],
     ['a new request on an old stream', Buffer.concat([request(3, '/a'), request(1, '/a')]), 'ProtocolError'],
     ['an invalid header block', frame(1, 4, 1, Buffer.from([0x80])), 'CompressionError'],
-  ])('%s', (_what, bytes, code) => {
+  ])('closes the connection on %s', (_what, bytes, code) => {
     const { peer } = rawServer();
     peer.say(bytes);
     expect(peer.goodbye?.split(':')[0]).toBe(code);
     expect(peer.closed).toBe(true);
   });
 
-  it('a wrong preface', () => {
+  it('closes the connection on an invalid preface', () => {
     const { peer } = rawServer({}, 65_536, Buffer.from('PRI * HTTP/2.1\r\n\r\nSM\r\n\r\n'));
     expect(peer.goodbye).toMatch(/^ProtocolError/);
   });
 
-  it('another first frame than SETTINGS', () => {
+  it('closes the connection if the first frame is not SETTINGS', () => {
     const { peer } = rawServer({}, 65_536, Buffer.concat([PREFACE, frame(6, 0, 0, Buffer.alloc(8))]));
     expect(peer.goodbye).toMatch(/^ProtocolError: the first frame/);
   });
@@ -75,7 +75,7 @@ describe('errors that end a stream', () => {
     ['te other than trailers', { ':method': 'POST', ':scheme': 'http', ':path': '/a', te: 'gzip' }],
     ['an upper-case name', { ':method': 'POST', ':scheme': 'http', ':path': '/a', Name: 'x' }],
     ['a newline in a value', { ':method': 'POST', ':scheme': 'http', ':path': '/a', name: 'x\ny' }],
-  ])('a malformed request: %s', (_what, fields) => {
+  ])('resets the stream of a malformed request: %s', (_what, fields) => {
     const { peer } = rawServer();
     peer.say(frame(1, 5, 1, headerBlock(fields)));
     expect(peer.resetOf(1)).toBe('ProtocolError');
@@ -83,7 +83,7 @@ describe('errors that end a stream', () => {
     expect(peer.dataOf(3)).toEqual(grpcMessage('ok'));
   });
 
-  it('WINDOW_UPDATE by 0', () => {
+  it('resets the stream on a WINDOW_UPDATE of 0', () => {
     const { peer } = rawServer();
     peer.say(request(1, '/t.T/Echo'), numberFrame(8, 1, 0));
     expect(peer.resetOf(1)).toBe('ProtocolError');
@@ -92,15 +92,15 @@ describe('errors that end a stream', () => {
   it.each([
     ['without END_STREAM', frame(1, 4, 1, headerBlock({ trailer: 'x' }))],
     ['with a pseudo-field', frame(1, 5, 1, headerBlock({ ':path': '/t.T/Echo' }))],
-  ])('trailers %s', (_what, trailers) => {
+  ])('resets the stream on trailers %s', (_what, trailers) => {
     const { peer } = rawServer();
     peer.say(request(1, '/t.T/Echo'), trailers);
     expect(peer.resetOf(1)).toBe('ProtocolError');
   });
 });
 
-describe('what a server must accept', () => {
-  it('padding, priority, unknown frames and unknown settings', () => {
+describe('unusual but valid input', () => {
+  it('accepts padding, priority, unknown frames and unknown settings', () => {
     const { peer } = rawServer();
     const block = requestBlock('/t.T/Echo');
     const headers = Buffer.concat([Buffer.from([3]), Buffer.alloc(5), block, Buffer.alloc(3)]);
@@ -109,14 +109,14 @@ describe('what a server must accept', () => {
     expect(peer.dataOf(1)).toEqual(grpcMessage('padded'));
   });
 
-  it('a request in chunks of one byte', () => {
+  it('accepts a request that arrives byte by byte', () => {
     const { peer } = rawServer({}, 1);
     peer.say(request(1, '/t.T/Echo'), message(1, 'one by one'));
     expect(peer.dataOf(1)).toEqual(grpcMessage('one by one'));
     expect(peer.fieldsOf(1)['grpc-status']).toBe('0');
   });
 
-  it('a header block in three frames', () => {
+  it('accepts a header block in three frames', () => {
     const { peer } = rawServer();
     const block = requestBlock('/t.T/Echo');
     peer.say(
@@ -128,7 +128,7 @@ describe('what a server must accept', () => {
     expect(peer.dataOf(1)).toEqual(grpcMessage('x'));
   });
 
-  it('a message in many DATA frames that split its prefix too, followed by an empty one', () => {
+  it('accepts a message in one-byte DATA frames, followed by an empty frame', () => {
     const { peer } = rawServer();
     const bytes = grpcMessage('in pieces');
     const pieces = [...bytes].map((byte) => frame(0, 0, 1, Buffer.from([byte])));
@@ -136,20 +136,20 @@ describe('what a server must accept', () => {
     expect(peer.dataOf(1)).toEqual(bytes);
   });
 
-  it('a request that ends with trailers', () => {
+  it('accepts a request that ends with trailers', () => {
     const { peer } = rawServer();
     peer.say(request(1, '/t.T/Echo'), message(1, 'x', false), frame(1, 5, 1, headerBlock({ trailer: 'x' })));
     expect(peer.dataOf(1)).toEqual(grpcMessage('x'));
   });
 
-  it('resets of closed streams', () => {
+  it('ignores RST_STREAM and WINDOW_UPDATE on a closed stream', () => {
     const { peer } = rawServer();
     peer.say(request(1, '/t.T/Echo'), message(1, 'x'), numberFrame(3, 1, 8), numberFrame(8, 1, 100));
     peer.say(request(3, '/t.T/Echo'), message(3, 'y'));
     expect(peer.dataOf(3)).toEqual(grpcMessage('y'));
   });
 
-  it('a header table of size 0, and changes of its size', () => {
+  it('accepts a header table size of 0, and later size changes', () => {
     const { peer } = rawServer({}, 65_536, Buffer.concat([CLIENT_HELLO, settingsFrame({ 1: 0 })]));
     const ask = (id: number): Buffer => Buffer.concat([request(id, '/t.T/Echo'), message(id, 'x')]);
     peer.say(ask(1), ask(3));
@@ -167,7 +167,7 @@ describe('the server', () => {
     expect(peer.framesOf(6)[0]).toMatchObject({ flags: 1, payload: Buffer.from('12345678') });
   });
 
-  it('sends all responses of one turn in one write', () => {
+  it('batches the responses of an event loop turn into one write', () => {
     const { peer, clock } = rawServer();
     let chunks = 0;
     const take = (chunk: Uint8Array): void => RawPeer.prototype.onData.call(peer, chunk);
@@ -181,7 +181,7 @@ describe('the server', () => {
     expect(chunks).toBe(1);
   });
 
-  it('returns connection window when bytes arrive, and stream window when they are used', () => {
+  it('replenishes the connection window on receipt, and the stream window on consumption', () => {
     const { peer, server } = rawServer({ limits: { connectionWindowBytes: 65_535 } });
     const held: (() => void)[] = [];
     server.stream('/t.T/Slow', (call) => {

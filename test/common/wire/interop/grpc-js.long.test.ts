@@ -135,7 +135,7 @@ describe('a grpc-js server', () => {
     expect(text.toString()).toBe('text');
   });
 
-  it('streams ten thousand messages in both directions while our sender has to wait', async () => {
+  it('streams ten thousand messages in both directions under backpressure', async () => {
     const pool = livePool(await grpcJsServer());
     const sizes: number[] = [];
     let sent = 0;

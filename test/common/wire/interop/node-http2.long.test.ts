@@ -12,7 +12,7 @@ function text(i: number): string {
 }
 
 describe('node:http2', () => {
-  it('as a client: a thousand requests with changing headers', async () => {
+  it('sends our server a thousand requests with varying headers', async () => {
     const { port, server } = await liveServer();
     const wrong: string[] = [];
     server.unary('/t.T/Fields', (call) => {
@@ -44,7 +44,7 @@ describe('node:http2', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('as a server: a thousand requests with changing headers', async () => {
+  it('serves our client a thousand requests with varying headers', async () => {
     const server = http2.createServer();
     const wrong: string[] = [];
     server.on('stream', (stream, headers) => {

@@ -33,7 +33,7 @@ describeWithPeers(['openssl'], 'TLS', () => {
     await expect(callUnary(unknown, WHO, Buffer.alloc(0))).rejects.toMatchObject({ code: 14 });
   });
 
-  it('rejects revoked certificates, and reads the list again for every connection', async () => {
+  it('rejects revoked certificates, and reloads the CRL for every connection', async () => {
     const [good, bad] = [made.issue('good', 'good'), made.issue('bad', 'bad')];
     const nobody = await liveServer({
       tls: { ...made.server, trustedCaFile: made.caFile, crlFile: made.revoke().der },

@@ -112,7 +112,7 @@ describeWithPeers(['curl', 'nghttp', 'h2load', 'openssl'], 'HTTP/2 tools', () =>
 });
 
 describeWithPeers(['h2spec'], 'h2spec', () => {
-  it('finds only that we ignore priorities, as RFC 9113 allows', async () => {
+  it('passes all cases except two on stream priorities, which RFC 9113 lets a server ignore', async () => {
     const certificates = makeCertificates();
     onTestFinished(() => certificates.remove());
     const { port } = await liveServer({ tls: certificates.server, server: { limits: { maxConcurrentStreams: 100 } } });

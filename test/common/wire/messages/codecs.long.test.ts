@@ -35,7 +35,7 @@ describe('compared with protobufjs', () => {
       expect(ours.sort()).toEqual(theirs.sort());
     });
 
-    it('is decoded by protobufjs', () => {
+    it('is encoded so that protobufjs decodes the same message', () => {
       fc.assert(
         fc.property(arbitraryMessage(name), (message) => {
           const bytes = codec(name).encode(message);
@@ -46,7 +46,7 @@ describe('compared with protobufjs', () => {
       );
     });
 
-    it('is decoded by this project', () => {
+    it("is decoded correctly from protobufjs's encoding", () => {
       fc.assert(
         fc.property(arbitraryMessage(name), fc.boolean(), (message, zeros) => {
           expect(codec(name).decode(toReferenceBytes(name, message, zeros))).toEqual(message);
@@ -79,7 +79,7 @@ function never(name: MessageName): never {
   throw new Error(`${name} lies too deep`);
 }
 
-describe('callers', () => {
+describe('callers of a codec', () => {
   it('may leave out fields', () => {
     expect(codecs.PutRequest.encode({ key: 'a', value: Buffer.from('b') }).toString('hex')).toBe('0a0161120162');
     expect(codecs.RangeRequest.encode({}).length).toBe(0);
@@ -116,7 +116,7 @@ describe('callers', () => {
     expect(encode(source)).toEqual(encode(bytes));
   });
 
-  it('may write to the middle of a buffer and read from there', () => {
+  it('may encode and decode at an offset in a buffer', () => {
     const into = Buffer.alloc(100, 0xaa);
     const put = {
       key: 'key',

@@ -24,7 +24,7 @@ describe('64-bit integers', () => {
     expect(codecs.StatusResponse.decode(hex('28 ffffffffffffffffff01')).raftIndex).toBe(2 ** 53);
   });
 
-  it('compare with every value of a server like the original value', () => {
+  it('compare correctly with any non-negative safe integer after clamping', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.maxSafeNat(), (theirs, ours) => {
         // Compare.lease is a bigint in a oneof, so its codec writes any 64-bit integer, including 0.
@@ -43,7 +43,7 @@ describe('64-bit integers', () => {
 });
 
 describe('unusual fields', () => {
-  it('unknown ones are skipped: varint, fixed, bytes and groups', () => {
+  it('skips unknown varint, fixed, bytes and group fields', () => {
     const unknown = hex(
       'a806 01 a806ffffffffffffffffff01 a906 0102030405060708 aa06 03010203 ad06 01020304 ab06 0801 ac06',
     );
@@ -53,7 +53,7 @@ describe('unusual fields', () => {
     expect(codecs.MemberListRequest.decode(Buffer.concat([unknown, hex('0801'), unknown])).linearizable).toBe(true);
   });
 
-  it('the last one counts if a message field or a oneof occurs twice', () => {
+  it('uses the last value if a field or a oneof occurs twice', () => {
     expect(codecs.PutRequest.decode(hex('0a0161 0a0162')).key).toBe('b');
     expect(codecs.Compare.decode(hex('2001 3001'))).toMatchObject({ version: undefined, modRevision: 1 });
     const op = codecs.RequestOp.decode(hex('0a030a0161 12030a0162'));
@@ -90,18 +90,18 @@ describe('invalid bytes', () => {
     ['wire type 7', 'PutRequest', 'a706'],
     ['a known field in the wrong wire type', 'PutRequest', '0801'],
     ['a known field in the wrong wire type', 'MemberListRequest', '0a0101'],
-    ['the end of no group', 'PutRequest', 'ac06'],
-    ['the end of another group', 'PutRequest', 'ab06b406'],
+    ['an end-group tag without a start', 'PutRequest', 'ac06'],
+    ['a mismatched end-group tag', 'PutRequest', 'ab06b406'],
     ['a group that does not end', 'PutRequest', 'ab060801'],
     ['a fixed64 cut short', 'PutRequest', 'a90601020304050607'],
     ['a nested message longer than its parent', 'RequestOp', '12050a016b'],
     ['text that is not UTF-8', 'AuthenticateRequest', '0a02c328'],
     ['an overlong encoding in text', 'AuthenticateRequest', '0a02c080'],
-  ] as const)('%s (%s)', (_what, name, bytes) => {
+  ] as const)('throws DecodeError: %s (%s)', (_what, name, bytes) => {
     expect(() => codecs[name].decode(hex(bytes))).toThrow(DecodeError);
   });
 
-  it('a replacement character in the original text is allowed', () => {
+  it('accepts a literal U+FFFD replacement character in a string', () => {
     expect(codecs.AuthenticateRequest.decode(hex('0a03efbfbd')).name).toBe('\ufffd');
   });
 
@@ -117,7 +117,7 @@ describe('invalid bytes', () => {
     expect(() => codecs.PutRequest.decode(Buffer.alloc(100_000, hex('ab06')))).toThrow(DecodeError);
   });
 
-  it('an impossible byte range throws RangeError', () => {
+  it('throws RangeError for an out-of-bounds byte range', () => {
     expect(() => codecs.PutRequest.decode(Buffer.alloc(4), 3, 9)).toThrow(RangeError);
   });
 });

@@ -49,7 +49,7 @@ describe('BlockWriter', () => {
     );
   });
 
-  it('inserts only where few bytes of the current block must move', () => {
+  it('inserts bytes within the current block, but not in an earlier block', () => {
     const writer = new BlockWriter();
     writer.add(Buffer.from('ac'));
     expect(writer.insert(1, Buffer.from('b'))).toBe(true);
@@ -114,7 +114,7 @@ function responsesOf({ ops }: Txn, revision: number): object[] {
 }
 
 describe('TxnResponseParts', () => {
-  it('write the same bytes as the codec', () => {
+  it('writes the same bytes as the codec', () => {
     const prefix = encodeHeaderPrefix(7n, 8n);
     fc.assert(
       fc.property(txn, fc.maxSafeNat(), fc.maxSafeNat(), (whole, revision, term) => {
@@ -133,7 +133,7 @@ describe('TxnResponseParts', () => {
     );
   });
 
-  it('are few for a hundred thousand small responses', () => {
+  it('packs 100,000 small responses into fewer than 100 buffers', () => {
     const parts = new TxnResponseParts(encodeHeaderPrefix(7n, 8n), 1, 1, () => true);
     parts.beginTxn(true);
     for (let i = 0; i < 100_000; i++) {

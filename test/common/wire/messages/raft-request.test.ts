@@ -31,12 +31,12 @@ describe('a request in a raft entry', () => {
     );
   });
 
-  it('has a known message type', () => {
+  it('maps its kind to a protobuf message type', () => {
     expect(raftRequestMessage('put')).toBe('PutRequest');
     expect(raftRequestMessage('authenticate')).toBe('InternalAuthenticateRequest');
   });
 
-  it('may have its id in the old field, and fields of a later version', () => {
+  it('is decoded with the legacy ID field and with unknown fields', () => {
     const old = codecs.InternalRaftRequest.encode({ id: 7n, compaction: { revision: 5 } });
     const entry = Buffer.concat([old, Buffer.from('c2b80200', 'hex')]);
     const found = readRaftRequest(entry);
@@ -45,7 +45,7 @@ describe('a request in a raft entry', () => {
     expect(readRaftRequest(Buffer.alloc(0)).kind).toBeUndefined();
   });
 
-  it('is refused if there are two, or if it cannot be decoded', () => {
+  it('is rejected if the entry has two requests or is truncated', () => {
     expect(() => readRaftRequest(codecs.InternalRaftRequest.encode({ put: {}, txn: {} }))).toThrow(DecodeError);
     expect(() => readRaftRequest(Buffer.from('2205', 'hex'))).toThrow(DecodeError);
   });

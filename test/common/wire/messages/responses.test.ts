@@ -31,8 +31,8 @@ function written(size: number, write: (into: Buffer, offset: number) => number):
   return into.subarray(10, 10 + size);
 }
 
-describe('responses written without objects have the same bytes as those of the codecs', () => {
-  it('PutResponse', () => {
+describe('direct response writers', () => {
+  it('encode a PutResponse like the codec', () => {
     fc.assert(
       fc.property(header, fc.option(kv, { nil: undefined }), (h, prevKv) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
@@ -45,7 +45,7 @@ describe('responses written without objects have the same bytes as those of the 
     );
   });
 
-  it('RangeResponse', () => {
+  it('encode a RangeResponse like the codec', () => {
     fc.assert(
       fc.property(header, kvs, fc.boolean(), fc.maxSafeNat(), (h, list, more, count) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
@@ -58,7 +58,7 @@ describe('responses written without objects have the same bytes as those of the 
     );
   });
 
-  it('DeleteRangeResponse', () => {
+  it('encode a DeleteRangeResponse like the codec', () => {
     fc.assert(
       fc.property(header, kvs, fc.maxSafeNat(), (h, list, deleted) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
@@ -71,7 +71,7 @@ describe('responses written without objects have the same bytes as those of the 
     );
   });
 
-  it('WatchResponse', () => {
+  it('encode a WatchResponse like the codec', () => {
     const watchId = fc.bigInt({ min: -1n, max: 2n ** 63n - 1n });
     fc.assert(
       fc.property(header, kvs, fc.boolean(), watchId, (h, list, fragment, id) => {
@@ -87,7 +87,7 @@ describe('responses written without objects have the same bytes as those of the 
     );
   });
 
-  it('ResponseHeader', () => {
+  it('encode a ResponseHeader that the codec can decode', () => {
     fc.assert(
       fc.property(header, (h) => {
         const bytes = encodeHeader(encodeHeaderPrefix(h.clusterId, h.memberId), h.revision, h.raftTerm);

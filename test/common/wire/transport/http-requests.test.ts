@@ -30,7 +30,7 @@ describe('requestTarget', () => {
   });
 });
 
-it('a listener that throws ends its request with 500, and the port goes on', async () => {
+it('responds with 500 if the HTTP handler throws, and keeps serving', async () => {
   const reported: unknown[] = [];
   const { port } = await liveServer({
     server: { onHandlerError: (error, path) => reported.push([error, path]) },
@@ -50,23 +50,23 @@ describe('an HTTP/2 request over TLS that HTTP/1.1 does not allow', () => {
   const ordinary = { ':method': 'GET', ':scheme': 'https', ':path': '/health', ':authority': 'test' };
 
   it.each([
-    ['an ordinary one', {}, '200'],
-    ['the field trailer', { trailer: 'x-checksum' }, '200'],
-    ['the field expect', { expect: '100-continue' }, '200'],
+    ['a valid request', {}, '200'],
+    ['a Trailer header', { trailer: 'x-checksum' }, '200'],
+    ['an Expect header', { expect: '100-continue' }, '200'],
     ['a control character in the path', { ':path': '/a\x01b' }, '400'],
     ['a space in the path', { ':path': '/a b' }, '400'],
     ['a control character in the authority', { ':authority': 'a\x02' }, '400'],
     ['a control character in a value', { 'x-odd': 'a\x7fb' }, '400'],
     ['an invalid method', { ':method': 'GE T' }, '400'],
     ['a body that is shorter than announced', { 'content-length': '5' }, 'frame of type 3'],
-  ])('is answered: %s', async (_name, fields, status) => {
+  ])('gets a status or a reset, and the port keeps serving: %s', async (_name, fields, status) => {
     const { port } = await liveServer({ tls: certificate() });
     expect(await statusOver2(port.port, headerBlock({ ...ordinary, ...fields }))).toBe(status);
     expect(await statusOver2(port.port, headerBlock(ordinary))).toBe('200');
   });
 });
 
-it('a client that disturbs the port in any other way loses only its connection', async () => {
+it("reports an internal error during dispatch, and closes the client's connection", async () => {
   const reported: unknown[] = [];
   const { port, server } = await liveServer({ server: { onHandlerError: (error) => reported.push(error) } });
   server.method = () => {

@@ -38,7 +38,7 @@ describe('selfSignedCertificate', () => {
     expect(new Set(serials).size).toBe(3);
   });
 
-  it('accepts so many hosts that its lengths need two bytes', () => {
+  it('supports a host list long enough to need two-byte DER lengths', () => {
     const many = Array.from({ length: 40 }, (_, i) => `member-${i}.example.org`);
     const read = new X509Certificate(made(undefined, 1, many).cert);
     expect(read.checkHost(many[39]!)).toBe(many[39]);

@@ -54,7 +54,7 @@ async function linesOf(body: string | AsyncIterable<string>): Promise<unknown[]>
 }
 
 describe('the gateway', () => {
-  it('finds the method for each path', async () => {
+  it('recognizes gateway paths, and rejects an unknown path or HTTP method', async () => {
     expect(['/v3/kv/put', '/v3beta/x', '/v3alpha/kv/put', '/v3', '/health'].map(isGatewayPath)).toEqual([
       true,
       true,
@@ -139,7 +139,7 @@ describe('the gateway', () => {
     );
   });
 
-  it('ends the requests, but not the responses, at an invalid request', async () => {
+  it('stops reading a stream at an invalid request, but still sends the earlier responses', async () => {
     const response = await answerRequest(
       counting,
       request('/v3/watch', chunks('{"create_request":{}}', '{"create_request":[]}{}')),

@@ -111,7 +111,7 @@ describe('the gateway on the client port', () => {
     ]);
   });
 
-  it('serves everybody, however many calls the others have open', async () => {
+  it('serves a client while other clients have more open calls than the stream limit', async () => {
     let waiting = 0;
     grpc.unary(METHODS.put.path, () => void waiting++);
     grpc.unary(METHODS.range.path, (call) => call.respond(new Uint8Array(0)));
@@ -124,7 +124,7 @@ describe('the gateway on the client port', () => {
     await Promise.allSettled(others);
   });
 
-  it('does not connect again and again to a server that is stopping', async () => {
+  it('stops reconnecting to a server that is shutting down', async () => {
     grpc.unary(METHODS.range.path, (call) => call.respond(new Uint8Array(0)));
     expect((await post()).status).toBe(200);
     let dialled = 0;

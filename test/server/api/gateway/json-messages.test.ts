@@ -43,7 +43,7 @@ describe('messages as JSON', () => {
     });
   });
 
-  it('accept both spellings of names, and numbers as strings', () => {
+  it('accept snake_case and camelCase names, and numbers as strings', () => {
     const expected = { key: 'a', rangeEnd: 'b', limit: 5, sortOrder: 2, sortTarget: 1 };
     const snake = { key: 'YQ==', range_end: 'Yg==', limit: '5', sort_order: 'DESCEND', sort_target: 1 };
     const camel = { key: 'YQ==', rangeEnd: 'Yg==', limit: 5, sortOrder: 2, sortTarget: 'VERSION', unknown: [1] };
@@ -65,7 +65,7 @@ describe('messages as JSON', () => {
     expect(messageFromJson('WatchCreateRequest', { filters: ['WRONG', 'NODELETE'] })).toEqual({ filters: [1] });
   });
 
-  it('limit 64-bit integers as the schema says', () => {
+  it('clamp 64-bit integers to ±2^53, except in bigint fields', () => {
     expect(messageFromJson('RangeRequest', { limit: '9223372036854775807' }).limit).toBe(2 ** 53);
     expect(messageFromJson('RangeRequest', { limit: '-9223372036854775808' }).limit).toBe(-(2 ** 53));
     expect(messageFromJson('MoveLeaderRequest', { targetID: '18446744073709551615' }).targetId).toBe(2n ** 64n - 1n);
@@ -78,7 +78,7 @@ describe('messages as JSON', () => {
     ['0e999999999', 0],
     ['10e-1', 1],
     ['-120E-1', -12],
-  ])('take %s for a whole number, in a string too', (text, limit) => {
+  ])('accept %s as an integer, quoted or not', (text, limit) => {
     expect(messageFromJson('RangeRequest', { limit: text })).toEqual({ limit });
     expect(messageFromJson('RangeRequest', { limit: Number(text) })).toEqual({ limit });
   });
@@ -109,7 +109,7 @@ describe('messages as JSON', () => {
     ['TxnRequest', { success: [null] }, 'success[0]'],
     ['MemberAddRequest', { peerURLs: [1] }, 'peerURLs[0]'],
     ['MoveLeaderRequest', { targetID: '-1' }, 'targetID'],
-  ] as const)('%s refuses %j by name', (name, json, where) => {
+  ] as const)('%s rejects %j and names the invalid field', (name, json, where) => {
     expect(() => messageFromJson(name, json)).toThrow(JsonError);
     expect(() => messageFromJson(name, json)).toThrow(where);
   });

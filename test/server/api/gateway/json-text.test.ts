@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JsonError, JsonSplitter, parseJson } from '../../../../src/server/api/gateway/json-text.ts';
 
-describe('several values', () => {
-  it('are separated, however the text is split', () => {
+describe('JsonSplitter', () => {
+  it('splits concatenated JSON values at any chunk boundaries', () => {
     // A number must be followed by white space.
     const values = fc.array(
       fc.json().map((text) => `${text} `),
@@ -23,7 +23,7 @@ describe('several values', () => {
     );
   });
 
-  it('leave the rest if the last one is incomplete', () => {
+  it('buffers an incomplete last value and returns it at the end', () => {
     const splitter = new JsonSplitter();
     expect(splitter.push('{"a":1}{"b":')).toEqual(['{"a":1}']);
     expect(splitter.pendingLength).toBe(5);
@@ -32,7 +32,7 @@ describe('several values', () => {
     expect(splitter.end()).toBe('12');
   });
 
-  it('take linear time', () => {
+  it('handles megabytes of input in linear time', () => {
     const splitter = new JsonSplitter();
     for (let i = 0; i < 2000; i++) splitter.push(' '.repeat(1000));
     for (let i = 0; i < 2000; i++) splitter.push('['.repeat(1000));
@@ -70,7 +70,7 @@ describe('parsing', () => {
     expect(() => parseJson('{"a":'.repeat(depth) + '1' + '}'.repeat(depth))).not.toThrow();
   });
 
-  it('equals JSON.parse for everything else', () => {
+  it('agrees with JSON.parse except for large integers', () => {
     fc.assert(
       fc.property(fc.json(), (text) => {
         const long = (_key: string, value: unknown): unknown =>

@@ -100,7 +100,7 @@ describeWithPeers(['etcd'], 'compared with the gateway of a real etcd', () => {
     return [{ ...ours, body: told }, theirs];
   }
 
-  describe('reads and errors are equal', () => {
+  describe('reads and errors', () => {
     it.each<[string, unknown]>([
       ['/v3/kv/range', { key: 'Zm9v' }],
       ['/v3beta/kv/range', { key: 'Zm9v' }],
@@ -136,13 +136,13 @@ describeWithPeers(['etcd'], 'compared with the gateway of a real etcd', () => {
       ['/v3/auth/user/list', {}],
       ['/v3/auth/role/list', {}],
       ['/v3/election/leader', { name: 'bm9uZQ==' }],
-    ])('%s %j', async (path, body) => {
+    ])('gives the same response to %s %j', async (path, body) => {
       const [ours, theirs] = await both(path, body);
       expect(ours).toEqual(theirs);
     });
   });
 
-  describe('invalid JSON has the same status, but another text', () => {
+  describe('invalid JSON', () => {
     it.each([
       '{"key":"Zm9',
       '{"key":"%%"}',
@@ -153,13 +153,13 @@ describeWithPeers(['etcd'], 'compared with the gateway of a real etcd', () => {
       '{"key":"Zm9v","serializable":"true"}',
       '[]',
       '"x"',
-    ])('%s', async (body) => {
+    ])('returns the same status and error code for %s', async (body) => {
       const [ours, theirs] = (await both('/v3/kv/range', body)) as { status: number; body: { code: number } }[];
       expect([ours!.status, ours!.body.code]).toEqual([theirs!.status, theirs!.body.code]);
     });
   });
 
-  describe('changes of 3.5 and 3.6 are the same', () => {
+  describe('behavior that changed in etcd 3.5 or 3.6', () => {
     const PRECONDITION = from('3.5');
     it.each<[string, unknown, number, number, ((peer: PeerVersion) => boolean)?]>([
       ['/v3/auth/enable', {}, 400, 412, PRECONDITION],
@@ -171,14 +171,14 @@ describeWithPeers(['etcd'], 'compared with the gateway of a real etcd', () => {
       ['/v3/kv/range', '{"key":"Zm9v","key":"Zm9v"}', 400, 200],
       ['/v3/kv/txn', { compare: [{ key: 'Zm9v', version: '1', value: 'YQ==' }] }, 400, 200],
       ['/v3/nothing', {}, 404, 404],
-    ])('%s %j', async (path, body, status, before, isLike = NEW_GATEWAY) => {
+    ])('responds like the newer etcd to %s %j', async (path, body, status, before, isLike = NEW_GATEWAY) => {
       const [ours, theirs] = (await both(path, body)) as { status: number; body: { message: string } }[];
       expect([ours!.status, theirs!.status]).toEqual([status, isLike(version) ? status : before]);
       // The text about invalid JSON differs.
       if (isNew && !theirs!.body.message?.startsWith('proto:')) expect(ours).toEqual(theirs);
     });
 
-    it('refuses other methods', async () => {
+    it('rejects GET with 501', async () => {
       const [ours, theirs] = await Promise.all(
         [urls.ours, urls.theirs].map(async (base) => {
           const response = await fetch(`${base}/v3/kv/range`);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { madeTogether } from '../../../../src/server/api/http/client-port.ts';
 
-it('makes the metrics once for all requests that wait, and again for later ones', async () => {
+it('renders the metrics once for concurrent requests, and again for later requests', async () => {
   const waiting: (() => void)[] = [];
   let made = 0;
   const ask = madeTogether({ afterOthers: (callback) => void waiting.push(callback) }, () => ++made);

@@ -66,8 +66,8 @@ function ask(path: string, method = 'GET'): Promise<Told> {
 const TEXT = 'text/plain; charset=utf-8';
 
 /** The expected answers are from etcd 3.6.16. */
-describe('status endpoints answer as etcd does', () => {
-  it('to /health', async () => {
+describe('the status endpoints', () => {
+  it('respond to /health like etcd', async () => {
     expect(await ask('/health')).toEqual({
       status: 200,
       type: TEXT,
@@ -87,7 +87,7 @@ describe('status endpoints answer as etcd does', () => {
     expect((await ask('/health?serializable=true')).body).toContain('RANGE ERROR:etcdserver: request timed out');
   });
 
-  it('to /livez and /readyz, with their checks', async () => {
+  it('respond to /livez, /readyz and their individual checks like etcd', async () => {
     expect(await ask('/livez')).toEqual({ status: 200, type: TEXT, sniff: 'nosniff', body: 'ok\n' });
     expect((await ask('/livez?verbose')).body).toBe('[+]serializable_read ok\nok\n');
     expect((await ask('/readyz/non_learner?verbose')).body).toBe('[+]non_learner ok\nok\n');
@@ -110,7 +110,7 @@ describe('status endpoints answer as etcd does', () => {
     );
   });
 
-  it('only to GET, except for /metrics', async () => {
+  it('allow only GET, except on /metrics', async () => {
     for (const path of ['/version', '/health', '/livez', '/readyz/non_learner']) {
       for (const method of ['POST', 'HEAD']) {
         expect(await ask(path, method)).toMatchObject({ status: 405, type: TEXT, sniff: 'nosniff' });

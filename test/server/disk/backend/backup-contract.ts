@@ -66,7 +66,7 @@ export function describeBackups(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('ends a backup that is closed before its end', () =>
+  it('can close an unfinished backup', () =>
     withBackend(async (backend) => {
       fill(backend, 2, 2000, 1000);
       backend.commit(1, 1);
@@ -77,7 +77,7 @@ export function describeBackups(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('makes a backup while it is defragmented', () =>
+  it('makes a backup during defragmentation', () =>
     withBackend(async (backend) => {
       fill(backend, 2, 500, 1000);
       backend.commit(1, 1);

@@ -126,7 +126,7 @@ export function describeContract(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('keeps what was committed over a restart, and nothing else', () =>
+  it('keeps only committed writes across a restart', () =>
     withBackend(async (backend, place) => {
       fill(backend, 2, 100);
       backend.put('meta', 'm', bytesFrom('x'));
@@ -162,7 +162,7 @@ export function describeContract(makePlace: () => Promise<Place>): void {
       await closed(again);
     }));
 
-  it('scans from a revision on, and stops when told to', () =>
+  it('scans from a given revision, and stops when the visitor returns false', () =>
     withBackend(async (backend) => {
       fill(backend, 2, 5);
       backend.putRevision(6, 0, false, bytesFrom('a'));
@@ -182,7 +182,7 @@ export function describeContract(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('reports what has become durable', () =>
+  it('reports the flushed index and the duration of each commit', () =>
     withBackend(async (backend) => {
       const reported: number[] = [];
       const durationsMs: number[] = [];
@@ -196,7 +196,7 @@ export function describeContract(makePlace: () => Promise<Place>): void {
       for (const durationMs of durationsMs) expect(durationMs).toBeGreaterThanOrEqual(0);
     }));
 
-  it('makes a snapshot that later writes do not move', () =>
+  it('isolates a snapshot from later writes', () =>
     withBackend(async (backend) => {
       const other = await makePlace();
       const target = await other.open();
@@ -228,7 +228,7 @@ export function describeContract(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('refuses a snapshot that is damaged or cut, and keeps what it had', () =>
+  it('rejects a corrupt or truncated snapshot, and keeps its existing data', () =>
     withBackend(async (backend) => {
       fill(backend, 2, 500);
       backend.commit(1, 1);

@@ -20,7 +20,7 @@ describe('LMDB backend', () => {
   describeRewrites(makePlace);
   describeBackups(makePlace);
 
-  it('lets only the owner read its files, also those of an older version', async () => {
+  it('sets mode 0600 on new and existing files', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'etcdmark-lmdb-'));
     try {
       for (const _start of ['first', 'second']) {
@@ -63,7 +63,7 @@ describe('LMDB backend', () => {
     }
   });
 
-  it('closes where its files have been removed, and tells why a batch was not written', async () => {
+  it('reports the failed write and still closes if its files were deleted', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'etcdmark-lmdb-'));
     const backend = openLmdbBackend(directory);
     const failures: string[] = [];
@@ -77,7 +77,7 @@ describe('LMDB backend', () => {
     expect(failures).toEqual([expect.stringMatching(/cannot be written: ENOENT: .*backend-000001\.mdb/)]);
   });
 
-  it('opens a file that ends before its last pages, of which nothing was ever written', async () => {
+  it('opens a file whose last pages were allocated but never written', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'etcdmark-lmdb-'));
     try {
       const backend = openLmdbBackend(directory);

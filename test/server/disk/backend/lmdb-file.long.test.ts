@@ -111,7 +111,7 @@ describe('LmdbFile', () => {
     expect(contents(path)).toEqual(expected);
   });
 
-  it('ends a scan when told to', () => {
+  it('stops a scan when the visitor returns false', () => {
     const file = new LmdbFile(path);
     let seen = 0;
     file.scan(REVISIONS, () => ++seen < 5);
@@ -120,7 +120,7 @@ describe('LmdbFile', () => {
     file.close();
   });
 
-  it('refuses damage that changes the contents, apart from the two kinds that no checksum covers', () => {
+  it('detects corruption, except in keys and transaction IDs, which have no checksum', () => {
     const expected = contents(path);
     let refused = 0;
     const damage = [
@@ -150,13 +150,13 @@ describe('LmdbFile', () => {
     expect(refused).toBeGreaterThan(40);
   });
 
-  it('refuses a last page beyond the map', () => {
+  it('rejects a last page number beyond the map size', () => {
     const [first, second] = metaOffsets(TRANSACTION_OFFSET).map((at) => good.readBigUInt64LE(at));
     const at = metaOffsets(LAST_PAGE_OFFSET)[first > second ? 0 : 1];
     for (const byte of [4, 5]) expect(() => contents(damaged(at + byte, 1, 1))).toThrow(OperationError);
   });
 
-  it('refuses a file that was cut', () => {
+  it('rejects a truncated file', () => {
     const other = join(directory, 'cut.mdb');
     for (const size of [10, 5000, good.length - 4096, good.length - 1]) {
       writeFileSync(other, good);

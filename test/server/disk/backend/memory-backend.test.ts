@@ -16,7 +16,7 @@ describe('MemoryBackend', () => {
   describeRewrites(makePlace);
   describeBackups(makePlace);
 
-  it('keeps a committed prefix at or after the last flush when it crashes', () => {
+  it('keeps all flushed batches after a crash, and a prefix of the later committed batches', () => {
     const survived = new Set<number>();
     fc.assert(
       fc.property(

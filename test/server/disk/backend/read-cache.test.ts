@@ -4,7 +4,7 @@ import { ReadCache } from '../../../../src/server/disk/backend/lmdb-view.ts';
 const bytes = (length: number): Uint8Array => new Uint8Array(length);
 
 describe('ReadCache', () => {
-  it('keeps what is read again and drops what is not', () => {
+  it('keeps recently read entries and evicts unused entries', () => {
     const cache = new ReadCache(100);
     cache.set('kept', bytes(10));
     for (let i = 0; i < 20; i++) {
@@ -15,7 +15,7 @@ describe('ReadCache', () => {
     expect(cache.get(19)).toBeDefined();
   });
 
-  it('never holds more than it may', () => {
+  it('never exceeds its byte limit', () => {
     const cache = new ReadCache(100);
     for (let i = 0; i < 50; i++) cache.set(i, bytes(7));
     let held = 0;
@@ -24,7 +24,7 @@ describe('ReadCache', () => {
     expect(held).toBeGreaterThan(40);
   });
 
-  it('forgets what is deleted, in either generation', () => {
+  it('deletes entries from both cache generations', () => {
     const cache = new ReadCache(40);
     cache.set('a', bytes(15));
     cache.set('b', bytes(15));

@@ -31,7 +31,7 @@ export function describeRewrites(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('keeps what was committed while it was defragmented, though it is closed meanwhile', () =>
+  it('keeps writes committed during a defragmentation, even if closed before it finishes', () =>
     withBackend(async (backend, place) => {
       fill(backend, 1, 100, 1000);
       backend.commit(1, 1);
@@ -45,7 +45,7 @@ export function describeRewrites(makePlace: () => Promise<Place>): void {
       await closed(again);
     }));
 
-  it('gives up most of what it holds right after it was defragmented', () =>
+  it('can delete most of its data right after a defragmentation', () =>
     withBackend(async (backend) => {
       // Pages of their own for each, so that the list of those given up is itself longer than a page.
       fill(backend, 2, 600, 20_000);

@@ -18,13 +18,13 @@ function open(disk: SimulatedDisk, maxFiles = 5): SnapshotFiles {
 }
 
 describe('snapshot files', () => {
-  it('come back as they were saved, newest first', () => {
+  it('are listed with their saved metadata, newest first', () => {
     const files = open(new SimulatedDisk());
     for (const saved of [snapshot(100, 5), snapshot(300, 7), snapshot(200, 6)]) files.save(saved);
     expect(files.list()).toEqual([snapshot(300, 7), snapshot(200, 6), snapshot(100, 5)]);
   });
 
-  it('survive encoding whatever they hold', () => {
+  it('round-trip arbitrary metadata', () => {
     const id = fc.bigInt(1n, 0xffff_ffff_ffff_ffffn);
     const whole = fc.nat(Number.MAX_SAFE_INTEGER);
     fc.assert(
@@ -35,7 +35,7 @@ describe('snapshot files', () => {
     );
   });
 
-  it('are kept only in the last few files', () => {
+  it('are pruned to the configured number, oldest first', () => {
     const disk = new SimulatedDisk();
     const files = open(disk, 2);
     for (const index of [10, 20, 30, 40]) files.save(snapshot(index));
@@ -43,7 +43,7 @@ describe('snapshot files', () => {
     expect(disk.list(DIRECTORY)).toHaveLength(2);
   });
 
-  it('that are damaged, in any bit, cut or renamed, are set aside and the older ones given', () => {
+  it('are quarantined if corrupt, truncated or renamed, leaving the older snapshots', () => {
     const bytes = encodeSnapshotFile(snapshot(20));
     const path = `${DIRECTORY}/0000000000000003-0000000000000014.snap`;
     const attempt = (change: (disk: SimulatedDisk) => void): void => {

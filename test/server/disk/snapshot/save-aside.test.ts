@@ -12,7 +12,7 @@ let directory: string;
 beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'snapshots-'))));
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-it('saves snapshots that the directory lists as its own, and of which it keeps the newest', async () => {
+it('lists and prunes asynchronously saved snapshots like any others', async () => {
   const snapshots = new SnapshotFiles(nodeDisk(), directory, 2);
   snapshots.save(snapshot(10));
   for (const index of [20, 30]) await saveSnapshotFile(directory, snapshot(index));
@@ -27,7 +27,7 @@ it('says which snapshot could not be saved', async () => {
   await expect(saveSnapshotFile(missing, snapshot(10))).rejects.toThrow(/missing\/.*\.snap/);
 });
 
-it('tells what each cost, whichever way it was saved', async () => {
+it('reports the timings of synchronous and asynchronous saves', async () => {
   let nowMs = 0;
   const saved: SnapshotSaveTimes[] = [];
   const meter = { nowMs: () => (nowMs += 10), saved: (times: SnapshotSaveTimes) => saved.push(times) };

@@ -60,10 +60,10 @@ function runWithCut(cutAt: number, keepWrite: boolean): { disk: SimulatedDisk; a
 
 describe('a crash', () => {
   it.each([
-    ['loses what was not synced', () => LOSE_UNSYNCED],
-    ['keeps all that was written', () => KEEP_ALL],
-    ['tears what was not synced', (seed: number) => tearAtRandom(seededRandom(seed))],
-  ] as const)('before or after any disk call that %s loses nothing acknowledged', (_, choice) => {
+    ['loses unsynced writes', () => LOSE_UNSYNCED],
+    ['keeps all writes', () => KEEP_ALL],
+    ['tears unsynced writes', (seed: number) => tearAtRandom(seededRandom(seed))],
+  ] as const)('loses no acknowledged entry at any disk call, if the disk %s', (_, choice) => {
     let cuts = 0;
     for (const keepWrite of [false, true]) {
       for (let cutAt = 1; ; cutAt++) {
@@ -85,7 +85,7 @@ describe('a crash', () => {
     expect(cuts).toBeGreaterThan(200);
   });
 
-  it('that tears a large write at random never costs an acknowledged record', () => {
+  it('loses no acknowledged record when a large write is torn at random', () => {
     fc.assert(
       fc.property(
         fc.integer(),
@@ -140,7 +140,7 @@ function diskWith(bytes: Uint8Array): SimulatedDisk {
 describe('the tail of the log', () => {
   const { bytes, lastWriteAt, end, kept, all } = logWithLastWrite();
 
-  it('is cut off where the file ends, at whatever byte that is, and a copy is kept', () => {
+  it('is repaired after truncation at any byte, and a .broken copy is kept', () => {
     for (let cut = lastWriteAt; cut < end; cut++) {
       const disk = diskWith(bytes.subarray(0, cut));
       const recovered = recoverLog(disk, DIRECTORY, [], SEGMENT_BYTES);
@@ -155,7 +155,7 @@ describe('the tail of the log', () => {
     }
   });
 
-  it('is cut off before the first record with a sector that was not written', () => {
+  it('is truncated before the first record with an unwritten sector', () => {
     const firstSector = Math.floor(lastWriteAt / 512);
     const lastSector = Math.floor((end - 1) / 512);
     for (let lost = firstSector; lost <= lastSector; lost++) {
@@ -170,7 +170,7 @@ describe('the tail of the log', () => {
     }
   });
 
-  it('keeps an earlier copy when it is torn twice', () => {
+  it('does not overwrite the first .broken copy when it is torn again', () => {
     const disk = diskWith(bytes.subarray(0, end - 9));
     recoverLog(disk, DIRECTORY, [], SEGMENT_BYTES);
     const file = disk.open(FIRST, 'read-write');
@@ -180,7 +180,7 @@ describe('the tail of the log', () => {
     expect(readFile(disk, `${FIRST}.broken`)).toEqual(bytes.subarray(0, end - 9));
   });
 
-  it('is not touched by reading', () => {
+  it('is not repaired by readLog', () => {
     const disk = diskWith(bytes.subarray(0, end - 9));
     expect(readLog(disk, DIRECTORY).tornSegment).toBe(FIRST);
     expect(disk.list(DIRECTORY)).toHaveLength(1);
@@ -188,10 +188,10 @@ describe('the tail of the log', () => {
   });
 });
 
-describe('damage', () => {
+describe('WAL corruption', () => {
   const { bytes, lastWriteAt, end } = logWithLastWrite();
 
-  it('of any single bit of any record is refused by segment and offset', () => {
+  it('detects any single bit flip, and reports the segment and offset', () => {
     const path = '0000000000000000-0000000000000000.wal';
     for (let bit = 0; bit < end * 8; bit++) {
       const at = bit >> 3;
@@ -212,7 +212,7 @@ describe('damage', () => {
     }
   });
 
-  it('is refused where a sector is gone that had been synced', () => {
+  it('detects a synced sector that was zeroed', () => {
     for (let sector = 0; (sector + 1) * 512 <= lastWriteAt; sector++) {
       const wiped = bytes.slice();
       wiped.fill(0, sector * 512, (sector + 1) * 512);
@@ -220,7 +220,7 @@ describe('damage', () => {
     }
   });
 
-  it('of any stretch before the last sync snapshot is refused, whatever is there instead', () => {
+  it('detects any overwritten byte range before the last write', () => {
     const place = fc.integer({ min: 0, max: lastWriteAt - 1 });
     fc.assert(
       fc.property(place, place, fc.option(fc.uint8Array({ minLength: 1, maxLength: 64 })), (a, b, pattern) => {
@@ -235,7 +235,7 @@ describe('damage', () => {
     );
   });
 
-  it('in the middle of synced records is refused even when the record holds a sector of zeros', () => {
+  it('detects a corrupt synced record even if it contains a sector of zeros', () => {
     const disk = new SimulatedDisk();
     const { saveNow } = openLog(disk);
     saveNow({ entries: [{ type: 0, term: 1, index: 1, data: new Uint8Array(2000) }] });
@@ -245,7 +245,7 @@ describe('damage', () => {
     expect(() => readLog(disk, DIRECTORY)).toThrow(/shows that this part was synced/);
   });
 
-  it('of an earlier segment is never taken for a torn tail', () => {
+  it('does not mistake corruption in an earlier segment for a torn tail', () => {
     const disk = new SimulatedDisk();
     const { saveNow } = openLog(disk, { segmentBytes: 2048 });
     for (let i = 1; i <= 8; i++) saveNow({ entries: entries(i, i, 1, 900) });
@@ -253,7 +253,7 @@ describe('damage', () => {
     expect(() => readLog(disk, DIRECTORY)).toThrow(LogDamageError);
   });
 
-  it('is refused where a segment is missing, or its last records are', () => {
+  it('detects a missing or truncated segment', () => {
     const disk = new SimulatedDisk();
     const { saveNow } = openLog(disk, { segmentBytes: 2048 });
     for (let i = 1; i <= 12; i++) saveNow({ entries: entries(i, i, 1, 900) });

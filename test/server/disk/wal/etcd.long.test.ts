@@ -105,8 +105,8 @@ function writeLog(directory: string, entries: readonly Entry[], template: Return
   log.close(() => undefined);
 }
 
-describeWithPeers(['etcd', 'etcdctl'], 'the log of a real etcd', () => {
-  it('is read whole: metadata, state, every entry and the CRC chain, and written back byte for byte', async () => {
+describeWithPeers(['etcd', 'etcdctl'], 'the WAL of a real etcd', () => {
+  it('is parsed completely, and re-encoded byte for byte', async () => {
     await startEtcd();
     for (let i = 0; i < 20; i++) etcdctl('put', `key${i}`, `value${i}`);
     const memberId = /^([0-9a-f]+), started/.exec(etcdctl('member', 'list'))![1]!;
@@ -147,7 +147,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'the log of a real etcd', () => {
     expect(equalBytes(encoder.buffer.subarray(0, encoder.length), bytes.subarray(0, end.offset))).toBe(true);
   });
 
-  it('can be replaced by ours: etcd starts on it, serves what it holds and goes on writing it', async () => {
+  it('can be replaced by our WAL: etcd starts from it, serves its data and appends to it', async () => {
     await startEtcd();
     for (let i = 0; i < 60; i++) etcdctl('put', `key${i}`, `value${i}`);
     await kill();

@@ -23,7 +23,7 @@ describe('a failing disk', () => {
     ['datasync', 'EIO'],
     ['write', 'EIO'],
     ['write', 'ENOSPC'],
-  ] as const)('ends the log: %s %s', (operation, code) => {
+  ] as const)('stops the WAL permanently when %s fails with %s', (operation, code) => {
     const inner = new SimulatedDisk();
     const { disk, arm } = failingDisk(inner, operation, code);
     const log = openLog(disk);
@@ -46,7 +46,7 @@ describe('a failing disk', () => {
     expect(readLog(inner, DIRECTORY).entries).toEqual(entries(1, 1));
   });
 
-  it('that kept in memory what it failed to sync is written again at the next start', () => {
+  it('rewrites and syncs the records of a failed sync at the next start', () => {
     const inner = new SimulatedDisk();
     const { disk, arm } = failingDisk(inner, 'datasync', 'EIO');
     const log = openLog(disk);
@@ -64,7 +64,7 @@ describe('a failing disk', () => {
     expect(calls.slice(written).map((call) => call.operation)).toContain('sync');
   });
 
-  it('that is full in the middle of a record leaves a log that starts again without it', () => {
+  it('drops the partial record on recovery after the disk filled up mid-write', () => {
     // Room for two segments, one of them the next, and a little more.
     const disk = new SimulatedDisk({ capacityBytes: (8 << 10) + 1024 });
     const log = openLog(disk, { segmentBytes: 4096 });
@@ -78,7 +78,7 @@ describe('a failing disk', () => {
     expect(readLog(disk, DIRECTORY).entries).toEqual(acknowledged);
   });
 
-  it('without space for the next segment does not matter until it is needed', () => {
+  it('tolerates a failed preallocation until the next segment is needed', () => {
     const inner = new SimulatedDisk();
     const { disk, arm } = failingDisk(inner, 'preallocate', 'ENOSPC');
     const log = openLog(disk, { segmentBytes: 4096 });
@@ -91,7 +91,7 @@ describe('a failing disk', () => {
     expect(openLog(inner, { segmentBytes: 4096 }).recovered.entries.map((entry) => entry.index)).toEqual([1, 2]);
   });
 
-  it('that does not open a segment leaves a writer that closes each file once', () => {
+  it('does not close a file twice after a segment fails to open', () => {
     const disk = new SimulatedDisk();
     const segments = [0, 1].map((sequence) => ({ sequence, firstIndex: 1 }));
     disk.open(`/${formatSegmentName(segments[0]!)}`, 'create').close();
@@ -112,10 +112,10 @@ describe('a failing disk', () => {
   });
 });
 
-describe('a log that goes on from a snapshot', () => {
+describe('WAL recovery from a snapshot', () => {
   const confState = { voters: [1n], learners: [] };
 
-  it('drops what it held after an index that the snapshot has under another term', () => {
+  it('drops the entries after a snapshot whose term conflicts with the log', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk);
     log.saveNow({ entries: entries(1, 20, 2), hardState: { term: 2, vote: 1n, commit: 5 } });
@@ -127,7 +127,7 @@ describe('a log that goes on from a snapshot', () => {
     expect(readLog(disk, DIRECTORY, snapshots).entries).toEqual(entries(11, 12, 3));
   });
 
-  it('keeps what follows the snapshot in the same log', () => {
+  it('keeps the entries after a snapshot that matches the log', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk);
     log.saveNow({ entries: entries(1, 20, 2), hardState: { term: 2, vote: 1n, commit: 15 } });
@@ -137,7 +137,7 @@ describe('a log that goes on from a snapshot', () => {
     expect(read.snapshot).toEqual({ index: 10, term: 2, confState });
   });
 
-  it('is read from an older snapshot when the newer one was never committed or never logged', () => {
+  it('falls back to an older snapshot if the newer one was never committed or logged', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk);
     log.saveNow({ entries: entries(1, 6), hardState: { term: 1, vote: 1n, commit: 5 } });
@@ -152,14 +152,14 @@ describe('a log that goes on from a snapshot', () => {
     expect(read.entries.map((entry) => entry.index)).toEqual([4, 5, 6]);
   });
 
-  it('refuses a log that ends before what it says is committed', () => {
+  it('rejects a log that ends before its commit index', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk);
     log.saveNow({ entries: entries(1, 3), hardState: { term: 1, vote: 1n, commit: 7 } });
     expect(() => readLog(disk, DIRECTORY)).toThrow(/index 7 is committed but the log ends at 3/);
   });
 
-  it('refuses what raft never writes: a gap, a term or commit index that falls, a committed entry replaced', () => {
+  it('rejects an index gap, a decreasing term or commit index, and an overwritten committed entry', () => {
     const bad = [
       [{ entries: entries(5, 5) }, /entry 5 follows entry 3/],
       [{ entries: entries(4, 4, 1) }, /entry 4 of term 1 follows one of term 2/],

@@ -23,7 +23,7 @@ it('passes a small job to the thread, and its outcome back', () => {
   expect(slot.outcome).toEqual(outcome);
 });
 
-it('keeps the thread waiting if a notification comes late', async () => {
+it('keeps the worker thread waiting after a spurious wakeup', async () => {
   const slot = new JobSlot();
   const code = `
     const { parentPort, workerData } = require('node:worker_threads');

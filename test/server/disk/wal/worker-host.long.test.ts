@@ -51,8 +51,8 @@ const close = (wal: WriteAheadLog): Promise<void> => new Promise((resolve) => wa
 /** The next segment is prepared behind the first answer. It is ready when it has its full size. */
 const prepared = (): Promise<void> => expect.poll(() => statSync(join(directory, 'next.tmp')).size).toBe(SEGMENT_BYTES);
 
-describe('the log on its own thread', () => {
-  it('answers in order, over several segments, and leaves a whole log', async () => {
+describe('the WAL on a worker thread', () => {
+  it('acknowledges saves in order across segments, and leaves an intact log', async () => {
     const wal = open(0);
     const answered: number[] = [];
     const saves: Promise<unknown>[] = [];
@@ -69,7 +69,7 @@ describe('the log on its own thread', () => {
     expect(disk.list(directory).every((name) => name.endsWith('.wal'))).toBe(true);
   });
 
-  it('goes back and forth between the threads without a gap', async () => {
+  it('loses no entry when writes switch between the main and worker threads', async () => {
     // Every sync is fast enough, so that a lone writer's saves run on either thread.
     const wal = open(60_000);
     for (let i = 1; i <= 300; i++) await save(wal, { entries: entries(i, i, 1, 2000) });
@@ -81,7 +81,7 @@ describe('the log on its own thread', () => {
     expect(read.entries.map((entry) => entry.index)).toEqual(Array.from({ length: 400 }, (_, i) => i + 1));
   });
 
-  it('takes a save larger than its buffers', async () => {
+  it('accepts a save larger than its buffers', async () => {
     const wal = open(0);
     const data = new Uint8Array(3 << 20).fill(9);
     await save(wal, { entries: [{ type: 0, term: 1, index: 1, data }] });
@@ -93,7 +93,7 @@ describe('the log on its own thread', () => {
     expect(read[1]).toEqual(entries(2, 2)[0]);
   });
 
-  it('takes as long as a modelled disk, and leaves this thread free meanwhile', async () => {
+  it('applies the latency of a disk model without blocking the main thread', async () => {
     const outliers = { share: 0, fromMs: 0, toMs: 0 };
     const latency = { kind: 'lognormal', medianUs: 40_000, sigma: 0, outliers } as const;
     const model = { ...findDiskModel('gp3'), latency, limits: [] };
@@ -111,7 +111,7 @@ describe('the log on its own thread', () => {
     expect(readLog(disk, directory).entries).toHaveLength(40);
   });
 
-  it('reports a failed write once and answers nothing more', async () => {
+  it('reports a failed write and acknowledges no further saves', async () => {
     let answers = 0;
     let wal: WriteAheadLog | undefined;
     const error = await new Promise<Error>((resolve) => {
@@ -129,7 +129,7 @@ describe('the log on its own thread', () => {
     expect(answers).toBe(0);
   });
 
-  it('closes although what it prepared has been removed meanwhile, and says so', async () => {
+  it('reports an error but still closes if the preallocated segment was deleted', async () => {
     const failures: Error[] = [];
     const wal = open(0, (error) => failures.push(error));
     await save(wal, { entries: entries(1, 1) });
@@ -139,7 +139,7 @@ describe('the log on its own thread', () => {
     expect(failures.map(({ message }) => message)).toEqual([expect.stringMatching(/cannot remove .*next\.tmp/)]);
   });
 
-  it('closes where its thread has failed and the word of it is still on its way', async () => {
+  it('closes while an error from the worker thread is still in flight', async () => {
     const failures: string[] = [];
     const host = workerHost({ directory, segmentBytes: SEGMENT_BYTES, inlineLimitMs: 0 });
     host.watch(({ message }) => failures.push(message));
@@ -150,7 +150,7 @@ describe('the log on its own thread', () => {
   });
 });
 
-describe('inline syncs', () => {
+describe('inline syncs on the main thread', () => {
   const job: WriteJob = {
     pieces: [{ segment: { sequence: 0, firstIndex: 0 }, previous: undefined, position: 0, start: 0, end: 300 }],
     sync: true,
@@ -167,14 +167,14 @@ describe('inline syncs', () => {
     return allowed;
   };
 
-  it('take the first jobs, wait until enough fast syncs have been seen, then take all but the probes', () => {
+  it('run at startup, pause until enough syncs were fast, then run for 15 of every 16 jobs', () => {
     const policy = new InlinePolicy(2);
     expect(allowedOf(policy, 15, 0.1)).toBe(15);
     expect(allowedOf(policy, 17, 0.1)).toBe(0);
     expect(allowedOf(policy, 160, 0.1)).toBe(150);
   });
 
-  it('bear a tail, and stop while most syncs are slow', () => {
+  it('tolerate a few slow syncs, but stop while most syncs are slow', () => {
     const policy = new InlinePolicy(2);
     allowedOf(policy, 96, 0.1);
     expect(allowedOf(policy, 16, 2.1)).toBe(15);
@@ -184,7 +184,7 @@ describe('inline syncs', () => {
     expect(allowedOf(policy, 32, 0.1)).toBe(30);
   });
 
-  it('stop at a stall and come back when the disk has long been fast again', () => {
+  it('stop after a stall, and resume after a long run of fast syncs', () => {
     const policy = new InlinePolicy(2);
     allowedOf(policy, 100, 0.1);
     policy.finished(outcome(101));
@@ -192,14 +192,14 @@ describe('inline syncs', () => {
     expect(allowedOf(policy, 32, 0.1)).toBe(30);
   });
 
-  it('stop when others come meanwhile', () => {
+  it('stop when concurrent writes queue up', () => {
     const policy = new InlinePolicy(2);
     allowedOf(policy, 100, 0.1);
     expect(policy.allows({ ...job, wasQueued: true })).toBe(false);
     expect(allowedOf(policy, 200, 0.1)).toBe(0);
   });
 
-  it('never take a large write, a new segment, or one that needs no sync', () => {
+  it('are never used for large writes, segment changes or writes that need no sync', () => {
     const piece = job.pieces[0]!;
     const never: WriteJob[] = [
       { ...job, pieces: [{ ...piece, end: 40_000 }] },

@@ -8,7 +8,7 @@ import { watchedDisk } from '../../../support/disks/watched-disk.ts';
 import { DIRECTORY, entries, METADATA, openLog, SEGMENT_BYTES } from './harness.ts';
 
 describe('the write-ahead log', () => {
-  it('gives back an empty log', () => {
+  it('starts with no entries and an empty hard state', () => {
     const { recovered } = openLog(new SimulatedDisk());
     expect(recovered.metadata).toEqual(METADATA);
     expect(recovered.hardState).toEqual({ term: 0, vote: 0n, commit: 0 });
@@ -16,7 +16,7 @@ describe('the write-ahead log', () => {
     expect(recovered.snapshot).toEqual({ index: 0, term: 0, confState: undefined });
   });
 
-  it('is made whole or not at all, and only where nothing is', () => {
+  it('is recoverable once created, and cannot be created in a non-empty directory', () => {
     const disk = new SimulatedDisk();
     disk.makeDirectory(DIRECTORY);
     const created = createLog(disk, DIRECTORY, METADATA, SEGMENT_BYTES);
@@ -25,7 +25,7 @@ describe('the write-ahead log', () => {
     expect(hasLog(disk, DIRECTORY)).toBe(true);
   });
 
-  it('gives back what was saved, whatever it was', () => {
+  it('reads back arbitrary saved entries and hard states', () => {
     const entryData = fc.uint8Array({ maxLength: 700 });
     const save = fc.record({
       data: fc.array(entryData, { maxLength: 5 }),
@@ -66,7 +66,7 @@ describe('the write-ahead log', () => {
     );
   });
 
-  it('shares one sync among all that is saved while another is under way', () => {
+  it('groups all saves that arrive during a sync into the next sync', () => {
     const disk = new SimulatedDisk();
     const { wal, finishSync } = openLog(disk);
     const answered: [number, number, number][] = [];
@@ -83,7 +83,7 @@ describe('the write-ahead log', () => {
     expect(readLog(disk, DIRECTORY).entries).toHaveLength(100);
   });
 
-  it('writes nothing beyond its records, so that its syncs cost what those of etcd do', () => {
+  it('uses one write and one fdatasync per save, like etcd', () => {
     const calls: DiskCall[] = [];
     const disk = watchedDisk(new SimulatedDisk(), { after: (call) => calls.push(call) });
     const log = openLog(disk);
@@ -93,7 +93,7 @@ describe('the write-ahead log', () => {
     expect(ofSegment.map(({ operation }) => operation)).toEqual(['open', 'write', 'datasync']);
   });
 
-  it('does not sync what needs none', () => {
+  it('skips the sync if mustSync is false', () => {
     const calls: DiskCall[] = [];
     const disk = watchedDisk(new SimulatedDisk(), { after: (call) => calls.push(call) });
     const log = openLog(disk);
@@ -104,7 +104,7 @@ describe('the write-ahead log', () => {
     expect(calls.map((call) => call.operation)).toEqual(['write']);
   });
 
-  it('writes a commit index that was noted with what comes next, in front of a snapshot record, or when it is closed', () => {
+  it('defers writing a commit index until the next save or until it closes', () => {
     const calls: DiskCall[] = [];
     const disk = watchedDisk(new SimulatedDisk(), { after: (call) => calls.push(call) });
     const log = openLog(disk);
@@ -122,7 +122,7 @@ describe('the write-ahead log', () => {
     expect(readLog(disk, DIRECTORY).hardState.commit).toBe(3);
   });
 
-  it('writes before it syncs and answers after, and syncs the directory where a name changes', () => {
+  it('syncs both segments and the directory on rotation before it acknowledges the save', () => {
     const calls: string[] = [];
     const disk = watchedDisk(new SimulatedDisk(), {
       after: ({ operation, path }) => calls.push(`${operation} ${path.slice(path.lastIndexOf('/') + 1)}`),
@@ -152,7 +152,7 @@ describe('the write-ahead log', () => {
     ]);
   });
 
-  it('removes released segments, oldest first, and keeps the last so many', () => {
+  it('removes released segments, oldest first, but keeps at least maxSegments', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk, { maxSegments: 3 });
     for (let i = 1; i <= 40; i++) {
@@ -176,7 +176,7 @@ describe('the write-ahead log', () => {
     );
   });
 
-  it('closes after the last answer and leaves no prepared segment', () => {
+  it('finishes pending saves on close, and removes the preallocated segment', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk);
     const order: string[] = [];
@@ -188,7 +188,7 @@ describe('the write-ahead log', () => {
     expect(disk.list(DIRECTORY)).toEqual(['0000000000000000-0000000000000000.wal']);
   });
 
-  it('fills segments of 64,000,000 bytes', () => {
+  it('starts a new segment after 64,000,000 bytes', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk, { segmentBytes: 64_000_000 });
     const path = `${DIRECTORY}/0000000000000000-0000000000000000.wal`;

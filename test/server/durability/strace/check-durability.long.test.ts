@@ -33,7 +33,7 @@ const check = (lines: readonly string[], markers = ['mark-1']) =>
 const FIRST = read(Buffer.concat([PREFACE, request(1, 'mark-1')]));
 
 describe('the durability checker', () => {
-  it('accepts an answer after a sync that began after the record was written', () => {
+  it('accepts a response after a sync that began after the record was written', () => {
     expect(check([FIRST, append('mark-1'), sync(), write(answer(1))])).toEqual({ answered: 1, violations: [] });
   });
 
@@ -43,22 +43,22 @@ describe('the durability checker', () => {
     expect(check([...lines, both], ['mark-1', 'mark-2'])).toEqual({ answered: 2, violations: [] });
   });
 
-  it('reports an answer without a sync', () => {
+  it('reports a response sent before the sync', () => {
     const { violations } = check([FIRST, append('mark-1'), write(answer(1)), sync()]);
     expect(violations).toEqual(['mark-1: written at line 1, answered at line 2, no sync between']);
   });
 
-  it('reports an answer whose sync failed', () => {
+  it('reports a response sent after a failed sync', () => {
     const failed = sync('-1 EIO (Input/output error)');
     expect(check([FIRST, append('mark-1'), failed, write(answer(1))]).violations).toHaveLength(1);
   });
 
-  it('reports an answer whose sync was of another file', () => {
+  it('reports a response sent after syncing the wrong file', () => {
     const other = `1 fdatasync(8</data/member/db/data.mdb>) = 0`;
     expect(check([FIRST, append('mark-1'), other, write(answer(1))]).violations).toHaveLength(1);
   });
 
-  it('reports an answer without a record', () => {
+  it('reports a response without a WAL record', () => {
     expect(check([FIRST, sync(), write(answer(1))]).violations).toHaveLength(1);
   });
 
@@ -69,13 +69,13 @@ describe('the durability checker', () => {
     expect(check([FIRST, append('mark-1'), begun, resumed, write(answer(1))]).violations).toEqual([]);
   });
 
-  it('reports an answer that left while the sync was under way', () => {
+  it('reports a response sent while the sync was in progress', () => {
     const begun = `2 fdatasync(9<${SEGMENT}> <unfinished ...>`;
     const resumed = `2 <... fdatasync resumed>) = 0`;
     expect(check([FIRST, append('mark-1'), begun, write(answer(1)), resumed]).violations).toHaveLength(1);
   });
 
-  it('goes by the call that carries the first byte of an answer, wherever calls cut it', () => {
+  it('treats a response split across writes as sent at its first byte', () => {
     const bytes = answer(1);
     const cut = [write(bytes.subarray(0, 4)), sync(), write(bytes.subarray(4))];
     expect(check([FIRST, append('mark-1'), ...cut]).violations).toHaveLength(1);
@@ -91,7 +91,7 @@ describe('the durability checker', () => {
     expect(check([FIRST, append('mark-1')])).toEqual({ answered: 0, violations: [] });
   });
 
-  it('refuses to judge bytes that the tracer has cut', () => {
+  it('throws if strace truncated the socket data', () => {
     const cut = `1 write(20<socket:[77]>, "${hex('abc')}"..., 900) = 900`;
     expect(() => check([FIRST, append('mark-1'), sync(), cut])).toThrow(/cut by the tracer/);
   });

@@ -24,7 +24,7 @@ beforeEach(() => void (bench = new Workbench()));
 afterEach(() => bench.close());
 
 describeWithPeers(['strace'], 'a member under strace', () => {
-  it('answers no write before its record is synced, and the check can fail', async () => {
+  it('acknowledges no write before its WAL record is synced', async () => {
     const path = join(bench.root, 'trace');
     // -D: the member, not the tracer, is our child and gets our signals.
     const wrapper = ['strace', '-D', '-f', '-y', '-xx', '-s', '65536', '-e', `trace=${CALLS}`, '-o', path];

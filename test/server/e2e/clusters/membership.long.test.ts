@@ -111,7 +111,7 @@ describeWithPeers(['etcdctl'], 'a cluster that is changed with etcdctl', () => {
     expect(new Set(await hashesOf(members.map(({ endpoint }) => endpoint))).size).toBe(1);
   });
 
-  it('refuses changes that could lose the quorum, with the text of etcd', async () => {
+  it("rejects changes that could lose quorum, with etcd's error messages", async () => {
     const members = await bench.cluster(3);
     const leader = await leaderOf(members);
     const [down, up] = members.filter((member) => member !== leader) as [BenchMember, BenchMember];

@@ -21,8 +21,8 @@ afterEach(async () => {
 
 const ALL = [0, 1, 2];
 
-describeWithPeers(['etcdctl'], 'a cluster whose network is cut', () => {
-  it.skipIf(!canMakeNamespaces())('answers on the side of the majority only, and is one again afterwards', async () => {
+describeWithPeers(['etcdctl'], 'a partitioned cluster', () => {
+  it.skipIf(!canMakeNamespaces())('makes progress only on the majority side, and converges after healing', async () => {
     await startAll();
     expect((await ctl(0, 'put', 'key', 'before')).stdout).toBe('OK\n');
     const leader = await until('one leads', async () => {

@@ -26,7 +26,7 @@ function put(key: string, value = ''): void {
 }
 
 describe('creating a watch', () => {
-  it('assigns ids from 0 on, past those in use', () => {
+  it('assigns IDs from 0, skips IDs in use, and rejects a duplicate', () => {
     const stream = hub.openStream(sink);
     for (const watchId of [0n, 1n, 0n, 7n, 0n, 7n]) stream.create(watchCreateRequest({ key: 'a', watchId }));
     expect(sink.taken.map(({ watchId }) => watchId)).toEqual([0n, 1n, 2n, 7n, 3n, -1n]);
@@ -39,7 +39,7 @@ describe('creating a watch', () => {
     expect(sink.taken[0]).toMatchObject({ created: true, canceled: false, revision: 1 });
   });
 
-  it('refuses ranges that hold nothing and negative revisions', () => {
+  it('rejects empty ranges and negative revisions', () => {
     const stream = hub.openStream(sink);
     stream.create(watchCreateRequest({ key: 'b', rangeEnd: 'b' }));
     stream.create(watchCreateRequest({ key: 'b', rangeEnd: 'a' }));
@@ -52,7 +52,7 @@ describe('creating a watch', () => {
     expect(hub.watcherCount).toBe(0);
   });
 
-  it('takes an empty key for the lowest one', () => {
+  it('treats an empty key as the lowest key', () => {
     const stream = hub.openStream(sink);
     stream.create(watchCreateRequest({ rangeEnd: '\0' }));
     stream.create(watchCreateRequest({}));
@@ -65,7 +65,7 @@ describe('creating a watch', () => {
     ]);
   });
 
-  it('waits in silence for a revision to come', () => {
+  it('sends no events or progress until a future start revision is reached', () => {
     const stream = hub.openStream(sink);
     stream.create(watchCreateRequest({ key: 'a', startRevision: 4 }));
     put('a');
@@ -78,7 +78,7 @@ describe('creating a watch', () => {
 });
 
 describe('ending a watch', () => {
-  it('is answered for a known id only', () => {
+  it('acknowledges a cancel request only for an existing watch ID', () => {
     const stream = hub.openStream(sink);
     stream.create(watchCreateRequest({ key: 'a' }));
     sink.drain();
@@ -91,7 +91,7 @@ describe('ending a watch', () => {
     ]);
   });
 
-  it('comes by itself when its revision has been compacted, after the creation', () => {
+  it('creates and then cancels a watch whose start revision is compacted', () => {
     for (let i = 0; i < 5; i++) put('a');
     apply({ compaction: { revision: 4, physical: false } });
     const stream = hub.openStream(sink);
@@ -109,7 +109,7 @@ describe('ending a watch', () => {
     expect([hub.watcherCount, hub.needsPump]).toEqual([1, false]);
   });
 
-  it('leaves the id of a compacted watch taken until the client cancels it, too', () => {
+  it('reserves the ID of a compacted watch until the client cancels it', () => {
     for (let i = 0; i < 5; i++) put('a');
     apply({ compaction: { revision: 4, physical: false } });
     const stream = hub.openStream(sink);
@@ -128,8 +128,8 @@ describe('ending a watch', () => {
   });
 });
 
-describe('deliveries', () => {
-  it('come one a revision, with the values before where they are wanted', () => {
+describe('event delivery', () => {
+  it('sends one response per revision, with previous values if requested', () => {
     const stream = hub.openStream(sink);
     stream.create(watchCreateRequest({ key: 'a', rangeEnd: 'z', prevKv: true }));
     stream.create(watchCreateRequest({ key: 'a', filters: [0] }));
@@ -158,7 +158,7 @@ describe('deliveries', () => {
     expect(seen.filter(({ watchId }) => watchId === 1n).map(({ revision }) => revision)).toEqual([4]);
   });
 
-  it('are split by events where the watcher allows it', () => {
+  it('fragments a large response between events if the watcher allows it', () => {
     hub = new WatchHub(store, { ...DEFAULT_WATCH_HUB_OPTIONS, fragmentBytes: 400 });
     for (let i = 0; i < 5; i++) put(`k${i}`, 'x'.repeat(100));
     put('large', 'x'.repeat(1000));
@@ -179,7 +179,7 @@ describe('deliveries', () => {
     expect(parts!.flatMap(({ events }) => events)).toEqual(whole![0]!.events);
   });
 
-  it('wait for a slow stream without delaying another', () => {
+  it('lets a slow stream catch up without delaying other streams', () => {
     const slow = new TestSink();
     slow.room = 1;
     for (const target of [slow, sink]) hub.openStream(target).create(watchCreateRequest({ key: 'a' }));
@@ -197,7 +197,7 @@ describe('deliveries', () => {
     ]);
   });
 
-  it('serve watchers at other places in turn', () => {
+  it('alternates between unsynced watchers at different revisions', () => {
     for (let i = 0; i < 100; i++) put('a');
     const stream = hub.openStream(sink);
     stream.create(watchCreateRequest({ key: 'a', startRevision: 2 }));
@@ -212,8 +212,8 @@ describe('deliveries', () => {
   });
 });
 
-describe('progress', () => {
-  it('is told on request only when every watcher of the stream is up to date', () => {
+describe('progress notifications', () => {
+  it('are sent on request only when every watcher of the stream is synced', () => {
     for (let i = 0; i < 3; i++) put('a');
     const stream = hub.openStream(sink);
     stream.requestProgress();
@@ -228,7 +228,7 @@ describe('progress', () => {
     expect(sink.drain()).toMatchObject([{ watchId: -1n, revision: 4, events: [], created: false, canceled: false }]);
   });
 
-  it('is told by the clock to watchers that asked for it and heard nothing', () => {
+  it('are sent periodically to idle watchers with progress_notify', () => {
     const stream = hub.openStream(sink);
     stream.create(watchCreateRequest({ key: 'a', progressNotify: true }));
     stream.create(watchCreateRequest({ key: 'b' }));
@@ -243,7 +243,7 @@ describe('progress', () => {
   });
 });
 
-it('reads for everyone again after the store was replaced', () => {
+it('resyncs all watchers after the store is replaced', () => {
   const stream = hub.openStream(sink);
   put('a');
   stream.create(watchCreateRequest({ key: 'a' }));
@@ -262,7 +262,7 @@ it('reads for everyone again after the store was replaced', () => {
   expect(hub.slowWatcherCount).toBe(0);
 });
 
-it('serves only some of the watchers of a key at once, and the others by pumping, each exactly once', () => {
+it('notifies a limited number of watchers immediately and the rest later, each exactly once', () => {
   hub = new WatchHub(store, { ...DEFAULT_WATCH_HUB_OPTIONS, watchersPerNotify: 2, watchersPerPump: 2 });
   const stream = hub.openStream(sink);
   for (let i = 0; i < 7; i++) stream.create(watchCreateRequest({ key: 'a' }));

@@ -3,6 +3,6 @@ import { it } from 'vitest';
 import { SOURCE } from '../subject.ts';
 import { watchProperty } from './watch-program.ts';
 
-it('WatchHub tells every watcher all it wants, in order, once, whatever the others do', () => {
+it('WatchHub delivers all matching events to every watcher, in order and exactly once', () => {
   fc.assert(watchProperty(SOURCE), { numRuns: 250 });
 });
