@@ -1,7 +1,7 @@
 /**
- * The program that the harness starts for each member. It runs the file that `deploy/build/bundle.mjs` makes of the server, with the bytecode
- * of an earlier start. `deploy/build/bundle.mjs` also turns this file into a CommonJS file, because Node.js loads those faster than modules.
- * Together this saves a fifth of a member's start.
+ * The entry point that the harness starts for each member. It runs the server bundle from `deploy/build/bundle.mjs`,
+ * with V8 bytecode cached by an earlier run. That script also converts this file to CommonJS, which Node.js loads
+ * faster than ES modules. Together, these cut a member's startup time by 20%.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Script } from 'node:vm';
 import type * as Server from './serve.ts';
 
-/** In dist/bundle/server, where this file runs. */
+/** These paths are relative to dist/bundle/server, where this file runs. */
 const SERVER = new URL('serve.cjs', import.meta.url);
 const COMPILED = new URL('../../', import.meta.url);
 const CHECKSUM_BYTES = 20;
@@ -19,7 +19,7 @@ void loadServer()
   .then(({ main }) => main())
   .then((code) => (process.exitCode = code));
 
-/** Loads the compiled files if they are newer, for example during `npm run dev`. */
+/** Loads the server bundle, or the tsc output if that is newer, for example during `npm run dev`. */
 async function loadServer(): Promise<typeof Server> {
   const compiledMs = ['common', 'server'].map((part) => changedMs(new URL(`${part}.tsbuildinfo`, COMPILED)));
   if (changedMs(SERVER) > Math.max(...compiledMs)) return runScript(SERVER) as typeof Server;
@@ -47,7 +47,10 @@ function runScript(url: URL): unknown {
   return exports;
 }
 
-/** Undefined if there is none, if it is damaged, or if it belongs to other code. V8 would run it, and crash or worse. */
+/**
+ * Returns the cached bytecode, or undefined if it is missing, corrupt or stale. V8 would run bad bytecode, and crash or
+ * misbehave.
+ */
 function readBytecode(file: string, code: string): Buffer | undefined {
   if (!existsSync(file)) return undefined;
   const stored = readFileSync(file);

@@ -1,6 +1,6 @@
 /**
  * `etcdmark serve` runs one member in place of the etcd binary, with the same flags, exit codes, signals and log lines.
- * `startMember` starts the member. This file does what belongs to the process.
+ * `startMember` starts the member. This file handles the process itself: arguments, signals and exit.
  */
 import { spawn } from 'node:child_process';
 import { createWriteStream, readFileSync } from 'node:fs';
@@ -50,7 +50,7 @@ export async function main(): Promise<number> {
   }
 }
 
-/** Runs a member until the signal. Returns the exit code. */
+/** Runs a member until a shutdown signal arrives. Returns the exit code. */
 export async function serve(argv: readonly string[], context: CliContext, ownVersion: string): Promise<number> {
   if (argv.some((argument) => /^--?(help|h)$/.test(argument))) {
     context.stdout.write(serveHelp());
@@ -102,7 +102,7 @@ export async function serve(argv: readonly string[], context: CliContext, ownVer
     log.fatal('failed to start etcd', { error: errorMessage(error) });
     throw error;
   }
-  // Without a listener, this signal would end the process.
+  // Without a listener, SIGHUP would terminate the process.
   const reload = (): void => log.info('certificates are read again whenever their files change');
   process.on('SIGHUP', reload);
   void member.ready.then(() => notifySystemd(context.env, log));
@@ -119,7 +119,7 @@ export async function serve(argv: readonly string[], context: CliContext, ownVer
       throw fatalError(error, log);
     }
     log.info('closing etcd server', { name: config.name, 'data-dir': config.dataDir });
-    // All other members tell a removed member that it was removed. This is not an error.
+    // Ignore further MemberRemovedErrors during shutdown: every peer reports the removal.
     const failedStopping = new Promise<Error>((resolve) => {
       fail = (late) => void (late instanceof MemberRemovedError || resolve(late));
     });
@@ -145,7 +145,7 @@ function fatalError(error: Error, log: Logger): OperationError {
   return new OperationError(text + advice);
 }
 
-/** Limits the time between the signal and the exit. This includes a signal during the start. */
+/** Limits the time from a shutdown signal to the exit, even if the signal arrives during startup. */
 function limitStop(signal: AbortSignal, options: Pick<GraceOptions, 'graceMs' | 'log' | 'currentStep'>): void {
   const begin = (): void =>
     void exitAfterGrace({
@@ -158,7 +158,7 @@ function limitStop(signal: AbortSignal, options: Pick<GraceOptions, 'graceMs' | 
   else signal.addEventListener('abort', begin, { once: true });
 }
 
-/** Imported only if needed, because the reader of models is larger than the rest of the server. */
+/** Imports the disk model parser lazily, because it is larger than the rest of the server. */
 async function loadDiskModel(name: string, neighbour: string | undefined): Promise<DiskModel> {
   const { readDiskModel } = await import('../common/disk-models/model-file.ts');
   const { withNeighbour } = await import('../common/disk-models/neighbours.ts');
@@ -179,7 +179,7 @@ function readConfigFile(path: string): unknown {
     throw new OperationError(`--config-file: ${errorMessage(error)}`);
   }
   try {
-    // Imported only if needed, because the parser is a third of the code that a start loads.
+    // Load the YAML parser lazily, because it would be a third of the code loaded at startup.
     const { parse } = createRequire(import.meta.url)('yaml') as typeof Yaml;
     return parse(text) as unknown;
   } catch (error) {
@@ -203,7 +203,9 @@ function openLogger(config: MemberConfig, context: CliContext): Logger {
   });
 }
 
-/** Tells systemd that a `Type=notify` unit is ready. Node cannot send to its datagram socket, so a tool of systemd does. */
+/**
+ * Tells systemd that a `Type=notify` unit is ready. Uses `systemd-notify`, because Node has no Unix datagram sockets.
+ */
 function notifySystemd(env: CliContext['env'], log: Logger): void {
   if ((env['NOTIFY_SOCKET'] ?? '') === '') return;
   const child = spawn('systemd-notify', ['--ready', `--pid=${process.pid}`], { stdio: 'ignore' });

@@ -62,8 +62,8 @@ function propose(
 }
 
 /**
- * The log must not hold passwords. Only root may cause the work of hashing one. etcd finds out later who asks, so there anybody
- * can keep the processors busy.
+ * Hashes a password, so that the log never holds it in plaintext. Hashing is expensive, so the caller must be root.
+ * etcd checks the caller only after hashing, which lets anyone keep its CPUs busy.
  */
 function hashPassword(member: Member, call: UnaryCall, password: string, next: (hash: string) => void): void {
   const { secrets } = member.parts;
@@ -77,7 +77,7 @@ function hashPassword(member: Member, call: UnaryCall, password: string, next: (
   member.linearize(answering(call, hash));
 }
 
-/** bcrypt ignores the rest. Source: golang.org/x/crypto/bcrypt. */
+/** bcrypt ignores any bytes beyond this length. Source: golang.org/x/crypto/bcrypt. */
 const MAX_PASSWORD_BYTES = 72;
 
 function login(member: Member, call: UnaryCall, { name, password }: Message<'AuthenticateRequest'>): void {
@@ -124,7 +124,7 @@ function login(member: Member, call: UnaryCall, { name, password }: Message<'Aut
 
 const MAX_LOGGED_NAME = 100;
 
-/** Continues unless there is an error. Errors end the call. */
+/** Returns a callback that runs `next`. If the callback receives an error or `next` throws, the call fails. */
 function answering(call: UnaryCall, next: () => void): (error: Error | undefined) => void {
   return (error) => {
     try {

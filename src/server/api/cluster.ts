@@ -46,7 +46,7 @@ export function registerCluster(server: GrpcServer, member: Member, leaderReques
     const added: ClusterMember = { id, name: '', peerUrls, clientUrls: [], isLearner: request.isLearner };
     if (settings.strictReconfigCheck) {
       if (!request.isLearner) membership.checkStarted('add');
-      // This applies to learners too, because they are promoted later.
+      // Connectivity is also checked when adding a learner, because it will be promoted later.
       checkConnected(member);
     }
     membership.checkAdd(added, settings.maxLearners);
@@ -125,7 +125,7 @@ function change(
   });
 }
 
-/** Proposes a change until raft takes it, because it takes only one at a time. Waits until the change is applied. */
+/** Proposes a membership change and waits until it is applied. Retries, because raft accepts only one at a time. */
 function propose(member: Member, type: ConfChangeType, id: MemberId, context: string, done: ConfChangeWaiter): void {
   const { clock, settings } = member.parts;
   let isDone = false;

@@ -1,8 +1,8 @@
 /**
- * Lets the lock and election services use the store like a client does. There is one for each call.
+ * An in-process client through which the lock and election services use the store. Each call has its own instance.
  *
- * Each method calls `next` with its answer in a later turn of the event loop. The first error ends the call. After that, and
- * after `close`, no callback is called any more.
+ * Each method passes its result to `next` in a later turn of the event loop. The first error ends the call. No callback
+ * runs after an error or after `close`.
  */
 import { prefixEnd, type ByteString } from '../../common/base/bytes.ts';
 import {
@@ -39,10 +39,10 @@ export interface ClientServices {
   readonly alarms: AlarmRaiser;
 }
 
-/** The lease of callers that have none. Source: etcd client/v3/concurrency/session.go. */
+/** TTL of the lease that is created for a caller without one. Source: etcd client/v3/concurrency/session.go. */
 const OWN_LEASE_TTL_S = 60;
 
-/** For reads of many keys. These pieces take about 2 ms. */
+/** Pieces of a large range to read per turn of the event loop. Together they take about 2 ms. */
 const PIECES_PER_TURN = 4;
 
 type Next<Response> = (response: Response, revision: number) => void;
@@ -51,7 +51,7 @@ export interface WatchHandlers {
   readonly onEvents: (events: readonly Event[], revision: number) => void;
   /** The watch has ended, because its start revision was compacted. */
   readonly onCompacted: () => void;
-  /** If true, events wait until the function that `watch` has returned is called. */
+  /** Backpressure: if this returns true, delivery pauses until the function returned by `watch` is called. */
   readonly isFull?: () => boolean;
 }
 
@@ -205,7 +205,7 @@ export class EmbeddedClient {
     let isOpen = true;
     const take = ({ events, revision, canceled }: WatchDelivery): void => {
       if (events.length === 0 && !canceled) return;
-      // In a later turn, because the callback may end this watch while the store is still delivering events.
+      // Defer the callback, because it may end this watch while the store is still delivering events.
       member.parts.clock.soon(() => {
         if (!isOpen) return;
         const decoded = events.map((event) => codecs.Event.decode(event));

@@ -114,7 +114,7 @@ export function registerKv(server: GrpcServer, { member, compaction, alarms }: K
       member.propose('txn', call.request, waiter, member.access.callerOf(call));
       return;
     }
-    // The transaction may be read in later turns, but the bytes of the request are only valid in this one.
+    // Copy the values: the transaction may run in a later event loop turn, when the request buffer is no longer valid.
     for (const compare of request.compare) compare.value &&= Buffer.from(compare.value);
     const read = (): void => {
       const { access, auth, store } = member;
@@ -130,7 +130,7 @@ export function registerKv(server: GrpcServer, { member, compaction, alarms }: K
     const reply = (): void => respond(call, member, 'CompactionResponse', member.store.currentRevision, {});
     member.propose('compaction', call.request, {
       applied: ({ error }) => {
-        // As in etcd, a physical compaction of a compacted revision waits for the running one.
+        // As in etcd, a physical compaction of an already compacted revision waits for the compaction in progress.
         const finish = (): void => (error === undefined ? reply() : call.fail(error.code, error.message));
         const mustWait = request.physical && (error === undefined || error.name === 'compacted');
         if (mustWait) compaction.whenFinished(finish);
@@ -141,7 +141,7 @@ export function registerKv(server: GrpcServer, { member, compaction, alarms }: K
   });
 }
 
-/** A class and no closures, because Put is the most frequent write. */
+/** Responds to a Put once it is applied. A class avoids allocating closures for the most frequent write. */
 class PutWaiter implements ProposalWaiter<Applied> {
   readonly #call: UnaryCall;
   readonly #member: Member;

@@ -25,7 +25,10 @@ export class LeaderMonitor {
     this.#hasLeader = hasLeader;
   }
 
-  /** Calls `onNoLeader` once if the client has asked for it. The returned function removes the callback. */
+  /**
+   * Calls `onNoLeader` once when the leader is lost, if the call has `hasleader: true`. Returns an unsubscribe
+   * function.
+   */
   add(call: Call, onNoLeader: () => void): () => void {
     if (call.metadata.get('hasleader') !== 'true') return () => undefined;
     this.#callbacks.add(onNoLeader);

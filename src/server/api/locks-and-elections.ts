@@ -113,7 +113,7 @@ function registerElection(server: GrpcServer, services: ClientServices): void {
   });
 }
 
-/** etcd creates a lease for these calls too if the request has none. */
+/** Runs `next` with the leader key of a Proclaim or Resign request. As in etcd, creates a lease if the key has none. */
 function withLease(
   client: EmbeddedClient,
   leader: Message<'LeaderKey'> | undefined,
@@ -142,7 +142,7 @@ function resign(client: EmbeddedClient, { key, rev }: LeaderKey, next: (revision
   client.txn({ compare: [wasCreatedAt(key, rev)], success }, (_response, revision) => next(revision));
 }
 
-/** The client gets no more answers while it has this much unread. */
+/** An Observe stream pauses while this many bytes are buffered for its client. */
 const FULL_BYTES = 1024 * 1024;
 
 /** Streams the leader and the values that it proclaims. Values may be skipped, but never the last one. */
@@ -169,7 +169,7 @@ function observe(call: StreamCall, services: ClientServices, monitor: LeaderMoni
       }
     });
 
-  /** There is no leader, so the next key leads. */
+  /** Waits for the first candidate key in an election without a leader. That key becomes the leader. */
   const waitForFirst = (prefix: ByteString, startRevision: number): void => {
     const onEvents = (events: readonly Event[]): void => {
       const first = events.find(({ type }) => type === EventType.PUT)?.kv;

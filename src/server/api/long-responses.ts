@@ -27,7 +27,7 @@ const STALL_CHECK_MS = 2000;
 
 export interface LongResponse {
   readonly call: PacedCall;
-  /** The store that it reads. A snapshot from the leader replaces the store of the member. */
+  /** The store that the response reads from. A snapshot from the leader replaces the member's store. */
   readonly store: Store;
   readonly share: BudgetShare;
   /** The length of the message so far. */
@@ -40,7 +40,7 @@ export interface LongResponse {
   listRanges(): RangeRequest[];
   /** The whole message has been passed to the call. */
   onSent(): void;
-  /** Discards everything. */
+  /** Stops reading and discards the encoded bytes. */
   stop(): void;
   /** Starts again with the current store of the member. */
   restart(): void;
@@ -58,7 +58,7 @@ export class LongResponses {
   readonly #member: Member;
   /** The current job of each call. A stream has no job between two messages. */
   readonly #jobs = new WeakMap<PacedCall, Job | undefined>();
-  /** The jobs that do not wait for their clients. Each gets some time, in this order. */
+  /** The jobs that are not blocked on their clients, in round-robin order. */
   #runnable: Job[] = [];
   #isScheduled = false;
 

@@ -188,7 +188,7 @@ export function registerMaintenance(server: GrpcServer, member: Member, monitor:
   });
 }
 
-/** The patch version may be missing. */
+/** A semantic version with an optional patch number. */
 const VERSION_FORMAT = /^\d+\.\d+(\.\d+([-+].*)?)?$/;
 
 /** The only version that a cluster can be downgraded to. */
@@ -200,7 +200,7 @@ function versionBelow(version: string): string {
 /** Each backup has a thread and keeps old pages of the database alive. Assumed: more than one backup at a time is a mistake or an attack. */
 const MAX_BACKUPS = 4;
 
-/** As in etcd. Clients may rely on small messages. */
+/** Bytes per Snapshot response, as in etcd. Clients may rely on small messages. */
 const BACKUP_MESSAGE_BYTES = 32 * 1024;
 
 /** Sends the blocks as fast as the client reads them. */

@@ -1,6 +1,7 @@
 /**
- * Sends a message with gaps at the pace of its client. gRPC needs a message's length first, so the KeyValues in the gaps have been
- * measured already. They are read again here, at the same revision, whenever the client has taken all earlier bytes.
+ * Sends a partly buffered message as fast as its client reads it. The unbuffered KeyValues, called gaps, have already
+ * been measured, because gRPC needs a message's length first. They are read again here, at the same revision, whenever
+ * the client has consumed all earlier bytes.
  */
 import { apiError, type RangeRequest } from '../../common/api/index.ts';
 import { assert } from '../../common/base/errors.ts';
@@ -18,11 +19,11 @@ export class PacedMessage {
   #rest: (Uint8Array | number)[] = [];
   /** Encoded KeyValues that the replay has returned, and that are not used yet. */
   #replayed: Uint8Array[] = [];
-  /** The bytes of KeyValues that have been sent, and how many of them the replay has yet to pass. */
+  /** The KeyValue bytes sent so far, and how many of them must still be skipped when the ranges are read again. */
   #sentKvBytes: number;
   #skipBytes: number;
 
-  /** Create it in the turn in which the ranges were measured, so that no compaction starts in between. */
+  /** Must run in the event loop turn in which the ranges were measured, so that no compaction starts in between. */
   constructor(call: PacedCall, store: Store, ranges: readonly RangeRequest[], bufferedKvBytes: number) {
     this.#call = call;
     this.#ranges = ranges;
@@ -89,7 +90,7 @@ export class PacedMessage {
     return bytes.subarray(0, maxBytes);
   }
 
-  /** Continues in the store of a snapshot from the leader, which has the same history unless it is compacted. */
+  /** Switches to the store restored from a leader's snapshot. Throws if the revision being read is compacted there. */
   #moveTo(store: Store): void {
     this.#replay.close();
     this.#store = store;

@@ -125,7 +125,10 @@ export class RangeStream {
     }
   }
 
-  /** Records a read in the metrics of ranges. As in etcd, each chunk is one, and so is counting the keys beyond the limit. */
+  /**
+   * Records a read in the range metrics. As in etcd, each chunk counts as one range, and so does counting the keys
+   * beyond the limit.
+   */
   *#asRange<T>(reading: Generator<void, T, void>): Generator<void, T, void> {
     const { clock, metrics } = this.#member.parts;
     const startedMs = clock.nowMs();
@@ -140,7 +143,7 @@ export class RangeStream {
     }
   }
 
-  /** Only the last chunk has a header and an end. */
+  /** Only the last chunk has the `header`, `more` and `count` fields. */
   #encodeChunk(body: BlockWriter, gapBytes: number, end: RangeEnd | undefined): MessagePart[] {
     const kvs = [...body.take(), ...gapParts(gapBytes)];
     const kvBytes = body.bytes + gapBytes;

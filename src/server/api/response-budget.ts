@@ -21,7 +21,9 @@ export class ResponseBudget {
     return this.encodingBytes + this.#queued.bytes >= MAX_BUFFERED_BYTES;
   }
 
-  /** A response of one frame is always buffered, because pacing would hold as much. */
+  /**
+   * Whether a response may be buffered. One that fits in a frame always may, because pacing would use as much memory.
+   */
   allows(responseBytes: number): boolean {
     return responseBytes <= DEFAULT_MAX_FRAME_BYTES || !this.isSpent;
   }

@@ -43,7 +43,7 @@ export function serveUnary<Q extends MessageName>(
       return;
     }
     call.keepRequest();
-    // After an error the token is checked anyway, and then refused.
+    // If the linearizable read fails, the token is still checked, and is then rejected.
     member.linearize(() => answer(call));
   });
 }

@@ -18,9 +18,9 @@ import { PendingEvents } from '../metrics/member-metrics.ts';
 import { MonitoredStream, type LeaderMonitor } from './leader-monitor.ts';
 import { awaitLogin, checkCall, failCall } from './serving.ts';
 
-/** Watches get no more events while the client has this much unread. Other clients are not affected. */
+/** A watch stream gets no more events while this many bytes are buffered for it. Other clients are not affected. */
 const FULL_BYTES = 4 * 1024 * 1024;
-/** The same limit while the clients of this member have too much unread together. */
+/** Replaces FULL_BYTES while the total buffered for all clients exceeds the server's limit. */
 const FAIR_BYTES = 128 * 1024;
 
 export function registerWatch(server: GrpcServer, member: Member, driver: WatchDriver, monitor: LeaderMonitor): void {
@@ -106,9 +106,12 @@ function serveStream(
   });
 }
 
-/** Why the user may not watch these keys, in etcd's words. As in etcd, a watch goes on if the permission is revoked later. */
+/**
+ * etcd's error text if the user may not watch these keys. As in etcd, a watch continues if the permission is revoked
+ * later.
+ */
 function refusalOf(member: Member, call: StreamCall, create: WatchCreateRequest): string | undefined {
-  // Another reason then comes first.
+  // The error for a negative start revision takes precedence over a permission error.
   if (create.startRevision < 0) return undefined;
   try {
     member.access.checkRead(call, create.key === '' ? '\0' : create.key, create.rangeEnd);
@@ -119,9 +122,9 @@ function refusalOf(member: Member, call: StreamCall, create: WatchCreateRequest)
   }
 }
 
-/** The creation of a watch is one unit of work, about 10 µs. */
+/** Work budget per turn of the event loop. Creating a watch costs one unit, about 10 µs. */
 const UNITS_PER_TURN = 256;
-/** A request for progress looks at every watch of the stream. */
+/** A progress request visits every watch of the stream. Visiting this many costs one unit of work. */
 const WATCHES_PER_UNIT = 500;
 
 /**
@@ -130,7 +133,7 @@ const WATCHES_PER_UNIT = 500;
  */
 export class WatchPacer {
   readonly #clock: Pick<Clock, 'afterOthers'>;
-  /** In the order of their turns. */
+  /** The paused streams, in the order in which they will resume. */
   readonly #paused = new Set<Pick<StreamCall, 'resume'>>();
   #units = 0;
   #isTurnScheduled = false;
@@ -139,7 +142,7 @@ export class WatchPacer {
     this.#clock = clock;
   }
 
-  /** Counts work for a stream, and pauses the stream if there was enough work in this turn. */
+  /** Charges a stream's work to the budget of this event loop turn, and pauses the stream if the budget is used up. */
   count(call: Pick<StreamCall, 'pause' | 'resume'>, units: number): void {
     this.#units += units;
     this.#scheduleTurn();

@@ -18,18 +18,18 @@ export interface AuthSettings {
   readonly tokenTtlMs: number;
   /** Undefined for simple tokens. */
   readonly jwt: JwtTokens | undefined;
-  /** Clients without a token are the user that their certificate names. */
+  /** Whether a client without a token is authenticated by the common name in its certificate. */
   readonly trustsCommonNames: boolean;
 }
 
-/** What the checks need of the member. */
+/** The member state that the permission checks read. */
 export interface AccessedMember {
-  /** A snapshot from the leader replaces it. */
+  /** The current auth store. Replaced when a snapshot from the leader is installed. */
   readonly auth: AuthStore;
   readonly appliedIndex: number;
 }
 
-/** The JSON gateway sets it. A certificate then belongs to the gateway, not to the user. */
+/** Marks calls from the JSON gateway. On these calls, a certificate identifies the gateway, not the user. */
 export const GATEWAY_HEADER = 'grpcgateway-accept';
 
 export class Access {
@@ -45,7 +45,7 @@ export class Access {
     this.#clock = clock;
   }
 
-  /** Throws invalidAuthToken. */
+  /** Identifies the user who makes a call. Throws invalidAuthToken for an invalid or expired token. */
   callerOf(call: Pick<Call, 'metadata' | 'peer'>): Caller {
     const { auth } = this.#member;
     if (!auth.isEnabled) return ANONYMOUS;
@@ -62,7 +62,7 @@ export class Access {
     return { username, revision: auth.revision };
   }
 
-  /** The token of the user's last login, if it was just now. */
+  /** The token from the user's last login, if it is recent enough to reuse. */
   recentTokenOf(username: string): string | undefined {
     return this.#tokens.recentOf(username, this.#clock.nowMs());
   }
@@ -79,8 +79,8 @@ export class Access {
   }
 
   /**
-   * Whether this member has not applied the login that the token comes from, because another member answered it. The text after
-   * the point is the index of its log entry.
+   * Whether this member has yet to apply the login that issued the call's token, which can happen if another member
+   * served the login. The token's suffix after the dot is the index of that log entry.
    */
   isBehind(call: Pick<Call, 'metadata'>): boolean {
     if (!this.#member.auth.isEnabled || this.#settings.jwt !== undefined) return false;

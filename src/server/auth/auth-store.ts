@@ -15,13 +15,13 @@ type User = Message<'User'>;
 type Role = Message<'Role'>;
 type Permission = Message<'Permission'>;
 
-/** The user who may do everything, and the role that allows it. */
+/** The name of both the superuser and its role. */
 export const ROOT = 'root';
 
-/** For what the member does by itself. The role counts at any revision. */
+/** The caller for the member's internal requests. The root role check ignores the auth revision. */
 export const AS_ROOT: Caller = { username: ROOT, revision: 1 };
 
-/** The database cannot store longer keys, and names are keys. etcd ends the process beyond 32 KiB. */
+/** User and role names are database keys, whose length is limited. etcd exits on a name longer than 32 KiB. */
 const MAX_NAME_BYTES = 1024;
 
 const ENABLED_KEY = 'authEnabled';
@@ -30,10 +30,10 @@ const ENABLED = Uint8Array.of(1);
 const DISABLED = Uint8Array.of(0);
 const NO_BYTES = new Uint8Array(0);
 
-/** What RoleGet answers for the role root, whatever is stored. */
+/** The permission that RoleGet returns for the root role, regardless of what is stored. */
 const EVERYTHING: Permission = { permType: PermissionType.READWRITE, key: '', rangeEnd: '\0' };
 
-/** Above every key, because no key has this character. */
+/** A range end that sorts after every key, because keys only contain characters up to 0xff. */
 const NO_END = '\u0100';
 
 interface Allowed {
@@ -46,7 +46,7 @@ export class AuthStore {
   readonly #tokens: SimpleTokens;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
-  /** The keys that each user may read and write, found when they are first needed. */
+  /** The key ranges that each user may read and write, computed on first use. */
   readonly #allowed = new Map<string, Allowed>();
   #isEnabled: boolean;
   #revision: number;
@@ -175,7 +175,7 @@ export class AuthStore {
     this.#raiseRevision();
   }
 
-  /** The API has checked the password. */
+  /** Applies a login. The API layer has already verified the password. */
   #login(
     { name, simpleToken }: Message<'InternalAuthenticateRequest'>,
     index: number,
@@ -267,7 +267,7 @@ export class AuthStore {
     this.#raiseRevision();
   }
 
-  /** Users may see themselves. */
+  /** Users may get their own record. Other records require root. */
   #getUser(name: string, caller: Caller): Message<'AuthUserGetResponse'> {
     if (name !== caller.username) this.checkRoot(caller);
     return { header: undefined, roles: this.#existingUser(name).roles };
@@ -311,7 +311,9 @@ export class AuthStore {
   }
 }
 
-/** The end of a range in etcd's notation: without an end it is one key, and `\0` means all keys from the first on. */
+/**
+ * Converts etcd's `range_end` to an exclusive bound. Empty means a single key, and `\0` means all keys from `key` on.
+ */
 function endOf(key: ByteString, rangeEnd: ByteString): ByteString {
   if (rangeEnd === '') return `${key}\0`;
   return rangeEnd === '\0' ? NO_END : rangeEnd;
@@ -321,9 +323,9 @@ function isSameRange(a: Pick<Permission, 'key' | 'rangeEnd'>, b: Pick<Permission
   return a.key === b.key && a.rangeEnd === b.rangeEnd;
 }
 
-/** The hash that the member has made of the password, as the log holds it. */
+/** Decodes the base64 password hash in a log entry. */
 function storedPassword(hashedPassword: string): Uint8Array {
-  // One expression for the whole text would need a stack as large as the text.
+  // Validate in two steps, because a single regular expression would need stack space proportional to the input.
   const digits = hashedPassword.replace(/={1,2}$/, '');
   const isBase64 = hashedPassword.length % 4 === 0 && !/[^A-Za-z0-9+/]/.test(digits);
   if (!isBase64) throw apiError('noPasswordUser');
@@ -336,7 +338,7 @@ function keyOfName(name: string): ByteString {
   return byteStringFrom(bytes);
 }
 
-/** The order of the names in the backend. */
+/** Sorts names by their UTF-8 bytes, as the backend does. */
 function inByteOrder(names: Iterable<string>): string[] {
   return [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 }

@@ -1,6 +1,6 @@
 /**
- * The tokens of `--auth-token jwt`: signed text that names the user, so members need not remember it. The claims are etcd's, so
- * that members of both kinds accept each other's tokens.
+ * Tokens for `--auth-token jwt`. They are signed and name the user, so members need not store them. The claims are
+ * etcd's, so etcd and this server accept each other's tokens.
  *
  * Sources: RFC 7515, RFC 7518 (section 3), etcd v3.6 server/auth/jwt.go and options.go.
  */
@@ -30,7 +30,7 @@ export interface JwtOptions {
 /** The curve that each ES method needs, by OpenSSL's names. */
 const CURVES: Readonly<Record<string, string>> = { ES256: 'prime256v1', ES384: 'secp384r1', ES512: 'secp521r1' };
 
-/** Verified tokens that are remembered, because a signature takes much longer to verify than a Put. */
+/** Size of the token caches. Verifying a signature takes much longer than serving a Put. */
 const MAX_REMEMBERED = 10_000;
 
 const DEFAULT_TTL_MS = 300_000;
@@ -81,7 +81,10 @@ export class JwtTokens {
   readonly #ttlMs: number;
   readonly #signer: Signer;
   readonly #verified = new Map<string, Verified>();
-  /** The last tokens by their claims. A signature can take more than a millisecond, and logins in one second share it. */
+  /**
+   * Recently signed tokens, keyed by claims. Signing can take over 1 ms, so a user's logins in one second share a
+   * token.
+   */
   readonly #created = new Map<string, string>();
 
   /** Throws OperationError if the method is unknown or a key does not fit. */

@@ -24,7 +24,7 @@ export class AuthApplier implements Applier {
 
   apply(request: InternalRaftRequest, nowMs: number, caller: Caller): StoreResponse {
     if (this.#auth.isEnabled) checkRequest(this.#auth, this.#store.lessor, caller, request);
-    // Most requests are not about users. They only pay for these two comparisons.
+    // Fast path: puts and transactions are the most frequent requests, and never change the auth store.
     if (request.put !== undefined || request.txn !== undefined) return this.#next.apply(request, nowMs, caller);
     const answer = this.#auth.apply(request, caller, this.#store.appliedIndex, nowMs);
     return answer ?? this.#next.apply(request, nowMs, caller);

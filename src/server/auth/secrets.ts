@@ -17,8 +17,8 @@ export interface Secrets {
   newToken(): string;
   hash(password: string, asking: Asking, done: (error: ApiError | undefined, hash: string) => void): void;
   /**
-   * Whether a hash belongs to the password. It takes as long if there is no hash, so that nobody can find out by the time which
-   * users exist.
+   * Checks a password against a hash. Takes just as long without a hash, so that timing does not reveal which users
+   * exist.
    */
   matches(
     password: string,
@@ -32,7 +32,7 @@ export interface Secrets {
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const TOKEN_LETTERS = 16;
 
-/** A connection cannot have more passwords waiting than this, and all together not more than that. */
+/** Limits on queued password jobs, per connection and in total. */
 const MAX_WAITING_PER_CONNECTION = 100;
 const MAX_WAITING = 1000;
 
@@ -44,16 +44,19 @@ interface Waiting {
   readonly done: (error: ApiError | undefined, answer: PasswordAnswer) => void;
 }
 
-/** Every connection gets its turn, so a client that sends thousands of passwords delays only itself. */
+/** Serves connections round-robin, so a client that sends thousands of passwords delays only itself. */
 export class PasswordThread implements Secrets {
   readonly #cost: number;
   readonly #queues = new Map<Asking['peer'], Waiting[]>();
-  /** The hashes of the last right passwords, each with a digest that is quick to compare. The key never leaves the memory. */
+  /**
+   * Maps the bcrypt hash of each recently verified password to an HMAC that is quick to check. The HMAC key is only
+   * kept in memory.
+   */
   readonly #known = new Map<string, string>();
   readonly #key = randomBytes(32);
   #waiting = 0;
   #running: Waiting | undefined;
-  /** Started when it is first needed, because most members never get a password. */
+  /** Started on first use, because most members never receive a password. */
   #worker: Worker | undefined;
   #isClosed = false;
 
@@ -77,7 +80,7 @@ export class PasswordThread implements Secrets {
   ): void {
     const digest = createHmac('sha256', this.#key).update(password).digest('base64');
     if (hash !== undefined && this.#known.get(hash) === digest) {
-      // So others who guess passwords do not delay the users who know theirs.
+      // A cache hit skips the queue, so password guessing does not delay legitimate users.
       done(undefined, true);
       return;
     }
@@ -114,7 +117,7 @@ export class PasswordThread implements Secrets {
     for (const [peer, queue] of this.#queues) {
       const next = queue.shift()!;
       this.#waiting--;
-      // The connection goes to the end of the line.
+      // Move the connection to the back of the round-robin order.
       this.#queues.delete(peer);
       if (queue.length > 0) this.#queues.set(peer, queue);
       if (next.asking.cancelled) {
@@ -134,7 +137,7 @@ export class PasswordThread implements Secrets {
       resourceLimits: { maxYoungGenerationSizeMb: 2 },
     });
     worker.on('message', (answer: PasswordAnswer) => this.#finish(undefined, answer));
-    // The next password starts another thread.
+    // If the worker dies, the next password job starts a new one.
     const onEnd = (): void => {
       if (this.#worker !== worker || this.#isClosed) return;
       this.#worker = undefined;

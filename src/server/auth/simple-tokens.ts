@@ -8,7 +8,9 @@ interface Login {
   expiresAtMs: number;
 }
 
-/** A token that is used is moved to the end of the list at most this often. etcd looks for expired tokens as often. */
+/**
+ * A token's expiry is refreshed at most once per this interval. etcd checks for expired tokens at the same interval.
+ */
 const RESOLUTION_MS = 1000;
 
 /** Logins of a user within this time get the same token. Otherwise thousands of logins a second would fill the memory. */
@@ -16,7 +18,7 @@ const SHARED_MS = 1000;
 
 export class SimpleTokens {
   readonly #ttlMs: number;
-  /** The next to expire is first, because all tokens last equally long after their last use. */
+  /** Logins by token, in expiry order. Insertion order is enough for that, because all tokens have the same TTL. */
   readonly #logins = new Map<string, Login>();
   /** The last token of each user. */
   readonly #newest = new Map<string, { readonly token: string; readonly sinceMs: number }>();
@@ -41,13 +43,13 @@ export class SimpleTokens {
     return this.#logins.has(token);
   }
 
-  /** The token that the user has just got. */
+  /** The token that was issued to the user within the last SHARED_MS, if any. */
   recentOf(username: string, nowMs: number): string | undefined {
     const newest = this.#newest.get(username);
     return newest === undefined || nowMs - newest.sinceMs >= SHARED_MS ? undefined : newest.token;
   }
 
-  /** The user who got this token, which then lasts for its full time again. Undefined if it is unknown or has expired. */
+  /** Returns the token's user and refreshes its TTL. Undefined if the token is unknown or has expired. */
   userOf(token: string, nowMs: number): string | undefined {
     const login = this.#logins.get(token);
     if (login === undefined) return undefined;

@@ -5,7 +5,7 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { parseDurationMs } from './values.ts';
 
-/** What is wrong, on purpose, with the network between members. */
+/** Faults injected into the network between members. */
 export interface NetworkFaults {
   /** Added to every message. */
   readonly delayMs: number;
@@ -23,9 +23,9 @@ export function hasFaults(faults: NetworkFaults): boolean {
 
 interface Experiments {
   readonly faults: NetworkFaults;
-  /** The name or file of the disk that the write-ahead log is slowed down to. */
+  /** The name or file of the disk model that throttles the write-ahead log. */
   readonly diskModel: string | undefined;
-  /** Other work on that disk. */
+  /** A simulated competing workload on the modeled disk, such as `image-pull`. */
   readonly diskNeighbour?: string | undefined;
   /** How long the member may take to stop. */
   readonly stopGraceMs: number | undefined;

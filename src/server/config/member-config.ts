@@ -67,13 +67,13 @@ export interface MemberConfig {
   readonly clientTls: ServerTlsFiles | undefined;
   readonly peerTls: ServerTlsFiles | undefined;
   readonly peerDialCertificate: DialCertificate | undefined;
-  /** Make a certificate if none is given. */
+  /** Whether to generate a self-signed certificate if none is configured. */
   readonly clientAutoTls: boolean;
   readonly peerAutoTls: boolean;
   readonly selfSignedValidityYears: number;
   readonly tlsLimits: TlsLimits;
   readonly allowedPeers: AllowedPeers;
-  /** Clients without a token are the user that their certificate names. */
+  /** Whether a client without a token is authenticated by the common name in its certificate. */
   readonly clientCertAuth: boolean;
   /** The type of the tokens, with its options. */
   readonly authToken: string;
@@ -286,12 +286,14 @@ function atLeast(name: FlagName, value: number, least: number): number {
 }
 
 function bcryptCost(cost: number): number {
-  // The algorithm allows no others. Each step doubles the time, so 31 would take days.
+  // bcrypt only allows costs from 4 to 31. Each step doubles the hashing time, so 31 would take days.
   if (cost >= 4 && cost <= 31) return cost;
   throw new OperationError(`--bcrypt-cost: ${cost} is not between 4 and 31`);
 }
 
-/** Some texts pass etcd's flag parser and are refused by a later check. Their errors exit with code 1 instead of 2. */
+/**
+ * Rethrows errors as OperationError (exit code 1 instead of 2), for values that etcd rejects only after flag parsing.
+ */
 function checked<T>(read: () => T): T {
   try {
     return read();

@@ -19,7 +19,7 @@ export interface FlagSources {
   readonly readConfigFile: (path: string) => unknown;
 }
 
-/** Throws UsageError for flags that cannot be read and OperationError for settings that are refused, as etcd exits. */
+/** Throws UsageError for an unparsable flag and OperationError for a rejected setting, to match etcd's exit codes. */
 export function readFlags(source: FlagSources): FlagValues {
   const line = parseArguments(source.argv);
   const file = line.configFile ?? source.env['ETCD_CONFIG_FILE'];
@@ -79,7 +79,7 @@ const SECURITY_SECTIONS: ReadonlyMap<string, string> = new Map([
   ['peer-transport-security', 'peer-'],
 ]);
 
-/** Keys of a section that are not called like their flag. */
+/** Keys in the file's TLS sections whose names differ from their flags. */
 const SECTION_KEYS: Readonly<Record<string, string>> = {
   'allowed-cn': 'cert-allowed-cn',
   'allowed-hostname': 'cert-allowed-hostname',
@@ -129,7 +129,7 @@ function withDefaults(values: ReadonlyMap<FlagName, string>): FlagValues {
   for (const [name, value] of values) {
     const spec = FLAGS[name];
     if ('refused' in spec && value !== spec.initial) {
-      // A flag without a default is refused whatever its value, which can be a secret.
+      // For a flag without a default, leave the value out of the error message, because it may be a secret.
       const refused = spec.initial === '' ? name : `${name}=${value}`;
       throw new UsageError(`--${refused} is not supported: ${spec.refused}`);
     }

@@ -3,9 +3,9 @@ import { getCiphers, type SecureVersion } from 'node:tls';
 import { OperationError } from '../../common/base/errors.ts';
 import type { ServerTlsFiles } from '../../common/wire/transport/tls.ts';
 
-/** Limits for all ports. OpenSSL decides what is not set. */
+/** TLS restrictions for all ports. Unset fields use OpenSSL's defaults. */
 export interface TlsLimits {
-  /** By OpenSSL's names. */
+  /** Cipher suite names in OpenSSL's notation. */
   readonly cipherSuites?: readonly string[];
   readonly minVersion?: SecureVersion;
   readonly maxVersion?: SecureVersion;
@@ -30,7 +30,7 @@ export function tlsLimits(suites: string, min: string, max: string): TlsLimits {
   const cipherSuites = [...named.map(openSslName), ...(maxVersion === 'TLSv1.2' ? [] : TLS13_SUITES)];
   return {
     ...(named.length === 0 ? {} : { cipherSuites }),
-    // TLS 1.2 is the minimum without this setting too.
+    // TLS 1.2 is already the default minimum.
     ...(minVersion === undefined || minVersion === 'TLSv1.2' ? {} : { minVersion }),
     ...(maxVersion === undefined ? {} : { maxVersion }),
   };
@@ -67,7 +67,7 @@ export interface TlsFlags {
   readonly trustedCaFile: string;
   readonly crlFile: string;
   readonly clientCertAuth: boolean;
-  /** Make a certificate if none is given. */
+  /** Whether to generate a self-signed certificate if none is configured. */
   readonly isAuto: boolean;
 }
 
@@ -96,7 +96,7 @@ export function tlsFiles(prefix: '' | 'peer-', flags: TlsFlags, limits: TlsLimit
   };
 }
 
-/** The certificate that a member shows when it connects to other members, if it is not that of its peer port. */
+/** The client certificate for outgoing peer connections, if it differs from the peer port's certificate. */
 export interface DialCertificate {
   readonly certFile: string;
   readonly keyFile: string;
@@ -109,7 +109,9 @@ export function dialCertificate(certFile: string, keyFile: string): DialCertific
   return certFile === '' ? undefined : { certFile, keyFile };
 }
 
-/** The names that a member's certificate must have one of. Without any names, all certificates of the CA are accepted. */
+/**
+ * A peer's certificate must match one of these names. If both lists are empty, any certificate from the CA is accepted.
+ */
 export interface AllowedPeers {
   readonly commonNames: readonly string[];
   readonly hostnames: readonly string[];

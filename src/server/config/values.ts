@@ -31,7 +31,7 @@ export function parseFlag(name: string, text: string): boolean {
 export interface MemberUrl {
   readonly href: string;
   readonly secure: boolean;
-  /** Without the brackets around an IPv6 address. The path of a Unix socket. */
+  /** The host name, the IP address (IPv6 without brackets), or the path of a Unix socket. */
   readonly host: string;
   /** Undefined for a Unix socket. */
   readonly port: number | undefined;

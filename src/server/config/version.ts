@@ -1,7 +1,7 @@
-/** The version of etcd that this server behaves like. Clients decide by it which features they use. */
+/** The etcd version that this server emulates. Clients use it for feature detection. */
 export const ETCD_VERSION = '3.6.14';
 
-/** The version of the cluster and of its database. The second one holds after `etcdctl downgrade enable`. */
+/** The cluster and storage version. DOWNGRADED_VERSION replaces it after `etcdctl downgrade enable`. */
 export const ETCD_CLUSTER_VERSION = '3.6.0';
 export const DOWNGRADED_VERSION = '3.5.0';
 
@@ -12,13 +12,13 @@ export function downgradeRecord(isEnabled: boolean): string {
   return JSON.stringify({ 'target-version': isEnabled ? DOWNGRADED_VERSION : '', enabled: isEnabled });
 }
 
-/** The cluster's version according to the entry. */
+/** The cluster version, given the record stored under DOWNGRADE_KEY. */
 export function clusterVersionOf(record: Uint8Array | undefined): string {
   const isDowngraded = record !== undefined && new TextDecoder().decode(record) === downgradeRecord(true);
   return isDowngraded ? DOWNGRADED_VERSION : ETCD_CLUSTER_VERSION;
 }
 
-/** 3.6 for 3.6.0. */
+/** Drops the patch number: 3.6.0 becomes 3.6. */
 export function minorVersion(version: string): string {
   return version.split('.').slice(0, 2).join('.');
 }

@@ -1,6 +1,6 @@
 /**
- * Raises the NOSPACE alarm when the backend exceeds its quota. As in etcd, a client learns that its request was refused only when
- * the alarm is raised, so that everybody who asks for alarms after that sees it.
+ * Raises the NOSPACE alarm when the backend exceeds its quota. As in etcd, the client gets its error only after the
+ * alarm is raised, so that any later alarm query sees it.
  */
 import { AlarmAction, AlarmType, apiError, type ApiError } from '../../common/api/index.ts';
 import type { CostlyRequest } from '../mvcc/index.ts';

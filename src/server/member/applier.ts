@@ -138,8 +138,8 @@ export class Applier {
   }
 
   /**
-   * Undefined if the entry is not a request. All members then skip it alike. If they stopped instead, they could never start
-   * again.
+   * Decodes an entry, or returns undefined if it is malformed. Every member then skips it. Stopping instead would
+   * prevent them from ever restarting.
    */
   #read(entry: Entry): ReadEntry | undefined {
     try {
@@ -207,7 +207,7 @@ function decodeStoreRequest(kind: RaftRequestKind, data: Uint8Array, start: numb
   }
 }
 
-/** Counts what etcd counts. */
+/** Updates etcd's MVCC and lease metrics for an applied request. */
 function countApplied(metrics: MemberMetrics, request: InternalRaftRequest, { error, events }: Applied): void {
   if (error !== undefined) return;
   const changes = events?.events ?? [];

@@ -79,7 +79,7 @@ export class BackendCommitter {
 
 /** What an entry costs in memory besides its bytes. */
 const ENTRY_OVERHEAD_BYTES = 128;
-/** Some seconds of what a fast disk takes, and many batches of small requests. */
+/** Default limit on unflushed writes: a few seconds of a fast disk's throughput, or many batches of small requests. */
 export const DEFAULT_BACKLOG_BYTES = 256 * 1024 * 1024;
 
 interface Commit {

@@ -103,7 +103,7 @@ export class AutoCompactor {
   }
 }
 
-/** About a third of a millisecond. */
+/** Revisions to compact per turn of the event loop, which takes about 0.3 ms. */
 const REVISIONS_PER_TURN = 500;
 
 /**
@@ -119,7 +119,7 @@ export class CompactionDriver {
   readonly #lastFinished: Gauge;
   #waiting: (() => void)[] = [];
   #timer: Timer | undefined;
-  /** What is left of the current batch. */
+  /** The number of revisions left in the current batch. */
   #leftRevisions = 0;
   #isRunning = false;
   #startedMs = 0;
@@ -193,7 +193,7 @@ export class CompactionDriver {
     this.#deleted.value += store.compactStep(revisions);
     pauseMs.observe(clock.nowMs() - startedMs);
     if (store.compactor.isRunning) {
-      // As in etcd, only the backend gets pauses, because only its steps keep the disk busy.
+      // As in etcd, only backend compaction pauses between batches, because index compaction does no disk I/O.
       const isOnlyMemory = isInIndex && store.compactor.hasBegun;
       if (!isOnlyMemory) this.#leftRevisions -= revisions;
       if (this.#leftRevisions > 0) clock.soon(() => this.#step());

@@ -11,7 +11,7 @@ import { PEER_OPERATIONS, type LeaderRequests, type PeerOperation } from './forw
 import { hexId } from '../peer/membership.ts';
 import type { Member } from './member.ts';
 
-/** The hash of all keys at a revision. Two hashes can be compared only if both members have compacted alike. */
+/** The hash of all keys at a revision. Two hashes are comparable only if their compact revisions are equal. */
 export interface RevisionHash {
   readonly hash: number;
   readonly compactRevision: number;

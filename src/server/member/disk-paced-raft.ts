@@ -1,14 +1,16 @@
 /**
- * Raft that waits for the disk as etcd does. In etcd, one goroutine ticks, saves and sends. During a save it neither ticks
- * nor sends, so a leader loses its leadership if its disk stalls for an election timeout. The bundled member normally sends
- * heartbeats during a save. With a disk model it must behave like etcd, because the run is to show what such a disk does to
- * etcd, and lost leaders are the worst of that.
+ * A Raft node that blocks on the disk as etcd does. In etcd, one goroutine ticks, saves and sends. During a save it
+ * neither ticks nor sends, so a leader is deposed if its disk stalls for an election timeout. The bundled server
+ * normally sends heartbeats during a save. With a disk model it must behave like etcd, because the run should show how
+ * that disk affects etcd, and leader loss is the worst effect.
  *
- * As in etcd, messages that arrive during a save are taken, a leader's messages leave before the save that belongs to them,
- * and snapshots are written beside the loop. One difference remains: a follower's answers that promise nothing do not wait
- * for the save of their own Ready. This does not matter, because the leader checks for answers once an election timeout.
+ * As in etcd, incoming messages are processed during a save, a leader's messages are sent before the corresponding
+ * save, and snapshots are written outside the loop. One difference remains: follower responses that do not depend on
+ * persisted state are sent before their own Ready is saved. This does not matter, because the leader checks for
+ * responses only once per election timeout.
  *
- * Source: etcd server/etcdserver/raft.go, raftNode.start: one goroutine, a ticker that holds one tick, wal.Save in line.
+ * Source: etcd server/etcdserver/raft.go, raftNode.start: one goroutine, a ticker that buffers one tick, and a
+ * synchronous wal.Save.
  */
 import { RaftNode } from '../raft/index.ts';
 import type { LogWriter } from './parts.ts';
@@ -26,7 +28,7 @@ export class DiskPacedRaft extends RaftNode {
     return !this.isSaving && super.hasReady();
   }
 
-  /** Returns `log` with its saves watched. The member must write through the returned one. */
+  /** Wraps `log` so that raft pauses during each save. The member must write through the wrapper. */
   pacedBy(log: LogWriter): LogWriter {
     return {
       ...log,

@@ -22,13 +22,13 @@ import { requestTimeoutMs } from './parts.ts';
 /** The operations and their numbers in a request. A number is never used again for another operation. */
 export const PEER_OPERATIONS = { leaseRenew: 1, leaseTimes: 2, memberPromote: 3, hashKV: 4 } as const;
 
-/** Takes the answer or the error. */
+/** Receives the response to a forwarded request, or its error. */
 export type ForwardDone<A extends MessageName> = (answer: Message<A> | ApiError) => void;
 
 /** How one kind of request is answered. */
 export interface PeerOperation<Q extends MessageName, A extends MessageName> {
   readonly code: (typeof PEER_OPERATIONS)[keyof typeof PEER_OPERATIONS];
-  /** Every member answers it, not only the leader. */
+  /** Whether any member can serve this operation, not only the leader. */
   readonly anyMember?: boolean;
   readonly request: Q;
   readonly response: A;
@@ -47,7 +47,7 @@ export function catchApiErrors(failed: (error: ApiError) => void, work: () => vo
   };
 }
 
-/** How often a request looks for a leader while there is none. etcd waits as long after a failed attempt. */
+/** The retry interval while there is no leader. etcd waits for the same time after a failed attempt. */
 const RETRY_MS = 50;
 
 const OK = 0;
@@ -108,7 +108,7 @@ export class LeaderRequests {
     this.#waiting.add(timer);
   }
 
-  /** Asks one other member. */
+  /** Forwards the request to the member `to`. */
   askMember<Q extends MessageName, A extends MessageName>(
     to: MemberId,
     operation: PeerOperation<Q, A>,

@@ -14,7 +14,7 @@ const BYTES_PER_STEP = 1024 * 1024;
 
 export class Hashing {
   readonly #clock: Clock;
-  /** The steps of the hash in progress, and of those that wait. They return true when their hash is finished. */
+  /** One step function per queued hash, the running one first. Each returns true when its hash is complete. */
   readonly #steps: (() => boolean)[] = [];
 
   constructor(clock: Clock) {
@@ -78,7 +78,7 @@ export class Hashing {
   }
 }
 
-/** The hash of everything but the revisions, and of the name of their bucket. */
+/** Hashes all buckets except `key`, and then that bucket's name. The caller adds the revisions. */
 function hashBuckets(backend: Backend): number {
   let crc = 0;
   for (const bucket of BUCKETS) {

@@ -1,4 +1,4 @@
-/** Who leads, for how long, and whether this leader can be sure of it. */
+/** Tracks the current leader and term, and confirms with a quorum that this member is still the leader. */
 import { ApiError, apiError, GrpcCode } from '../../common/api/index.ts';
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import { hexId } from '../peer/membership.ts';
@@ -7,12 +7,12 @@ import type { MemberParts } from './parts.ts';
 
 export class Leadership {
   readonly #parts: MemberParts;
-  /** The current term. Cheaper than raft's whole status. */
+  /** The current term, cached because `raft.status()` is more expensive. */
   term: number;
   #soft: SoftState = { role: 'follower', leader: NOBODY };
   #lostLeaderMs = -Infinity;
   #hasHadLeader = false;
-  /** Runs while this member is removed and may not leave yet. */
+  /** The polling timer of a member that has been removed but may not shut down yet. */
   #leaving: Timer | undefined;
 
   constructor(parts: MemberParts) {
@@ -35,7 +35,7 @@ export class Leadership {
     return this.isLeader || leader === NOBODY || this.#parts.transport.activeSinceMs(leader) !== undefined;
   }
 
-  /** Takes the role and the leader from raft. Returns whether there is a leader again, or another one. */
+  /** Records raft's new role and leader. Returns true if a leader was elected, other than the first since startup. */
   update(state: SoftState): boolean {
     const { clock, log, metrics, id } = this.#parts;
     const before = this.#soft;
@@ -66,7 +66,7 @@ export class Leadership {
   /** The error for a request that arrived at `sinceMs` and has timed out. etcd distinguishes the same reasons. */
   timeoutError(sinceMs: number, isProposed: boolean): ApiError {
     const { settings, transport } = this.#parts;
-    // Without a leader, the context of etcd's request ends before raft takes the request.
+    // Without a leader, etcd's request context expires before raft accepts the proposal.
     if (!isProposed && this.leader === NOBODY) {
       return new ApiError('other', GrpcCode.DEADLINE_EXCEEDED, 'context deadline exceeded');
     }
@@ -91,10 +91,10 @@ export class Leadership {
   }
 
   /**
-   * Calls `whenFree` when the cluster no longer needs this removed member, and `done` a heartbeat later, when its last
-   * answers have left. The other members must learn of the removal. Two or more can elect a leader without this member, so
-   * it leads on for one election timeout at most. A single one cannot before it knows of the removal: if it is down, this
-   * member waits until it is back, to give it its vote.
+   * Calls `whenFree` when the cluster no longer needs this removed member, and `done` one heartbeat later, when its
+   * last responses have been sent. The remaining voters must learn of the removal. Two or more can elect a leader on
+   * their own, so this member keeps leading for at most one election timeout. A single voter cannot until it knows of
+   * the removal, so if it is down, this member waits for it to return and votes for it.
    */
   whenMayLeave(whenFree: () => void, done: () => void): void {
     const { clock, settings, raft } = this.#parts;
@@ -147,7 +147,7 @@ export class LeaderAssurance {
   readonly #member: AssuredMember;
   readonly #clock: Clock;
   readonly #electionMs: number;
-  /** The term that a quorum has confirmed last, and when it was asked. */
+  /** The last term in which a quorum confirmed this leader, and when that confirmation was requested. */
   #term = 0;
   #askedMs = -Infinity;
 
@@ -157,7 +157,9 @@ export class LeaderAssurance {
     this.#electionMs = electionMs;
   }
 
-  /** Continues at once if a quorum has confirmed this leader within an election timeout. Otherwise asks one. */
+  /**
+   * Calls `then` at once if a quorum confirmed this leader within the last election timeout, or else after `confirm`.
+   */
   whenRecent(failed: (error: ApiError) => void, then: () => void): void {
     const { isLeader, term } = this.#member;
     const isRecent = term === this.#term && this.#clock.nowMs() - this.#askedMs < this.#electionMs;

@@ -1,6 +1,6 @@
 /**
- * Counts the time of leases on the leader: it revokes expired leases and records checkpoints, both through the log. So only
- * the leader can answer keep-alives and requests for the time to live.
+ * Tracks lease expiry on the leader, which revokes expired leases and records checkpoints through the log. Only the
+ * leader can therefore serve LeaseKeepAlive and LeaseTimeToLive.
  */
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import { codecs } from '../../common/wire/messages/index.ts';
@@ -38,7 +38,7 @@ export class LeaseKeeper {
     );
   }
 
-  /** This member leads, and has applied everything from before its term: it starts to count time. */
+  /** Starts tracking lease expiry. Call when this member is the leader and has applied all entries of earlier terms. */
   promote(): void {
     const { electionMs } = this.#member.parts.settings;
     this.#member.store.lessor.promote(this.#clock.nowMs(), electionMs);
@@ -110,7 +110,7 @@ export class LeaseKeeper {
         this.#revokeNext();
       };
       const request = codecs.LeaseRevokeRequest.encode({ id });
-      // The lease may have keys that nobody else may delete.
+      // Revoke as root, because the lease may have keys that no other user may delete.
       this.#member.propose('leaseRevoke', request, { applied: done, failed: done }, AS_ROOT);
     }
     this.#member.proposals.flush();

@@ -33,7 +33,7 @@ export class LinearizableReads {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #metrics: LinearizableReadsParts['metrics'];
-  /** Raft may ignore a request; then it is repeated. */
+  /** Issues ReadIndex requests. Raft may drop one, in which case it is retried. */
   readonly #member: { requestReadIndex(context: number): void };
   readonly #rounds = new SequenceMap<Round>();
   #arriving: ReadWaiter[] = [];
@@ -122,7 +122,7 @@ export class LinearizableReads {
   }
 
   #finish(context: number, round: Round, error: ApiError | undefined): void {
-    // A waiter that was called before in this turn may have finished the round.
+    // An earlier waiter's callback may already have finished this round.
     if (!this.#rounds.delete(context)) return;
     for (const waiter of round.waiters) waiter(error);
   }

@@ -29,8 +29,8 @@ export class LogCompactor {
   readonly #parts: LogCompactorParts;
   readonly #committer: { commit(): void };
   /**
-   * The membership from each index on, oldest first. The list begins with the entries that this start of the member
-   * applies: earlier changes are in the backend, and raft does not report them again.
+   * Raft configurations, each with the index at which it took effect, oldest first. The list begins at the applied
+   * index at startup: earlier changes are in the backend, and raft does not report them again.
    */
   #confStates: { readonly index: number; readonly confState: ConfState }[];
   #lastSnapshotIndex: number;
@@ -68,8 +68,8 @@ export class LogCompactor {
   }
 
   /**
-   * To be called after entries are applied, with the index and term of the last. The store cannot tell them: after a
-   * snapshot from the leader it may be ahead of the log.
+   * Call with the index and term of the last applied entry. The store's own values may be ahead of the log after a
+   * snapshot from the leader.
    */
   onApplied(appliedIndex: number, appliedTerm: number): void {
     const { settings } = this.#parts;
@@ -127,7 +127,7 @@ export class LogCompactor {
 }
 
 export const DEFAULT_SNAPSHOT_RELEASE_DELAY_MS = 30_000;
-/** About the memory of a busy member without its log. etcd has no limit. */
+/** Limit on the log retained for followers, about as much as a busy member's other memory. etcd has no limit. */
 export const DEFAULT_HELD_LOG_BYTES = 256 * 1024 * 1024;
 
 interface Hold {

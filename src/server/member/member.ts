@@ -1,6 +1,6 @@
 /**
- * One member: raft, the store and the membership together. A request enters the log in `propose`. `#turn` carries out what
- * raft decides, in the order that keeps every promise.
+ * One member, which combines raft, the store and the membership. Requests enter the log in `propose`. `#turn` processes
+ * each raft Ready, in an order that ensures that nothing is acknowledged before it is durable.
  */
 import { apiError } from '../../common/api/index.ts';
 import type { Timer } from '../../common/base/clock.ts';
@@ -32,7 +32,7 @@ import type { MemberObserver, MemberParts } from './parts.ts';
 import { Proposals, type ProposalWaiter } from './proposals.ts';
 import { SnapshotExchange } from './snapshot-exchange.ts';
 
-/** About 3 ms of applying. No turn of the event loop may take 10 ms. */
+/** Entries to apply before yielding, about 3 ms of work. A turn of the event loop must stay under 10 ms. */
 const ENTRIES_PER_RUN = 1000;
 
 /** A Ready whose entries are being written to the log. */
@@ -49,7 +49,7 @@ export class Member {
   readonly proposals: Proposals<Applied>;
   readonly reads: LinearizableReads;
   readonly changes: MembershipChanges;
-  /** Who may do what. */
+  /** Authenticates callers and checks their permissions. */
   readonly access: Access;
   readonly hashing: Hashing;
   readonly #observer: MemberObserver;
@@ -57,7 +57,7 @@ export class Member {
   readonly #logCompactor: LogCompactor;
   readonly #applier: Applier;
   readonly #snapshots: SnapshotExchange;
-  /** In the order of the Readys, because promises are made in this order. */
+  /** Pending WAL writes in Ready order, which is the order in which they must be acknowledged. */
   readonly #writes: Write[] = [];
   #commitIndex = 0;
   #appliedIndex: number;
@@ -88,12 +88,12 @@ export class Member {
     this.#snapshots = new SnapshotExchange(parts, this.#committer, this.#logCompactor, this);
   }
 
-  /** A snapshot from the leader replaces it: do not keep a reference. */
+  /** The current store. Do not keep a reference, because a snapshot from the leader replaces it. */
   get store(): Store {
     return this.#committer.store;
   }
 
-  /** A snapshot from the leader replaces it too. */
+  /** The current auth store. Do not keep a reference, because a snapshot from the leader replaces it. */
   get auth(): AuthStore {
     return this.#committer.auth;
   }
@@ -154,7 +154,7 @@ export class Member {
     });
     this.changes.connectPeers();
     if (settings.initialElectionTickAdvance) {
-      // As etcd: a leader that exists has two ticks left to send a heartbeat before this member campaigns.
+      // As in etcd, fast-forward the election timer, but leave an existing leader two ticks to send a heartbeat.
       const electionTicks = Math.round(settings.electionMs / settings.heartbeatMs);
       for (let i = 0; i < electionTicks - 2; i++) raft.tick();
     }
@@ -187,7 +187,7 @@ export class Member {
     this.proposals.submit(kind, encoded, waiter, caller);
   }
 
-  /** Hands gathered requests to raft, and runs at once: what arrived in this turn of the event loop is among them. */
+  /** Proposes a batch and runs raft at once, because the batch already has all requests of this event loop turn. */
   proposeEntries(data: readonly Uint8Array[]): ProposeResult {
     const result = this.parts.raft.propose(data);
     if (this.#isRunning) this.#wake();
@@ -264,12 +264,12 @@ export class Member {
       this.#lastTickMs = nowMs;
       raft.tick();
       this.#run();
-      // Ticks that a long pause skipped are not repeated: many at once would start an election without need.
+      // Do not catch up on ticks missed during a long pause: a burst of ticks would trigger a needless election.
       this.#scheduleTick(Math.max(atMs + settings.heartbeatMs, nowMs));
     });
   }
 
-  /** Runs after everything else that this turn of the event loop brings. */
+  /** Schedules `#run` after the other events of this event loop turn. */
   #wake(): void {
     if (this.#isWoken || this.#isStopped) return;
     this.#isWoken = true;
@@ -279,7 +279,7 @@ export class Member {
     });
   }
 
-  /** Takes turns until raft has nothing ready. */
+  /** Processes Readys until raft has no more. */
   #run(): void {
     if (this.#isRunning) return;
     const { raft } = this.parts;
@@ -290,7 +290,7 @@ export class Member {
         this.#turn(ready);
         applied += ready.committed.length;
         if (applied >= ENTRIES_PER_RUN) {
-          // Ticks, heartbeats and other connections go first.
+          // Yield to ticks, heartbeats and other connections.
           this.#wake();
           return;
         }
@@ -300,23 +300,23 @@ export class Member {
     }
   }
 
-  /** One turn: take what raft has ready, send, persist, apply, answer. */
+  /** Processes one Ready: sends messages, persists and applies entries, and answers reads. */
   #turn(ready: Ready): void {
     const { hardState, softState, snapshot, committed, messages, readStates } = ready;
 
-    // Take over the term, the commit index and the leader.
+    // Record the new term, commit index and leader.
     if (hardState !== undefined) {
       this.#commitIndex = hardState.commit;
       this.leadership.term = hardState.term;
     }
     if (softState !== undefined) this.#onLeadership(softState);
 
-    // Send the messages that promise nothing. They need not wait for the sync (Raft thesis 10.2.1).
+    // Send the messages that do not depend on persisted state, without waiting for the sync (Raft thesis 10.2.1).
     if (messages.length > 0) this.#send(messages);
 
     // Install a snapshot from the leader, if there is one. The rest of the turn builds on it.
     this.#install(snapshot, () => {
-      // Persist. `#onPersisted` sends the messages that promise it, and tells raft, after the sync.
+      // Write to the WAL. After the sync, `#onPersisted` sends the messages that depend on it and notifies raft.
       this.#persist(ready);
 
       // Apply what is committed, and answer the requests in it. Earlier turns have persisted these entries.
@@ -382,7 +382,7 @@ export class Member {
     const write: Write = { ready, isPersisted: false };
     this.#writes.push(write);
     if (snapshot === undefined && entries.length === 0 && !mustSync) {
-      // At most the commit index has changed, and no message promises that it is persisted.
+      // At most the commit index has changed, and no message depends on it being durable.
       write.isPersisted = true;
       if (hardState !== undefined) wal.noteCommit(hardState);
       this.#onPersisted();

@@ -64,7 +64,8 @@ export class MembershipChanges {
       this.#waiters.get(change.id)?.(error);
       this.#waiters.delete(change.id);
     };
-    // After this answer an operator may delete this member. So the last other member must not need it any more.
+    // An operator may delete this member once its removal is acknowledged. If only one voter remains, delay the
+    // response until that voter no longer needs this member.
     const isNeeded = this.#isOwnRemoval(effective) && isNew && confState.voters.length === 1;
     if (isNew && error === undefined) this.#apply(change, isNeeded ? answer : () => undefined);
     if (!isNeeded) answer();
@@ -99,7 +100,7 @@ export class MembershipChanges {
     this.#waiters.clear();
   }
 
-  /** Checks the rules again on the membership at this index, so that every member decides alike. */
+  /** Revalidates a change against the membership at its log index, so that every member reaches the same result. */
   #check(change: ConfChange): ApiError | undefined {
     const { membership, settings } = this.#parts;
     try {
@@ -164,7 +165,7 @@ export function storeMember(backend: Pick<Backend, 'put'>, member: Member): void
   backend.put('members', hexId(member.id), new TextEncoder().encode(memberToJson(member)));
 }
 
-/** The change in a log entry, or NO_CHANGE if the entry is not one that a member proposes. */
+/** Decodes the membership change in a log entry. Returns NO_CHANGE if the entry is malformed. */
 export function readMembershipChange(data: Uint8Array): ConfChange {
   const change = confChangeIn(data);
   if (change.type === CONF_REMOVE) return change;

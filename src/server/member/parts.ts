@@ -1,6 +1,6 @@
 /**
- * What a member is made of. Clock, randomness, disk, network and backend are handed in, so that the simulator can replace
- * them.
+ * A member's dependencies. The clock, randomness, disk, network and backend are injected, so that the simulator can
+ * replace them.
  */
 import type { Backend } from '../../common/base/backend.ts';
 import type { Clock } from '../../common/base/clock.ts';
@@ -27,7 +27,7 @@ export interface MemberSettings {
   readonly heldLogBytes: number;
   readonly backendBatchIntervalMs: number;
   readonly backendBatchOperations: number;
-  /** Writes are refused while more than this is applied and not in the backend. */
+  /** Writes are rejected while more than this many applied bytes have yet to be flushed by the backend. */
   readonly backendBacklogBytes: number;
   readonly maxTxnOperations: number;
   readonly maxRequestBytes: number;
@@ -74,7 +74,7 @@ export interface MemberParts {
 
 /** The log on disk. */
 export interface LogWriter {
-  /** Calls back in the order of the calls. */
+  /** Appends to the log. The `done` callbacks run in the order of the calls. */
   save(
     write: {
       /** The log continues after this snapshot, whose data is persisted already. */
@@ -97,7 +97,7 @@ export interface SnapshotSaver {
   release(index: number): void;
 }
 
-/** Told about the store and the leadership, at once and in order. */
+/** Receives store and leadership events, synchronously and in order. */
 export interface MemberObserver {
   /** The events of one revision, in the order of the revisions. */
   onEvents(events: RevisionEvents): void;
@@ -105,7 +105,7 @@ export interface MemberObserver {
   onApplied(): void;
   /** The role or the leader has changed. */
   onLeadership(isLeader: boolean): void;
-  /** This leader has applied the first entry of its term, so it may count the time of leases. */
+  /** This leader has applied the first entry of its term, so it may start tracking lease expiry. */
   onTermStarted(): void;
   /** A snapshot from the leader has replaced the store. */
   onStoreReplaced(): void;
@@ -115,7 +115,10 @@ export interface MemberObserver {
   onNoSpace(done: () => void): void;
 }
 
-/** etcd's limit for a request: 5 s for the disk, and two elections. Source: etcd server/config/config.go, ReqTimeout. */
+/**
+ * etcd's request timeout: 5 s for the disk, plus two election timeouts. Source: etcd server/config/config.go,
+ * ReqTimeout.
+ */
 export function requestTimeoutMs(settings: Pick<MemberSettings, 'electionMs'>): number {
   return 5000 + 2 * settings.electionMs;
 }

@@ -19,13 +19,13 @@ import type { BackendCommitter } from './backend-committer.ts';
 import type { Leadership } from './leadership.ts';
 import { requestTimeoutMs, type MemberSettings } from './parts.ts';
 
-/** Waits for a request. Exactly one of the two is called, once. */
+/** Receives the outcome of a proposal. Exactly one of the two methods is called, once. */
 export interface ProposalWaiter<Result> {
   applied(result: Result): void;
   failed(error: ApiError): void;
 }
 
-/** For requests that their sender repeats if they are lost. */
+/** A waiter that ignores the outcome, for proposals that their sender repeats if they are lost. */
 export const UNAWAITED: ProposalWaiter<unknown> = { applied: () => undefined, failed: () => undefined };
 
 /** A request that was proposed on this member and is not applied yet. */
@@ -34,17 +34,22 @@ export interface PendingProposal<Result> {
   readonly sinceMs: number;
 }
 
-/** Beyond this, requests are refused. Source: etcd server/etcdserver/v3_server.go, maxGapBetweenApplyAndCommitIndex. */
+/**
+ * Proposals are rejected while more than this many committed entries are unapplied. Source: etcd
+ * server/etcdserver/v3_server.go, maxGapBetweenApplyAndCommitIndex.
+ */
 const MAX_UNAPPLIED_ENTRIES = 5000;
 /** These two limit the memory while there is no leader. etcd has no such limits. */
 const MAX_PENDING = 200_000;
 const MAX_GATHERED_BYTES = 512 * 1024 * 1024;
-/** A timeout may come late by this much. The timeout itself is 5 s and two elections. */
+/** How often pending proposals are checked against their timeout, which is 5 s plus two election timeouts. */
 const CHECK_INTERVAL_MS = 250;
 /** A request id is session × SEQUENCES + sequence, which stays below 2^53. */
 const SESSIONS = 2 ** 21;
 const SEQUENCES = 2 ** 32;
-/** Entries are made and dropped in order, so all entries in a slab live about equally long. */
+/**
+ * Slab allocation suits log entries: they are created and dropped in order, so a slab's entries have similar lifetimes.
+ */
 const ENTRY_SLABS: SlabSizes = { slabBytes: 64 * 1024, largestPieceBytes: 8 * 1024 };
 
 export interface ProposalsParts {
@@ -68,7 +73,7 @@ export class Proposals<Result> {
   readonly #committer: Pick<BackendCommitter, 'isBehind'>;
   readonly #pending = new SequenceMap<PendingProposal<Result>>();
   /**
-   * The high part of every request id. Drawn anew at every start, so that an entry from before a restart never answers a
+   * The high part of every request ID. Randomized at startup, so that an entry from before a restart never matches a
    * new request.
    */
   #session: number;
@@ -102,7 +107,7 @@ export class Proposals<Result> {
     return this.#pending.size;
   }
 
-  /** Copies `encoded`: the entry holds the request as the client sent it. */
+  /** Queues a request for the next batch. `encoded` is copied into the log entry unchanged. */
   submit(kind: RaftRequestKind, encoded: Uint8Array, waiter: ProposalWaiter<Result>, caller: Caller = ANONYMOUS): void {
     if (this.#isStopped) {
       waiter.failed(apiError('stopped'));
@@ -131,7 +136,7 @@ export class Proposals<Result> {
     return pending;
   }
 
-  /** Proposes the gathered requests. Without a leader in reach they wait until there is one, or time out. */
+  /** Proposes the queued requests. If no leader is reachable, they stay queued until one is, or until they time out. */
   flush(): void {
     this.#isFlushScheduled = false;
     this.#isFlushedAgain = true;
@@ -171,7 +176,7 @@ export class Proposals<Result> {
 
   #nextId(): number {
     this.#sequence = (this.#sequence + 1) % SEQUENCES;
-    // A session must not use a sequence twice.
+    // Start a new session when the sequence number wraps, so that request IDs stay unique.
     if (this.#sequence === 0) this.#session = this.#random.below(SESSIONS);
     return this.#session * SEQUENCES + this.#sequence;
   }

@@ -1,6 +1,6 @@
 /**
- * Snapshots between members. A leader streams its backend to a follower whose next entries are compacted. The follower
- * keeps the stream aside until raft installs it.
+ * Snapshot transfer between members. A leader streams its backend to a follower whose next entries are compacted. The
+ * follower stages the data until raft installs the snapshot.
  */
 import type { Backend, BackendRestore } from '../../common/base/backend.ts';
 import type { Clock } from '../../common/base/clock.ts';
@@ -91,7 +91,7 @@ export class SnapshotExchange {
         this.#received = { snapshot, restore, startedMs };
         const { compactedIndex } = raft.status();
         this.#member.step({ type: 'snapshot', from, to: id, term, snapshot });
-        // Raft ignores a snapshot that it does not need. Then nobody would ever remove the file.
+        // Raft ignores a snapshot that it does not need. Discard it here, or its temporary file would leak.
         if (raft.status().compactedIndex === compactedIndex) this.#forget();
       },
       abort: () => {

@@ -1,5 +1,5 @@
 /**
- * Keeps watches going: passes every applied revision to the hub, lets slow watchers catch up bit by bit, and sends progress
+ * Drives the WatchHub: passes it every applied revision, lets slow watchers catch up in batches, and sends progress
  * notifications.
  */
 import type { Timer } from '../../common/base/clock.ts';
@@ -16,7 +16,10 @@ import type { Member } from './member.ts';
 
 /** Revisions read for slow watchers in one turn: about 2 ms. etcd reads at most 1000 for a response. */
 const REVISIONS_PER_PUMP = 1000;
-/** Adds up to a tenth, so that members do not notify at the same time. Source: etcd server/etcdserver/api/v3rpc/watch.go. */
+/**
+ * Lengthens the progress interval by up to 10%, so that members do not notify at the same time. Source: etcd
+ * server/etcdserver/api/v3rpc/watch.go.
+ */
 const PROGRESS_JITTER = 0.1;
 
 export class WatchDriver {
@@ -67,7 +70,7 @@ export class WatchDriver {
     stream.close();
   }
 
-  /** The stream's sink has room again. Sends what it missed, even if nothing more is written. */
+  /** Call when a full stream has drained. Sends its missed events without waiting for another write. */
   resume(stream: WatchStream): void {
     stream.resume();
     this.wake();

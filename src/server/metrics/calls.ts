@@ -116,7 +116,7 @@ function methodCounters(
   };
 }
 
-/** Clients can send any text. After this many versions, new ones are counted as unknown. */
+/** Caps label cardinality, because clients can send any API version. Further versions are counted as `unknown`. */
 const MAX_VERSIONS = 1000;
 
 /** Counts requests by the API version that the client states. */
@@ -145,7 +145,7 @@ class ClientRequests {
   }
 }
 
-/** Enough to recognize the request. A transaction may have thousands of keys. */
+/** Length limit for a logged request. Enough to identify it, while a transaction may have thousands of keys. */
 const MAX_CHARACTERS = 1000;
 
 /** A request as one line for the log: the fields that are set, and only the size of values. */

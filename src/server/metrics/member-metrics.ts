@@ -11,7 +11,10 @@ import type { SnapshotTimer } from '../disk/snapshot-files.ts';
 import { exponentialBuckets, type Counter, type Gauge, type Histogram, madeOnce, MetricsRegistry } from './registry.ts';
 
 const SECONDS_FROM_1_MS = exponentialBuckets(0.001, 2, 14);
-/** etcd's limits of 10 and 25 ms lie inside its buckets. With a bucket that ends at the limit, a short load can show that it was met. */
+/**
+ * Adds bounds to etcd's histogram buckets, which have none at the 10 ms and 25 ms latency limits. With a bound at the
+ * limit, even a short run can show that it was met.
+ */
 const withBound = (...seconds: number[]): number[] => [...SECONDS_FROM_1_MS, ...seconds].sort((a, b) => a - b);
 /** Finer buckets for a simulated disk. Interpolated within etcd's buckets, a model's p99 of 5 ms would read as 7.5 ms. */
 const SIMULATED_FSYNC_SECONDS = [1.5, 3, 5, 6, 7, 12, 24, 48].map((ms) => ms / 1000);
@@ -227,9 +230,7 @@ interface EventsOfStream {
   close(): void;
 }
 
-/**
- * Counts the events that the socket has not taken yet. A stream's count falls to 0 when nothing of it waits any more.
- */
+/** Counts watch events that are still buffered for sending. A stream's count resets to 0 when its buffer is empty. */
 export class PendingEvents {
   readonly #streams = new Set<() => number>();
 

@@ -24,12 +24,12 @@ export function exportProcessMetrics(registry: MetricsRegistry): void {
   registry.read('os_fd_limit', 'The file descriptor limit.', 'gauge', () => limit('open files'));
 }
 
-/** 0 if the system does not provide the number. */
+/** The number of open file descriptors, or 0 if the OS does not report it. */
 function openDescriptors(): number {
   return known(() => readdirSync('/proc/self/fd').length);
 }
 
-/** Infinity if the system does not provide the number. */
+/** The process's file descriptor limit, or Infinity if the OS does not report it. */
 export function maxOpenFiles(): number {
   return limit('open files') || Infinity;
 }

@@ -50,9 +50,9 @@ export type AuthResponse =
 
 /** The user who sent a request. */
 export interface Caller {
-  /** Empty if nobody has logged in. */
+  /** Empty for an anonymous caller. */
   readonly username: string;
-  /** The revision of users and roles at which the user was recognised. 0 if nobody has logged in. */
+  /** The auth revision at which the user was authenticated, or 0 for an anonymous caller. */
   readonly revision: number;
 }
 

@@ -38,7 +38,7 @@ export function checkTxnRequest(request: TxnRequest, maxTxnOps: number = DEFAULT
   checkDuplicates(request.failure);
 }
 
-/** A nested transaction may use what its parent has left of the limit. */
+/** Validates a transaction's operations. A nested transaction's limit is `maxTxnOps` minus its parent's count. */
 function checkTxnShape(request: TxnRequest, maxTxnOps: number): void {
   const ops = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (ops > maxTxnOps) throw apiError('tooManyOps');
@@ -114,7 +114,7 @@ export class KeyIntervals {
     starts.set(last, first);
   }
 
-  /** Adds all intervals of `other`, which may change. */
+  /** Adds all intervals of `other`. May reuse its storage, so do not use `other` afterwards. */
   addAll(other: KeyIntervals): void {
     let [few, many] = [other.starts, this.starts];
     if ((few?.size ?? 0) > (many?.size ?? 0)) [few, many] = [many, few];

@@ -15,7 +15,7 @@ import type { RevisionStore } from './revision-store.ts';
 const SCHEDULED = 'scheduledCompactRev';
 const FINISHED = 'finishedCompactRev';
 
-/** A step over the index stops after this many keys per revision that it may handle. */
+/** An index compaction step visits at most `maxRevisions` times this many keys. */
 const KEYS_PER_REVISION = 4;
 
 interface Task {

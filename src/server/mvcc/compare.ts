@@ -9,7 +9,7 @@ import type { RevisionStore } from './revision-store.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** What a condition reads. */
+/** The store access needed to evaluate a transaction's comparisons. */
 interface KeyValues {
   readonly index: KeyIndex;
   keyValueAt(row: number): Uint8Array;
@@ -29,7 +29,7 @@ function holdsAtOnce(store: RevisionStore, compare: Compare): boolean {
   return piece.value;
 }
 
-/** Counts what a condition reads against the budget of a piece. */
+/** Charges each KeyValue that a comparison reads to the PieceBudget. */
 class CountedKeyValues implements KeyValues {
   readonly index: KeyIndex;
   private readonly store: RevisionStore;
@@ -131,7 +131,7 @@ function holdsFor(kvs: KeyValues, compare: Compare, row: number, slot: number): 
     case CompareResult.LESS:
       return order < 0;
     default:
-      // As in etcd, an unknown result always holds.
+      // As in etcd, a comparison with an unknown operator always succeeds.
       return true;
   }
 }

@@ -36,7 +36,7 @@ export class ExpiryHeap {
     return this.heap[0]?.atMs ?? Infinity;
   }
 
-  /** Up to `limit` leases whose time has come. Each stays in the heap and is due again after `retryAfterMs`. */
+  /** Returns up to `limit` expired leases. Each stays in the heap and is due again after `retryAfterMs`. */
   takeDue(nowMs: number, limit: number, retryAfterMs: number): bigint[] {
     const due: bigint[] = [];
     while (due.length < limit && this.nextMs <= nowMs) due.push(this.pop().id);

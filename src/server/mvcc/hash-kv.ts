@@ -1,11 +1,11 @@
 /**
- * HashKV: one number for everything stored up to a revision. It is equal on members with the same content, even if only
+ * HashKV: a checksum of everything stored up to a revision. It is equal on members with the same content, even if only
  * some of them have finished a compaction.
  *
- * The hash is the CRC-32C of the bytes `key`, followed by the key and value of every entry in revision order. Of the
- * entries at or below the compacted revision, only those count that a compaction at the hashed revision would keep. A
- * tombstone at exactly the compacted revision never counts, because versions of etcd differ on keeping it. If no key
- * has a value at the hashed revision, the entries that the last compaction keeps count.
+ * The hash is the CRC-32C of the bytes `key`, followed by the key and value of every entry in revision order. An entry
+ * at or below the compacted revision is included only if a compaction at the hashed revision would keep it. A tombstone
+ * at exactly the compacted revision is never included, because etcd versions differ on keeping it. If no key has a
+ * value at the hashed revision, the entries kept by the last compaction are included.
  *
  * Source: etcd v3.6 server/storage/mvcc/hash.go.
  */
@@ -23,7 +23,7 @@ export class HashKV {
   readonly revision: number;
   readonly compactRevision: number;
   private readonly store: RevisionStore;
-  /** Of the entries at or below the compacted revision, those count that are visible at this revision. */
+  /** Entries at or below the compacted revision are hashed only if they are visible at this revision. */
   private readonly visibleAt: number;
   private readonly keyBytes = new Uint8Array(REVISION_KEY_BYTES + 1);
   private crc = crc32c(BUCKET_NAME);
@@ -43,8 +43,8 @@ export class HashKV {
   }
 
   /**
-   * Hashes more entries, until there were `maxRevisions` of them or `maxBytes`. Returns true when all are done. Throws
-   * compacted if a compaction came in between.
+   * Hashes the next entries, up to `maxRevisions` or `maxBytes`. Returns true when all are done. Throws `compacted` if
+   * the store has been compacted since hashing began.
    */
   step(maxRevisions: number, maxBytes = Infinity): boolean {
     if (this.store.compactRevision !== this.compactRevision) throw apiError('compacted');

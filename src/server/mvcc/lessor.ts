@@ -45,7 +45,7 @@ interface Lease {
 
 export interface LeaseTimes {
   readonly grantedTtlS: number;
-  /** Rounded down. */
+  /** The remaining TTL, rounded down to whole seconds. */
   readonly remainingS: number;
 }
 

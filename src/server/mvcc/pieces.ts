@@ -11,10 +11,10 @@ export interface PieceLimits {
   readonly keys: number;
 }
 
-/** Each limit takes about half a millisecond; `kvs` does so if the values must be read from the file. */
+/** Each limit amounts to about 0.5 ms of work. For `kvs`, this assumes that the values are read from the file. */
 export const PIECE_LIMITS: PieceLimits = { kvs: 256, bytes: 256 * 1024, keys: 4096 };
 
-/** What is left of the current piece. Several reads may share one budget. */
+/** The work left in the current piece (step) of an incremental read. Several reads may share one budget. */
 export class PieceBudget {
   readonly limits: PieceLimits;
   private kvs: number;
@@ -32,7 +32,7 @@ export class PieceBudget {
     return this.kvs <= 0 || this.bytes <= 0 || this.keys <= 0;
   }
 
-  /** Starts the next piece if this one is spent. Call it before reading on. */
+  /** Resets the budget for the next piece if it is used up. Call before reading more. */
   renewIfSpent(): void {
     if (!this.isSpent) return;
     this.kvs = this.limits.kvs;
@@ -49,13 +49,13 @@ export class PieceBudget {
     this.bytes -= bytes;
   }
 
-  /** Ends the piece, for work that is divided into steps of its own. */
+  /** Uses up the budget, for work such as sorting that sizes its own steps. */
   takeRest(): void {
     this.keys = 0;
   }
 }
 
-/** Returning false keeps the key for the next call of `visit`. */
+/** Returning false pauses the walk. The next call of `visit` resumes at the same key. */
 type ValueVisitor = (row: number, slot: number) => boolean | void;
 
 /** Visits the keys of a range that had a value at a revision, in order. It can stop at any key and continue later. */

@@ -5,7 +5,7 @@
  */
 import type { InternalRaftRequest, PutRequest, RequestOp, TxnRequest } from '../../common/api/types.ts';
 
-/** The quota for a setting of 0. */
+/** The quota when --quota-backend-bytes is 0. */
 export const DEFAULT_QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
 
 /** Space for a key-value pair in addition to its bytes. A lease counts as 64 bytes. */

@@ -7,7 +7,7 @@ import { heldRangePieces, mustBeCollected, valueAt, withoutValue } from './range
 import type { RevisionStore } from './revision-store.ts';
 import type { Outcomes } from './write.ts';
 
-/** A stalled client holds one piece, so a piece is about one HTTP/2 frame. */
+/** One piece stays in memory per stalled client, so pieces are limited to about one HTTP/2 frame. */
 const REPLAY_LIMITS: PieceLimits = { ...PIECE_LIMITS, bytes: 16 * 1024 };
 
 type KvPieces = Generator<readonly Uint8Array[], void, void>;
@@ -34,7 +34,9 @@ function* readRanges(store: RevisionStore, ranges: readonly RangeRequest[]): KvP
   }
 }
 
-/** Sorting and filtering hold all values. Only the keys are kept while the client reads. */
+/**
+ * Collects the keys of a sorted or filtered range, so that its values need not stay in memory while the client reads.
+ */
 function* collectKeys(store: RevisionStore, range: RangeRequest): Generator<[], ByteString[], void> {
   const keys: ByteString[] = [];
   for (const kvs of heldRangePieces(store, range, range.revision, new PieceBudget(PIECE_LIMITS))) {

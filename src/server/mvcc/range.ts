@@ -73,7 +73,7 @@ export function valueAt(store: RevisionStore, key: string, revision: number): Ui
 const NO_BYTES = new Uint8Array(0);
 const NO_KVS: readonly Uint8Array[] = [];
 
-/** Known once everything has been read. */
+/** The RangeResponse fields that are known only after the whole range has been read. */
 export interface RangeEnd {
   readonly more: boolean;
   readonly count: number;
@@ -225,7 +225,7 @@ class RangeWalk {
     return this.isStopped || this.keys.isOver;
   }
 
-  /** The next KeyValues, `most` at most. */
+  /** Reads up to `most` more KeyValues. */
   read(most: number): Uint8Array[] {
     const kvs: Uint8Array[] = [];
     this.keys.visit((row) => {
@@ -239,7 +239,7 @@ class RangeWalk {
     return kvs;
   }
 
-  /** Continues only to complete the count. */
+  /** Continues the walk without reading values, only to count the remaining keys. */
   countRest(): void {
     if (this.hasFinalCount) this.isStopped = true;
     else if (!this.keys.isOver)

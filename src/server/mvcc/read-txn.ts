@@ -22,7 +22,7 @@ import { checkRanges, type Outcomes } from './write.ts';
  * the transaction around it.
  */
 export interface TxnSink {
-  /** The first call begins the answer itself, later calls begin nested transactions. */
+  /** The first call begins the top-level response. Later calls begin nested transactions. */
   beginTxn(succeeded: boolean): void;
   beginRange(): void;
   addKvs(kvs: readonly Uint8Array[]): void;
@@ -41,7 +41,7 @@ export class OpenedTxn {
   readonly request: TxnRequest;
   private readonly store: RevisionStore;
   private readonly limits: PieceLimits;
-  /** Set after the first piece if it was not the last. */
+  /** The suspended read, set if `readFirstPiece` did not complete the response. */
   private started:
     { readonly reader: TxnReader; readonly pieces: TxnPieces; readonly builder: TxnResponseBuilder } | undefined;
 

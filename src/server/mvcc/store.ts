@@ -59,7 +59,7 @@ export interface Applied {
   readonly events: RevisionEvents | undefined;
 }
 
-/** Puts an applier before those that check the quota and execute the request. */
+/** Wraps the appliers that check the quota and execute requests, for example to check permissions first. */
 export type Guard = (next: Applier, store: Store) => Applier;
 
 export class Store {
@@ -157,7 +157,7 @@ export class Store {
     return readChunk(this.revisions, request, maxKeys, write);
   }
 
-  /** Reads ranges again that have just been read. */
+  /** Rereads the ranges of a response that was not fully buffered. */
   replayRanges(ranges: readonly RangeRequest[]): RangeReplay {
     return replayRanges(this.revisions, ranges);
   }

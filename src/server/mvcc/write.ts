@@ -20,7 +20,7 @@ import { keyRange } from './key-index.ts';
 import type { Lessor } from './lessor.ts';
 import type { RevisionStore } from './revision-store.ts';
 
-/** What a write changes. */
+/** The state that write requests modify. */
 export interface WriteTarget {
   readonly store: RevisionStore;
   readonly lessor: Lessor;

@@ -18,11 +18,11 @@ type UpgradeListener = (request: IncomingMessage, socket: Duplex, head: Buffer) 
 export interface HttpPortOptions {
   readonly url: MemberUrl;
   readonly tls: ServerTlsFiles | undefined;
-  /** An error if a client must be rejected although its certificate is valid. */
+  /** Returns an error to reject a client even though its certificate is valid. */
   readonly refuse?: (socket: TLSSocket) => Error | undefined;
   readonly onRejected: (connection: RejectedConnection) => void;
   readonly onRequest: RequestListener;
-  /** Without it, an upgrade is answered as an ordinary request. */
+  /** Handles HTTP upgrades. If absent, an upgrade is treated as an ordinary request. */
   readonly onUpgrade?: UpgradeListener;
   readonly connectionLimit: ConnectionLimit;
   readonly log: Logger;
@@ -50,7 +50,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<() => void
       }
     });
   }
-  // closeAllConnections() would miss those that have not finished their TLS handshake.
+  // Track the sockets, because closeAllConnections() misses connections that are still in their TLS handshake.
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     if (!connectionLimit.admit(socket)) return;

@@ -73,7 +73,7 @@ export function memberFromJson(text: string): { member: Member; isPromote: boole
   return { member, isPromote: fields['isPromote'] === true };
 }
 
-/** The members according to the applied log entries. The `check` methods throw what etcd refuses before proposing a change. */
+/** The members according to the applied log entries. The `check` methods throw etcd's error for an invalid change. */
 export class Membership {
   readonly #members = new Map<MemberId, Member>();
   readonly #removed = new Set<MemberId>();
@@ -185,7 +185,7 @@ export class Membership {
       if (restStarted.length < quorum(rest.length)) throw apiError('notEnoughStartedMembers');
       return;
     }
-    // A cluster of one can only grow by going through two members, of which one is not started.
+    // Exempt a single-member cluster, which can only grow by adding a second member that has not started yet.
     if (change === 'add' && started.length === 1 && voters.length === 1) return;
     // A learner that is promoted is already running. `checkCaughtUp` in the API checks its log.
     const ready = change === 'promote' ? started.length + 1 : started.length;

@@ -13,7 +13,7 @@ import { hexId } from './membership.ts';
 import { request as httpsRequest } from 'node:https';
 import type { ConnectionOptions } from 'node:tls';
 
-/** Increase it when older members cannot read a new message or frame. */
+/** Increment this version when older members cannot read a new message or frame. */
 const PEER_PROTOCOL_VERSION = 1;
 
 export const STREAM_PATH = '/etcdmark/stream';

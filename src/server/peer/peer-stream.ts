@@ -80,8 +80,8 @@ export class PeerStream {
   }
 
   /**
-   * Connects without waiting any longer, because the peer is known to be running. An attempt that is still waiting for an answer
-   * is started again: a load balancer may have accepted it before the peer was running.
+   * Connects immediately, because the peer is known to be running. A pending attempt is restarted, because a load
+   * balancer may have accepted it before the peer was up.
    */
   connectNow(): void {
     if (this.#socket !== undefined || this.#isClosed) return;
@@ -272,7 +272,7 @@ export class PeerStream {
   }
 }
 
-/** Delays and loses messages as told. It keeps their order, as a TCP connection does. */
+/** Injects message delay and loss. Preserves message order, as a TCP connection does. */
 export class FaultyLink {
   readonly #faults: NetworkFaults;
   readonly #clock: Clock;

@@ -50,7 +50,7 @@ export async function postSnapshot(
     request.write(length);
     const hasRoom = request.write(chunk);
     if (!hasRoom) await Promise.race([once(request, 'drain'), failed]);
-    // On a fast connection there is nothing to wait for. Let heartbeats through between the chunks.
+    // A fast connection never applies backpressure, so yield between chunks to let heartbeats through.
     await nextTurn();
     if (request.destroyed) break;
   }

@@ -41,7 +41,7 @@ export interface TcpTransportOptions {
   readonly isRemoved: (id: MemberId) => boolean;
   /** A peer says that this member was removed. The member may never receive the log entry about it. */
   readonly onRemoved: () => void;
-  /** Answers all requests to the peer port that are not between members of this server. */
+  /** Handles all requests to the peer port other than Raft streams and snapshots. */
   readonly onRequest: RequestListener;
 }
 

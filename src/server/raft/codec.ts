@@ -20,7 +20,7 @@ import { ENTRY_CONF_CHANGE, ENTRY_NORMAL, type Entry, type MemberId } from './ty
 
 export const CODEC_VERSION = 1;
 
-/** The code of a type is its index. New types go to the end. */
+/** A message type's wire code is its index in this list, so append new types at the end. */
 const TYPES: readonly MessageType[] = [
   'append',
   'appendAnswer',
@@ -40,7 +40,7 @@ const TYPES: readonly MessageType[] = [
 
 const CRC_AT = 1;
 const SUMMED_FROM = 5;
-/** Version, crc, type, from, to, term, and at most six numbers. A snapshot's members come on top. */
+/** Room for version, CRC, type, from, to, term and up to six numbers. Excludes a snapshot's member list. */
 const MAX_FIXED_HEAD_BYTES = 96;
 /** More members than any cluster has. Limits the memory that a broken message can demand. */
 const MAX_MEMBERS = 1024;
@@ -259,7 +259,7 @@ function readMembers(reader: FieldReader): MemberId[] {
 
 const FLAG_CONF_CHANGE = 1;
 const FLAG_TERM = 2;
-/** Flags and length. */
+/** The smallest encoded entry: one byte of flags and four of length. */
 const MIN_ITEM_BYTES = 5;
 const TERM_BYTES = 8;
 
@@ -268,7 +268,7 @@ interface Block {
   readonly crc: number;
 }
 
-/** The block of each batch. The messages of a batch share one entry array, which never changes. */
+/** Caches the encoded entries of each batch. The messages of a batch share one immutable entry array. */
 const BLOCKS = new WeakMap<readonly Entry[], Block>();
 
 function entryBlockOf(entries: readonly Entry[]): Block {
@@ -383,7 +383,7 @@ class FieldWriter {
   }
 }
 
-/** Reads little-endian fields. Throws OperationError at the end of the bytes: the sender is wrong. */
+/** Reads little-endian fields. Throws OperationError if the message is truncated. */
 class FieldReader {
   readonly bytes: Uint8Array;
   readonly #view: DataView;

@@ -1,4 +1,4 @@
-/** What a raft node is given at its start. */
+/** The configuration and initial state of a raft node. */
 import { assert } from '../../common/base/errors.ts';
 import type { Random } from '../../common/base/random.ts';
 import { NOBODY, type ConfState, type Entry, type HardState, type MemberId, type SnapshotMetadata } from './types.ts';
@@ -10,11 +10,14 @@ export interface RaftConfig {
   readonly heartbeatTicks: number;
   /** Ask for pre-votes before raising the term (thesis 9.6). */
   readonly preVote: boolean;
-  /** A leader that hears no quorum steps down, and a follower that hears its leader refuses to vote (6.2). */
+  /**
+   * A leader that loses contact with a quorum steps down, and a follower with a live leader refuses to vote (thesis
+   * 6.2).
+   */
   readonly checkQuorum: boolean;
   /** Limit for the entries in one append message, except that one entry always fits. etcd: 1 MiB. */
   readonly maxBytesPerMessage: number;
-  /** Limit for append messages to one follower without an answer. etcd: 512. */
+  /** The maximum number of unacknowledged append messages per follower. etcd: 512. */
   readonly maxInflightMessages: number;
   /** Limit for the committed entries in one Ready, except that one entry always fits. */
   readonly maxCommittedBytesPerReady: number;
@@ -43,7 +46,7 @@ export interface RestoredState {
   /** The first entry of the log is `snapshot.index + 1`. */
   readonly snapshot: SnapshotMetadata;
   readonly entries: readonly Entry[];
-  /** The last index that the store holds. Raft hands out the committed entries after it again. */
+  /** The last index applied to the store. Raft redelivers the committed entries after it. */
   readonly applied: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Leader election (Raft paper 5.2, 5.4.1), with pre-vote (thesis 9.6), check-quorum (6.2) and leadership transfer (3.10).
- * The passing of time belongs here too: it starts elections.
+ * Leader election (Raft paper 5.2, 5.4.1), with pre-vote (thesis 9.6), check-quorum (6.2) and leadership transfer
+ * (3.10). Ticks are handled here too, because they trigger elections.
  */
 import type { VoteAnswerMessage, VoteMessage } from './messages.ts';
 import { countVotes, quorumSize } from './progress.ts';
@@ -54,7 +54,9 @@ export function campaign(state: RaftState): void {
   else requestVotes(state, false);
 }
 
-/** Starts an election that the leader asked for: there is no pre-vote, and voters do not protect that leader. */
+/**
+ * Starts an election for a leadership transfer. It skips pre-vote, and members vote even if they have a live leader.
+ */
 export function handleTimeoutNow(state: RaftState): void {
   if (canCampaign(state)) requestVotes(state, true);
 }
@@ -66,13 +68,13 @@ function canCampaign(state: RaftState): boolean {
 function requestPreVotes(state: RaftState): void {
   state.becomePreCandidate();
   for (const to of otherVoters(state)) state.outbox.send(voteRequest(state, 'preVote', to, state.term + 1, false));
-  // A pre-vote promises nothing, so the own one counts at once.
+  // A pre-vote need not be persisted, so this member's own pre-vote counts immediately.
   countVote(state, state.id, true);
 }
 
 /**
- * The requests are sent, and the own vote counts (`countOwnVote`), only after the sync. Otherwise a crash could undo the
- * own vote, or lose the entries for which other members gave theirs.
+ * Vote requests are sent, and this member's own vote is counted (`countOwnVote`), only after the WAL sync. Otherwise a
+ * crash could undo that vote, or lose the entries on which other members based theirs.
  */
 function requestVotes(state: RaftState, transfer: boolean): void {
   state.becomeCandidate();
@@ -103,13 +105,16 @@ export function countOwnVote(state: RaftState): void {
   countVote(state, state.id, true);
 }
 
-/** A member that hears its leader ignores vote requests, so that a disconnected or removed member cannot disturb it. */
+/**
+ * A member with a live leader ignores vote requests, so that a partitioned or removed member cannot disrupt the
+ * cluster.
+ */
 export function ignoresVote(state: RaftState, message: VoteMessage): boolean {
   if (message.transfer || !state.config.checkQuorum || state.leader === NOBODY) return false;
   return state.electionElapsed < state.config.electionTicks;
 }
 
-/** The message's term is this member's. A pre-vote may name a later one. */
+/** Handles a vote or pre-vote request. Its term must equal this member's, except that a pre-vote's may be higher. */
 export function handleVote(state: RaftState, message: VoteMessage): void {
   const preVote = message.type === 'preVote';
   const free =
@@ -164,7 +169,7 @@ export function transferLeadership(state: RaftState, to: MemberId): boolean {
   if (state.role !== 'leader' || to === state.id || !state.confState.voters.includes(to)) return false;
   if (state.transferee === to) return true;
   state.transferee = to;
-  // The transfer has one election timeout; then `tickLeader` gives it up.
+  // `tickLeader` aborts the transfer after one election timeout.
   state.electionElapsed = 0;
   state.replicationDue = true;
   sendTimeoutNow(state);

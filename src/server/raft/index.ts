@@ -1,9 +1,9 @@
 /**
- * Raft without time, disk or network: calls and messages go in, `Ready` comes out. The names are those of the Raft paper,
+ * Raft as a pure state machine: calls and messages go in, `Ready` comes out. The names are those of the Raft paper,
  * Ongaro's thesis and etcd's raft library.
  *
  * Guarantees: a term has at most one leader; a committed entry stays committed; every member applies the same entries in
- * the same order; `Ready.messages` promise nothing that is not persisted.
+ * the same order; `Ready.messages` never acknowledge state that is not persisted.
  *
  * How to drive it:
  *

@@ -16,21 +16,21 @@ import {
   type SnapshotMetadata,
 } from './types.ts';
 
-/** Added to the length of an entry's data where bytes are limited. */
+/** The per-entry overhead that counts toward size limits, in addition to the entry's data. */
 export const ENTRY_OVERHEAD_BYTES = 16;
 
 const NO_ENTRIES: readonly Entry[] = [];
 
 export class RaftLog {
-  /** entries[i].index = snapshot.index + 1 + i. Terms never fall. */
+  /** entries[i].index = snapshot.index + 1 + i. Terms never decrease. */
   readonly #entries: Entry[];
   /** The entries that change the membership, in order. */
   #confChanges: Entry[] = [];
   #bytes = 0;
   #snapshot: SnapshotMetadata;
-  /** Never falls, and never passes lastIndex. */
+  /** The commit index. Never decreases, and never exceeds lastIndex. */
   #commit: number;
-  /** The last index handed out to be applied. */
+  /** The last index that a Ready has returned for applying. */
   #applying: number;
   #applied: number;
   readonly persisted: PersistedState;
@@ -76,9 +76,9 @@ export class RaftLog {
     return this.#commit;
   }
   /**
-   * The commit index that may be applied and told to others. A membership change counts only after its commit index is
-   * persisted: the members that it removes may be gone after that, and with them the only other proof of the commit.
-   * etcd does not sync it, and so calls removing one of two members unsafe. Here either of them may crash.
+   * The commit index that may be applied and sent to peers. It covers a membership change only once that commit is
+   * persisted, because the removed member may then disappear, along with the only other record of the commit. etcd does
+   * not sync the commit index, and so considers removing one of two members unsafe. Here, either of them may crash.
    */
   get safeCommit(): number {
     const persistedCommit = this.persisted.commit;
@@ -99,7 +99,7 @@ export class RaftLog {
     return index === this.#snapshot.index ? this.#snapshot.term : this.#entries[index - this.#snapshot.index - 1]?.term;
   }
 
-  /** Whether a log that ends there is at least as up to date as this one (paper 5.4.1). */
+  /** Whether a log that ends at (lastIndex, lastTerm) is at least as up to date as this one (paper 5.4.1). */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
@@ -273,11 +273,11 @@ interface Write {
 }
 
 /**
- * What is persisted, and what is being written.
+ * Tracks which parts of the log are persisted and which are being written.
  *
- * Several Readys may be written at the same time. An entry may be replaced while its write runs, and the same entry may
- * come back later, in a later Ready. The end of the first write must not count the entry as persisted. So a replacement
- * lowers the index up to which earlier writes count.
+ * Several Readys may be written at the same time. An entry may be replaced while its write is in flight, and may
+ * reappear in a later Ready. Completing the first write must not mark that entry as persisted, so a replacement lowers
+ * the `upTo` index of earlier writes.
  */
 export class PersistedState {
   /** The last persisted index. */

@@ -21,7 +21,9 @@ export interface ConfChange {
   readonly id: bigint;
   /** Adding a learner as a voter promotes it. An update only carries the context. */
   readonly type: ConfChangeType;
-  /** NOBODY if the server refused the change when it was applied. Then nothing changes, and the next change may come. */
+  /**
+   * NOBODY if the server rejected the change when applying it. The change is then a no-op that unblocks the next one.
+   */
   readonly member: MemberId;
   /** The server's description of the member. Raft does not read it. */
   readonly context: Uint8Array;
@@ -30,9 +32,9 @@ export interface ConfChange {
 const NO_MEMBERS: ConfState = { voters: [], learners: [] };
 
 /**
- * The start of a first member of a new cluster. The log begins with one committed change for each first member, so that
- * later members learn the membership from the log. Every first member must get the same changes in the same order, and
- * must write these entries and this hard state to its log before it starts.
+ * The initial state of a founding member of a new cluster. The log begins with one committed change per founding
+ * member, so that later members learn the membership from the log. Every founding member must get the same changes in
+ * the same order, and must write these entries and this hard state to its log before it starts.
  */
 export function bootstrapState(changes: readonly ConfChange[]): RestoredState {
   return {
@@ -49,7 +51,7 @@ export function bootstrapState(changes: readonly ConfChange[]): RestoredState {
   };
 }
 
-/** The start of a member that joins a running cluster. It learns the membership from the log or from a snapshot. */
+/** The initial state of a member that joins a running cluster. It learns the membership from the log or a snapshot. */
 export function joiningState(): RestoredState {
   return { ...bootstrapState([]), hardState: { term: 0, vote: NOBODY, commit: 0 } };
 }
@@ -92,7 +94,7 @@ function sorted(ids: readonly MemberId[]): MemberId[] {
   return [...ids].sort((a, b) => (a < b ? -1 : 1));
 }
 
-/** Changes the membership of this node. On a leader, the caller then looks at what the new quorum has reached. */
+/** Applies a membership change. On a leader, the caller must then recheck commits and reads against the new quorum. */
 export function applyConfChange(state: RaftState, change: ConfChange): void {
   const changed = changedConfState(state.confState, change);
   if (equalConfStates(changed, state.confState)) return;
@@ -117,7 +119,7 @@ function updateProgress(state: RaftState): void {
       continue;
     }
     const added = new Progress(log.lastIndex + 1, isLearner, config.maxInflightMessages);
-    // The new member gets one election timeout to answer before the check of the quorum counts it as silent.
+    // Give the new member one election timeout to respond before check-quorum counts it as inactive.
     added.recentActive = true;
     progress.set(id, added);
   }
@@ -125,7 +127,9 @@ function updateProgress(state: RaftState): void {
   state.replicationDue = true;
 }
 
-/** Another member has persisted this commit index. Until then no member tells the commit of a membership change. */
+/**
+ * Records a commit index reported by a peer. Peers report the commit of a membership change only after persisting it.
+ */
 export function notePeerCommit(state: RaftState, commit: number): void {
   state.peerCommit = Math.max(state.peerCommit, commit);
 }
@@ -139,9 +143,9 @@ export function mayLeave(state: RaftState): boolean {
 }
 
 /**
- * A removed leader leads on, without counting itself, until a majority of the others know that its removal is committed
- * (thesis 4.2.2). If it stepped down earlier, a member of the old quorum whose log is shorter could never be elected.
- * Returns whether it has stepped down.
+ * A removed leader keeps leading, without counting itself, until a majority of the others know that its removal is
+ * committed (thesis 4.2.2). If it stepped down earlier, a member of the old quorum whose log is shorter could never be
+ * elected. Returns whether it has stepped down.
  */
 export function stepDownIfRemoved(state: RaftState): boolean {
   if (state.removalCommit === undefined) return false;
@@ -181,7 +185,7 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
   return encoded;
 }
 
-/** A change of no member, so it has no effect. */
+/** A no-op membership change. */
 export const NO_CHANGE: ConfChange = { id: 0n, type: CONF_REMOVE, member: NOBODY, context: new Uint8Array(0) };
 
 /**
@@ -196,7 +200,7 @@ export function confChangeIn(data: Uint8Array): ConfChange {
   }
 }
 
-/** Throws AssertionError if no member can have written these bytes. */
+/** Decodes a raftpb.ConfChange. Throws AssertionError if the bytes are malformed. */
 export function decodeConfChange(data: Uint8Array): ConfChange {
   let at = 0;
   const readVarint = (): bigint => {

@@ -30,10 +30,12 @@ export interface AppendAnswerMessage extends Envelope {
   readonly commit: number;
 }
 
-/** Tells the commit index if there are no entries to send with it. An answer would only wake the leader, so there is none. */
+/**
+ * Announces the commit index when there are no entries to send. Needs no response, which would only wake the leader.
+ */
 export interface CommitMessage extends Envelope {
   readonly type: 'commit';
-  /** The commit index is at most `lastIndex`, up to where the logs match if they have the same term there. */
+  /** At most `lastIndex`. The follower accepts this commit index only if its entry at `lastIndex` has `lastTerm`. */
   readonly commit: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
@@ -42,7 +44,7 @@ export interface CommitMessage extends Envelope {
 export interface HeartbeatMessage extends Envelope {
   readonly type: 'heartbeat';
   readonly commit: number;
-  /** The newest round of linearizable reads that an answer confirms; 0 if no read waits. */
+  /** The latest ReadIndex round, which a response to this heartbeat confirms. 0 if no read is pending. */
   readonly readRound: number;
 }
 
@@ -57,7 +59,7 @@ export interface VoteMessage extends Envelope {
   readonly type: 'vote' | 'preVote';
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** The leader asked for this election (thesis 3.10), so voters do not protect that leader. */
+  /** Set for a leadership transfer (thesis 3.10), in which members vote even if they have a live leader. */
   readonly transfer: boolean;
 }
 
@@ -80,9 +82,9 @@ export interface TimeoutNowMessage extends Envelope {
 /** Proposals that a follower forwards to the leader. The leader takes them at most once, and only in this term. */
 export interface ProposeMessage extends Envelope {
   readonly type: 'propose';
-  /** Drawn at random at every start of the sender. */
+  /** A random ID that the sender picks at each startup. */
   readonly session: number;
-  /** Rises within the session. The leader drops a message that it has seen, or that a later one overtook. */
+  /** Increases within the session. The leader drops duplicate and out-of-order messages. */
   readonly sequence: number;
   readonly entryType: EntryType;
   readonly data: readonly Uint8Array[];
@@ -118,21 +120,21 @@ export type Message =
 
 export type MessageType = Message['type'];
 
-/** Messages since the last Ready, sorted by when they may be sent. */
+/** The messages since the last Ready, grouped by whether they must wait for the WAL sync. */
 export class Outbox {
   #messages: Message[] = [];
   #messagesAfterPersist: Message[] = [];
-  /** Accepted appends get one answer a Ready, for the highest index: it covers all indexes below. */
+  /** Accepted appends share one acknowledgment per Ready, for the highest index, which covers all lower ones. */
   #acceptedFrom: MemberId = NOBODY;
   #acceptedTerm = 0;
   #acceptedIndex = 0;
 
-  /** For messages that promise nothing about this member's disk. */
+  /** Queues a message that may be sent before the WAL sync. */
   send(message: Message): void {
     this.#messages.push(message);
   }
 
-  /** For votes, and everything else that this member must not forget after it said so. */
+  /** Queues a message, such as a vote, that may be sent only once the state it reports is durable. */
   sendAfterPersist(message: Message): void {
     this.#messagesAfterPersist.push(message);
   }

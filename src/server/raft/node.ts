@@ -63,19 +63,19 @@ export interface RaftStatus {
   readonly applied: number;
   /** NOBODY while no leadership transfer is running. */
   readonly transferee: MemberId;
-  /** This member is removed, and the others do not need it to know that. */
+  /** Whether this member was removed and may shut down, because another member has persisted the removal. */
   readonly mayLeave: boolean;
   /** Every member, as the leader sees it. Empty on other members. */
   readonly progress: ReadonlyMap<MemberId, ProgressStatus>;
 }
 
-/** The methods of `RaftNode`, for what stands between a member and its node. */
+/** The public interface of `RaftNode`, so that a wrapper can stand in for it. */
 export type Raft = Pick<RaftNode, keyof RaftNode>;
 
 export class RaftNode {
   readonly #state: RaftState;
   #readyNumber = 0;
-  /** As the last Ready told them. */
+  /** The hard state and soft state as of the last Ready. */
   #lastHardState: HardState;
   #lastSoftState: SoftState;
 
@@ -133,7 +133,9 @@ export class RaftNode {
     return transferLeadership(this.#state, to);
   }
 
-  /** The connection to `id` has opened. So a follower that starts need not wait for the next heartbeat to find its leader. */
+  /**
+   * Call when the connection to `id` opens. A leader sends a heartbeat at once, so a starting follower finds it sooner.
+   */
   reportReachable(id: MemberId): void {
     if (this.#state.role === 'leader') sendHeartbeat(this.#state, id);
   }
@@ -144,7 +146,7 @@ export class RaftNode {
     if (progress?.state === 'replicate') progress.becomeProbe();
   }
 
-  /** The data of a snapshot message has reached `id`, or has not. To be called once for every snapshot message. */
+  /** Reports whether a snapshot was delivered to `id`. Call once for every snapshot message. */
   reportSnapshot(id: MemberId, ok: boolean): void {
     const progress = this.#state.progress.get(id);
     if (progress?.state !== 'snapshot') return;
@@ -155,8 +157,8 @@ export class RaftNode {
   }
 
   /**
-   * Takes a message from another member. Before a snapshot message, its data must have arrived, and everything handed out
-   * must be applied: the snapshot replaces the state.
+   * Processes a message from another member. A snapshot replaces the state, so before a snapshot message is passed in,
+   * its data must have arrived and the committed entries of all earlier Readys must be applied.
    */
   step(message: Message): void {
     const state = this.#state;
@@ -186,7 +188,7 @@ export class RaftNode {
     );
   }
 
-  /** Everything that is to be done since the last Ready. */
+  /** Returns the work that has accumulated since the last Ready. */
   ready(): Ready {
     const state = this.#state;
     const { log, outbox } = state;
@@ -286,12 +288,15 @@ export class RaftNode {
   }
 }
 
-/** A request for pre-votes, and an answer that grants one, name a term that no member is in yet. */
+/** Pre-vote requests and granted pre-votes carry a future term, so they must not raise the receiver's term. */
 function raisesTerm(message: Message): boolean {
   return message.type !== 'preVote' && !(message.type === 'preVoteAnswer' && !message.rejected);
 }
 
-/** The sender is in an earlier term (paper 5.1). Tells it the current one if it may not learn that otherwise. */
+/**
+ * Handles a message from an earlier term (paper 5.1). Replies with the current term if the sender might not learn it
+ * otherwise.
+ */
 function answerStale(state: RaftState, message: Message): void {
   const { from: to } = message;
   const { id: from, term } = state;
@@ -300,7 +305,7 @@ function answerStale(state: RaftState, message: Message): void {
     case 'commit':
     case 'heartbeat':
     case 'snapshot':
-      // With pre-vote and check-quorum, an election of this member would not raise the leader's term.
+      // Tell the stale leader the current term. With pre-vote and check-quorum, it would not learn it from an election.
       state.outbox.send({
         type: 'appendAnswer',
         from,

@@ -1,9 +1,9 @@
 /**
  * Linearizable reads that wait for a read index (thesis 6.4).
  *
- * The reads of this member's clients gather until they are bundled. A follower sends a bundle to the leader, again and
- * again until it is answered. The leader puts the bundles of all members into a round. A quorum confirms the round by
- * answering a heartbeat that was sent after the round began.
+ * Reads from this member's clients are batched into bundles. A follower forwards each bundle to the leader and retries
+ * until it is answered. The leader puts the bundles of all members into a round. A quorum confirms the round by
+ * responding to a heartbeat that was sent after the round began.
  */
 import { assert } from '../../common/base/errors.ts';
 import type { ReadState } from './ready.ts';
@@ -24,18 +24,18 @@ interface Round {
   readonly remote: readonly RemoteRead[];
 }
 
-/** Bundles that a follower may have sent without an answer. Further reads wait and form one bundle. */
+/** The maximum number of unanswered ReadIndex requests from a follower. Further reads wait and are batched together. */
 const MAX_FORWARDED_BUNDLES = 16;
 
 export class PendingReads {
   readonly #maxPending: number;
   #pending = 0;
-  /** This member's reads that are in no bundle yet. */
+  /** Local reads that have not been forwarded or added to a ReadIndex round yet. */
   #own: number[] = [];
   /** Followers: request number → contexts. */
   readonly #forwarded = new Map<number, readonly number[]>();
   #lastRequest = 0;
-  /** Leaders: bundles of other members that are in no round yet. */
+  /** Leaders: ReadIndex requests from other members that wait for the next round. */
   #remote: RemoteRead[] = [];
   /** Leaders: rounds that no quorum has confirmed yet, oldest first. */
   #rounds: Round[] = [];
@@ -53,7 +53,7 @@ export class PendingReads {
     return true;
   }
 
-  /** Leaders: a bundle from another member. If it comes twice, it is answered twice. */
+  /** Leaders: queues a ReadIndex request from another member. Duplicates are each answered. */
   addRemote(read: RemoteRead): void {
     if (this.#remote.length < this.#maxPending) this.#remote.push(read);
   }
@@ -89,7 +89,7 @@ export class PendingReads {
     return answers;
   }
 
-  /** The own reads now go to the next leader. The other members send theirs again. */
+  /** Requeues local reads for the next leader. Drops remote reads, which their senders retry. */
   stopLeading(): void {
     for (const { contexts } of this.#rounds) this.#own.push(...contexts);
     this.#rounds = [];

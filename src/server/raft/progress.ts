@@ -1,4 +1,4 @@
-/** What the leader knows of each member's log, and what a majority of the members has reached. */
+/** The leader's view of each member's replication progress, and quorum calculations. */
 import { assert } from '../../common/base/errors.ts';
 
 /**
@@ -20,14 +20,14 @@ export interface ProgressStatus {
 }
 
 export class Progress {
-  /** The last index that the member has persisted, as far as the leader knows. Never falls, always < next. */
+  /** The last index that the member has persisted, as far as the leader knows. Never decreases, always < next. */
   match = 0;
   /** The next entry to send. */
   next: number;
   state: ProgressState = 'probe';
   isLearner: boolean;
   recentActive = false;
-  /** Probe: an append has no answer yet. */
+  /** In the probe state: whether an append is awaiting its response. */
   probeSent = false;
   /** Replicate: an empty append is due, to find out whether an earlier one was lost. */
   emptyAppendDue = false;
@@ -110,7 +110,7 @@ export class Progress {
   }
 }
 
-/** The append messages to one member without an answer: the last index of each, in a ring. */
+/** A ring buffer with the last index of each unacknowledged append message to one member. */
 export class Inflights {
   readonly #lastIndexes: Float64Array;
   #oldest = 0;
@@ -135,7 +135,7 @@ export class Inflights {
     this.#count++;
   }
 
-  /** An answer for `index` covers every message up to there. */
+  /** Frees all in-flight messages up to the acknowledged `index`. */
   freeTo(index: number): void {
     while (this.#count > 0 && this.#lastIndexes[this.#oldest]! <= index) {
       this.#oldest = (this.#oldest + 1) % this.#lastIndexes.length;

@@ -15,7 +15,7 @@ export function sendHeartbeat(state: RaftState, to: MemberId): void {
   const { id: from, term, log } = state;
   const progress = state.progress.get(to);
   if (to === from || progress === undefined) return;
-  // Not beyond the entries that the follower is known to have.
+  // Cap the commit index at the last entry that the follower is known to have.
   const commit = Math.min(progress.match, log.safeCommit);
   state.outbox.send({ type: 'heartbeat', from, to, term, commit, readRound: state.reads.newestRound });
 }
@@ -59,8 +59,8 @@ function sendRequest(state: RaftState, request: number): void {
 }
 
 /**
- * The request itself shows that its sender has still followed this leader when the reads began. In a cluster of three, the two are a
- * quorum, so the answer needs no heartbeats. etcd sends them.
+ * A ReadIndex request proves that its sender still followed this leader when the reads began. In a three-member
+ * cluster, sender and leader form a quorum, so the heartbeat round that etcd would send is skipped.
  */
 export function handleReadIndex(state: RaftState, { from, session, request }: ReadIndexMessage): void {
   if (state.role !== 'leader') return;

@@ -18,26 +18,26 @@ export interface ReadState {
 }
 
 export interface Ready {
-  /** Rises from 1. `persisted` takes this number. */
+  /** The sequence number of this Ready, starting at 1. Pass it to `persisted`. */
   readonly number: number;
-  /** Set if it has changed. */
+  /** The new role and leader, if either has changed. */
   readonly softState: SoftState | undefined;
-  /** Install it before writing `entries`: it replaces log and state. */
+  /** A snapshot to install before writing `entries`. It replaces the log and the state. */
   readonly snapshot: SnapshotMetadata | undefined;
-  /** Write them to the log. An entry replaces an earlier one with the same index, and all entries after that. */
+  /** Entries to write to the log. Each replaces any earlier entry with the same index, and all entries after that. */
   readonly entries: readonly Entry[];
   /**
-   * Set if it has changed. Write it AFTER the entries: if a torn write kept the commit index and lost the entries, the
-   * entries that they were to replace would count as committed.
+   * The new hard state, if it has changed. Write it AFTER the entries: if a torn write kept the commit index and lost
+   * the entries, the stale entries at those indexes would count as committed.
    */
   readonly hardState: HardState | undefined;
   /** The write needs a sync. False if only the commit index rose and no membership change waits for it. */
   readonly mustSync: boolean;
-  /** Apply them in order, then call `applied`. This member has persisted all of them. */
+  /** Entries to apply in order before calling `applied`. This member has persisted all of them. */
   readonly committed: readonly Entry[];
-  /** Send them at once, while the sync runs (thesis 10.2.1). */
+  /** Messages to send immediately, in parallel with the sync (thesis 10.2.1). */
   readonly messages: readonly Message[];
-  /** Send them after this Ready AND all earlier ones are persisted: they promise that. */
+  /** Messages that depend on durable state. Send them only after this Ready AND all earlier ones are persisted. */
   readonly messagesAfterPersist: readonly Message[];
   readonly readStates: readonly ReadState[];
 }

@@ -1,6 +1,6 @@
 /**
- * Log replication (Raft paper 5.3): a proposal enters the leader's log, travels to the followers, and is committed when a
- * majority has persisted it. The functions stand in this order.
+ * Log replication (Raft paper 5.3): a proposal is appended to the leader's log, sent to the followers, and committed
+ * when a majority has persisted it. The functions below follow this order.
  */
 import { assert } from '../../common/base/errors.ts';
 import { sendTimeoutNow } from './election.ts';
@@ -153,7 +153,7 @@ function termInLog({ log }: RaftState, index: number): number {
   return term;
 }
 
-/** The entries that the follower needs are compacted (paper 7). A silent follower gets no snapshot. */
+/** Sends a snapshot to a follower whose next entries are compacted (paper 7), unless the follower is inactive. */
 function sendSnapshot(state: RaftState, to: MemberId, progress: Progress): void {
   if (!progress.recentActive) return;
   // The snapshot holds everything that is applied, so that few entries remain to be sent after it.
@@ -163,9 +163,9 @@ function sendSnapshot(state: RaftState, to: MemberId, progress: Progress): void 
   state.outbox.send({ type: 'snapshot', from: state.id, to, term: state.term, snapshot });
 }
 
-// A follower takes them.
+// A follower appends the leader's entries.
 
-/** The sender leads this term. */
+/** Accepts `leader` as the leader of the current term, and resets the election timer. */
 function followLeader(state: RaftState, leader: MemberId): void {
   assert(state.role !== 'leader', `raft: ${leader} and ${state.id} both lead term ${state.term}`);
   if (state.role !== 'follower') state.becomeFollower(state.term, NOBODY);
@@ -216,7 +216,7 @@ export function handleCommit(state: RaftState, { from, commit, lastIndex, lastTe
 
 function learnCommit({ log, outbox, term }: RaftState, leader: MemberId, commit: number): void {
   log.commitTo(commit);
-  // The leader waits for the commit of a membership change. This answer follows after the sync, and tells it.
+  // The leader needs to know when the commit of a membership change is durable here, so acknowledge it after the sync.
   if (log.safeCommit < log.commit) outbox.acceptAppend(leader, term, log.commit);
 }
 
@@ -256,7 +256,7 @@ export function handleAppendAnswer(state: RaftState, message: AppendAnswerMessag
   progress.knownCommit = Math.max(progress.knownCommit, message.commit);
   if (stepDownIfRemoved(state)) return;
   if (message.rejected) {
-    // Skips whole terms: below the hint, no entry of a later term than the hint's can match.
+    // Backtrack by whole terms: below the hint index, no entry with a term above the hint term can match.
     const hint =
       message.hintTerm > 0
         ? state.log.findConflictByTerm(message.hintIndex, message.hintTerm).index

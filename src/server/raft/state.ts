@@ -18,7 +18,7 @@ export class RaftState {
   readonly outbox = new Outbox();
   readonly reads: PendingReads;
 
-  /** Never falls. */
+  /** The current term. Never decreases. */
   term: number;
   /** The candidate that this member voted for in `term`. Set once a term. */
   vote: MemberId;
@@ -45,15 +45,15 @@ export class RaftState {
   pendingConfIndex = 0;
   /** Set when this member is removed: the commit index that another member must persist before this one may leave. */
   removalCommit: number | undefined;
-  /** The highest commit index that another member has told. */
+  /** The highest commit index reported by another member. */
   peerCommit = 0;
   /** Leaders only: there may be something to send to followers. */
   replicationDue = false;
 
-  /** A snapshot replaced log and state, and no Ready has told the member yet. */
+  /** A snapshot that has replaced the log and has yet to be returned in a Ready. */
   restoredSnapshot: SnapshotMetadata | undefined;
 
-  /** Marks the proposals and reads that this member forwards. Drawn anew at every start. */
+  /** A random ID, picked at each startup, that tags the proposals and reads that this member forwards. */
   readonly session: number;
   nextForwardSequence = 1;
 
@@ -159,15 +159,17 @@ export class RaftState {
   }
 }
 
-/** How many starts of one sender the leader remembers within a term. It drops the proposals of further ones. */
+/**
+ * The sessions (process starts) per sender that a leader tracks in a term. Proposals from further sessions are dropped.
+ */
 const MAX_SESSIONS_PER_SENDER = 64;
 
 /**
- * The forwarded proposals that a leader has taken, so that a message that arrives twice is not proposed twice.
+ * Deduplicates forwarded proposals on the leader.
  *
- * A sender numbers its messages, from 1 at each start (its session). The leader drops a message that a later one
- * overtook: a forwarded proposal may be lost, but never doubled. The leader forgets all this at the end of its term,
- * because a proposal is valid in one term only.
+ * A sender numbers its messages from 1 at each startup (its session). The leader drops repeated and out-of-order
+ * messages, so a forwarded proposal may be lost but never duplicated. This state is cleared at the end of the leader's
+ * term, because a proposal is valid in one term only.
  */
 export class ForwardedProposals {
   readonly #highest = new Map<MemberId, Map<number, number>>();

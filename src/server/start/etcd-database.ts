@@ -1,8 +1,8 @@
 /**
- * Takes over the data folder of a real etcd. Its database is the file `member/snap/db`; here, `db` is a folder. So the first
- * start imports the file and keeps it as `db.etcd`. The log has the same format.
+ * Takes over the data directory of a real etcd. etcd's database is the file `member/snap/db`, but here `db` is a
+ * directory, so the first start imports the file and keeps it as `db.etcd`. The WAL has the same format.
  *
- * A database without a log is a snapshot that somebody has copied there. It becomes the content of a new cluster, as with
+ * A database without a WAL is a snapshot that was copied there. It becomes the content of a new cluster, as with
  * `etcdutl snapshot restore`.
  */
 import { join } from 'node:path';
@@ -42,7 +42,7 @@ export interface EtcdDatabaseOptions {
   readonly log: Logger;
 }
 
-/** Does nothing if the folder has no database of etcd. After a crash, the next start begins or finishes the import again. */
+/** Imports etcd's database, if the directory has one. After a crash, the next start repeats or finishes the import. */
 export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promise<void> {
   const { disk, snapDirectory, hasLog, log } = options;
   const database = join(snapDirectory, 'db');
@@ -52,7 +52,7 @@ export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promis
     disk.syncDirectory(snapDirectory);
   };
   const found = disk.stat(database);
-  // The import was complete, because only then is the original renamed.
+  // Finish after a crash between the two renames. The original is renamed only once the import is complete.
   if (found === undefined && disk.stat(original) !== undefined && disk.stat(imported) !== undefined) adopt();
   if (found?.kind !== 'file') return;
 
@@ -85,7 +85,10 @@ export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promis
   log.info('imported the database of etcd, which is no longer needed', { 'kept-as': original });
 }
 
-/** A running etcd holds the lock of its database. It also has a log, so a backup can be imported on a system without locks. */
+/**
+ * Locks the database, which fails if etcd is running. A running etcd always has a WAL, so a snapshot without one may be
+ * imported even where file locks are unsupported.
+ */
 function lockDatabase(disk: Disk, database: string, hasLog: boolean): ReturnType<Disk['lock']> {
   try {
     return disk.lock(database);
@@ -96,7 +99,7 @@ function lockDatabase(disk: Disk, database: string, hasLog: boolean): ReturnType
   }
 }
 
-/** Signals and timers get their turn. */
+/** Yields to the event loop, so that signal handlers and timers can run. */
 function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
@@ -129,14 +132,17 @@ async function copyContent(bolt: BoltReader, target: ImportTarget, state: StateI
 
 type Role = 'voter' | 'learner';
 
-/** etcd 3.5 could leave a promoted member a learner in its database. Such a member would refuse all requests. */
+/**
+ * Copies a member with its role from the log. etcd 3.5 could leave a promoted member marked as a learner in its
+ * database, and such a member would reject all requests.
+ */
 function copyMember(stored: Uint8Array, target: ImportTarget, role: Role | undefined): void {
   if (role === undefined) return;
   const { member } = memberFromJson(new TextDecoder().decode(stored));
   storeMember(target, { ...member, isLearner: role === 'learner' });
 }
 
-/** What the log says about the database. */
+/** The imported database's log position and membership, according to the WAL. */
 interface StateInLog {
   /** The last entry whose changes the database has. */
   readonly index: number;
@@ -148,8 +154,9 @@ interface StateInLog {
 }
 
 /**
- * The first entries of a new cluster add its members. They count as applied, and so the log begins after them. If the log had a
- * beginning, members that join later would get only the log, without the content of the database.
+ * The state of a new cluster that starts from a snapshot. The entries that add its members count as applied, so the log
+ * begins after them. If it began at index 1, members that join later would get only the log, without the content of the
+ * database.
  */
 function beginningWith(newMembers: readonly Member[] | undefined): StateInLog {
   if (newMembers === undefined) {
@@ -161,8 +168,9 @@ function beginningWith(newMembers: readonly Member[] | undefined): StateInLog {
 }
 
 /**
- * Right after a restore, the log has nothing but the new members. Otherwise the database says which entry it belongs to. Its
- * term and members may come from before a restore with etcd 3.4, so the log decides on them.
+ * Finds the database's position in the log. Right after a restore, the log only has the entries that add the new
+ * members. Otherwise the database's consistent index gives the position. The term and members are taken from the log,
+ * because those in the database may predate a restore with etcd 3.4.
  */
 function stateInLog(options: EtcdDatabaseOptions, bolt: BoltReader): StateInLog {
   const { disk, snapDirectory, walDirectory } = options;
@@ -190,7 +198,7 @@ function stateInLog(options: EtcdDatabaseOptions, bolt: BoltReader): StateInLog 
   return { index, term: last.term, newMembers: [], roles };
 }
 
-/** The members if the log has nothing else. */
+/** The members in a freshly restored log, which has only membership changes. Undefined for any other log. */
 function restoredMembers({ disk, walDirectory }: EtcdDatabaseOptions): Member[] | undefined {
   let entries: readonly Entry[];
   try {

@@ -1,8 +1,8 @@
 /**
- * Which member this is when its disk is empty: one of the first members of a new cluster, or one that joins a cluster.
+ * Determines the identity of a member with an empty data directory, which either bootstraps a new cluster or joins one.
  *
- * As in etcd, the log of a new cluster begins with one membership change for each first member. Members that join later learn
- * about the others from these entries.
+ * As in etcd, the log of a new cluster begins with one membership change for each initial member. Members that join
+ * later learn about the others from these entries.
  */
 import type { ConnectionOptions } from 'node:tls';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
@@ -94,7 +94,7 @@ interface RunningCluster {
 
 const ASK_TIMEOUT_MS = 5000;
 
-/** Asks one member after the other. If none answers, the error has the reason for each. */
+/** Fetches the member list, trying each peer in turn. If none responds, the error gives the reason for each. */
 async function fetchCluster(peerUrls: readonly string[], tls: ConnectionOptions | undefined): Promise<RunningCluster> {
   const reasons: string[] = [];
   for (const url of peerUrls) {

@@ -70,7 +70,7 @@ async function askHash(
   return readHash(text);
 }
 
-/** Go leaves out numbers that are zero. */
+/** Parses a peer's hash response. Missing fields default to 0, because etcd's JSON omits zero values. */
 function readHash(text: string): RevisionHash {
   const { hash = 0, compact_revision: compactRevision = 0 } = JSON.parse(text) as {
     hash?: number;

@@ -40,7 +40,7 @@ export interface SnapshotStore {
   list(): SnapshotMetadata[];
   /** The file is durable when this returns. */
   save(snapshot: SnapshotMetadata): void;
-  /** The same without blocking this thread. The file is durable when `done` is called without an error. */
+  /** Like `save`, but does not block this thread. The file is durable when `done` is called without an error. */
   readonly saveInBackground?: (snapshot: SnapshotMetadata, done: (error: Error | undefined) => void) => void;
 }
 
@@ -83,7 +83,7 @@ interface MemberLogOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: MemberMetrics;
-  /** The disk that the log is slowed down to. */
+  /** The disk model that throttles the write-ahead log. */
   readonly diskModel?: DiskModel | undefined;
   readonly firstStart: FirstStart;
   readonly onFatal: (error: Error) => void;
@@ -291,8 +291,8 @@ function restoredState(recovered: RecoveredLog, backend: Backend, extra: readonl
 }
 
 /**
- * For --force-new-cluster: `extra` entries that remove all other members, although no quorum has agreed. Uncommitted entries
- * are not `kept`.
+ * For --force-new-cluster. `kept` is the committed part of the log. `extra` has new entries that remove all other
+ * members, without the agreement of a quorum.
  */
 function forceRemovals(recovered: RecoveredLog, backend: Backend, own: MemberId): { kept: Entry[]; extra: Entry[] } {
   const { hardState, snapshot } = recovered;

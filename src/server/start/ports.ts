@@ -29,7 +29,10 @@ export async function openPorts(options: PortsOptions, closing: ClosingSteps): P
   const { log } = services.member.parts;
   const shared = { connectionLimit, onRejected: logRejected(log, 'client') };
   const onStaleTls = logStaleTls(log);
-  /** As in etcd. Before that, the member may lack entries of the log, and the list of members has no client URLs. */
+  /**
+   * As in etcd, serve clients only after the member has published itself. Until then it may lack log entries, and the
+   * member list lacks its client URLs.
+   */
   const whenReady = (done: () => void): void => services.whenPublished(done);
 
   const ports: Port[] = [];

@@ -38,7 +38,7 @@ export interface ServiceOptions {
   readonly corruptCheckMs: number;
   /** Unary calls that take longer are logged. */
   readonly warningUnaryMs: number;
-  /** Time every call. */
+  /** Whether to record every call in a latency histogram (--metrics=extensive). */
   readonly extensiveMetrics: boolean;
 }
 

@@ -42,7 +42,7 @@ export function memberSettings(config: MemberConfig): MemberSettings {
       quotaBytes: config.quotaBytes,
       leases: {
         ...DEFAULT_STORE_OPTIONS.leases,
-        // etcd does this in every cluster of version 3.6, whether the feature gate is on or not.
+        // etcd persists lease checkpoints in every 3.6 cluster, regardless of the feature gate.
         persistCheckpoints: true,
         // As in etcd, a lease must last longer than the election of a new leader.
         minTtlS: Math.ceil((1.5 * config.electionMs) / 1000),

@@ -42,7 +42,7 @@ export interface StartOptions {
   readonly log: Logger;
   readonly ownVersion: string;
   readonly networkFaults: NetworkFaults;
-  /** The disk that the write-ahead log is slowed down to. Raft then waits for the disk, as in etcd. */
+  /** The disk model that throttles the write-ahead log. With a model, Raft blocks on the disk, as in etcd. */
   readonly diskModel?: DiskModel | undefined;
   /** The member cannot continue, so the process must exit with an error. */
   readonly onFatal: (error: Error) => void;
@@ -78,11 +78,11 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
   log.info('starting an etcd server', configLogFields(config, ownVersion));
   const settings = memberSettings(config);
 
-  // The first start writes the ID of the member, so check the ports before that.
+  // Check the ports first, so that a port conflict is reported before the first start persists the member ID.
   const { listenClientUrls, listenClientHttpUrls, listenPeerUrls, listenMetricsUrls } = config;
   await assertPortsFree([...listenClientUrls, ...listenClientHttpUrls, ...listenPeerUrls, ...listenMetricsUrls]);
 
-  // The data directory, with the same folders as in etcd.
+  // The data directory, with the same layout as in etcd.
   const directory = join(config.dataDir, 'member');
   const snapDirectory = join(directory, 'snap');
   const databaseDirectory = join(snapDirectory, 'db');
@@ -139,7 +139,7 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
     },
     opened.restored,
   );
-  // The peer port is open before the store can be hashed.
+  // A placeholder, because the peer port opens before the store exists.
   let hashAt: PeerPortOptions['hashAt'] = (_revision, done) => done(undefined);
   const connectionLimits = limitConnections(maxOpenFiles(), log);
   const transport = new TcpTransport({
@@ -225,12 +225,17 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
   };
 }
 
-/** Files that clients leave to the member. Source: etcd server/embed/etcd.go, reservedInternalFDNum. */
+/** File descriptors that client connections may not use. Source: etcd server/embed/etcd.go, reservedInternalFDNum. */
 const RESERVED_FILES = 150;
-/** The part of them that the peer port leaves too. A member opens about 45 files, and up to 30 more for backups and logins. */
+/**
+ * File descriptors that peer connections may not use. A member opens about 45 files, and up to 30 more for backups and
+ * logins.
+ */
 const OWN_FILES = 100;
 
-/** Without limits, somebody who opens many connections ends the member, because it cannot open its next log segment. */
+/**
+ * Limits connections, because running out of file descriptors would stop the member when it opens its next WAL segment.
+ */
 function limitConnections(maxFiles: number, log: Logger): { clients: ConnectionLimit; peers: ConnectionLimit } {
   if (maxFiles <= RESERVED_FILES) {
     throw new OperationError(
@@ -251,7 +256,10 @@ function limitConnections(maxFiles: number, log: Logger): { clients: ConnectionL
   return { clients: leaving(RESERVED_FILES, 'client'), peers: leaving(OWN_FILES, 'peer') };
 }
 
-/** `lowest` is the lowest ID in `--initial-cluster`. All members of a new cluster agree on it. */
+/**
+ * Whether this member campaigns immediately: it is the only voter, or has the lowest ID in a new cluster. `lowest`
+ * comes from `--initial-cluster`, so all members agree on it.
+ */
 function isFirstMember(opened: OpenedLog, membership: Membership, lowest: MemberId | undefined): boolean {
   if (opened.restored.applied === 0) return opened.isNew && opened.restored.entries.length > 0 && opened.id === lowest;
   const voters = membership.voters();
@@ -287,7 +295,7 @@ export async function bootstrapDefrag(
 
 const TRANSFER_POLL_MS = 10;
 
-/** Without this, the others would wait for an election timeout before they elect a new leader. */
+/** Transfers leadership before shutdown, so that the other members need not wait for an election timeout. */
 async function transferLeadership({ member }: MemberServices, clock: Clock, timeoutMs: number): Promise<void> {
   if (!member.isLeader) return;
   const target = member.leadership.longestConnectedVoter();

@@ -46,7 +46,7 @@ export class ClosingSteps {
 export const DEFAULT_STOP_GRACE_MS = 25_000;
 
 export interface GraceOptions {
-  /** Its timers must not keep the process running. */
+  /** This clock's timers must not keep the process alive. */
   readonly clock: Pick<Clock, 'after'>;
   readonly graceMs: number;
   readonly log: Pick<Logger, 'fatal'>;

@@ -1,4 +1,4 @@
-/** Certificates: those that a member makes for itself, and the one that it shows to other members. */
+/** A member's self-signed certificates, and the client certificate that it presents to its peers. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ConnectionOptions } from 'node:tls';
@@ -63,8 +63,8 @@ function save(
 }
 
 /**
- * For connecting to other members. A member shows the certificate of its peer port, unless it has one for this purpose, and
- * trusts the same CA as its peer port. Undefined if the peer port does not use TLS.
+ * TLS options for outgoing peer connections. They use the peer port's CA and, unless a client certificate is
+ * configured, its certificate. Undefined if the peer port does not use TLS.
  */
 export function peerClientTls(
   config: Pick<MemberConfig, 'peerTls' | 'peerDialCertificate'>,
@@ -74,6 +74,6 @@ export function peerClientTls(
   const { certFile, keyFile } = config.peerDialCertificate ?? peerTls;
   const { trustedCaFile, selfSigned } = peerTls;
   const followed = followedClientTls({ certFile, keyFile, ...(trustedCaFile !== undefined && { trustedCaFile }) });
-  // Assigned, not copied, because reading the property gives the newest certificates.
+  // Use Object.assign, because a spread would lose the getter that returns the latest certificates.
   return selfSigned === true ? Object.assign(followed, { rejectUnauthorized: false }) : followed;
 }

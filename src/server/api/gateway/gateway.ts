@@ -30,13 +30,13 @@ export interface GatewayCall {
 /** Executes the calls. Requests and responses are encoded messages. Clients see the code and message of an ApiError. */
 export interface GatewayBackend {
   invoke(method: Method, request: Uint8Array, call: GatewayCall): Promise<Uint8Array>;
-  /** `requests` ends with the body of the client. Server-streaming methods get one request. */
+  /** `requests` ends when the HTTP request body ends. Server-streaming methods get one request. */
   stream(method: Method, requests: AsyncIterable<Uint8Array>, call: GatewayCall): AsyncIterable<Uint8Array>;
 }
 
 export interface GatewayRequest extends Omit<GatewayCall, 'timeoutMs'> {
   readonly httpMethod: string;
-  /** Without the query. */
+  /** The URL path, without the query string. */
   readonly path: string;
   /** The header `Grpc-Timeout`. */
   readonly timeout: string | undefined;
@@ -53,7 +53,7 @@ export interface GatewayResponse {
 /** etcd accepts messages of 1.5 MiB + 512 KiB, and base64 makes them a third longer. */
 export const DEFAULT_MAX_BODY_BYTES = 4 * 1024 * 1024;
 
-/** Answers one request. Never rejects, because errors are answers too. */
+/** Handles one request. Never rejects: errors are returned as HTTP responses. */
 export async function answerRequest(
   backend: GatewayBackend,
   request: GatewayRequest,
@@ -88,7 +88,7 @@ function timeoutOf({ timeout }: GatewayRequest): number | undefined {
 const NOTHING = Buffer.alloc(0);
 const JSON_TYPE = 'application/json';
 
-/** The answer to a request that is not a call. */
+/** The error response for an unknown path or an unsupported HTTP method. */
 function refusal(code: GrpcCode, message: string): GatewayResponse {
   return { status: httpStatusOf(code), contentType: JSON_TYPE, body: JSON.stringify({ code, message }) };
 }
@@ -119,7 +119,7 @@ async function streaming(
   const given =
     method.streaming === 'bidi' ? withRest(opening, requests) : justOne(opening.done ? NOTHING : opening.value);
   const responses = backend.stream(method, given, call)[Symbol.asyncIterator]();
-  // So can an error before the first response.
+  // Wait for the first response, because an error before it also sets the HTTP status.
   const first: IteratorResult<Uint8Array> = await responses.next();
   return { status: 200, contentType: JSON_TYPE, body: responseLines(method, first, responses) };
 }
@@ -222,9 +222,9 @@ export async function serveGateway(
   if (gone.signal.aborted) return;
   response.statusCode = status;
   response.setHeader('Content-Type', contentType);
-  // etcd's gateway passes on this header of its own call.
+  // etcd's gateway forwards this header from its internal gRPC call.
   if (status === 200) response.setHeader('Grpc-Metadata-Content-Type', 'application/grpc');
-  // The next request could only be read after the rest of this body.
+  // Close the connection if the body is incomplete, because the unread part would block the next request.
   if (!request.complete) response.setHeader('Connection', 'close');
   if (typeof body === 'string') {
     response.end(body);
@@ -313,7 +313,7 @@ export function isGatewayPath(path: string): boolean {
   return /^\/v3(beta)?\//.test(path);
 }
 
-/** `path` has no query. */
+/** Looks up the gRPC method for a URL path without a query string. */
 function methodOf(path: string): Method | undefined {
   return methodByPath.get(path.replace(/^\/v3beta\//, '/v3/'));
 }

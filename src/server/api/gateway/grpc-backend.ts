@@ -24,7 +24,10 @@ export interface GatewayOptions {
   readonly grpc: GrpcServer;
   readonly clock: Clock;
   readonly maxBodyBytes: number;
-  /** Whether users log in with certificates. This does not work here, so the gateway refuses clients with a name in theirs. */
+  /**
+   * Whether users authenticate with client certificates. The gateway does not support that, so it then rejects clients
+   * whose certificate has a common name.
+   */
   readonly certificatesAreLogins: () => boolean;
 }
 
@@ -168,10 +171,12 @@ function asApiError(error: unknown): Error {
   return asError(error);
 }
 
-/** With more than this waiting for a slow HTTP client, the member stops sending. Assumed: four default windows of HTTP/2. */
+/**
+ * The gRPC stream pauses when more than this is buffered for a slow HTTP client. Assumed: four default HTTP/2 windows.
+ */
 const MAX_WAITING_BYTES = 256 * 1024;
 
-/** Turns callbacks into an async iterable. `onFull` tells when to stop and when to go on with messages. */
+/** Turns callbacks into an async iterable. `onFull` tells the producer when to pause and resume. */
 class MessageQueue implements AsyncIterable<Uint8Array> {
   readonly #onFull: (isFull: boolean) => void;
   readonly #messages: Uint8Array[] = [];
@@ -191,7 +196,7 @@ class MessageQueue implements AsyncIterable<Uint8Array> {
     this.#wake?.();
   }
 
-  /** Later calls are ignored. */
+  /** Ends the queue. Only the first call has an effect. */
   end(error: Error | undefined): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

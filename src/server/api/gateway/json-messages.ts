@@ -21,11 +21,11 @@ interface InputField {
   readonly name: string;
   readonly item: string;
   readonly repeated: boolean;
-  /** The other fields of its oneof. */
+  /** The other fields in the same protobuf oneof. */
   readonly alternatives: readonly string[];
 }
 
-/** The limit of the codecs too. */
+/** Maximum nesting depth, the same as in the protobuf codecs. */
 const MAX_DEPTH = 300;
 
 const inputFieldsByMessage = new Map<MessageName, ReadonlyMap<string, InputField>>();
@@ -94,7 +94,7 @@ function inputValue(item: string, json: unknown, where: string, depth: number): 
 const BASE64 = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)={0,2}$/;
 
 function base64(json: unknown, where: string): Buffer {
-  // Both alphabets are allowed. Padding must be complete or missing.
+  // Accept both standard and URL-safe base64. Padding must be complete or absent.
   if (
     typeof json !== 'string' ||
     json.length % 4 === 1 ||
@@ -113,7 +113,7 @@ function integer(json: unknown, where: string, min: bigint, max: bigint): bigint
 }
 
 const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d{1,9}))?$/;
-/** One more than any 64-bit integer has. */
+/** The number of decimal digits in the largest unsigned 64-bit integer. */
 const MAX_DIGITS = 20;
 
 /** The exact value of a JSON number. Undefined if it is not an integer or has too many digits. */
@@ -129,7 +129,7 @@ function wholeNumber(text: string): bigint | undefined {
   return BigInt(`${sign}${significant}${'0'.repeat(zeros)}`);
 }
 
-/** Numbers beyond 2^53 - 1 are limited as in `src/common/api/schema.ts`. */
+/** Clamps a value to ±2^53, as in `src/common/api/schema.ts`. */
 function saturated(value: bigint): number {
   if (value > 9007199254740991n) return 9007199254740992;
   return value < -9007199254740991n ? -9007199254740992 : Number(value);
@@ -181,7 +181,7 @@ interface OutputField {
   readonly name: string;
   readonly protoName: string;
   readonly item: string;
-  /** Included even if it is zero. */
+  /** Whether the field is written even if it has the zero value. */
   readonly explicit: boolean;
 }
 

@@ -1,6 +1,6 @@
 /** Parses JSON from the network: several values after each other, and integers that are too large for a double. */
 
-/** Splits a text that arrives in parts into JSON values. Numbers and the like must be followed by white space. */
+/** Splits streamed text into JSON values. A top-level number, boolean or null must be followed by whitespace. */
 export class JsonSplitter {
   /** The parts of the current value. */
   #pieces: string[] = [];
@@ -29,12 +29,12 @@ export class JsonSplitter {
     return values;
   }
 
-  /** Call it after the last text. Returns the rest, which may be an incomplete value. */
+  /** Call at the end of the input. Returns the remaining text, which may be an incomplete value. */
   end(): string | undefined {
     return this.#length === 0 ? undefined : this.#take();
   }
 
-  /** Where the current value ends in `text`. Undefined if it is longer. */
+  /** The offset in `text` at which the current value ends, or undefined if the value continues past it. */
   #scan(text: string): number | undefined {
     for (let i = 0; i < text.length; i++) {
       if (this.#step(text.charCodeAt(i))) return i + 1;
@@ -78,7 +78,10 @@ const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
 const SPACE = 0x20;
 
-/** A transaction of 15,000 puts has fewer. So many different names take long to parse, and all other clients would wait. */
+/**
+ * Maximum number of JSON fields in a request, enough for a transaction of 15,000 puts. Parsing many distinct field
+ * names is slow and blocks all other clients.
+ */
 const MAX_NAMES = 50_000;
 
 /**
@@ -112,7 +115,7 @@ function namesIn(value: unknown): number {
 
 const LONG_INTEGER = /(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 
-/** `names` is the number of field names. */
+/** Wraps long integers in quotes. Also counts the field names in the text, as `names`. */
 function quoteLongIntegers(text: string): { quoted: string; names: number } {
   let quoted = '';
   let names = 0;

@@ -72,7 +72,10 @@ export function memberHealth(member: Member, ownVersion: string): MemberHealth {
   };
 }
 
-/** `make` works once for all who ask before it begins. So many requests at the same time delay others only by one. */
+/**
+ * Coalesces calls: all callers that arrive before `make` starts share its result. A burst of requests therefore blocks
+ * the event loop only once.
+ */
 export function madeTogether<T>(clock: Pick<Clock, 'afterOthers'>, make: () => T): () => Promise<T> {
   let next: Promise<T> | undefined;
   return () => {

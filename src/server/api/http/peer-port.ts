@@ -7,7 +7,7 @@ import { ETCD_VERSION } from '../../config/version.ts';
 
 export const PEER_HASH_PATH = '/members/hashkv';
 
-/** Much more than a request with a revision needs. */
+/** Body size limit for a hash request. Generous, because the body only holds a revision. */
 const HASH_BODY_BYTES = 1024;
 
 export interface PeerPortOptions {

@@ -50,7 +50,7 @@ interface Answer {
   readonly status: number;
   readonly body: string | Uint8Array;
   readonly type: string;
-  /** Tells browsers not to guess another type. */
+  /** Disables MIME type sniffing in browsers. */
   readonly noSniff?: boolean;
 }
 
@@ -81,7 +81,7 @@ function json(value: unknown): Answer {
   return { status: 200, body: JSON.stringify(value), type: 'application/json' };
 }
 
-/** As in etcd, the answer is JSON with the type text, and `health` is a string. */
+/** As in etcd, the body is JSON served as text/plain, and `health` is a string. */
 async function healthAnswer(health: MemberHealth, query: URLSearchParams): Promise<Answer> {
   const reason = await unhealthyReason(health, query);
   health.countHealth(reason === '');

@@ -5,10 +5,10 @@ import { assert, OperationError } from '../../../common/base/errors.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
 import type { BackupData, BackupReply } from './backup-worker.ts';
 
-/** The thread makes many short-lived objects. With V8's default, it could take 48 MiB for them. */
+/** Young generation limit for the thread. Its many short-lived objects could take 48 MiB with V8's default. */
 const YOUNG_MB = 4;
 
-/** Without error and block, the backup is complete. */
+/** The next block, or an error. If neither is set, the backup is complete. */
 interface Outcome {
   readonly error?: Error;
   readonly block?: Uint8Array | undefined;
@@ -20,7 +20,7 @@ export class BackupThread implements BackendBackup {
   readonly #cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   #worker: Worker | undefined;
   #remainingBytes = 0;
-  /** The next block, as long as nobody has asked for it. */
+  /** A prefetched block that has not been requested yet. */
   #ready: Outcome | undefined;
   #receiver: Receiver | undefined;
   #isClosed = false;
@@ -79,7 +79,7 @@ export class BackupThread implements BackendBackup {
     }
     // The thread makes the next block while this one is sent.
     this.#worker?.postMessage('next');
-    // The last block is the checksum, which does not count.
+    // Clamp at 0, because the last block is the checksum, which the announced size excludes.
     this.#remainingBytes = Math.max(0, this.#remainingBytes - block.length);
     receive(undefined, { bytes: block, remainingBytes: this.#remainingBytes });
   }

@@ -14,7 +14,7 @@ import { checkedEntry, checkedRevision, decodeConsistentIndex, entryKey } from '
 
 export interface BackupData {
   readonly path: string;
-  /** One number. The main thread sets it to 1 when nobody needs the backup any more. */
+  /** A shared flag. The main thread sets it to 1 to cancel the backup. */
   readonly cancelled: Int32Array;
 }
 
@@ -71,7 +71,7 @@ function checkCancelled(): void {
   if (Atomics.load(cancelled, 0) === 1) throw new Cancelled();
 }
 
-/** Joins the pages to blocks. The last block is their SHA-256. */
+/** Packs the pages into fixed-size blocks. The last block is their SHA-256. */
 function* inBlocks(pages: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
   const hash = createHash('sha256');
   let block = new Uint8Array(BLOCK_BYTES);

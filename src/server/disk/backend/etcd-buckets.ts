@@ -1,6 +1,6 @@
 /**
- * The backend's content as the buckets of an etcd database. The entries are the same as in etcd, except for a few about the
- * database itself, which only its file has.
+ * Converts the backend's content to the buckets of an etcd database. The entries are the same, except for a few
+ * metadata entries that only etcd's file has.
  */
 import { BUCKETS, type Bucket } from '../../../common/base/backend.ts';
 import { bytesFrom, type ByteString } from '../../../common/base/bytes.ts';
@@ -14,7 +14,7 @@ import { clusterVersionOf, DOWNGRADE_KEY, DOWNGRADED_VERSION, ETCD_CLUSTER_VERSI
 export interface BackupSource {
   readonly consistentIndex: number;
   readonly consistentTerm: number;
-  /** The entries of a small bucket in key order. Not those that describe the file. */
+  /** The entries of a bucket other than `key`, in key order. Excludes the metadata in FILE_ENTRIES. */
   entries(bucket: Bucket): Iterable<readonly [ByteString, Uint8Array]>;
   revisions(): Iterable<{
     readonly main: number;
@@ -45,7 +45,7 @@ function smallBucket(source: BackupSource, bucket: Bucket): BoltEntry[] {
   if (bucket === 'meta') {
     entries.set('consistent_index', bigEndian(source.consistentIndex));
     entries.set('term', bigEndian(source.consistentTerm));
-    // Databases of etcd 3.5 do not have it.
+    // etcd 3.5 databases have no `storageVersion`.
     if (versionOf(source) !== DOWNGRADED_VERSION) entries.set('storageVersion', bytesFrom(ETCD_CLUSTER_VERSION));
     entries.set('confState', bytesFrom(confState(source)));
   } else if (bucket === 'cluster') {

@@ -8,9 +8,9 @@ import { encodeEntry } from './lmdb-records.ts';
 import { writeBatch } from './write-batch.ts';
 
 export interface ImportTarget extends Pick<Backend, 'put' | 'putRevision'> {
-  /** So much was written that `flush` should be called. */
+  /** Whether the batch is large enough that `flush` should be called. */
   readonly isFull: boolean;
-  /** Makes everything so far durable. The last log entry whose changes the database has is (index, term). */
+  /** Makes all writes so far durable, and records (index, term) as the last applied log entry. */
   flush(index: number, term: number): void;
   close(): Promise<void>;
 }

@@ -1,11 +1,11 @@
 /**
- * The backend of real members, on LMDB. This thread reads, both from LMDB's memory map and from the writes that have
- * not reached the file yet. It collects writes in batches, and another thread (`lmdb-writer.ts`) writes and syncs each
- * batch as one transaction, with its Raft index, so that the two cannot disagree after a crash. LMDB's own asynchronous sync
- * would write the pages on the main thread.
+ * The production backend, built on LMDB. The main thread serves reads from LMDB's memory map and from the writes that
+ * have not reached the file yet. It collects writes in batches, and another thread (`lmdb-writer.ts`) writes and syncs
+ * each batch as one transaction, together with its Raft index, so that data and index agree after a crash. LMDB's own
+ * asynchronous sync would write the pages on the main thread.
  *
- * Defragmentation and restoring a snapshot do not stop reads and writes. While the file is copied, batches wait in
- * memory, where reads find them. They are written once the new file is in use. Only opening the new file pauses the
+ * Defragmentation and restoring a snapshot do not block reads and writes. While the file is copied, batches wait in
+ * memory, where reads can see them. They are written once the new file is in use. Only opening the new file pauses the
  * member.
  */
 import type {
@@ -37,7 +37,7 @@ interface LmdbBackendOptions {
   readonly recentBytes: number;
   /** Memory for other revisions that are read repeatedly. */
   readonly readCacheBytes: number;
-  /** Milliseconds from any origin, to measure pauses. */
+  /** A monotonic clock in milliseconds, used to measure pauses. */
   readonly nowMs: () => number;
 }
 
@@ -76,10 +76,10 @@ class LmdbBackend implements Backend {
   private commitNumber = 0;
   /** Batches that wait for the next generation of the file; undefined while there is no copy in progress. */
   private heldBatches: BatchMessage[] | undefined;
-  /** Whether the next generation of the file is being written. */
+  /** Whether a defragmentation or a snapshot restore is writing a new database file. */
   private isRewriting = false;
   private isClosed = false;
-  /** Set while `close` waits for the next generation. */
+  /** Set while `close` waits for a rewrite of the database file to finish. */
   private closeWriter: (() => void) | undefined;
 
   consistentIndex = 0;
@@ -175,7 +175,7 @@ class LmdbBackend implements Backend {
   backup(): BackendBackup {
     assert(this.pendingOperations === 0, 'commit before making a backup');
     const thread = new BackupThread();
-    // The thread reads the file, so everything must be in it.
+    // The backup thread reads the file, so wait until all commits have reached it.
     this.whenWritten(() => {
       const { shared } = this.view;
       shared.acquire();

@@ -21,7 +21,10 @@ export interface BatchMessage {
   readonly entries: readonly EntryWrite[];
 }
 
-/** An entry of a small bucket. The key starts with the bucket's byte. Without a value the entry is deleted. */
+/**
+ * A write to a bucket other than `key`. The key's first byte identifies the bucket. An undefined value deletes the
+ * entry.
+ */
 export interface EntryWrite {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;

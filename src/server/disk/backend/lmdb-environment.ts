@@ -19,7 +19,7 @@ import { dirname } from 'node:path';
 import { open, type Database, type RootDatabase, type Transaction } from 'lmdb';
 import { DiskError } from '../../../common/base/disk.ts';
 
-/** Address space, not memory or disk. It is larger than any quota, so that the map never has to be moved. */
+/** The size of LMDB's memory map, which only reserves address space. It exceeds any quota, so it is never remapped. */
 const MAP_BYTES = 256 * 2 ** 30;
 
 export const REVISIONS = 'revisions';
@@ -109,12 +109,12 @@ export function openEnvironment(path: string): Environment {
 
 /** LMDB needs some 40 KB for a file without records. */
 const NEW_FILE_BYTES = 128 * 1024;
-/** LMDB's size for 126 readers, its default. */
+/** The size of LMDB's lock file for its default of 126 readers. */
 const LOCK_FILE_BYTES = 8192;
 
 /**
- * If the volume is full, LMDB ends the process with a signal instead of an error: when it creates a file, and when it writes to
- * a page of the lock file that has no space on the disk yet. So the space is checked, and the lock file is written, before.
+ * Checks for free space and preallocates the lock file. On a full volume, LMDB crashes with a signal instead of
+ * returning an error when it creates a file or writes to an unallocated page of the lock file.
  */
 function requireSpace(path: string): void {
   const { bavail, bsize } = statfsSync(dirname(path));
@@ -129,7 +129,7 @@ function requireSpace(path: string): void {
   }
 }
 
-/** LMDB creates its files so that everybody can read them. As in etcd, only the owner may. */
+/** Restricts a file to its owner, as etcd does. LMDB creates world-readable files. */
 function makePrivate(file: string): void {
   if ((statSync(file).mode & 0o077) !== 0) chmodSync(file, 0o600);
 }

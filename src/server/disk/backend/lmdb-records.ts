@@ -14,7 +14,7 @@ interface RevisionRecord {
   readonly kv: Uint8Array;
 }
 
-/** The bytes of a record in addition to its KeyValue. */
+/** The bytes that a record adds to its KeyValue: the tombstone flag and the CRC. */
 export const RECORD_OVERHEAD_BYTES = 1 + CRC_BYTES;
 
 /** Writes a revision record at the start of `into` and returns its length. `into` must be large enough. */

@@ -17,19 +17,17 @@ interface Deletions {
   readonly names: Set<number | string>;
 }
 
-/** For values, which have a few hundred bytes each in Kubernetes. */
+/** Slab sizes for stored values, which are a few hundred bytes each in Kubernetes. */
 export const VALUE_SLABS: SlabSizes = { slabBytes: 1024 * 1024, largestPieceBytes: 64 * 1024 };
 
-/** The most sets of deletions. With more, every read would have to search too many of them. */
+/** Limits the sets of pending deletions, because every read has to search all of them. */
 const MAX_DELETION_SETS = 8;
 
 export class LmdbView {
   shared: SharedEnvironment;
   readonly recent = new RevisionTable();
   readonly buckets = emptyBuckets();
-  /**
-   * The file as it was opened, until the first write. Reading it from start to end is faster than reading through LMDB.
-   */
+  /** A direct reader for the file, usable until the first write. Its full scans are faster than LMDB's. */
   private unwrittenFile: LmdbFile | undefined;
   /** One set for each commit that has not reached the file yet. */
   private deletions: Deletions[] = [];
@@ -102,7 +100,7 @@ export class LmdbView {
     if (goesOn) this.recent.scan(fromMain, fromSub, visit);
   }
 
-  /** Reads and checks no values. */
+  /** Like `scanRevisions`, but visits only the revision numbers, without reading or verifying values. */
   scanRevisionIds(fromMain: number, fromSub: number, visit: RevisionIdVisitor): void {
     const ids = this.environment.revisions.getKeys({ start: { main: fromMain, sub: fromSub } });
     const goesOn = this.scanOlder(fromMain, ids, itself, ({ main, sub }) => visit(main, sub));
@@ -148,7 +146,7 @@ export class LmdbView {
     return false;
   }
 
-  /** The names of deleted revisions that are still in the file. */
+  /** The deleted revisions that are still in the file, as `nameOf` keys. */
   deletedNow(): Set<number | string> {
     const all = new Set<number | string>();
     for (const { names } of this.deletions) for (const name of names) all.add(name);
@@ -182,7 +180,7 @@ function scanFile(file: LmdbFile, visit: RevisionVisitor): void {
   });
 }
 
-/** A unique name for each revision; a number for nearly all. */
+/** A unique Map key for a revision. It is a plain number in the common case that `sub` is 0. */
 export function nameOf(main: number, sub: number): number | string {
   return sub === 0 ? main : `${main}/${sub}`;
 }

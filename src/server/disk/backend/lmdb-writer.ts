@@ -12,7 +12,7 @@ import { adoptTemporary, dataFile, removeTemporary, temporaryFile } from './gene
 import { encodeConsistentIndex } from './lmdb-records.ts';
 import { writeBatch } from './write-batch.ts';
 
-/** Handled in order. All but `write next` are answered. */
+/** Requests to the writer thread, handled in order. Each gets a reply, except `write next`. */
 export type WriterRequest =
   /** Writes to the file in use. */
   | { readonly what: 'write'; readonly batch: BatchMessage }
@@ -48,7 +48,7 @@ const port = parentPort!;
 const { directory } = workerData as WriterData;
 let { generation } = workerData as WriterData;
 let environment = openToWrite(dataFile(directory, generation));
-// The file may be new. Without its name, a power failure would lose what is synced in it.
+// The file may be new. Sync its directory entry, or a power failure could lose the whole file.
 syncPath(directory);
 let next: Environment | undefined;
 /** Requests are answered one after another, even if one takes several turns of the event loop. */
@@ -71,13 +71,13 @@ function fail(error: unknown): void {
 /** A volume with less free space than this counts as full. */
 const FULL_BYTES = 1024 * 1024;
 
-/** LMDB reports an I/O error if the volume is full. */
+/** Describes a write error. Checks the free space, because LMDB reports a full volume as a generic I/O error. */
 function reasonOf(error: unknown): string {
   const text = errorMessage(error);
   return freeBytes() < FULL_BYTES ? `no space left on the device (${text})` : text;
 }
 
-/** Infinity if it is unknown, for example because the directory is missing. */
+/** Free space on the volume, or Infinity if it is unknown, for example because the directory is missing. */
 function freeBytes(): number {
   try {
     const { bavail, bsize } = statfsSync(directory);
@@ -130,9 +130,9 @@ async function handle(request: WriterRequest): Promise<WriterReply | undefined> 
 }
 
 /**
- * A copy without free pages has no list of free pages either. LMDB ends the process if the first entry of that list is
- * longer than a page. So this writes the stored consistent index again, in a transaction that frees next to nothing and
- * thus adds a short first entry. Source: lmdb-js issue 317.
+ * Opens the file and works around lmdb-js issue 317. A compacted copy has an empty freelist, and LMDB crashes if the
+ * first freelist entry is longer than a page. Rewriting the stored consistent index frees very few pages, and so adds a
+ * short first entry.
  */
 function openToWrite(path: string): Environment {
   const opened = openEnvironment(path);
@@ -142,7 +142,10 @@ function openToWrite(path: string): Environment {
   return opened;
 }
 
-/** A file without free pages can be shorter than LMDB's count of pages, but never longer. */
+/**
+ * The database's total and used sizes. A compacted file can be shorter than LMDB's page count implies, but never
+ * longer.
+ */
 function sizes(): Sizes {
   const sizeInUseBytes = usedBytes(environment);
   const fileBytes = statSync(dataFile(directory, generation)).size;

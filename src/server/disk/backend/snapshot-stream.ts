@@ -83,7 +83,7 @@ export class SnapshotWriter {
     return taken;
   }
 
-  /** The last frame. Call `take` before. */
+  /** Returns the final frame, which holds the end record. Call `take` first. */
   end(consistentIndex: number, consistentTerm: number): Uint8Array {
     this.reserve(25);
     this.bytes[this.at++] = KIND_END;

@@ -5,7 +5,7 @@ import { OperationError } from '../../../common/base/errors.ts';
 import type { BatchMessage } from './lmdb-batch.ts';
 import type { WriterData, WriterReply, WriterRequest } from './lmdb-writer.ts';
 
-/** Most data of a batch are outside the heap. With V8's default, this thread alone could take 48 MiB. */
+/** Young generation limit for the thread, which could take 48 MiB with V8's default. Most batch data is off-heap. */
 const YOUNG_MB = 4;
 
 export class WriterThread {
@@ -24,7 +24,7 @@ export class WriterThread {
     this.onFailed = onFailed;
   }
 
-  /** The thread starts with its first request. Earlier, it would take the processor from the start of the member. */
+  /** Starts the thread on its first request, so that it does not compete for CPU during member startup. */
   private start(): Worker {
     const worker = new Worker(compiledEntry('server/disk/backend/lmdb-writer.js'), {
       workerData: this.workerData,
@@ -38,13 +38,13 @@ export class WriterThread {
     return worker;
   }
 
-  /** Sends a request that is answered. */
+  /** Sends a request and calls `onReply` with the thread's reply. */
   ask(request: WriterRequest, onReply: (reply: WriterReply) => void): void {
     this.replies.push(onReply);
     this.post(request);
   }
 
-  /** Sends a request that is not answered. */
+  /** Sends a request without waiting for a reply. */
   post(request: WriterRequest): void {
     this.worker ??= this.start();
     this.worker.postMessage(request, 'batch' in request ? buffersOf(request.batch) : []);
@@ -75,7 +75,7 @@ export class WriterThread {
   private fail(error: Error): void {
     if (this.hasFailed) return;
     this.hasFailed = true;
-    // After a failure only `close` goes on.
+    // Drop the pending callbacks. After a failure, only `close` still completes.
     this.replies.length = 0;
     this.onClosed?.();
     this.onFailed(error);

@@ -19,14 +19,14 @@ export type SegmentEnd =
       readonly kind: 'end';
       readonly offset: number;
       readonly crc: number;
-      /** The last crc record. Everything before it has been synced. */
+      /** The offset of the last crc record. Everything before it has been synced. */
       readonly syncedTo: number;
     }
   | {
       /** The bytes at `offset` are not a valid record. */
       readonly kind: 'bad';
       readonly offset: number;
-      /** The running CRC before it. */
+      /** The running CRC up to the invalid record. */
       readonly crc: number;
       readonly syncedTo: number;
       readonly reason: string;
@@ -74,7 +74,7 @@ export function readSegment(
     const frameEnd = end + paddingBytes(length);
     const head = readHead(bytes, start, length);
     if (head.length !== length) {
-      // A crash explains the difference only if the sector with these fields was never written.
+      // A torn write explains the length mismatch only if the sector with these fields was never written.
       const trusted = head.end < bytes.length && !endsInEmptySector(bytes, start, head.end, frameEnd);
       const reason = head.length < 0 ? 'the record is malformed' : 'the record and its frame have different lengths';
       return bad(reason, frameEnd, trusted);
@@ -157,10 +157,7 @@ function readHead(bytes: Uint8Array, start: number, length: number): RecordHead 
   }
 }
 
-/**
- * Whether [start, end) reaches into a sector that contains only zeros of this frame. Its last fields cannot be trusted
- * then.
- */
+/** Whether [start, end) ends in a sector where the frame is all zeros. If so, its last fields may be unwritten. */
 function endsInEmptySector(bytes: Uint8Array, start: number, end: number, frameEnd: number): boolean {
   const sector = Math.floor((end - 1) / SECTOR_BYTES) * SECTOR_BYTES;
   return sector >= start && isZero(bytes, sector, Math.min(sector + SECTOR_BYTES, frameEnd));

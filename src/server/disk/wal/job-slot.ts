@@ -1,20 +1,20 @@
 /**
- * Memory that a member shares with the thread of its log. A small job goes through it without a message, and the thread waits for it
- * without an event loop. At 400 writes a second this saves a tenth of the member's processor time.
+ * Shared memory between the main thread and the WAL thread. Small write jobs pass through it without postMessage, and
+ * the WAL thread waits for them without an event loop. At 400 writes/s this saves 10% of the member's CPU time.
  */
 import type { WriteJob, WriteOutcome } from './segment-writer.ts';
 
 /** The most bytes that a small job writes. */
 export const SMALL_JOB_BYTES = 32 << 10;
 
-/** The bytes of a job follow after this many. */
+/** The size of the slot's header. The job's data follows it. */
 const HEAD_BYTES = 64;
 
 export class JobSlot {
   readonly memory: SharedArrayBuffer;
   /** The number of wake-ups so far, and whether there is a small job. */
   private readonly signals: Int32Array;
-  /** Segment, its first index, position and length, then the outcome: duration of the write and of the sync, and bytes. */
+  /** The job (segment sequence, first index, position, length), then its outcome (write ms, sync ms, bytes written). */
   private readonly numbers: Float64Array;
   private readonly bytes: Uint8Array;
   private wakeUps = 0;
@@ -26,7 +26,7 @@ export class JobSlot {
     this.bytes = new Uint8Array(memory, HEAD_BYTES);
   }
 
-  /** Gives the thread a job with one piece, which must be synced. */
+  /** Hands the WAL thread a job that consists of one write and a sync. */
   put({ pieces: [piece] }: WriteJob, buffer: Uint8Array): void {
     const { segment, position, start, end } = piece!;
     this.numbers.set([segment.sequence, segment.firstIndex, position, end - start]);
@@ -43,7 +43,7 @@ export class JobSlot {
 
   /** Blocks until the next `wake`. */
   wait(): void {
-    // The notification for an earlier wake-up can arrive only now.
+    // Loop, because a late notification for an earlier wake-up can end the wait spuriously.
     while (Atomics.load(this.signals, 0) === this.wakeUps) Atomics.wait(this.signals, 0, this.wakeUps);
     this.wakeUps++;
   }
@@ -57,7 +57,7 @@ export class JobSlot {
     return { job: { pieces: [piece], sync: true, wasQueued: false, remove: [] }, buffer: this.bytes };
   }
 
-  /** What the small job took. The thread writes it before it answers. */
+  /** The small job's timings and byte count. The WAL thread sets them before it replies. */
   get outcome(): WriteOutcome {
     return { writeMs: this.numbers[4]!, syncMs: [this.numbers[5]!], bytes: this.numbers[6]! };
   }

@@ -1,4 +1,4 @@
-/** The thread of the log. It only writes and syncs, so that nothing else in the process can delay it. */
+/** The WAL thread. It only writes and syncs, so that nothing else in the process can delay it. */
 import { performance } from 'node:perf_hooks';
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { type DiskOperation, DiskError, type Disk } from '../../../common/base/disk.ts';
@@ -26,7 +26,7 @@ export interface ModelledLogDisk {
 /** A job with its buffer, or 'close'. The thread answers 'close' by ending. Small jobs come through the slot instead. */
 export type ToLogWorker = { readonly job: WriteJob; readonly buffer: SharedArrayBuffer } | 'close';
 
-/** The number 0 answers a small job, whose outcome is in the slot. */
+/** A reply from the WAL thread. 0 means that a small job is done and that its outcome is in the JobSlot. */
 export type FromLogWorker =
   | 0
   | { readonly kind: 'done'; readonly outcome: WriteOutcome }

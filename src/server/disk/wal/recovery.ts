@@ -191,7 +191,7 @@ function cutTornTail(disk: Disk, directory: string, tail: LogTail): string {
   const copy = keepCopy(disk, directory, path);
   const file = disk.open(path, 'read-write');
   try {
-    // The bytes must be removed at once. Otherwise they would follow the next record.
+    // Truncate now, or the torn bytes would remain after the next record.
     file.truncate(tail.offset);
     file.sync();
   } finally {

@@ -28,7 +28,7 @@ export interface WriteJob {
   readonly remove: readonly SegmentName[];
 }
 
-/** What a job took. */
+/** The timings and byte count of a write job. */
 export interface WriteOutcome {
   /** Milliseconds for writing. */
   readonly writeMs: number;
@@ -39,7 +39,7 @@ export interface WriteOutcome {
 
 /** Runs write jobs, one at a time, on a thread that it chooses. */
 export interface LogHost {
-  /** Call this first and once. */
+  /** Registers the handler for fatal errors. Call once, before any other method. */
   watch(onFatal: FatalHandler): void;
   /** A buffer for `submit`. */
   allocate(capacity: number): Uint8Array;
@@ -87,7 +87,7 @@ export class SegmentWriter {
     return this.finish(job, written);
   }
 
-  /** The first half of `run`. */
+  /** The write phase of `run`. */
   write(job: WriteJob, buffer: Uint8Array): { bytes: number; writeMs: number } {
     this.durationsMs = [];
     const startedMs = this.nowMs();
@@ -102,7 +102,7 @@ export class SegmentWriter {
     return { bytes, writeMs: this.nowMs() - startedMs - syncedMs };
   }
 
-  /** The second half of `run`. */
+  /** The sync phase of `run`. */
   finish(job: WriteJob, written: { bytes: number; writeMs: number }): WriteOutcome {
     const last = job.pieces.at(-1);
     // A new segment was synced before it was renamed into place.
@@ -132,8 +132,8 @@ export class SegmentWriter {
   }
 
   /**
-   * Writes only the records, as etcd does. On ext4 and XFS a sync that reaches a new block then also commits the journal. Zeros written
-   * ahead would save that flush, and a disk would look faster than it is for etcd.
+   * Appends the records without zero-filling ahead, as etcd does. On ext4 and XFS, a sync that reaches a new block then
+   * also commits the journal. Zero-filling would avoid that flush and make the disk look faster than it is for etcd.
    */
   private append(piece: WritePiece, bytes: Uint8Array): void {
     if (this.sequence !== piece.segment.sequence) this.openExisting(piece.segment);

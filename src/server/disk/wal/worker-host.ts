@@ -12,7 +12,7 @@ import { JobSlot, SMALL_JOB_BYTES } from './job-slot.ts';
 import type { FromLogWorker, LogFailure, LogWorkerData, ModelledLogDisk, ToLogWorker } from './log-worker.ts';
 import { type FatalHandler, type LogHost, type WriteJob, type WriteOutcome, SegmentWriter } from './segment-writer.ts';
 
-/** Jobs need little memory. With V8's default, this thread could take 48 MiB. */
+/** Young generation limit for the WAL thread. Jobs need little memory, but V8's default could take 48 MiB. */
 const WORKER_YOUNG_MB = 2;
 
 export interface WorkerHostOptions {
@@ -21,7 +21,7 @@ export interface WorkerHostOptions {
   readonly segmentBytes?: number;
   /** Syncs up to this duration may block the calling thread. 0 moves all syncs to the log's thread. */
   readonly inlineLimitMs: number;
-  /** Slows the disk down to a model. All syncs are then on the log's thread. */
+  /** Throttles the disk to a disk model. All syncs then run on the WAL thread. */
   readonly modelled?: ModelledLogDisk | undefined;
 }
 
@@ -147,30 +147,30 @@ function errorOf(failure: LogFailure): Error {
   return new DiskError(failure.operation, failure.path, failure.code);
 }
 
-/** The number of recent syncs that count. */
+/** The number of recent sync durations that InlinePolicy considers. */
 const HISTORY = 32;
 /**
- * One of this many jobs always goes to the log's thread. Only there can other jobs arrive in the meantime, which shows
- * whether there is more load.
+ * Every Nth job goes to the WAL thread as a probe. Other jobs can only queue up, and so reveal concurrent load, while
+ * the calling thread is not blocked.
  */
 const PROBE_EVERY = 16;
-/** This many of the recent syncs may have been slow. Every disk has occasional slow syncs. */
+/** Inline syncs stop if more than this many recent syncs were slow. Every disk has occasional slow syncs. */
 const MAX_SLOW = HISTORY / 2;
 /** A sync that takes this many times the limit is a stall. */
 const STALL_FACTOR = 50;
 /** After a stall, or when jobs had to wait, this many jobs stay on the log's thread. */
 const PENALTY = 256;
 
-/** An append to the present segment that does not take long, apart from its sync. */
+/** Whether a job is a single short append to the current segment, with no segments to create or remove. */
 function isSmall({ pieces: [piece, ...others], remove }: WriteJob): boolean {
   if (piece === undefined || others.length > 0 || piece.previous !== undefined) return false;
   return piece.end - piece.start <= SMALL_JOB_BYTES && remove.length === 0;
 }
 
 /**
- * Decides whether a sync may run on the calling thread. On a fast disk, passing the job to the log's thread and back
- * takes a quarter of a lone client's time. On a slow disk, or while other jobs wait, the calling thread must not block.
- * A leader sends its messages to the followers before its own sync begins, so the rule is the same in a cluster.
+ * Decides whether a sync may run on the calling thread. On a fast disk, the round trip to the WAL thread is a quarter
+ * of a single client's latency. On a slow disk, or while other jobs wait, the calling thread must not block. A leader
+ * sends its messages to the followers before its own sync begins, so the same rule works in a cluster.
  */
 export class InlinePolicy {
   private readonly limitMs: number;
@@ -179,7 +179,7 @@ export class InlinePolicy {
   private jobs = 0;
   private penalty = 0;
 
-  /** Half of the recent syncs must have taken at most `limitMs`. */
+  /** Syncs run inline only if at least half of the recent ones took at most `limitMs`. */
   constructor(limitMs: number) {
     this.limitMs = limitMs;
   }
@@ -192,7 +192,7 @@ export class InlinePolicy {
       this.penalty--;
       return false;
     }
-    // Until the first probe, the member is starting, and the log's thread is not needed.
+    // The first jobs belong to member startup. Run them inline, so that the WAL thread need not start yet.
     if (this.jobs < PROBE_EVERY) return true;
     return this.recentMs.length === HISTORY && this.slow <= MAX_SLOW && this.jobs % PROBE_EVERY !== 0;
   }

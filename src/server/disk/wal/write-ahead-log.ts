@@ -59,7 +59,7 @@ export class WriteAheadLog {
   private stateIsUnwritten = false;
   private lastIndex: number;
 
-  /** Where the encoder's byte `pieceStart` goes in the last segment. */
+  /** The offset in the last segment at which the encoded bytes from `pieceStart` on will be written. */
   private position: number;
   private pieceStart = 0;
   private pieces: WritePiece[] = [];
@@ -69,7 +69,7 @@ export class WriteAheadLog {
   private mustSync = false;
   private removals: SegmentName[] = [];
   private running = false;
-  /** Whether everything given to the host so far is durable when it answers. */
+  /** Whether all submitted writes will be durable once the current job completes. */
   private allSynced = true;
   private spare: Uint8Array;
   private closing: (() => void) | undefined;

@@ -17,13 +17,13 @@ export interface WatchDelivery {
   readonly events: readonly Uint8Array[];
 }
 
-/** The id in the answer to a refused creation and to a progress request. */
+/** The watch ID in the response to a rejected create request or to a progress request. */
 export const NO_WATCH_ID = -1n;
 
 const NO_EVENTS: readonly Uint8Array[] = [];
 
 export function delivery(watchId: bigint, revision: number, rest: Partial<WatchDelivery> = {}): WatchDelivery {
-  // Without a spread, which takes 6 µs here.
+  // The fields are listed explicitly, because an object spread takes 6 µs here.
   return {
     created: rest.created ?? false,
     canceled: rest.canceled ?? false,

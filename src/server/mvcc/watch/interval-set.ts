@@ -15,7 +15,7 @@ const RECENT_LIMIT = 32;
 
 export class IntervalSet<T extends Interval> {
   private sorted: T[] = [];
-  /** reach[m] is the highest end in the subtree with the middle m. Undefined means to the last key. */
+  /** reach[m] is the highest interval end in the subtree rooted at index m. Undefined means unbounded. */
   private reach: (ByteString | undefined)[] = [];
   private recent: T[] = [];
   private readonly removed = new Set<T>();

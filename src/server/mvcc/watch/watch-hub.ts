@@ -46,13 +46,13 @@ export const DEFAULT_WATCH_HUB_OPTIONS: WatchHubOptions = {
 };
 
 export class WatchHub implements StreamHub {
-  /** The last revision that was notified. */
+  /** The last revision passed to `notify`. */
   revision: number;
   private readonly source: EventSource;
   private readonly options: WatchHubOptions;
   private readonly streams = new Set<WatchStream>();
   private readonly synced = new WatcherGroups<Watcher>();
-  /** In the order in which `pump` serves them. */
+  /** The watchers that are catching up, in the order in which `pump` serves them. */
   private readonly unsynced = new Set<Watcher>();
   private blockedCount = 0;
   /** No unsynced watcher needs a revision below this one. -1 if that must be checked. */
@@ -114,7 +114,7 @@ export class WatchHub implements StreamHub {
   /** The fast path for a revision with one event: its watchers share one list. */
   private notifyOne(event: StoreEvent, revision: number): void {
     const encoded = new EncodedEvent(event, revision, this.source);
-    // Collected first, because a watcher whose stream is full leaves its group.
+    // Collect the watchers first, because delivering to a full stream removes its watcher from `synced`.
     const watchers: Watcher[] = [];
     this.synced.match(event.key, (watcher) => {
       if (wants(watcher, event, revision)) watchers.push(watcher);
@@ -130,7 +130,7 @@ export class WatchHub implements StreamHub {
     }
   }
 
-  /** Lets `pump` send this revision to a synced watcher. */
+  /** Marks a synced watcher as unsynced, so that `pump` sends it this revision later. */
   private postpone(watcher: Watcher, revision: number): void {
     watcher.nextRevision = revision;
     this.setState(watcher, 'unsynced');

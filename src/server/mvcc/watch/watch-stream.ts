@@ -37,7 +37,7 @@ export interface Watcher {
 
 /** What a stream needs from its hub. */
 export interface StreamHub {
-  /** The last revision that was notified. */
+  /** The last revision that the hub has dispatched to its watchers. */
   readonly revision: number;
   add(watcher: Watcher): void;
   setState(watcher: Watcher, state: WatcherState): void;
@@ -47,7 +47,7 @@ export interface StreamHub {
 
 /** Receives the deliveries of a stream. */
 export interface WatchSink {
-  /** Sends an answer to a request. It cannot be refused. */
+  /** Sends the response to a create or cancel request, regardless of backpressure. */
   send(answer: WatchDelivery): void;
   /**
    * Sends events or progress. Returns false if it is full; the watcher then keeps the delivery until `resume` is
@@ -145,7 +145,7 @@ export class WatchStream {
     }
   }
 
-  /** The sink has room again. */
+  /** Sends the pending responses of blocked watchers. Call when the sink has drained. */
   resume(): void {
     for (const watcher of this.blocked) if (!this.drain(watcher)) return;
   }
@@ -163,7 +163,7 @@ export class WatchStream {
     return true;
   }
 
-  /** Does the same for a delivery in several parts. */
+  /** Like `deliver`, for a response that is split into fragments. */
   deliverAll(watcher: Watcher, deliveries: WatchDelivery[]): boolean {
     watcher.wasIdle = false;
     watcher.pending = deliveries;

@@ -80,7 +80,7 @@ export class WatcherGroups<W extends Watched> {
   }
 }
 
-/** One string for both ends. The length keeps (a, bc) and (ab, c) apart. */
+/** A Map key for a range. The length prefix distinguishes (a, bc) from (ab, c). */
 function rangeName(start: ByteString, end: ByteString | undefined): string {
   return `${start.length}:${start}${end === undefined ? '' : '<' + end}`;
 }
