@@ -51,7 +51,7 @@ describe('docs/api.md', () => {
     expect(stderr).toBe('');
   });
 
-  it('agrees with the types, which have exactly the options that are accepted', async () => {
+  it('type-checks its examples, and the option types list exactly the accepted options', async () => {
     expect(examples).toHaveLength(outputs.length);
     const lines = Object.entries(TASKS).map(async ([name, type]) => {
       const message = String(await call(name, { somethingElse: 1 }).catch(String));
@@ -81,12 +81,12 @@ it('prints nothing, stores nothing, and leaves signals and the exit code alone',
   expect(readdirSync(folder)).toEqual([]);
 });
 
-it('can be required, as can the files in the package', async () => {
+it('loads the package and its subpaths with require()', async () => {
   const code = `[require('etcdmark').probe, require('etcdmark/package.json'), require('etcdmark/dist/common/base/errors.js').nearest].map(({ name }) => name).join()`;
   expect((await node(['-p', code])).stdout).toBe('probe,etcdmark,nearest');
 });
 
-it('gives the result of the command line that it names', async () => {
+it('returns the same plan as the CLI command recorded in the result', async () => {
   const result = await api.plan({ nodes: 50, growth: '0%', disk: ['gp3', 'io2'], object: { secrets: '900:2kB' } });
   const { stdout } = await runCli([...result.command!.split(' ').slice(1), '--json']);
   expect({ ...(JSON.parse(stdout) as object), command: result.command }).toEqual(result);
@@ -113,10 +113,10 @@ it.each<[string, unknown, RegExp]>([
   await expect(call(name, options)).rejects.toThrow(api.UsageError);
 });
 
-describe('an abort', () => {
+describe('aborting an API call', () => {
   const reason = new Error('enough');
 
-  it('before the call starts nothing', async () => {
+  it('starts nothing if the signal is already aborted', async () => {
     const seen: unknown[] = [];
     await expect(
       api.startCluster({ signal: AbortSignal.abort(reason), onProgress: (one) => seen.push(one) }),
@@ -124,7 +124,7 @@ describe('an abort', () => {
     expect(seen).toEqual([]);
   });
 
-  it('during a load removes the members and stores the partial run', async () => {
+  it('removes the members and stores the partial run if aborted during a workload', async () => {
     const [dataRoot, output] = [newFolder(), newFolder()];
     const controller = new AbortController();
     const onProgress = ({ ratePerS = 0 }): void => void (ratePerS > 0 && controller.abort(reason));
@@ -144,7 +144,7 @@ describe('an abort', () => {
     expect(() => process.kill(members[0]!.pid!, 0)).toThrow('ESRCH');
   });
 
-  it('follows from an error in onProgress', async () => {
+  it('aborts the call and cleans up if onProgress throws', async () => {
     const path = newFolder();
     const onProgress = ({ phase }: api.TaskProgress): void => {
       if (phase !== 'starting') throw reason;

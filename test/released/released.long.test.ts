@@ -47,7 +47,7 @@ describe.each(withStoredResults)('release %s', (release) => {
   const at = (name: string): string => join(RELEASES, release, name);
   const present = (...names: string[]): string[] => names.filter((name) => existsSync(at(name)));
 
-  it.each(['run', 'assess', 'history', ...present('recipes')])('gives back every value of %s', async (folder) => {
+  it.each(['run', 'assess', 'history', ...present('recipes')])('reads stored %s without loss', async (folder) => {
     const stored = filesIn(at(folder), '.json').map(readJson) as Stored[];
     const answer = JSON.parse(await outputOf('report', at(folder), '--json')) as Stored;
     const read = answer.runs ?? answer.probes ?? [answer];
@@ -57,7 +57,7 @@ describe.each(withStoredResults)('release %s', (release) => {
   });
 
   it.each(['run', 'assess', 'history', ...present('recipes', 'gate.json', 'plan.json', 'diagnosis.json')])(
-    'needs only one upgrade of %s',
+    'upgrades the stored %s idempotently',
     async (name) => {
       const read = await readResult(at(name));
       expect(upgradeResult(read)).toEqual(read);
@@ -65,7 +65,7 @@ describe.each(withStoredResults)('release %s', (release) => {
   );
 
   // The same figures on every machine, so even the fields that only a slow run has can be compared.
-  it('has runs whose figures are judged with every field of then', async () => {
+  it('keeps every stored field when its runs are re-evaluated', async () => {
     const files = ['run', 'assess'].flatMap((folder) => filesIn(at(folder), '.json'));
     const runs = (await Promise.all(files.map(readResult))) as Run[];
     const judged = runs.map((run) => withHeadline(runResult(unjudged(run))));
@@ -74,29 +74,29 @@ describe.each(withStoredResults)('release %s', (release) => {
     expect(lostFields(files.map(readJson), judged)).toEqual(corrected);
   });
 
-  it('has an assessment that keeps the verdict of its page', async () => {
+  it('keeps the verdict shown in the stored assessment report', async () => {
     const { verdict } = JSON.parse(await outputOf('report', at('assess'), '--json')) as { verdict: string };
     expect(readFileSync(at('assess/report.html'), 'utf8')).toContain(`<header class="verdict ${verdict}"`);
   });
 
-  it('has a run that becomes a page with charts', async () => {
+  it('renders the stored run as HTML with charts', async () => {
     expect(await outputOf('report', at('run/run.json'), '--format=html')).toContain('<svg');
   });
 
-  it('has a disk model and profiles that are valid', async () => {
+  it('still accepts the stored disk model and profiles', async () => {
     await outputOf('plan', '--nodes=1', '--disk', at('model.json'));
     for (const profile of [...filesIn(at('profiles'), '.yaml'), ...present('learned.yaml').map(at)])
       await outputOf('profiles', 'check', profile);
   });
 
-  it.each(present('snapshot.db.gz'))('has a backup that can be restored', async (name) => {
+  it.each(present('snapshot.db.gz'))('still restores the stored backup', async (name) => {
     const file = join(scratch, `${release}.db`);
     writeFileSync(file, gunzipSync(readFileSync(at(name))));
     await outputOf('backup', 'check', file);
   });
 
   it.each(readdirSync(at('.')).filter((name) => /^(gate|plan|diagnosis|backup|fleet|probe).*\.json$/.test(name)))(
-    'gives back every value of %s',
+    'reads stored %s without loss',
     async (name) => {
       expect(lostValues(readJson(at(name)), JSON.parse(await outputOf('report', at(name), '--json')))).toEqual([]);
     },
@@ -104,11 +104,11 @@ describe.each(withStoredResults)('release %s', (release) => {
 
   // fresh-fields.long.test.ts checks the calls that all releases share.
   const ownCalls = listRecordings(release).filter(({ name }) => !(name in SHARED_CALLS));
-  it.each(ownCalls)('prints the fields of $name', async (recording) => {
+  it.each(ownCalls)('still prints the recorded JSON fields of $name', async (recording) => {
     expectRecordedFields(recording, await runCli(toArgv(recording, scratch)));
   });
 
-  it('has a data directory from which a member serves its keys and leases', async () => {
+  it('still serves the keys and leases in the stored data directory', async () => {
     const folder = mkdtempSync(join(scratch, 'member-'));
     execFileSync('tar', ['-xzf', at('data.tar.gz'), '-C', folder]);
     const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
@@ -139,7 +139,7 @@ describe.each(withStoredResults)('release %s', (release) => {
     expect(await post('kv/put', { key: 'eA==' })).toMatchObject({ header: { revision: String(Number(revision) + 1) } });
   });
 
-  it('has only flags that are still known', async () => {
+  it('still accepts every released flag', async () => {
     const lines = readFileSync(at('flags.txt'), 'utf8')
       .trim()
       .split('\n')
@@ -162,14 +162,14 @@ describe.each(withStoredResults)('release %s', (release) => {
 });
 
 describe('release 9c4d3be', () => {
-  it('gave the WAL syncs as the reason if a result of fio also has a stall', async () => {
+  it('still gives wal-fsync as the reason if an fio result also has a stall', async () => {
     const { stdout } = await runCli(['probe', '--from-fio', join(RELEASES, '9c4d3be/inputs/fio.txt'), '--json']);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'fail', reason: 'wal-fsync' });
   });
 });
 
 describe('release c777666', () => {
-  it.each(['etcd', 'role in (etcd)'])('left the selector nodes: %s to fleet', (selector) => {
+  it.each(['etcd', 'role in (etcd)'])('still passes the label selector nodes: %s only to fleet', (selector) => {
     const cwd = mkdtempSync(join(scratch, 'settings-'));
     writeFileSync(join(cwd, 'etcdmark.yaml'), `nodes: '${selector}'`);
     const call = (...argv: string[]) => spawnSync(process.execPath, [MAIN, ...argv], { cwd, encoding: 'utf8' });
@@ -179,7 +179,7 @@ describe('release c777666', () => {
     expect(call('fleet', 'probe', '--kubernetes', '--print-yaml').stdout).toContain(`- key: ${key}\n`);
   });
 
-  it('had a factor of growth for a disk with limits', async () => {
+  it('still reports growthFactor for a disk with limits', async () => {
     const metrics = join(ROOT, 'test/harness/capacity/cases/apiserver-large-database.txt');
     expect(JSON.parse(await outputOf('plan', '--apiserver', metrics, '--disk=gp3', '--json'))).toHaveProperty(
       'disks.0.growthFactor',
@@ -187,7 +187,7 @@ describe('release c777666', () => {
     );
   });
 
-  it.each(['hdd', 'azure-p30'])('had the region and the date of its prices with --disk %s', async (disk) => {
+  it.each(['hdd', 'azure-p30'])('still reports the price region and date with --disk %s', async (disk) => {
     expect(JSON.parse(await outputOf('plan', '--nodes=100', '--disk', disk, '--json'))).toMatchObject({
       prices: { region: 'AWS us-east-1', asOf: expect.any(String) as string },
       disks: [{ pricePerMonth: null }],
@@ -205,7 +205,7 @@ describe('the first release', () => {
     ['disks gp3 --json false --quiet=1', 'disks gp3'],
     ['profiles --action show --name event-flood', 'profiles show event-flood'],
     ['run help', 'run --help'],
-  ])('took %s', async (then, now) => {
+  ])('still accepts %s', async (then, now) => {
     expect(await outputOf(...then.split(' '))).toBe(await outputOf(...now.split(' ')));
   });
 
@@ -214,11 +214,11 @@ describe('the first release', () => {
     ['assess', '--path'],
     ['report', '--run'],
     ['advise', '--run'],
-  ])('took the argument of %s as %s', async (command, flag) => {
+  ])('still accepts the positional argument of %s as %s', async (command, flag) => {
     expect(await runCli([command, flag, '/dev/null/x', '--zz'])).toEqual(await runCli([command, '--zz']));
   });
 
-  it('had another entry file and more npm scripts', () => {
+  it('still provides dist/cli/main.js and the build and test:long scripts', () => {
     const { version, scripts } = readJson(join(ROOT, 'package.json')) as { version: string; scripts: object };
     expect(String(execFileSync(process.execPath, [join(ROOT, 'dist/cli/main.js'), '--version']))).toBe(`${version}\n`);
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(['build', 'test:long']));

@@ -108,7 +108,7 @@ function inspected(bytes: Buffer, needsChecksum = true): Promise<Inspection> {
 describe('a compressed backup', () => {
   const dataRoot = mkdtempSync(join(directory, 'unpacked-'));
 
-  it.each(STORED)('restores: %#', async (path) => {
+  it.each(STORED)('restores a k3s zip or OpenShift gzip backup (%#)', async (path) => {
     const { stdout } = await runCli(['backup', 'check', path, '--json', '--data-root', dataRoot]);
     const kinds: unknown = expect.arrayContaining([{ name: 'pods', count: 100 }]);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', keys: 176, kinds });
@@ -118,7 +118,7 @@ describe('a compressed backup', () => {
   it.each([
     ['zstd', Buffer.from('28b52ffd0000', 'hex')],
     ['tar and gzip', gzipSync(`${'\0'.repeat(257)}ustar`)],
-  ])('is not called bad if %s wrote it', async (tool, bytes) => {
+  ])('is inconclusive for the unsupported archive format %s', async (tool, bytes) => {
     const { stdout, exitCode } = await runCli(['backup', 'check', file(tool, bytes)]);
     expect([exitCode, stdout]).toEqual([
       3,
@@ -126,17 +126,17 @@ describe('a compressed backup', () => {
     ]);
   });
 
-  it.each(STORED)('is not unpacked beyond the limit: %#', async (path) => {
+  it.each(STORED)('stops unpacking at the size limit (%#)', async (path) => {
     const limit = { what: 'a backup', max: 8192, unit: 'bytes' };
     await expect(withUnpacked(path, String, { signal, dataRoot, limit })).rejects.toThrow('exceeds the limit of 8 KiB');
     expect(readdirSync(dataRoot)).toEqual([]);
   });
 });
 
-describe('random damage', () => {
+describe('a randomly corrupted backup', () => {
   const place = fc.noBias(fc.nat());
 
-  it('never passes, and the result names the file', async () => {
+  it('fails the check, and the result names the file', async () => {
     const backups = fc.constantFrom(BACKUP, ...STORED.map((path) => readFileSync(path)));
     const property = fc.asyncProperty(backups, place, fc.boolean(), async (bytes, n, isCut) => {
       // An archive has names and dates at its ends, which do not matter.
@@ -155,7 +155,7 @@ describe('random damage', () => {
     await fc.assert(property, { numRuns: 100 });
   });
 
-  it('of a database without checksum gives no other error than BoltDamage', async () => {
+  it('throws only BoltDamage for a corrupted database without a checksum', async () => {
     const property = fc.asyncProperty(place, async (n) => {
       await inspected(changed(DATABASE, n % DATABASE.length), false).catch((error: unknown) =>
         expect(error).toBeInstanceOf(BoltDamage),
@@ -166,7 +166,7 @@ describe('random damage', () => {
 });
 
 describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
-  it('compares at the revision of the backup, also after a compaction and the end of a lease', async () => {
+  it('compares keys at the backup revision, even after a compaction and a lease revocation', async () => {
     const etcd = await startRealEtcd();
     const etcdctl = (...words: string[]) => execa(peerPath('etcdctl'), ['--endpoints', etcd.endpoint, ...words]);
     try {
@@ -186,14 +186,14 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
     }
   });
 
-  it('restores a backup with its tools', async () => {
+  it('restores a backup with the binary given by --etcd', async () => {
     const args = ['backup', 'check', file('real.db', BACKUP), '--etcd', peerPath('etcd'), '--quiet'];
     const { exitCode, stdout } = await runCli(args);
     expect(stdout).toMatch(/^✓ Backup restored in .*: 122 keys, 60 KiB\./);
     expect(exitCode).toBe(0);
   });
 
-  it('does what the CronJob says, and fails if the backup is bad', async () => {
+  it('saves, checks and rotates backups with the CronJob script, which fails on a bad backup', async () => {
     const manifest = parse(readFileSync('deploy/backup-check.yaml', 'utf8')) as CronJob;
     const [{ command, args }] = manifest.spec.jobTemplate.spec.template.spec.containers;
     const backups = mkdtempSync(join(directory, 'backups-'));

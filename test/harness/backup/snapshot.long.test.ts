@@ -72,10 +72,10 @@ async function saveBackup(): Promise<void> {
   writeFileSync(PACKED, gzipSync(readFileSync(BACKUP)));
 }
 
-describeWithPeers(['etcd', 'etcdctl'], 'members that begin with a backup', () => {
+describeWithPeers(['etcd', 'etcdctl'], 'members restored from a backup', () => {
   beforeAll(saveBackup);
 
-  it.each(['etcd', 'bundled'] as const)('serve it only to their owner: %s', async (kind) => {
+  it.each(['etcd', 'bundled'] as const)('protects restored data with mTLS and file modes: %s', async (kind) => {
     const spec: StartedSpec = { kind, binary: peerPath('etcd'), members: 2, linkRttMs: 1, dataRoot };
     await withBackup(PACKED, { signal, dataRoot }, async (backup) => {
       const target = await startRestored(spec, backup, {
@@ -109,7 +109,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'members that begin with a backup', () =>
     expect(readdirSync(dataRoot)).toEqual([]);
   });
 
-  it('get a load whose lists read it, over slow links', async () => {
+  it('runs a workload that lists the restored objects, with a simulated peer RTT', async () => {
     const before = readFileSync(BACKUP);
     const output = join(folder, 'runs');
     const target = ['--etcd', peerPath('etcd'), '--snapshot', BACKUP, '--link-rtt-ms', '40', '--peer-rtt-ms', '40'];
@@ -146,7 +146,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'members that begin with a backup', () =>
     expect([readdirSync(dataRoot), readFileSync(BACKUP).equals(before)]).toEqual([[], true]);
   });
 
-  it('are the sides of a gate', async () => {
+  it('restores both the baseline and the candidate of a gate from --snapshot', async () => {
     const side = `${peerPath('etcd')} data-root=${dataRoot}`;
     const options = ['--snapshot', PACKED, '--profile', 'gate/reads', '--time-budget', '1s', '--json'];
     const { stdout, stderr } = await runCli(['gate', '--baseline', side, '--candidate', side, ...options]);
@@ -158,7 +158,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'members that begin with a backup', () =>
     expect(readdirSync(dataRoot)).toEqual([]);
   });
 
-  it('leave no copy after kill -9', async () => {
+  it('leaves no copy of the backup after SIGKILL', async () => {
     const args = ['assess', dataRoot, '--snapshot', PACKED, '--output', join(folder, 'runs')];
     const child = execa(process.execPath, [fileURLToPath(compiledEntry('main.js')), ...args], { reject: false });
     const copies = (): string[] => readdirSync(dataRoot).filter((name) => name.startsWith('etcdmark-'));

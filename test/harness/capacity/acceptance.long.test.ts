@@ -32,10 +32,10 @@ describe.each([
   ['half the throughput', { mibPerS: NEEDS.minimum.mibPerS / 2 }, [], 'fail', 'throughput'],
   ['nearly the IOPS', { iops: NEEDS.minimum.iops * 0.9 }, [], 'inconclusive', 'iops'],
   ['nobarrier', {}, ['nobarrier'], 'fail', 'safety'],
-])('a volume with %s', (_, has, options, verdict, reason) => {
+])('a volume probed against a plan, with %s', (_, has, options, verdict, reason) => {
   const probe = probed({ ...NEEDS.minimum, ...has }, options);
 
-  it('gets its verdict, and a row for each need', async () => {
+  it('gets the expected verdict, and a summary row for each requirement', async () => {
     expect(withHeadline(probe)).toMatchObject({ verdict, reason });
     const rows = (await render(probe, 'text', { summary: true }))
       .split('\n')
@@ -44,20 +44,20 @@ describe.each([
     expect(rows[0]).toMatch({ pass: '✓', fail: '✗', inconclusive: '?' }[verdict]!);
   });
 
-  it('gets the same verdict from the plan, by its model or its result', async () => {
+  it('gets the same verdict from plan, given its disk model or its probe result', async () => {
     const model = save('disk.json', serializeModel(modelFromProbe(probe, 'disk.json')));
     expect((await planned('--nodes=300', '--disk', model)).verdict).toBe(verdict);
     expect((await planOf({ nodes: 300, disk: [probe] })).disks).toMatchObject([{ name: probe.path, verdict }]);
   });
 });
 
-it('names the lack of IOPS first, if the volume also stalls', async () => {
+it('reports insufficient IOPS first if the volume also stalls', async () => {
   const slow = probed({ ...NEEDS.minimum, iops: NEEDS.minimum.iops / 2 }, [], 2000);
   expect([probed(NEEDS.minimum, [], 2000), slow].map((probe) => withHeadline(probe).reason)).toEqual(['stall', 'iops']);
   expect(await render(slow, 'text', { summary: true })).toMatch(/\n\nDisk +✗ IOPS .*\n +✗ Longest stall /);
 });
 
-it('gives one next step for nearly the IOPS, in the summary and in one line', async () => {
+it('recommends more IOPS instead of a longer probe if the volume is just below the minimum', async () => {
   const probe = probed({ ...NEEDS.minimum, iops: (NEEDS.minimum.iops * 1200) / 1400 });
   for (const form of [{ summary: true }, { brief: true }]) {
     const text = (await render(probe, 'text', form)).replaceAll(/\s+/g, ' ');
@@ -66,7 +66,7 @@ it('gives one next step for nearly the IOPS, in the summary and in one line', as
   }
 });
 
-it('gives a plan no firm No for IOPS that were measured on a busy CPU', async () => {
+it('makes a plan inconclusive if the low IOPS were measured on a busy CPU', async () => {
   const probe = probed({ ...NEEDS.minimum, iops: NEEDS.minimum.iops / 2 }, [], 1, 0.5);
   const model = save('disk.json', serializeModel(modelFromProbe(probe, 'disk.json')));
   expect((await planned('--nodes=300', '--disk', model)).disks).toMatchObject([
@@ -74,7 +74,7 @@ it('gives a plan no firm No for IOPS that were measured on a busy CPU', async ()
   ]);
 });
 
-it('lets a volume that is too small for one plan carry a smaller one', async () => {
+it('passes a volume for a small cluster although it lacks the IOPS for a larger cluster', async () => {
   const probe = probed({ ...NEEDS.minimum, iops: NEEDS.minimum.iops / 2 });
   expect((await planOf({ nodes: 1, disk: probe })).verdict).toBe('pass');
 });
@@ -87,7 +87,7 @@ it('sends the planned rate, and the planned burst for ten seconds of a minute', 
   expect(sum(burst, ({ bytes }) => bytes[0]!) / 10 / NEEDS.burstWalBytesPerS).toBeCloseTo(1, 0);
 });
 
-it('gives a plan of an earlier release the same minimum', () => {
+it('derives the same minimum requirements from a plan saved by an earlier release', () => {
   const { minimum: _, ...order } = PLAN.order;
   expect(plannedNeeds({ ...PLAN, order }).minimum).toEqual(NEEDS.minimum);
 });
@@ -113,7 +113,7 @@ it.each([
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
 });
 
-itOnLinux('refuses a directory that is not mounted', async () => {
+itOnLinux('rejects a directory outside a dedicated mount with --require-mount', async () => {
   const { exitCode, stderr } = await runCli(['probe', join(folder, 'not-mounted/etcd'), '--require-mount']);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('not on a dedicated mount')]);
 });
@@ -122,7 +122,7 @@ it.each([
   ['', true],
   ['etcd', true],
   ['not-mounted/etcd', false],
-])('takes "%s" below a mount point for a mount of its own: %s', (below, isOwn) => {
+])('treats "%s" under a mount point as a dedicated mount: %s', (below, isOwn) => {
   const mountinfo = `1 0 0:1 / / rw - ext4 root rw\n2 1 0:2 / ${folder} rw - xfs data rw\n`;
   const check = (text: string) => () =>
     assertOwnMount(recordedTree({ files: { '/proc/self/mountinfo': text }, links: {} }), join(folder, below));

@@ -27,7 +27,7 @@ const kubeconfig = save('config', caseOf('kubeconfig-stale-context.yaml').replac
 afterAll(() => void server.close());
 afterEach(() => void vi.unstubAllEnvs());
 
-it('starts from a measured file that its objects do not explain, also in 20 MB of metrics', async () => {
+it('reads 20 MB of metrics, and uses the reported database size even if object counts do not explain it', async () => {
   const plan = await planned('--apiserver', `http://127.0.0.1:${port}/large`);
   expect(plan.databaseBytes.value).toBeCloseTo(5e9);
   expect(plan.quotaBytes.value).toBeGreaterThan(5e9 * 1.02 ** 24);
@@ -39,7 +39,7 @@ it('starts from a measured file that its objects do not explain, also in 20 MB o
 it.each([
   ['UTF-8', (text: string) => text],
   ['UTF-16 with CRLF', (text: string) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
-])('reads the Go types of Kubernetes 1.25, saved as %s', async (_, encode) => {
+])('reads Kubernetes 1.25 metrics, which are labeled by Go type, saved as %s', async (_, encode) => {
   const { kinds, warnings } = await planned('--apiserver', save('m.txt', encode(saved('apiserver-1.25.txt'))));
   expect(Object.fromEntries(kinds.map(({ name, writesPerS }) => [name, writesPerS]))).toEqual({
     nodes: 2,
@@ -49,13 +49,13 @@ it.each([
   expect(warnings).toEqual([]);
 });
 
-it('estimates the rates of a file that does not tell its time, and says so', async () => {
+it('estimates write rates, with a warning, if the metrics have no timestamp', async () => {
   const { kinds, warnings } = await planned('--apiserver', save('m.txt', caseOf('apiserver-1.25.txt')));
   expect(kinds.find(({ name }) => name === 'pods')!.writesPerS).toBeCloseTo(18, 0);
   expect(warnings.join()).toMatch(/have no timestamp/);
 });
 
-it('does not plan a large cluster by the small file of a new one', async () => {
+it('does not extrapolate the small database of a new cluster to a large --what-if cluster', async () => {
   const grown = async (fileBytes: string): Promise<number> => {
     const file = save('m.txt', saved('apiserver-1.25.txt').replace('2.1e+08', fileBytes));
     return (await planned('--apiserver', file, '--what-if=nodes=5000,pods=150000')).target!.databaseBytes.value;
@@ -68,7 +68,7 @@ it('warns if the apiserver is one of several', () => {
   expect(observeMetrics(metrics, 1000 * HOUR_LATER_S).rateWarnings!.join()).toMatch(/only 33.3%/);
 });
 
-it('gives a custom resource one name in labels and in keys', () => {
+it('derives the same custom resource name from metric labels and etcd keys', () => {
   const text = `process_start_time_seconds 1\netcd_requests_total{operation="update",type="*unstructured.Unstructured"} 10
 apiserver_resource_objects{group="longhorn.io",resource="nodes"} 3`;
   expect(observeMetrics(parseMetrics(text), 2000).kinds).toMatchObject([
@@ -89,14 +89,14 @@ it('refuses a context that does not exist', async () => {
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('context staging-old does not exist')]);
 });
 
-it('follows --context without kubectl, and counts no custom resource as a node', async () => {
+it('uses --context without kubectl, and does not count a custom resource named nodes as nodes', async () => {
   vi.stubEnv('PATH', '/nonexistent');
   const { nodes, kinds, source } = await planned('--apiserver', kubeconfig, '--context', 'staging');
   expect([nodes, kinds.length]).toEqual([100, 5]);
   expect(source).toContain('context staging');
 });
 
-it('lets kubectl fetch the metrics, below the path of the server, and reports its error', async () => {
+it('fetches metrics through kubectl with the server path prefix, and reports kubectl errors', async () => {
   const script = `#!/bin/sh\ncase "$*" in *view*) printf https://proxy/c/1;; *staging*--raw=/c/1/metrics) printf '%s' '${caseOf('apiserver-1.25.txt')}';; *) echo Forbidden >&2; exit 1;; esac`;
   vi.stubEnv('PATH', dirname(save('kubectl', script)));
   expect((await planned('--apiserver', kubeconfig, '--context', 'staging')).databaseBytes.value).toBeCloseTo(2.1e8);
@@ -110,7 +110,7 @@ it.each([
   [caseOf('apiserver-1.25.txt').repeat(2), /several scrapes/],
   [caseOf('apiserver-1.25.txt').replace(/^process.*/, ''), /metrics are incomplete/],
   [caseOf('apiserver-1.25.txt').replace(/(objects.*) \d+/g, '$1 -1'), /not counted its objects/],
-])('refuses a file that cannot give a plan (%#)', async (text, reason) => {
+])('rejects an empty, duplicated or incomplete metrics file (%#)', async (text, reason) => {
   const { stdout, stderr } = await runCli(['plan', '--apiserver', save('m.txt', text)]);
   expect([stdout, stderr]).toEqual(['', expect.stringMatching(reason)]);
 });

@@ -59,13 +59,13 @@ it.each<[string, Uint8Array, string | undefined]>([
   ['no managedFields', Buffer.from('{"metadata":{}}'), undefined],
   ['a name with control characters', json(['a\u001b[2J']), undefined],
   ['an encrypted value', Buffer.concat([Buffer.from('k8s:enc:aescbc:v1:key:'), json(['operator'])]), undefined],
-])('finds the writer in %s', (_, value, writer) => {
+])('finds the latest field manager, if there is a valid one, given %s', (_, value, writer) => {
   const writers = new Writers();
   writers.add(value, 1);
   expect(writers.main()).toBe(writer);
 });
 
-it('keeps the numbers of many keys apart', () => {
+it('keeps separate counters for 100,000 keys', () => {
   const table = new KeyTable();
   const keys = Array.from({ length: 100_000 }, (_, i) => `/registry/pods/a/pod-${i}`);
   keys.forEach((key, i) => (table.numbersOf(key)[0]! += i + 1));
@@ -112,7 +112,7 @@ describe('a backup', () => {
     expect((liveBytes + historyBytes + 40_960) / fileBytes).toBeCloseTo(1, 1);
   });
 
-  it('names the largest in the short answer, and no value, token or foreign key anywhere', async () => {
+  it('names the largest resource type in the summary, and leaks no value, token or non-Kubernetes key', async () => {
     const file = backupOf(WRITES);
     const { stdout } = await runCli(['plan', '--snapshot', file, '--disk=gp3']);
     expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
@@ -122,12 +122,12 @@ describe('a backup', () => {
     expect(JSON.stringify(plan) + (await render(plan, 'html'))).not.toContain(SECRET);
   });
 
-  it('plans with the size of what is written, and not with the mean of its kind', async () => {
+  it('estimates WAL throughput from the size of written objects, not the mean size of their type', async () => {
     const { walBytesPerS } = await planned('--snapshot', backupOf(WRITES), '--disk=gp3', '--compaction-interval=100s');
     expect(walBytesPerS.value / ((32 * 100_000) / 150)).toBeCloseTo(1, 0.7);
   });
 
-  it('finds the object that is rewritten most, also if it comes after many others', async () => {
+  it('finds the most rewritten object, even if it comes after many others', async () => {
     const many = times(600, (i) => [`/registry/pods/a/p-${i % 200}`, json(['kubelet'])]);
     const { contents } = await planned(
       '--snapshot',
@@ -144,13 +144,13 @@ describe('a backup', () => {
     ['a directory below /registry', (i) => [`/registry/${SECRET}/${i}`, Buffer.from('1')]],
     ['a directory of another program', (i) => [`/sessions/${SECRET}${i}/user`, Buffer.from('1')]],
     ['a foreign key among pods', (i) => [`/registry/pods/${i ? SECRET : 'a'}/b`, i ? Buffer.from('1') : json(['x'])]],
-  ])('does not name %s', async (_, write) => {
+  ])('does not leak the name of %s', async (_, write) => {
     const plan = await planned('--snapshot', backupOf(times(4, write)), '--disk=gp3');
     expect(JSON.stringify(plan)).not.toContain(SECRET);
     expect(plan.contents!.liveBytes).toBeGreaterThan(0);
   });
 
-  it('reads keys as UTF-8, and the kinds of OpenShift as oc names them', async () => {
+  it('decodes keys as UTF-8, and names OpenShift resource types as oc does', async () => {
     const name = Buffer.from('zespół-管理者').toString('latin1');
     const writes = [`/kubernetes.io/clusterrolebindings/${name}`, '/openshift.io/oauth/accesstokens/a'];
     const { contents } = await planned(
@@ -164,7 +164,7 @@ describe('a backup', () => {
     ]);
   });
 
-  it('of a known program has kinds, but no names', async () => {
+  it('reports key groups but no key names for a known non-Kubernetes application', async () => {
     const { contents } = await planned(
       '--snapshot',
       backupOf(times(5, () => [`/service/pg/${SECRET}`, json(['x'])])),
@@ -200,7 +200,7 @@ describe('a running etcd', () => {
     return { ...(await observing).contents!, read };
   }
 
-  it('has the namespace with most objects and the one with most writes, from 50 values of each kind', async () => {
+  it('finds the namespaces with the most objects and writes, sampling 50 values per resource type', async () => {
     const { kinds, rewritten, freeBytes, read } = await observed(100e6);
     expect(kinds.slice(0, 2)).toMatchObject([
       { name: 'workflows.argoproj.io', namespace: { name: 'team-9' }, writer: 'workflow-controller' },
@@ -211,7 +211,7 @@ describe('a running etcd', () => {
     expect([read.values <= 101, read.requests < 120]).toEqual([true, true]);
   });
 
-  it('calls the history unknown if the watched writes do not explain the file', async () => {
+  it('reports the history size as unknown if the observed writes do not explain the database size', async () => {
     const [idle, quiet, busy] = [await observed(100e6, 0), await observed(1e9), await observed(100e6)];
     expect([idle, quiet, busy].map(({ isHistoryUnknown }) => isHistoryUnknown)).toEqual([true, true, undefined]);
   });
@@ -232,7 +232,7 @@ it.each([
   [{ isKubernetes: false }, { name: 'events', liveBytes: 5e8 }, [['fewer-objects', 5e8]]],
   [{ historyBytes: 8e8 }, { historyBytes: 6e8 }, [['compact-sooner', 4e8], ['fewer-writes', 3e8]]], // prettier-ignore
   [{ historyBytes: 8e8, isCompacted: false }, { historyBytes: 6e8 }, [['compact', 8e8]]],
-])('a file of 1 GB with %j and a kind with %j has the remedies %j', (file, kind, expected) => {
+])('for a 1 GB database with %j and a resource type with %j, suggests %j', (file, kind, expected) => {
   const kinds = [{ name: 'pods', liveBytes: 0, historyBytes: 0, ...kind }];
   const usual = { fileBytes: 1e9, freeBytes: 0, historyBytes: 0, isKubernetes: true, isCompacted: true };
   expect(remediesForFile({ ...usual, kinds, ...file }).map(({ id, savesBytes }) => [id, savesBytes])).toEqual(expected);

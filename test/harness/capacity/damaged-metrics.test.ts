@@ -28,18 +28,18 @@ it.each([
   ['curly quotes', WHOLE.replace(/"(.*?)"/g, '“$1”')],
   ['a mail around it', `Hello,\n${WHOLE.replace(/^/gm, '> ')}\napiserver_storage_objects is what you asked for.`],
   ['damage in an unused series', `apiserver_request_total{code="2 3,000\n${WHOLE}go_threa`],
-])('reads the same with %s', async (_, text) => expect(await observed(text)).toEqual(await observed(WHOLE)));
+])('parses metrics despite %s', async (_, text) => expect(await observed(text)).toEqual(await observed(WHOLE)));
 
-it('warns of a last line that may be cut', async () => {
+it('warns if the last line may be truncated', async () => {
   expect((await observed(WHOLE.slice(0, -3))).warnings![0]).toMatch(/may be truncated: etcd_request.* 396$/);
 });
 
-it('refuses more kinds than the limit', async () => {
+it('rejects metrics with more than 5,000 resource types', async () => {
   const kinds = Array.from({ length: 5_000 }, (_, i) => `apiserver_storage_objects{resource="k${i}.example.com"} 1\n`);
   await expect(observed(WHOLE + kinds.join(''))).rejects.toThrow('over the limit of 5,000 kinds');
 });
 
-it('says that an answer did not end', async () => {
+it('reports a timeout if the response never completes', async () => {
   const deadline = new AbortController();
   const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(deadline.signal);
   const server = createServer((_, response) => response.write(WHOLE, () => setTimeout(() => deadline.abort(), 20)));

@@ -14,8 +14,8 @@ const words = (text: string): string => text.replaceAll(/\s+/g, ' ');
 const summaryOf = (plan: Plan): Promise<string> => render(plan, 'text', { summary: true });
 const pageText = async (plan: Plan): Promise<string> => words((await render(plan, 'html')).replaceAll(/<[^>]*>/g, ''));
 
-describe('the cluster', () => {
-  it('has its name, both sizes, and a cost that includes the instances', async () => {
+describe('the plan summary', () => {
+  it('shows the cluster name, current and future node counts, and a cost that includes instances', async () => {
     const plan = await planned('--nodes=400', '--disk=gp3', '--label=prod-eu');
     const summary = await summaryOf(plan);
     expect(summary).toContain('prod-eu: 400 nodes growing to 640 at 2% per month, 3 members');
@@ -24,7 +24,7 @@ describe('the cluster', () => {
     expect(await pageText(plan)).toMatch(/Capacity plan · prod-eu.* 400 nodes.* 640 nodes.*Monthly cost \$446/);
   });
 
-  it('keeps a label as text on the page and in commands', async () => {
+  it('escapes a label in HTML and quotes it in commands', async () => {
     const plan = await planned('--nodes=3', '--disk=gp3', '--label', '<i>a;b</i>', '--label=team=ci');
     expect(plan.labels).toEqual({ cluster: '<i>a;b</i>', team: 'ci' });
     expect(await render(plan, 'html')).not.toContain('<i>');
@@ -48,14 +48,14 @@ describe('the cluster', () => {
 });
 
 describe('the cost', () => {
-  it('is called storage cost without a price for the instances', async () => {
+  it('shows only the storage cost if instance prices are unknown', async () => {
     const plan = await planned('--nodes=3', '--disk=gp3', '--prices', save('p.yaml', 'disks: { gp3: { perGiB: 1 } }'));
     expect(plan.order.machine!.instance!.pricePerMonth).toBeNull();
     expect(words(await summaryOf(plan))).toContain('Storage $60.00 per month for 3 volumes, instances not included');
     expect(await render(plan, 'markdown')).toContain('| Storage cost |');
   });
 
-  it('covers every member on Google Cloud', async () => {
+  it('includes an instance for every member on Google Cloud', async () => {
     const { order } = await planned('--nodes=3', '--provider=gcp', '--members=5');
     expect(order.machine!.instance).toMatchObject({
       type: 'n2-standard-2',
@@ -71,8 +71,8 @@ it('marks the date on which the current quota must be raised, and draws that quo
   expect(await pageText(plan)).toMatch(new RegExp(`512 MiB quota.*${month}: take the steps`));
 });
 
-describe('the disks', () => {
-  it('get one row each, with a reason beside every sign', async () => {
+describe('the disks in a plan', () => {
+  it('lists each disk in one row, with its verdict and reason', async () => {
     const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:10GiB');
     const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] .*$/gm)!.map((row) => words(row).trim());
     expect(rows).toEqual([
@@ -87,13 +87,13 @@ describe('the disks', () => {
     expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);
   });
 
-  it('show the IOPS that each one needs, if that is more than the recommendation', async () => {
+  it('shows the IOPS that a disk needs if they exceed the general recommendation', async () => {
     const plan = await planned('--nodes=23', '--disk=io1:120GiB:2000iops,gp3');
     expect(plan.order.iops).toBeLessThan(2000);
     expect(await summaryOf(plan)).toMatch(/io1:2000iops .* < 3,000 IOPS/);
   });
 
-  it('are sized to meet the fsync limit, however light the workload', async () => {
+  it('provisions enough IOPS to meet the fsync limit, even for a light workload', async () => {
     const load = ['--object=keys=200:1kB:1/s', '--auto-compaction-retention=1h'];
     const { disks } = await planned(...load, '--disk=io2,io1,io2:200iops');
     expect(Object.fromEntries(disks.map(({ name, verdict, syncP99Ms }) => [name, [verdict, syncP99Ms < 10]]))).toEqual({
@@ -114,7 +114,7 @@ describe('the disks', () => {
     expect([verdict, order.present!.lacks[0]]).toMatchObject(['fail', { resource: 'sizeBytes', has: 10 * 2 ** 30 }]);
   });
 
-  it('take a stated speed, unless they are sold in fixed tiers', () => {
+  it('accepts an IOPS value in a disk name, except for fixed-tier disks', () => {
     expect(findDiskModel('hyperdisk-balanced:100GiB:6000iops').limits.map(({ baselinePerS }) => baselinePerS)).toEqual([
       6000,
       140 * 2 ** 20,
@@ -123,7 +123,7 @@ describe('the disks', () => {
       expect(() => findDiskModel(name)).toThrow('unknown disk model');
   });
 
-  it.each(['instance-nvme', 'hyperdisk-balanced'])('%s gets no instance type that cannot attach it', async (disk) => {
+  it.each(['instance-nvme', 'hyperdisk-balanced'])('suggests no incompatible instance type for %s', async (disk) => {
     const { order } = await planned('--nodes=200', `--disk=${disk}`);
     expect([order.machine!.types, order.machine!.instance]).toEqual([[], undefined]);
   });
@@ -132,7 +132,7 @@ describe('the disks', () => {
 describe('a database that is mostly one custom resource', () => {
   const flags = ['--disk=gp3', '--months=0'];
 
-  it('does not pass on an assumed size, and the summary keeps every warning', async () => {
+  it('is inconclusive if the object size is assumed, and keeps every warning in the summary', async () => {
     const plan = await planned('--apiserver', REPORTS, ...flags);
     expect([plan.verdict, plan.reason]).toEqual(['inconclusive', 'measure-first']);
     const many = { ...plan, warnings: Array.from({ length: 20 }, (_, i) => `Warning ${i}.`) };
@@ -141,7 +141,7 @@ describe('a database that is mostly one custom resource', () => {
     );
   });
 
-  it('passes with a caveat if ten times that size would still fit', async () => {
+  it('passes with a caveat if ten times the assumed object size would still fit', async () => {
     const counts = ['nodes"} 10', 'pods"} 100', 'reports.kyverno.io"} 50000'];
     const file = save('few.txt', counts.map((count) => `apiserver_storage_objects{resource="${count}\n`).join(''));
     const { verdict, text } = await planned('--apiserver', file, ...flags);
@@ -149,7 +149,7 @@ describe('a database that is mostly one custom resource', () => {
   });
 
   it.each(['--database-size=3GB', '--object=admissionreports.kyverno.io=1550000:2kB'])(
-    'is settled by %s',
+    'no longer assumes an object size when given %s',
     async (flag) => {
       const { order } = await planned('--apiserver', REPORTS, ...flags, flag);
       expect([order.assumedSize, order.restsOnSizes]).toEqual([undefined, undefined]);
@@ -157,7 +157,7 @@ describe('a database that is mostly one custom resource', () => {
   );
 });
 
-it('names the network speed behind the catch-up time', async () => {
+it('states the network bandwidth assumed for the catch-up time of a new member', async () => {
   const plan = await planned('--nodes=5', '--database-size=700MB', '--peer-rtt-ms=30', '--disk=nvme', '--months=0');
   expect(await render(plan, 'markdown')).toMatch(/New member catch-up .* assumes a network of 1 Gbit\/s/s);
 });

@@ -187,7 +187,7 @@ describeWithPeers(['etcd'], 'following the advice', () => {
     });
   });
 
-  it.concurrent('the WAL of large values stays within the plan, and reaches half of it', async ({ expect }) => {
+  it.concurrent('the WAL of large values peaks between 50% and 100% of its planned size', async ({ expect }) => {
     const workload = { ...LARGE_VALUES, writesPerS: 60 };
     // etcd purges the WAL every 30 s, so these writes span at least two purges.
     const writes = 70 * workload.writesPerS;

@@ -26,7 +26,7 @@ function historyOf(days: number): History {
   };
 }
 
-it('measures growth and the peak, whatever a single incident or restart does', () => {
+it('measures growth and the peak write rate despite a spike and a restart', () => {
   const trend = computeTrend(historyOf(30));
   expect(trend.growthPerMonth).toBeCloseTo(0.1, 3);
   const cluster = observedCluster(withTrend(undefined, trend), { members: 3, compaction: APISERVER_COMPACTION });
@@ -35,7 +35,7 @@ it('measures growth and the peak, whatever a single incident or restart does', (
   expect(databaseBytes.value).toBeCloseTo(2e9);
 });
 
-it('takes no growth from two days, and no plan from none', () => {
+it('reports no growth rate from two days of history, and rejects an empty history', () => {
   expect(computeTrend(historyOf(2))).toMatchObject({
     growthPerMonth: undefined,
     warnings: [expect.stringMatching(/7 days/)],
@@ -43,7 +43,7 @@ it('takes no growth from two days, and no plan from none', () => {
   expect(() => computeTrend(historyOf(0))).toThrow(/needs at least two samples/);
 });
 
-it('corrects the rates of an apiserver that sees a part of the writes', () => {
+it('scales up the write rates of an apiserver that sees only some of the writes', () => {
   const kinds = [{ name: 'pods', count: 10, updatesPerS: 30, createsPerS: 0 }];
   const observed = withTrend({ kinds, source: '', sizeSpread: 1, rateSpread: 1 }, computeTrend(historyOf(1)));
   expect(observed.kinds[0]!.updatesPerS).toBeCloseTo(100);

@@ -9,8 +9,8 @@ const save = fileSaver();
 const pathOf = (name: string): string => join(import.meta.dirname, 'cases', name);
 const caseOf = (name: string): string => readFileSync(pathOf(name), 'utf8');
 
-describe('a file that its objects do not explain', () => {
-  it.each(['14000000', '60000000'])('is not multiplied with a small cluster: %s bytes', async (bytes) => {
+describe('a database larger than its objects explain', () => {
+  it.each(['14000000', '60000000'])('does not scale unexplained space with --what-if: %s bytes', async (bytes) => {
     const file = save('m.txt', caseOf('apiserver-small-cluster.txt').replace('14000000', bytes));
     const { target } = await planned('--apiserver', file, '--what-if=nodes=500,pods=15000');
     const typed = await planned('--nodes=500', '--pods=15000');
@@ -18,7 +18,7 @@ describe('a file that its objects do not explain', () => {
     expect(target!.quotaBytes.value).toBe(typed.quotaBytes.value);
   });
 
-  it('stays as it is if the sizes of objects are unknown, but its range and its quota allow for growth', async () => {
+  it('grows unexplained space only in the upper estimate if object sizes are unknown', async () => {
     const plan = await planned('--apiserver', pathOf('apiserver-large-database.txt'), '--what-if=nodes=200,pods=6000');
     const { value, high } = plan.target!.databaseBytes;
     expect([value < 1.1 * plan.databaseBytes.value, high > 9e9]).toEqual([true, true]);
@@ -26,7 +26,7 @@ describe('a file that its objects do not explain', () => {
   });
 });
 
-it('plans from counts alone, with the heartbeats of the nodes', async () => {
+it('plans from object counts alone, and includes node lease renewals', async () => {
   const { nodes, pods, kinds, inputs, warnings } = await planned('--apiserver', pathOf('apiserver-only-counts.txt'));
   expect([nodes, pods]).toEqual([640, 52_000]);
   expect(kinds.find(({ name }) => name === 'scanreports.example.com')!.count).toBe(48_000);
@@ -35,7 +35,7 @@ it('plans from counts alone, with the heartbeats of the nodes', async () => {
   expect(warnings.join()).toMatch(/metrics are incomplete.*typical rates are assumed/);
 });
 
-it('doubts the rates of five minutes, and takes no bytes from measured objects', async () => {
+it('warns that five minutes of writes are too short a sample, and keeps the measured object sizes', async () => {
   const metrics = `process_start_time_seconds 1000
 go_memstats_last_gc_time_seconds 1300
 apiserver_storage_size_bytes 9000000
@@ -49,7 +49,7 @@ etcd_requests_total{operation="update",resource="pods"} 6000
   expect(liveBytes.value + historyBytes.value).toBeLessThanOrEqual(9e6);
 });
 
-it('plans an etcd without nodes from --object alone', async () => {
+it('plans a non-Kubernetes etcd from --object alone', async () => {
   const plan = await planned('--object=routes=50000:2kB:10/s');
   expect(plan).toMatchObject({ nodes: 0, pods: 0, kinds: [{ name: 'routes', count: 50_000, writesPerS: 10 }] });
   expect(plan.liveBytes.value).toBeGreaterThan(50_000 * 2_000);
@@ -76,8 +76,8 @@ it.each([
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(reason)]);
 });
 
-describe('a plan that is handed on', () => {
-  it('is Markdown for a ticket, also when it is stored', async () => {
+describe('an exported plan', () => {
+  it('renders as Markdown, directly or from stored JSON', async () => {
     const flags = ['--nodes=300', '--database-size=4GB', '--provider=aws'];
     const stored = save('plan.json', JSON.stringify(await planned(...flags)));
     const output = join(dirname(stored), 'plan.md');
@@ -97,13 +97,13 @@ describe('a plan that is handed on', () => {
     ['', 'is empty'],
     ['✓ Take gp3: it carries this load.', 'is not a JSON plan'],
     ['{}', 'is not a JSON plan'],
-  ])('is not %j', async (text, what) => {
+  ])('rejects a --plan file that contains %j', async (text, what) => {
     const file = save('plan.json', text);
     const { exitCode, stderr } = await runCli(['probe', dirname(file), '--plan', file]);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`${what}: use the output of etcdmark plan --json`)]);
   });
 
-  it('may name a profile that is elsewhere', async () => {
+  it('asks for --profile if the plan refers to a missing profile file', async () => {
     const file = save('plan.json', JSON.stringify({ ...(await planned('--nodes=3')), profile: 'mine.yaml' }));
     const { exitCode, stderr } = await runCli(['assess', dirname(file), '--plan', file]);
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/refers to the profile mine\.yaml.*--profile FILE/)]);

@@ -37,7 +37,7 @@ it.each([
   expect(await planned('--provider=eks', ...flags.split(' '))).toMatchObject({ verdict, reason });
 });
 
-it('says how full the quota is, when it fills up, what fills it and what frees it', async () => {
+it('reports quota usage, the date it fills up, the largest resource type and how to free space', async () => {
   const plan = await planned('--provider=gke', '--apiserver', REPORTS, '--database-size=4.5GB');
   const summary = (await render(plan, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
   expect(summary).toContain('75% of 5.59 GiB used');
@@ -60,7 +60,7 @@ it('recommends no volume, instance or control plane flag', async () => {
     expect(text).not.toMatch(/volume|IOPS|vCPU|heartbeat|quota-backend|--event-ttl|--etcd-|--snapshot|runbook/i);
 });
 
-it('has no settings to paste and no volume to probe', async () => {
+it('rejects --format=flags and probe --plan for a managed cluster', async () => {
   const flags = ['--provider=eks', '--nodes=3'];
   const file = save('plan.json', JSON.stringify(await planned(...flags)));
   const [settings, probe] = [

@@ -125,7 +125,7 @@ describeWithPeers(['etcd', 'etcdctl', 'openssl', 'bash'], 'a cluster with a NOSP
     { cause: 'history', prepare: (cluster: Cluster) => fill(cluster, 2), first: 'compact' },
     { cause: 'free pages', prepare: fillWithFreePages, first: 'compact' },
     { cause: 'live data', prepare: (cluster: Cluster) => fill(cluster, Infinity), first: 'raise-quota' },
-  ])('accepts writes after the steps, if $cause filled it', async ({ prepare, first }, { expect, onTestFinished }) => {
+  ])('accepts writes after recovery if $cause filled it', async ({ prepare, first }, { expect, onTestFinished }) => {
     const cluster = await startCluster(certificates);
     onTestFinished(cluster.stop);
     await cluster.ready();

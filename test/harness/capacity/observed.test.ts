@@ -29,7 +29,7 @@ etcd_requests_total{group="",operation="get",resource="nodes"} 99
 `;
 
 describe('the metrics of kube-apiserver', () => {
-  it('have counts, sizes and rates', () => {
+  it('provide object counts, sizes and write rates', () => {
     const { kinds, source } = observeMetrics(parseMetrics(METRICS), 2_000_000);
     expect(source).toContain('covering 17 min of uptime');
     expect(kinds).toEqual([
@@ -39,7 +39,7 @@ describe('the metrics of kube-apiserver', () => {
     ]);
   });
 
-  it('give a plan with ranges below a factor of two, because they are measured', () => {
+  it('give plan estimates whose ranges span less than a factor of two', () => {
     const observed = observeMetrics(parseMetrics(METRICS), 5_000_000);
     const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
     expect(cluster).toMatchObject({ nodes: 10, pods: 200 });
@@ -68,7 +68,7 @@ describe('the metrics of kube-apiserver', () => {
     expect(databaseBytes.high).toBeGreaterThan(640_000 * 6_000);
   });
 
-  it('keep the objects and writes of thousands of resource types in about a hundred rows', () => {
+  it('are merged from thousands of resource types into about 100 rows, preserving the totals', () => {
     const idle = Array.from({ length: 3000 }, (_, i) => ({
       name: `k${i}.example.com`,
       count: 10,
@@ -83,7 +83,7 @@ describe('the metrics of kube-apiserver', () => {
     ]);
   });
 
-  it('are refused if they are those of another program', () => {
+  it('are rejected if they come from another program', () => {
     expect(() => observeMetrics(parseMetrics('up 1'), 0)).toThrow(/not from kube-apiserver/);
   });
 });
@@ -111,7 +111,7 @@ describe('a running etcd', () => {
   }
   const LEASES = { key: '/registry/leases/o-10', times: 30 };
 
-  it('has the rates that a watch sees, also of a kind that had no objects', async () => {
+  it('measures write rates with a watch, even for a resource type that had no objects', async () => {
     const event = { key: '/registry/events/a/e', bytes: 700 };
     const kinds = await observed(
       [LEASES, { ...event, times: 70, version: 1 }, { ...event, bytes: 0, times: 9, version: 0 }],
@@ -126,7 +126,7 @@ describe('a running etcd', () => {
     });
   });
 
-  it('counts the writes below other prefixes', async () => {
+  it('attributes writes outside the watched prefix to "other"', async () => {
     expect(await observed([LEASES], 530)).toMatchObject({ leases: { updatesPerS: 3 }, other: { updatesPerS: 50 } });
   });
 });
@@ -166,7 +166,7 @@ describe('a backup', () => {
     { main: 14, key: '/registry/pods/x/b' },
   ];
 
-  it('shows live objects with their sizes, and what was written since the last compaction', async () => {
+  it('reports live objects, their sizes, and write rates since the last compaction', async () => {
     expect((await observeBackup(backupOf(OBJECTS))).kinds).toEqual([
       { name: 'nodes', count: 1, valueBytes: 1000, updatesPerS: 0, createsPerS: 0 },
       { name: 'pods', count: 1, valueBytes: 300, writeBytes: 300, updatesPerS: 1 / 450, createsPerS: 2 / 450 },
@@ -186,7 +186,7 @@ describe('a backup', () => {
     expect(await clusterOf(60)).toMatchObject({ ratesOrigin: 'measured', warnings: [] });
   });
 
-  it('tells the age of its history and the compaction interval by the renewals of the masterleases', async () => {
+  it('infers the history age and compaction interval from masterlease renewals', async () => {
     const renewals = (first: number, length: number): Revision[] =>
       Array.from({ length }, (_, i) => ({
         main: first + i,
@@ -216,7 +216,7 @@ describe('the compaction interval of a running etcd', () => {
     return measureCompactionS({ range } as unknown as Parameters<typeof measureCompactionS>[0], '/registry/');
   }
 
-  it('is the time of the renewals between the last two compactions', async () => {
+  it('is measured by counting masterlease renewals between the last two compactions', async () => {
     expect(await measured('1000')).toBe(180);
   });
 
@@ -226,14 +226,14 @@ describe('the compaction interval of a running etcd', () => {
   });
 });
 
-it('gives a sample of 10 s a range that covers the samples of a real cluster, and a longer sample a narrower one', () => {
+it('gives a 10 s rate sample a range that covers real variation, and narrows it for longer samples', () => {
   for (const sampledPerS of [58, 178])
     expect(Math.max(sampledPerS / 99, 99 / sampledPerS)).toBeLessThan(sampledRateSpread(10));
   expect(sampledRateSpread(300)).toBe(1.2);
 });
 
 describe('a backup that was never compacted', () => {
-  it('is planned with usual rates, because its history has no known age', () => {
+  it('is planned with typical write rates, because the age of its history is unknown', () => {
     const kinds = [
       { name: 'nodes', count: 100, valueBytes: 9000, updatesPerS: undefined, createsPerS: undefined },
       { name: 'leases', count: 100, valueBytes: 500, updatesPerS: undefined, createsPerS: undefined },
@@ -248,7 +248,7 @@ describe('a backup that was never compacted', () => {
 });
 
 describe('a workload profile', () => {
-  it('of a quiet cluster stands for the usual objects of its size', () => {
+  it('maps steady-state to typical cluster objects that scale with nodes and pods', () => {
     const { kinds } = observedCluster(observeProfile(loadProfile('steady-state')), {
       members: 3,
       compaction: APISERVER_COMPACTION,
@@ -257,7 +257,7 @@ describe('a workload profile', () => {
     expect(growth).toMatchObject({ leases: 'nodes', 'secrets and configmaps': 'pods', pods: 'pods' });
   });
 
-  it('has the writes of its model, at the rate of its load', () => {
+  it('derives the write rate from the request rate and the read/write mix', () => {
     const profile = loadProfile('mixed-read-write');
     const arrivals = { kind: 'constant', rate: 100 } as const;
     const sources = profile.sources.map((source) => ({ ...source, arrivals }));

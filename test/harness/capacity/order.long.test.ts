@@ -8,7 +8,7 @@ import { fileSaver, planned } from './planned.ts';
 
 const save = fileSaver();
 
-it('answers gp3 or io2 for 200 CI jobs', async () => {
+it('compares gp3 and io2 for 200 CI jobs, and recommends the cheaper gp3', async () => {
   const plan = await planned('--profile', 'ci-200-jobs', '--disk', 'gp3,io2');
   expect(plan.kinds.map(({ count }) => count)).toEqual([194, 194, 180_000, 50]);
   const [gp3, io2] = [plan.disks[0]!, plan.disks[1]!];
@@ -23,13 +23,13 @@ it('answers gp3 or io2 for 200 CI jobs', async () => {
   );
 });
 
-it('counts the events of a flood as their rate times an hour', async () => {
+it('estimates the event count of event-flood as one hour of events', async () => {
   const { kinds, inputs } = await planned('--profile', 'event-flood');
   expect(kinds[0]!.count / 1e6).toBeCloseTo(1.2, 1);
   expect(inputs.filter(({ origin }) => origin === 'measured')).toEqual([]);
 });
 
-it('orders for the end of the horizon, and passes nothing beyond what one etcd holds', async () => {
+it('projects growth over the planning period, and is inconclusive if the cluster outgrows one etcd', async () => {
   const plan = await planned('--nodes=500', '--pods=20000', '--growth=10%', '--months=36');
   expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value / 1.1 ** 36).toBeCloseTo(1, 1);
   expect(plan.outlook.day! < plan.horizon.until).toBe(true);
@@ -65,7 +65,7 @@ it.each([
   expect((await planned('--nodes=5', '--disk', file)).disks).toMatchObject([{ verdict }]);
 });
 
-it('gives each disk the verdict of `disks`, and none rests on an assumed latency', async () => {
+it('gives each disk the same verdict as `disks`, and never passes or fails on an assumed latency', async () => {
   const listed = (JSON.parse((await runCli(['disks', '--json'])).stdout) as { disks: KnownDisk[] }).disks;
   const { disks } = await planned('--nodes=1', '--pods=1', '--months=0');
   expect(disks.map(({ name, verdict }) => [name, verdict])).toEqual(
@@ -76,7 +76,7 @@ it('gives each disk the verdict of `disks`, and none rests on an assumed latency
   }
 });
 
-it('lists only disks with links, and knows the baseline of pd-ssd', () => {
+it('cites a source URL for every disk model, and has the baseline IOPS and throughput of pd-ssd', () => {
   for (const { sources } of DISK_MODELS) expect(sources.join('\n')).toMatch(/: https:\S+$/m);
   expect(diskSpeed(findDiskModel('pd-ssd'))).toEqual({ iops: 9000, mibPerS: 288 });
 });
@@ -88,7 +88,7 @@ it('accepts nvme and ssd in a price file', async () => {
   expect(JSON.stringify(plan)).not.toContain('unknown disk');
 });
 
-it('takes own prices in place of all list prices', async () => {
+it('replaces all list prices with the --prices file, and rejects an unknown field', async () => {
   const prices = save('prices.yaml', 'currency: EUR\ndisks:\n  gp3: { perGiB: 1.125 }\n  nvme-plp: { perVolume: 5 }\n');
   const { order, disks } = await planned('--nodes=5', '--disk=gp3,io2,nvme-plp', '--prices', prices);
   expect([order.disk, ...disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['gp3', 67.5, null, 15]);
@@ -102,7 +102,7 @@ it('plans more memory for etcd 3.5, which keeps its log until a snapshot', async
   expect((await memoryOf('3.5')) / (await memoryOf('3.6'))).toBeGreaterThan(1.8);
 });
 
-it('opens a plan that was stored without an order', async () => {
+it('renders a stored plan that has no `order` field, and suggests planning again', async () => {
   const { stdout, stderr } = await runCli([
     'report',
     `${import.meta.dirname}/cases/plan-without-order.json`,
@@ -111,13 +111,13 @@ it('opens a plan that was stored without an order', async () => {
   expect(stdout, stderr).toContain('plan again before you provision');
 });
 
-it('orders a volume for the database, its copy during a defragmentation, and a snapshot', async () => {
+it('sizes the volume for the database, its defragmentation copy and a snapshot', async () => {
   const plan = await planned('--nodes=5', '--object=secrets=1000000:3kB', '--months=0', '--disk=gp3:29GiB,gp3:30GiB');
   expect([plan.quotaBytes.value, plan.diskSizeBytes]).toEqual([8 * 2 ** 30, 30 * 2 ** 30]);
   expect(plan.disks.map(({ meetsOrder }) => meetsOrder)).toEqual([false, true]);
 });
 
-it('advises a TTL of events only if it is shorter, and saves in proportion', async () => {
+it('recommends an event TTL only if it is shorter than the current TTL, with proportional savings', async () => {
   const savedBytes = async (ttl: string): Promise<number | undefined> => {
     const { remedies } = await planned('--nodes=500', '--object=events=500000:1kB', `--event-ttl=${ttl}`);
     return remedies.find(({ text }) => text.includes('--event-ttl=15m'))?.savesBytes;

@@ -39,17 +39,17 @@ it.each<[string, string, string, string[]]>([
   ['--provider eks --database-size 7.2GB', 'fail', 'full', ['find-objects', 'larger-tier']],
   ['--provider eks --database-size 7.2GB --quota 16GB', 'pass', 'fits', []],
   ['--provider gke --database-size 5GB --object applications=1375:60kB', 'fail', 'full', ['find-objects']],
-])('plan %s: %s, %s', async (line, verdict, state, steps) => {
+])('plan %s has the verdict %s and the outlook %s', async (line, verdict, state, steps) => {
   const plan = await planOf(line);
   expect([plan.verdict, plan.outlook.state, stepsOf(plan)]).toEqual([verdict, state, steps]);
 });
 
-it('adds no Kubernetes rollout to another application', async () => {
+it('does not add a Kubernetes rollout burst to a non-Kubernetes application', async () => {
   const { order, writesPerS } = await planOf(PATRONI, '--months=0');
   expect(order.burstWritesPerS).toBeCloseTo(3 * writesPerS.value);
 });
 
-it('sizes a backup that is mostly history for what remains of it', async () => {
+it('sizes a backup that is mostly history by its size after compaction', async () => {
   const plan = await planned('--snapshot', at('only-history.db.gz'), '--quota=32MB');
   expect(stepsOf(plan)).toEqual(['compact', 'auto-compact']);
   expect(plan.file).toMatchObject({ unexplainedBytes: 0 });
@@ -64,7 +64,7 @@ it('counts the time until the quota is full from the given size', async () => {
   expect(order.sizing.autoCompaction!.fillsInS! / DAY_S).toBeCloseTo(2.4, 1);
 });
 
-it('covers both meanings of unexplained space in its range', async () => {
+it('treats unexplained space as constant in the low estimate and as growing in the high estimate', async () => {
   const { byMonth, file } = await planOf('--nodes 300 --database-size 2GiB');
   const { lowBytes, highBytes } = byMonth.at(-1)!;
   expect(file!.unexplainedBytes / GIB).toBeCloseTo(1.8, 1);
@@ -83,7 +83,7 @@ it('plans a managed cluster from its size metric alone', async () => {
 it.each([
   [49, 0],
   [50, 1],
-])('gives a peer RTT of %i ms %i warnings', async (rttMs, count) => {
+])('for a peer RTT of %i ms, gives %i warnings', async (rttMs, count) => {
   expect((await planOf(`--nodes 10 --peer-rtt-ms ${rttMs}`)).warnings).toHaveLength(count);
 });
 
@@ -101,7 +101,7 @@ describe('the retained history', () => {
     expect((await historyOf(flags)) / perHourBytes / hours).toBeCloseTo(1, 1);
   });
 
-  it('of Kubernetes follows kube-apiserver, unless etcd compacts sooner', async () => {
+  it('follows the kube-apiserver compaction interval, unless etcd compacts sooner', async () => {
     const [usual, longer, shorter] = await Promise.all(
       ['0', '8', '1m'].map((value) => planOf(`--nodes 100 --auto-compaction-retention ${value}`)),
     );

@@ -9,13 +9,13 @@ const OWN = '--disk=gp3:3000iops:500MiB/s:100GiB';
 const GROWING = ['--nodes=1000', '--churn=10/s', '--growth=5%'];
 const RAISED = await planned(...GROWING, OWN);
 
-it('says until when a volume is enough', async () => {
+it('reports the month through which a volume is sufficient', async () => {
   const { text, order, disks, horizon } = await planned('--nodes=400', '--disk=gp3');
   expect(text).toBe(`gp3 is sufficient through ${formatMonth(horizon.until)} (estimated, not measured).`);
   expect([order.disk, disks.length, disks[0]!.iops, disks[0]!.mibPerS]).toEqual(['gp3', 1, 3000, 125]);
 });
 
-it('says by how much to raise it and when, and orders a volume that can be created and has no less of anything', () => {
+it('says when and how much to raise IOPS, and keeps the size and throughput of the volume', () => {
   const { text, verdict, reason, order, disks, enoughUntil } = RAISED;
   expect(reason).toBe('raise-disk');
   expect(text).toContain(
@@ -26,13 +26,13 @@ it('says by how much to raise it and when, and orders a volume that can be creat
   expect(findDiskModel(order.disk!).limits[0]!.baselinePerS).toBe(order.iops);
 });
 
-it('names the month in which its own verdict turns', async () => {
+it('names the month in which the volume stops being sufficient', async () => {
   const months = RAISED.byMonth.findIndex(({ month }) => month === RAISED.enoughUntil!.slice(0, 7));
   const verdictAfter = async (more: number) => (await planned(...GROWING, OWN, `--months=${months + more}`)).verdict;
   expect([await verdictAfter(-1), await verdictAfter(1)]).toEqual(['pass', 'inconclusive']);
 });
 
-it('has steps that cost more and never feel worse, with the order among them', async () => {
+it('lists IOPS levels, including the recommendation, with rising cost and no rise in commit latency', async () => {
   const { steps = [], iops } = RAISED.order;
   expect(steps.map((step) => step.iops)).toEqual([3000, iops, 2 * iops, 4 * iops]);
   expect(steps[1]!.pricePerMonth).toBe(RAISED.disks[1]!.pricePerMonth);
@@ -43,18 +43,18 @@ it('has steps that cost more and never feel worse, with the order among them', a
   expect(await render(RAISED, 'html')).toMatch(/commit latency by IOPS.*>minimum<.*>to order</s);
 });
 
-it('says what it assumes about a disk that has no published allowance, in the unit of its provider', async () => {
+it('notes that a disk has no published burst allowance, and uses the provider’s throughput unit', async () => {
   const plan = await planned('--nodes=300', '--disk=azure-premium-v2');
   expect(await render(plan, 'markdown')).toMatch(/^(?=.*125\sMB\/s)(?=.*No burst allowance is published)/s);
   expect(plan.order.sustained!.iops).toBeLessThan(plan.order.iops);
 });
 
-it('orders more for strict commits', async () => {
+it('recommends more IOPS with --strict-commits', async () => {
   const { order } = await planned(...GROWING, OWN, '--strict-commits');
   expect(order.iops).toBeGreaterThan(2 * RAISED.order.iops);
 });
 
-it('calls the minimum computed, and marks an order only where there is one', async () => {
+it('describes the minimum as an estimate, and shows "to order" only for provisioned IOPS', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme-plp'), 'html');
   expect(page).toContain('Below the minimum, the estimated workload fails');
   expect(page).toMatch(/commit latency by IOPS.*>minimum<.*>recommended</s);
@@ -62,12 +62,12 @@ it('calls the minimum computed, and marks an order only where there is one', asy
   expect(await render(RAISED, 'html')).toContain('>to order<');
 });
 
-it('holds for the size of --what-if, and names that of today beside it', async () => {
+it('plans for the --what-if node count, and also shows the current count', async () => {
   const text = await render(await planned('--nodes=120', '--what-if=nodes=400', '--disk=gp3'), 'markdown');
   expect(text).toContain('400 nodes (120 nodes today) growing to 640');
 });
 
-it('says how to choose another disk if this one cannot be raised', async () => {
+it('says how to choose another disk if the current disk cannot be upgraded', async () => {
   expect(
     await render(await planned('--nodes=3000', '--disk=azure-p20'), 'text', { summary: true, width: 200 }),
   ).toMatch(/Probe azure-p20 first, and replace it by.*omit\s+--disk/s);
@@ -75,7 +75,7 @@ it('says how to choose another disk if this one cannot be raised', async () => {
 });
 
 it.each(['--nodes=30', '--object=locks=200:500B:200/s'])(
-  'fails a volume exactly below the minimum of %s',
+  'fails a volume that is 1 IOPS below the minimum for %s',
   async (flag) => {
     const planWith = (iops: number) => planned(flag, `--disk=ceph-rbd:50GiB:${iops}iops`);
     const { minimum } = (await planWith(1000)).order;

@@ -20,12 +20,12 @@ describe('simulatePageUse', () => {
     ['objects of 300 bytes', 200_000, 300, 91_869_184],
     ['objects of 1,000 bytes', 100_000, 1_000, 138_125_312],
     ['objects of 10,000 bytes', 20_000, 10_000, 205_189_120],
-  ])('predicts a file of %s', (_, count, valueBytes, fileBytes) => {
+  ])('predicts the database file size for %s', (_, count, valueBytes, fileBytes) => {
     const objects = kind('configmaps', count, valueBytes);
     expect((count * objects.stored * overhead([objects])) / fileBytes).toBeCloseTo(1, 1);
   });
 
-  it('predicts a file with history of several kinds', () => {
+  it('predicts the database file size with history from several resource types', () => {
     const kinds = [kind('pods', 5000, 9600, 50), kind('leases', 1000, 500, 300), kind('events', 2000, 700, 0, 100)];
     const stored = kinds.reduce(
       (sum, one) => sum + one.stored * (one.count + 10 * (one.updatesPerS + one.createsPerS)) + 600 * one.createsPerS,
@@ -34,18 +34,18 @@ describe('simulatePageUse', () => {
     expect((stored * overhead(kinds, 5)) / 66_088_960).toBeCloseTo(1, 1);
   });
 
-  it('has no pages for objects that were deleted long ago', () => {
+  it('does not count pages for objects that were deleted long ago', () => {
     const kinds = [kind('pods', 3000, 9600, 5), kind('secrets', 3000, 2900)];
     const { used, file } = simulatePageUse(kinds, { compactEveryS: 300, random: seededRandom(1) });
     expect(file / used).toBeLessThan(1.5);
   });
 
-  it('is higher if each commit has one write, because bbolt then fills leaves less', () => {
+  it('predicts more overhead with one write per commit, because bbolt leaf pages are less full', () => {
     expect(overhead([kind('configmaps', 1_000, 1_000, 1)], 600, false)).toBeGreaterThan(1.6);
   });
 });
 
-it('gives the overhead that plans take for a usual cluster without simulating it', () => {
+it('matches the precomputed page overhead of a typical cluster with the simulation', () => {
   const usual = {
     ...typicalCluster({ nodes: 7, pods: 90, eventTtlS: 3600 }),
     members: 3,

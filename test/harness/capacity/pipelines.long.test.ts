@@ -12,7 +12,7 @@ const flagsOf = (set: string): string[] => [...set.split(' ').map((pair) => `--s
 const plan = (set: string, ...more: string[]): ReturnType<typeof planned> => planned(...flagsOf(set), ...more);
 const TEKTON = 'system=tekton run-size=20kB task-size=10kB pod-size=20kB';
 
-it('counts running and finished objects, and each write whole', async () => {
+it('counts running and finished objects, and the full object size for each write', async () => {
   const { kinds } = await plan(`${TEKTON} jobs=90 tasks=3 job-duration=15m keep-finished=30m`);
   const tasks = kinds.find(({ name }) => name === 'taskruns.tekton.dev')!;
   // A job ends every ten seconds. Its tasks of three steps have 10 writes and a deletion.
@@ -31,7 +31,7 @@ it.each([
   [TEKTON, []],
   [`${TEKTON} keep-finished=24h`, ['--nodes=300']],
   ['system=argo run-size=300kB', []],
-])('with %s %j, as many jobs as fit can bring the database to the alert by the end of the plan', async (set, more) => {
+])('with %s %j, the maximum job count can fill 80%% of the quota by the end of the plan', async (set, more) => {
   const [fit] = (await plan(`${set} jobs=200`, ...more)).jobsFit!.quotas;
   const { order } = await plan(`${set} jobs=${fit!.leastJobs ?? fit!.jobs}`, ...more);
   expect(fit!.quotaBytes).toBe(2 * GIB);
@@ -57,7 +57,7 @@ describe('the measured Tekton workloads', () => {
     ['A as submitted', `${SMALL} jobs=30 job-duration=3m`, A],
     ['A as it ran', `${SMALL} jobs=40 job-duration=268s`, { ...A, writesPerS: 74, walSyncsPerS: 60 }],
     ['B', `${LARGE} jobs=9 job-duration=3m`, B],
-  ])('%s is planned within 30%%, and lies inside the ranges', async (_name, set, real) => {
+  ])('estimates workload %s within 30%%, with ranges that contain the measurements', async (_name, set, real) => {
     const result = await plan(`${RUNS} ${set}`, ...SETTINGS);
     for (const name of ['databaseBytes', 'walBytesPerS'] as const)
       expect(Math.abs(result[name].value / real[name] - 1), name).toBeLessThan(0.3);
@@ -66,7 +66,7 @@ describe('the measured Tekton workloads', () => {
   });
 
   it.each(['run-size=7kB task-size=24kB', 'steps=8', 'run-size=7kB'])(
-    'B lies inside the ranges, with a warning, if only %s is known',
+    'gives ranges that contain workload B, and a warning, if only %s is known',
     async (set) => {
       const result = await plan(`${RUNS} ${set} jobs=9 job-duration=3m`, ...SETTINGS);
       expectInRange(result, B);
@@ -76,7 +76,7 @@ describe('the measured Tekton workloads', () => {
 });
 
 it.each(['keep-finished=12h', 'tasks=25', 'job-duration=6m', 'job-duration=50m', 'steps=8'])(
-  'the range of the defaults covers %s',
+  'gives ranges for the default parameters that contain the estimate for %s',
   async (set) => {
     const [usual, other] = [await plan(`${TEKTON} jobs=20`), await plan(`${TEKTON} jobs=20 ${set}`)];
     for (const name of ['databaseBytes', 'walBytesPerS'] as const) {
@@ -89,7 +89,7 @@ it.each(['keep-finished=12h', 'tasks=25', 'job-duration=6m', 'job-duration=50m',
   },
 );
 
-it('applies --event-ttl to the jobs and to the cluster, and logs no write for an expiry', async () => {
+it('applies --event-ttl to job and cluster events, and does not count an expiry as a write', async () => {
   const eventsOf = async (...more: string[]): Promise<Plan['kinds'][number]> =>
     (await plan(`${TEKTON} jobs=90`, ...more)).kinds.find(({ name }) => name === 'events')!;
   // One task per second, with 21 events.
@@ -108,7 +108,7 @@ it('keeps the write rate of running and finished pods when --object sets their s
   expect(await podsOf('--object=pods=9100:56kB')).toMatchObject({ count: 9100, valueBytes: 56_000, writesPerS });
 });
 
-it('tells what pruning wins', async () => {
+it('reports the space and job capacity gained by pruning finished jobs', async () => {
   const [kept, pruned] = [
     await plan(`${TEKTON} jobs=50 keep-finished=24h`),
     await plan(`${TEKTON} jobs=50 keep-finished=5m`),
@@ -126,7 +126,7 @@ it.each([
   [`${TEKTON} jobs=300`, 'measure-first'],
   [`${TEKTON} jobs=300 job-duration=15m tasks=10`, 'ok'],
   ['system=argo jobs=500 run-size=300kB pod-size=10kB', 'beyond-limits'],
-])('passes %s only if no assumed size decides: %s', async (set, reason) => {
+])('passes %s only if the verdict does not depend on an assumed size: %s', async (set, reason) => {
   expect((await plan(set)).reason).toBe(reason);
   const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
   expect(stdout).toMatch(

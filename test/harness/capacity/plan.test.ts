@@ -30,7 +30,7 @@ function plan(nodes: number, pods: number, target?: { nodes: number; pods: numbe
 }
 
 describe('estimate', () => {
-  it('names the input that moves it most, and adds the deviations of all', () => {
+  it('lists inputs by their influence, and combines their uncertainties', () => {
     const size = assumed('size', [50, 100, 200], 'a guess');
     const count = measured('count', 10, 'metrics', 1.1);
     const result = estimate((read) => read(size) * read(count) * read(measured('factor', 2, 'known')));
@@ -53,7 +53,7 @@ describe('makePlan', () => {
     }
   });
 
-  it('says which disks carry the cluster', () => {
+  it('reports which disks are sufficient for the cluster', () => {
     const { disks } = plan(3000, 90_000);
     expect(disks.map(({ name, verdict }) => [name, verdict])).toEqual([
       ['gp3', 'pass'],
@@ -63,7 +63,7 @@ describe('makePlan', () => {
     expect(disks[2]!.text).toMatch(/120 IOPS is below the minimum/);
   });
 
-  it('calls a disk too slow for its latency, however much it transfers', () => {
+  it('fails a high-latency disk regardless of its throughput', () => {
     const slow = {
       ...findDiskModel('hdd'),
       limits: [{ unit: 'bytes', baselinePerS: 4e6, burstPerS: 4e6, credits: 0 } as const],
@@ -78,7 +78,7 @@ describe('makePlan', () => {
     expect(disks[0]).toMatchObject({ verdict: 'fail', growthFactor: 0 });
   });
 
-  it('gives the date when the recommended quota is reached, not the quota that would do today', () => {
+  it('forecasts when the quota fills up for the target cluster size, not the current size', () => {
     const small = plan(500, 15_000);
     const grown = plan(500, 15_000, { nodes: 5000, pods: 150_000 });
     expect(grown.target!.quotaBytes.value).toBeGreaterThan(small.quotaBytes.value);
@@ -86,7 +86,7 @@ describe('makePlan', () => {
     expect(grown.quotaReached).toEqual(plan(5000, 150_000).quotaReached);
   });
 
-  it('draws the growth through the planned cluster', () => {
+  it('has a growth curve that passes through the target cluster size', () => {
     const { curve, target } = plan(500, 20_000, { nodes: 5000, pods: 150_000 });
     const after = curve.findIndex(({ nodes }) => nodes > 5000);
     const [low, high] = [curve[after - 1]!, curve[after]!];
@@ -95,7 +95,7 @@ describe('makePlan', () => {
     expect(high.bytes).toBeGreaterThan(target!.databaseBytes.value);
   });
 
-  it('plans for a larger cluster and names what fills it', () => {
+  it('plans for a larger cluster, and names the largest resource type', () => {
     const { target, largest, carries, databaseBytes } = plan(500, 15_000, { nodes: 5000, pods: 150_000 });
     expect(target!.databaseBytes.value / databaseBytes.value).toBeCloseTo(10, 0);
     expect(largest.name).toBe('pods');
@@ -103,8 +103,8 @@ describe('makePlan', () => {
   });
 });
 
-describe('needsOf', () => {
-  it('knows that a creation names its key less often than an update', () => {
+describe('estimateUsage', () => {
+  it('matches the measured WAL throughput for pod creates and deletes', () => {
     const pods: ObjectKind = {
       name: 'pods',
       growsWith: 'nothing',
@@ -152,7 +152,7 @@ describe('published figures', () => {
   it.each([
     [10_000, 12_000, 2.33],
     [50_021, 642_243, 16.7],
-  ])('covers the database of %i nodes and %i pods', (nodes, pods, gb) => {
+  ])('gives a range that contains the published database size for %i nodes and %i pods', (nodes, pods, gb) => {
     const { low, high } = nvsentinel(nodes, pods, 9_626, MEASURED);
     expect(low).toBeLessThan(gb * GB);
     expect(high).toBeGreaterThan(gb * GB);
@@ -169,7 +169,7 @@ describe('published figures', () => {
     [64, 5, 432],
     [256, 1, 409],
     [256, 5, 506],
-  ])('has the index of a million keys of %i bytes with %i versions in about %i MB', (keyBytes, versions, mb) => {
+  ])('estimates the index of a million %i-byte keys with %i versions at about %i MB', (keyBytes, versions, mb) => {
     const ratio = indexBytes(1e6, 1e6 * versions, keyBytes) / (mb * 1e6);
     expect(ratio).toBeGreaterThan(0.8);
     expect(ratio).toBeLessThan(1.25);
@@ -187,7 +187,7 @@ describe('published figures', () => {
 });
 
 describe('syncsPerS', () => {
-  it('is the rate of writes on a fast disk, and the speed of the disk under many writes', () => {
+  it('equals the write rate on a fast disk, and is limited by fsync latency under heavy load', () => {
     expect(syncsPerS(100, 0.0001)).toBeCloseTo(100, 0);
     expect(syncsPerS(100_000, 0.001)).toBeCloseTo(1 / 0.0012, 0);
   });
@@ -200,7 +200,7 @@ describe('the range of the planned WAL syncs', () => {
     ['only leases', 500, 2.263, 312],
     ['long history', 250, 3.676, 167.4],
     ['a busy mix', 380, 2.808, 216.2],
-  ])('contains what etcd needed for %s: %d writes per second, syncs of %d ms', (_name, writes, syncMs, syncs) => {
+  ])('contains the measured fsync rate for %s: %d writes/s, %d ms fsyncs', (_name, writes, syncMs, syncs) => {
     const kind: ObjectKind = {
       name: 'leases',
       growsWith: 'nothing',

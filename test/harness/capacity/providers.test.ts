@@ -19,7 +19,7 @@ it.each([
   ['gcp', { iops: 15_001 }, ['n2-standard-16']],
   ['azure', { mibPerS: 106 }, ['Standard_D4s_v6']],
   ['azure', { iops: 1e6 }, []],
-] as const)('names machines of %s for %j', (provider, need, types) => {
+] as const)('selects %s instance types for %j', (provider, need, types) => {
   expect(findInstanceTypes(provider, { ...SMALL, ...need }).map(({ name }) => name)).toEqual(types);
 });
 
@@ -28,7 +28,7 @@ it.each([
   ['azure', 'azure-p30', 16_100, 'Standard_D16s_v6'],
   ['gcp', 'pd-ssd', 25_000, 'n2-standard-16'],
   ['gcp', 'pd-balanced', 25_000, 'n2-standard-32'],
-] as const)('takes the limits of %s with %s', (provider, disk, iops, type) => {
+] as const)('applies the %s instance limits that are specific to %s', (provider, disk, iops, type) => {
   const deployment = { diskName: disk, writtenBytesPerYear: 0, members: 3, prices: PROVIDERS[provider].prices };
   expect(chooseInstance(provider, { ...SMALL, iops }, deployment).types).toEqual([type]);
 });
@@ -38,7 +38,7 @@ it('finds the price of a volume whose name has units', () => {
   expect(Object.keys(readPrices(path).disks)).toEqual(['gp3:250MiB/s', 'gp2:100GiB']);
 });
 
-it('chooses on Google Cloud by price, whichever disk is typed first', async () => {
+it('chooses the cheapest Google Cloud disk, regardless of the order in --disk', async () => {
   const [one, other] = [
     await planned('--nodes=1', '--disk=pd-ssd,pd-balanced'),
     await planned('--nodes=1', '--provider=gcp'),
@@ -53,7 +53,7 @@ it('chooses on Google Cloud by price, whichever disk is typed first', async () =
   expect(one).toMatchObject({ verdict: 'inconclusive', reason: 'probe-first' });
 });
 
-it('calls a tie a tie, and leaves an unknown price unknown', async () => {
+it('reports a tie between equally ranked disks, and leaves unknown prices null', async () => {
   const plan = await planned('--nodes=1', '--disk=azure-p20,azure-p30');
   expect([plan.order.disk, plan.order.tiedWith]).toEqual(['azure-p20', ['azure-p30']]);
   expect(plan.text).toMatch(/^Probe azure-p20 or azure-p30 first: they rank equally/);
@@ -73,14 +73,14 @@ it('refuses the disk of another provider', async () => {
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('gp3 is only available on AWS')]);
 });
 
-it('reads the name of a price in any case, and warns of a misspelt one', async () => {
+it('matches disk names in a price file case-insensitively, and warns about a misspelled name', async () => {
   const prices = save('prices.yaml', 'disks: { GP3: { perGiB: 1 }, io-2: { perGiB: 1 } }');
   const { disks, warnings } = await planned('--nodes=1', '--disk=gp3,io2', '--prices', prices);
   expect(disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([60, null]);
   expect(warnings).toEqual([expect.stringMatching(/price of unknown disk io-2\. Did you mean io2\?/)]);
 });
 
-it('does not ask a single node for 3,000 IOPS, and claims no more nodes than Kubernetes supports', async () => {
+it('recommends under 3,000 IOPS for one node, and caps capacity at the Kubernetes node limit', async () => {
   const { order, carries } = await planned('--nodes=1');
   expect([order.minimum!.iops < 1000, order.iops < 3000]).toEqual([true, true]);
   expect([carries.limit, carries.nodes.high]).toEqual(['kubernetes', expect.closeTo(5000)]);
@@ -92,7 +92,7 @@ it.each([
   [5000, 1e6, 2, 4],
   [7000, 2e9, 2, 8],
 ])(
-  'bursts of %i writes/s and lists of %i bytes need %i CPUs, and get %i',
+  'bursts of %i writes/s and lists of %i bytes need at least %i CPUs, with %i recommended',
   (writesPerS, listBytes, minimum, recommended) => {
     expect(cpusFor(writesPerS, listBytes)).toEqual({ minimum, recommended });
   },

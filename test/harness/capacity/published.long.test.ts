@@ -14,7 +14,7 @@ it.each([
   ['--nodes=1300', 'gp3:20GiB', 'pass'],
   // Gardener's former default.
   ['--nodes=1', 'gp2:80GiB', 'pass'],
-])('%s on %s: %s', async (cluster, disk, expected) => {
+])('agrees with the published sizing for %s on %s: %s', async (cluster, disk, expected) => {
   const { verdict, disks } = await today(...cluster.split(' '), `--disk=${disk}`);
   expect([verdict, disks[0]!.verdict]).toEqual([expected, expected]);
 });
@@ -23,7 +23,7 @@ it.each([
 it.each([
   ['gp3', false],
   ['gp3:16000iops:1000MiB/s', true],
-])('for the scale jobs of Kubernetes, %s has what is recommended: %s', async (disk, hasIt) => {
+])('for the Kubernetes scalability tests, %s meets the recommendation: %s', async (disk, hasIt) => {
   expect((await today('--nodes=5000', '--churn=6000/min', `--disk=${disk}`)).disks[0]!.meetsOrder).toBe(hasIt);
 });
 
@@ -32,12 +32,12 @@ it.each([
   [250, 6000],
   [1000, 8000],
   [3000, 16_000],
-])('orders for %i nodes no more than the %i IOPS of etcd’s guide', async (nodes, iops) => {
+])('for %i nodes, recommends at most the %i IOPS in etcd’s hardware guide', async (nodes, iops) => {
   const { order, disks } = await planned(`--nodes=${nodes}`, '--provider=aws');
   expect(disks.find(({ name }) => name === order.disk)!.iops).toBeLessThanOrEqual(iops);
 });
 
-it.each(['aws', 'gcp', 'azure', 'metal'])('needs a little more for a little more on %s', async (provider) => {
+it.each(['aws', 'gcp', 'azure', 'metal'])('scales disk needs smoothly with each input on %s', async (provider) => {
   const base = { nodes: 120, pods: 4000, churn: 4, months: 20, 'database-size': 1e9 };
   const units: Record<string, string> = { churn: '/s', 'database-size': 'B' };
   const needsOf = async (sizes: object): Promise<number[]> => {
@@ -54,7 +54,7 @@ it.each(['aws', 'gcp', 'azure', 'metal'])('needs a little more for a little more
   }
 });
 
-it('orders memory that grows with the cluster, holds the database twice, and stays within etcd’s guide', async () => {
+it('recommends memory that grows with the cluster, fits the database twice, and is within etcd’s guide', async () => {
   const plans = await Promise.all(
     [1, 50, 250, 1000, 3000].map((nodes) => today(`--nodes=${nodes}`, '--etcd-version=3.6', '--disk=gp3')),
   );

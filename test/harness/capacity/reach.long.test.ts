@@ -15,12 +15,12 @@ async function shortAnswer(flags: string): Promise<string> {
   return stdout.replaceAll(/\s+/g, ' ');
 }
 
-describe('what was not counted', () => {
+describe('data that a plan does not include', () => {
   it.each([
     ['--set=jobs=280 --set=job-duration=15m', 'this workload’s objects only', /custom resources.*--set system=tekton/],
     ['--nodes=36 --pods=3000', 'custom resources not included', /Operators and their custom resources.*--snapshot/],
     ['--profile=event-flood', 'this workload’s objects only', /All objects outside this workload/],
-  ])('is in the short answer for %s, and the details say how to count it', async (flags, summary, details) => {
+  ])('notes the omission in the summary for %s, and explains it in the details', async (flags, summary, details) => {
     const result = await plan(`${flags} --disk=gp3`);
     expect((await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ')).toContain(summary);
     expect(await render(result, 'markdown')).toMatch(details);
@@ -31,13 +31,13 @@ describe('what was not counted', () => {
     ['workflows=600:250kB:0/s', false],
     ['workflows=600:250kB:1/s', false],
     ['pods=600:20kB', false],
-  ])('are the writes of %s: %s', async (object, isWarned) => {
+  ])('warns that no writes are assumed for --object=%s: %s', async (object, isWarned) => {
     expect((await shortAnswer(`--nodes=25 --object=${object} --disk=gp3`)).includes('The plan assumes no writes')).toBe(
       isWarned,
     );
   });
 
-  it('is not multiplied by --what-if', async () => {
+  it('does not scale unexplained database space with --what-if', async () => {
     const { databaseBytes, target, warnings } = await plan(
       '--nodes=8 --database-size=3GB --what-if=nodes=120 --disk=gp3',
     );
@@ -47,7 +47,7 @@ describe('what was not counted', () => {
     expect(warnings.join()).toMatch(/is unexplained/);
   });
 
-  it('are no deletions and no history, in a load that only creates', async () => {
+  it('counts no deletes or history for a create-only workload', async () => {
     const { writesPerS, historyBytes } = await planned(
       '--profile',
       join(import.meta.dirname, 'cases/only-creates.yaml'),
@@ -57,12 +57,12 @@ describe('what was not counted', () => {
   });
 });
 
-describe('the horizon', () => {
+describe('the growth limit of a volume', () => {
   it.each([
     ['gp3', 'mibPerS'],
     ['gp3:20GiB:10000iops:1000MiB/s', 'sizeBytes'],
     ['io2:100GiB:2000iops', 'iops'],
-  ])('of %s is the same from any start', async (disk, resource) => {
+  ])('gives the same node limit for %s from any initial cluster size', async (disk, resource) => {
     const plans = await Promise.all([3, 50, 400, 2000].map((nodes) => plan(`--nodes=${nodes} --disk=${disk}`)));
     for (const { carries, order } of plans) {
       expect([carries.limit, order.volumeLimit?.resource]).toEqual(['disk', resource]);
@@ -70,14 +70,14 @@ describe('the horizon', () => {
     }
   });
 
-  it('is where the plan of the resized cluster turns', async () => {
+  it('is the node count at which the plan stops passing', async () => {
     const { carries } = await plan('--nodes=10 --disk=gp3:20GiB:10000iops:1000MiB/s');
     const at = (share: number): ReturnType<typeof planned> =>
       plan(`--nodes=${Math.round(share * carries.nodes.value)} --months=0 --disk=gp3:20GiB:10000iops:1000MiB/s`);
     expect([(await at(0.98)).verdict, (await at(1.02)).verdict]).toEqual(['pass', 'inconclusive']);
   });
 
-  it('has its last day before the quota is full, however large and fast the volume is', async () => {
+  it('is reached before the quota fills up, however large and fast the volume is', async () => {
     const { enoughUntil, forecast, horizon } = await plan('--nodes=400 --disk=gp3:500GiB:16000iops:1000MiB/s');
     expect([enoughUntil! > horizon.until, enoughUntil! <= forecast!.alert.value!]).toEqual([true, true]);
   });
@@ -93,7 +93,7 @@ it.each([
   ['--nodes=10 --database-size=6GiB --months=0', undefined],
   ['--nodes=10 --database-size=7GiB --months=0', 'databaseBytes'],
   ['--object=nodes=6000:1kB:1/s', undefined],
-])('for %s, nothing passes beyond the limit of %s', async (flags, figure) => {
+])('passes %s only within the supported limits (exceeded: %s)', async (flags, figure) => {
   const { verdict, beyond, ...all } = await plan(`${flags} --provider=aws`);
   const passes = [verdict, ...(all.target ?? all).disks.map((disk) => disk.verdict)].includes('pass');
   expect([beyond?.figure, passes]).toEqual([figure, figure === undefined]);
@@ -105,27 +105,27 @@ it.each([
   ['--nodes=700', '1,000 nodes'],
   ['--nodes=10 --database-size=4GiB --months=0', 'a database'],
   ['--object=keys=10:1kB:2000/s --compaction-interval=1m', 'writes/s'],
-])('for %s, the answer itself says that no plan was tried beyond %s', async (flags, limit) => {
+])('for %s, says in the headline whether estimates are extrapolated (limit: %s)', async (flags, limit) => {
   const { text } = await plan(`${flags} --provider=aws`);
   if (limit === undefined) expect(text).not.toContain('extrapolated');
   else expect(text).toMatch(new RegExp(`Estimates above .*${limit}.* are extrapolated`));
 });
 
-describe('an assumption', () => {
-  it.each(['--nodes=30', '--nodes=50'])('about saved IOPS replaces no volume for %s', async (nodes) => {
+describe('assumptions in a plan', () => {
+  it.each(['--nodes=30', '--nodes=50'])('asks for a probe if burst credits are assumed: %s', async (nodes) => {
     const { text, verdict, reason } = await plan(`${nodes} --disk=gp2:1000GiB`);
     expect([text, verdict, reason]).toEqual([expect.stringMatching(/^Probe gp2/), 'inconclusive', 'probe-first']);
   });
 
-  it('about the neighbours on a volume keeps none', async () => {
+  it('asks for a probe before passing a shared volume', async () => {
     expect((await plan('--nodes=50 --disk=gp3-busy')).text).toMatch(/^Probe gp3-busy first/);
   });
 
-  it.each(['azure-p30', 'azure-p30,hdd'])('of slow syncs is in the headline for %s', async (disks) => {
+  it.each(['azure-p30', 'azure-p30,hdd'])('says that %s is probably too slow', async (disks) => {
     expect((await plan(`--nodes=700 --disk=${disks}`)).text).toContain('probably too slow');
   });
 
-  it('of etcd 3.5 is named where it costs memory', async () => {
+  it('also gives the lower memory for etcd 3.6 if etcd 3.5 is assumed', async () => {
     const flags = '--nodes=25 --disk=gp3';
     const [unknown, newer] = [await plan(flags), await plan(`${flags} --etcd-version=3.6`)];
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
@@ -135,22 +135,22 @@ describe('an assumption', () => {
   });
 });
 
-it('prints no latency where IOPS are not the limit', async () => {
+it('says that more IOPS do not reduce fsync latency if IOPS are not the bottleneck', async () => {
   const details = async (flags: string) => render(await plan(flags), 'markdown');
   const [idle, busy] = [await details('--nodes=200 --pods=3000 --disk=gp3'), await details('--nodes=1500 --disk=gp3')];
   expect([idle, busy].map((text) => text.includes('does not reduce fsync latency'))).toEqual([true, false]);
   expect(/IOPS vs. cost[^]*?Modeled for/.exec(busy)![0]).not.toMatch(/ [12]\sms/);
 });
 
-describe('a limit that is far away', () => {
-  it('keeps both ends of a range, and the nodes that fit the quota', async () => {
+describe('a limit far in the future', () => {
+  it('still reports the date ranges and the node count that fits the quota', async () => {
     const { quotaReached, alertReached, carries } = await plan('--set system=tekton --set jobs=50 --disk gp3');
     for (const { low, value, high } of [quotaReached, alertReached])
       expect([low! < value!, value! < high!]).toEqual([true, true]);
     expect(carries.nodesInQuota).toBeLessThan(carries.nodes.value);
   });
 
-  it('keeps the date until which the volume is sufficient', async () => {
+  it('still reports the date until which the volume is sufficient', async () => {
     const { enoughUntil, horizon } = await plan('--nodes 20 --disk gp3:100GiB:6000iops:250MiB/s');
     expect(enoughUntil! > horizon.until).toBe(true);
   });

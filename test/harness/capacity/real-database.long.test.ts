@@ -70,7 +70,7 @@ function planFor({ count, bytes }: Keys, perS: number, flags: string[]) {
 
 describeWithPeers(['etcd'], 'a real etcd', () => {
   describe.concurrent('with history', () => {
-    it('shrinks to the predicted size if it follows the steps', ({ expect, annotate }) =>
+    it('shrinks to the predicted size after the recommended compaction step', ({ expect, annotate }) =>
       withEtcd([`--quota-backend-bytes=${64 * MIB}`], async (client, { endpoint }) => {
         const keys = { count: 1_000, bytes: 3_000 };
         while ((await fileBytes(client)) < 0.85 * 64 * MIB) await put(client, keys);
@@ -97,7 +97,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
 
     // etcd compacts every five minutes in this mode, and has no flag to change that.
     const byRevision = ['--auto-compaction-mode=revision', '--auto-compaction-retention=6000'];
-    it('levels off at the planned size with a number of revisions', { timeout: 600_000 }, ({ expect, annotate }) =>
+    it('levels off at the planned size with revision-based retention', { timeout: 600_000 }, ({ expect, annotate }) =>
       withEtcd(byRevision, async (client) => {
         const keys = { count: 200, bytes: 5_000 };
         await put(client, keys, 6_000);
@@ -153,7 +153,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
         });
       }));
 
-    it.for(['/app/a/', '/app/z/'])('has the same live data with a few small keys under %s', (prefix, { expect }) =>
+    it.for(['/app/a/', '/app/z/'])('gives a live data estimate unskewed by small keys under %s', (prefix, { expect }) =>
       withEtcd([], async (client, { endpoint }) => {
         await put(client, { prefix: '/app/documents/', count: 1_000, bytes: 20_000 });
         await put(client, { prefix, count: 30, bytes: 200 });

@@ -55,7 +55,7 @@ function runOf(name: string, command: string): Run {
   };
 }
 
-it('by --nodes, --apiserver and --what-if', async () => {
+it('gives matching plans for the same cluster from --nodes, --apiserver and --what-if', async () => {
   await fc.assert(
     fc.asyncProperty(sizes, async (size) => {
       const direct = await planned(...flagsOf(size));
@@ -69,7 +69,7 @@ it('by --nodes, --apiserver and --what-if', async () => {
   );
 });
 
-it('by --profile, and by its run', async () => {
+it('gives matching plans from a profile and from a stored run of that profile', async () => {
   await fc.assert(
     fc.asyncProperty(sizes, async (size) => {
       const direct = await planned('--profile=steady-state', ...flagsOf(size));
@@ -87,12 +87,12 @@ it('by --profile, and by its run', async () => {
   );
 });
 
-it('not by a run that holds neither its objects nor a known profile', async () => {
+it('rejects a stored run that has neither recorded objects nor a known profile', async () => {
   const { stderr } = await runCli(['plan', '--run', save('run.json', serializeRun(runOf('mine', 'etcdmark run')))]);
   expect(stderr).toContain('use --profile with the profile file');
 });
 
-it('more nodes, pods, objects or months never need less', async () => {
+it('never lowers a requirement for more nodes, pods, objects or months', async () => {
   const needs = async ({ secrets, ...flags }: Record<string, number>): Promise<number[]> => {
     const { order, ...plan } = await planned(...flagsOf({ ...flags, object: `secrets=${secrets}:3kB` }));
     expect(plan.quotaBytes.value).toBeGreaterThan(order.databaseBytes.value);

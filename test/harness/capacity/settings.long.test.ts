@@ -37,7 +37,7 @@ it.each([
   ['--object=a=50:1kB --compaction-interval=5m --quota=256MiB --format=flags', /^--quota-backend-bytes=268435456 /],
   ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
   ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /supports about [\d,]+ concurrent jobs/],
-])('plan %s', async (flags, text) => {
+])('prints the expected advice for plan %s', async (flags, text) => {
   const { exitCode, stdout, stderr } = await runCli(['plan', ...flags.split(' ')]);
   expect([exitCode, (stdout + stderr).replace(/\s+/g, ' ')]).toEqual([0, expect.stringMatching(text)]);
 });
@@ -46,14 +46,14 @@ it.each([
   ['--nodes=5 --what-if=jobs=5', '--set jobs=200'],
   ['--set=system=tekton --set=keep-finished=never', 'such as 30d'],
   ['--nodes=5 --zones=3', '--peer-rtt-ms 2'],
-])('plan %s is refused with what to type', async (flags, text) => {
+])('rejects plan %s, and suggests a correction', async (flags, text) => {
   expect(await runCli(['plan', ...flags.split(' ')])).toMatchObject({
     exitCode: 2,
     stderr: expect.stringContaining(text) as string,
   });
 });
 
-it('ignores an empty date of prices, with a warning', async () => {
+it('ignores an empty asOf date in a price file, with a warning', async () => {
   const { prices, warnings } = await planned(
     '--nodes=5',
     '--disk=gp3',
@@ -63,12 +63,12 @@ it('ignores an empty date of prices, with a warning', async () => {
   expect([prices.asOf, warnings]).toEqual([undefined, [expect.stringContaining('asOf has no value')]]);
 });
 
-it('lets Argo write a Workflow at most every ten seconds', async () => {
+it('assumes that Argo writes a Workflow at most every ten seconds', async () => {
   const { kinds } = await planned('--set=system=argo', '--set=tasks=200', '--disk=gp3');
   expect(kinds.find(({ name }) => name.startsWith('workflows.'))!.writesPerS).toBeCloseTo(21, 0);
 });
 
-it('opens its page with the growth, the disks and the settings, and no badge of a test', async () => {
+it('starts the HTML report with an "estimated" label, then growth, disks and settings', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
   expect(page).toMatch(
     /estimated.*Database size by month.*fsync p99.*nvme-plp.*modeled.*8589934592.*Requirements per member/s,
@@ -79,7 +79,7 @@ it.each([
   ['flags', 100, 4_100],
   ['k3s', 500, 5_000],
   ['kubespray', 250, 5_000],
-] as const)('a sync of 2.6 s takes whole heartbeats of %s', (format, heartbeat, election) => {
+] as const)('rounds the election timeout for a 2.6 s fsync to whole %s heartbeats', (format, heartbeat, election) => {
   const { heartbeatMs, electionMs } = plannedTimeouts(1, 2_600, {});
   const text = pasteText(
     [
@@ -99,13 +99,13 @@ async function diagnosed(flag: string, name: string): Promise<Diagnosis> {
   return JSON.parse(stdout) as Diagnosis;
 }
 
-it('a stall of 2.4 s in a log gets the election timeout of a probe', async () => {
+it('recommends an election timeout that covers a 2.4 s stall in a log', async () => {
   const { cause, checks, steps } = await diagnosed('--log', 'stall-over-timeout.txt');
   expect([cause, checks.find(({ name }) => name === 'election timeout')?.verdict]).toEqual(['disk', 'fail']);
   expect(steps.join()).toMatch(/--election-timeout to at least 3[89]00 /);
 });
 
-it('a member with a smaller quota is named, and gets that of the others', async () => {
+it('names the member with a smaller quota, and recommends the quota of the other members', async () => {
   const { member, checks, steps } = await diagnosed('--metrics', 'unequal-quotas');
   expect([member, checks.find(({ name }) => name === 'equal quotas')?.verdict]).toEqual(['m3.txt', 'fail']);
   expect(steps[0]).toContain('Restart m3.txt with --quota-backend-bytes=8589934592');

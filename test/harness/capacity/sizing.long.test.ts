@@ -19,7 +19,7 @@ const words = (text: string): string => text.replaceAll(/\s+/g, ' ');
 const printed = async (...argv: string[]): Promise<string> => words((await runCli(argv)).stdout);
 
 describe('a plan', () => {
-  it('lowers the snapshot count for large values, instead of ordering a huge host', async () => {
+  it('lowers the snapshot count for large values instead of recommending a huge host', async () => {
     const flags = [
       '--object=config=50:300kB:1/s',
       '--etcd-version=3.5',
@@ -33,12 +33,12 @@ describe('a plan', () => {
     expect(await printed('plan', ...flags, '--format=flags')).toContain('--snapshot-count=1000 ');
   });
 
-  it('gives 8 GiB to a cluster of which only counts are known', async () => {
+  it('recommends an 8 GiB quota if only object counts are known', async () => {
     const { order, diskSizeBytes } = await planned('--apiserver', join(APP, '../apiserver-two-counts.txt'));
     expect([order.sizing.quotaBytes, diskSizeBytes]).toEqual([8 * GIB, 20 * GIB]);
   });
 
-  it('marks the recommended IOPS among its steps', async () => {
+  it('marks the recommended IOPS in the cost table', async () => {
     expect(await render(await planned('--nodes=150', '--disk=pd-balanced:20GiB'), 'markdown')).toMatch(
       /3,300\s\(recommended\)[ |\\]+\$15/,
     );
@@ -60,7 +60,7 @@ describe('a plan', () => {
     expect(text).toMatch(/^Raise the quota to 8 GiB now/);
   });
 
-  it('says at which size the memory runs out, unless it covers a full quota', async () => {
+  it('reports the database size at which to add memory, unless memory covers a full quota', async () => {
     const small = await planned('--nodes=400', '--disk=gp3');
     expect(small.order.addMemoryAtBytes).toBeGreaterThan(small.order.databaseBytes.value);
     // The container limit applies, although the named instance has more memory.
@@ -121,7 +121,7 @@ describe('a run', () => {
     );
   });
 
-  it('gives that advice for a run of an earlier release too', async () => {
+  it('recommends auto-compaction for a run stored by an earlier release', async () => {
     const { facts, ...run } = runOf(APP);
     const objects = { ...facts!.objects!, isKubernetes: undefined };
     const file = save('old.json', serializeRun({ ...run, facts: { objects } }));
@@ -145,7 +145,7 @@ describe('a run', () => {
       false,
       () => runOf(APP, { events: [compaction], facts: { mayCompact: true } }),
     ],
-  ])('counts on compaction with %s: %s', (_, isCompacted, run) => {
+  ])('assumes that the database is compacted, given %s: %s', (_, isCompacted, run) => {
     const { autoCompaction } = run().facts!.sizing!;
     expect(autoCompaction === undefined || autoCompaction.replacedBytes !== undefined).toBe(isCompacted);
   });
@@ -153,12 +153,12 @@ describe('a run', () => {
   it.each([
     ['resource: flags', 'resource: services', false],
     ['sources:', 'sources:\n  - { name: compactor, model: compact, arrivals: { kind: constant, rate: 6/h } }', true],
-  ])('counts on compaction if %j becomes %j: %s', (from, to, isCompacted) => {
+  ])('assumes compaction if %j in the profile is replaced by %j: %s', (from, to, isCompacted) => {
     const { sizing } = runOf(save('app.yaml', readFileSync(APP, 'utf8').replace(from, to))).facts!;
     expect([sizing!.isKubernetes, sizing!.autoCompaction === undefined]).toEqual([false, isCompacted]);
   });
 
-  it('takes a test etcd for no measurement of a Kubernetes cluster', () => {
+  it('recommends an 8 GiB quota for a Kubernetes workload if the target has no real Kubernetes data', () => {
     const quotaWith = (hasKubernetesData: boolean) =>
       runOf('steady-state', { facts: { hasKubernetesData } }).facts!.sizing!.quotaBytes;
     expect([quotaWith(false), quotaWith(true)]).toEqual([8 * GIB, 2 * GIB]);

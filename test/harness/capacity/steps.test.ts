@@ -39,7 +39,7 @@ describe('an active alarm', () => {
     expect([plan.outlook.verdict, stepIds(plan)]).toEqual(['fail', steps]);
   });
 
-  it('is assumed for a file at its quota, whose report has no prices', async () => {
+  it('assumes NOSPACE for a database at its quota, and omits prices from the report', async () => {
     const plan = await planOf(
       '--nodes 300 --database-size 2.15GB --database-in-use 220MB --quota 2147483648 --disk gp3',
     );
@@ -78,7 +78,7 @@ it.each([
   expect([plan.outlook.state, stepIds(plan)]).toEqual([state, steps]);
 });
 
-it('computes a removal for its due date', async () => {
+it('computes how much data to remove from the database size on the due date', async () => {
   const { outlook } = await planOf('--provider eks --database-size 3GiB --growth 10%');
   const { beforeBytes = 0, afterBytes = 0, steps } = outlook;
   expect(beforeBytes / GIB).toBeCloseTo(6.4);
@@ -92,7 +92,7 @@ it.each([
   ['7GiB --growth 5%', [expect.any(String)]],
   ['13GB', []],
   ['7.2GB --database-in-use 3GB', []],
-])('offers a larger EKS tier at %s only with how long it lasts', async (flags, dates) => {
+])('suggests a larger EKS tier at %s only if it helps, and says how long it lasts', async (flags, dates) => {
   const { steps } = (await planOf(`--provider eks --database-size ${flags}`)).outlook;
   expect(steps.filter(({ id }) => id === 'larger-tier').map(({ lastsUntil }) => lastsUntil)).toEqual(dates);
 });
@@ -108,7 +108,7 @@ it('has steps for a full cluster even if --what-if shrinks it', async () => {
   expect([outlook.state, outlook.steps.length > 0]).toEqual(['full', true]);
 });
 
-it('does not compare a file with objects that are unknown', async () => {
+it('does not warn about unexplained space if the objects are unknown', async () => {
   expect((await planOf('--provider gke --database-size 2GiB --database-in-use 300MiB')).warnings).toEqual([]);
 });
 
@@ -119,7 +119,7 @@ it('does not present the merged small resource types as one type', () => {
   expect(steps).toMatchObject([{ id: 'fewer-objects', text: expect.not.stringContaining('small kinds') }]);
 });
 
-it('counts the history of a Kubernetes backup as history', () => {
+it('attributes old revisions in a Kubernetes backup to history, not to unexplained space', () => {
   const contents = {
     fileBytes: 8.2e6,
     freeBytes: 0,
@@ -139,7 +139,7 @@ it('counts the history of a Kubernetes backup as history', () => {
   expect([Math.round(file!.historyBytes / 1e6), warnings]).toEqual([7, []]);
 });
 
-it.each([3, 400])('has a memory limit for %i nodes that covers the size at which to add memory', async (nodes) => {
+it.each([3, 400])('sets a memory limit for %i nodes that suffices up to addMemoryAtBytes', async (nodes) => {
   const flags = `--nodes ${nodes} --etcd-version 3.6 --disk gp3`;
   const { order } = await planOf(flags);
   const grown = await planOf(`${flags} --months 0 --database-size ${Math.floor(order.addMemoryAtBytes!)}`);
@@ -165,7 +165,7 @@ it('reads a large plain number as bytes, and rejects a small one', () => {
   expect(() => bytes.parse('8192', '--quota')).toThrow('is not a size');
 });
 
-it('accepts only zero without a percent sign', () => {
+it('requires a percent sign for every value except 0', () => {
   expect(percent.parse('0', '--growth')).toBe(0);
   expect(() => percent.parse('1', '--growth')).toThrow('is not a percentage');
 });

@@ -47,7 +47,7 @@ it.each([
   expect(Object.keys(counts)).toContain(resourceTypeFromKey(keys[0]!, resourceRoot(store)));
 });
 
-it('knows Kubernetes below a given prefix', async () => {
+it('detects Kubernetes data under a custom prefix', async () => {
   expect(await findStore(etcd(['/k/namespaces/default']), '/k/')).toMatchObject({ root: '/k/', isKubernetes: true });
 });
 
@@ -64,7 +64,7 @@ it.each([
   [APISIX, 0, { everyS: 3600, isSeen: false }, /^$/],
   [APISIX, 32_000, { everyS: 1800, isSeen: true }, /retains about 30 min/],
   [['/registry/pods/a/b'], 0, undefined, /^$/],
-])('plans the history of %j, compacted at %i, as %j', async (keys, compactedAt, expected, warning) => {
+])('for keys %j compacted at revision %i, infers the retention %j', async (keys, compactedAt, expected, warning) => {
   const clock = new ManualClock();
   const observing = observeEtcd(etcd(keys, compactedAt, clock), clock);
   await new Promise(setImmediate);

@@ -85,7 +85,7 @@ describe('a plan for several workloads', () => {
     );
   });
 
-  it('upgrades an existing volume until it is sufficient for each', async () => {
+  it('upgrades an existing volume until it is sufficient for every workload', async () => {
     const { order } = await planned('--nodes=150', '--disk=gp3:10GiB', ...flagsFor(THREE));
     for (const name of THREE) {
       const alone = await planned('--nodes=150', `--disk=${order.volume}`, `--profile=${name}`);
@@ -99,7 +99,7 @@ describe('a plan for several workloads', () => {
     expect(plan.warnings).toContainEqual(expect.stringContaining(unpaced));
   });
 
-  it('has the database that a probe of the same workloads requires space for', async () => {
+  it('sizes the database and volume as a probe of the same workloads does', async () => {
     const profiles = THREE.map((name) => loadProfile(name, { nodes: 150 }));
     const load = probedLoad({ nodes: 150, profile: THREE, set: [] }, profiles);
     const { sizing } = (await planned('--nodes=150', '--disk=gp3', ...flagsFor(THREE))).order;
@@ -122,13 +122,13 @@ describe('a plan for stored runs', () => {
     expect(plan(THREE.map((name) => runOf(name)))!.order).toEqual(order);
   });
 
-  it('does not depend on how the runs went', () => {
+  it('does not depend on whether the runs passed or completed', () => {
     const names = [...THREE, unpaced];
     const stopped = names.map((name) => runOf(name, 9, { partial: true, verdict: 'fail' }));
     expect(plan(stopped)).toEqual(plan(names.map((name) => runOf(name))));
   });
 
-  it('uses the reached rate if no workload has a fixed one', () => {
+  it('uses the achieved rate if no workload has a fixed rate', () => {
     const [slow, fast] = [10, 100].map((ratePerS) => plan([runOf(unpaced, ratePerS)]).writesPerS.value);
     expect(fast).toBeGreaterThan(slow);
   });
@@ -139,19 +139,19 @@ describe('a plan for stored runs', () => {
 });
 
 describe('concurrent jobs', () => {
-  it('are 200 in ci-200-jobs', async () => {
+  it('plans for 200 concurrent jobs with ci-200-jobs', async () => {
     expect((await planned('--profile=ci-200-jobs', '--disk=gp3')).jobsFit).toMatchObject({
       atOnce: 200,
       durationS: 20,
     });
   });
 
-  it('give the same plan with --jobs as with --set', async () => {
+  it('gives the same plan with --jobs as with --set', async () => {
     const short = await planned('--jobs', '300', '--disk=gp3');
     expect(await planned('--set=jobs=300', '--disk=gp3')).toEqual({ ...short, command: expect.any(String) });
   });
 
-  it.each(['--set=jobs=5', '--snapshot=missing.db'])('name --jobs in the conflict with %s', async (flag) => {
+  it.each(['--set=jobs=5', '--snapshot=missing.db'])('rejects --jobs combined with %s', async (flag) => {
     const { exitCode, stderr } = await runCli(['plan', '--jobs=300', flag]);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--jobs')]);
   });

@@ -24,7 +24,7 @@ it.each([
   ['inconclusive', 'pass', 0],
   ['inconclusive', 'fail', 99],
   ['inconclusive', 'inconclusive', 3],
-] as const)('disk %s and one load %s: exit code %d', (disk, load, exitCode) => {
+] as const)('with disk verdict %s and workload verdict %s, exits with %d', (disk, load, exitCode) => {
   const probe = buildProbe({ changes: { verdict: disk } });
   const runs = (['pass', load] as const).map((verdict) =>
     runResult(buildRun({ durationS: 2, changes: { disk: probe, ...LOADS[verdict] } })),
@@ -35,17 +35,14 @@ it.each([
 it.each([
   [95, 'inconclusive'],
   [20, 'fail'],
-])(
-  'slow answers of members that use %d %% of their CPUs make an assessment of a good disk: %s',
-  (cpuPercent, verdict) => {
-    const run = buildRun({ durationS: 2, changes: { disk: buildProbe() } });
-    const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics: { cpuPercent, cpuDeniedPercent: 0 } }));
-    const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.001 } as const];
-    expect(assessmentDecision([runResult({ ...run, samples, profile: { ...run.profile, thresholds } })]).verdict).toBe(
-      verdict,
-    );
-  },
-);
+])('assesses a good disk with slow responses at %d%% member CPU usage as %s', (cpuPercent, verdict) => {
+  const run = buildRun({ durationS: 2, changes: { disk: buildProbe() } });
+  const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics: { cpuPercent, cpuDeniedPercent: 0 } }));
+  const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.001 } as const];
+  expect(assessmentDecision([runResult({ ...run, samples, profile: { ...run.profile, thresholds } })]).verdict).toBe(
+    verdict,
+  );
+});
 
 it('starts as many members as the CPUs allow, warms them up, and exits with the code of the verdict that it prints', async () => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));
@@ -67,7 +64,7 @@ it.each([
   ['a size', ['--nodes=10']],
   ['a database', ['--database-size=20MB']],
   ['a backup', ['--snapshot=backup.db']],
-])('given %s, asks for the room of the quota that it recommends, and is as strict as it was told', async (_, flags) => {
+])('given %s, requires space for the recommended quota, and honors --strict-commits', async (_, flags) => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const backup = readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/snapshot.db.gz'));

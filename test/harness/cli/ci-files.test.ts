@@ -12,7 +12,7 @@ import { member, RUN } from '../judge/gate/runs.ts';
 
 const save = fileSaver();
 
-it('are options of every command that has a verdict', () => {
+it('offers --junit and --markdown on every command that has a verdict', () => {
   const all = COMMANDS.flatMap((command) => command.subcommands ?? command);
   const names = all.filter(({ options }) => 'junit' in options && 'markdown' in options).map(({ name }) => name);
   expect(names.sort().join()).toBe('assess,backup,compare,diagnose,fleet probe,gate,plan,probe,report,run');
@@ -27,7 +27,7 @@ it.each([
     true,
   ],
   ['a slow run', () => ['report', save('run.json', serializeRun(runResult(member(40)(RUN))))], true],
-])('have the verdict of %s', async (name, argv, hasFailed) => {
+])('writes the verdict of %s to the JUnit and Markdown files', async (name, argv, hasFailed) => {
   const path = join(dirname(save('empty', '')), name);
   await runCli([...argv(), '--junit', `${path}.xml`, '--markdown', `${path}.md`]);
   expect(readFileSync(`${path}.xml`, 'utf8').includes('<failure ')).toBe(hasFailed);
@@ -38,7 +38,7 @@ it.each([
   [['run', 'event-flood', '--slo', 'p95'], 'such as p99<50ms'],
   [['run', 'put', '--only-thresholds', '--junit'], '--junit'],
   [['gate', '--baseline', 'a/run.json', '--candidate', 'etcd'], 'etcdmark compare BASELINE CANDIDATE'],
-])('%j is refused with what to type', async (argv, text) => {
+])('rejects %j, and suggests a correction', async (argv, text) => {
   expect((await runCli(argv)).stderr).toContain(text);
 });
 
@@ -46,7 +46,7 @@ it.each([
   '- { metric: total.ratePerS, comparison: >, value: 5 }',
   '- metric: total.ratePerS\n  comparison: >\n  value: 5',
   '- metric: total.ratePerS\n  comparison: >=\n  value: 5',
-])('a comparison without quotes says so: %s', async (threshold) => {
+])('asks for quotes around a YAML comparison operator: %s', async (threshold) => {
   const text = `schemaVersion: 1\nname: a\ndescription: a\nphases: [{ name: a, kind: hold, duration: 1s }]\nthresholds:\n${threshold}\n`;
   expect((await runCli(['run', save('a.yaml', text), '--dry-run'])).stderr).toMatch(/(with|in) quotes/);
 });

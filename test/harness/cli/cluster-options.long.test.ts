@@ -22,35 +22,35 @@ async function json<Result>(argv: readonly string[], env: Record<string, string>
   return JSON.parse(stdout) as Result;
 }
 
-it.each(['probe', 'fleet', 'assess', 'run', 'gate', 'plan'])('%s has the whole group', (name) => {
+it.each(['probe', 'fleet', 'assess', 'run', 'gate', 'plan'])('%s has all "Your cluster" options', (name) => {
   const { options } = COMMANDS.find((command) => command.name === name)!;
   const inGroup = Object.keys(options).filter((key) => options[key]!.group === 'Your cluster');
   expect(inGroup).toEqual(Object.keys(YOUR_CLUSTER));
 });
 
-describe('a typed --set', () => {
+describe('--set on the command line', () => {
   const env = { ETCDMARK_SET: 'job-duration=8m' };
 
-  it('keeps the other parameters of the settings', async () => {
+  it('merges with the parameters in ETCDMARK_SET', async () => {
     expect(await json(['plan', '--disk=gp3', '--set=jobs=50'], env)).toMatchObject({
       cluster: (await planned('--disk=gp3', '--set=jobs=50', '--set=job-duration=8m')).cluster!,
     });
   });
 
-  it('chooses the profile, and the parameters of another are named', async () => {
+  it('selects the profile, and warns about ETCDMARK_SET parameters of another profile', async () => {
     const { stdout, stderr } = await runCli(['run', '--dry-run', '--set=deployments=5', '--json'], { env });
     expect(JSON.parse(stdout)).toMatchObject({ profile: 'kubectl-apply-storm' });
     expect(stderr).toContain('Ignoring --set job-duration');
   });
 
-  it('is still refused if the profile lacks it', async () => {
+  it('rejects a parameter that the profile does not have', async () => {
     const { exitCode, stderr } = await runCli(['run', 'ci-200-jobs', '--dry-run', '--set=jbos=5'], { env });
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('jbos')]);
   });
 });
 
 describe('a plan', () => {
-  it('starts from the stated database, and names the cluster and the least time of a write', async () => {
+  it('uses --database-size, and reports the cluster size and the minimum write latency', async () => {
     const plan = await planned('--nodes=300', '--database-size=4GB', '--peer-rtt-ms=40', '--disk=gp3');
     expect(plan.databaseBytes.value).toBeCloseTo(4e9, -6);
     expect(plan.quotaBytes.value).toBeGreaterThan(6e9);
@@ -64,13 +64,13 @@ describe('a plan', () => {
     expect(stdout.replace(/\s+/g, ' ')).toMatch(/300 nodes growing .* Database 3.73 GiB now.* at least 4\d/);
   });
 
-  it('lets only the explained part of a stated database grow with the cluster, and its range all of it', async () => {
+  it('scales the unexplained part of --database-size with the cluster only in the upper estimate', async () => {
     const { target } = await planned('--nodes=300', '--database-size=2GB', '--what-if=nodes=600', '--disk=gp3');
     const { value, high } = target!.databaseBytes;
     expect([value > 2.2e9, value < 2.3e9, high > 3.8e9]).toEqual([true, true, true]);
   });
 
-  it('calls only the parameters of a profile given, and says how long a rollout takes', async () => {
+  it('marks only the --set parameters as given, and reports the writes of a rollout', async () => {
     const { inputs, rollout } = await planned('--set=deployments=20', '--disk=gp3');
     expect(inputs.filter(({ origin }) => origin === 'given')).toEqual([{ name: 'deployments=20', origin: 'given' }]);
     expect(rollout).toMatchObject({ deployments: 20, writes: { pods: 360 } });
@@ -85,7 +85,7 @@ describe('a probe', () => {
   const probe = (env: Record<string, string>, ...flags: string[]) =>
     json<Probe>(['probe', folder, '--duration=1s', '--live-etcd-at-risk', ...flags], env);
 
-  it('sends the load of the nodes', async () => {
+  it('derives its workload from the node count', async () => {
     const { load, cluster, database } = await probe(DESCRIBED);
     const { burstWritesPerS } = plannedNeeds(await planned('--nodes=300', '--months=0', '--disk=gp3'));
     expect(load).toMatchObject({ name: 'steady-state', burstWritesPerS });
@@ -93,17 +93,17 @@ describe('a probe', () => {
     expect(cluster?.leastWriteMs).toBeGreaterThan(40);
   });
 
-  it('at a rate of its own does not claim to hold for the nodes or the database', async () => {
+  it('omits the node count and database size from the result if --rate is given', async () => {
     expect(Object.keys((await probe(DESCRIBED, '--rate=20')).cluster!)).toEqual(['peerRttMs', 'leastWriteMs']);
   });
 });
 
-describe('quota and size', () => {
+describe('the quota and minimum volume size', () => {
   it.each([
     ['--nodes=1000', { nodes: 1000 }],
     ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }],
     ['--nodes=300 --database-size=3GB', { nodes: 300, databaseBytes: 3e9 }],
-  ])('for %s are those of the plan', async (flags, cluster) => {
+  ])('match the plan for %s', async (flags, cluster) => {
     const { quotaBytes, minVolumeBytes } = (await planned(...flags.split(' '), '--disk=gp3')).order.sizing;
     const none = { nodes: undefined, pods: undefined, databaseBytes: undefined, peerRttMs: undefined };
     expect(describedSizing({ ...none, profile: [], set: [], ...cluster }, [])).toMatchObject({
@@ -122,7 +122,7 @@ describe('a run', () => {
     [[], { ETCDMARK_PROFILE: 'event-flood' }, 'event-flood'],
     [['lease-churn'], { ETCDMARK_PROFILE: 'event-flood' }, 'lease-churn'],
     [['lease-churn'], { ETCDMARK_SET: 'jobs=5' }, 'lease-churn'],
-  ])('of %j with %j sends %s', async (argv, env, name) => {
+  ])('with arguments %j and environment %j, selects the profile %s', async (argv, env, name) => {
     expect(await nameOf(argv, env)).toContain(`"${name}"`);
   });
 });
@@ -142,6 +142,6 @@ it.each([
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
 });
 
-it.each(['role=etcd', '3scale.net/etcd', '3d'])('takes --nodes %s of fleet for a selector', async (label) => {
+it.each(['role=etcd', '3scale.net/etcd', '3d'])('reads fleet --nodes %s as a label selector', async (label) => {
   expect((await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', `--nodes=${label}`])).exitCode).toBe(0);
 });

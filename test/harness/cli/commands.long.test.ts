@@ -24,13 +24,13 @@ describe('profiles', () => {
     for (const { name } of profiles) expect((await runCli(['profiles', 'check', name])).exitCode).toBe(0);
   });
 
-  it('knows the classes of a closed loop', async () => {
+  it('lists the request classes of a closed-loop profile', async () => {
     const file = join(import.meta.dirname, '../../golden/closed-loop-threshold.yaml');
     const { stdout } = await runCli(['profiles', 'check', file, '--json']);
     expect(JSON.parse(stdout)).toMatchObject({ valid: true, classes: ['create widgets'] });
   });
 
-  it('tells all mistakes of a profile with their lines, and the classes of a valid one', async () => {
+  it('reports every profile error with its line number, and the request classes of a valid profile', async () => {
     const file = join(folder, 'wrong.yaml');
     const { stdout: text } = await runCli(['profiles', 'show', 'event-flood']);
     const lines = text.replaceAll('duration:', 'durtion:').split('\n');
@@ -66,7 +66,7 @@ describe('report', () => {
   const stored = join(folder, 'run.json');
   writeFileSync(stored, serializeRun(buildRun()));
 
-  it('renders a stored Run to the same bytes again', async () => {
+  it('renders a stored run deterministically', async () => {
     const first = await runCli(['report', stored]);
     expect(first.stdout).toMatch(/^<!doctype html>/i);
     expect((await runCli(['report', stored])).stdout).toBe(first.stdout);
@@ -90,7 +90,7 @@ describe('report', () => {
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/is listed twice: pass each run only once/)]);
   });
 
-  it('takes the directories that assess and probe --history made', async () => {
+  it('accepts directories written by assess and probe --history', async () => {
     const assessed = join(folder, 'assessed');
     const names = ['event-flood', 'ci-200-jobs'];
     for (const name of names) await writeRunDirectory(buildRun({ name, durationS: 3 }), { root: assessed });
@@ -209,7 +209,7 @@ describe('disks', () => {
     expect((await runCli(['disks'])).stdout).toMatch(/^ {2}hdd +24 ms +[\d.]+ ms +no /m);
   });
 
-  it('shows the chosen ones with their title', async () => {
+  it('shows only the requested disk models, with their descriptions', async () => {
     const { stdout } = await runCli(['disks', 'io2:5000iops']);
     expect(stdout).toContain('io2:5000iops: EBS io2 Block Express, 5,000 IOPS');
     expect(stdout).toMatch(/typically 2.97 ms \(fio with fdatasync/);

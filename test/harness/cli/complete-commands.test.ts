@@ -13,7 +13,7 @@ import { runCli } from '../../support/cli.ts';
 const env = { ETCDCTL_ENDPOINTS: 'a:1,b:2', ETCDCTL_CACERT: "/Dr. O'Neil: ca.pem", ETCDCTL_USER: 'root:secret' };
 const target = commandTarget(settingsFromEnvironment(env), { env });
 
-describe('a command for a cluster', () => {
+describe('a suggested command for a cluster', () => {
   it('has flags for the endpoints and certificates in the environment', () => {
     const words = ['etcdmark', 'diagnose', '--endpoints', 'a:1,b:2', '--cacert', env.ETCDCTL_CACERT];
     expect(splitShellWords(etcdmarkCommand('diagnose', target))).toEqual(words);
@@ -30,19 +30,19 @@ describe('a command for a cluster', () => {
     ]);
   });
 
-  it('is not followed by the source of a check on its line', () => {
+  it('ends its line, so that the source citation is not copied with it', () => {
     const command = etcdmarkCommand('runbook defragment', target);
     expect(toText([{ type: 'list', items: [{ text: `Run: ${command}`, aside: 'Source' }] }])).toContain(`${command}\n`);
   });
 
-  it('unsets the variables that etcdctl rejects beside their flags', () => {
+  it('unsets ETCDCTL variables that would conflict with its flags', () => {
     expect(etcdctlCommand('alarm list', target)).toMatch(
       /^env -u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT etcdctl alarm list --endpoints=a:1,b:2 /,
     );
   });
 
   it.each(['runbook recover-space --run', 'diagnose', 'plan'])(
-    'is a usage error for an unknown target: %s',
+    'has a HOST:PORT placeholder that is rejected if the target is unknown: %s',
     async (call) => {
       const { exitCode, stderr } = await runCli(splitShellWords(etcdmarkCommand(call, undefined)).slice(1));
       expect(stderr).toContain('HOST:PORT');
@@ -60,7 +60,7 @@ describe('a command for a cluster', () => {
 });
 
 describe('the command that verifies timeouts', () => {
-  it('names the stored result, and an RTT that is not stored', () => {
+  it('includes the result path, and --peer-rtt-ms if the result has no RTT', () => {
     expect(verifyResultRow({ resultPath: 'my runs/1', peerRttMs: 250 })[1]).toMatch(
       /: etcdmark advise 'my runs\/1' --verify --peer-rtt-ms 250$/,
     );

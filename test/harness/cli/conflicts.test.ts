@@ -25,7 +25,7 @@ it.each<[Rule, string, string]>([
   [{ excludes: ['--c'] }, 'kept', 'kept'],
   [{ requires: ['--c'] }, 'rejected', 'rejected'],
   [{ requires: ['--c', '--b'] }, 'kept', 'kept'],
-])('under %j, a flag is %s and a setting is %s', (rule, asFlag, asSetting) => {
+])('under the rule %j, a command-line flag is %s and a preset value is %s', (rule, asFlag, asSetting) => {
   expect([outcome(rule, []), outcome(rule, ['--b'])]).toEqual([asFlag, asSetting]);
 });
 

@@ -20,7 +20,7 @@ async function output(line) {
 }
 const stored = () => readdirSync(join(root, 'out')).map((name) => `ROOT/out/${name}`);
 
-it('shows the same grid for a run on two disk models and for its stored runs', async () => {
+it('shows the same comparison table for a run on two disk models and for its stored results', async () => {
   const text = await output(`run event-flood --disk-model gp3,io2 ${LIGHT}`);
   const [grid] = /Disk +event-flood\n {2}. gp3 .*\n {2}. io2 .*/.exec(text);
   expect(readFileSync(/^Disk comparison: (.*)/m.exec(text)[1], 'utf8')).toMatch(/gp3.*io2/s);
@@ -66,7 +66,7 @@ it.each([
   expect(stderr).not.toContain('step 1');
 });
 
-it('writes a report for a plan that links to no other file', async () => {
+it('writes a self-contained HTML report for assess --plan', async () => {
   for (const nodes of [5, 50])
     writeFileSync(join(root, `${nodes}.json`), await output(`plan --nodes ${nodes} --disk gp3 --json`));
   await output(

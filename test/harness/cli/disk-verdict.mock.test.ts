@@ -71,14 +71,14 @@ const checkOf = ({ checks }: Probe, wanted: string) => checks!.find(({ id }) => 
 describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('the cluster %s', (...cluster) => {
   const needsOf = async () => plannedNeeds(await planned(...cluster, '--months=0', '--disk=gp3'));
 
-  it('is probed with the burst and the room of its plan for today, and without rows for IOPS', async () => {
+  it('is probed with the burst rate and volume size of its plan, without an IOPS check', async () => {
     const [probe, { burstWritesPerS, minimum }] = [await json<Probe>('probe', ...cluster), await needsOf()];
     expect(probe.load).toMatchObject({ burstWritesPerS });
     expect(probe.load!.writesPerS).toBeGreaterThan(burstWritesPerS / 6);
     expect([checkOf(probe, 'size')!.needed, checkOf(probe, 'iops')]).toEqual([minimum.sizeBytes, undefined]);
   });
 
-  it('is assessed with the same probe, and with all three loads', async () => {
+  it('gets the same probe from assess as from probe, followed by all three workloads', async () => {
     const { disk, runs } = await json<ResultOf<'assessment'>>('assess', ...cluster);
     const probe = await json<Probe>('probe', ...cluster);
     expect([disk!.load, disk!.database!.quotaBytes]).toEqual([probe.load, probe.database!.quotaBytes]);
@@ -91,7 +91,7 @@ describe.each(['probe', 'assess'])('%s', (command) => {
     [[], 'disk requirements: fsync latency is too high (default workload: 200 parallel CI jobs)'],
     [['--nodes=40'], 'disk requirements: fsync latency is too high (40 nodes)'],
     [['--profile=event-flood'], 'disk requirements: fsync latency is too high Disk ✗'],
-  ])('with %j says under which load a disk fails', async (flags, words) => {
+  ])('with %j, names the workload under which the disk fails', async (flags, words) => {
     useDisk({ wal: () => 15 });
     expect(await said(command, ...flags)).toEqual({ exitCode: 99, text: expect.stringContaining(words) as string });
   });
@@ -107,7 +107,7 @@ describe.each(['probe', 'assess'])('%s', (command) => {
   });
 });
 
-describe('the members of an assessment', () => {
+describe('the workloads of an assessment', () => {
   it('fail a disk that passed its probe, if every sync takes 15 ms', async () => {
     useMember({ ...HEALTHY_MEMBER, walMs: 15 });
     const { exitCode, text } = await said('assess');
@@ -117,14 +117,14 @@ describe('the members of an assessment', () => {
     );
   });
 
-  it('do not settle a probe that is just over its limit', async () => {
+  it('leave the verdict inconclusive if the probe is just over its limit', async () => {
     let syncs = 0;
     useDisk({ wal: () => (++syncs % 95 === 0 ? 12 : 1) });
     const { exitCode, text } = await said('assess', '--probe-duration=60s');
     expect([exitCode, text]).toEqual([3, expect.stringMatching(/^\? .*probe for longer/)]);
   });
 
-  it('settle a probe just within its limit, and nothing asks for a longer one', async () => {
+  it('pass a disk whose probe is just within its limit, without asking for a longer probe', async () => {
     let syncs = 0;
     useDisk({ wal: () => (++syncs % 105 === 0 ? 12 : 1) });
     const { exitCode, text } = await said('assess', '--probe-duration=60s');
@@ -140,7 +140,7 @@ describe('the members of an assessment', () => {
 });
 
 describe('an assessment that ends early', () => {
-  it('prints and stores its probe after a SIGTERM during that', async () => {
+  it('prints and stores the partial probe after a SIGTERM during the probe', async () => {
     const interruption = new AbortController();
     useDisk({ wal: (atMs) => (atMs > 20_000 && interruption.abort('SIGTERM'), 1) });
     const { exitCode, stdout, stderr } = await runCli(['assess'], { signal: interruption.signal });
@@ -155,14 +155,14 @@ describe('an assessment that ends early', () => {
     });
   });
 
-  it('keeps its probe after an error in the first load', async () => {
+  it('stores the probe after an error in the first workload', async () => {
     useMember(HEALTHY_MEMBER, LOADS[0]);
     const { exitCode, stderr } = await runCli(['assess']);
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a member did not start')]);
     expect(readdirSync('reports/probes')).toHaveLength(1);
   });
 
-  it('keeps two loads after an error in the third, and passes in no output', async () => {
+  it('stores two workloads after an error in the third, and is inconclusive in every output', async () => {
     useMember(HEALTHY_MEMBER, LOADS[2]);
     const { exitCode, stdout, stderr } = await runCli(['assess']);
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a member did not start')]);
@@ -177,11 +177,11 @@ describe('an assessment that ends early', () => {
 describe('a probe on a busy CPU', () => {
   beforeEach(() => useDisk({ wal: () => 3, host: freezing(80, 82) }));
 
-  it('says how much of the time was lost', async () => {
+  it('reports the percentage of time lost to host delays', async () => {
     expect((await said('probe', '--duration=1s', '--details')).text).toMatch(/9[5-8](\.\d)?% of the time/);
   });
 
-  it('saves a model for which a plan has the same doubt', async () => {
+  it('saves a disk model that makes a plan inconclusive for the same reason', async () => {
     expect((await said('probe', '--save-model=mine.json')).text).toMatch(
       /^\? [^✗]*is inconclusive: (the host’s delays|the probe was waiting for CPU|CPU steal)[^✗]*$/,
     );

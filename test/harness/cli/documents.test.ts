@@ -24,14 +24,14 @@ const examples = COMMANDS.flatMap((command) => [command, ...(command.subcommands
   command.examples.map(([line]) => line),
 );
 
-it('has command lines', () => expect(pasted.length).toBeGreaterThan(80));
+it('finds more than 80 command examples in the docs', () => expect(pasted.length).toBeGreaterThan(80));
 
-it.each([...new Set([...pasted, ...examples])].filter((line) => !line.startsWith('serve')))('etcdmark %s', (line) => {
+it.each([...new Set([...pasted, ...examples])].filter((line) => !line.startsWith('serve')))('parses %s', (line) => {
   const [name, ...words] = wordsOf(line);
   expect(() => parseOptions(optionsOf(name!), words, name!)).not.toThrow();
 });
 
-it('names only flags that exist in the commands within its sentences', () => {
+it('uses only existing flags in inline commands in the docs', () => {
   const named = pages.flatMap((page) => [...textOf(page).matchAll(/`etcdmark (?!serve)([a-z]+) ([^`\n]+)`/g)]);
   const unknown = named.flatMap(([line, name, rest]) => {
     const known = ['--help', ...Object.values(optionsOf(name!)).map(({ flag }) => flag)];
@@ -64,7 +64,7 @@ it.each(pages.map((page) => relative(ROOT, page)))('has only links that resolve 
   expect(broken.map(([link]) => link)).toEqual([]);
 });
 
-it('shows a profile that is valid, and a source of each model that can be added to it', () => {
+it('has valid example profiles in docs/profiles.md, with a working source for every model', () => {
   const [app, mine, more] = [...textOf(join(ROOT, 'docs/profiles.md')).matchAll(/```yaml\n([^]*?)```/g)].map(
     ([, yaml]) => parse(yaml!) as { objects: object; sources: { model: string }[] },
   );

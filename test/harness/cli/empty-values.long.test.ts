@@ -53,19 +53,19 @@ it.each<[string, unknown, (data: unknown) => unknown]>([
   ['rules', released('rules.yaml'), (data) => parseRules(data, 'file')],
   ['a disk model', released('model.json'), (data) => parseModel(JSON.stringify(data), 'file')],
   ['a plan', released('plan.json'), (data) => parseResult(JSON.stringify(data), 'file')],
-])('words each empty value of %s', (_, data, read) => {
+])('gives a readable error instead of a raw validator message for empty values in %s', (_, data, read) => {
   const errors = [null, ''].flatMap((empty) => emptied(data, empty)).flatMap((one) => errorsOf(read, one));
   expect(errors).not.toEqual([]);
   expect(errors.filter((error) => !(error instanceof UsageError) || RAW.test(error.message)).map(String)).toEqual([]);
 });
 
-it('keeps the date of prices as it was written', () => {
+it('keeps the asOf date of a price file as written', () => {
   writeFileSync(join(folder, 'prices.yaml'), 'asOf: 2026.10\ndisks: { gp3: { perGiB: .080, perIops: 5e-3 } }');
   const disks = { gp3: { perGiB: 0.08, perIops: 0.005 } };
   expect(readPrices(join(folder, 'prices.yaml'))).toMatchObject({ asOf: '2026.10', disks });
 });
 
-it('says that a value is empty, and takes none for a text', () => {
+it('reports a null string field as empty', () => {
   expect(() => prices({ ...PRICES, currency: null })).toThrow('currency: is empty');
   expect(() => profile({ schemaVersion: 1, name: 'a', description: null, phases: [] })).toThrow(
     'description: is empty',

@@ -39,14 +39,14 @@ it.each([
   expect([exitCode, existsSync(report)]).toEqual([code, true]);
 });
 
-it('prints no escape character of a path', async () => {
+it('does not print terminal escape characters from a path', async () => {
   const output = join(directory, '\x1b[31m.json');
   const { stdout, stderr } = await runCli(['plan', '--nodes', '3', '--disk', 'gp3', '--output', output]);
   expect(stderr).toContain('will contain HTML');
   expect(stdout + stderr).not.toContain('\x1b');
 });
 
-it('takes no comment in --hosts for a host', async () => {
+it('ignores comments in --hosts', async () => {
   const { stderr } = await runCli(['fleet', 'probe', '--hosts', '# control plane\na # control plane\na']);
   expect(stderr).toContain('--hosts lists a twice');
 });

@@ -27,7 +27,7 @@ describe('--report', () => {
     'backup check @inputs/fio.txt',
     'probe --from-fio=@inputs/fio.txt',
     'diagnose --offline --log=@inputs/etcd.log',
-  ])('of %s prints the answer as text, and then writes the page', async (line) => {
+  ])('prints the text result of %s before it writes the HTML report', async (line) => {
     const page = newPage();
     const stream = new TextStream();
     const write = stream._write.bind(stream);
@@ -43,7 +43,7 @@ describe('--report', () => {
     expect(stdout).toMatch(/^(?!<!doctype)./is);
   });
 
-  it('of an assessment links to its runs from where the page is', async () => {
+  it('links to the runs of an assessment relative to the report path', async () => {
     const page = newPage();
     await cli(`report @assess --report=${page}`);
     const links = [...readFileSync(page, 'utf8').matchAll(/href="([^"]+\/report\.html)"/g)].map(([, link]) => link!);
@@ -51,7 +51,7 @@ describe('--report', () => {
     for (const link of links) expect(existsSync(join(page, '..', decodeURIComponent(link), '../run.json'))).toBe(true);
   });
 
-  it('in a variable is left to the commands that released it', async () => {
+  it('applies ETCDMARK_REPORT to probe, but not to plan', async () => {
     const env = { ETCDMARK_REPORT: newPage() };
     await cli('probe --from-fio=@inputs/fio.txt', env);
     const ofProbe = readFileSync(env.ETCDMARK_REPORT, 'utf8');
@@ -64,7 +64,7 @@ it.each(['disks', 'report @history --format=text'])('%s prints more with --detai
   expect((await cli(`${line} --details`)).stdout.length).toBeGreaterThan((await cli(line)).stdout.length);
 });
 
-it('report writes a page into a pipe although a variable asks for details', async () => {
+it('report writes HTML to a pipe even if ETCDMARK_DETAILS is set', async () => {
   expect((await cli('report @run', { ETCDMARK_DETAILS: 'true' })).stdout).toMatch(/^<!doctype html>/i);
 });
 
@@ -79,7 +79,7 @@ describe('a subcommand', () => {
     expect([stdout.includes(`  ${own} `), stdout.includes(`  ${other} `)]).toEqual([true, false]);
   });
 
-  it('is listed in the help of its group', async () => {
+  it('is listed in the help of its parent command', async () => {
     expect((await cli('fleet --help')).stdout).toMatch(/^ {2}watch +Measure fsync latency/m);
   });
 
@@ -93,14 +93,14 @@ describe('a subcommand', () => {
     expect(await cli(line, env)).toEqual({ exitCode: 0, stdout, stderr: '' });
   });
 
-  it('names an option of another one as unused', async () => {
+  it('warns that an option of another subcommand is unused', async () => {
     expect(await cli('fleet probe --kubernetes --print-yaml --port=1')).toMatchObject({
       exitCode: 0,
       stderr: 'etcdmark: --port is not used by fleet probe\n',
     });
   });
 
-  it('refuses the argument of another one', async () => {
+  it('rejects an argument of another subcommand', async () => {
     expect(await cli('runbook defragment 3-to-5')).toMatchObject({
       exitCode: 2,
       stderr: "etcdmark: unexpected argument '3-to-5': see etcdmark runbook defragment --help\n",

@@ -45,7 +45,7 @@ describe('help', () => {
 
   const called = COMMANDS.flatMap((command) => command.subcommands ?? command).filter(({ name }) => name !== 'serve');
 
-  it.each(called)('of $name has examples, its options and those of every command', async ({ name, options }) => {
+  it.each(called)('shows examples, command options and global options for $name', async ({ name, options }) => {
     const { stdout, exitCode } = await runCli([...name.split(' '), '--help']);
     expect(exitCode).toBe(0);
     expect(stdout).toContain('Examples:');

@@ -47,7 +47,7 @@ it.each([
   'gate --baseline bundled\tdisk-model=@ --junit @',
   'gate --rules @ --history @',
   'fleet probe --executable @ --report @',
-])('refuses %s, and does not advise --force', async (line) => {
+])('refuses to overwrite an input in %s, even with --force', async (line) => {
   for (const force of [[], ['--force']]) {
     const { exitCode, stderr } = await runCli([...line.replaceAll('@', INPUT).split(' '), ...force]);
     expect([exitCode, stderr]).toEqual([
@@ -58,12 +58,12 @@ it.each([
   expect(readFileSync(INPUT, 'utf8')).toBe(CONTENT);
 });
 
-it('protects a key that a variable names', async () => {
+it('refuses to overwrite the key file in ETCDCTL_KEY', async () => {
   const { stderr } = await runCli(['diagnose', '--offline', '--report', INPUT], { env: { ETCDCTL_KEY: 'hard' } });
   expect(stderr).toContain('would overwrite the input hard');
 });
 
-it('protects a file that no option names', async () => {
+it('refuses to overwrite a file that the command read, even if no input option names it', async () => {
   const command = defineCommand({
     name: 'shorten',
     summary: '',
@@ -76,11 +76,11 @@ it('protects a file that no option names', async () => {
   await expect(command.run(['--force'], context)).rejects.toThrow('would overwrite the input');
 });
 
-it('refuses two outputs that are one file through a link', async () => {
+it('rejects two outputs that resolve to the same file through a symlink', async () => {
   expect((await runCli(['gate', '--report', 'runs/new', '--junit', 'linked/new'])).stderr).toContain('both write to');
 });
 
-it('renders a report beside its run again, and keeps its mode', async () => {
+it('overwrites a report in its run directory with --force, and keeps the file mode', async () => {
   const page = 'runs/one/summary.md';
   writeFileSync(page, '', { mode: 0o600 });
   expect((await runCli(['report', 'runs/one', '--format', 'markdown', '--output', page, '--force'])).exitCode).toBe(0);

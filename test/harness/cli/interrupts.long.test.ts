@@ -209,7 +209,7 @@ async function expectNothingLeft(): Promise<void> {
   expect((await countKeys()).count).toBe(0);
 }
 
-it('lists every command and every step', () => {
+it('has an interrupt test for every long-running command and every step', () => {
   const interrupted = Object.keys(STOPS).map((line) => line.split(' ')[0]);
   const listed = [...interrupted, ...SHORT_COMMANDS, ...RUN_UNTIL_STOPPED];
   expect(COMMANDS.filter(({ name }) => !listed.includes(name))).toEqual([]);
@@ -224,7 +224,7 @@ it('lists every command and every step', () => {
   expect(sites.length, 'add the new step to STOPS').toBe(STEP_SITES);
 });
 
-describe.each(Object.entries(STOPS))('%s', (line, stops) => {
+describe.each(Object.entries(STOPS))('interrupting %s', (line, stops) => {
   for (const { step, at = /./, args = '', freezes, keeps, isSkipped } of stops) {
     it.skipIf(isSkipped)(`stops in step ${step ?? 0} at ${at.source}${freezes ? ', frozen' : ''}`, async () => {
       const interrupt = new AbortController();

@@ -26,7 +26,7 @@ async function result<Result>([program, ...before]: string[], args: string, env 
 
 const summary = ({ generator, audit, total }: Run) => [generator.workers, listViolations(audit!), total.completed > 0];
 
-it('assesses with one generator on 16 CPUs', async () => {
+it('runs assess with one load generator on 16 CPUs', async () => {
   const { runs } = await result<{ runs: Run[] }>(MANY_CPUS, `${SHORT_ASSESSMENT} --members 1 --output many`);
   expect(runs.map(summary)).toEqual([[1, [], true]]);
 });
@@ -34,12 +34,12 @@ it('assesses with one generator on 16 CPUs', async () => {
 it.each([
   ['gate/many-writers', '', 2],
   ['gate/one-writer', ' --generators 4', 4],
-])('sends %s%s on 16 CPUs', async (profile, flags, count) => {
+])('runs %s%s with several load generators on 16 CPUs', async (profile, flags, count) => {
   const run = await result<Run>(MANY_CPUS, `run ${profile} --members 1 --duration 1s --output many${flags}`);
   expect(summary(run)).toEqual([count, [], true]);
 });
 
-it('gates on 16 CPUs, with objects that several generators have preloaded', async () => {
+it('runs a gate on 16 CPUs, with objects preloaded by several load generators', async () => {
   const sides = '--baseline bundled --candidate bundled --database-size 0 --profile gate/reads';
   const gate = await result<GateDocument>(MANY_CPUS, `gate ${sides} --generators 2 --time-budget 20s`);
   expect(gate.results.filter(({ metric }) => metric === 'candidate')).toEqual([]);
@@ -68,7 +68,7 @@ function isNeeded(path: string): boolean {
   );
 }
 
-it('says before the probe that too few files may be open', async () => {
+it('reports a low open file limit before the probe starts', async () => {
   const script = 'ulimit -n 64; exec "$@"';
   const options = { cwd: folder, reject: false };
   const { exitCode, stderr } = await execa(

@@ -42,7 +42,7 @@ describe('--metrics-listen', () => {
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('is not HOST:PORT')]);
   });
 
-  it('serves the syncs of a probe until it ends', async () => {
+  it('serves fsync metrics until the probe ends', async () => {
     const [stderr, stop] = [new TextStream(), new AbortController()];
     const flags = ['--recipe', 'wal', '--duration', '5m', '--live-etcd-at-risk', '--metrics-listen', '127.0.0.1:0'];
     const probing = runCli(['probe', newDirectory(), ...flags], { stderr, signal: stop.signal });
@@ -62,7 +62,7 @@ describe('--metrics-listen', () => {
     ['is scraped every 2 s', [7_000, 9_000], 2_000],
     ['is no longer scraped', [1_000, 3_000], 0],
     ['is scraped every minute', [-51_000, 9_000], 0],
-  ])('that %s (%j) waits %d ms at the end', (_, scrapedAtMs, waitMs) => {
+  ])('if the endpoint %s (%j), waits %d ms for a final scrape', (_, scrapedAtMs, waitMs) => {
     expect(finalWaitMs(scrapedAtMs, 10_000)).toBe(waitMs);
   });
 });

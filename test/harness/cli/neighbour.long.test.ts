@@ -11,7 +11,7 @@ import { runCli } from '../../support/cli.ts';
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-neighbour-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-it('an image pull holds up the syncs of a member on a model', async () => {
+it('delays WAL fsyncs on a simulated disk with --neighbour image-pull', async () => {
   const command = 'run ci-200-jobs --duration 2s --members 1 --disk-model gp3 --neighbour image-pull --json';
   const run = JSON.parse((await runCli([...command.split(' '), '--output', directory])).stdout) as Run;
   expect(run.target).toMatchObject({ neighbour: 'image-pull', diskModelConfidence: 'high' });
@@ -19,7 +19,7 @@ it('an image pull holds up the syncs of a member on a model', async () => {
   expect(run.warnings?.map(({ code }) => code)).toContain('fewer-jobs');
 });
 
-it('a real neighbour writes beside the members, and leaves nothing behind', async () => {
+it('runs a noisy neighbor that writes to the members’ disk, and removes its files', async () => {
   const dataRoot = mkdtempSync(join(directory, 'data-'));
   const started = await startTarget({ kind: 'bundled', members: 1, dataRoot }, { clock: realClock() });
   const target = await startNeighbour(started, { neighbour: 'log-writer' });
@@ -36,7 +36,7 @@ it('a real neighbour writes beside the members, and leaves nothing behind', asyn
   expect(readdirSync(dataRoot)).toEqual([]);
 });
 
-it('is refused for a running cluster', async () => {
+it('rejects --neighbour with --endpoints', async () => {
   const { exitCode, stderr } = await runCli([
     'run',
     'ci-200-jobs',

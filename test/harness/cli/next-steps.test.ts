@@ -21,7 +21,7 @@ function parsed(line: string): unknown {
   return parseOptions(optionsOf(name!), words, name!);
 }
 
-describe('a step that repeats the load', () => {
+describe('a suggested command that reruns the workload', () => {
   const typed = [
     'run event-flood',
     'run event-flood --disk-model gp3 --duration=5s --slo p99<50ms',
@@ -32,7 +32,7 @@ describe('a step that repeats the load', () => {
     'assess --endpoints a:2379',
   ];
 
-  it.each(typed)('is accepted after %s', (line) => {
+  it.each(typed)('is a valid command line when derived from %s', (line) => {
     const kind = line.includes('--endpoints') ? 'endpoints' : 'bundled';
     const run = { ...buildRun({ durationS: 2, kind }), command: formatCommandLine(line.split(' ')) };
     for (const name of Object.keys(STEPS) as (keyof typeof STEPS)[]) {
@@ -60,12 +60,12 @@ it.each([
     `--profile 'a --output b.yaml' --json`,
   ],
   ['--details . -- --output', '. --json -- --output'],
-])('changes the options of %s', (before, after) => {
+])('replaces --output and --details with --json in %s', (before, after) => {
   const changes = { '--output': false, '--details': false, '--json': true };
   expect(withOptions(`etcdmark plan ${before}`, changes)).toBe(`etcdmark plan ${after}`);
 });
 
-it('checks the volume of a plan with commands that parse', async () => {
+it('prints valid commands for verifying the volume of a plan', async () => {
   const { stdout } = await runCli(['plan', '--nodes', '3', '--details', 'true', '--json', 'false']);
   const lines = stdout.split('\n').filter((line) => line.startsWith('etcdmark '));
   expect(lines).toContain('etcdmark plan --nodes 3 --json > plan.json');
@@ -136,7 +136,7 @@ it.each([
   ['Run longer: --duration', '--duration needs a value'],
   ['Measure it: etcdmark probe PATH (PATH is its directory)', 'other words follow'],
   ['Free space: etcdmark runbook recover', 'recover'],
-])('finds the fault of "%s"', (sentence, fault) => {
+])('detects the invalid command or flag in "%s"', (sentence, fault) => {
   expect(faultsOf(sentence, ['assess']).join()).toContain(fault);
 });
 
@@ -144,7 +144,7 @@ it.each([
 const CLUSTER_COMMAND =
   /etcdmark (runbook |learn\b|diagnose(?! --offline)|plan --endpoints)|etcdctl (alarm|compact|defrag|del|endpoint|get|member|move-leader|put)\b/;
 
-it('leaves every command that connects to a cluster to the command builder', () => {
+it('has no hard-coded cluster commands outside the command builder', () => {
   const files = readdirSync(join(SOURCE, 'harness'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
     .filter((name) => CLUSTER_COMMAND.test(readFileSync(join(SOURCE, 'harness', name), 'utf8')));
@@ -161,7 +161,7 @@ it('leaves every command that connects to a cluster to the command builder', () 
   expect(found.filter((text) => !mentions.some((mention) => mention.test(text)))).toEqual([]);
 });
 
-it('finds no fault in any sentence of a judge or a report', () => {
+it('suggests only valid commands and flags in verdict and report messages', () => {
   const files = ['harness/judge', 'harness/report/describe']
     .flatMap((folder) =>
       readdirSync(join(SOURCE, folder), { recursive: true }).map((name) => join(folder, String(name))),

@@ -68,7 +68,7 @@ describe('parseOptions', () => {
     expect(parse('storm', ...line.split(' '))).toMatchObject(values);
   });
 
-  it('reads endpoints that are words of their own', () => {
+  it('accepts space-separated endpoints', () => {
     const table = { ...TABLE, endpoints: option('--endpoints', text('HOST:PORT,...'), '') };
     const values = parseOptions(table, ['--endpoints', 'a:1', 'http://b:2/', 'storm'], 'run');
     expect(values).toMatchObject({ endpoints: 'a:1 http://b:2/', profile: 'storm' });
@@ -102,7 +102,7 @@ describe('nearest', () => {
     ['prob', 'probe'],
     ['run', undefined],
     ['', undefined],
-  ])('finds for %j the word %j', (typed, meant) => {
+  ])('for the input %j, suggests %j', (typed, meant) => {
     expect(nearest(typed, ['event-flood', 'probe', 'assess'])).toBe(meant);
   });
 });
@@ -120,7 +120,7 @@ describe('formatCommandLine', () => {
 });
 
 describe('--verbose', () => {
-  it('logs JSON lines with the keys of etcd to stderr, and leaves stdout as it is', async () => {
+  it('logs etcd-style JSON lines to stderr, and leaves stdout unchanged', async () => {
     const { stdout, stderr } = await runCli(['profiles', '--verbose']);
     expect(stdout).toBe((await runCli(['profiles'])).stdout);
     const lines = stderr

@@ -36,7 +36,7 @@ describe('outputs', () => {
     expect(readFileSync(old, 'utf8')).toContain(run.profile.name);
   });
 
-  it('need a file each', async () => {
+  it('cannot share a file', async () => {
     const both = join(directory, 'both');
     expect(await refusal(['probe', directory, '--report', both, '--save-model', both])).toContain('both write to');
   });
@@ -53,19 +53,19 @@ describe('outputs', () => {
     expect(await refusal(line.split(' '), 1)).toContain('cannot write to the directory /proc');
   });
 
-  it('have no escape character of a label', () => {
+  it('contain no terminal escape characters from labels', () => {
     const labelled = { ...run, environment: { ...run.environment, labels: { 'a\x1b': '\x1b[2J' } } };
     expect(renderPrometheusText(labelled)).toContain('{name="a ",value=" [2J"}');
   });
 
-  it('for CI and monitoring have the labels', () => {
+  it('include labels in the JUnit and Prometheus formats', () => {
     const labelled = { ...run, environment: { ...run.environment, labels: { 'rack no.': '"3"' } } };
     expect(renderJUnit(labelled)).toContain('<property name="rack no." value="&#34;3&#34;"/>');
     expect(renderPrometheusText(labelled)).toContain('etcdmark_run_label_info{name="rack no.",value="\\"3\\""} 1');
   });
 });
 
-describe('an input over its limit is refused by name', () => {
+describe('input limits', () => {
   const flood = profileText('event-flood');
   const lines = (length: number, line: (i: number) => string): string =>
     Array.from({ length }, (_, i) => line(i)).join('\n');
@@ -79,13 +79,13 @@ describe('an input over its limit is refused by name', () => {
     ['500,000 watches', flood.replace('count: 3', 'count: 1000000000')],
     ['100,000 at once', flood.replace('burst: 4', 'burst: 1000000000')],
     ['7 days', flood.replace('duration: 20s', 'duration: 1000h')],
-  ])('a profile: %s', async (limit, text) => {
+  ])('rejects a profile over the limit of %s', async (limit, text) => {
     expect(await refusal(['profiles', 'check', file('p.yaml', text)])).toMatch(
       new RegExp(`p.yaml.* limit of ${limit}`),
     );
   });
 
-  it('a large file, without reading it', async () => {
+  it('rejects an oversized file without reading all of it', async () => {
     const path = file('large', '');
     truncateSync(path, 600 * 2 ** 20);
     expect(await refusal(['report', path])).toContain('large is over the limit of 512 MiB');
@@ -93,13 +93,13 @@ describe('an input over its limit is refused by name', () => {
     expect(await refusal(['probe', '--from-fio', '/dev/zero'])).toContain('/dev/zero is over the limit');
   });
 
-  it('deep JSON', async () => {
+  it('rejects deeply nested JSON', async () => {
     expect(await refusal(['report', file('deep.json', '{"a":'.repeat(50_000))])).toContain(
       'deep.json is over the limit',
     );
   });
 
-  it.each(['run event-flood', 'probe'])('the duration of %s', async (line) => {
+  it.each(['run event-flood', 'probe'])('rejects a --duration over 7 days for %s', async (line) => {
     expect(await refusal([...line.split(' '), '--duration', '169h'])).toContain(
       '--duration 169h is over the limit of 7 days',
     );
@@ -112,7 +112,7 @@ it('refuses a namespace that would break the manifest', async () => {
   );
 });
 
-it('does not repeat a password that follows --user as its own word', async () => {
+it('does not echo a password passed as a separate argument after --user', async () => {
   const text = await refusal(['run', 'event-flood', '--dry-run', '--user', 'root', 'SECRET']);
   expect(text).toContain('--user NAME:PASSWORD');
   expect(text).not.toContain('SECRET');

@@ -25,21 +25,21 @@ afterEach(() => rmSync(cwd, { recursive: true }));
 const shell = (line: string) => execa(peerPath('bash'), ['-c', line], { cwd, reject: false, detached: true });
 
 describeWithPeers(['bash'], 'the process', () => {
-  it('keeps the exit code of a fail when nobody reads its output', async () => {
+  it('still exits with 99 on a failed check if its output pipe is closed', async () => {
     const { exitCode } = await shell(
       `set -o pipefail; head -c 10000 /dev/zero >cut.db; ${ETCDMARK} backup check cut.db 2>&1 | true`,
     );
     expect(exitCode).toBe(99);
   });
 
-  it.runIf(isLinux).each(['/dev/full', 'cut-off'])('fails if stdout is %s', async (file) => {
+  it.runIf(isLinux).each(['/dev/full', 'cut-off'])('exits with 1 if writing stdout to %s fails', async (file) => {
     const { exitCode, stderr } = await shell(`ulimit -f 1; ${ETCDMARK} alerts >${file}`);
     expect(stderr).toMatch(/^etcdmark: cannot write to stdout: .*$/);
     expect(exitCode).toBe(1);
   });
 
   it.runIf(hasScript).each(['', '3<&0 </dev/null >log 2>&1'])(
-    'ends at the second Ctrl-C while its main thread is blocked %s',
+    'exits on the second Ctrl-C while its main thread is blocked %s',
     async (redirections) => {
       await execa('mkfifo', ['silent'], { cwd });
       const terminal = shell(`script -qec 'exec ${ETCDMARK} probe --from-fio silent ${redirections}' /dev/null`);
@@ -51,7 +51,7 @@ describeWithPeers(['bash'], 'the process', () => {
     },
   );
 
-  it('stores the finished loads of an assessment that is interrupted between two', async () => {
+  it('stores the finished workloads if an assessment is interrupted between workloads', async () => {
     const loads = '--profile event-flood --profile lease-churn --duration 1s --rate-scale 0.1 --members 1';
     const child = shell(`exec ${ETCDMARK} assess ${loads} --probe-duration 1s --output runs`);
     child.stderr.on('data', (chunk: Buffer) => chunk.includes('lease-churn: starting') && child.kill('SIGHUP'));
@@ -95,7 +95,7 @@ describeWithPeers(['bash', 'etcd', 'etcdctl'], 'a run on a running etcd', () => 
     expect([await keys(), await etcdctl('lease list')]).toEqual(['', 'found 0 leases']);
   });
 
-  it.runIf(isLinux).each(['setsid', 'nohup'])('goes on under %s', async (detach) => {
+  it.runIf(isLinux).each(['setsid', 'nohup'])('survives SIGHUP under %s', async (detach) => {
     const child = shell(`${detach} ${run('3s')} >log 2>&1 </dev/null & wait`);
     await vi.waitUntil(keys, PATIENT);
     process.kill(-child.pid!, 'SIGHUP');
@@ -103,7 +103,7 @@ describeWithPeers(['bash', 'etcd', 'etcdctl'], 'a run on a running etcd', () => 
     expect((await loadRun(join(cwd, 'runs'))).partial).toBe(false);
   });
 
-  it('names the keys that a killed run has left', async () => {
+  it('prints a command that deletes the keys left by a killed run', async () => {
     const child = shell(`exec ${run('1h')}`);
     await vi.waitUntil(keys, PATIENT).finally(() => child.kill('SIGKILL'));
     await child;

@@ -21,7 +21,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 const QUICK = ['--duration', '1s', '--live-etcd-at-risk'];
 
 describe('probe', () => {
-  it('writes a page, a model and a history, and report renders the stored probe', async () => {
+  it('writes an HTML report, a disk model and a history file that report can render', async () => {
     const volume = join(folder, 'volume');
     mkdirSync(volume);
     const files = ['--report', join(folder, 'p.html'), '--save-model', join(folder, 'm.json'), '--history', folder];
@@ -61,7 +61,7 @@ describe('probe', () => {
     expect(stdout, stderr).toMatch(/^(PASS|FAIL|INCONCLUSIVE) {2}.*WAL fsync p99.*\n$/);
   });
 
-  it('records the facts of a relative path', async () => {
+  it('resolves a relative path with --record-facts', async () => {
     const file = join(folder, 'facts.json');
     expect((await runCli(['probe', '.', '--record-facts', file])).exitCode).toBe(0);
     expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ origin: 'recorded', path: process.cwd() });
@@ -76,7 +76,7 @@ describe('probe', () => {
     expect(readdirSync(path)).toEqual([]);
   });
 
-  it('writes the history, the model and the facts to new files only', async () => {
+  it('skips a damaged history file, saves a disk model, and does not overwrite a --record-facts file', async () => {
     const path = mkdtempSync(join(folder, 'probe-'));
     const history = join(folder, 'history');
     const model = join(folder, 'model.json');

@@ -30,7 +30,7 @@ it.each([
   ['alerts', '--limit', 'fragmentedAbove=8Gi', 'fragmentedAbove=8589934592'],
   ['alerts', '--limit', 'clientBytesPerS=8MB/s', 'clientBytesPerS=8000000'],
   ['alerts', '--limit', 'leaderChangesPerHour=48/day', 'leaderChangesPerHour=2'],
-])('%s %s %s is %s', (command, flag, typed, plain) => {
+])('parses %s %s %s as %s', (command, flag, typed, plain) => {
   const { options } = COMMANDS.find(({ name }) => name === command)!;
   expect(parseOptions(options, [flag, typed], command)).toEqual(parseOptions(options, [flag, plain], command));
 });
@@ -41,11 +41,11 @@ it.each([
   ['gp3:100Gi:6k IOPS', 'gp3:6000iops'],
   ['gp2:1Ti', 'gp2:1024GiB'],
   ['IO2:5,000iops,hdd', 'io2:5000iops'],
-])('the disk %s is %s', async (typed, name) => {
+])('normalizes the disk name %s to %s', async (typed, name) => {
   expect((await runCli(['plan', '--nodes=5', '--json', '--disk', typed])).stdout).toContain(`"${name}"`);
 });
 
-it('reads an objective and endpoints', () => {
+it('parses an SLO and endpoints with loose case, spacing and punctuation', () => {
   expect(parseSlo('P99.9 < 0,05 s')).toMatchObject({ quantile: 'p999', limitMs: 50 });
   expect(controlOptions(settingsFromEnvironment({ ETCDCTL_ENDPOINTS: 'a:1/ HTTPS://b:2' })).endpoints).toMatchObject([
     { address: { host: 'a', port: 1 } },
@@ -76,7 +76,7 @@ it.each(['20000', '20k', '20,000'])('reads a profile with a count of %s', (count
   });
 });
 
-it('names both readings of 20.000', async () => {
+it('rejects the ambiguous number 20.000, and gives both interpretations', async () => {
   expect(() => loadProfile(profileWith('20.000'))).toThrow("objects.pod.count: '20.000' can mean 20 or 20000");
   expect(await runCli(['plan', '--nodes', '500', '--pods', '20.000'])).toMatchObject({
     exitCode: 2,

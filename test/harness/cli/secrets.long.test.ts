@@ -11,7 +11,7 @@ import { startRealEtcd, type RealEtcd } from '../../support/real-etcd.ts';
 
 const PASSWORD = 'hunter2-Zx9';
 
-describeWithPeers(['etcd', 'openssl'], 'no secret is printed or stored', () => {
+describeWithPeers(['etcd', 'openssl'], 'secrets in output and stored files', () => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-secrets-'));
   const [key, cert, runs] = ['key.pem', 'cert.pem', 'runs'].map((name) => join(root, name)) as [string, string, string];
   const tls = ['--cacert', cert, '--cert', cert, '--key', key];
@@ -53,7 +53,7 @@ describeWithPeers(['etcd', 'openssl'], 'no secret is printed or stored', () => {
     return outcome.stdout;
   };
 
-  it('by run, assess, probe and report', async () => {
+  it('run, assess, probe and report leak no password or private key', async () => {
     const flags = ['--endpoints', etcd.endpoint, ...tls];
     await expectClean(['run', 'event-flood', ...flags, '--user', `root:${PASSWORD}`, ...short], [0, 3, 99]);
     const env = { ETCDCTL_USER: 'root', ETCDCTL_PASSWORD: PASSWORD };
@@ -72,7 +72,7 @@ describeWithPeers(['etcd', 'openssl'], 'no secret is printed or stored', () => {
       await expectClean(['report', ...stored, '--format', format], [0]);
   });
 
-  it('by the commands that look at a running cluster', async () => {
+  it('diagnose, runbook and learn leak no password or private key', async () => {
     const flags = ['--endpoints', etcd.endpoint, ...tls, '--user', `root:${PASSWORD}`, '--verbose'];
     const page = join(root, 'diagnosis.html');
     await expectClean(['diagnose', ...flags, '--for', '1s', '--report', page], [0, 3, 99]);
@@ -82,7 +82,7 @@ describeWithPeers(['etcd', 'openssl'], 'no secret is printed or stored', () => {
     await expectClean(['learn', ...flags, '--for', '1s', '--output', join(root, 'learned.yaml')], [1]);
   });
 
-  it('in errors', async () => {
+  it('error messages leak no password or private key', async () => {
     const { endpoint } = etcd;
     const run = ['run', 'event-flood', '--debug', '--verbose', '--output', runs];
     await expectClean([...run, '--endpoints', `https://root:${PASSWORD}@${endpoint}`], [2]);

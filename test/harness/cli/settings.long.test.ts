@@ -29,7 +29,7 @@ run:
   find-knee: true
 `;
 
-  it('come from the file, and first from the part of the command', () => {
+  it('reads etcdmark.yaml, and prefers the command section to top-level settings', () => {
     expect(words('run', { fileText })).toEqual([
       '--find-knee=true',
       '--duration=1m',
@@ -40,13 +40,13 @@ run:
     expect(words('disks', { fileText })).toEqual([]);
   });
 
-  it('come from variables before the file, and from the command line before both', () => {
+  it('prefers flags to environment variables, and variables to the file', () => {
     const env = { ETCDMARK_DURATION: '5s', ETCDMARK_MEMBERS: '', ETCDMARK_TEAM: 'a', HOME: '/' };
     const argv = ['storm', '--no-find-knee', '--label', 'rack=4'];
     expect(words('run', { env, fileText, argv })).toEqual(['--duration=5s', '--label=zone=a']);
   });
 
-  it('keep the text of values that YAML would convert', () => {
+  it('keeps the literal text of values that YAML would convert', () => {
     const fileText = 'label: { build: 0123, version: 1.10, commit: 1e5, 010: True }\noutput: 2026.10\nprefix: 0x10';
     expect(words('run', { fileText }).toSorted()).toEqual([
       '--label=010=True',
@@ -58,12 +58,12 @@ run:
     ]);
   });
 
-  it('accept the number notations of YAML for numeric options', () => {
+  it('accepts YAML number notations for numeric options', () => {
     const fileText = 'seed: 0x10\nmembers: 3.0\nset: { jobs: 1e3 }';
     expect(words('run', { fileText }).toSorted()).toEqual(['--members=3', '--seed=16', '--set=jobs=1000']);
   });
 
-  it('are replaced name by name in a list of names', () => {
+  it('overrides NAME=VALUE lists key by key', () => {
     const fileText = 'set: { a: 1, b: 1, c: 1, d: 1 }\nplan:\n  set: { a: 2, b: 2, c: 2 }';
     const given = { fileText, env: { ETCDMARK_SET: 'b=3' }, argv: ['--set', 'a=4'] };
     expect(words('plan', given)).toEqual(['--set=b=3', '--set=c=2', '--set=d=1']);
@@ -72,32 +72,32 @@ run:
     expect(words('plan', { fileText, env: { ETCDMARK_SET: '' } })).toEqual([]);
   });
 
-  it('give way to every spelling of a typed flag', () => {
+  it('lets a flag override the file, even as an alias or in camelCase', () => {
     const argv = ['--workers', '1', '--rateScale=2'];
     expect(words('run', { fileText: 'generators: 2\nrate-scale: 3', argv })).toEqual([]);
   });
 
-  it('take a list of endpoints, and leave a number as it was written', () => {
+  it('joins a list of endpoints, and keeps an ambiguous number as written', () => {
     const fileText = 'endpoints: [a:1, b:2]\npods: 20.000';
     expect(words('plan', { fileText })).toEqual(['--pods=20.000', '--endpoints=a:1,b:2']);
   });
 
-  it.each(['role=etcd', 'node-role.kubernetes.io/etcd'])('leave the label selector nodes: %s to fleet', (label) => {
+  it.each(['role=etcd', 'node-role.kubernetes.io/etcd'])('passes the selector nodes: %s only to fleet', (label) => {
     for (const given of [{ fileText: `nodes: ${label}` }, { env: { ETCDMARK_NODES: label } }]) {
       expect([words('fleet', given), words('probe', given)]).toEqual([[`--nodes=${label}`], []]);
     }
   });
 
-  it.each(['three hundred', '3OO', '1.5M'])('pass on nodes: %s, so that it is read or refused', (typed) => {
+  it.each(['three hundred', '3OO', '1.5M'])('passes nodes: %s to the option parser unchanged', (typed) => {
     expect(words('probe', { fileText: `nodes: ${typed}` })).toEqual([`--nodes=${typed}`]);
   });
 
-  it('take names with values as a mapping', () => {
+  it('accepts NAME=VALUE pairs as a YAML mapping', () => {
     const fileText = 'set:\n  jobs: 500\n  job-duration: 8m';
     expect(words('plan', { fileText })).toEqual(['--set=jobs=500', '--set=job-duration=8m']);
   });
 
-  it('may have the name of a command that is also an option', () => {
+  it('distinguishes the report option from the report command section', () => {
     expect(words('probe', { fileText: 'report: disk.html' })).toEqual(['--report=disk.html']);
     expect(words('probe', { fileText: 'report:\n  format: text' })).toEqual([]);
     expect(words('report', { fileText: 'report:\n  format: text' })).toEqual(['--format=text']);
@@ -114,16 +114,16 @@ run:
     [{ fileText: 'a: b: c' }, 'etcdmark.yaml is not valid YAML: '],
     [{ fileText: 'just text' }, "etcdmark.yaml: write options as 'name: value', such as 'duration: 30s'"],
     [{ env: { ETCDMARK_DURATOIN: '5s' } }, 'unknown variable ETCDMARK_DURATOIN: did you mean ETCDMARK_DURATION?'],
-  ])('refuse %j', (given, message) => {
+  ])('rejects %j', (given, message) => {
     expect(() => words('run', given)).toThrow(message);
   });
 
-  describe('of the program', () => {
+  describe('in the CLI process', () => {
     const directory = mkdtempSync(join(tmpdir(), 'etcdmark-settings-'));
     afterAll(() => rmSync(directory, { recursive: true }));
     const main = fileURLToPath(compiledEntry('main.js'));
 
-    it('may be left empty: an option is then named, and the part of a command is not', () => {
+    it('warns about an empty option, but not about an empty command section', () => {
       writeFileSync(join(directory, 'etcdmark.yaml'), 'json:\nrun:\n  # members: 1\n');
       expect(spawnSync(process.execPath, [main, 'profiles'], { cwd: directory, encoding: 'utf8' })).toMatchObject({
         status: 0,
@@ -131,7 +131,7 @@ run:
       });
     });
 
-    it('are read in the current directory, and errors name their source', () => {
+    it('reads etcdmark.yaml from the current directory, and names it in errors', () => {
       writeFileSync(join(directory, 'etcdmark.yaml'), 'json: true\nrun:\n  members: two\n');
       const profiles = execFileSync(process.execPath, [main, 'profiles'], { cwd: directory, encoding: 'utf8' });
       expect(JSON.parse(profiles)).toMatchObject({ kind: 'profiles' });

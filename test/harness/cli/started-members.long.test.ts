@@ -35,7 +35,7 @@ const GATE = ['gate', '--baseline', 'bundled', '--candidate', 'bundled'];
 /** Nothing connects to it. */
 const ENDPOINT = '127.0.0.1:1';
 
-describe('before anything starts', () => {
+describe('validation before members start', () => {
   it.each<[string[], number, RegExp]>([
     [[...RUN, '--snapshot', DAMAGED], 1, /cannot use --snapshot \S*damaged\.db\.gz: the checksum does not match/],
     [['assess', folder, '--snapshot', DAMAGED], 1, /^etcdmark: cannot use --snapshot .* checksum does not match/],
@@ -70,7 +70,7 @@ describe('before anything starts', () => {
     [[...GATE, '--link-rtt-ms', '40'], 2, /use members=3 on both sides/],
     [[...RUN, '--link-rtt-ms', '40', '--peer-rtt-ms', '5'], 2, /differ: remove --peer-rtt-ms/],
     [[...RUN, '--link-rtt-ms', '1200'], 2, /--heartbeat-interval=1200 and --election-timeout=12000/],
-  ])('wrong call %# is refused', async (argv, code, message) => {
+  ])('rejects invalid use of --snapshot, --tls or --link-rtt-ms (%#)', async (argv, code, message) => {
     const { exitCode, stderr } = await runCli([...argv, '--quiet']);
     expect(stderr).toMatch(message);
     expect(exitCode).toBe(code);
@@ -79,11 +79,11 @@ describe('before anything starts', () => {
   });
 });
 
-describe('what etcdmark.yaml sets', () => {
+describe('member settings in etcdmark.yaml', () => {
   const used = (args: Partial<LoadArguments>, ...presetFlags: string[]): LoadArguments =>
     resolveMemberArguments(RUN_OPTIONS, args as LoadArguments, { presetFlags } as unknown as TaskContext);
 
-  it('gives way to what was typed', () => {
+  it('are dropped if they conflict with a command-line flag', () => {
     const both = { snapshot: 'a.db', databaseBytes: 1e9 };
     expect(used(both, '--snapshot')).toMatchObject({ snapshot: undefined, databaseBytes: 1e9 });
     expect(used(both, '--database-size')).toMatchObject({ snapshot: 'a.db', databaseBytes: undefined });
@@ -113,7 +113,7 @@ it('one side of a gate can have TLS', () => {
   });
 });
 
-it('runs with other TLS, links or backup are not comparable', () => {
+it('treats runs that differ in TLS, peer RTT or backup as not comparable', () => {
   const run = buildRun();
   const times = { restoreS: 1, startS: 1, compactS: 1, defragmentS: 1, defragmentedBytes: 1, listedObjects: 1 };
   const snapshot = { sizeBytes: 1024, revision: 7, hash: 'ab', ...times };
@@ -139,6 +139,6 @@ it.each([
   ['W | etcdserver: read-only range request "key:\\"/registry/secrets/a/b\\"" with result "error:canceled"', ''],
   ['panic: key /registry/secrets/a/b is out of order', 'panic'],
   ['flag provided but not defined: -no-such-flag', 'flag provided but not defined: -no-such-flag'],
-])('an error quotes no key from the log line %s', (line, quoted) => {
+])('redacts any etcd keys from the log line %s', (line, quoted) => {
   expect(redactLogLine(line)).toBe(quoted);
 });

@@ -7,7 +7,7 @@ import { runCli } from '../../support/cli.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { withOperator } from '../runbook/operator.ts';
 
-describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a cluster in trouble', () => {
+describeWithPeers(['etcd', 'etcdctl', 'bash'], 'an unhealthy cluster', () => {
   it('accepts writes after each command that is printed for its NOSPACE alarm', ({ expect }) =>
     withOperator(1, [], async ({ target, control, shell }) => {
       const env = { ETCDCTL_ENDPOINTS: target.endpoints[0]! };

@@ -68,7 +68,7 @@ describe.each([[['run', 'event-flood']], [['assess', tmpdir(), '--profile', 'eve
       'https://',
       /has a certificate signed by an unknown authority \(.+\): pass the CA with --cacert/,
     ],
-  ])('reports it first: %s', async (_, listen, scheme, message) => {
+  ])('fails before measuring, given %s', async (_, listen, scheme, message) => {
     const endpoint = `${scheme}127.0.0.1:${await listen()}`;
     const { exitCode, stdout, stderr } = await runCli([...command, '--endpoints', endpoint]);
     expect(stderr).toMatch(message);
@@ -77,13 +77,13 @@ describe.each([[['run', 'event-flood']], [['assess', tmpdir(), '--profile', 'eve
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
   });
 
-  it('reports a missing program first', async () => {
+  it('reports a missing etcd binary before measuring', async () => {
     const { exitCode, stderr } = await runCli([...command, '--etcd', '/bin/nope']);
     expect(stderr).toMatch(/^etcdmark: cannot start \/bin\/nope: file not found[^\n]*\n$/);
     expect(exitCode).toBe(1);
   });
 
-  it('reports an unknown disk model first', async () => {
+  it('reports an unknown disk model before measuring', async () => {
     const { exitCode, stderr } = await runCli([...command, '--disk-model', 'floppy']);
     expect(stderr).toMatch(/^etcdmark: unknown disk model 'floppy': [^\n]*\n$/);
     expect(exitCode).toBe(2);
@@ -97,7 +97,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
   afterEach(() => etcd?.stop());
   afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-  it('that needs a client certificate is reported with the files of kubeadm', async () => {
+  it('reports a missing client certificate, and suggests the kubeadm certificate paths', async () => {
     const day = 86_400_000;
     const dates = { notBeforeMs: Date.now() - day, notAfterMs: Date.now() + day };
     const { cert, key } = selfSignedCertificate({ hosts: ['127.0.0.1'], ...dates });
@@ -120,7 +120,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     expect(exitCode).toBe(1);
   });
 
-  it('that holds Kubernetes data is reported before the load', async () => {
+  it('refuses to run a workload on a cluster with Kubernetes data', async () => {
     etcd = await startRealEtcd();
     const control = connectControl({ endpoints: [etcd.endpoint] });
     await control.put({ key: '/registry/pods/default/x', value: new Uint8Array([1]) });
@@ -140,7 +140,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     rmSync(root, { recursive: true, force: true });
   });
 
-  it('is refused before the load if the load does not fit', async () => {
+  it('is rejected before the run if the workload does not fit', async () => {
     const run = ['run', 'large-objects', '--data-root', volume.path];
     const { exitCode, stderr } = await runCli(run);
     expect(stderr).toMatch(
@@ -149,7 +149,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     expect(exitCode).toBe(1);
   });
 
-  it('is named as the reason for a failure only if no segment of the log fits', async () => {
+  it('is reported as full only if no WAL segment fits', async () => {
     expect(fullVolumeError(volume.path)).toBeUndefined();
     const others = join(volume.path, 'others');
     writeFileSync(others, Buffer.alloc(150 * 1024 ** 2));
@@ -160,7 +160,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     rmSync(others);
   });
 
-  it('that runs full during the load is named as the cause, and the run is stored', async () => {
+  it('is reported as the cause if it fills up during a run, and the run is stored', async () => {
     volume.resize(400);
     const output = join(root, 'runs');
     const flags = ['--members', '1', '--rate-scale', '5', '--duration', '10s', '--verbose'];

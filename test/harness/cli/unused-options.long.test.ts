@@ -220,20 +220,20 @@ async function faultsOf(call: Call, commands = COMMANDS): Promise<string[]> {
   return faults;
 }
 
-it('has a call for every command', () => {
+it('has a test case for every command', () => {
   const called = new Set(['serve', ...CALLS.map(({ line }) => line.split(' ')[0])]);
   expect(COMMANDS.map(({ name }) => name).filter((name) => !called.has(name))).toEqual([]);
 });
 
 it.each(CALLS.map((call) => [call.line.replace(address, 'HOST:PORT'), call] as const))(
-  '%s drops no option in silence',
+  '%s does not silently ignore any option',
   async (_, call) => {
     const faults = await faultsOf(call);
     expect(faults, faults.join('; ')).toEqual([]);
   },
 );
 
-it('finds an option that a command forgets, and one that is wrongly named', async () => {
+it('detects a silently ignored option, and an option wrongly reported as unused', async () => {
   const options = {
     forgotten: toggle('--forgotten', ''),
     image: withRules(toggle('--image', ''), { usedWith: ['--kubernetes'] }),

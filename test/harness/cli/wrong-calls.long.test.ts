@@ -17,7 +17,7 @@ function file(name: string, text: string): string {
 
 const storm = profileText('kubectl-apply-storm');
 
-describe('a wrong call', () => {
+describe('an invalid command line', () => {
   it.each<[string[], number, RegExp]>([
     [['porbe'], 2, /unknown command 'porbe': did you mean probe\?/],
     [['benchmark'], 2, /unknown command 'benchmark': use assess, probe, fleet, run, .* or serve/],
@@ -198,7 +198,7 @@ describe('a wrong call', () => {
     ],
     [['run', 'event-flood', '--output', '/proc/no/runs'], 1, /cannot store runs under \/proc\/no\/runs: .* --output/],
     [['assess', '--output', '/etc/passwd/runs'], 1, /under \/etc\/passwd\/runs: a part of the path is not a directory/],
-  ])('%j', async (argv, exitCode, message) => {
+  ])('rejects %j with a one-line error', async (argv, exitCode, message) => {
     const outcome = await runCli(argv);
     expect(outcome.stderr).toMatch(message);
     expect(outcome.exitCode).toBe(exitCode);
@@ -224,7 +224,7 @@ describe('a wrong call', () => {
     ['not.yaml', 'a: [', /is not valid YAML: .* at line 1, column 5\n$/],
     ['text.yaml', 'some words', /text\.yaml is not a profile: expected a YAML mapping with schemaVersion/],
     ['empty.yaml', '', /empty\.yaml is not a profile/],
-  ])('an invalid profile: %s', async (name, text, message) => {
+  ])('rejects the invalid profile %s', async (name, text, message) => {
     const outcome = await runCli(['profiles', 'check', file(name, text)]);
     expect(outcome.stderr).toMatch(message);
     expect(outcome.exitCode).toBe(2);
@@ -234,7 +234,7 @@ describe('a wrong call', () => {
     ['truncated.json', '{"schemaVersion":1,"kind":"run"', 1, /truncated/],
     ['newer.json', '{"schemaVersion":99,"kind":"run"}', 2, /has version 99 .* reads only up to version 1/],
     ['other.json', '{"a":1}', 2, /not a run document/],
-  ])('an invalid Run: %s', async (name, text, exitCode, message) => {
+  ])('rejects the invalid run file %s', async (name, text, exitCode, message) => {
     const outcome = await runCli(['report', file(name, text)]);
     expect(outcome.stderr).toMatch(message);
     expect(outcome.exitCode).toBe(exitCode);

@@ -34,14 +34,14 @@ async function expectAsPlanned(plan: Plan, flags: string[], env: Record<string, 
   expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.order.quota!.recommendedBytes]));
 }
 
-it('of probe --plan and assess --plan are those of the plan', async () => {
+it('uses the quota and volume size of the plan in probe --plan and assess --plan', async () => {
   const plan = await planned('--nodes=20', '--disk=gp3');
   const path = join(folder, 'plan.json');
   writeFileSync(path, JSON.stringify(plan));
   await expectAsPlanned(plan, ['--plan', path]);
 });
 
-it('of a cluster in the settings are the same in plan, probe, assess and run', async () => {
+it('derives the same quota and volume size from the environment in plan, probe, assess and run', async () => {
   const env = { ETCDMARK_NODES: '20', ETCDMARK_PROFILE: 'event-flood' };
   const plan = await json<Plan>(['plan', '--disk=gp3'], env);
   expect(plan.quotaBytes.value).toBeGreaterThan(2 * 2 ** 30);

@@ -86,7 +86,7 @@ socket-options: { reuse-port: true }`;
   ]);
 });
 
-it("lets flags override the file, and the file its distribution's defaults", () => {
+it('lets flags override the file, and the file override distribution defaults', () => {
   expect(apply('etcd-arg: [election-timeout=9000, max-wals=3]', '--max-wals=4').spec.flags).toEqual([
     '--election-timeout=9000',
     '--feature-gates=InitialCorruptCheck=true',
@@ -97,7 +97,7 @@ it("lets flags override the file, and the file its distribution's defaults", () 
   ]);
 });
 
-it("expands a pod's variables, and passes on only those of the Go runtime", () => {
+it('expands the environment variables of a pod, and forwards only Go runtime variables', () => {
   const env = '    env: [{ name: N, value: 7 }, { name: GOGC, value: 50 }, { name: LD_PRELOAD, value: a.so }]';
   const { spec } = apply(manifest({ 'max-wals': '$(N)', name: '$(POD_NAME)' }) + env);
   expect([spec.flags, spec.env]).toEqual([['--max-wals=7'], { GOGC: '50' }]);
@@ -175,7 +175,7 @@ it.each([
   expect(JSON.stringify(differences)).not.toContain('s3cret');
 });
 
-it('labels candidates by their settings, or by their files if those are too long', () => {
+it('labels candidates by their changed settings, or by file name if the label is too long', () => {
   const texts = ['max-wals: 2', 'name: a', 'backend-batch-limit: 5000\nsnapshot-count: 5000'];
   const documents = texts.map((text, i) => ({
     baseline: { target: 'etcd config=old' },
@@ -191,7 +191,7 @@ it('labels candidates by their settings, or by their files if those are too long
 });
 
 describe('a started member', () => {
-  it('gets tuning flags, a new log file and a local metrics port', () => {
+  it('keeps tuning flags, a new log file and a loopback metrics address', () => {
     const flags = [
       '--max-wals=1',
       '--custom',
@@ -201,7 +201,7 @@ describe('a started member', () => {
     expect(admit({ flags, env: { ETCD_MAX_TXN_OPS: '9' } })).toMatchObject({ flags, env: { ETCD_MAX_TXN_OPS: '9' } });
   });
 
-  it('gets no identity, public address or existing file', () => {
+  it('drops settings for cluster identity, public addresses and existing files', () => {
     const flags = [
       '-name',
       'a',

@@ -13,7 +13,7 @@ it.each([
   ['/etcdmark/registry/0a1b2c3d/pods/default/web', undefined],
   ['/my-load/0a1b2c3d/pods/default/web', undefined],
   ['/vault/secrets/team/password', undefined],
-])('the key %s has the prefix %s', (key, prefix) => {
+])('from the key %s, infers the Kubernetes prefix %s', (key, prefix) => {
   expect(inferKubernetesPrefix(key)).toBe(prefix);
 });
 
@@ -25,7 +25,7 @@ function store(keys: readonly string[]): Parameters<typeof findKubernetesPrefix>
   return { range } as unknown as ReturnType<typeof store>;
 }
 
-it('finds Kubernetes behind many other keys, or under a prefix that is given', async () => {
+it('finds the Kubernetes prefix after many other keys, and prefers a given prefix that has keys', async () => {
   const others = Array.from({ length: 5_000 }, (_, i) => `/app/${10_000 + i}`);
   expect(await findKubernetesPrefix(store(others))).toEqual({});
   expect(await findKubernetesPrefix(store([...others, '/z/minions/one']))).toEqual({ prefix: '/z/' });

@@ -18,8 +18,8 @@ async function link(isUp = true): Promise<number> {
   return from;
 }
 
-describe('a link', () => {
-  it('never answers before its round trip', async () => {
+describe('the peer latency proxy', () => {
+  it('delays every response by at least the configured RTT', async () => {
     const socket = connect(await link(), '127.0.0.1');
     for (let i = 0; i < 5; i++) {
       const startMs = performance.now();
@@ -30,7 +30,7 @@ describe('a link', () => {
     socket.destroy();
   });
 
-  it('passes on more than its window, in order and to the end', async () => {
+  it('forwards a stream larger than its buffer completely and in order', async () => {
     const sent = randomBytes(16 * 1024 ** 2);
     const socket = connect(await link(), '127.0.0.1').end(sent);
     expect((await buffer(socket)).equals(sent)).toBe(true);

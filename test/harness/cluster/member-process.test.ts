@@ -17,13 +17,13 @@ async function started(script: string, terminateMs: number): Promise<MemberProce
   return member;
 }
 
-it('ends after SIGTERM with its own exit code', async () => {
+it('does not report a nonzero exit after SIGTERM as a failure', async () => {
   const member = await started(`trap 'exit 3' TERM`, 60_000);
   await member.terminate();
   expect([member.pid, member.failure]).toEqual([undefined, undefined]);
 });
 
-it('is killed if it does not end after SIGTERM', async () => {
+it('kills a member that ignores SIGTERM', async () => {
   const member = await started(`trap '' TERM`, 100);
   const pid = member.pid!;
   await member.terminate();
@@ -31,21 +31,21 @@ it('is killed if it does not end after SIGTERM', async () => {
   expect(member.failure).toBeUndefined();
 });
 
-it('ends after SIGTERM although it was stopped by SIGSTOP', async () => {
+it('terminates a member that is suspended by SIGSTOP', async () => {
   const member = await started(`trap 'exit 3' TERM`, 60_000);
   member.signal('SIGSTOP');
   await member.terminate();
   expect(member.pid).toBeUndefined();
 });
 
-it('ends together with the processes that it started', async () => {
+it('kills the child processes of a member too', async () => {
   const member = await started('(sleep 1000 &)', 60_000);
   // The output stays open until the sleeping process has ended, and `kill` waits for that.
   await member.kill();
   expect(member.pid).toBeUndefined();
 });
 
-itOnLinux('ends together with a member that it started outside its process group', async () => {
+itOnLinux('kills a member that a wrapper script started outside its process group', async () => {
   const member = await started(
     `(setsid sh -c 'echo pid $$; while :; do sleep 0.05; done' etcd --data-dir=/nowhere &)`,
     60_000,
@@ -56,7 +56,7 @@ itOnLinux('ends together with a member that it started outside its process group
   await expect.poll(() => isAlive(Number(pid))).toBe(false);
 });
 
-it('inherits no ETCD_ variable but the one that lets etcd 3.4 start on arm64', async () => {
+it('inherits only ETCD_UNSUPPORTED_ARCH among the ETCD_ variables', async () => {
   vi.stubEnv('ETCD_NAME', 'mine');
   vi.stubEnv('ETCD_UNSUPPORTED_ARCH', 'arm64');
   const member = await started('echo "[$ETCD_NAME,$ETCD_UNSUPPORTED_ARCH]"', 60_000).finally(() => vi.unstubAllEnvs());

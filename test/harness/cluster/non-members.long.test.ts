@@ -37,26 +37,26 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
     await cluster.stop();
   });
 
-  it('carries a load, but its metrics count for no member', async () => {
+  it('runs a workload through the proxy, but does not use its metrics or pass', async () => {
     const { target, server, verdict, reasons } = await run({ ...load, endpoints: proxy });
     expect([target.isBehindProxy, server.walFsyncMs.count]).toEqual([true, 0]);
     expect(verdict).not.toBe('pass');
     expect(reasons!.map(({ text }) => text).join()).toContain('grpc-proxy');
   });
 
-  it('has all members judged if one of them is named too', async () => {
+  it('evaluates all members if the endpoints also include a member', async () => {
     const { target, server } = await run({ ...load, endpoints: `${proxy},${cluster.endpoints[0]}` });
     expect([target.members, server.members!.length]).toEqual([3, 3]);
   });
 
-  it('is named by diagnose, and gets no runbook', async () => {
+  it('is identified by diagnose, and rejected by runbook', async () => {
     const diagnosis = await runCli(['diagnose', '--endpoints', proxy, '--for', '2s']);
     expect([diagnosis.exitCode, diagnosis.stdout]).toEqual([3, expect.stringContaining('grpc-proxy')]);
     const runbook = await runCli(['runbook', 'defragment', '--endpoints', `${cluster.endpoints[0]},${proxy}`]);
     expect([runbook.exitCode, runbook.stderr]).toEqual([1, expect.stringContaining('grpc-proxy')]);
   });
 
-  it('lets no load past the guard with an answer from its cache', async () => {
+  it('does not let a cached proxy response bypass the Kubernetes data check', async () => {
     await withControl(cluster.connection, (control) => control.put({ key: '/registry/namespaces/default' }));
     await expect(run({ ...load, endpoints: proxy })).rejects.toThrow('holds 1 Kubernetes key');
   });

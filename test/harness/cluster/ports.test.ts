@@ -18,7 +18,7 @@ function elsewhere(count: number): number[] | string {
     number[] | string;
 }
 
-it('never returns a port twice, also not in another process, nor a port in use', async () => {
+it('never returns a port that is in use or already allocated, even by another process', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(from.first, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
@@ -30,7 +30,7 @@ it('never returns a port twice, also not in another process, nor a port in use',
   expect(elsewhere(1)).toBe(`no free port found between ${from.first} and ${from.last} after 200 attempts`);
 });
 
-it('gives chosen ports in a row, and names one that is in use', async () => {
+it('returns the requested consecutive ports, and reports a port that is in use', async () => {
   const [first] = (await freePorts(1, { first: 9_000, last: 9_900 })) as [number];
   expect(await consecutivePorts(first, 1)).toEqual([first]);
   const server = createServer();

@@ -134,12 +134,12 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
   };
 
   for (const [name, path] of Object.entries(DIRECTORIES)) {
-    it.each(routes({ [name]: path }))(`keeps its ${name} from %s`, (_, argv) =>
+    it.each(routes({ [name]: path }))(`has its ${name} protected from %s`, (_, argv) =>
       expectUntouched(argv, /holds the data of an etcd member/),
     );
   }
 
-  it.each(routes(OTHERS))('keeps its log and peers from %s', (_, argv) => expectUntouched(argv));
+  it.each(routes(OTHERS))('has its log file and peers protected from %s', (_, argv) => expectUntouched(argv));
 
   it.each([
     ...routes({ 'config-file': FILE }),
@@ -153,7 +153,7 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
       `gate as ${name}`,
       gate(`config=${write(name, format(ALL))}`),
     ]),
-  ])('is untouched if its configuration file goes to %s', (_, argv) => expectUntouched(argv));
+  ])('is untouched if its configuration file is passed to %s', (_, argv) => expectUntouched(argv));
 
   it.each([
     run(),
@@ -162,14 +162,14 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
     gate(),
     ['advise', join(RELEASED, 'run'), '--verify', '--live-etcd-at-risk', `--etcd=${etcd}`],
     ['backup', 'check', write('backup.db', gunzipSync(readFileSync(join(RELEASED, 'snapshot.db.gz'))))],
-  ])('is untouched if %s inherits its variables', (...argv) => {
+  ])('is untouched if %s inherits its environment variables', (...argv) => {
     for (const [name, value] of variables({ ...ALL, 'config-file': FILE })) vi.stubEnv(name, value);
     return expectUntouched(argv);
   });
 });
 
 describeWithPeers(['etcd'], 'an empty --data-dir and --wal-dir', () => {
-  it.each(['etcd', 'bundled'] as const)('are reset with the %s member, and left empty', async (kind) => {
+  it.each(['etcd', 'bundled'] as const)('hold the data of a %s member, and are emptied on stop', async (kind) => {
     const directories = { 'data-dir': join(folder, `${kind}-data`), 'wal-dir': join(folder, `${kind}-wal`) };
     const entries = () => Object.values(directories).map((path) => readdirSync(path, { recursive: true }).join());
     for (const path of Object.values(directories)) mkdirSync(path);

@@ -49,7 +49,7 @@ function get(version: string, downloads: string[] = [], login = '') {
   return releasedEtcd(version, { dir: join(work, 'kept'), url, signal: new AbortController().signal, onDownload });
 }
 
-describe('a released etcd', () => {
+describe('an etcd release', () => {
   it('is downloaded once, even by two gates at the same time', async () => {
     const downloads: string[] = [];
     const [binary, same] = await Promise.all([get('9.9.9', downloads), get('9.9.9', downloads)]);
@@ -63,7 +63,7 @@ describe('a released etcd', () => {
   it.each([
     ['run', []],
     ['assess', ['--probe-duration', '1s']],
-  ])('is what %s --etcd VERSION starts', async (command, brief) => {
+  ])('is downloaded for %s --etcd VERSION', async (command, brief) => {
     const [cache, releases] = [join(work, command), `http://127.0.0.1:${(server.address() as AddressInfo).port}`];
     const flags = ['--profile', 'event-flood', '--etcd', 'v9.9.9', '--releases', releases, '--output', cache];
     const { stderr } = await runCli([command, ...brief, ...flags], { env: { XDG_CACHE_HOME: cache } });
@@ -78,7 +78,7 @@ describe('a released etcd', () => {
     expect(stderr).toContain(`${releases}/v${version.replace(/^v/, '')}/`);
   });
 
-  it('comes from a mirror with a password, which no output has', async () => {
+  it('is downloaded from a mirror with basic auth, without printing the password', async () => {
     rmSync(join(work, 'kept'), { recursive: true, force: true });
     const downloads: string[] = [];
     await get('9.9.9', downloads, 'al:hun%40ter2@');
@@ -90,7 +90,7 @@ describe('a released etcd', () => {
     await expect(get('9.9.6')).rejects.toThrow('SHA256SUMS has no entry for etcd-v9.9.6-linux');
   });
 
-  it('comes through the proxy that the variables name', async () => {
+  it('is downloaded through the proxy in http_proxy', async () => {
     const asked: string[] = [];
     const proxy = createServer(({ url = '', headers }, response) => {
       asked.push(`${headers['proxy-authorization']}`);
@@ -116,7 +116,7 @@ describe('a released etcd', () => {
     ],
     ['https', 407, /\(https_proxy is set\): the proxy returned HTTP 407 \(the proxy URL/],
     ['https', 403, /the proxy returned HTTP 403: pass the path/],
-  ])('names the answer of a proxy for %s: %i', async (scheme, status, words) => {
+  ])('reports an error from the %s proxy with status %i', async (scheme, status, words) => {
     const proxy = createServer((_, response) => response.writeHead(status).end());
     proxy.on('connect', (_, socket) => socket.end(`HTTP/1.1 ${status} Refused\r\n\r\n`));
     await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));

@@ -33,8 +33,8 @@ const KEYS = [
   '/other',
 ];
 
-describe('the kinds of a Kubernetes cluster', () => {
-  it('are found with their numbers, the most numerous first', async () => {
+describe('countObjectsByType', () => {
+  it('counts the objects of each resource type, largest count first', async () => {
     const kinds = await countObjectsByType(store(KEYS).control, '/registry/');
     expect(kinds.slice(0, 2)).toEqual([
       { name: 'pods', prefix: '/registry/pods/', count: 300 },
@@ -51,22 +51,22 @@ describe('the kinds of a Kubernetes cluster', () => {
     ]);
   });
 
-  it('do not make etcd visit a numerous kind for every other kind', async () => {
+  it('does not rescan a large resource type for every other type', async () => {
     const { control, visited } = store(KEYS);
     await countObjectsByType(control, '/registry/');
     expect(visited.filter((count) => count >= pods.length)).toHaveLength(2);
   });
 
-  it('include those that OpenShift keeps under its own prefix', async () => {
+  it('includes resource types under the OpenShift prefix', async () => {
     const { control } = store(['/kubernetes.io/pods/default/a', '/openshift.io/images/b']);
     expect((await countObjectsByType(control, '/kubernetes.io/')).map(({ name }) => name)).toEqual(['pods', 'images']);
   });
 
-  it('are none in an empty cluster', async () => {
+  it('returns no resource types for an empty cluster', async () => {
     expect(await countObjectsByType(store([]).control, '/registry/')).toEqual([]);
   });
 
-  it('have a mean size from a few objects', async () => {
+  it('estimates the mean object size from a sample', async () => {
     const [kind] = await countObjectsByType(store(KEYS).control, '/registry/');
     expect(await sampleObjectBytes(store(KEYS).control, kind!, 5)).toBe(33);
     expect(await sampleObjectBytes(store([]).control, kind!)).toBeUndefined();

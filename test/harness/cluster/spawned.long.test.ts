@@ -23,7 +23,7 @@ afterEach(async () => {
   rmSync(root, { recursive: true, force: true });
 });
 
-describeWithPeers(['etcd'], 'a real etcd started here', () => {
+describeWithPeers(['etcd'], 'a real etcd cluster started by etcdmark', () => {
   const start = async (members: number, flags: string[] = []): Promise<Target> => {
     target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members, flags, dataRoot: root }, { clock });
     return target;
@@ -113,7 +113,7 @@ describe('a disk model', () => {
     expect(fast).toBe('0');
   });
 
-  it('that does not exist is refused before anything starts', async () => {
+  it('is rejected before anything starts if its name is unknown', async () => {
     await expect(start('floppy')).rejects.toThrow(UsageError);
     expect(readdirSync(root)).toEqual([]);
   });
@@ -123,18 +123,18 @@ describe('endpoints', () => {
   const use = (endpoint: string, readyTimeoutMs = 20_000) =>
     startTarget({ kind: 'endpoints', connection: { endpoints: [endpoint] } }, { clock, readyTimeoutMs });
 
-  it('that refuse connections are reported', async () => {
+  it('reports a refused connection', async () => {
     await expect(use('127.0.0.1:1')).rejects.toThrow(
       new OperationError('127.0.0.1:1 refused the connection: check that etcd is running there'),
     );
   });
 
-  it('that are invalid are refused without connecting', async () => {
+  it('rejects an invalid endpoint without connecting', async () => {
     await expect(use('ftp://127.0.0.1:1')).rejects.toThrow(UsageError);
     await expect(use('localhost')).rejects.toThrow(/'localhost' is not host:port/);
   });
 
-  it('that do not answer are reported after the timeout', async () => {
+  it('reports an unresponsive endpoint after the timeout', async () => {
     const { createServer } = await import('node:net');
     const server = createServer(() => {});
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -143,7 +143,7 @@ describe('endpoints', () => {
     server.close();
   });
 
-  it('that are another web server are reported', async () => {
+  it('reports a web server that is not etcd', async () => {
     const { createServer } = await import('node:http');
     const server = createServer((_, response) => response.end('hello'));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

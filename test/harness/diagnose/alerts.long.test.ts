@@ -129,7 +129,7 @@ describeWithPeers(['promtool'], 'the alerts', () => {
     EtcdNetworkSlow: histogram('etcd_network_peer_round_trip_time_seconds', `${labels},To="a1"`, slowLink, 1),
   };
 
-  it('are silent in hours like a recorded healthy time, and each fires on its fault', () => {
+  it('stay silent on hours of healthy metrics, and each fires on its fault', () => {
     const test = {
       rule_files: [rules],
       evaluation_interval: '5m',
@@ -172,7 +172,7 @@ describeWithPeers(['promtool'], 'the alerts', () => {
     ['etcd', [0, 0, 0], OF_TARGETS],
     ['etcd', [], ['EtcdMetricsMissing']],
     ['database', [1, 1, 1], ['EtcdMetricsMissing']],
-  ])('for the job %s with the targets %j are %j', (job, ups, expected) => {
+  ])('for job %s with up values %j, fire %j', (job, ups, expected) => {
     const members = ups.flatMap((up, i) =>
       (up ? ['up', 'etcd_server_has_leader'] : ['up']).map((name) =>
         growing(`${name}{job="${job}",instance="m${i}"}`, 0, up),
@@ -192,7 +192,7 @@ describeWithPeers(['promtool'], 'the alerts', () => {
     expect(promtool('test', 'rules', file)).toMatch(/^0 .*SUCCESS/s);
   });
 
-  it('take the name of the job as text, and the label that the operator selects', async () => {
+  it('escape --job in queries, and add --rule-label to the PrometheusRule', async () => {
     const { stdout } = await runCli(['alerts', '--format=prometheus-rule', '--job=db"\\.1', '--rule-label=release=on']);
     const { metadata, spec } = parse(stdout, { version: '1.1' }) as { metadata: object; spec: object };
     expect(metadata).toEqual({ name: 'etcdmark', labels: { release: 'on' } });
@@ -202,7 +202,7 @@ describeWithPeers(['promtool'], 'the alerts', () => {
     expect((await runCli(['alerts', '--job=*etcd'])).exitCode).toBe(2);
   });
 
-  it('are printed as rules, for the operator and as a dashboard', async () => {
+  it('are printed as a rules file, a PrometheusRule and a Grafana dashboard', async () => {
     expect((await runCli(['alerts'])).stdout).toBe(readFileSync(rules, 'utf8'));
     expect((await runCli(['alerts', '--format', 'prometheus-rule'])).stdout).toContain('kind: PrometheusRule');
     const { panels } = JSON.parse((await runCli(['alerts', '--format', 'grafana'])).stdout) as {

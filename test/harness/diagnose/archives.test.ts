@@ -101,12 +101,12 @@ it.each<[string, string | Buffer]>([
   ['cut.tar', tarOf({ 'm2.log': SLOW.repeat(20) }).subarray(0, 1_500)],
   ['cut.tgz', gzipSync(tarOf({ 'm2.log': SLOW })).subarray(0, -30)],
   ['support.zip.age', AGE],
-])('names the unread %s, and is inconclusive', async (name, content) => {
+])('reports the unreadable file %s, and is inconclusive', async (name, content) => {
   const { verdict, text } = await offline({ log: folderOf({ 'm1.log': HEALTHY, [name]: content }) });
   expect([verdict, text]).toEqual(['inconclusive', expect.stringContaining(name)]);
 });
 
-it('passes beside an archive that was read and has no etcd', async () => {
+it('passes a healthy log next to a readable archive without etcd logs', async () => {
   const log = folderOf({ 'm1.log': HEALTHY, 'notes.zip': zipOf({ 'notes.txt': 'nothing' }) });
   expect((await offline({ log })).verdict).toBe('pass');
 });

@@ -22,7 +22,7 @@ function readingAt(t: number, kernel: Partial<KernelCounters>, more: Partial<Rea
   };
 }
 
-it('tells a stop from steal time, and the CPU time of the member from that of other programs', () => {
+it('separates stopped time from steal time, and member CPU time from that of other processes', () => {
   const reading = readingAt(1, { cpuMs: 5_250, waitedS: 1.5, stoppedS: 0.375, stolenS: 7.125, otherProgramsS: 91 });
   expect(createSampleConverter('', AT_START)(reading, 1).process).toEqual({
     isStopped: false,
@@ -34,13 +34,13 @@ it('tells a stop from steal time, and the CPU time of the member from that of ot
   });
 });
 
-it('gives other programs no negative CPU time', () => {
+it('never reports negative CPU time for other processes', () => {
   expect(createSampleConverter('', AT_START)(readingAt(1, { otherProgramsS: 89.99 }), 1).process?.otherProgramsS).toBe(
     0,
   );
 });
 
-it('counts what happened while a member did not answer in its next answer', () => {
+it('includes the period of a failed scrape in the next successful sample', () => {
   const toSample = createSampleConverter('', AT_START);
   toSample(readingAt(0, {}), 0);
   const silent = toSample(readingAt(10, { stoppedS: 10 }, { metricsError: 'timeout' }), 10);

@@ -21,7 +21,7 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('finds the members of a running etcd, and writes the same answer as a document and as a page', async () => {
+  it('finds the members of a running etcd, and writes both JSON and an HTML report', async () => {
     const report = join(folder, 'report.html');
     const { stdout, stderr } = await runCli([
       'diagnose',
@@ -46,7 +46,7 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
     expect(readFileSync(report, 'utf8')).toContain('etcdmark · Diagnosis');
   });
 
-  it('goes on without a log that is empty after its rotation', async () => {
+  it('continues with a warning if the log is empty after rotation', async () => {
     const log = join(folder, 'empty.log');
     writeFileSync(log, '');
     const { stdout, stderr } = await runCli([
@@ -63,7 +63,7 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
     expect(JSON.parse(stdout)).toMatchObject({ members: [{ name: 'real' }] });
   });
 
-  it('lets the members run first', async () => {
+  it('lowers its own CPU priority', async () => {
     const main = fileURLToPath(compiledEntry('main.js'));
     const child = spawn(process.execPath, [main, 'diagnose', '--endpoints', etcd.endpoint], { stdio: 'ignore' });
     const ended = once(child, 'exit');
@@ -76,7 +76,7 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
     }
   });
 
-  it('writes nothing', async () => {
+  it('writes nothing to etcd', async () => {
     const revision = async (): Promise<string> => {
       const answer = await fetch(`http://${etcd.endpoint}/metrics`);
       return /^etcd_server_proposals_committed_total .*$/m.exec(await answer.text())![0];
@@ -97,7 +97,7 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
     expect(JSON.parse(stdout)).toMatchObject({ partial: true, verdict: expect.not.stringMatching('pass') as unknown });
   });
 
-  it('prints a line when it goes on, and ends with Ctrl-C', async () => {
+  it('prints a status line with --watch, and exits on Ctrl-C', async () => {
     const signal = AbortSignal.timeout(8_000);
     const { exitCode, stdout } = await runCli(['diagnose', '--endpoints', etcd.endpoint, '--watch'], { signal });
     expect(exitCode).toBe(130);

@@ -39,14 +39,14 @@ describe.each([
         .map(cut),
     ],
     ['overwritten bytes', fc.tuple(file, fc.nat(), fc.uint8Array({ maxLength: 30 })).map(overwritten)],
-  ])('%s', (_, damaged) => fc.assert(fc.asyncProperty(damaged, (content) => expectNoPass(flag, content))));
+  ])('never passes %s', (_, damaged) => fc.assert(fc.asyncProperty(damaged, (content) => expectNoPass(flag, content))));
 
-  it.each(['a', ' 1', '{"level":', '"\\', 'a:'])('one endless line of %s', (piece) =>
+  it.each(['a', ' 1', '{"level":', '"\\', 'a:'])('never passes or crashes on a huge line of repeated %s', (piece) =>
     expectNoPass(flag, piece.repeat(1e6)),
   );
 });
 
-it('a warning with fields of any type', () => {
+it('never passes or crashes on a log warning with arbitrary field types', () => {
   const message = fc.constantFrom(
     'slow fdatasync',
     'apply request took too long',

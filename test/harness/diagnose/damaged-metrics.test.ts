@@ -7,16 +7,16 @@ const HEALTHY = histogram({ 1: 100_000 });
 it('refuses a bucket with a decimal comma', () =>
   expect(fromFiles('metrics', STALLS.replaceAll('le="0.', 'le="0,'))).rejects.toThrow('{le="0,001"} 340252'));
 
-it('passes over sentences about metrics, and damage in unused ones', async () => {
+it('ignores prose about metrics, and malformed lines of unused metrics', async () => {
   const text = `etcd_disk_wal_fsync_duration_seconds:\n${HEALTHY}go_threads 1,2\netcd_server_has_leader is always 1.\n`;
   expect((await fromFiles('metrics', text)).cause).toBe('none');
 });
 
-it('names a last line that may be cut, unless the buckets confirm it', async () => {
+it('warns that the last line may be truncated, unless the histogram buckets confirm its value', async () => {
   const { sources } = await fromFiles('metrics', `${HEALTHY}etcd_server_leader_changes_seen_total 3`);
   expect(sources![1]).toMatch(/m1\.log .*may be truncated: etcd_server_leader_changes_seen_total 3$/);
   expect((await fromFiles('metrics', HEALTHY.trim())).sources).toHaveLength(1);
 });
 
-it('refuses more members than the limit', () =>
+it('rejects metrics with too many members', () =>
   expect(fromFiles('metrics', 'etcd_server_has_leader 1\n'.repeat(1_001))).rejects.toThrow(/limit of [\d,]+ members/));

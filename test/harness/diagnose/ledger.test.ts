@@ -43,7 +43,7 @@ describe.skipIf(!hasGnuTar).each([
   ['a directory', ':', ''],
   ['a GNU tar archive', 'tar -Scf ../logs.tar .', '.tar'],
   ['a gzipped pax archive', 'tar --format=pax -Sczf ../logs.tgz .', '.tgz'],
-])('in %s', (_, pack, extension) => {
+])('logs in %s', (_, pack, extension) => {
   const diagnose = (script: string) => offline({ log: prepare(`${script}; ${pack}`) + extension });
 
   it.each([
@@ -80,7 +80,7 @@ describe.skipIf(!hasGnuTar).each([
     `echo '2026-01-05 10:00:01.000000 I | mvcc: store.index: compact 5 2026-01-05 10:00:09.000000 W | wal: slow' > m2.log`,
     'echo "sync duration of 2.88s, expected less than 1s" > m2.txt',
     String.raw`printf 'LPKSHHRH\0\0_COMM=etcd\0' > m2.journal`,
-  ])('names the unread entry after: %s', async (script) => {
+  ])('reports the unreadable entry after: %s', async (script) => {
     expect(await diagnose(script)).toMatchObject(unread('m2'));
   });
 
@@ -112,7 +112,7 @@ describe.skipIf(!hasGnuTar)('a tar archive', () => {
     'tar -c m1.log; cp m2.log m1.log; tar -c m1.log',
     'tar -cz m1.log m2.log; head -c 200000 /dev/zero',
     'gzip m2.log; tar --format=v7 -c .',
-  ])('is read whole: %s', async (script) => {
+  ])('is read completely: %s', async (script) => {
     const { cause, member, members } = await diagnose(script);
     expect([cause, members.find(({ name }) => name === member)?.id]).toEqual(['disk', B]);
   });
@@ -123,7 +123,7 @@ describe.skipIf(!hasGnuTar)('a tar archive', () => {
     'tar -c m1.log; tar -cz m2.log',
     'tar -cz m1.log; head -c 100 /dev/zero; tar -cz m2.log',
     'tar -cz m1.log; head -c 200000 /dev/zero; tar -cz m2.log',
-  ])('is named if a part is lost: %s', async (script) => {
+  ])('is reported as unreadable if part of it cannot be read: %s', async (script) => {
     expect(await diagnose(script)).toMatchObject(unread('logs.bin'));
   });
 });
@@ -137,7 +137,7 @@ it.each([
   await expect(fromFiles('log', Buffer.alloc(512 * count, block))).rejects.toThrow(UsageError);
 });
 
-it('reads a gzip log up to its trailing data, and then does not pass', async () => {
+it('reads a gzip log with trailing data, but does not pass it', async () => {
   const padded = (log: string) => Buffer.concat([gzipSync(log), Buffer.alloc(100), gzipSync(HEALTHY)]);
   expect(await fromFiles('log', padded(HEALTHY.repeat(9)))).toMatchObject(unread('m1.log'));
   expect((await fromFiles('log', padded(SLOW + HEALTHY.repeat(9)))).cause).toBe('disk');
@@ -152,7 +152,7 @@ it('does not count the links in a tar archive as files', async () => {
   expect((await fromFiles('log', archive)).verdict).toBe('pass');
 });
 
-it('names a link in a zip archive, unless the target is there', async () => {
+it('reports a symlink in a zip archive as unreadable if its target is missing', async () => {
   const withLink = (text: string) =>
     zipOf([
       { name: 'a.log', text: HEALTHY },
@@ -162,12 +162,12 @@ it('names a link in a zip archive, unless the target is there', async () => {
   expect((await fromFiles('log', withLink('a.log'))).verdict).toBe('pass');
 });
 
-it('names concatenated zip archives', async () => {
+it('reports concatenated zip archives as unreadable', async () => {
   const zips = ['a.log', 'b.log'].map((name) => zipOf([{ name, text: HEALTHY }]));
   expect(await fromFiles('log', Buffer.concat(zips))).toMatchObject(unread('m1.log'));
 });
 
-it('names a truncated gzip file in a directory', async () => {
+it('reports a truncated gzip file in a directory as unreadable', async () => {
   const log = prepare(':');
   writeFileSync(join(log, 'm2.log.gz'), gzipSync(SLOW).subarray(0, 30));
   expect(await offline({ log })).toMatchObject(unread('m2.log.gz'));
@@ -177,7 +177,7 @@ it.each([
   ['echo "*" > .gitignore', 'pass'],
   ['ln -s /missing m2.txt', 'inconclusive'],
   [`echo '${histogram({ 200: 10_000 })}' > .m2.txt`, 'fail'],
-])('accounts for the entries of a --metrics directory (%#)', async (script, verdict) => {
+])('handles dotfiles and broken symlinks in a --metrics directory (%#)', async (script, verdict) => {
   const metrics = prepare(`rm m1.log; echo '${histogram({ 1: 10_000 })}' > m1.txt; ${script}`);
   expect((await offline({ metrics })).verdict).toBe(verdict);
 });

@@ -33,14 +33,14 @@ describe('the etcd of a control-plane node', () => {
     expect(key).toBe(cert?.replace('.crt', '.key'));
   });
 
-  it('has the members that its data names if it does not run', () => {
+  it('is found from the member list in its data directory if it is not running', () => {
     const files = ['ca.crt', 'healthcheck-client.crt', 'healthcheck-client.key'];
     const tree = withFiles(files.map((file) => `/etc/kubernetes/pki/etcd/${file}`));
     const readEndpoints = (directory: string) => (directory === '/var/lib/etcd' ? ['https://10.0.0.2:2379'] : []);
     expect(findLocalCluster(tree, readEndpoints)?.settings.endpoints).toEqual(['https://10.0.0.2:2379']);
   });
 
-  it('is not taken from a folder without the private key', () => {
+  it('is not detected from a certificate directory without a private key', () => {
     expect(
       findLocalCluster(withFiles(['/etc/kubernetes/pki/etcd/ca.crt', '/etc/kubernetes/pki/etcd/server.crt'])),
     ).toBeUndefined();
@@ -53,7 +53,7 @@ describe('the etcd of a control-plane node', () => {
     expect(findLocalCluster(withFiles(['/proc/9/root/certs/ca.crt'], files))?.settings).toEqual(settings);
   });
 
-  it('is found by its process otherwise', () => {
+  it('is found from its process flags if no distribution is detected', () => {
     const flags = ['etcd', '--listen-client-urls=http://127.0.0.1:4001', '--listen-metrics-urls=http://127.0.0.1:4002'];
     const tree = withFiles([], { '/proc/9/comm': 'etcd\n', '/proc/9/cmdline': flags.join('\0') });
     expect(findLocalCluster(tree)).toEqual({ name: 'process 9', settings: { endpoints: ['http://127.0.0.1:4001'] } });

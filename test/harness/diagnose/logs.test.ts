@@ -34,9 +34,9 @@ describe.each([
 ])('%s', (name, cause, text) => {
   const expected = { cause, verdict: 'fail', text: expect.stringMatching(text) as unknown };
 
-  it(`shows ${cause}`, async () => expect(await offline({ log: casePath(name) })).toMatchObject(expected));
+  it(`finds cause ${cause}`, async () => expect(await offline({ log: casePath(name) })).toMatchObject(expected));
 
-  it('shows the same beside a cluster that is healthy now', async () => {
+  it('gives the same diagnosis if the live cluster is now healthy', async () => {
     const options = {
       period: { fromMs: 0, toMs: Infinity },
       nowMs: START_MS,
@@ -59,11 +59,11 @@ it.each([
   ['cpu', 'unknown'],
   ['host-pause', 'pause'],
   ['timeouts', 'timeouts'],
-])('the folder %s, from three real members, shows %s', async (name, cause) => {
+])('diagnoses the logs of three real members in %s as cause %s', async (name, cause) => {
   expect(await offline({ log: casePath(name) })).toMatchObject({ cause, members: { length: 3 } });
 });
 
-it('is judged although the cluster is down, which rules out a pass', async () => {
+it('diagnoses logs if the cluster is unreachable, but does not pass', async () => {
   const down = { offline: false, endpoints: `127.0.0.1:${(await freePorts(1))[0]}` };
   expect((await offline({ ...down, log: casePath('log-capnslog.log') })).cause).toBe('disk');
   expect((await offline({ ...down, log: casePath('restarts-3.5') })).text).toContain(
@@ -71,7 +71,7 @@ it('is judged although the cluster is down, which rules out a pass', async () =>
   );
 });
 
-it('is drawn with a lane, clock times and one mark for the election', async () => {
+it('draws the incident chart with a row per member, clock times and one election marker', async () => {
   const svg = await draw(incidentChart(await offline({ log: casePath('log-vm-pause.log') }))!, 'wide', 'chart');
   expect(svg).toContain('>node-1<');
   expect(svg).toContain('>10:00:03<');
@@ -84,7 +84,7 @@ describe.each([
   ['zap with numbers', warn(0, 'slow fdatasync', { took: 2.5, ts: START_MS / 1_000 }).trim()],
   ['console', '2025-03-04T18:00:00.000+0800\twarn\twal/wal.go:805\tslow fdatasync\t{"took": "2.5s"}'],
   ['capnslog', '2025-03-04 10:00:00.000000 W | wal: sync duration of 2.5s, expected less than 1s'],
-])('%s', (_, line) => {
+])('a log line in the format %s', (_, line) => {
   it.each([
     ['alone', line],
     ['in the journal', `-- No entries --\nMar  4 11:00:00 node-1 k3s[7]: ${line}`],
@@ -159,11 +159,11 @@ it.each([
     'network',
     probed('no route to host') + elected(101, 3) + warn(86_400, 'slow fdatasync', { took: '1.1s' }),
   ],
-])('%s is %s', async (_, cause, lines) => {
+])('diagnoses %s as cause %s', async (_, cause, lines) => {
   expect((await fromFiles('log', started(0, 2) + lines)).cause).toBe(cause);
 });
 
-it('counts what it finds, and an election once although two members log it', async () => {
+it('counts log events, and counts an election once if two members log it', async () => {
   const first = late(1, '5ms') + elected(2, 5) + warn(3, 'apply request took too long', { took: '812.5ms' });
   const { log, incident, members } = await fromFiles('log', first, elected(2.1, 5, B));
   expect(log).toMatchObject({
@@ -179,12 +179,12 @@ it('counts what it finds, and an election once although two members log it', asy
   ]);
 });
 
-it("excuses the complaints of one member with the planned restart in another's log", async () => {
+it('ignores peer errors that coincide with a planned restart in the log of that peer', async () => {
   const restarted = started(0, 2) + zap(99, 'received signal; shutting down') + started(111, 2);
   expect((await fromFiles('log', restarted, probed(REFUSED, A))).cause).toBe('none');
 });
 
-it('keeps to --since and --until', async () => {
+it('reads only the lines between --since and --until', async () => {
   const log = casePath('log-docker-json.log');
   expect((await offline({ log, since: '15s', until: '2025-03-04T11:00:20+01:00' })).log?.slowSyncs.count).toBe(1);
   await expect(offline({ log, until: '2025-03-03' })).rejects.toThrow('has no lines in this time range');
@@ -195,11 +195,11 @@ it.each([
   ['{"level":"info","ts":1,"caller":"app/main.go:1","msg":"ready"}', /m2.log is not an etcd log/],
   [caseText('metrics-rare-stalls.txt'), /use --metrics/],
   ['', /m2.log is empty/],
-])('refuses another file, even beside a good one (%#)', async (content, message) => {
+])('rejects a file that is not an etcd log, even with a valid log (%#)', async (content, message) => {
   await expect(fromFiles('log', started(0, 2), content)).rejects.toThrow(message);
 });
 
-it('shows no password of a slow request', async () => {
+it('redacts the password in a slow request', async () => {
   const line = warn(0, 'apply request took too long', {
     took: '2s',
     request: 'authenticate:<name:"root" password:"hunter2" >',
@@ -209,7 +209,7 @@ it('shows no password of a slow request', async () => {
   expect(shown).not.toContain('hunter2');
 });
 
-it('keeps the count and the longest of many events in few', () => {
+it('aggregates 20,000 events into a bounded list, and keeps the count and the maximum duration', () => {
   const tally = new Tally();
   for (let i = 1; i <= 20_000; i++) tally.add(0, i * 1_000, { kind: 'slow-sync', ms: i });
   const all = tally.all();

@@ -30,11 +30,11 @@ describe('the peer round trip histogram', () => {
     ['a link of 80 ms', { 80: 1_000, 250: 1_000 }, 'network'],
     ['a link that is slow for a quarter of the time, beside slow handshakes', { 1: 750, 100: 1_250 }, 'network'],
     ['handshakes beyond the last bucket', { 1: 1_000, 20_000: 1_000 }, 'unknown'],
-  ])('with %s', async (_, counts, cause) => {
+  ])('diagnoses %s', async (_, counts, cause) => {
     expect((await fromFiles('metrics', withTrips(counts))).cause).toBe(cause);
   });
 
-  it('gives the link for the advice on timeouts, also from three samples', () => {
+  it('estimates the peer RTT without handshakes, even from three samples', () => {
     expect(linkRttMs(addBuckets([durations(1, 1), durations(2, 512)]))).toBeLessThanOrEqual(1);
   });
 });
@@ -65,11 +65,11 @@ describe('large lists in a log', () => {
     ['the same request more often', lists([0, 60, 120, 180], CHECK), 'clients'],
     ['lists without a revision', lists(RANDOM_S, `${PODS}limit:10000 `), 'clients'],
     ['lists of a namespace', lists(RANDOM_S, CHECK.replaceAll('pods', 'pods/ci')), 'clients'],
-  ])('%s', async (_, log, cause) => {
+  ])('distinguishes apiserver cache checks from client lists: %s', async (_, log, cause) => {
     expect((await fromFiles('log', log)).cause).toBe(cause);
   });
 
-  it('are a finding if cache checks are slow, but start no search for a client', async () => {
+  it('reports slow apiserver cache checks without blaming a client', async () => {
     const { text, steps } = await fromFiles('log', lists(RANDOM_S, CHECK, '2.5s'));
     expect(text).toContain('cache checks of pods are slow');
     expect(steps).toEqual([expect.stringContaining('Store fewer or smaller pods')]);
@@ -78,14 +78,14 @@ describe('large lists in a log', () => {
   it.each([
     ['3.6.16', false],
     ['3.7.3', true],
-  ])('can be missing on etcd %s: %s', async (version, isMissing) => {
+  ])('notes that the log of etcd %s may omit streamed lists: %s', async (version, isMissing) => {
     const log =
       zap(0, 'starting an etcd server', { 'etcd-version': version }) + zap(1, 'ready to serve client requests');
     expect((await fromFiles('log', log)).evidence.join().includes('RangeStream')).toBe(isMissing);
   });
 });
 
-it('counts a streamed list as one read, and a write as none', () => {
+it('counts a RangeStream call as one read, and does not count a Txn', () => {
   const started = Object.entries({ Range: 2, RangeStream: 1, Txn: 50 }).map(
     ([method, count]) => `grpc_server_started_total{grpc_method="${method}"} ${count}`,
   );

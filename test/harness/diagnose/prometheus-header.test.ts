@@ -17,7 +17,7 @@ await once(server, 'listening');
 afterAll(() => void server.close());
 const prometheus = `127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-it.each([['diagnose', '--offline'], ['plan']])('%s sends each header, and shows no value', async (...command) => {
+it.each([['diagnose', '--offline'], ['plan']])('%s sends each header, and redacts its value', async (...command) => {
   const headers = ['--prometheus-header', 'X-Scope-OrgID: hunter2', '--prometheus-header=X-Key=a=b:c'];
   const { stdout, stderr } = await runCli([...command, '--prometheus', prometheus, ...headers]);
   expect(stderr).toContain('HIDDEN has a key of 5 characters');
@@ -40,6 +40,6 @@ it.each([
   ['--prometheus-header', 'X-Key: Bearer hunter2'],
   ['--prometheus-header=X-Key=hunter2:x'],
   ['--prometheusHeader', 'X-Key:hunter2=='],
-])('stores the command %s %s without the value', (...words) => {
+])('redacts the header value in the stored command: %s %s', (...words) => {
   expect(formatCommandLine(['plan', ...words])).toMatch(/[hH]eader[= ]X-Key=HIDDEN$/);
 });

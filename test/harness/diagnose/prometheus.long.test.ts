@@ -99,7 +99,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
   it.each([
     ['full', 'fail', ['NOSPACE']],
     ['disarmed', 'pass', []],
-  ])('gives a plan the alarms of the %s cluster', async (name, verdict, alarms) => {
+  ])('plans with the active alarms of the %s cluster', async (name, verdict, alarms) => {
     const result = await plan({ ...access, since: '2h', selector: `cluster=${name}`, disk: 'gp3' });
     expect([result.verdict, result.current!.alarms.value]).toEqual([verdict, alarms]);
   });
@@ -112,13 +112,13 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
     ['down', 'pause', /did not respond .* from 2025-03-04 20:00/],
     ['forgotten', 'unknown', /no data for m1 in the last 2 h/],
     ['elections', 'unknown', /leader changed 4 times/],
-  ])('%s is %s', async (name, cause, text) => {
+  ])('diagnoses the %s cluster as cause %s', async (name, cause, text) => {
     const diagnosis = await offline({ ...access, selector: `cluster=${name}` });
     expect([diagnosis.cause, diagnosis.text], diagnosis.text).toEqual([cause, expect.stringMatching(text)]);
     expect(JSON.stringify(diagnosis)).not.toContain('hunter2');
   });
 
-  it('counts on across a reset', async () => {
+  it('keeps counting fsyncs across a counter reset', async () => {
     const { memberFigures } = await offline({ ...access, selector: '{cluster="restarted"}' });
     expect(memberFigures).toMatchObject([{ syncs: 1_000 * MINUTES }]);
   });
@@ -134,7 +134,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
     expect(offline({ ...access, ...options })).rejects.toThrow(message),
   );
 
-  it('sends a token, and does not pass an answer that has a warning', async () => {
+  it('sends a bearer token, and is inconclusive if Prometheus returns a warning', async () => {
     const proxy = createServer(({ url, headers: { authorization } }, response) => {
       if (authorization !== 'Bearer abc') return void response.writeHead(403).end();
       const headers = { authorization: `Basic ${btoa(access.prometheusUser)}` };

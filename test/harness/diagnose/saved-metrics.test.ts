@@ -14,7 +14,7 @@ it.each([
   ['quoted in a mail', `Hello,\r\n${STALLS.replace(/^/gm, '>  ').replaceAll('\n', '\r\n')}`],
   ['without sum and count', STALLS.replace(/.*_(sum|count) .*\n/g, '')],
   ['as UTF-16', Buffer.from(`\ufeff${STALLS}`, 'utf16le')],
-])('rare stalls in an unknown time put the disk in doubt: %s', async (_, content) => {
+])('says that the disk may be too slow for rare stalls over an unknown uptime: %s', async (_, content) => {
   const { cause, text, evidence } = await fromFiles('metrics', content);
   expect(cause).toBe('unknown');
   expect(text).toContain('may be too slow');
@@ -34,9 +34,9 @@ it.each([
   ['many leaders', 'unknown', `${HEALTHY}etcd_server_leader_changes_seen_total 40`],
   ['a full database', 'quota', 'etcd_mvcc_db_total_size_in_bytes 2.1e+09\netcd_server_quota_backend_bytes 2.147e+09'],
   ['a slow member after a quick one', 'disk', HEALTHY + histogram({ 30: 200 })],
-])('%s: %s', async (_, cause, content) => expect((await fromFiles('metrics', content)).cause).toBe(cause));
+])('diagnoses %s as %s', async (_, cause, content) => expect((await fromFiles('metrics', content)).cause).toBe(cause));
 
-it('judges the time between two files of a member by itself', async () => {
+it('evaluates the interval between two scrapes of a member separately', async () => {
   const id = `etcd_server_id{server_id="${A}"} 1\n`;
   const later = id + histogram({ 1: 100_000, 50: 300 });
   expect((await fromFiles('metrics', later)).cause).toBe('none');
@@ -65,7 +65,7 @@ it('warns of commits of 40 ms on any member, and fails them with --strict-commit
   expect(strict!.stdout.replaceAll(/\s+/g, ' ')).toMatch(/Backend commit p99 on \S*committing is over 32 ms/);
 });
 
-it('takes the commits of a file without an uptime for its time, and notes a few slow syncs', async () => {
+it('estimates a missing uptime from the commit count, and notes a few slow fsyncs', async () => {
   const text = caseText('metrics-young-member.txt');
   const { cause, evidence } = await fromFiles('metrics', text);
   expect([cause, evidence.join()]).toEqual(['none', expect.stringContaining('max over 128 ms')]);

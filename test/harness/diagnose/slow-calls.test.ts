@@ -2,14 +2,14 @@
 import { expect, it } from 'vitest';
 import { casePath, fromFiles, histogram, offline } from './support.ts';
 
-it('names slow logins', async () => {
+it('reports slow Authenticate calls', async () => {
   expect(await offline({ metrics: casePath('metrics-slow-logins.txt') })).toMatchObject({
     cause: 'clients',
     text: expect.stringMatching(/720 of 800 Authenticate calls .* over 1 s/) as unknown,
   });
 });
 
-it('says that the limit lies inside a bucket, and names the leader changes', async () => {
+it('is inconclusive if the p99 and the limit share a histogram bucket, and reports leader changes', async () => {
   const diagnosis = await offline({ metrics: casePath('metrics-p99-near-limit.txt') });
   expect(diagnosis.cause).toBe('unknown');
   expect(diagnosis.text).toMatch(/bucket \(8 ms to 16 ms\) as the 10 ms limit.* leader has changed 36 times/);
@@ -34,7 +34,7 @@ it.each([
   ['Snapshot', 'server_stream', { 9_000: 500 }, 'none'],
   ['Defragment', 'unary', { 9_000: 500 }, 'none'],
   ['Lock', 'unary', { 9_000: 500 }, 'none'],
-])('%s (%s) with %j is %s', async (method, type, counts, cause) => {
+])('diagnoses %s (%s) calls with latency histogram %j as cause %s', async (method, type, counts, cause) => {
   const text = histogram({ 1: 1_000 }) + calls('Range', 'unary', { 1: 1e6 }) + calls(method, type, counts);
   expect((await fromFiles('metrics', text)).cause).toBe(cause);
 });

@@ -17,7 +17,7 @@ const WRITES = 3;
 const save = fileSaver();
 
 describe.skipIf(!canRun)('a real etcd on a volume with slow flushes (needs root and FUSE)', () => {
-  it.concurrent.for(etcds)('%s logs what the reader expects', { timeout: 600_000 }, async (etcd, { expect }) => {
+  it.concurrent.for(etcds)('%s logs what the parser expects', { timeout: 600_000 }, async (etcd, { expect }) => {
     const env = { SYNC_MS: '1050', WRITES: String(WRITES) };
     const { stdout } = await execa(join(import.meta.dirname, 'record-slow-volume'), [etcd, '--logger', 'zap'], { env });
     const log = save(`${etcds.indexOf(etcd)}.log`, stdout);

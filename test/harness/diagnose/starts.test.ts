@@ -34,7 +34,7 @@ describe.each(['3.4', '3.5', '3.7'])('etcd %s', (version) => {
     ['db', 'corrupt', 'The data on m1', 'invalid database'],
     ['dbcut', 'corrupt', 'The data on m1', 'SIGBUS'],
     ['wiped', 'corrupt', 'The data on m3', 'out of range'],
-  ])('%s is %s: %s', async (name, cause, words, quote) => {
+  ])('diagnoses the startup failure "%s" as cause %s: %s', async (name, cause, words, quote) => {
     const { causes, evidence, steps } = await fromFiles('log', sections[sections.indexOf(name) + 1]!);
     expect(causes).toMatchObject([{ cause, text: expect.stringContaining(words) as string }]);
     expect(evidence[0]).toContain(quote);
@@ -52,14 +52,14 @@ it.each([
   ['k3s-redial', 'none', '^No problems found'],
   // Half of its lines are slow requests, as in an excerpt of a worse log.
   ['few-slow-requests', 'unknown', '3 slow requests'],
-])('log-%s.log is %s', async (name, wanted, words) => {
+])('diagnoses log-%s.log as cause %s', async (name, wanted, words) => {
   const { cause, text, evidence, steps } = await fromFiles('log', caseText(`log-${name}.log`));
   expect(cause).toBe(wanted);
   expect([text, evidence[0], ...steps].join(' ')).toMatch(new RegExp(words));
   if (cause !== 'unknown') expect(steps.join()).not.toMatch(/metrics|var\/log\/pods/);
 });
 
-it('reads the error of RKE2 as that of k3s, and quotes what a pager has left of it', async () => {
+it('parses RKE2 errors like k3s errors, and quotes an error that a pager truncated', async () => {
   const log = caseText('log-k3s-wal-damaged.log');
   expect((await fromFiles('log', log.replaceAll('k3s', 'rke2'))).steps[1]).toContain('--distribution rke2');
   const { text, evidence } = await fromFiles('log', log.replace(/^(.{118}).+/gm, '$1>'));
@@ -70,7 +70,7 @@ it.each([
   ['log', 'log-rke2-journal.log', /RKE2 runs etcd in a pod, so use --log \/var\/log\/pods/],
   ['log', 'endpoint-status.txt', /etcdctl endpoint status.*--database-size.*First line: \+-----/],
   ['metrics', 'endpoint-status.txt', /etcdctl endpoint status.*--database-size/],
-] as const)('says what to give for --%s %s', async (flag, name, words) => {
+] as const)('suggests the right input instead of --%s %s', async (flag, name, words) => {
   await expect(fromFiles(flag, caseText(name))).rejects.toThrow(words);
 });
 
@@ -142,7 +142,7 @@ it.each([
     line(0, 'etcd', 'rejected connection from "10.0.0.2:4711" (error "open /etc/a.pem: permission denied")'),
     /^Inconclusive/,
   ],
-])('judges %s', async (_, log, words) => {
+])('diagnoses %s', async (_, log, words) => {
   const { text, evidence, steps } = await fromFiles('log', log);
   expect(`${text} ${evidence[0]} | ${steps.join(' | ')}`).toMatch(words);
 });
@@ -150,7 +150,7 @@ it.each([
 it.each([
   [{ 'data-dir': '/data/etcd', 'wal-dir': '/fast/my wal' }, "probe '/fast/my wal'"],
   [{ 'data-dir': '/data/$(reboot)' }, 'probe /var/lib/etcd'],
-])('probes the directory of %j', async (fields, command) => {
+])('suggests a shell-safe probe command for the logged directories %j', async (fields, command) => {
   const log = zap(0, 'starting an etcd server', fields) + zap(9, 'slow fdatasync', { level: 'warn', took: '2s' });
   expect((await fromFiles('log', log)).steps[0]).toContain(command);
 });

@@ -20,14 +20,14 @@ it.each([
   ['a stop of under ten minutes', 'none', restarts(599, 100)],
   ['a stop of ten minutes', 'pause', restarts(600, 100)],
   ['two stops of five minutes', 'pause', restarts(300, 100, 500)],
-])('%s is %s', async (_, cause, log) => expect((await fromFiles('log', log)).cause).toBe(cause));
+])('diagnoses %s as cause %s', async (_, cause, log) => expect((await fromFiles('log', log)).cause).toBe(cause));
 
 it.each([
   ['nothing', '', /^No problems found in 100 s. The log of m1 ends with a shutdown at 2025-03-04 10:01:40 UTC/],
   ['a later tail', zap(9_000, 'compact tree index'), /^No problems found in [^.]+\. All leader elections were planned/],
   ['the tail of a start', tailOfStart(130), /^No problems found in [^.]+\. All leader elections were planned/],
   ['the tail of a late start', tailOfStart(1_300), /^m1 was stopped at .* Downtime was 20 min\.$/],
-])('a stop, and %s in the next section', async (_, next, text) => {
+])('diagnoses a shutdown followed by %s in the next container log', async (_, next, text) => {
   const log = `==> etcd [b] <==\n${next}==> etcd [a] <==\n${started(0)}${stopped(100)}`;
   expect((await fromFiles('log', log)).text).toMatch(text);
 });
@@ -68,11 +68,11 @@ describe('in the journal of k3s', () => {
         'E0304 11:01:30.000000 7 a.go:1] "back-off 5m0s restarting failed container=etcd pod=etcd-1"',
       ),
     ],
-  ])('%s is %s', async (_, cause, lines) => {
+  ])('diagnoses %s as cause %s', async (_, cause, lines) => {
     expect(await fromFiles('log', boot(0) + lines)).toMatchObject({ cause, members: { length: 1 } });
   });
 
-  it('a temporary etcd alone is not enough', async () => {
+  it('rejects a log that contains only the temporary etcd', async () => {
     await expect(fromFiles('log', temporary(0))).rejects.toThrow('only the temporary etcd');
   });
 });
@@ -82,6 +82,6 @@ it.each([
   ['corrupt', 'failed to open WAL', 'wal: file not found'],
   ['corrupt', 'failed to open database', 'invalid database'],
   ['pause', 'failed to open WAL', 'open /var/lib/etcd/member/wal: permission denied'],
-])('a fatal error is %s: %s, %s', async (cause, message, error) => {
+])('diagnoses cause %s from the fatal error %s: %s', async (cause, message, error) => {
   expect((await fromFiles('log', zap(0, message, { level: 'fatal', error }))).cause).toBe(cause);
 });

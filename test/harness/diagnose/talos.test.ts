@@ -28,7 +28,7 @@ describe('a support bundle', () => {
       'zipped with its folder',
       () => fromFiles('log', zipOf(BUNDLE.map((one) => ({ ...one, name: `./support/${one.name}` })))),
     ],
-  ])('%s names its nodes, and a step that needs no shell', async (_, diagnosed) => {
+  ])('is read %s, with node names and a next step that needs no shell', async (_, diagnosed) => {
     const { cause, member, members, steps } = await diagnosed();
     expect([cause, member]).toEqual(['disk', '192.0.2.13']);
     expect(members.map(({ name }) => name)).toEqual(['192.0.2.11', '192.0.2.12', '192.0.2.13']);
@@ -41,7 +41,7 @@ describe('a support bundle', () => {
     ['listen tcp 192.0.2.9:2380: bind: cannot assign requested address', 'talosctl get addresses'],
     ['member count is unequal', 'talosctl etcd members'],
     ['etcdserver: mvcc: database space exceeded', 'etcdmark runbook recover-space --distribution talos'],
-  ])('with "%s" leads to %s', async (error, command) => {
+  ])('with the error "%s", suggests %s', async (error, command) => {
     const log = quiet(0, 60) + zap(70, 'failed to start etcd', { level: 'fatal', error });
     expect((await fromFiles('log', zipOf([etcdLog('cp-1', log)]))).steps.join()).toContain(command);
   });
@@ -60,43 +60,43 @@ describe('a support bundle', () => {
   });
 });
 
-it('reports a good start, which tells nothing about the disk', async () => {
+it('reports a successful start, but is inconclusive about the disk', async () => {
   const { cause, text } = await fromFiles('log', caseText('log-talos-good-start.log'));
   expect(cause).toBe('unknown');
   expect(text).toContain('etcd on 192.0.2.11 became ready after 8 s');
 });
 
-describe('a green answer', () => {
+describe('a passing diagnosis', () => {
   const spanOf = ({ text }: { text: string }) => /^No problems found.* in ([^.]+)\./.exec(text)?.[1];
 
-  it('covers only the time of the log of etcd', async () => {
+  it('covers only the time range of the etcd log', async () => {
     const diagnosis = await offline({ log: casePath('talos-short-etcd-log') });
     expect(spanOf(diagnosis)).toBe('60 min');
     expect(diagnosis.evidence[0]).toMatch(/^The data for 192.0.2.11 covers only 60 min of 72 h/);
   });
 
-  it('covers the time of the member that was seen least, and not the time between two files', async () => {
+  it('reports the shortest time range of any member, excluding gaps between files', async () => {
     const long = etcdLog('cp-1', quiet(0, 36_000));
     expect(spanOf(await fromFiles('log', zipOf([long, etcdLog('cp-2', quiet(1, 1201))])))).toBe('20 min');
     const apart = [0, 36_000].map((atS, i) => ({ name: `m1.log.${i}`, text: quiet(atS, atS + 600) }));
     expect(spanOf(await fromFiles('log', zipOf(apart)))).toBe('20 min');
   });
 
-  it('leaves out a node without a log of etcd', async () => {
+  it('excludes a node without an etcd log', async () => {
     const files = [etcdLog('cp-1', quiet(0, 600)), dmesg('cp-2', 0), etcdLog('cp-2', '')];
     const { text, evidence } = await fromFiles('log', zipOf(files));
     expect(text).toMatch(/^No problems found on cp-1 in 10 min/);
     expect(evidence).toContain('Incomplete data: add the etcd log of cp-2.');
   });
 
-  it('names no time if only a kernel log has times', async () => {
+  it('reports no time range if only the kernel log has timestamps', async () => {
     const undated = etcdLog('cp-1', '{"level":"info","caller":"mvcc/index.go:214","msg":"compact tree index"}\n');
     const alone = await fromFiles('log', zipOf([undated]));
     expect(alone.text).toMatch(/^No problems found in the saved data\./);
     expect((await fromFiles('log', zipOf([undated, dmesg('cp-1', 0)]))).text).toBe(alone.text);
   });
 
-  it('is never widened by input that cannot show a fault', () =>
+  it('never extends its time range because of a kernel log', () =>
     fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 60, max: 20_000 }),

@@ -66,12 +66,12 @@ describeWithPeers(['victoria-metrics'], '--prometheus with VictoriaMetrics', () 
     [{ selector: 'cluster=slow' }, 'disk'],
     [{ selector: 'cluster=slow', since: '10m' }, 'none'],
     [{ selector: 'cluster=slow', until: new Date(startMs + 100 * EVERY_MS).toISOString() }, 'none'],
-  ])('diagnoses case %#', async (options, cause) => {
+  ])('finds slow fsyncs only in the selected cluster and time range (%#)', async (options, cause) => {
     const diagnosis = await offline({ prometheus, ...options });
     expect(diagnosis.cause, diagnosis.text).toBe(cause);
   });
 
-  it('plans from the address of its page', async () => {
+  it('accepts the vmui URL in plan --prometheus', async () => {
     const { kinds } = await planned('--prometheus', `${prometheus}/vmui/`, '--selector', 'cluster=healthy');
     expect(kinds[0]!.writesPerS).toBeCloseTo(10, 0);
   });

@@ -21,7 +21,7 @@ const READY = 'etcd data store connection OK';
 
 const causeOf = async (...logs: string[]): Promise<string> => (await fromFiles('log', ...logs)).cause;
 
-describe('a server under another address', () => {
+describe('a k3s or RKE2 server whose address changed', () => {
   const log = caseText('log-k3s-new-address.log');
 
   it.each([
@@ -35,7 +35,7 @@ describe('a server under another address', () => {
     ['newest first', log.trim().split('\n').reverse().join('\n')],
     ['of RKE2', log.replace(/^.*"caller".*\n/gm, '').replaceAll('k3s', 'rke2')],
     ['among other members', log.replaceAll('Found [', `Found [${'edge-z-1a2b3c4d=https://192.0.2.9:2380 '.repeat(4)}`)],
-  ])('does not start: %s', async (_, text) => {
+  ])('diagnoses the failed start from the log %s', async (_, text) => {
     const found = await fromFiles('log', text);
     expect(found).toMatchObject({ cause: 'pause', text: expect.stringContaining('another address') as string });
     expect(found.evidence[0]).toMatch(/192\.0\.2\.14.*192\.0\.2\.57/);
@@ -45,7 +45,7 @@ describe('a server under another address', () => {
     ]);
   });
 
-  it('is not told to reset after one failed check', async () => {
+  it('does not suggest cluster-reset after a single failed check', async () => {
     const { cause, steps } = await fromFiles('log', log.split('\n').slice(0, 6).join('\n'));
     expect([cause, steps.join().includes('reset')]).toEqual(['unknown', false]);
   });
@@ -55,7 +55,7 @@ it.each([
   ['k3s-defragments-for-ever', 'pause', /Defragmenting the database/],
   ['k3s-healthy-start', 'none', /^No problems found/],
   ['talos-etcd-waits', 'unknown', /Talos has been waiting for 39 s.*Waiting for etcd spec.*talosctl service etcd/],
-])('log-%s.log is %s', async (name, wanted, words) => {
+])('diagnoses log-%s.log as cause %s', async (name, wanted, words) => {
   const { cause, text, evidence, steps } = await fromFiles('log', caseText(`log-${name}.log`));
   expect(cause).toBe(wanted);
   expect([text, evidence[0], ...steps].join(' ')).toMatch(words);
@@ -75,7 +75,7 @@ describe.each([
   ['Waiting for container runtime to become ready before joining etcd cluster', 'k3s is up and running'],
   ['Pod for etcd not synced (pod sandbox not found), retrying', 'Pod for etcd is synced'],
   ['Waiting for etcd to do what no release does yet', READY],
-])('%s', (wait, success) => {
+])('the startup message "%s"', (wait, success) => {
   const waits = (untilS: number): string => ETCD + repeated(untilS, (atS) => said(atS, wait));
 
   it.each([
@@ -86,7 +86,7 @@ describe.each([
     ['and succeeds after ten minutes', 'pause', waits(600) + said(605, success)],
     ['after an earlier success', 'unknown', said(-60, success) + waits(30)],
     ['while another server succeeds', 'pause', waits(600) + said(605, success, 'm2 k3s')],
-  ])('%s: %s', async (_, cause, log) => {
+  ])('if it repeats %s, diagnoses cause %s', async (_, cause, log) => {
     expect(await causeOf(log)).toBe(cause);
   });
 });
@@ -163,7 +163,7 @@ it.each([
     '[   21.5] [talos] etcd is waiting to join the cluster, if this node is the first\n',
   ],
   ['Talos just after its bootstrap', 'unknown', state(0, '(Failed): Failed to run pre stage: context canceled')],
-])('judges %s as %s', async (_, cause, log) => {
+])('diagnoses %s as cause %s', async (_, cause, log) => {
   expect(await causeOf(log)).toBe(cause);
 });
 
@@ -177,21 +177,21 @@ it.each([
     state(-9, '(Failed): Failed to run pre stage: odd') + state(0, '(Starting): Starting service') + state(9, HEALTHY),
   ],
   ['unknown', state(9, HEALTHY) + state(300, '(Running): Health check failed: no leader') + state(320, HEALTHY)],
-])('judges the kernel log of Talos beside a healthy log of etcd as %s', async (cause, log) => {
+])('diagnoses a Talos kernel log combined with a healthy etcd log as cause %s', async (cause, log) => {
   expect(await causeOf(log, ETCD_LINES.join(''))).toBe(cause);
 });
 
 it.each([
   ['cp-1', 'cp-1.example.org-1a2b3c4d'],
   ['cp-2', 'cp-2'],
-])('blames the waits of RKE2 on %s on the member of that host', async (host, member) => {
+])('attributes RKE2 startup timeouts on %s to the member on that host', async (host, member) => {
   const pod = ETCD_LINES.join('').replace('"m1"', '"cp-1.example.org-1a2b3c4d"');
   const waits = repeated(600, (atS) => said(atS, TIMED_OUT, `${host} rke2`));
   expect(await fromFiles('log', waits, pod)).toMatchObject({ cause: 'pause', member });
 });
 
 it.each([talos(0, 'service[kubelet](Running): Health check successful'), 'NODE     192.0.2.21\nID       etcd\n'])(
-  'says what to give instead of %j',
+  'suggests the right talosctl commands for the unusable log %j',
   async (log) => {
     await expect(fromFiles('log', log)).rejects.toThrow(/talosctl logs etcd.*talosctl dmesg/);
   },

@@ -11,7 +11,7 @@ import { watchCluster } from '../../../src/harness/diagnose/watch.ts';
 const ANSWER_BYTES = 8_000_000;
 const ANSWERS = 6;
 
-it('does not keep the metrics that it has read', { timeout: 60_000 }, async () => {
+it('does not retain earlier metrics responses in memory', { timeout: 60_000 }, async () => {
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc') as () => void;
   const clock = realClock();

@@ -24,7 +24,7 @@ const CASES: [name: string, cause: string, text: RegExp][] = [
   ['log-renamed-fields.log', 'network', /m-0 failed to reach/],
 ];
 
-it.each(CASES)('%s shows %s', async (name, cause, text) => {
+it.each(CASES)('diagnoses %s as cause %s', async (name, cause, text) => {
   expect(await offline({ log: casePath(name) })).toMatchObject({ cause, text: expect.stringMatching(text) as unknown });
 });
 
@@ -50,7 +50,7 @@ const OTHERS = [
   'Name:               cp-1',
 ];
 
-it('gives the same answer with any lines of other programs in between', () => {
+it('gives the same diagnosis with log lines of other programs interleaved', () => {
   const older = ['capnslog', 'docker-json', 'journal-text', 'k3s-no-space', 'vm-pause'].map((one) => `log-${one}.log`);
   const name = fc.constantFrom(...CASES.map(([one]) => one), ...older);
   const others = fc.array(fc.tuple(fc.nat(), fc.constantFrom(...OTHERS)), { minLength: 1, maxLength: 30, size: 'max' });
@@ -87,7 +87,7 @@ function folderOf(files: Readonly<Record<string, string | Uint8Array>>): string 
 const sync = (atS: number, took = '2.5s'): string => zap(atS, 'slow fdatasync', { level: 'warn', took });
 const SYNCS = sync(0) + sync(9, '1.5s');
 
-describe('a folder', () => {
+describe('a log directory', () => {
   it('names the files that were used', async () => {
     const { cause, sources, members, log } = await offline({ log: casePath('bundle') });
     expect({ cause, sources, members }).toMatchObject({
@@ -100,7 +100,7 @@ describe('a folder', () => {
     expect(log?.used).toMatchObject([{ lines: 14 }, { lines: 0, repeated: 14 }]);
   });
 
-  it('takes what kube-apiserver reports for the member beside it, in the year of its log', async () => {
+  it('attributes a kube-apiserver error to the member on the same node, using the year of the etcd log', async () => {
     const log = folderOf({
       'cp-1/apiserver.log': 'E0310 09:05:00.000000 1 status.go:71] etcdserver: mvcc: database space exceeded\n',
       'README.md': 'If you see "etcdserver: corrupt cluster" or "slow fdatasync", call us.\n',
@@ -113,32 +113,32 @@ describe('a folder', () => {
     });
   });
 
-  it('is an error without etcd, and no pass with a log that cannot be unpacked', async () => {
+  it('is rejected without an etcd log, and inconclusive if a log cannot be decompressed', async () => {
     await expect(offline({ log: folderOf({ 'a.txt': 'a' }) })).rejects.toThrow('has no etcd log in its 1 file');
     const log = folderOf({ 'etcd.log': zap(0, 'ready'), 'etcd.log.1.zst': Buffer.from([0x28, 0xb5, 0x2f, 0xfd]) });
     expect((await offline({ log })).cause).toBe('unknown');
   });
 });
 
-describe('equal lines', () => {
+describe('duplicate log lines', () => {
   it.each<[string, (string | Uint8Array)[]]>([
     ['pasted twice', [SYNCS + SYNCS]],
     ['in a packed copy', [SYNCS, gzipSync(SYNCS)]],
     ['in a part of the log', [sync(0), SYNCS]],
     ['in the journal and in a file', [SYNCS, SYNCS.replace(/^\{/gm, 'Mar  4 11:00:00 node-1 etcd[7]: {')]],
-  ])('count once %s', async (_, files) => {
+  ])('are counted once when %s', async (_, files) => {
     expect(await fromFiles('log', ...files)).toMatchObject({
       log: { slowSyncs: { count: 2 } },
       members: { length: 1 },
     });
   });
 
-  it('count twice for two members', async () => {
+  it('are counted separately for different members', async () => {
     const files = [A, B].map((id) => zap(0, 'ready', { 'local-member-id': id }) + SYNCS);
     expect((await fromFiles('log', ...files)).log?.slowSyncs.count).toBe(4);
   });
 
-  it('are known in a copy that is longer than the table', () => {
+  it('are detected even if the copy is longer than the deduplication table', () => {
     const seen = new SeenLines(4);
     const isNew = (atMs: number): boolean =>
       seen.findFirstWriter({ message: 'a', fields: {} }, { atMs, kind: 'slow-sync', writer: 0 }, () => true) ===
@@ -184,23 +184,23 @@ it.each([
   expect(evidence.join()).not.toContain('Incomplete data');
 });
 
-it.each([LINE.slice(0, -4), LINE.replace('2.5s"}', '120m')])('states no duration for the cut line %s', async (line) => {
+it.each([LINE.slice(0, -4), LINE.replace('2.5s"}', '120m')])('omits the duration of the truncated %s', async (line) => {
   expect((await fromFiles('log', line)).text).toMatch(/1 WAL fsync on m1 took over 1 s\.$/);
 });
 
-it('takes a tail that starts in the middle of a line', async () => {
+it('accepts a log that starts in the middle of a line', async () => {
   expect((await fromFiles('log', caseText('log-tail-of-start.log').slice(30))).cause).toBe('none');
 });
 
 it.each(['etcd-1  | ', 'Mar  4 10:00:09 node-1 k3s[7]: ', `${TIME} `])(
-  'sees a panic of etcd after "%s"',
+  'detects an etcd panic after the line prefix "%s"',
   async (prefix) => {
     const { text } = await fromFiles('log', `${prefix}${zap(0, 'ready')}${prefix}panic: nil map\n`);
     expect(text).toContain('exited with a fatal error');
   },
 );
 
-it('is no pass if a container of etcd wrote only what was not understood', async () => {
+it('is inconclusive if an etcd container logged only unrecognized lines', async () => {
   const log = `${caseText('log-sections-healthy.log')}==> etcd [9f] <==\nexec /usr/bin/etcd: exec format error\n`;
   expect((await fromFiles('log', log)).text).toMatch(/^Inconclusive: etcd \[9f\] .* exec format error/);
 });
@@ -212,7 +212,7 @@ it.each([
   ['/registry/secrets/web/hunter2', '/registry/secrets/…'],
   ['/sessions/hunter2/user', '/sessions/…'],
   ['hunter2', '…'],
-])('quotes a slow request for %s as one for %s', async (key, shown) => {
+])('shows the key %s of a slow request as %s', async (key, shown) => {
   const slow = zap(1, 'apply request took too long', { level: 'warn', took: '2s', request: `key:"${key}" limit:1` });
   const diagnosis = await fromFiles('log', slow);
   expect(diagnosis.log!.slowRequests.longest).toBe(`key:"${shown}" limit:1`);

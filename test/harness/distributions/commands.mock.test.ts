@@ -30,7 +30,7 @@ vi.mock('../../../src/harness/host/tree.ts', async (original) => {
 const PATIENT = { env: { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' } };
 const LOAD = ['run', 'event-flood', '--duration', '1s', '--rate-scale', '0.05'];
 
-describeWithNewEtcd('an etcd in the shape of', () => {
+describeWithNewEtcd('a real etcd configured like each distribution', () => {
   let folder: string;
   const members = new Map<string, StandIn>();
   const of = (name: string): StandIn => members.get(name)!;
@@ -93,7 +93,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
   });
 
   describe.each(SHAPES)('$name', ({ name, prefix, data, wal, restore, grow }) => {
-    it('gets load only with --allow-kubernetes, and its metrics and settings are found', async () => {
+    it('requires --allow-kubernetes to run a workload, and discovers metrics and settings', async () => {
       const { stderr, exitCode } = await fromAfar(name, ...LOAD);
       expect(stderr).toContain(`holds 3 Kubernetes keys under ${prefix}`);
       expect(exitCode).toBe(2);
@@ -111,7 +111,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
       expect(text).toContain('All members require a client certificate');
     });
 
-    it('is spared a heavy probe', async () => {
+    it('refuses a heavy probe on the disk of the running member', async () => {
       const { stderr, exitCode } = await onNode(
         name,
         'probe',
@@ -123,7 +123,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
       expect(exitCode).not.toBe(0);
     });
 
-    it('has a backup whose objects are found', async () => {
+    it('finds the Kubernetes objects in a backup', async () => {
       const backup = `${of(name).root}/backup.db`;
       expect(output(await onNode(name, 'plan', '--snapshot', backup, '--json'))).toContain('"pods"');
       expect(output(await onNode(name, 'backup', 'check', backup, '--etcd', peerPath('etcd'), '--json'))).toContain(
@@ -131,7 +131,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
       );
     });
 
-    it('gets its own runbooks', async () => {
+    it('prints distribution-specific runbooks', async () => {
       const text = output(await onNode(name, 'runbook', 'restore', '--snapshot', `${of(name).root}/backup.db`));
       expect(text).toContain(restore);
       expect(text).toContain(`These steps are for ${name}.`);
@@ -143,7 +143,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
     });
   });
 
-  it('k3s, seen from another machine, is alive without metrics', async () => {
+  it('does not report a remote k3s as down when its metrics are unreachable', async () => {
     const [without, named] = await Promise.all([
       fromAfar('k3s', 'diagnose', '--for', '4s'),
       fromAfar(
@@ -165,7 +165,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
     expect(JSON.stringify(run)).not.toContain('member-down');
   });
 
-  it('plain etcd with TLS and --wal-dir takes its pasted runbooks', async () => {
+  it('prints runbooks that work as pasted on plain etcd with TLS and --wal-dir', async () => {
     const name = 'plain etcd';
     const env = { PATH: `${dirname(peerPath('etcdctl'))}:${process.env['PATH']}` };
     const paste = (text: string): Promise<unknown> => execa('bash', ['--norc', '-ec', text], { env, extendEnv: false });
@@ -180,7 +180,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
     expect(await etcdctl(name, 'get', '--prefix', '', '--print-value-only')).toBe('k8s\nk8s\nk8s');
   });
 
-  it('Talos gets no load from a user who may not look for Kubernetes data', async () => {
+  it('requires --allow-kubernetes on Talos if the user lacks permission to check for Kubernetes data', async () => {
     const commands = [
       'user add root:r',
       'user grant-role root root',

@@ -10,7 +10,7 @@ import { recordedTree } from '../../support/recorded-tree.ts';
 
 const POD = readFileSync(new URL('kubeadm-pod.txt', import.meta.url), 'utf8');
 
-it('describes a stopped member of kubeadm by its static pod', () => {
+it('reads the settings of a stopped kubeadm member from its static pod manifest', () => {
   const certificates = ['ca.crt', 'server.crt', 'server.key'].map(
     (name) => [`/etc/kubernetes/pki/etcd/${name}`, ''] as const,
   );
@@ -21,7 +21,7 @@ it('describes a stopped member of kubeadm by its static pod', () => {
   expect(found?.settings.get('election-timeout')).toBe('5000');
 });
 
-it.runIf(process.platform === 'linux')('adds only --force-new-cluster to that pod for a lost quorum', () => {
+it.runIf(process.platform === 'linux')('adds only --force-new-cluster to the static pod after quorum loss', () => {
   const members = ['a', 'b', 'c'].map((name) => ({
     name,
     id: name,
@@ -53,7 +53,7 @@ it.each([
   });
 });
 
-it('does not take the etcd of a pod for the one at the same address of the node', () => {
+it('ignores an etcd that listens on the same address in another network namespace', () => {
   const files = Object.fromEntries(
     [8, 9].flatMap(
       (pid) =>

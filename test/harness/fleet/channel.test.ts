@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { connectAgent } from '../../../src/harness/fleet/channel.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
-it('gives up a host that is silent for more than a minute, but not one that still gets the program', async () => {
+it('times out a host after 60 s without a response, except during the initial upload', async () => {
   const clock = new ManualClock();
   const stdout = new PassThrough();
   const requests: string[] = [];

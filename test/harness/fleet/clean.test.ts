@@ -8,7 +8,7 @@ import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { runCli } from '../../support/cli.ts';
 import { itOnLinux } from '../../support/linux.ts';
 
-itOnLinux('fleet clean removes its folder on SIGTERM, not before, and then ends', async () => {
+itOnLinux('fleet clean waits for SIGTERM, then removes its directory and exits', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'etcdmark-clean-'));
   const folder = join(parent, 'probe');
   mkdirSync(join(folder, '.etcdmark-probe-0123456789abcdef/load-0'), { recursive: true });
@@ -39,7 +39,7 @@ it('fleet clean never deletes the data of etcd', async () => {
 });
 
 it.each(['lib', 'lib/etcd/member', 'lib/etcd/member/wal', 'lib/etcd/member/wal/0.wal', 'link', 'link/'])(
-  'fleet clean %s keeps and names what etcdmark did not make',
+  'fleet clean %s keeps and reports files that etcdmark did not create',
   async (path) => {
     const root = mkdtempSync(join(tmpdir(), 'etcdmark-clean-'));
     mkdirSync(join(root, 'lib/etcd/member/wal'), { recursive: true });

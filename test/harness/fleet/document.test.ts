@@ -16,14 +16,14 @@ const host = (name: string, medianMs: number, verdict?: Verdict) => {
 const fleetOf = (hosts: FleetMeasurement['hosts'], limits = LIMITS, roundTrips: FleetMeasurement['roundTrips'] = []) =>
   buildFleetResult({ hosts, roundTrips, sharedStorage: undefined }, limits);
 
-describe('the verdict about a fleet', () => {
+describe('the fleet verdict', () => {
   it('is that of the worst member, which is ranked last', () => {
     const fleet = fleetOf([host('slow', 80), host('good', 0.8), host('best', 0.3)]);
     expect(fleet.verdict).toBe('fail');
     expect(fleet.hosts.map((one) => one.host)).toEqual(['best', 'good', 'slow']);
   });
 
-  it('stays open while a member is missing, but a slow disk still fails it', () => {
+  it('is inconclusive if a host is unreachable, unless another disk fails', () => {
     const missing = { host: 'gone', error: 'Connection refused' };
     expect(fleetOf([host('a', 1), missing, host('b', 2)])).toMatchObject({
       verdict: 'inconclusive',
@@ -37,12 +37,12 @@ describe('the verdict about a fleet', () => {
     expect(fleetOf([host('a', 1)], { ...LIMITS, accepted: true })).not.toHaveProperty('accepted');
   });
 
-  it('is not accepted while a host was not seen', () => {
+  it('cannot be accepted if a host is unreachable', () => {
     const hosts = [host('a', 80), { host: 'gone', error: 'Connection refused' }];
     expect(fleetOf(hosts, { ...LIMITS, accepted: true })).not.toHaveProperty('accepted');
   });
 
-  it('warns about a disk within the budget that is slower than the other limit', () => {
+  it('warns about a passing disk that exceeds the warning threshold', () => {
     const hosts = [host('a', 12, 'pass'), host('b', 1)];
     const [b, a] = fleetOf(hosts).hosts;
     expect(b).not.toHaveProperty('warning');
@@ -68,8 +68,8 @@ describe('the verdict about a fleet', () => {
   });
 });
 
-describe('the answer about a fleet', () => {
-  it('names a failed link, and has no time for a leader that reaches no majority', () => {
+describe('the fleet report', () => {
+  it('reports failed peer connections, and omits write latency for a leader that cannot reach a quorum', () => {
     const failedLinks = ['a', 'b'].map((to) => ({ from: 'c', to, error: 'refused' }));
     const hosts = ['a', 'b', 'c'].map((name) => host(name, 1));
     const fleet = buildFleetResult({ hosts, roundTrips: [], failedLinks, sharedStorage: undefined }, LIMITS);
@@ -78,7 +78,7 @@ describe('the answer about a fleet', () => {
     expect(fleetOf(hosts)).not.toHaveProperty('failedLinks');
   });
 
-  it('that was stopped early says so', () => {
+  it('notes that a probe stopped early', () => {
     const text = renderText(fleetOf([{ host: 'a', probe: buildProbe({ changes: { partial: true } }) }]));
     expect(text).toMatch(/Tested for .* · stopped early/);
   });
@@ -89,7 +89,7 @@ describe('the answer about a fleet', () => {
   };
   const textOf = (...hosts: MeasuredHost[]): string => renderText(fleetOf(hosts)).replace(/\s+/g, ' ');
 
-  it('names the load of each host if they differ, and a running etcd', () => {
+  it('shows the write rate per host if the rates differ, and notes a running etcd', () => {
     const liveEtcd = { evidence: 'etcd runs', pid: 9, pacedToPerS: 30 };
     const text = textOf(probed('node1', 30, { liveEtcd }), probed('node2', 273));
     expect(text).toMatch(/node1: Tested for [^:]* 30 writes\/s/);
@@ -100,7 +100,7 @@ describe('the answer about a fleet', () => {
     expect(text.match(/Tested for/g)).toHaveLength(2);
   });
 
-  it('names a common load once, although one probe took longer', () => {
+  it('shows a shared write rate once, even if one probe took longer', () => {
     expect(textOf(probed('node1', 273), probed('node2', 273, { durationS: 90 })).match(/Tested for/g)).toHaveLength(1);
   });
 });
@@ -113,7 +113,7 @@ describe('the notes of a fleet report', () => {
       ' ',
     );
 
-  it('name the hosts that the write latency counts as down', () => {
+  it('name the hosts that the write latency estimate treats as down', () => {
     expect(textOf({ hosts: [...hosts, { host: 'c', error: 'refused' }] })).toContain('with c down');
     expect(textOf({})).not.toContain(' down');
   });

@@ -49,7 +49,7 @@ it.each([
   [['--image=etcdmark'], 'etcdmark', /ErrImagePull/],
   [[], '', /etcdmark image is not present.*docker push.*--image/],
   [['--image=other'], '', /failed to run etcdmark.*--image/],
-])('with %j pulls %j, says what to do, and leaves nothing', async (flags, pulled, message) => {
+])('with %j, pulls %j, explains the image error, and cleans up', async (flags, pulled, message) => {
   const kubectl = save('kubectl', KUBECTL);
   const pulls = save('kubectl.pulled', '');
   const data = join(dirname(kubectl), 'etcd');
@@ -64,7 +64,7 @@ it.each([
   expect(exitCode).toBe(1);
 });
 
-it.each(['probe', 'watch'])('deploy/%s.yaml pulls nothing, and makes no folder before its image has run', (name) => {
+it.each(['probe', 'watch'])('deploy/%s.yaml never pulls, and creates no directory before the image check', (name) => {
   const text = readFileSync(`deploy/${name}.yaml`, 'utf8');
   expect(text).not.toContain('DirectoryOrCreate');
   expect(text).toContain('- name: image-check');

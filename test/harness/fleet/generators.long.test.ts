@@ -21,7 +21,7 @@ function startAgent(host: string): Agent & { crash(): void } {
 }
 
 describeWithPeers(['etcd'], 'load generators on other hosts', () => {
-  it('send the same requests and write the same keys as one on this machine', async () => {
+  it('send the same requests and write the same keys as a single local generator', async () => {
     const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock });
     const control = connectControl(target.connection);
     const agents = ['a', 'b'].map(startAgent);
@@ -55,7 +55,7 @@ describeWithPeers(['etcd'], 'load generators on other hosts', () => {
     }
   });
 
-  it('keep the requests of the other hosts if one host dies', async () => {
+  it('keep the results of the other hosts if one host dies', async () => {
     const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock });
     const agents = ['a', 'b'].map(startAgent);
     try {
@@ -87,7 +87,7 @@ describeWithPeers(['etcd'], 'load generators on other hosts', () => {
   });
 });
 
-describe('the clocks of the hosts', () => {
+describe('clock synchronization between hosts', () => {
   const clockAgent = (host: string, aheadMs: number, roundTripMs: number) => {
     const now = { ms: 0 };
     const call = () => {
@@ -99,7 +99,7 @@ describe('the clocks of the hosts', () => {
     return { agent: { host, call } as unknown as Agent, clock: { ...clock, nowMs: () => now.ms } };
   };
 
-  it('are compared, and a host that answers too slowly is refused', async () => {
+  it('estimates the start skew, and rejects a host whose RTT is too high', async () => {
     const near = clockAgent('near', 5_000, 4);
     expect((await placeGenerators([near.agent], 1, near.clock)).startSkewMs).toBe(2);
     const far = clockAgent('far', 0, 50);

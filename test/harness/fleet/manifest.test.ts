@@ -17,11 +17,11 @@ describe('a node', () => {
     ['v1.31.4+rke2r1', {}, 'rke2'],
     ['v1.31.4', { 'node.openshift.io/os_id': 'rhcos' }, 'openshift'],
     ['v1.31.4', {}, undefined],
-  ])('of %s with the labels %j belongs to %s', (kubeletVersion, labels, expected) => {
+  ])('with kubelet %s and labels %j is detected as distribution %s', (kubeletVersion, labels, expected) => {
     expect(nodeDistribution(node({ metadata: { labels }, status: { nodeInfo: { kubeletVersion } } }))).toBe(expected);
   });
 
-  it('can be used with the taint of control planes, and with taints that the user tolerates', () => {
+  it('is schedulable with the control-plane taint and with taints in --tolerate', () => {
     const taints = [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }];
     expect(unschedulableReason(node({ spec: { taints } }), [])).toBeUndefined();
     const own = { spec: { taints: [...taints, { key: 'example.com/gpu', effect: 'NoExecute' }] } };
@@ -53,12 +53,12 @@ describe('a pod', () => {
     });
   });
 
-  it('is waited for while it is created', () => {
+  it('is waiting while its container is created, and then running', () => {
     expect(podState(pod('Pending', { waiting: { reason: 'ContainerCreating' } }), 'i')).toEqual({ kind: 'waiting' });
     expect(podState(pod('Running', { running: {} }), 'i')).toEqual({ kind: 'running' });
   });
 
-  it('has failed if it ended before it was asked anything', () => {
+  it('has failed if its container terminated before the probe', () => {
     const state = podState(pod('Failed', { terminated: { exitCode: 137, reason: 'OOMKilled' } }), 'i');
     expect(state).toMatchObject({ kind: 'failed', why: expect.stringContaining('OOMKilled') as string });
   });
@@ -81,7 +81,7 @@ describe('the Job', () => {
   };
 
   it.each(Object.entries(jobs))(
-    '%s shows the measuring container only a new folder, and gives it no rights',
+    'mounts only a new directory in the probe container, without privileges: %s',
     (_, job) => {
       const text = JSON.stringify(job);
       expect(text).not.toContain('privileged');
@@ -107,7 +107,7 @@ describe('the Job', () => {
     },
   );
 
-  it('to apply yourself runs its pods together, so that each gets another node, and they take turns', () => {
+  it('runs standalone pods in parallel on separate nodes, probing one at a time', () => {
     expect(jobs['to apply yourself']).toMatchObject({ spec: { completions: 3, parallelism: 3 } });
     expect(JSON.stringify(jobs['to apply yourself'])).toContain(
       '"--turn=$(JOB_COMPLETION_INDEX)","--label=node=$(NODE_NAME)"',
@@ -118,7 +118,7 @@ describe('the Job', () => {
     ['k3s', ['node-role.kubernetes.io/etcd', '/var/lib/rancher/k3s/server/db/etcd/etcdmark-probe']],
     ['rke2', ['node-role.kubernetes.io/etcd', '/var/lib/rancher/rke2/server/db/etcd/etcdmark-probe']],
     ['openshift', ['node-role.kubernetes.io/master', 'type: spc_t', 'add-scc-to-user privileged']],
-  ])('for %s is printed as deploy/ adapts it', async (distribution, parts) => {
+  ])('matches the %s kustomization in deploy/', async (distribution, parts) => {
     const { stdout } = await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', '--distribution', distribution]);
     expect(/matchExpressions:\s+- key: (\S+)/.exec(stdout)?.[1]).toBe(parts[0]);
     for (const part of parts) {
@@ -127,13 +127,13 @@ describe('the Job', () => {
     }
   });
 
-  it('for a node of Talos has paths without a type', () => {
+  it('omits the hostPath type on Talos', () => {
     const distribution = nodeDistribution(node({ status: { nodeInfo: { osImage: 'Talos (v1.13.0)' } } }));
     const job = standaloneJob({ image: 'etcdmark', path: undefined, distribution, tolerated: [] });
     expect(JSON.stringify(job).match(/"hostPath":\{"path":"[^"]*"\}/g)).toHaveLength(2);
   });
 
-  it('to apply yourself has the budget, the time and the nodes that were given', async () => {
+  it('includes the given budget, duration, node selector and tolerations with --print-yaml', async () => {
     const flags = ['--budget=degraded', '--duration=1h', '--node-selector=disk=x', '--tolerate=on'];
     const { stdout } = await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', ...flags]);
     expect(stdout).toMatch(/- --budget=degraded\s+- --duration=3600s/);
@@ -143,7 +143,7 @@ describe('the Job', () => {
     expect(Number(/activeDeadlineSeconds: (\d+)/.exec(stdout)![1])).toBeGreaterThan(3 * 3_600);
   });
 
-  it('in deploy/ is the one that --print-yaml prints', async () => {
+  it('keeps deploy/probe.yaml identical to the --print-yaml output', async () => {
     const { stdout } = await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', '--namespace', 'etcdmark']);
     expect(readFileSync('deploy/probe.yaml', 'utf8')).toBe(stdout);
   });

@@ -32,7 +32,7 @@ describe('probeFleet', () => {
     expect(await errorsOf(hosts(false))).toEqual([undefined, 'No route to host', undefined]);
   });
 
-  it('names the directories that a lost host may keep, but not those of a host that only refuses the probe', async () => {
+  it('reports possible leftover directories on a lost host, but not after an ordinary probe error', async () => {
     const lost = { ...hosts(false)[1]!, directory: '/tmp/agent' };
     const call = (name: string) => (name === 'probe' ? Promise.reject(new Error('full')) : Promise.resolve({}));
     expect(await errorsOf([lost, { ...lost, call } as Agent])).toEqual([
@@ -41,7 +41,7 @@ describe('probeFleet', () => {
     ]);
   });
 
-  it('keeps a link that fails', async () => {
+  it('records a failed connection between hosts', async () => {
     const agents = hosts(false)
       .slice(0, 2)
       .map((agent, i): Agent => {
@@ -56,7 +56,7 @@ describe('probeFleet', () => {
     });
   });
 
-  it('passes on partial probes, stops the running one at an interruption, and names the hosts that are left', async () => {
+  it('stops the running probe on interrupt, keeps its partial result, and lists the unprobed hosts', async () => {
     const soFar = buildProbe({ changes: { partial: true } });
     const interruption = new AbortController();
     let finish: (probe: unknown) => void;
@@ -84,7 +84,7 @@ describe('probeFleet', () => {
     ]);
   });
 
-  it('leaves the rest of a running cluster alone if a member is lost half way', async () => {
+  it('stops probing a live cluster if a member becomes unreachable', async () => {
     expect(await errorsOf(hosts(true))).toEqual([
       undefined,
       'No route to host',

@@ -35,7 +35,7 @@ describe('shared storage', () => {
     }
   });
 
-  it('is not claimed if only one of two hosts slows the other down', () => {
+  it('is not reported if the slowdown is in one direction only', () => {
     const oneWay = rounds([], 1, 0, 1).map(({ quietMs, busyMs }) => ({
       quietMs,
       busyMs: { ...busyMs, a: { ...busyMs['a'], b: 20 } },
@@ -43,7 +43,7 @@ describe('shared storage', () => {
     expect(sharedStorage(HOSTS, oneWay)).toEqual([]);
   });
 
-  it('is not claimed for differences that a processor can cause', () => {
+  it('is not reported for slowdowns small enough to be CPU noise', () => {
     const tiny = rounds(['ab'], 2, 0, 1).map(({ quietMs, busyMs }) => ({
       quietMs: Object.fromEntries(Object.entries(quietMs).map(([host, ms]) => [host, ms / 40])),
       busyMs: Object.fromEntries(
@@ -56,12 +56,12 @@ describe('shared storage', () => {
     expect(sharedStorage(HOSTS, tiny)).toEqual([]);
   });
 
-  it('is not claimed without figures', () => {
+  it('is not reported without measurements', () => {
     expect(sharedStorage(HOSTS, [])).toEqual([]);
   });
 });
 
-it('has no answer if the search was interrupted', async () => {
+it('returns undefined if the shared storage check is interrupted', async () => {
   const environment = { clock: realClock(), signal: AbortSignal.abort(), progress: noProgress };
   expect(await findSharedStorage([], undefined, environment)).toBeUndefined();
 });

@@ -68,7 +68,7 @@ describe.skipIf(!hasSshd)('over ssh', () => {
     await expect.poll(() => [...agents(), ...readdirSync(programs), ...readdirSync(data)]).toEqual([]);
   };
 
-  it('tests the burst and the room of the plan for --nodes, and passes on --strict-commits', async () => {
+  it('probes with the burst rate and volume size planned for --nodes, and forwards --strict-commits', async () => {
     const { stdout, stderr } = await outputOf(
       fleet('--hosts=node-1', '--nodes=40', '--strict-commits', '--duration=1s', '--json'),
     );
@@ -119,7 +119,7 @@ describe.skipIf(!hasSshd)('over ssh', () => {
     await nothingIsLeft();
   });
 
-  it('sends load from several hosts, and leaves nothing there, also after a SIGKILL', async () => {
+  it('generates load from several hosts, and cleans up on them even after SIGKILL', async () => {
     const target = await startTarget({ kind: 'bundled', members: 1 }, { clock: realClock() });
     const output = join(hosts.folder, 'runs');
     const run = (durationS: number): ChildProcess =>

@@ -30,13 +30,13 @@ const EXTERNAL = event(
   'Normal',
 );
 
-describe('the Job of a class', () => {
+describe('the Job for a StorageClass', () => {
   const textOf = (isOpenShift: boolean, args: string[] = []): string =>
     JSON.stringify(
       classJob({ ...CLAIMS, name: 'a', storageClass: 'b', args, stdin: true, deadlineS: 1, keptS: 1, isOpenShift }),
     );
 
-  it('fits the restricted policy, stays off control planes, and owns its claim', () => {
+  it('meets the restricted Pod Security Standard, has no tolerations, and uses an ephemeral PVC', () => {
     const text = textOf(false);
     expect(text).not.toMatch(/hostPath|hostNetwork|tolerations|"add"/);
     for (const part of [
@@ -51,7 +51,7 @@ describe('the Job of a class', () => {
       expect(text).toContain(part);
   });
 
-  it('leaves user and group to OpenShift', () => {
+  it('lets OpenShift assign the user and group IDs', () => {
     expect(textOf(true)).not.toMatch(/runAsUser|runAsGroup|fsGroup/);
   });
 
@@ -59,11 +59,11 @@ describe('the Job of a class', () => {
     expect(textOf(false, ['a=$(HOME)'])).toContain('a=$$(HOME)');
   });
 
-  it('claims exactly the size', () => {
+  it('formats the PVC size as an exact Kubernetes quantity', () => {
     expect([8 * GIB, 20e9, 1.5 * GIB, 1e9 + 1].map(formatQuantity)).toEqual(['8Gi', '20G', '1536Mi', '1000000001']);
   });
 
-  it('takes a selector as kubectl does', () => {
+  it('parses a node selector as kubectl does', () => {
     expect(parseNodeSelector('a=1, b!=2,c,!d,e in (3, 4)')).toEqual([
       { key: 'a', operator: 'In', values: ['1'] },
       { key: 'b', operator: 'NotIn', values: ['2'] },
@@ -74,13 +74,13 @@ describe('the Job of a class', () => {
   });
 });
 
-describe('the command', () => {
+describe('fleet probe --print-yaml', () => {
   it.each([
     [[], '8Gi'],
     [['--nodes=40'], '8Gi'],
     [['--database-size=2GB'], '10Gi'],
     [['--nodes=300', '--database-size=4GB'], '19Gi'],
-  ])('with %j claims %s, which has the room that the probe asks for', async (flags, size) => {
+  ])('with %j, requests a %s PVC that meets the space requirement of the probe', async (flags, size) => {
     expect((await runCli([...PRINT, '--storage-class=a', ...flags])).stdout).toContain(`storage: ${size}\n`);
   });
 
@@ -137,7 +137,7 @@ describe('the command', () => {
   });
 });
 
-describe('a claim that stays Pending', () => {
+describe('a PVC that stays Pending', () => {
   const quota = event(
     'FailedBinding',
     'ephemeral volume disk: persistentvolumeclaims "c" is forbidden: exceeded quota: q',
@@ -164,17 +164,17 @@ describe('a claim that stays Pending', () => {
     ['provisioner ebs.csi.aws.com', false, { claimEvents: [EXTERNAL] }],
     ['failed (throttled)', false, { claimEvents: [EXTERNAL, event('ProvisioningFailed', 'throttled')] }],
     ['is not starting (no device)', false, { isScheduled: true, podEvents: [event('FailedMount', 'no device')] }],
-  ])('says "%s", which is final: %s', (text, isFinal, changes) => {
+  ])('reports "%s" (permanent: %s)', (text, isFinal, changes) => {
     expect(reasonOf(changes)).toEqual({ text: expect.stringContaining(text) as string, isFinal });
   });
 
-  it('is not blamed for what is over', () => {
+  it('ignores events for problems that are already resolved', () => {
     expect(reasonOf({ podEvents: [quota], claim: { spec: {} } })).toBeUndefined();
     expect(reasonOf({ claimEvents: [UNKNOWN], claim: { spec: { volumeName: 'v' } } })).toBeUndefined();
   });
 });
 
-it('a retained volume is removed with its storage only if it was made for the claim', () => {
+it('suggests deleting a retained volume only if it was dynamically provisioned', () => {
   const commandOf = (annotations: Record<string, string>): string =>
     volumeLeftover({ metadata: { name: 'v', annotations }, spec: { persistentVolumeReclaimPolicy: 'Retain' } }, [
       '--context=a b',
@@ -183,7 +183,7 @@ it('a retained volume is removed with its storage only if it was made for the cl
   expect(commandOf({ 'pv.kubernetes.io/provisioned-by': 'x' })).toContain('"Delete"');
 });
 
-describe('measuring classes', () => {
+describe('probing StorageClasses', () => {
   interface Cluster {
     readonly policy?: string;
     readonly isLimited?: boolean;
@@ -236,7 +236,7 @@ describe('measuring classes', () => {
     return { steps, fleet: buildStorageClassResult(measured, 8 * GIB, { warnAboveMs: 10, accepted: false }) };
   }
 
-  it('removes each claim before the next, goes on after a Pending one, and says which class to use', async () => {
+  it('deletes each PVC before the next, continues after a Pending PVC, and recommends a class', async () => {
     const classes = ['nope', 'slow', 'csi', 'fast'];
     const { steps, fleet } = await measure(classes);
     expect(steps).toEqual(classes.flatMap((name) => [`create ${name}`, `delete ${name}`]));
@@ -261,7 +261,7 @@ describe('measuring classes', () => {
   });
 
   it.each(['create', 'probe'] as const)(
-    'removes the claim after Ctrl-C at %s, and names a volume that stays',
+    'deletes the PVC after Ctrl-C during %s, and reports a retained volume',
     async (interruptAt) => {
       const { steps, fleet } = await measure(['fast', 'slow'], { policy: 'Retain', interruptAt });
       expect(steps).toEqual(['create fast', 'delete fast']);
@@ -272,7 +272,7 @@ describe('measuring classes', () => {
     },
   );
 
-  it('works without rights outside the namespace, and does not take the volume for gone', async () => {
+  it('works with namespace-only permissions, and does not assume that the volume was deleted', async () => {
     const { fleet } = await measure(['fast'], { isLimited: true });
     expect(fleet.hosts).toMatchObject([{ verdict: 'pass', leftover: { command: 'kubectl get pv pv-1' } }]);
   });

@@ -22,7 +22,7 @@ afterEach(() => {
 it.each([
   [false, 'not writable: add --sudo'],
   [true, `not writable: ${RUN_AS_OWNER_HINT}`],
-])('a host that lacks rights, with sudo %s, says: %s', async (sudo, message) => {
+])('on a permission error with sudo=%s, reports: %s', async (sudo, message) => {
   vi.stubEnv('PATH', dirname(save('ssh', SSH)));
   const program = { zipped: Buffer.alloc(0), sha256: '', machine: '' };
   const agent = await startOverSsh('a', { program, sudo, clock: realClock(), signal: new AbortController().signal });

@@ -10,7 +10,7 @@ import { fsyncHistogram, watchDisk } from '../../../src/harness/fleet/watch-disk
 const NAME = 'etcdmark_disk_fsync_duration_seconds';
 
 describe('watching a disk', () => {
-  it('counts each sync in all ranges that include it', () => {
+  it('counts fsyncs in cumulative histogram buckets', () => {
     const histogram = fsyncHistogram();
     [0.5, 1, 3, 20_000].forEach(histogram.add);
     const { bounds, count, sumS } = extractBuckets(parseMetrics(histogram.text()), NAME)!;

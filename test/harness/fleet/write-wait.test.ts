@@ -8,8 +8,8 @@ const near = (ms: number, digits = 1) => expect.closeTo(ms, digits) as number;
 const noRtt = (): number => 0;
 const p99 = (waits: ReturnType<typeof writeWaits>) => Object.fromEntries(waits.map((one) => [one.leader, one.p99Ms]));
 
-describe('the wait of a write', () => {
-  it('is the longer one of the leader’s sync and that of the faster follower', () => {
+describe('the estimated write latency', () => {
+  it('is the maximum of the fsync latencies of the leader and the faster follower', () => {
     const waits = writeWaits([constant('a', 1), constant('b', 5), constant('c', 100)], 3, noRtt);
     expect(waits[0]!.leader).toBe('c');
     expect(p99(waits)).toEqual({ a: near(5), b: near(5), c: near(100, 0) });
@@ -25,13 +25,13 @@ describe('the wait of a write', () => {
     });
   });
 
-  it('needs a majority of all members, also if some were not measured', () => {
+  it('requires a quorum of all members, including unmeasured members', () => {
     expect(writeWaits([constant('a', 1)], 3, noRtt)).toEqual([]);
     expect(p99(writeWaits([constant('a', 1), constant('b', 9)], 3, noRtt))['a']).toBeCloseTo(9, 1);
     expect(p99(writeWaits([constant('a', 7)], 1, noRtt))['a']).toBeCloseTo(7, 1);
   });
 
-  it('equals what a simulation of many writes gives', () => {
+  it('matches a Monte Carlo simulation', () => {
     const random = seededRandom(7);
     const draw = (median: number): number[] =>
       Array.from({ length: 20_000 }, () => median * Math.exp(2 * (random.float() + random.float() - 1)));

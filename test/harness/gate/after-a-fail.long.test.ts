@@ -26,7 +26,7 @@ const PAIRS = Array.from({ length: 20 }, (_, i) => {
 });
 const FAILED = describeDecision(decide({ pairs: PAIRS }, RULES), PAIRS.length);
 
-it('passes with the entries that it printed, until their day', () => {
+it('passes with the suggested accepted-regression entries until they expire', () => {
   const file = acceptedFile({ ...FAILED, startedAt: STARTED_AT, candidate: { target: './etcd --x="a: b" #1' } })!;
   const on = (day: string) =>
     describeDecision(
@@ -37,11 +37,11 @@ it('passes with the entries that it printed, until their day', () => {
   expect(fullThresholdText(on('2026-12-01').results[0]!)).toBe('+50% (accepted until 2027-03-31)');
 });
 
-it('says in which direction each metric is worse, and why a large change passes', () => {
+it('shows each threshold with its direction and any absolute minimum', () => {
   expect(FAILED.results.map((one) => fullThresholdText(one))).toEqual(['+2%', '-4.8%', '+25%', '+100% and over 25 ms']);
 });
 
-it('lets git bisect skip what says nothing about the regression', async () => {
+it('makes git bisect skip an inconclusive gate or a candidate that does not start', async () => {
   const broken = { metric: 'candidate', verdict: 'fail', action: 'fail', text: 'does not start', pairs: 0 } as const;
   const gates = [
     { verdict: 'pass', results: [] },
@@ -64,7 +64,7 @@ it.each([
   [[...UNBUILT, '--bisect', '--typo'], {}, 128],
   [[...UNBUILT, '--typo'], { ETCDMARK_BISECT: '1' }, 128],
   [[...NO_BASELINE, '--bisect'], {}, 128],
-])('tells git bisect about the error of %j with %j: %i', async (words, env, code) => {
+])('on an error with arguments %j and environment %j, exits with %i', async (words, env, code) => {
   expect((await runCli(['gate', '--live-etcd-at-risk', ...words], { env })).exitCode).toBe(code);
 });
 
@@ -75,11 +75,11 @@ it.each([
   ['empty', gzipSync(''), 'blocked', 'has no "blocked"'],
   ['of another kind', PROFILE, 'cpu', 'has no "cpu"'],
   ['cut off', gzipSync(gunzipSync(PROFILE).subarray(0, 20)), 'blocked', '/debug/pprof'],
-])('refuses a profile that is %s', (_, file, measured, reason) => {
+])('rejects a pprof profile that is %s', (_, file, measured, reason) => {
   expect(() => decodeStacks(file, measured)).toThrow(reason);
 });
 
-it('stores its profiles, and keeps its result if it cannot', async () => {
+it('stores the pprof profiles, and keeps the explanation if they cannot be written', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-profiles-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const stacks = [{ functions: ['main.run', 'time.Sleep'], cost: 5e9, samples: 5e9 }];

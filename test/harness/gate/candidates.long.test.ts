@@ -34,7 +34,7 @@ function changedServer(name: string, code: string): string {
   return script(name, `exec "${process.execPath}" "${program}" serve "$@"`);
 }
 
-describe('a gate whose candidate', () => {
+describe('a gate with a broken candidate', () => {
   it.each([
     [
       'does not start',
@@ -66,7 +66,7 @@ describe('a gate whose candidate', () => {
         ),
       /failed the consistency check: /,
     ],
-  ])('%s fails, and says why', async (_, candidate, reason) => {
+  ])('fails with a reason if the candidate %s', async (_, candidate, reason) => {
     const argv = ['gate', '--baseline', 'bundled', '--candidate', candidate(), '--time-budget', '1s', '--json'];
     const { exitCode, stdout } = await runCli([...argv, ...WRITES]);
     const { verdict, results } = JSON.parse(stdout) as { verdict: string; results: { metric: string; text: string }[] };
@@ -74,7 +74,7 @@ describe('a gate whose candidate', () => {
     expect([verdict, exitCode]).toEqual(['fail', 99]);
   });
 
-  it('starts only at the third attempt does not fail, because a busy machine can be the reason', async () => {
+  it('retries a candidate that starts only on the third attempt, instead of failing it', async () => {
     const counter = join(folder, 'starts');
     const serve = `exec "${process.execPath}" "${join(DIST, 'main.js')}" serve "$@"`;
     // etcdmark first asks for the version.

@@ -225,7 +225,7 @@ describe('the GitHub action', () => {
     expect(result.summary).toContain(`${PROFILE_FLAGS}\n`);
   });
 
-  it.each(['true', 'false'])('passes live-etcd-at-risk: %s on', async (value) => {
+  it.each(['true', 'false'])('forwards live-etcd-at-risk: %s to the gate', async (value) => {
     const { summary } = await runAction(etcdmarkThatExits(0), { ...inputs, 'live-etcd-at-risk': value });
     expect(String(summary.includes('--live-etcd-at-risk'))).toBe(value);
   });
@@ -353,7 +353,7 @@ describe('the pull request comment', () => {
   });
 
   it.each(['default', 'personal'] as const)(
-    'is found on a later page, and not mistaken for a copy (%s token)',
+    'is found on a later page, ignoring copies by other users (%s token)',
     async (kind) => {
       const github = await startMockGitHub();
       const inputs = { comment: 'always', token: TOKENS[kind] };
@@ -458,7 +458,7 @@ describe('the GitLab component', () => {
     return { PATH: process.env['PATH'], ...Object.fromEntries(variables) };
   }
 
-  it('prefixes its variables, which those of a project would override', () => {
+  it('prefixes its variables with GATE_ to avoid collisions with project variables', () => {
     expect(Object.keys(job.variables).filter((name) => !name.startsWith('GATE_'))).toEqual([]);
   });
 

@@ -34,7 +34,7 @@ function gate(program: string, [baseline, ...candidates]: string[], ...more: str
 it.each([
   [manifest({ ...BASE, 'initial-cluster-token': 's3cret2' }), 0, 'Not tested: initial-cluster-token'],
   [`${manifest(BASE)}    resources: { limits: { cpu: 500m } }`, 3, 'resources.limits.cpu unset → 500m'],
-])('measures nothing if the sides are identical (%#)', async (candidate, expected, text) => {
+])('skips measuring if the configs differ only in untestable settings (%#)', async (candidate, expected, text) => {
   const outputs = ['report', 'markdown', 'junit', 'history'].map((flag) => [
     `--${flag}`,
     join(folder, flag + expected),
@@ -60,13 +60,13 @@ it('asks for a version if the file has no image tag', async () => {
 describeWithPeers(['etcd'], 'a real etcd', () => {
   const etcd = findPeer('etcd')!;
 
-  it.each(['manifest', 'yaml'] as const)('fails with backend-batch-limit 5 in its %s', async (name) => {
+  it.each(['manifest', 'yaml'] as const)('fails the gate for backend-batch-limit=5 in a %s config', async (name) => {
     const texts = [BASE, { ...BASE, 'backend-batch-limit': '5' }].map(CONFIG_FORMATS[name]);
     const { exitCode, stdout } = await gate(etcd, texts, '--time-budget=100s');
     expect([exitCode, stdout]).toEqual([99, expect.stringContaining('backend-batch-limit unset → 5')]);
   });
 
-  it('passes a harmless change, with the versions of the image tags', async () => {
+  it('passes a harmless config change, taking the etcd versions from the image tags', async () => {
     for (const version of ['3.6.16', '3.6.17']) {
       mkdirSync(join(folder, 'etcdmark/etcd', version), { recursive: true });
       symlinkSync(resolve(etcd), join(folder, 'etcdmark/etcd', version, 'etcd'));

@@ -103,18 +103,18 @@ describe('several candidates', () => {
     expect(best).toEqual({ writeP50Ms: 1, maxRatePerS: 0 });
   });
 
-  it('get the worst exit code, and no winner between equals', async () => {
+  it('exit with the worst code, and name no winner in a tie', async () => {
     const { exitCode, verdicts, best } = await compare([undefined, 'maxRatePerS', undefined]);
     expect([exitCode, verdicts, best]).toEqual([99, ['pass', 'fail', 'pass'], {}]);
   });
 
-  it('keep their finished gates after an interrupt, and do not pass', async () => {
+  it('keep the finished results after an interrupt, and do not pass', async () => {
     const result = await compare([undefined, undefined], (index, stop) => index === 1 && stop.abort());
     expect(result).toMatchObject({ exitCode: 130, verdict: 'inconclusive', verdicts: ['pass'], notMeasured: [side] });
     expect(result.text).toContain('(2) was not measured');
   });
 
-  it('keep their finished gates after an error in a later one', async () => {
+  it('keep the finished results after an error in a later candidate', async () => {
     const result = await compare([undefined, undefined], (index) => {
       if (index === 1) throw new DataDirectoryError('the volume is full');
     });
@@ -124,7 +124,7 @@ describe('several candidates', () => {
   it.each([
     ['--candidate=./missing-etcd', 1],
     [`--candidate=${side} typo`, 2],
-  ])('are not measured if the last one is %s', async (last, expected) => {
+  ])('are all validated before any is measured: %s', async (last, expected) => {
     const connect = vi.spyOn(SliceTarget, 'connect').mockClear();
     const { exitCode } = await runCli([...args, `--candidate=${side}`, last]);
     expect([exitCode, connect.mock.calls.length]).toEqual([expected, 0]);

@@ -49,7 +49,7 @@ describe.each([
 ])('gates on the $name machine', ({ machine, column, minPassShare }) => {
   const simulate = simulator(machine, column);
 
-  it('fail at most 1% of equal candidates, and pass most', async () => {
+  it('fail at most 1% of unchanged candidates, and pass at least nine in ten', async () => {
     const { pass, fail } = await simulate('Equal', 100, always('cpuMsPerWrite', 1));
     expect(fail).toBeLessThanOrEqual(0.01);
     expect(pass).toBeGreaterThanOrEqual(minPassShare);
@@ -68,7 +68,7 @@ describe.each([
     expect((await simulate(title, 20, candidate)).pass).toBeLessThanOrEqual(0.05);
   });
 
-  it('never pass after two slow starts, and report a single one', async () => {
+  it('never pass a candidate that is slow in two pairs, and report a single slow pair', async () => {
     const { decisions, fail } = await simulate('Reads 10× slower in one start of five', 15, SLOW_STARTS);
     expect(fail).toBeGreaterThan(0);
     for (const { pairs, results } of decisions.filter(({ verdict }) => verdict === 'pass')) {
@@ -104,7 +104,7 @@ describe.each([
     ['Rounds: large writes at their threshold', 400, always(LARGE, 1.5), defaultRules([LARGE]), 1, 0.17],
     ['Rounds: large writes at their margin', 100, always(LARGE, 2), defaultRules([LARGE]), 0.05, 1],
     ['Rounds: large writes at threshold = margin', 800, always(LARGE, 1.5), oneLimit(LARGE, 0.5), 0.17, 0.17],
-  ])('%s', async (title, gates, candidate, rules, maxPassShare, maxFailShare) => {
+  ])('stay within their error rates: %s', async (title, gates, candidate, rules, maxPassShare, maxFailShare) => {
     const { pass, fail } = await simulate(title, gates, candidate, rules);
     expect(pass).toBeLessThanOrEqual(maxPassShare);
     expect(fail).toBeLessThanOrEqual(maxFailShare);

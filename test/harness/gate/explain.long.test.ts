@@ -31,10 +31,10 @@ function explained(metric: string, profile: string, sides: readonly string[], mo
   return explainPairs(metric, plan.scenarios[0]!, meter, options).finally(() => meter.close());
 }
 
-describeWithPeers(['etcd'], 'the explanation', () => {
+describeWithPeers(['etcd'], 'profiling a regression', () => {
   const etcd = peerPath('etcd');
 
-  it('names the commit of the database if the candidate commits each write', async () => {
+  it('ranks a backend function first if the candidate commits after every write', async () => {
     const { explanation } = await explained('commitsPerS', 'gate/one-writer', [
       etcd,
       `${etcd} --backend-batch-limit=1`,
@@ -44,7 +44,7 @@ describeWithPeers(['etcd'], 'the explanation', () => {
     });
   });
 
-  it('reads the heap beside lagging watches, of sides with TLS and both kinds of tokens', async () => {
+  it('collects heap profiles during lagging watches, with TLS and with simple and JWT auth', async () => {
     const sides = [`${etcd} auth=simple`, `${etcd} tls auth=jwt`];
     const { explanation, files } = await explained('peakMemoryBytes', 'gate/lagging-watches', sides);
     expect(explanation.skipped).toBeUndefined();
@@ -52,7 +52,7 @@ describeWithPeers(['etcd'], 'the explanation', () => {
     expect(decodeStacks(files!.candidate, 'inuse_space').length).toBeGreaterThan(0);
   });
 
-  it('says why there is none', async () => {
+  it('gives the reason when profiling is skipped', async () => {
     const running = await startTarget({ kind: 'etcd', binary: etcd, members: 1 }, { clock: realClock() });
     onTestFinished(() => running.stop());
     const reason = async (side: string, more?: object) =>
@@ -63,7 +63,7 @@ describeWithPeers(['etcd'], 'the explanation', () => {
     expect(await reason(running.endpoints[0]!, { isAsked: true })).toContain('start it with --enable-pprof');
   });
 
-  it('meets sides that refuse a client without a login, also after they were cleared', async () => {
+  it('keeps authentication enabled on a member after its data is cleared', async () => {
     const target = await startTarget(parseSide(`${etcd} auth=jwt`, '--baseline', {}), { clock: realClock() });
     onTestFinished(() => target.stop());
     await target.data!.clear();

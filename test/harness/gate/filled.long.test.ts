@@ -26,8 +26,8 @@ async function gate(side: string, ...more: string[]): Promise<GateDocument> {
   return JSON.parse(stdout) as GateDocument;
 }
 
-describeWithPeers(['etcd'], 'a filled database', () => {
-  it('gives the default gate all its subjects, and leaves no copy behind', async () => {
+describeWithPeers(['etcd'], 'a prefilled database', () => {
+  it('lets the default gate cover reads, writes, watches, compaction and memory, and is then removed', async () => {
     const folder = newFolder();
     const { results, notes } = await gate(`${peerPath('etcd')} data-root=${folder}`);
     const wanted = ['listP50Ms', 'keysOnlyP50Ms', 'countP50Ms', 'watchP50Ms', 'leaseRenewalP50Ms', 'compactionP99Ms'];
@@ -56,7 +56,7 @@ describeWithPeers(['etcd'], 'a filled database', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('of a running cluster is not compacted without permission, and keeps only its own keys', async () => {
+  it('is not compacted on a running cluster without --allow-compaction, and only existing keys remain', async () => {
     const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock: realClock() });
     const control = connectControl(target.connection);
     onTestFinished(() => target.stop().finally(() => control.close()));
@@ -76,7 +76,7 @@ describeWithPeers(['etcd'], 'a filled database', () => {
     expect((await control.range({ key: '\0', rangeEnd: '\0', countOnly: true })).count).toBe(1);
   });
 
-  it('has its size, with free pages and with history that is still to compact', async () => {
+  it('reaches the requested size, with free pages and uncompacted history', async () => {
     const clock = realClock();
     const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock });
     const control = connectControl(target.connection);

@@ -189,7 +189,7 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
     'pass',
     /Not covered: .*the disk of m1/,
   ],
-])('command and library agree on %s', async (_, sides, verdict, text) => {
+])('gives the same verdict from the CLI and the library for %s', async (_, sides, verdict, text) => {
   simulate(...sides());
   expect((await gate(OPTIONS)).verdict).toBe(verdict);
   simulate(...sides());
@@ -198,7 +198,7 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
   expect(stdout).toMatch(text);
 });
 
-it('lets --rules upgrade warn of allocations, and confirm more than the first regression', async () => {
+it('with --rules upgrade, only warns about allocations and continues after the first regression', async () => {
   const slower: Fault = (pair) => ({ allocationsPerWrite: 200, writes: 5_000, ms: pair <= 3 ? 1.1 : 1.5 });
   simulate([], [slower]);
   const { verdict, preset, results } = await gate({ ...OPTIONS, rules: 'upgrade' });

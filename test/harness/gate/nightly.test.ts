@@ -19,7 +19,7 @@ function saved(name: string, content: string | Buffer, place = folder): string {
   return join(place, name);
 }
 
-describe('a folder of runs', () => {
+describe('a directory of nightly runs', () => {
   const nights = mkdtempSync(join(folder, 'nights-'));
   const upgraded = { target: { ...RUN.target, version: '<3.9.9>' } };
   const runs = NIGHTS.map((run, i) => (i < 14 ? run : night(i + 1, 130 + Math.sin(i), upgraded)));
@@ -30,13 +30,13 @@ describe('a folder of runs', () => {
     [2, 3],
     [13, 0],
     [14, 99],
-  ])('gives run %i the exit code %i', async (i, code) => {
+  ])('compares run %i with its history, and exits with %i', async (i, code) => {
     const { exitCode, stdout } = await runCli(['compare', '--history', nights, files[i]!]);
     expect(exitCode).toBe(code);
     expect(stdout).toMatch(/Skipped:\s+\S+cut.json/);
   });
 
-  it('is drawn over the dates, also from its JSON', async () => {
+  it('renders a trend chart by date from the history JSON', async () => {
     const { stdout: json } = await runCli(['report', nights, '--json']);
     const { stdout } = await runCli(['report', saved('history.json', json)]);
     expect(stdout.replace(/<\/?span[^>]*>/g, '')).toMatch(/CPU time per request changed by \+[23]\d.* on 2026-03-15/);
@@ -45,13 +45,13 @@ describe('a folder of runs', () => {
     expect(stdout).not.toMatch(/<3\.9|undefined|NaN/);
   });
 
-  it('says so if the newest run failed, although no trend shows it', async () => {
+  it('reports that the latest run failed, even without a change in trend', async () => {
     const failed = saved('failed.json', JSON.stringify(night(21, 100, { verdict: 'fail' })));
     const { stdout } = await runCli(['report', ...files.slice(0, 12), failed, '--format', 'text']);
     expect(stdout).toMatch(/^The latest result failed \(kubectl-apply-storm\)/);
   });
 
-  it('is shown in the same way if its runs are named one by one', async () => {
+  it('shows the same trend if the runs are passed as separate files', async () => {
     expect((await runCli(['report', ...files, '--format', 'text'])).stdout).toContain('on 2026-03-15');
   });
 });
@@ -61,7 +61,7 @@ describe('the history of a gate', () => {
     readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/gate.json'), 'utf8'),
   ) as GateDocument;
 
-  it('goes on after a line that was cut off', async () => {
+  it('skips a truncated line, and appends after it', async () => {
     const file = saved('gates.jsonl', JSON.stringify(gate).slice(0, 60));
     expect(await checkGateHistory(file)).toHaveLength(1);
     for (const day of [1, 2]) await addToGateHistory(file, { ...gate, startedAt: dateOf(day) });
@@ -74,12 +74,12 @@ describe('the history of a gate', () => {
   it.each([
     ['metrics: {}\n', /is not a history: .*, line 1/],
     [Buffer.from(`\uFEFF${JSON.stringify(gate)}\n`, 'utf16le'), /is UTF-16/],
-  ])('is refused before anything starts if a new line would damage it: %#', async (content, message) => {
+  ])('is rejected up front if appending would corrupt the file (%#)', async (content, message) => {
     const argv = ['gate', '--baseline', './missing', '--candidate', './missing', '--history', saved('other', content)];
     expect(await runCli(argv)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) as string });
   });
 
-  it('has a page that draws each change', async () => {
+  it('charts the change of each metric in the HTML report', async () => {
     const figures = { baseline: 1, candidate: 1.3, ratio: 1.3, interval: [1.2, 1.4], couldHaveSeen: 0.1 } as const;
     const result = {
       metric: 'cpuMsPerWrite',
@@ -93,8 +93,8 @@ describe('the history of a gate', () => {
   });
 });
 
-describe('a running cluster as a side', () => {
-  it.each(['user=al:hunter2', '--user=al:hunter2', 'user=al password-env=OWN'])('takes %s', (words) => {
+describe('a running cluster as baseline or candidate', () => {
+  it.each(['user=al:hunter2', '--user=al:hunter2', 'user=al password-env=OWN'])('accepts and redacts %s', (words) => {
     const text = `127.0.0.1:1 insecure-skip-tls-verify ${words}`;
     expect(parseSide(text, '--baseline', { OWN: 'hunter2', ETCDCTL_PASSWORD: 'other' })).toMatchObject({
       connection: { user: { name: 'al', password: 'hunter2' }, tls: { insecureSkipVerify: true } },

@@ -55,7 +55,7 @@ beforeEach(async () => {
 
 afterEach(() => rmSync(cwd, { recursive: true }));
 
-it('fails without history, and for a baseline that is unknown or does not build', async () => {
+it('fails if the previous release is not in git, or the baseline is unknown or does not build', async () => {
   save('node_modules/@typescript/native/bin/tsc', 'process.exit(2)');
   addFixtures('0000000');
   expect(await gate()).toMatch(/^1 No commit of version 1\.1\.0/);

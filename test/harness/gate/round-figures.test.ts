@@ -67,11 +67,11 @@ it.each<[string, Faults, Faults, number]>([
   ['waits that are usual on a busy machine', { p99Ms: 210 }, { p99Ms: 210, slow: { 3: 30 } }, 0],
   ['waits that are usual only for it', {}, { p99Ms: 400, slow: { 3: 30 } }, 600],
   ['its own stall beside one of the machine', { slow: { 3: 90 } }, { slow: { 3: 90, 13: 30 } }, 600],
-])('a candidate with %s', (_, baseline, candidate, msPerMin) => {
+])('computes the stall time of a candidate with %s', (_, baseline, candidate, msPerMin) => {
   expect(round(baseline, candidate).candidate['stalledMsPerMin']).toBe(msPerMin);
 });
 
-it('blames an expiry only for what comes with most of them', () => {
+it('attributes latency to lease expiry only if it coincides with most expiries', () => {
   const expiries = [6, 13, 20, 27];
   const waitMs = (slow: Record<number, number>) => round({ expiries }, { expiries, slow }).candidate['expiryWaitMs'];
   expect(round({}, { expiries }).series.candidate.expiries).toEqual(expiries);
@@ -79,13 +79,13 @@ it('blames an expiry only for what comes with most of them', () => {
   expect(round({}, {}).candidate['expiryWaitMs']).toBeUndefined();
 });
 
-it('gives the lag of a member as time, without what a slow reading can explain', () => {
+it('reports follower lag in milliseconds, minus the scrape latency', () => {
   const { baseline, candidate } = round({}, { behind: 100 });
   expect([baseline['followerLagMs'], candidate['followerLagMs']]).toEqual([0, 500]);
   expect(round({}, { behind: 100, answerMs: 450 }).candidate['followerLagMs']).toBe(50);
 });
 
-it('compares the memory of all members for each write, and only if both sides tell it', () => {
+it('reports retained heap per write across members, only if both sides provide it', () => {
   const { baseline, candidate } = round({}, { keptBytes: 1_512 });
   expect([baseline['keptBytesPerWrite'], candidate['keptBytesPerWrite']]).toEqual([3_000, 4_536]);
   expect(round({}, { keptBytes: 'unknown' }).baseline).not.toHaveProperty('keptBytesPerWrite');

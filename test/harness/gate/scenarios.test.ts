@@ -34,7 +34,7 @@ describe('the scenarios of a gate', () => {
     [{ ...naming('gate/lagging-watches'), allowFill: true }, 'stall writes'],
     [naming('gate/cluster'), 'must start its own members'],
     [naming('leader-loss'), 'cannot run the action "kill-leader"'],
-  ])('refuse wish %# on a running cluster', (wishes, message) => {
+  ])('reject an unsafe or unsupported profile on a running cluster (%#)', (wishes, message) => {
     expect(() => planGate({ ...WISHES, ...wishes }, RUNNING)).toThrow(message);
   });
 
@@ -49,7 +49,7 @@ describe('the scenarios of a gate', () => {
     ]);
   });
 
-  it('run the writers on a backup only if they are named', () => {
+  it('run the write scenarios on a restored backup only if selected with --profile', () => {
     const onEmpty = (profile: string[]): boolean | undefined =>
       planGate({ ...WISHES, profile, databaseBytes: 1, backup: {} as Backup }, STARTED).scenarios.find(
         ({ name }) => name === 'gate/one-writer',
@@ -57,7 +57,7 @@ describe('the scenarios of a gate', () => {
     expect([onEmpty([]), onEmpty(['gate/one-writer'])]).toEqual([true, undefined]);
   });
 
-  it('stream only the last source of gate/reads, and the profiles of the user', () => {
+  it('use streamed lists only for the last gate/reads scenario and for user profiles', () => {
     const { scenarios } = planGate({ ...WISHES, loads: [loadProfile('list-storm')] }, STARTED);
     expect(scenarios.filter(({ streaming }) => streaming).map(({ name, streaming }) => [name, streaming])).toEqual([
       ['list-storm', 'preferred'],
@@ -70,7 +70,7 @@ describe('the scenarios of a gate', () => {
     expect(names(planGate({ ...WISHES, ...naming('steady-state') }, STARTED))).toEqual(['steady-state', 'compaction']);
   });
 
-  it('add the load of a described cluster to the default ones', () => {
+  it('add the workload of a described cluster to the default scenarios', () => {
     const added = planGate({ ...WISHES, loads: [loadProfile('steady-state')] }, STARTED);
     expect(names(added)).toEqual(['steady-state', ...names(planGate(WISHES, STARTED))]);
   });
@@ -92,7 +92,7 @@ describe('the scenarios of a gate', () => {
     expect(warnOnly).toMatch(/^Warn-only: [^;]*watch delivery[^;]*$/);
   });
 
-  it('share one CPU for the cost of a write, if the sides are started here and the machine can pin', () => {
+  it('pin both sides to one CPU to measure write cost, if the gate starts them and pinning is available', () => {
     const launcher = ['taskset', '-c', '1'];
     const launchers = (wishes: object, sides = STARTED) =>
       planGate({ ...WISHES, ...naming('gate/many-writers'), ...wishes }, sides).scenarios.map((one) => one.launcher);
@@ -102,7 +102,7 @@ describe('the scenarios of a gate', () => {
   });
 });
 
-describe('the stage in which both sides stay up', () => {
+describe('the gate/cluster stage', () => {
   it.each([
     [[], undefined, 480, 3, 52],
     [[], 1_800, 1_800, 5, 127],
@@ -110,7 +110,7 @@ describe('the stage in which both sides stay up', () => {
     [['gate/cluster'], 720, 720, 6, 112],
     [['gate/cluster'], 1, 1, 1, 12],
     [['gate/cluster', 'gate/reads'], undefined, 480, 3, 52],
-  ])('of %j with a budget of %s s: %i s, with %i rounds of %i s', (profile, budgetS, totalS, rounds, loadS) => {
+  ])('for %j and a budget of %s s, plans %i s with %i rounds of %i s', (profile, budgetS, totalS, rounds, loadS) => {
     const { stage, ...plan } = planGate({ ...WISHES, profile, budgetS }, STARTED);
     expect([plan.budgetS, stage?.rounds, stage?.profile.phases[0]?.duration]).toEqual([totalS, rounds, 1_000 * loadS]);
   });
@@ -120,12 +120,12 @@ describe('the stage in which both sides stay up', () => {
     [{ budgetS: 300 }, STARTED, '--time-budget 8m'],
     [{}, RUNNING, 'host:port'],
     [{}, sidesOf('etcd', 'etcd --listen-metrics-urls=http://127.0.0.1:2381'), 'cannot share --listen-metrics-urls)'],
-  ])('is left out of %j, which keeps its five minutes and says why', (wishes, sides, reason) => {
+  ])('is skipped with a reason for %j, leaving a five-minute budget', (wishes, sides, reason) => {
     const plan = planGate({ ...WISHES, ...wishes }, sides);
     expect([plan.stage, plan.budgetS, plan.leftOut.at(-1)]).toEqual([undefined, 300, expect.stringContaining(reason)]);
   });
 
-  it('sends the three Kubernetes loads, and their health check once', () => {
+  it('combines the three Kubernetes workloads with a single health check', () => {
     const sources = loadProfile('gate/cluster').sources.map(({ name }) => name);
     expect(sources).toEqual(expect.arrayContaining(['apply', 'events', 'jobs']));
     expect(sources.filter((name) => name === 'health')).toHaveLength(1);
@@ -139,8 +139,8 @@ function operationsOf(profile: Profile): Operation[] {
   return all;
 }
 
-describe('a slice of a profile', () => {
-  it.each(['steady-state', 'ci-200-jobs'])('of %s sends every source to both sides, only in their turns', (name) => {
+describe('a profile condensed for the gate', () => {
+  it.each(['steady-state', 'ci-200-jobs'])('sends every source of %s to both sides in alternating slots', (name) => {
     const profile = condenseProfile(loadProfile(name));
     const [first, second] = [operationsOf(splitIntoTurns(profile, true)), operationsOf(splitIntoTurns(profile, false))];
     expect(new Set(first.map(({ source }) => source)).size).toBe(profile.sources.length);
@@ -156,12 +156,12 @@ describe('a slice of a profile', () => {
   });
 });
 
-it('members that are filled get a larger quota, unless they have their own', () => {
+it('raises the quota for a prefilled database, and rejects an explicit quota that is too small', () => {
   expect(withQuotaFor(2 ** 31, [])).toEqual([`--quota-backend-bytes=${3 * 2 ** 31}`]);
   expect(() => withQuotaFor(2 ** 31, [`--quota-backend-bytes=${2 ** 31}`])).toThrow('smaller --database-size');
 });
 
-describe('a bad file is refused with its line, before a side starts', () => {
+describe('an invalid gate input file', () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-gate-files-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const profile = 'name: mine\ndescription: x\nphases: [{ name: a, kind: hold, duration: 1s }]\n';
@@ -180,7 +180,7 @@ describe('a bad file is refused with its line, before a side starts', () => {
       `${profile}sources:\n  - { name: a, model: get, object: pod, arrivals: { kind: closed, clients: 1 } }`,
       ':6: mine: source "a" uses the unknown object',
     ],
-  ])('%s %j', async (flag, text, message) => {
+  ])('is rejected with its line number before etcd starts: %s %j', async (flag, text, message) => {
     const file = join(folder, 'file.yaml');
     writeFileSync(file, `schemaVersion: 1\n${text}\n`.replaceAll('\n', '\r\n'));
     const sides = ['--baseline', '/no/etcd', '--candidate', '/no/etcd', '--profile', 'steady-state'];

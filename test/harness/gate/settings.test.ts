@@ -9,8 +9,8 @@ import { changesBetween, parseSide } from '../../../src/harness/gate/side.ts';
 
 const side = (text: string) => parseSide(text, '--candidate', {});
 
-describe('a side of a gate', () => {
-  it('is a binary with flags and settings', () => {
+describe('a --baseline or --candidate value', () => {
+  it('parses a binary with flags and settings', () => {
     expect(side('./etcd --snapshot-count=100 members=3 data-root=/')).toEqual({
       kind: 'etcd',
       binary: './etcd',
@@ -20,7 +20,7 @@ describe('a side of a gate', () => {
     });
   });
 
-  it('takes environment variables, and hides the secret ones', () => {
+  it('parses environment variables, and redacts secrets in them', () => {
     const text = 'etcd GOMAXPROCS=2 GODEBUG=gctrace=1 API_TOKEN=abc';
     expect(side(text)).toMatchObject({ env: { GOMAXPROCS: '2', GODEBUG: 'gctrace=1', API_TOKEN: 'abc' }, flags: [] });
     expect(withoutSecrets(text)).toBe('etcd GOMAXPROCS=2 GODEBUG=gctrace=1 API_TOKEN=PASSWORD');
@@ -37,11 +37,11 @@ describe('a side of a gate', () => {
     });
   });
 
-  it('is the bundled server on a disk model', () => {
+  it('parses the bundled server with a disk model', () => {
     expect(side('bundled disk-model=gp3')).toEqual({ kind: 'bundled', members: 1, flags: [], diskModel: 'gp3' });
   });
 
-  it('is a running cluster', () => {
+  it('parses the endpoints of a running cluster', () => {
     expect(side('10.0.0.1:2379,10.0.0.2:2379')).toMatchObject({
       kind: 'endpoints',
       connection: { endpoints: { length: 2 } },
@@ -79,12 +79,12 @@ describe('the rules of a gate', () => {
     [{ smallestEffect: '3%', margin: '20%' }, 0.03, 0.2],
     [{ margin: '20%' }, 0.02, 0.2],
     [{ margin: '1%' }, 0.01, 0.01],
-  ])('turn %j into the limits %d and %d', (cpuMsPerWrite, smallestEffect, margin) => {
+  ])('turn %j into the threshold %d and the margin %d', (cpuMsPerWrite, smallestEffect, margin) => {
     const rules = parseRules({ schemaVersion: 1, metrics: { cpuMsPerWrite } }, 'gate.yaml', ['cpuMsPerWrite']);
     expect(rules).toMatchObject([{ smallestEffect, margin }]);
   });
 
-  it('change single metrics and keep the others', () => {
+  it('override individual metrics, and keep the defaults for the rest', () => {
     const metrics = { cpuMsPerWrite: { smallestEffect: '5%', action: 'warn' }, writeP99Ms: { action: 'off' } };
     const rules = parseRules({ schemaVersion: 1, metrics }, 'gate.yaml');
     expect(rules).toHaveLength(defaultRules().length - 1);
@@ -134,7 +134,7 @@ describe('accepted regressions', () => {
     return rules.find(({ metric }) => metric === 'cpuMsPerWrite')!.smallestEffect;
   };
 
-  it('raise the limit until their last day', () => {
+  it('raise the threshold through their expiry date', () => {
     expect(limitOn('2026-12-31')).toBe(0.15);
     expect(limitOn('2027-01-01')).toBe(0.02);
   });
@@ -146,7 +146,7 @@ describe('accepted regressions', () => {
     ]);
   });
 
-  it('need a reason, a commit and a day', () => {
+  it('require a valid reason, commit and expiry date', () => {
     const [entry] = accepted('2026-12-31').accepted;
     const parse = (change: object) =>
       acceptRegressions(
@@ -161,7 +161,7 @@ describe('accepted regressions', () => {
   });
 });
 
-it('asks for 10% of a time on a backup, but keeps the limits of counts and those of the rules', () => {
+it('raises default timing thresholds to 10% on a backup, but not count or custom thresholds', () => {
   const metrics = ['syncsPerWrite', 'cpuMsPerWrite', 'writeP50Ms'];
   const file = { schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: '3%' } } };
   expect(defaultRules(metrics, true).map((rule) => rule.smallestEffect)).toEqual([0.02, 0.1, 0.1]);

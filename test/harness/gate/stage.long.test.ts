@@ -25,8 +25,8 @@ async function gate(baseline: string, candidate: string): Promise<GateDocument> 
   return parseResult(stdout, 'stdout') as GateDocument;
 }
 
-describeWithPeers(['etcd'], 'a round', () => {
-  it('measures every metric on three members, and is too little for a verdict', async () => {
+describeWithPeers(['etcd'], 'a round of the gate/cluster stage', () => {
+  it('measures the cluster metrics on three members, and is inconclusive after one round', async () => {
     const result = await gate(peerPath('etcd'), peerPath('etcd'));
     const { verdict, rounds } = result;
     // On a busy machine the lease can expire after the round.
@@ -54,7 +54,7 @@ describeWithPeers(['etcd'], 'a round', () => {
     expect([exitCode, readdirSync(folder)]).toEqual([130, []]);
   });
 
-  it('calls a candidate unsafe that does not sync', async () => {
+  it('fails a candidate that skips fsync as unsafe', async () => {
     const { verdict, results } = await gate(peerPath('etcd'), `${peerPath('etcd')} --unsafe-no-fsync`);
     expect([verdict, results[0]!.text]).toEqual(['fail', expect.stringContaining('The candidate is unsafe')]);
   });

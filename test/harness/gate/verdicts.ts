@@ -25,7 +25,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
   };
   const rankOf = async (one: Case): Promise<number> => VERDICTS.indexOf(await verdictOf(one));
 
-  it('passes equal sides', () =>
+  it('passes if the baseline and the candidate are equal', () =>
     fc.assert(
       fc.asyncProperty(cases, async (one) => (await verdictOf({ ...one, faults: [] })) === 'pass'),
       runs,
@@ -35,7 +35,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
     expect(await verdictOf({ seed: 1, faults: [fault], healthyMembers: 4 })).not.toBe('pass');
   });
 
-  it('never improves with one more fault', () =>
+  it('never gives a better verdict when a fault is added', () =>
     fc.assert(
       fc.asyncProperty(cases, fc.constantFrom(...faults), async (one, fault) => {
         expect(await rankOf({ ...one, faults: [...one.faults, fault] })).toBeLessThanOrEqual(await rankOf(one));
@@ -43,7 +43,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
       runs,
     ));
 
-  it('hides no fault behind healthy members', () =>
+  it('never gives a better verdict when healthy members are added', () =>
     fc.assert(
       fc.asyncProperty(cases, async (one) => {
         expect(await rankOf({ ...one, healthyMembers: 8 })).toBeLessThanOrEqual(await rankOf(one));
@@ -51,7 +51,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
       runs,
     ));
 
-  it('does not pass without a measurement, even if that would have shown the fault', () =>
+  it('never passes if a measurement is missing', () =>
     fc.assert(
       fc.asyncProperty(cases, fc.constantFrom(...gaps), async (one, gap) => {
         expect(await verdictOf({ ...one, faults: [...one.faults, gap] })).not.toBe('pass');
@@ -63,7 +63,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
     ['pass', 0, [], /^\W*PASS.*No regressions/],
     ['fail', 99, [faults[0]!, gaps[0]!], /^\W*FAIL.*(is worse|regressed)/],
     ['inconclusive', 3, [gaps[0]!], /^\W*INCONCLUSIVE/],
-  ])('says %s in its exit code, JSON, headline and page', async (verdict, code, faults, headline) => {
+  ])('reports %s in the exit code, JSON, headline and HTML', async (verdict, code, faults, headline) => {
     const { exitCode, stdout } = await runCli([...commandFor({ seed: 1, faults, healthyMembers: 2 }), '--json']);
     const result = parseResult(stdout, 'stdout') as ResultOf<'gate' | 'comparison'>;
     expect([result.verdict, exitCode]).toEqual([verdict, code]);

@@ -49,7 +49,7 @@ describe('disk counters', () => {
 describe('other writers', () => {
   const io = (bytes: number) => `rchar: 1\nwchar: 2\nread_bytes: 3\nwrite_bytes: ${bytes}\n`;
 
-  it('are sorted by size, without the probe itself and very small writes', () => {
+  it('are sorted by bytes written, excluding the probe and very small writers', () => {
     const at = (counts: Record<number, number>) =>
       processWrites(
         tree(

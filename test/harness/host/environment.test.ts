@@ -22,7 +22,7 @@ describe('hostFacts', () => {
     expect(hostFacts(files({ ...flags('hypervisor'), ...cloud })).virtualization).toBe('Amazon EC2 m6i.large');
   });
 
-  it('name the machine, and its instance type only if the firmware tells it', () => {
+  it('include the host name, and the instance type only if DMI reports it', () => {
     const vendor = (sys_vendor: string, product_name: string) =>
       files({
         '/sys/class/dmi/id/sys_vendor': `${sys_vendor}\n`,
@@ -69,7 +69,7 @@ describe('cgroup limits', () => {
     expect(cgroupLimits(read, 8 * GIB)).toEqual({ cpuLimit: 0.5, memoryLimitBytes: GIB });
   });
 
-  it('tell how long a process was throttled, in both versions', () => {
+  it('report how long a process was throttled in cgroup v1 and v2', () => {
     const v2 = { '/proc/7/cgroup': '0::/a\n', '/sys/fs/cgroup/a/cpu.stat': 'nr_throttled 3\nthrottled_usec 1500000\n' };
     const v1 = {
       '/proc/7/cgroup': '0::/b\n3:cpu,cpuacct:/\n',
@@ -79,7 +79,7 @@ describe('cgroup limits', () => {
     expect([v2, v1, byParent, {}].map((tree) => throttledSeconds(files(tree), 7))).toEqual([1.5, 2, 1.5, undefined]);
   });
 
-  it('are null if the machine itself is the limit', () => {
+  it('are null if unset or above the host capacity', () => {
     const none = { cpuLimit: null, memoryLimitBytes: null };
     expect(cgroupLimits(files({}), GIB)).toEqual(none);
     const roomy = { '/proc/self/cgroup': '0::/\n', '/sys/fs/cgroup/memory.max': `${4 * GIB}\n` };

@@ -3,7 +3,7 @@ import { watchHost } from '../../../src/harness/host/host-watch.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 
-it('reports no more pressure than all of the time, although the kernel’s counter is read later than the clock', () => {
+it('caps PSI pressure at 1 if the kernel counter exceeds the elapsed time', () => {
   const files = { '/proc/pressure/cpu': 'some total=0\n', '/proc/pressure/io': 'some total=0\n' };
   const clock = new ManualClock();
   const second = (): number => clock.nowMs() / 1_000;

@@ -51,7 +51,7 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
   describeWithPeers(['etcd'], 'beside a running etcd', () => {
     const ELSEWHERE = 'use --data-root on another disk';
 
-    it('no command starts a load on its disk, or writes there', async () => {
+    it('refuses to run workloads on the disk of the running etcd, and writes nothing there', async () => {
       await startEtcd('exec $etcd --data-dir=$S/a/etcd');
       writeFileSync(join(sandbox.folder, 'run.json'), JSON.stringify(buildRun()));
       await expectRefusal('cd a; etcdmark assess', 'run a rate-limited test with etcdmark probe .');
@@ -70,7 +70,7 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
       expect(readdirSync(join(sandbox.folder, 'a'))).toEqual(['etcd', 'lost+found']);
     });
 
-    it('a load is allowed on another disk, at the user’s risk, or if that etcd is a target', async () => {
+    it('allows a workload on another disk, with --live-etcd-at-risk, or if that etcd is the target', async () => {
       await startEtcd('exec $etcd --data-dir=$S/a/etcd');
       await expectAllowed(`${RUN} --data-root b`);
       await expectAllowed('etcdmark assess a --data-root b');
@@ -90,7 +90,7 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
     it.each([
       ['root', ''],
       ['another user', UNPRIVILEGED],
-    ])('%s finds it in a container by its device, not by its path', async (_, prefix) => {
+    ])('as %s, finds a containerized etcd by device, not by path', async (_, prefix) => {
       await startInContainer();
       await succeeds(sandbox.run('mkdir a/new'));
       expect(await liveEtcdAt('a/new', prefix)).toMatchObject(PACED_AND_READ);
@@ -99,14 +99,14 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
       await expectAllowed(`${prefix} ${RUN} --data-root b`);
     });
 
-    it('it is found in the writable layer of a container', async () => {
+    it('finds an etcd with data in the writable layer of a container', async () => {
       const overlay = 'mount -t overlay -o lowerdir=$S/bin,upperdir=$S/a/upper,workdir=$S/a/work overlay b';
       await startEtcd(`mkdir a/upper a/work; ${overlay}; exec $etcd --data-dir=$S/b/etcd`, '--mount');
       await expectRefusal(`${RUN} --data-root a`, ELSEWHERE);
       await expectAllowed(`${RUN} --data-root b`);
     });
 
-    it('it is found inside k3s, also without permission', async () => {
+    it('finds the etcd embedded in k3s, even without privileges', async () => {
       const settings = 'printf "data-dir: $S/a/etcd\\nlisten-client-urls: http://127.0.0.1:2399\\n" > a/etcd/config';
       await startEtcd(
         `mkdir a/etcd; ${settings}; ln -s $etcd k3s-server; exec ./k3s-server --config-file=a/etcd/config`,
@@ -119,7 +119,7 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
       );
     });
 
-    describe('another program at its address gets no connection', () => {
+    describe('with another process listening on the etcd address', () => {
       beforeEach(async () => {
         const note = `require('fs').appendFileSync('connections', 'one'), socket.destroy()`;
         const listen = `require('net').createServer((socket) => (${note})).listen(port, '127.0.0.1')`;
@@ -129,7 +129,7 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
       });
       const connections = (): Promise<string> => succeeds(sandbox.run('cat connections'));
 
-      it('if it has a network of its own, or is not visible', async () => {
+      it('does not connect if etcd is in another network namespace or is not visible', async () => {
         await startInContainer('--net');
         for (const prefix of ['', UNPRIVILEGED])
           expect((await liveEtcdAt('a', prefix))?.unreadable).toBe('etcd runs in another network namespace');
@@ -138,7 +138,7 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
         expect(await connections()).toBe('');
       });
 
-      it('if its settings have changed since its start', async () => {
+      it('does not connect if the etcd config file has changed since startup', async () => {
         const settings = 'printf "data-dir: $S/a/etcd\\nlisten-client-urls: http://127.0.0.1:2399\\n" > config';
         await startEtcd(`${settings}; exec $etcd --config-file=config`);
         await succeeds(sandbox.run('sed -i s/2399/2379/ config'));
@@ -150,7 +150,7 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
     });
   });
 
-  it('the members of another etcdmark are not production', async () => {
+  it('allows a workload next to members started by another etcdmark process', async () => {
     await succeeds(sandbox.run('etcdmark cluster --members 1 --data-dir a > cluster.log 2>&1 &'));
     await expect.poll(async () => (await sandbox.run('cat cluster.log')).stdout).toContain('127.0.0.1:');
     expect(await liveEtcdAt('a')).toBeDefined();

@@ -48,7 +48,7 @@ describe('an etcd whose open files can be read', () => {
       '0:41 / / rw - overlay o upperdir=/x',
       ', possibly on this',
     ],
-  ])('with %s', (_, its, ours, where) => {
+  ])('detects whether it shares a disk with %s', (_, its, ours, where) => {
     const files = {
       '/proc/77/fdinfo/9': 'pos:\t0\nmnt_id:\t30\n',
       '/proc/77/mountinfo': `30 1 ${its}\n`,
@@ -75,7 +75,7 @@ describe('an etcd whose open files can be read', () => {
     expect(['/new', '/far'].map(pidAt)).toEqual([77, undefined]);
   });
 
-  it('comes before a member that etcdmark has started', () => {
+  it('takes precedence over a temporary member that etcdmark started', () => {
     const temporary = { '/proc/5/fd/9': `/data/etcdmark-temporary-0123456789abcdef/member-1/member/wal/${WAL}` };
     const devices = { '/data': 1, '/proc/5/fd/9': 1, '/proc/77/fd/9': 1 };
     expect(find('/data', devices, {}, temporary)).toMatchObject({ pid: 5, isTemporary: true });
@@ -97,7 +97,7 @@ describe('an etcd of another user', () => {
     expect(found?.evidence).toMatch(/possibly on this disk$/);
   });
 
-  it('is found in k3s, unless that uses another database', () => {
+  it('is found in k3s, unless k3s uses another datastore', () => {
     const k3s = unreadable('k3s server', 'k3s-server');
     expect(find('/other', devices, { ...k3s, '/proc/88/net/tcp': listenerLine(2380) })?.pid).toBe(88);
     expect(find('/other', devices, { ...k3s, '/proc/88/net/tcp': listenerLine(6443) })).toBeUndefined();
@@ -128,7 +128,7 @@ describe('without root', () => {
     ['hidepid=invisible', {}, true],
     ['hidepid=2', { '/proc/1/cmdline': 'init', '/proc/1/comm': 'init' }, undefined],
     ['hidepid=0', {}, undefined],
-  ])('cannot rule one out with %s and %o: %s', (option, visible, needsRoot) => {
+  ])('with %s and visible processes %o, needs root to rule out a running etcd: %s', (option, visible, needsRoot) => {
     const files = { '/proc/self/mountinfo': `20 1 0:5 / /proc rw - proc proc rw,${option}\n`, ...visible };
     expect(find('/data', { '/data': 1 }, files)?.needsRoot).toBe(needsRoot);
   });
@@ -137,7 +137,7 @@ describe('without root', () => {
 it.each([
   ['/data/volume.img', 88],
   ['/other/volume.img', undefined],
-])('counts a loop device with the disk under its file %s', (file, pid) => {
+])('attributes a loop device to the disk of its backing file %s', (file, pid) => {
   const mounts = [
     '8:0 / /data rw - ext4 /dev/sda rw',
     '8:16 / /other rw - ext4 /dev/sdb rw',

@@ -21,7 +21,7 @@ const urls = (files: Record<string, string>, live = process9): string[] | string
   urlsOrReason(addressesOf(files, live));
 
 describe('the addresses of a running etcd’s metrics', () => {
-  it('come from its flags, those for metrics first', () => {
+  it('come from its flags, with --listen-metrics-urls first', () => {
     const args = [
       'etcd',
       '--listen-client-urls=https://127.0.0.1:2379',
@@ -60,7 +60,7 @@ describe('the addresses of a running etcd’s metrics', () => {
     expect(urls({}, { evidence: '/var/lib/etcd/member contains a WAL' })).toBe('the etcd process is not visible');
   });
 
-  it('never lead to another machine, whatever a process claims', () => {
+  it('never include a remote host or a non-HTTP URL', () => {
     const args = ['etcd', '--listen-client-urls=https://192.0.2.7:2379,file:///etc/passwd,nonsense'];
     expect(urls({ '/proc/9/cmdline': args.join('\0') })).toMatch(/^etcd is not listening on any/);
   });
@@ -94,12 +94,12 @@ describe('the addresses of a running etcd’s metrics', () => {
       'etcd runs in another network namespace',
     ],
     ['none after its end', { '/proc/9/cmdline': '' }, 'the etcd process has exited'],
-  ])('of another user are %s', (_, changed, expected) => {
+  ])('are limited to verifiable listeners if another user runs etcd: %s', (_, changed, expected) => {
     const tree = recordedTree({ files: { ...UNREADABLE_ETCD.files, ...changed }, links: {} });
     expect(urlsOrReason(metricsAddresses(tree, process9))).toEqual(expected);
   });
 
-  it('have the certificates of the container', () => {
+  it('use the certificates inside the container in preference to those on the host', () => {
     const files = {
       '/proc/9/cmdline':
         'etcd\0--listen-client-urls=https://127.0.0.1:2379\0--cert-file=/pki/a.crt\0--key-file=/pki/a.key',

@@ -23,19 +23,19 @@ itOnLinux('reports whether a process is stopped, and how long it waited for a CP
   }
 });
 
-it('takes the mean steal time of the CPUs, and none where the kernel does not report it', () => {
+it('returns the mean steal time across CPUs, or 0 if the kernel does not report it', () => {
   const stat = ['cpu  9 9 9 9 9 9 9 400 0 0', 'cpu0 1 2 3 4 5 6 7 100 8 9', 'cpu1 1 2 3 4 5 6 7 300 8 9', 'intr 1 2'];
   expect(stealSeconds({ ...tree, text: () => stat.join('\n') })).toBe(2);
   expect(stealSeconds({ ...tree, text: () => undefined })).toBe(0);
 });
 
-it('reports no waits for a process that does not exist', () => {
+it('reports no CPU wait time for a process that does not exist', () => {
   expect(isStopped(tree, 2 ** 22 + 1)).toBe(false);
   expect(processCounters(tree, 2 ** 22 + 1, 'all threads').waitedS).toBeUndefined();
   expect(processCounters(tree, 2 ** 22 + 1, 'main thread').waitedS).toBeUndefined();
 });
 
-describe('process figures', () => {
+describe('process statistics', () => {
   itOnLinux('match the resource usage that Node reports', () => {
     const before = processFigures(tree, process.pid)!;
     const used = process.resourceUsage();

@@ -28,15 +28,15 @@ const shell = (script: string, ...args: string[]): string =>
   execFileSync('sh', ['-c', `${SHELL_FUNCTIONS}; ${script}`, 'sh', ...args], { cwd: root, encoding: 'utf8' });
 const UNSHARE = ['--pid', '--fork', '--mount-proc'];
 
-describeOnLinux('a temporary folder', () => {
-  it('of a killed process is removed when the next one is made', () => {
+describeOnLinux('a temporary directory', () => {
+  it('left by a killed process is removed when a new directory is created', () => {
     spawnSync('env', elsewhere(`own.makeTempDirectory('.'); process.kill(process.pid, 'SIGKILL')`), { cwd: root });
     expect(readdirSync(root)).toHaveLength(1);
     makeTempDirectory(root).remove();
     expect(readdirSync(root)).toEqual([]);
   });
 
-  it.runIf(spawnSync('unshare', [...UNSHARE, 'true']).status === 0)('in use is safe from another PID namespace', () => {
+  it.runIf(spawnSync('unshare', [...UNSHARE, 'true']).status === 0)('stays locked across PID namespaces', () => {
     const { directory, remove } = makeTempDirectory(root);
     utimesSync(directory, 1, 1);
     mkdirSync(join(root, tempDirectoryName('work')));
@@ -45,7 +45,7 @@ describeOnLinux('a temporary folder', () => {
     remove();
   });
 
-  it('that has no lock, or none yet, stays until it is old', () => {
+  it('is kept without a lock until it is old', () => {
     const lock: Disk['lock'] = () => {
       removeStaleDirectories(root);
       throw new Error('no flock');
@@ -59,7 +59,7 @@ describeOnLinux('a temporary folder', () => {
     remove();
   });
 
-  it('is not confused with a folder of the user, and no link is followed', () => {
+  it('is cleaned up without touching user directories or following symlinks', () => {
     const names = ['etcdmark-backup', 'etcdmark-temporary-notes', `${tempDirectoryName('work')}.saved`];
     for (const name of names) mkdirSync(join(root, name, 'data'), { recursive: true });
     symlinkSync(names[0]!, join(root, tempDirectoryName('work')));
@@ -72,7 +72,7 @@ describeOnLinux('a temporary folder', () => {
     expect(readdirSync(root, { recursive: true }).sort()).toEqual(before);
   });
 
-  it('of a shell is safe until the shell has ended', () => {
+  it('created by a shell script is kept until the script exits', () => {
     const name = tempDirectoryName('work');
     expect(shell(`make_own ${name}; "$@"; ls`, ...elsewhere(`own.removeStaleDirectories('.')`))).toBe(`${name}\n`);
     removeStaleDirectories(root);
@@ -80,7 +80,7 @@ describeOnLinux('a temporary folder', () => {
   });
 });
 
-it('keeps what the user saved beside a partial result', () => {
+it('keeps user files when it removes a partial result', () => {
   for (const name of ['run.json', 'notes']) writeFileSync(join(root, name), '');
   expect(removeIfUnused(root, 'run.json')).toEqual([join(root, 'notes')]);
 });

@@ -47,8 +47,8 @@ const EXPECTED: Readonly<Record<string, readonly [string, string, string, readon
   'firecracker-virtio': ['virtual-disk', 'virtual', 'ext4', ['vda']],
 };
 
-describe('facts about the volumes of many machines', () => {
-  it.each(Object.entries(EXPECTED))('%s', (name, [volume, storage, filesystem, stack]) => {
+describe('volume facts', () => {
+  it.each(Object.entries(EXPECTED))('identify the storage of %s', (name, [volume, storage, filesystem, stack]) => {
     const found = facts(name);
     expect(found.class).toMatchObject({ name: volume, storage });
     expect(found.mount?.filesystem).toBe(filesystem);
@@ -119,7 +119,7 @@ describe('facts about the volumes of many machines', () => {
     expect(found.class.name).toBe('unknown');
   });
 
-  it('are correct for a device that refers to itself', () => {
+  it('handle a cycle in the device stack', () => {
     const tree = fixture('azure-scsi');
     const links = { ...tree.links, '/sys/class/block/sdc/slaves/dm-0': '../../dm-0' };
     expect(volumeFacts(recordedTree({ ...tree, links }), tree.path).stack.length).toBe(2);

@@ -55,7 +55,7 @@ const gates = fc.constantFrom<Stage>('pairs', 'rounds').chain((stage) =>
 );
 const verdictOf = (stage: Stage, measured: Pair[], rules = RULES) => decide({ [stage]: measured }, rules).verdict;
 
-it('has cases of all three verdicts in both stages', () => {
+it('generates test cases with all three verdicts in both gate stages', () => {
   const seen = fc.sample(gates, { numRuns: 60 }).map(({ stage, measured }) => stage + verdictOf(stage, measured));
   expect(new Set(seen).size).toBe(6);
 });
@@ -81,7 +81,7 @@ it('never gives a larger regression a better verdict, even if only some pairs ha
   );
 });
 
-it('lets no hiccup of the baseline cancel a large stall', () => {
+it('does not let a short baseline stall offset a long candidate stall', () => {
   const round = (before: number, after: number) => ({
     baseline: { stalledMsPerMin: before },
     candidate: { stalledMsPerMin: after },
@@ -99,7 +99,7 @@ it('lets no hiccup of the baseline cancel a large stall', () => {
   );
 });
 
-it('still fails with any number of further metrics', () => {
+it('keeps failing when any number of unchanged metrics is added', () => {
   fc.assert(
     fc.property(gates, fc.nat(40), ({ stage, measured }, length) => {
       fc.pre(verdictOf(stage, measured) === 'fail');

@@ -27,7 +27,7 @@ it.each([
   ['cgroup-on-2-cpus', 'inconclusive', 'cpu-limit'],
   ['cgroup-on-64-cpus', 'inconclusive', 'cpu-limit'],
   ['busy-machine', 'inconclusive', 'other-programs'],
-])('the run %s: %s, because of %s, with any number of CPUs', (name, verdict, code) => {
+])('gives the recorded run %s the verdict %s and the cause %s, with any CPU count', (name, verdict, code) => {
   const run = recorded(name);
   for (const cpuCount of [1, 2, 64]) {
     const machine = { environment: { ...run.environment, cpuCount }, target: { ...run.target, cpuCount } };
@@ -37,13 +37,13 @@ it.each([
   }
 });
 
-it('names other programs only if their CPU time was measured', () => {
+it('blames other processes only if their CPU usage was measured', () => {
   const run = recorded('busy-machine');
   const samples = run.samples!.map((one) => ({ ...one, metrics: { ...one.metrics, otherProgramsCpus: 0 } }));
   expect(runResult({ ...run, samples }).cause?.code).toBe('crowded');
 });
 
-it('blames no time on etcd while the waits for a CPU are unknown', () => {
+it('does not blame etcd for latency if CPU wait time is unknown', () => {
   const run = recorded('pauses');
   const samples = run.samples!.map(({ metrics: { cpuDeniedPercent: _denied, ...metrics }, ...one }) => ({
     ...one,
@@ -52,7 +52,7 @@ it('blames no time on etcd while the waits for a CPU are unknown', () => {
   expect(runResult({ ...run, samples })).toMatchObject({ verdict: 'fail', cause: { cause: 'unknown' } });
 });
 
-it('says what it ruled out before it blames etcd, and how to profile it', () => {
+it('lists the causes ruled out before blaming etcd, and suggests profiling', () => {
   const text = renderText(runResult(recorded('pauses'))).replace(/\s+/g, ' ');
   for (const part of ['disk (', 'CPU contention (', '/debug/pprof/profile']) expect(text).toContain(part);
 });
@@ -61,7 +61,7 @@ it.each([
   [0, 'fail'],
   [0.03, 'fail'],
   [0.06, 'inconclusive'],
-])('20 of 600 commits at 250 ms, while the probe waited for a CPU %d of the time: %s', (cpuWaitShare, verdict) => {
+])('rates 20 of 600 commits at 250 ms, with a CPU wait share of %d, as %s', (cpuWaitShare, verdict) => {
   const observations = observed('sata-ssd', { cpuWaitShare });
   expect(judged({ backendCommitMs: timed(600, 20, 250) }, { observations })).toMatchObject({
     verdict,
@@ -79,7 +79,7 @@ it.each([
   ['90 in ten minutes', 90, 10_000, 600, 99],
   ['two in a month', 2, 20_000_000, 30 * 86_400, 0],
   ['two in a month, if the file does not tell that', 2, 20_000_000, undefined, 0],
-])('syncs of 400 ms, %s', async (_, slow, quick, upS, exitCode) => {
+])('rates 400 ms fsyncs by their frequency: %s', async (_, slow, quick, upS, exitCode) => {
   const counts = { 0.001: 0, 0.002: quick, 0.256: quick, 0.512: quick + slow, '+Inf': quick + slow };
   const lines = [
     ...Object.entries(counts).map(([le, count]) => `bucket{le="${le}"} ${count}`),
@@ -95,7 +95,7 @@ it.each([
 });
 
 it.each([at('fio-hard-disk.txt'), join(import.meta.dirname, '../../golden/fio/fio-real-healthy.txt')])(
-  'a good result of fio passes only the test of fio, and names the probe: %#',
+  'limits a pass from fio output to the fio test, and suggests a full probe (%#)',
   async (file) => {
     const { exitCode, stdout } = await runCli(['probe', '--from-fio', file]);
     expect(exitCode).toBe(0);

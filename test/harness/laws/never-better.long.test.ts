@@ -22,7 +22,7 @@ it('never improves a verdict when samples become slower', async () => {
 
 const share = (mostPercent: number) => fc.integer({ min: 0, max: mostPercent }).map((percent) => percent / 100);
 
-it('makes no pass of a doubt, or of missing evidence', async () => {
+it('never turns a verdict into a pass because of CPU contention or missing metrics', async () => {
   let excused = 0;
   const circumstances = fc.record({ waitShare: share(60), stolenShare: share(20), lacksSums: fc.boolean() });
   const property = fc.asyncProperty(fault, circumstances, async (one, given) => {
@@ -37,7 +37,7 @@ it('makes no pass of a doubt, or of missing evidence', async () => {
   expect(excused).toBeGreaterThan(10);
 });
 
-it('excuses no more time than a doubt measured', async () => {
+it('still fails a disk whose stalls exceed the measured CPU wait and steal time', async () => {
   // Each takes a third of the time or more.
   const heavy = fc.record({ every: fc.integer({ min: 20, max: 40 }), ms: fc.integer({ min: 550, max: 800 }) });
   const property = fc.asyncProperty(heavy, share(8), share(8), async (one, waitShare, stolenShare) => {

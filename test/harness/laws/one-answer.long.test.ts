@@ -18,7 +18,7 @@ function rowVerdicts(result: Result): Verdict[] {
   );
 }
 
-it('lets headline, rows, cause, first action and exit code agree', async () => {
+it('keeps the headline, check rows, cause, next step and exit code consistent', async () => {
   const circumstances = fc.constantFrom({}, { waitShare: 0.4 }, { stolenShare: 0.15 });
   const property = fc.asyncProperty(fault, circumstances, async (one, given) => {
     const results = resultsOn(await traceOf([one]), given);

@@ -64,7 +64,7 @@ const plans = fc.record({
   growth: optional('0%', '5%'),
 });
 
-it('a plan recommends one quota and one volume', async () => {
+it('recommends the same quota and volume size throughout a plan report', async () => {
   const usual = { set: {}, databaseSize: undefined, quota: undefined, disk: 'gp3', growth: undefined };
   const examples = [
     { ...usual, nodes: 400 },
@@ -102,7 +102,7 @@ const assessments = fc.record({
   quotaBackendBytes: fc.constantFrom(8 * GIB, 16 * GIB),
 });
 
-it('an assessment names one quota, and a volume that holds it', async () => {
+it('recommends one quota throughout an assessment, and a volume large enough for it', async () => {
   const law = fc.asyncProperty(assessments, async ({ names, kind, dbSizeBytes, quotaBackendBytes }) => {
     const { disk: _disk, ...built } = buildRun({ durationS: 1, kind });
     const settings = { quotaBackendBytes: kind === 'endpoints' && dbSizeBytes > 2 * GIB ? quotaBackendBytes : 2 * GIB };

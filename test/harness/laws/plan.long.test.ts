@@ -63,29 +63,29 @@ function runOf(cluster: Cluster, rttMs = 2): Run {
   });
 }
 
-law('--what-if nodes gives the plan of --nodes', (cluster) =>
+law('--what-if nodes gives the same plan as --nodes', (cluster) =>
   expectAlike(planOf({ ...cluster, nodes: 10 }, { whatIf: { nodes: cluster.nodes } }), planOf(cluster)),
 );
 
-law('--what-if jobs gives the plan of --set jobs', (cluster) =>
+law('--what-if jobs gives the same plan as --set jobs', (cluster) =>
   expectAlike(
     planOf({ ...cluster, jobs: cluster.jobs || 20 }, { whatIf: { jobs: 500 } }),
     planOf({ ...cluster, jobs: 500 }),
   ),
 );
 
-law('growth by date gives the plan of the grown cluster', (cluster) =>
+law('--growth gives the same plan as specifying the final cluster size', (cluster) =>
   expectAlike(
     planOf(cluster, { growth: '100%', months: 2 }),
     planOf({ ...cluster, nodes: 4 * cluster.nodes, jobs: 4 * cluster.jobs }, { months: 0 }),
   ),
 );
 
-law('a stored run gives the plan of its cluster', (cluster) =>
+law('a stored run gives the same plan as its cluster options', (cluster) =>
   expectAlike(plan({ run: save('run.json', serializeRun(runOf(cluster))), disk: 'gp3' }), planOf(cluster)),
 );
 
-law('more of anything never needs less', async (cluster) => {
+law('more nodes, jobs or months never lower a requirement', async (cluster) => {
   const { nodes, jobs } = cluster;
   const expectOrdered = (less: number[], more: number[]) =>
     expect(
@@ -99,7 +99,7 @@ law('more of anything never needs less', async (cluster) => {
   expectOrdered(needs, await needsOf(planOf(cluster, { months: 25 })));
 });
 
-law('the order passes when it is typed back', async (cluster) => {
+law('the recommended volume meets the requirements when passed as --disk', async (cluster) => {
   for (const disk of ['io2,hdd', 'gp3:4GiB', 'gp2:20GiB']) {
     const { order } = await planOf(cluster, { disk });
     if (order.disk === null) continue;
@@ -108,7 +108,7 @@ law('the order passes when it is typed back', async (cluster) => {
   }
 });
 
-law('no volume of a third of the order passes', async (cluster) => {
+law('a volume with a third of the recommended size or IOPS does not pass', async (cluster) => {
   for (const [disk, unit, figure] of [
     ['gp2:1GiB', 'GiB', 'sizeGiB'],
     ['io2:100iops', 'iops', 'iops'],
@@ -122,7 +122,7 @@ law('no volume of a third of the order passes', async (cluster) => {
   }
 });
 
-law('the jobs that are said to fit do, and a tenth more do not', async (cluster) => {
+law('the reported job capacity fits the quota, and 10% more does not', async (cluster) => {
   const { jobsFit } = await planOf({ ...cluster, jobs: cluster.jobs || 200 });
   const { jobs, leastJobs = jobs } = jobsFit!.quotas.at(-1)!;
   const planWith = (share: number) => planOf({ ...cluster, jobs: Math.ceil(share * jobs) }, { disk: 'gp3,io2' });

@@ -4,7 +4,7 @@ import { VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { traceOf, verdictsOn } from './commands.ts';
 import { CASES, fault } from './disks.ts';
 
-it('gives the same syncs and commits the same verdict in each command, or one that is inconclusive', async () => {
+it('never gives conflicting verdicts across commands for the same fsync and commit latencies', async () => {
   const seen = new Set<string>();
   const property = fc.asyncProperty(fault, async (one) => {
     const trace = await traceOf([one]);

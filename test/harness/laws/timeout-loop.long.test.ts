@@ -82,7 +82,7 @@ function createJournals(program: string) {
   };
 }
 
-it('diagnose is satisfied once the members have its timeouts', async () => {
+it('diagnose recommends no further change once its recommended timeouts are applied', async () => {
   const anyCluster = fc.record({
     program: fc.constantFrom('etcd', 'k3s', 'rke2'),
     origin: fc.constantFrom('observed', 'given', 'assumed'),
@@ -115,7 +115,7 @@ it('diagnose is satisfied once the members have its timeouts', async () => {
   await fc.assert(law, { numRuns: 60 });
 });
 
-it('advise is satisfied once it is given its timeouts', async () => {
+it('advise recommends no further change once its recommended timeouts are applied', async () => {
   const law = fc.asyncProperty(fc.option(anyTimeouts), fc.option(anyLength), async (known, length) => {
     const current = known ?? DEFAULTS.etcd;
     const silentMs = (length ?? 0) * current.electionMs;

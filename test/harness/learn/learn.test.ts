@@ -27,7 +27,7 @@ function learner(): Learner {
 }
 
 describe('a learned profile', () => {
-  it('has sizes whose percentiles are those of the cluster, also with a few hundred objects', () => {
+  it('reproduces the object size percentiles of the cluster, even with only 200 objects', () => {
     const random = seededRandom(2);
     const lengths = Array.from({ length: 4000 }, () => {
       const normal = Math.sqrt(-2 * Math.log(1 - random.float())) * Math.cos(2 * Math.PI * random.float());
@@ -63,7 +63,7 @@ describe('a learned profile', () => {
     expect(parseProfile(data, 'a').sources[0]!.arrivals).toEqual({ kind: 'constant', rate: 10 });
   });
 
-  it('names only the kinds of Kubernetes, and keeps the others apart', () => {
+  it('anonymizes resource types that are not built into Kubernetes, but keeps them separate', () => {
     const kinds = observed({
       pods: 1,
       ...Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`payroll${i}`, 3])),
@@ -75,7 +75,7 @@ describe('a learned profile', () => {
     expect(buildKeyspace(parseProfile(profile, 'a'), '/x', 1).objects).toHaveLength(32);
   });
 
-  it('has the rates of each kind, and tells clocks, independent writers and bursts apart', () => {
+  it('has a rate per resource type, and distinguishes constant, Poisson and bursty arrivals', () => {
     const random = seededRandom(3);
     const learned = learner();
     for (let i = 0; i < 600; i++) {
@@ -111,7 +111,7 @@ describe('a learned profile', () => {
   });
 });
 
-describe('what a learned profile reproduces', () => {
+describe('the workload in a learned profile', () => {
   function profileOf(learned: Learner, more: Partial<LearnerInput>): Profile {
     const data = learned.profile({
       name: 'a',
@@ -135,7 +135,7 @@ describe('what a learned profile reproduces', () => {
     return learned;
   }
 
-  it('takes no expiry of events for a burst of writes', () => {
+  it('does not mistake event expiry for a write burst', () => {
     expect(sourceOf(profileOf(events(), {}), 'create-events')).toMatchObject({
       arrivals: { kind: 'poisson', rate: 30 },
     });
@@ -163,7 +163,7 @@ describe('what a learned profile reproduces', () => {
     [135, 115, []],
     [1350, 400, [expect.stringContaining('creates more pods than it deletes')]],
     [135, 0, [expect.stringContaining('never deletes the pods')]],
-  ])('tells a steady state from growth with %i creations and %i deletions', (creations, deletions, warnings) => {
+  ])('distinguishes steady state from growth with %i creates and %i deletes', (creations, deletions, warnings) => {
     const learned = learner();
     for (let i = 0; i < creations; i++) learned.add('pods', 'create', 1000, false, (90_000 * i) / creations);
     for (let i = 0; i < deletions; i++) learned.add('pods', 'delete', 0, false, (90_000 * i) / deletions);
@@ -177,7 +177,7 @@ describe('what a learned profile reproduces', () => {
     [15, 5000, { page: 500, lists: 1, small: 5 }],
     [2, 10_000, { page: 0, lists: 2, small: 0 }],
     [20, undefined, { page: 500, lists: 2, small: 0 }],
-  ])('lists as many of 5,000 events as %i requests for %s objects did', (requests, objects, { page, lists, small }) => {
+  ])('infers lists of 5,000 events from %i requests for %s objects', (requests, objects, { page, lists, small }) => {
     const read = {
       name: 'events',
       getsPerS: 0,
@@ -195,7 +195,7 @@ describe('what a learned profile reproduces', () => {
     );
   });
 
-  it('plans for all stored objects in their own size, also if a run preloads fewer and writes smaller ones', () => {
+  it('keeps the real object count and size for planning, even if a run uses fewer and smaller objects', () => {
     const learned = learner();
     for (let i = 0; i < 900; i++) learned.add('configmaps', 'update', 200, false, 100 * i);
     const profile = profileOf(learned, { observed: observed({ configmaps: 150_000 }) });
@@ -205,7 +205,7 @@ describe('what a learned profile reproduces', () => {
 });
 
 describe('learnProfile', () => {
-  it('keeps no key, no name and no value, and tells the cost of the watch after a short one', async () => {
+  it('stores no keys, names or values, and reports the watch bandwidth after a short trial', async () => {
     const clock = new ManualClock();
     const told: string[] = [];
     const value = Buffer.from(`password: ${SECRET}`);
@@ -262,7 +262,7 @@ describe('learnProfile', () => {
   });
 });
 
-it('counts the streamed lists and the lists of keys of new Kubernetes', () => {
+it('counts the streamed and keys-only lists of recent Kubernetes versions', () => {
   const counted = (lists: number) =>
     new Map([
       [

@@ -43,23 +43,23 @@ async function listening<T>(server: Server, body: (endpoint: string) => Promise<
 }
 
 describe('an unusable endpoint', () => {
-  it('refuses', async () => {
+  it('reports a refused connection', async () => {
     const endpoint = `127.0.0.1:${await freePort()}`;
     const error = await failure({ endpoints: [endpoint] });
     expect(error.message).toBe(`${endpoint} refused the connection: check that etcd is running there`);
     expect([error.problem, error.unsent]).toEqual(['refused', true]);
   });
 
-  it('has no socket file', async () => {
+  it('reports a missing socket file', async () => {
     const error = await failure({ endpoints: ['unix:///nowhere/etcd.sock'] });
     expect(error.message).toBe('unix:///nowhere/etcd.sock does not exist: check the socket path');
   });
 
-  it('has an unknown host name', async () => {
+  it('reports an unknown host name', async () => {
     expect((await failure({ endpoints: ['no-such-host.invalid:2379'] })).problem).toBe('unresolved');
   });
 
-  it('accepts the connection but does not answer', async () => {
+  it('reports a server that accepts the connection but does not respond', async () => {
     const error = await listening(createServer(), (endpoint) =>
       failure({ endpoints: [endpoint], dialTimeoutMs: SHORT_DIAL_MS }),
     );
@@ -67,7 +67,7 @@ describe('an unusable endpoint', () => {
     expect(error.message).toContain(`did not respond within ${SHORT_DIAL_MS} ms`);
   });
 
-  it('does not answer a TLS handshake, and no connection to it stays open', async () => {
+  it('reports a TLS handshake timeout, and closes the connection', async () => {
     const server = createServer();
     const open = new Set<Socket>();
     server.on('connection', (socket) => {
@@ -80,12 +80,12 @@ describe('an unusable endpoint', () => {
     });
   });
 
-  it('accepts and closes the connection', async () => {
+  it('reports a server that accepts and then closes the connection', async () => {
     const server = createServer((socket) => socket.destroy());
     expect((await listening(server, (endpoint) => failure({ endpoints: [endpoint] }))).problem).toBe('lost');
   });
 
-  it('speaks HTTP/1', async () => {
+  it('reports an HTTP/1 server as not etcd', async () => {
     const server = createHttpServer((_request, response) => response.end('hello'));
     const error = await listening(server, (endpoint) => failure({ endpoints: [endpoint] }));
     expect([error.problem, error.message.split(' ').slice(1).join(' ')]).toEqual([
@@ -94,12 +94,12 @@ describe('an unusable endpoint', () => {
     ]);
   });
 
-  it('speaks another protocol', async () => {
+  it('reports a non-HTTP server as not etcd', async () => {
     const server = createServer((socket) => socket.end('220 smtp.example.org ESMTP\r\n'));
     expect((await listening(server, (endpoint) => failure({ endpoints: [endpoint] }))).problem).toBe('not-etcd');
   });
 
-  it('speaks gRPC but is not etcd', async () => {
+  it('reports a gRPC server that is not etcd', async () => {
     const server = new GrpcServer();
     const port = await new Promise<number>((resolve, reject) =>
       server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
@@ -112,13 +112,13 @@ describe('an unusable endpoint', () => {
     expect(error.message).toContain('does not implement /etcdserverpb.Maintenance/Status');
   });
 
-  it('does not accept TLS', async () => {
+  it('suggests http:// if the server does not accept TLS', async () => {
     const server = createHttpServer((_request, response) => response.end('hello'));
     const error = await listening(server, (endpoint) => failure({ endpoints: [`https://${endpoint}`] }));
     expect([error.problem, error.message.includes('use http://')]).toEqual(['wants-plain', true]);
   });
 
-  it('is reported with all others if none can be reached', async () => {
+  it('lists the error of every endpoint if none is reachable', async () => {
     const [a, b] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
     const client = connectControl({ endpoints: [a, b], ...PATIENT });
     await expect(client.status({})).rejects.toThrow(
@@ -147,25 +147,25 @@ describeWithPeers(['openssl', 'etcd'], 'an endpoint behind TLS', () => {
   });
   afterAll(() => rmSync(directory, { recursive: true }));
 
-  it('reports that it expects TLS', async () => {
+  it('suggests https:// and --cacert for a plaintext connection', async () => {
     const error = await listening(createTlsServer(pem), (endpoint) => failure({ endpoints: [endpoint] }));
     expect([error.problem, error.message.includes('use https:// and --cacert')]).toEqual(['wants-tls', true]);
   });
 
-  it('has a self-signed certificate', async () => {
+  it('reports a self-signed certificate', async () => {
     const server = createTlsServer({ ...pem, ALPNProtocols: ['h2'] });
     const error = await listening(server, (endpoint) => failure({ endpoints: [`https://${endpoint}`] }));
     expect(error.problem).toBe('certificate');
     expect(error.message).toContain('self-signed certificate');
   });
 
-  it('does not offer HTTP/2', async () => {
+  it('reports a server that does not offer HTTP/2', async () => {
     const server = createTlsServer({ ...pem, ALPNProtocols: ['http/1.1'] });
     const error = await listening(server, (endpoint) => failure({ endpoints: [endpoint], tls: { ca: pem.cert } }));
     expect(error.problem).toMatch(/certificate|not-etcd/);
   });
 
-  it('requires a client certificate', async () => {
+  it('reports a missing client certificate', async () => {
     const server = createTlsServer({ ...pem, ALPNProtocols: ['h2'], requestCert: true, ca: pem.cert });
     const error = await listening(server, (endpoint) => failure({ endpoints: [endpoint], tls: { ca: pem.cert } }));
     expect(error.problem).toBe('certificate');

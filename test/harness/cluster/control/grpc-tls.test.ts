@@ -33,7 +33,7 @@ describeWithPeers(['openssl'], 'TLS to an IP address with grpc-js', () => {
     expect(await call('IP:127.0.0.1')).toEqual({ answer: 'reached', serverNames: ['localhost'] });
   });
 
-  it('refuses a certificate for the name that it sends instead', async () => {
+  it('rejects a certificate that matches only the placeholder server name', async () => {
     expect((await call('DNS:localhost')).answer).toContain('altnames');
   });
 });

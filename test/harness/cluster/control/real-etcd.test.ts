@@ -33,7 +33,7 @@ describeWithPeers(['etcd'], 'the control client and a real etcd', () => {
     expect([deleted, prevKvs]).toEqual([1, kvs]);
   });
 
-  it('makes transactions', async () => {
+  it('runs a transaction', async () => {
     const answer = await client.txn({
       compare: [{ target: CompareTarget.MOD, key: 'txn', modRevision: 0 }],
       success: [{ requestPut: { key: 'txn', value: Buffer.from('1') } }, { requestRange: { key: 'txn' } }],
@@ -60,7 +60,7 @@ describeWithPeers(['etcd'], 'the control client and a real etcd', () => {
     expect(() => client.at('other:1')).toThrow('is not one of');
   });
 
-  it('watches', async () => {
+  it('receives put and delete events from a watch', async () => {
     const watch = await client.watch();
     watch.send({ createRequest: { key: 'watched' } });
     const seen: [number, string][] = [];
@@ -102,7 +102,7 @@ describeWithPeers(['etcd'], 'the control client and a real etcd', () => {
     expect(hash.digest()).toEqual(tail);
   });
 
-  it('can be cancelled', async () => {
+  it('cancels watches and calls', async () => {
     const watch = await client.watch();
     watch.send({ createRequest: { key: 'quiet' } });
     for await (const { created } of watch) if (created) watch.cancel();
@@ -135,7 +135,7 @@ describeWithPeers(['etcd'], 'the control client and a real etcd', () => {
     several.close();
   });
 
-  it('repeats a read at the next endpoint if the member dies', async () => {
+  it('retries a read on the next endpoint if the member dies', async () => {
     let asked = 0;
     const dying = createServer((socket) => {
       const [host, port] = etcd.endpoint.split(':');
@@ -162,7 +162,7 @@ describeWithPeers(['etcd'], 'the control client and a real etcd', () => {
     several.close();
   });
 
-  it('does not repeat a write if the connection breaks', async () => {
+  it('does not retry a write if the connection breaks', async () => {
     const [host, port] = etcd.endpoint.split(':');
     let connections = 0;
     const breaking = createServer((socket) => {
@@ -192,7 +192,7 @@ describeWithPeers(['etcd'], 'the control client and a real etcd', () => {
   });
 
   // Last: it leaves the member with authentication switched on.
-  it('authenticates, and again after its token has expired', async () => {
+  it('authenticates, and reauthenticates after its token is invalidated', async () => {
     await client.userAdd({ name: 'root', password: 'secret' });
     await client.roleAdd({ name: 'root' }).catch(() => {});
     await client.userGrantRole({ user: 'root', role: 'root' });

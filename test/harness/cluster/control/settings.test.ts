@@ -48,7 +48,7 @@ describe('ETCDCTL_* variables', () => {
     [{ ETCDCTL_DIAL_TIMEOUT: '5' }, 'ETCDCTL_DIAL_TIMEOUT'],
     [{ ETCDCTL_COMMAND_TIMEOUT: '0s' }, 'ETCDCTL_COMMAND_TIMEOUT'],
     [{ ETCDCTL_INSECURE_SKIP_TLS_VERIFY: 'yes' }, 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY'],
-  ])('are refused by name: %j', (env, name) => {
+  ])('are named in the error if invalid: %j', (env, name) => {
     expect(() => settingsFromEnvironment(env)).toThrow(UsageError);
     expect(() => settingsFromEnvironment(env)).toThrow(name);
   });
@@ -78,7 +78,7 @@ describe('settings', () => {
     expect([options.tls, options.user]).toEqual([undefined, undefined]);
   });
 
-  it('read their files', () => {
+  it('load the CA certificate, and reject a missing or non-PEM file', () => {
     expect(controlOptions({ caCert: join(directory, 'ca.pem') }).tls?.ca?.toString()).toContain('BEGIN');
     expect(() => controlOptions({ caCert: join(directory, 'none') })).toThrow(OperationError);
     expect(() => controlOptions({ caCert: join(directory, 'not.pem') })).toThrow('is not a PEM file');
@@ -93,7 +93,7 @@ describe('settings', () => {
   });
 });
 
-describe('an endpoint', () => {
+describe('parseEndpoint', () => {
   it.each([
     ['127.0.0.1:2379', { host: '127.0.0.1', port: 2379 }, undefined],
     ['etcd-0.etcd:2379', { host: 'etcd-0.etcd', port: 2379 }, undefined],
@@ -103,7 +103,7 @@ describe('an endpoint', () => {
     ['https://[fe80::1]:65535', { host: 'fe80::1', port: 65535 }, true],
     ['unix:///run/etcd.sock', { path: '/run/etcd.sock' }, false],
     ['unixs:///run/etcd.sock', { path: '/run/etcd.sock' }, true],
-  ])('%s', (text, address, secure) => {
+  ])('parses %s', (text, address, secure) => {
     expect(parseEndpoint(text)).toEqual({ text, address, secure });
   });
 
@@ -119,12 +119,12 @@ describe('an endpoint', () => {
     '::1:2379',
     'a b:1',
     'u@h:1',
-  ])('%j is refused by name', (text) => {
+  ])('rejects %j, and quotes it in the error', (text) => {
     expect(() => parseEndpoint(text)).toThrow(UsageError);
     expect(() => parseEndpoint(text)).toThrow(`'${text}'`);
   });
 
-  it('has a known scheme', () => {
+  it('rejects an unknown scheme and an empty socket path', () => {
     expect(() => parseEndpoint('ftp://host:21')).toThrow('http, https, unix or unixs');
     expect(() => parseEndpoint('unix://')).toThrow('unix:///run/etcd.sock');
   });

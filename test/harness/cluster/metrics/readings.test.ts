@@ -24,7 +24,7 @@ it.each([
   ['a restart, after which it has counted more than before', reading(160, 1, 12), true, 12],
   ['a restart, after which it has used more CPU time than before', reading(160, 9, 3), true, 3],
   ['a restart within a second', reading(101, 1, 3), true, 3],
-])('a run and a diagnosis count the same for %s', (_, after, isRestarted, count) => {
+])('computes the same counter deltas in run and diagnose for %s', (_, after, isRestarted, count) => {
   const before = reading(100, 5, 10);
   const leaderChanges = isRestarted ? count - 1 : count;
   expect(serverStats([[before, after]], 1)).toMatchObject({ leaderChanges, walFsyncs: count });

@@ -43,7 +43,7 @@ it.each([
   'other{a="b"} 1has_leader 0',
   'other 1 has_leader 0',
   '# TYPE has_leader gauge has_leader 0',
-])('refuses and shows %j', (line) => {
+])('rejects and quotes the malformed line %j', (line) => {
   expect(() => newReader().read(line)).toThrow(/^f is malformed/);
   expect(() => newReader().read(line)).toThrow(line.replace('\0', ''));
 });
@@ -60,9 +60,9 @@ it.each([
   'has_leader{job="etcd"} == 0',
   'histogram_quantile(0.99, rate(sync_bucket[5m]))',
   'We saw has_leader 0',
-])('passes over %j', (line) => expect(newReader().read(line)).toBeUndefined());
+])('ignores %j', (line) => expect(newReader().read(line)).toBeUndefined());
 
-it('shows no secret', () => {
+it('redacts secrets in a quoted malformed line', () => {
   expect(() => newReader().read('has_leader{endpoint="https://a:hunter2@b",token="hunter2"} x')).toThrow(
     /^(?!.*hunter2).*has_leader/,
   );
@@ -76,7 +76,7 @@ describe('the last line', () => {
     [`${PODS} 3e+07`, false],
     [`${PODS} 0`, false],
     ['has_leader 1', false],
-  ])('of %j may be cut: %s', (text, isOpen) => {
+  ])('of %j may be truncated: %s', (text, isOpen) => {
     const reader = newReader();
     for (const line of text.split('\n')) reader.read(line);
     expect(reader.openLine !== undefined).toBe(isOpen);
