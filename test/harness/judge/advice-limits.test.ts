@@ -17,13 +17,13 @@ it.each<[number, number, Settings, number, number]>([
   [1, 1101, { electionTimeoutMs: 1500 }, 100, 1900],
   [1, 60_000, {}, 100, 1_000],
 ])(
-  'a round trip of %i ms and a sync of %i ms with %j need %i and %i ms',
+  'for an RTT of %i ms, an fsync of %i ms and %j, plans a %i ms heartbeat and a %i ms election timeout',
   (rtt, sync, settings, heartbeatMs, electionMs) => {
     expect(plannedTimeouts(rtt, sync, settings)).toEqual({ heartbeatMs, electionMs });
   },
 );
 
-it('takes the timeouts of several probes from the slowest', () => {
+it('bases the recommended timeouts on the slowest of several probes', () => {
   const probe = buildProbe({ samples: 100 });
   const probes = [2, 1900, 3].map((ms) => ({ ...probe, path: `/${ms}`, walFsyncMs: exactly(ms) }));
   const peers = [{ address: '10.0.0.2:2380', requestMs: exactly(1) }] as NonNullable<Probe['peers']>;
@@ -51,11 +51,14 @@ describe('a stored run', () => {
     ['quota-backend-bytes', 'bytes', 1000, 5000, true],
     ['quota-backend-bytes', 'bytes', 1000, 4999, false],
     ['snapshot-count', 'entries', 2000, 1000, true],
-  ])('with advice to change %s (%s) from %i to %s keeps it: %s', (name, unit, current, recommended, isKept) => {
-    const stored: Recommendation = { ...run.recommendations[0]!, setting: name, unit, current, recommended };
-    const recommendations = safeRecommendations({ ...run, findings: [], recommendations: [stored] });
-    expect(recommendations.includes(stored)).toBe(isKept);
-  });
+  ])(
+    'keeps stored advice only if it is safe: %s (%s) from %i to %s, kept: %s',
+    (name, unit, current, recommended, isKept) => {
+      const stored: Recommendation = { ...run.recommendations[0]!, setting: name, unit, current, recommended };
+      const recommendations = safeRecommendations({ ...run, findings: [], recommendations: [stored] });
+      expect(recommendations.includes(stored)).toBe(isKept);
+    },
+  );
 
   it('gets advice only if it has none', () => {
     const { reasons: _reasons, ...early } = run;
@@ -64,7 +67,7 @@ describe('a stored run', () => {
     expect(upgradeResult({ ...run, ...own })).toMatchObject(own);
   });
 
-  it('keeps a verdict that its reasons no longer give', () => {
+  it('keeps the stored verdict even if the reasons would now give another', () => {
     expect(upgradeResult({ ...run, verdict: 'fail' }).verdict).toBe('fail');
   });
 });

@@ -57,14 +57,14 @@ async function verdictsOn(quick: number, between: number, slow: number): Promise
   };
 }
 
-describe('one histogram of syncs', () => {
+describe('a WAL fsync histogram', () => {
   it.each([
     [100_000, 100, 10, 'pass'],
     [9_890, 110, 0, 'inconclusive'],
     [9_000, 1_000, 0, 'inconclusive'],
     [9_895, 0, 105, 'inconclusive'],
     [9_000, 0, 1_000, 'fail'],
-  ])('with %d quick, %d near the limit and %d slow is %s everywhere', async (quick, between, slow, is) => {
+  ])('with %d fast, %d borderline and %d slow fsyncs gets %s in every command', async (quick, between, slow, is) => {
     expect(await verdictsOn(quick, between, slow)).toEqual({
       run: is,
       assess: is,
@@ -75,7 +75,7 @@ describe('one histogram of syncs', () => {
     });
   });
 
-  it('has one verdict, for which only a probe may need more syncs', async () => {
+  it('gets the same verdict in every command, except that probe may be inconclusive', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1000, max: 100_000 }), fc.nat(1000), fc.nat(1000), async (...counts) => {
         const { run, probe, ...others } = await verdictsOn(...counts);
@@ -92,7 +92,7 @@ it.each([
   [7, 8, 8, 'fail'],
   [9, 8, 12, 'fail'],
   [9, 16, 16, 'pass'],
-])('a database of %d GiB in a quota of %d GiB gets %d GiB everywhere', (file, quota, advised, room) => {
+])('for a %d GiB database with a %d GiB quota, every command recommends %d GiB', (file, quota, advised, room) => {
   const [fileBytes, quotaBytes] = [file * GIB, quota * GIB];
   const server = { ...remote.server, dbSizeBytes: fileBytes, dbSizeStartBytes: fileBytes };
   const run = runResult({ ...withSettings(remote, { quotaBackendBytes: quotaBytes }), server });
@@ -150,7 +150,7 @@ describe('a stored run', () => {
     expect(await render(run, 'text')).toContain('An older limit was missed');
   });
 
-  it('without reasons gets them, and keeps its verdict', () => {
+  it('gains reasons on upgrade if it has none, and keeps its verdict', () => {
     const run = upgradeResult<Run>({ ...remote, verdict: 'fail' });
     expect(run).toMatchObject({ verdict: 'fail', reasons: runResult(remote).reasons });
     expect(assessmentDecision([run]).verdict).toBe('fail');

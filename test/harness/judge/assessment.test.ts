@@ -14,14 +14,14 @@ const slowDisk = buildProbe({ samples: 100, medianMs: 60 });
 const run = (changes: Changes = {}): Run => runResult(loaded(changes));
 const syncsOf = (ms: number): Changes => ({ server: { walFsyncMs: bucketed({ [ms]: 1000 }) } });
 
-describe('a probe that passed', () => {
+describe('an assessment whose probe passed', () => {
   const slowedByCpu = { server: { walFsyncMs: bucketed({ 1: 980, 32: 20 }) } };
   const short = (changes: Changes): Run => runResult(crowded({ ...slowedByCpu, ...changes }));
 
   it.each<[string, string, Changes]>([
     ['on the same disk', 'inconclusive', { target: { volume: disk.volume } }],
     ['that failed', 'fail', { total: { errors: 100 } }],
-  ])('and a load that was short of CPU %s: %s', (_, verdict, changes) => {
+  ])('judges a CPU-starved workload %s: %s', (_, verdict, changes) => {
     expect(assessmentDecision([short({ disk, ...changes })]).verdict).toBe(verdict);
   });
 
@@ -30,7 +30,7 @@ describe('a probe that passed', () => {
     ['near the limit', 'near-limit', { server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } }],
     ['of three members on one disk', 'shared', { ...syncsOf(64), target: { members: 3 } }],
     ['without metrics of a member', undefined, { server: { unseenMembers: ['m2'] } }],
-  ])('does not settle a load %s', (_, doubt, changes) => {
+  ])('stays inconclusive with a workload %s', (_, doubt, changes) => {
     const decision = assessmentDecision([run({ disk, ...changes })]);
     expect([decision.verdict, decision.doubt]).toEqual(['inconclusive', doubt]);
   });
@@ -38,7 +38,7 @@ describe('a probe that passed', () => {
   it.each([
     ['on a quiet machine', []],
     ['that waited for a CPU far less than that', cpuSamples('m1', [40, 30])],
-  ])('is overruled by members with every sync at 15 ms %s', (_, samples) => {
+  ])('fails if every fsync takes 15 ms on members %s', (_, samples) => {
     const server = { walFsyncMs: latencyFromBuckets(bucketsOf(15, 1000)) };
     expect(assessmentDecision([run({ disk }), run({ disk, server, samples })])).toMatchObject({
       verdict: 'fail',
@@ -47,12 +47,12 @@ describe('a probe that passed', () => {
     });
   });
 
-  it('does not outweigh the stored fail of a load', () => {
+  it('fails if a workload was stored as failed', () => {
     const stored: Run = { ...run({ disk, ...syncsOf(16) }), verdict: 'fail' };
     expect(assessmentDecision([stored])).toMatchObject({ verdict: 'fail', metric: 'server.walFsyncMs.p99' });
   });
 
-  it('decides also if it belongs to a later run, but settles no load without it', () => {
+  it('uses the probe of a later run, but stays inconclusive if an earlier run was CPU-starved', () => {
     expect(assessmentDecision([run(), run({ disk })])).toMatchObject({
       verdict: 'pass',
       metric: 'disk.walFsyncMs.p99',
@@ -61,7 +61,7 @@ describe('a probe that passed', () => {
   });
 });
 
-describe('healthy members', () => {
+describe('an assessment with healthy members', () => {
   const near = { walFsyncMs: timed(1000, 10, 12) };
   const on = (name: string, changes = {}) => ({ observations: observed(name, changes) });
 
@@ -79,7 +79,7 @@ describe('healthy members', () => {
     ['near a limit and in memory', 'inconclusive', judged(near, on('tmpfs'))],
     ['near a limit and cut short', 'inconclusive', judged({ ...near, partial: true })],
     ['that had not ended', 'inconclusive', judged({}, on('sata-ssd', { unfinishedStep: 'a' }))],
-  ])('after a probe %s: %s', (_, verdict, probe) => {
+  ])('combines the workloads with a probe %s: %s', (_, verdict, probe) => {
     expect(probe.verdict).not.toBe('pass');
     expect(assessmentDecision([run({ disk: probe }), run({ disk: probe })]).verdict).toBe(verdict);
   });
@@ -88,16 +88,16 @@ describe('healthy members', () => {
     ['hardly wrote', { server: { walFsyncMs: bucketed({ 1: 20 }) } }],
     ['were on another disk', { target: { volume: { ...disk.volume, device: 'sdb' } } }],
     ['were cut short', { partial: true }],
-  ])('settle nothing if they %s', (_, changes) => {
+  ])('stays inconclusive after a borderline probe if the members %s', (_, changes) => {
     expect(assessmentDecision([run({ disk: judged(near), ...changes })]).verdict).toBe('inconclusive');
   });
 });
 
-describe('without a probe', () => {
+describe('an assessment without a probe', () => {
   it.each([
     [1, 8],
     [8, 1],
-  ])('the slower of loads with syncs of %i and %i ms decides', (...all) => {
+  ])('is decided by the slower of two workloads with fsyncs of %i and %i ms', (...all) => {
     expect(assessmentDecision(all.map((ms) => run(syncsOf(ms))))).toMatchObject({
       verdict: 'pass',
       metric: 'server.walFsyncMs.p99',
@@ -109,7 +109,7 @@ describe('without a probe', () => {
     ['only reads after its preload', 'get pods', {}, 'pass'],
     ['writes without a sync', 'update pods', {}, 'inconclusive'],
     ['reads from a member without metrics', 'list pods', { unseenMembers: ['m2'] }, 'inconclusive'],
-  ])('a load that %s', (_, name, unseen, verdict) => {
+  ])('is inconclusive for a workload that %s', (_, name, unseen, verdict) => {
     const idle = { walFsyncMs: bucketed({}), backendCommitMs: bucketed({}) };
     const server = { ...idle, members: [{ name: 'm1', ...idle }], ...unseen };
     const audit = { ...CLEAN_AUDIT, acknowledgedWrites: 500 };
@@ -129,7 +129,7 @@ it.each<[string, string, Changes, Partial<Run>]>([
   ['that was stored as failed beside a good probe', 'fail', { disk }, { verdict: 'fail' }],
   ['that was stored as passed, but lost a write', 'fail', {}, { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }],
   ['with a clean audit', 'pass', { audit: CLEAN_AUDIT }, {}],
-])('a load %s: %s', (_, verdict, measured, stored) => {
+])('judges a workload %s: %s', (_, verdict, measured, stored) => {
   expect(workloadVerdict({ ...run(measured), ...stored })).toBe(verdict);
 });
 
@@ -159,7 +159,7 @@ describe('the findings of several runs', () => {
   });
 });
 
-it('does not take the verdict of a probe for that of a workload without requests', () => {
+it('keeps a workload without requests inconclusive even if the probe passed', () => {
   const { total } = loaded();
   const reasons = [{ metric: 'disk.walFsyncMs.p99', verdict: 'pass' }];
   const idle = { ...run({ disk }), total: { ...total, scheduled: 0 }, reasons, verdict: 'pass' };

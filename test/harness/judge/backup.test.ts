@@ -15,6 +15,6 @@ it.each<[string, string, BackupEvidence, BackupEvidence[]]>([
   ['that is empty', 'fail', { ...withKeys(0), restored: undefined }, []],
   ['that restores other keys', 'fail', { ...good, restored: { ...restored, difference: 'a key' } }, []],
   ['that needs a user', 'inconclusive', { ...good, restored: { ...restored, isLocked: true } }, []],
-])('a backup %s: %s', (_, verdict, backup, previous) => {
+])('judges a backup %s: %s', (_, verdict, backup, previous) => {
   expect(judgeBackup(backup, { previous, beside: [] }, 0.5).verdict).toBe(verdict);
 });

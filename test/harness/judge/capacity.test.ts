@@ -19,11 +19,14 @@ it.each([
   [7.5, 0, 7.9, 10],
   [7.9, 0, 8, 8],
   [8, 0, 8, 12],
-])('%d GiB, a file of %d and a quota of %d need a quota of %d', (needed, file, quota, expected) => {
-  expect(minQuotaFor(needed * GIB, { fileBytes: file * GIB, quotaBytes: quota * GIB })).toBe(expected * GIB);
-});
+])(
+  'for %d GiB of data, a %d GiB file and a %d GiB quota, requires a quota of %d GiB',
+  (needed, file, quota, expected) => {
+    expect(minQuotaFor(needed * GIB, { fileBytes: file * GIB, quotaBytes: quota * GIB })).toBe(expected * GIB);
+  },
+);
 
-it('takes no database for nearly full whose quota is unknown', () => {
+it('does not consider a database nearly full if its quota is unknown', () => {
   expect(isNearQuota(GIB, 0, DEFAULT_THRESHOLDS)).toBe(false);
 });
 
@@ -33,7 +36,7 @@ it.each([
   [null, undefined, 'change'],
   [1, 2, 'keep'],
   [1, 4, 'change'],
-])('a running cluster with a file of %s GiB and a plan for %s: %s', (file, planned, answer) => {
+])('advises on the quota for a %s GiB database and a planned quota of %s GiB: %s', (file, planned, answer) => {
   const run = server({ dbSizeStartBytes: 0, dbSizeBytes: file && file * GIB })(remote);
   expect(setting(run, 'quota-backend-bytes', { plannedQuotaBytes: planned && planned * GIB }).answer).toBe(answer);
 });
@@ -49,6 +52,6 @@ it('never keeps a quota that the tested load fills', () => {
 it.each([
   [undefined, 4],
   [5, 8],
-])('members that a load of %s GiB has filled need more than their 2 GiB: %d', (expected, quota) => {
+])('raises a full 2 GiB quota for the retry: expected size %s GiB, new quota %d GiB', (expected, quota) => {
   expect(quotaForRetry({ run: bundled, facts: { expectedDbBytes: expected && expected * GIB } })).toBe(quota * GIB);
 });

@@ -15,33 +15,33 @@ function waits(process: Process, t = 1, seconds = 1, member = 'm1'): CpuWait[] {
 const HAND_OVERS = { ranS: 0.3, waitedS: 0.4, waits: 2000 };
 
 it.each<[string, Process, string?, number?]>([
-  ['a limit for 1 % of the time', { throttledS: 0.01 }],
-  ['a limit for longer', { throttledS: 0.011 }, 'cpu-limit', 0.011],
-  ['a limit, which the run queue counts too', { throttledS: 0.8, waitedS: 0.8 }, 'cpu-limit', 0.8],
-  ['a signal for 1 % of the time', { stoppedS: 0.01 }],
-  ['a signal for longer', { stoppedS: 0.011 }, 'stopped', 0.011],
+  ['throttling for 1% of the time', { throttledS: 0.01 }],
+  ['throttling for over 1%', { throttledS: 0.011 }, 'cpu-limit', 0.011],
+  ['throttling also counted as run queue time', { throttledS: 0.8, waitedS: 0.8 }, 'cpu-limit', 0.8],
+  ['SIGSTOP for 1% of the time', { stoppedS: 0.01 }],
+  ['SIGSTOP for over 1%', { stoppedS: 0.011 }, 'stopped', 0.011],
   ['steal time of 1 %', { stolenS: 0.01 }],
   ['more steal time', { stolenS: 0.011 }, 'steal-time', 0.011],
-  ['several keepers', { stolenS: 0.2, throttledS: 0.1 }, 'steal-time', 0.3],
-  ['keepers that add up to more than its time', { stolenS: 0.5, throttledS: 0.9 }, 'cpu-limit', 1],
+  ['both steal time and throttling', { stolenS: 0.2, throttledS: 0.1 }, 'steal-time', 0.3],
+  ['waits that add up to over 100%', { stolenS: 0.5, throttledS: 0.9 }, 'cpu-limit', 1],
   ['short waits beside a free CPU', { ...HAND_OVERS, idleS: 0.25, otherProgramsS: 1 }],
-  ['short waits without one', { ...HAND_OVERS, idleS: 0.24 }, 'crowded', 0.4],
+  ['short waits and no free CPU', { ...HAND_OVERS, idleS: 0.24 }, 'crowded', 0.4],
   ['waits of just under a time slice', { waitedS: 0.375, waits: 501, idleS: 60 }],
   ['waits of a time slice', { waitedS: 0.375, waits: 500, idleS: 60 }, 'crowded', 0.375],
   ['waits of an unknown kind for 29 %', { waitedS: 0.29 }],
-  ['those for 30 %', { waitedS: 0.3 }, 'crowded', 0.3],
-  ['other programs that ran as long as it', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.3 }, 'crowded', 0.4],
-  ['other programs that ran longer', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.31 }, 'other-programs', 0.4],
+  ['waits of an unknown kind for 30 %', { waitedS: 0.3 }, 'crowded', 0.3],
+  ['equally busy other processes', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.3 }, 'crowded', 0.4],
+  ['busier other processes', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.31 }, 'other-programs', 0.4],
   ['four threads that wait at once', { ranS: 1, waitedS: 3, idleS: 0 }, 'crowded', 0.75],
   ['threads that run all the time', { ranS: 2 }],
-  ['one thread that does', { ranS: 1, isSaturated: true }, 'saturated', 1],
-])('a member with %s', (_, process, id, share) => {
+  ['one saturated thread', { ranS: 1, isSaturated: true }, 'saturated', 1],
+])('classifies the CPU shortage, if any, of a member with %s', (_, process, id, share) => {
   const shortage = cpuShortage(waits(process));
   expect(shortage?.id).toBe(id);
   expect(shortage?.share ?? 0).toBeCloseTo(share ?? 0, 4);
 });
 
-it('knows no waits of a member that runs elsewhere', () => {
+it('reports no CPU waits for a remote member', () => {
   expect(cpuWaits([{ member: 'm1', t: 1, seconds: 1, answerMs: 1 }])).toEqual([]);
 });
 
@@ -60,12 +60,12 @@ it.each<[string, number, CpuWait[][]]>([
     300,
     [waits({ ranS: 0.59, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)],
   ],
-  ['both seconds of a member that does not', 500, [waits({ ranS: 0.61, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)]],
+  ['both seconds of a backlogged member', 500, [waits({ ranS: 0.61, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)]],
   ['all the time of a saturated member', 2000, [1, 2].map((t) => waits({ isSaturated: true }, t))],
-  ['nothing of a member that only works', 0, [1, 2].map((t) => waits({ ranS: 1 }, t))],
+  ['zero for a member that never waits', 0, [1, 2].map((t) => waits({ ranS: 1 }, t))],
   ['one second of a long sample', 200, [waits({ stolenS: 2 }, 10, 10)]],
   ['the whole of a long sample that is behind', 9000, [waits({ stolenS: 9 }, 10, 10)]],
-])('a call can have waited for %s', (_, ms, all) => {
+])('estimates the longest CPU wait of a request as %s', (_, ms, all) => {
   expect(longestWaitMs(all.flat())).toBeCloseTo(ms);
 });
 
@@ -74,7 +74,7 @@ it.each([
   [4.5, 6, 250],
   [0, 3, 0],
   [8, 9, 0],
-])('from %d to %d s, a member waited for %i ms', (fromS, toS, ms) => {
+])('prorates the CPU waits between %d and %d s to %i ms', (fromS, toS, ms) => {
   expect(waitedMs([...waits({ stolenS: 0.1 }, 5), ...waits({ stolenS: 0.4 }, 7, 2)], fromS, toS)).toBeCloseTo(ms);
 });
 
@@ -89,7 +89,7 @@ it.each<[string | undefined, Record<string, number>]>([
   ['other-programs', { ...QUEUED, idleCpus: 0, otherProgramsCpus: 1.5 }],
   [undefined, { cpuPercent: 89, cpuDeniedPercent: 0 }],
   ['saturated', { cpuPercent: 90, cpuDeniedPercent: 0 }],
-])('finds %s in the stored figures %j, on a machine of any size', (id, metrics) => {
+])('derives the CPU shortage %s from the stored metrics %j, regardless of the CPU count', (id, metrics) => {
   for (const cpuCount of [1, 64]) {
     const run = loaded({ target: { kind: 'bundled', cpuCount }, samples: [{ t: 1, member: 'm1', metrics }] });
     expect(cpuShortage(runWaits(run))?.id).toBe(id);

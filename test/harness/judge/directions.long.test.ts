@@ -33,7 +33,7 @@ describe('a probe', () => {
     'write-wait': (isBad) => probeOf({ wal: stalls(10_000, isBad ? 700 : 70) }, options),
   };
 
-  it.each(Object.keys(CHECKS))('fails and passes the check %s', async (id) => {
+  it.each(Object.keys(CHECKS))('fails the check %s on a bad measurement and passes it on a good one', async (id) => {
     const [bad, good] = [await PROBES[id]!(true), await PROBES[id]!(false)];
     expect([bad.verdict, failedChecks(bad)[0]]).toEqual(['fail', id]);
     expect([good.verdict, failedChecks(good)]).toEqual(['pass', []]);
@@ -76,15 +76,18 @@ describe('a run', () => {
     ['target.volume', mounted('rw,nobarrier'), mounted('rw')],
     ['total.completedShare', { total: { completed: 500 } }, { total: { completed: 1_000 } }],
     ['total.errorShare', { total: { errors: 50 } }, { total: { errors: 0 } }],
-  ])('fails and passes %s', (metric, bad, good) => {
+  ])('fails %s on a bad measurement and passes on a good one', (metric, bad, good) => {
     expect(failedReasons(runResult(loaded(bad)))).toEqual([metric]);
     expect(runResult(loaded(good)).verdict).toBe('pass');
   });
 
-  it.each(['total.responseMs.p99', 'total.serviceMs.p50'])('fails and passes a threshold for %s', (metric) => {
-    const measured = metricAt(loaded(), metric)!;
-    const verdictAt = (value: number) =>
-      runResult(loaded({ profile: { thresholds: [{ metric, comparison: '<', value }] } })).verdict;
-    expect([verdictAt(measured / 2), verdictAt(2 * measured)]).toEqual(['fail', 'pass']);
-  });
+  it.each(['total.responseMs.p99', 'total.serviceMs.p50'])(
+    'fails a tight threshold for %s and passes a loose one',
+    (metric) => {
+      const measured = metricAt(loaded(), metric)!;
+      const verdictAt = (value: number) =>
+        runResult(loaded({ profile: { thresholds: [{ metric, comparison: '<', value }] } })).verdict;
+      expect([verdictAt(measured / 2), verdictAt(2 * measured)]).toEqual(['fail', 'pass']);
+    },
+  );
 });

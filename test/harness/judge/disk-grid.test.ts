@@ -41,7 +41,7 @@ describe('a grid of simulated disks', () => {
     expect((await render(result, 'html')).match(/<figure/g)).toHaveLength(3);
   });
 
-  it('keeps every disk, the recommendation and 40 lines of 80 columns on any host', () => {
+  it('keeps every disk and the recommendation, within 40 lines of 80 columns, despite host noise', () => {
     const noise = fc.constantFrom({}, BUSY, SATURATED, SLOW, { partial: true });
     const property = fc.property(fc.array(noise, { minLength: 12, maxLength: 12 }), ([...changes]) => {
       const result = compare(MODELS, (disk, name) => simulated(disk, name, changes.pop()));
@@ -122,7 +122,7 @@ describe('a grid of measured disks', () => {
     expect(summary(result)).toContain('/b: no space left');
   });
 
-  it('shortens long paths so that the grid stays in one piece', () => {
+  it('shortens long paths so that the grid does not wrap', () => {
     const text = summary(
       measured({ '/var/lib/candidates/first/etcd': [steady(1)], '/var/lib/candidates/second/etcd': [steady(1)] }),
     );

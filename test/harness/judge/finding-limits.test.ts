@@ -74,11 +74,11 @@ it.each<[string, Changes, Changes]>([
   ['disk-healthy', { disk, ...slowing(10) }, { disk }],
   ['disk-degraded', { disk, server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { disk, server: slow }],
   ['bottleneck-unknown', { total: { scheduled: 0 } }, { total: { completed: 500 } }],
-])('%s is found only beyond its limit (%#)', (code, ...sides) => {
+])('reports the finding %s only beyond its threshold (%#)', (code, ...sides) => {
   expect(sides.map((changes) => found(loaded(changes), code) !== undefined)).toEqual([false, true]);
 });
 
-it('doubts a disk whose p99 is in the bucket of the limit, unless other programs explain that', () => {
+it('reports an uncertain disk if the p99 and the limit share a bucket, unless the CPU was contended', () => {
   const near = { server: { walFsyncMs: bucketed({ 16: 1000 }) } };
   expect(found(loaded(near), 'disk-degraded')?.severity).toBe('unknown');
   expect(found(crowded(near), 'disk-degraded')).toBeUndefined();
@@ -92,7 +92,7 @@ it.each([
   [10.1, 0, 0, 100, [10.1]],
   [0, 0, 0.91, 20, [91]],
 ])(
-  'a lag of %d ms, a delay of %d ms and %d of a CPU at a p99 of %d ms saturate a generator: %j',
+  'checks generator saturation at %d ms lag, %d ms event loop delay, %d CPU and a %d ms p99: %j',
   (lag, delay, cpu, p99, values) => {
     expect(saturation(exactly(lag), exactly(delay), cpu, exactly(p99)).map(({ measured }) => measured)).toEqual(values);
   },

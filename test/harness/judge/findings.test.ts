@@ -21,7 +21,7 @@ describe('findings', () => {
     [49.9, 'degraded'],
     [50, 'critical'],
     [100, 'emergency'],
-  ])('%d ms is %s', (p99, band) => {
+  ])('classify an fsync p99 of %d ms as %s', (p99, band) => {
     expect(classifyBand(p99)).toBe(band);
   });
 
@@ -30,7 +30,7 @@ describe('findings', () => {
     expect(finding(remote, 'bundled-target')).toBeUndefined();
   });
 
-  it('name only the volume after it ran full', () => {
+  it('report nothing but the full volume after it fills up', () => {
     const warnings = [{ code: VOLUME_FULL, text: 'the volume ran full (1 MiB free in /data)' }];
     const { findings, recommendations } = advise({ ...remote, disk: slowDisk, warnings });
     expect(findings.map(({ code, because }) => [code, because])).toEqual([
@@ -68,7 +68,7 @@ describe('findings', () => {
     expect(finding(run, 'disk-unknown')?.severity).toBe('unknown');
   });
 
-  it('do not take a disk model for the real disk, and do not ask to measure it', () => {
+  it('include no disk finding for a simulated disk', () => {
     const { disk: _disk, ...unprobed } = bundled;
     const run = { ...unprobed, target: { ...bundled.target, diskModel: 'io2' } };
     expect(advise(run).findings.filter(({ code }) => code.startsWith('disk-'))).toEqual([]);
@@ -93,7 +93,7 @@ describe('findings', () => {
     expect(findings.map(({ code }) => code)).not.toContain('generator-bound');
   });
 
-  it('name busy processors as the only cause of slow syncs and answers', () => {
+  it('name CPU contention as the only cause of slow fsyncs and responses', () => {
     const { disk: _disk, ...run } = buildRun({ durationS: 3, fsyncMedianMs: 60, kind: 'etcd' });
     const busy = {
       ...run,
@@ -106,7 +106,7 @@ describe('findings', () => {
     expect(codes(run)).toContain('disk-emergency');
   });
 
-  it('name no healthy bottleneck beside a slow disk', () => {
+  it('name a slow disk as the bottleneck', () => {
     const slowSyncs = { ...remote.server, walFsyncMs: latencyFromDurations(Array(100).fill(30)) };
     const { disk: _disk, ...unprobed } = remote;
     const codes = advise({ ...unprobed, server: slowSyncs }).findings.map(({ code }) => code);

@@ -18,7 +18,7 @@ function causeWith(changes: Record<string, object>) {
   return frozenLinks(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS));
 }
 
-it('names the leader and its silence', () => {
+it('blames the network for a silent leader, and reports how long it was silent', () => {
   expect(causeWith({})).toMatchObject({ cause: 'network', member: 'a', measured: 1_800, responseMs: 3 });
 });
 

@@ -72,7 +72,7 @@ function expectHarmless(flags: string, { target: { settings = {} }, server }: Ru
   }
 }
 
-describe('advice does no harm', () => {
+describe('advice never lowers a timeout or sets too small a quota', () => {
   it('in run and assess', () => {
     fc.assert(
       fc.property(runs, fc.option(rttMs), fc.option(bytes), (run, ms, plannedQuotaBytes) => {
@@ -168,7 +168,7 @@ describe('advice does no harm', () => {
 });
 
 describeWithPeers(['etcd'], 'a plan for a running etcd', () => {
-  it('knows its quota and its file', async () => {
+  it('reads the quota and the database size', async () => {
     const etcd = await startRealEtcd([`--quota-backend-bytes=${16 * GIB}`]);
     const connection = { endpoints: [etcd.endpoint] };
     try {

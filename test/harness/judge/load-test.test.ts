@@ -37,10 +37,10 @@ it.each([
   expect(metricAt(oneToHundredMs(RUN), `total.responseMs.${name}`)).toBeCloseTo(ms, 0);
 });
 
-describe('with only own thresholds', () => {
+describe('with --only-thresholds', () => {
   const only = (run: Run): Run => runResult({ ...run, facts: { onlyThresholds: true } });
 
-  it('a met one passes on a slow disk, which becomes a note', async () => {
+  it('passes a run that meets its threshold, and only notes a slow disk', async () => {
     const run = limited(member(40)(oneToHundredMs(RUN)), 96);
     expect([runResult(run).verdict, only(run).verdict]).toEqual(['fail', 'pass']);
     expect(await render(only(run), 'text', { summary: true })).toMatch(
@@ -49,13 +49,13 @@ describe('with only own thresholds', () => {
     expect(await render(only(run), 'junit')).toContain('failures="0" skipped="0"');
   });
 
-  it('a missed one fails beside a busy CPU', async () => {
+  it('fails a run that misses its threshold, even on a busy CPU', async () => {
     const run = limited(busy(oneToHundredMs(RUN)), 90);
     expect([runResult(run).verdict, only(run).verdict]).toEqual(['inconclusive', 'fail']);
     expect(await render(only(run), 'junit')).toMatch(/<failure message="Latency p95/);
   });
 
-  it('a lost write fails, and nothing passes without requests or a whole run', () => {
+  it('still fails a lost write, and does not pass an empty or partial run', () => {
     const run = limited(oneToHundredMs(RUN), 96);
     const changed = [
       { ...run, audit: { ...run.audit!, violations: ['a write was lost'] } },
@@ -66,12 +66,12 @@ describe('with only own thresholds', () => {
   });
 });
 
-it('gives started members and local endpoints the same verdict for the same waits', () => {
+it('treats a missed threshold on a busy CPU as inconclusive for local endpoints too', () => {
   const run = limited(busy(oneToHundredMs(RUN)), 90);
   expect(runResult({ ...run, target: { ...run.target, kind: 'endpoints' } }).verdict).toBe('inconclusive');
 });
 
-it('says that a run was interrupted, and fails no limit for its first seconds', async () => {
+it('reports an interrupted run as inconclusive, even if it missed a threshold', async () => {
   const run = { ...limited(oneToHundredMs(RUN), 1), partial: true, isInterrupted: true };
   expect(await shown(run)).toMatch(/^\? INCONCLUSIVE Interrupted after 3 s\./);
 });
@@ -85,7 +85,7 @@ it.each([
   expect(text).toContain('540/s planned');
 });
 
-describe('a search', () => {
+describe('a search for the maximum rate', () => {
   const alone = { ...RUN, target: { ...RUN.target, members: 1 } };
   const searched = (headroom: Headroom): Run => ({
     ...RUN,
@@ -117,7 +117,7 @@ describe('a search', () => {
       { ...alone, server: { ...alone.server, unseenMembers: ['m1'] } },
       { limit: 'inconclusive', isLowerBound: true },
     ],
-  ])('is ended by %s', (_, run, miss) => {
+  ])('identifies the bottleneck of a trial limited by %s', (_, run, miss) => {
     const found = whyMissed(runResult(run));
     expect(found && { limit: found.limit, isLowerBound: found.isLowerBound }).toEqual(miss);
   });
@@ -130,7 +130,7 @@ describe('a search', () => {
     ],
     [byDisk(0.25), 'The target sustains only 0.25× the request rate. The bottleneck is the disk.'],
     [{ ...byGenerator, factor: 0 }, 'The headroom is unknown, because the trial at the lowest rate was inconclusive.'],
-  ])('opens with its answer for %j', async (headroom, text) => {
+  ])('states the headroom %j in the headline', async (headroom, text) => {
     const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };
     expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);
   });
@@ -140,7 +140,7 @@ describe('a search', () => {
     expect(plans.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
   });
 
-  it('that the generator ended sets no limit in a plan', async () => {
+  it('does not limit a plan if the load generator was the bottleneck', async () => {
     const planned = await planOf({ ...byGenerator, factor: 1.2 });
     expect([planned.verdict, planned.carries.limit === 'load']).toEqual(['pass', false]);
     expect(await render(planned, 'text')).toMatch(/at least 1.2× the request rate/);
@@ -162,7 +162,7 @@ describe('the commits of a load in an assessment', () => {
     });
   };
 
-  it('count together with those of the probe, so that one hiccup does not decide', () => {
+  it('are pooled with the probe’s commits, so that one outlier does not decide', () => {
     expect(runResult({ ...assessed(1), disk: undefined }).verdict).toBe('inconclusive');
     expect([assessed(1).verdict, needsMoreTime(assessed(1))]).toEqual(['pass', false]);
   });
@@ -174,14 +174,14 @@ describe('the commits of a load in an assessment', () => {
     expect([evidence(1), evidence(20)?.length]).toEqual([undefined, 2]);
   });
 
-  it('need more time if all loads have hiccups, and fail if their own are surely slow', () => {
+  it('need a longer run if every workload has outliers, and fail if clearly slow', () => {
     expect([assessed(3, [3, 3]).verdict, needsMoreTime(assessed(3, [3, 3]))]).toEqual(['inconclusive', true]);
     expect(assessed(6).verdict).toBe('fail');
   });
 });
 
-describe('the page', () => {
-  it('of a run has its three charts right below the answer, and counts its slow syncs', async () => {
+describe('the HTML report', () => {
+  it('of a run starts with the throughput, latency and fsync charts, and counts slow fsyncs', async () => {
     const samples = [1, 2, 3].map((t) => ({ t, member: 'm1', metrics: { walFsyncP99Ms: 4 * t } }));
     const events = samples.map(
       ({ t }) => ({ t, kind: 'slow-fsync', member: 'm1', text: 'slow', durationMs: 128 }) as const,
@@ -197,7 +197,7 @@ describe('the page', () => {
     );
   });
 
-  it('of a comparison draws both runs, and has no tick for a disk that got five times slower', async () => {
+  it('of a comparison charts both runs, and does not excuse a disk that got five times slower', async () => {
     const files = [20, 100].map((ms) =>
       save(`${ms}.json`, serializeRun(runResult({ ...member(ms)(RUN), id: `${ms}` }))),
     );

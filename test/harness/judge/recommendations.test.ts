@@ -51,20 +51,20 @@ describe('every recommendation', () => {
   });
 });
 
-describe('heartbeat and election', () => {
+describe('the recommended heartbeat interval and election timeout', () => {
   it.each([
     ['the bundled cluster', bundled],
     ['etcd on this machine', buildRun({ durationS: 3, kind: 'etcd' })],
     ['endpoints without the metric', remote],
     ['one member', { ...remote, target: { ...remote.target, members: 1 } }],
-  ])('cannot follow from %s', (_name, run) => {
+  ])('cannot be determined from %s', (_name, run) => {
     for (const name of ['heartbeat-interval', 'election-timeout']) {
       const one = setting(run, name);
       expect(one).toMatchObject({ answer: 'cannot tell', recommended: null });
     }
   });
 
-  it('have a value for each network if the round trip is unknown', () => {
+  it('are given for each typical placement if the peer RTT is unknown', () => {
     const values = (run: Run, name: string) => setting(run, name).cases!.map(({ recommended }) => recommended);
     expect(values(remote, 'heartbeat-interval')).toEqual([100, 100, 130]);
     expect(values(remote, 'election-timeout')).toEqual([1000, 1000, 1300]);
@@ -78,13 +78,13 @@ describe('heartbeat and election', () => {
     expect(values[0]).toBe(Math.ceil(neededMs / 100) * 100);
   });
 
-  it('do not allow for slow syncs of an undecided probe, which can come from other work on the machine', () => {
+  it('ignore the slow fsyncs of an inconclusive probe', () => {
     const disk = { ...buildProbe({ medianMs: 60, sigma: 0.8 }), verdict: 'inconclusive' } as const;
     const values = setting({ ...remote, disk }, 'election-timeout').cases!.map((one) => one.recommended);
     expect(values).toEqual([1000, 1000, 1300]);
   });
 
-  it('do not allow for slow syncs of members that waited for a processor', () => {
+  it('ignore slow fsyncs of members that were starved of CPU', () => {
     const { disk: _disk, ...run } = buildRun({ durationS: 3, kind: 'etcd', fsyncMedianMs: 60, fsyncSigma: 0.8 });
     const target = { ...run.target, cpuCount: 2 };
     const server = { ...run.server, cpuUsPerOp: 100 };
@@ -118,7 +118,7 @@ describe('heartbeat and election', () => {
     [230, 300, 'keep', 300, 2400],
     [9000, 100, 'change', 9000, 45_000],
   ])(
-    'with a round trip of %d ms and a heartbeat of %d ms: %s %d, election %d',
+    'at an RTT of %d ms with a %d ms heartbeat are: %s heartbeat %d ms, election timeout %d ms',
     (ms, current, answer, heartbeat, election) => {
       const run = withSettings(remote, { heartbeatIntervalMs: current, electionTimeoutMs: 1000 });
       expect(setting(run, 'heartbeat-interval', rtt(ms))).toMatchObject({ answer, recommended: heartbeat });
@@ -148,7 +148,7 @@ describe('heartbeat and election', () => {
     });
   });
 
-  it('prefer given facts to those stored in the Run', () => {
+  it('prefer a given RTT to the one stored in the run', () => {
     const run = { ...remote, facts: rtt(500) };
     expect(setting(run, 'heartbeat-interval').recommended).toBe(500);
     expect(setting(run, 'heartbeat-interval', rtt(300)).recommended).toBe(300);
@@ -162,7 +162,7 @@ describe('quota-backend-bytes', () => {
     [36, 8, 'cannot tell', 8],
     [2, 16, 'keep', 16],
     [2, undefined, 'set', 2],
-  ])('of a plan for %d GiB under a quota of %s: %s', (planned, quota, answer, recommended) => {
+  ])('with %d GiB planned and %s GiB configured gets the advice "%s"', (planned, quota, answer, recommended) => {
     const run = withSettings(remote, quota === undefined ? {} : { quotaBackendBytes: quota * GIB });
     expect(setting(run, 'quota-backend-bytes', { plannedQuotaBytes: planned * GIB })).toMatchObject({
       answer,
@@ -170,7 +170,7 @@ describe('quota-backend-bytes', () => {
     });
   });
 
-  it('is a number for members that were started, with room for operators', () => {
+  it('is 8 GiB for a 3 GiB database on members that etcdmark started, to leave room for custom resources', () => {
     const { recommended, need } = setting(bundled, 'quota-backend-bytes', { expectedDbBytes: 3 * GIB });
     expect([recommended, need?.value]).toEqual([8 * GIB, 4 * GIB]);
   });
@@ -211,7 +211,7 @@ describe('snapshot-count', () => {
   it.each([
     [1_000, 'keep', 100_000],
     [10_000, 'change', 10_000],
-  ])('with entries of %d bytes: %s', (entryBytes, answer, recommended) => {
+  ])('with entries of %d bytes gets the advice "%s"', (entryBytes, answer, recommended) => {
     const sizing = sizingOf({ walBytesPerS: entryBytes, snapshotCount: 100_000 });
     const run = withSettings(remote, { snapshotCount: 100_000 });
     expect(setting(run, 'snapshot-count', { sizing })).toMatchObject({ answer, recommended });
@@ -224,7 +224,7 @@ describe('snapshot-count', () => {
     expect(strictestRecommendations(perRun).find((one) => one.setting === 'snapshot-count')?.recommended).toBe(1_000);
   });
 
-  it('cannot tell if the present value is unknown', () => {
+  it('gets no recommendation if the current value is unknown', () => {
     expect(setting(withSettings(remote, {}), 'snapshot-count').answer).toBe('cannot tell');
   });
 });

@@ -27,12 +27,12 @@ const verdictOf = (run: Run, metric: string) => judgeRun(run).find((one) => one.
 
 it.each<[string, string, Changes]>([
   ['900 of 1,000 requests completed', 'pass', { total: { completed: 900 } }],
-  ['899 completed', 'fail', { total: { completed: 899 } }],
+  ['899 of 1,000 requests completed', 'fail', { total: { completed: 899 } }],
   ['10 errors', 'pass', { total: { errors: 10 } }],
   ['11 errors', 'fail', { total: { errors: 11 } }],
   ['an election for each fault', 'pass', { server: { leaderChanges: 1 }, events: [fault(1)] }],
-  ['one election more', 'fail', { server: { leaderChanges: 2 }, events: [fault(1)] }],
-  ['an election that it allows', 'pass', { server: { leaderChanges: 1 }, ...limit('server.leaderChanges', '<=', 1) }],
+  ['more elections than faults', 'fail', { server: { leaderChanges: 2 }, events: [fault(1)] }],
+  ['an allowed election', 'pass', { server: { leaderChanges: 1 }, ...limit('server.leaderChanges', '<=', 1) }],
   ['an election and another limit', 'fail', { server: { leaderChanges: 1 }, ...limit('total.errors', '=', 0) }],
   ['writes without disk metrics', 'inconclusive', { server: { walFsyncMs: none }, audit: CLEAN_AUDIT }],
   ['a member without syncs', 'inconclusive', { server: { members: [member('m1'), member('m2', none)] } }],
@@ -42,17 +42,17 @@ it.each<[string, string, Changes]>([
     { server: { backendCommitMs: none, members: [member('m1', undefined, none)] } },
   ],
   [
-    'the same under strict limits',
+    'no commits in strict mode',
     'inconclusive',
     { facts: { isStrict: true }, server: { backendCommitMs: none, members: [member('m1', undefined, none)] } },
   ],
-  ['no commits in the sum of an early release', 'pass', { server: { backendCommitMs: none } }],
+  ['no commits, stored by an early release', 'pass', { server: { backendCommitMs: none } }],
   [
     'slow syncs, but no load',
     'pass',
     { disk, total: { scheduled: 0 }, server: { walFsyncMs: slow, leaderChanges: 1 } },
   ],
-])('a run with %s: %s', (_, verdict, changes) => {
+])('judges a run with %s: %s', (_, verdict, changes) => {
   expect(judge(loaded(changes)).verdict).toBe(verdict);
 });
 
@@ -62,12 +62,12 @@ it.each([
   ['=', ['fail', 'pass', 'fail']],
   ['>=', ['pass', 'pass', 'fail']],
   ['>', ['pass', 'fail', 'fail']],
-] as const)('a rate of 1,000 that must be %s 999, 1,000 and 1,001: %j', (comparison, verdicts) => {
+] as const)('judges a rate of 1,000 against the thresholds %s 999, 1,000 and 1,001: %j', (comparison, verdicts) => {
   const runs = [999, 1000, 1001].map((value) => loaded(limit('total.ratePerS', comparison, value)));
   expect(runs.map((run) => judge(run).verdict)).toEqual(verdicts);
 });
 
-describe('a missed limit is excused', () => {
+describe('a missed threshold', () => {
   const answeredIn = (ms: number, name = 'responseMs'): Changes => ({
     total: { [name]: exactly(ms) },
     series: [{ t: 0, completed: {}, errors: 0, skipped: 0, responseMs: exactly(ms) }],
@@ -81,7 +81,7 @@ describe('a missed limit is excused', () => {
     ['serviceMs', 110, loaded, 'fail'],
     ['responseMs', 459, crowded, 'inconclusive'],
     ['responseMs', 460, crowded, 'fail'],
-  ])('by no more than the delays of generator and CPU: %s of %i', (name, ms, build, verdict) => {
+  ])('is inconclusive only if generator lag and CPU waits can explain it: %s of %i', (name, ms, build, verdict) => {
     const metric = `total.${name}.p99`;
     const run = build({ ...limit(metric, '<', 100), generator: late, ...answeredIn(ms, name) });
     expect(verdictOf(run, metric)).toBe(verdict);
@@ -90,7 +90,7 @@ describe('a missed limit is excused', () => {
   it.each([
     [399, 'inconclusive'],
     [400, 'fail'],
-  ])('in an assessment, by no more than its members waited for a CPU: %i ms', (ms, verdict) => {
+  ])('is inconclusive in an assessment only if the members’ CPU waits can explain it: %i ms', (ms, verdict) => {
     const metric = 'total.responseMs.p99';
     const slowed = { ...answeredIn(ms), samples: cpuSamples('m1', [40, 30]) };
     expect(verdictOf(loaded({ ...limit(metric, '<', 100), disk, ...slowed }), metric)).toBe(verdict);
@@ -99,42 +99,42 @@ describe('a missed limit is excused', () => {
   const lacking = { total: { completed: 500, errors: 500 } };
   const shared = { ...lacking, disk, target: { members: 3 } };
   it.each([
-    ['by a generator at its limit', 'inconclusive', loaded({ ...lacking, generator: { saturated: true } })],
-    ['by waits for a CPU that cost so many', 'inconclusive', loaded({ ...lacking, samples: throttled(45) })],
-    ['not by shorter ones', 'fail', loaded({ ...lacking, samples: throttled(44) })],
+    ['excused by a saturated generator', 'inconclusive', loaded({ ...lacking, generator: { saturated: true } })],
+    ['excused by long CPU waits', 'inconclusive', loaded({ ...lacking, samples: throttled(45) })],
+    ['not excused by short CPU waits', 'fail', loaded({ ...lacking, samples: throttled(44) })],
     [
-      'not by those of a running cluster',
+      'not excused by the CPU waits of an external cluster',
       'fail',
       loaded({ ...lacking, samples: throttled(45), target: { kind: 'endpoints' } }),
     ],
     [
-      'not by them on a slow disk',
+      'not excused by CPU waits on a slow disk',
       'fail',
       loaded({ ...lacking, samples: throttled(45), server: { walFsyncMs: slow } }),
     ],
-    ['by a shared disk that is too slow', 'inconclusive', loaded({ ...shared, server: { walFsyncMs: slow } })],
-    ['not by one that is fast enough', 'fail', loaded(shared)],
-    ['not by one that stalls', 'fail', loaded({ ...shared, server: { walFsyncMs: bucketed({ 64: 999, 2048: 1 }) } })],
-  ])('%s, and errors never are', (_, verdict, run) => {
+    ['excused by a slow shared disk', 'inconclusive', loaded({ ...shared, server: { walFsyncMs: slow } })],
+    ['not excused by a fast shared disk', 'fail', loaded(shared)],
+    ['not excused by a stall', 'fail', loaded({ ...shared, server: { walFsyncMs: bucketed({ 64: 999, 2048: 1 }) } })],
+  ])('on completed requests is %s, but errors always fail', (_, verdict, run) => {
     expect([verdictOf(run, 'total.completedShare'), verdictOf(run, 'total.errorShare')]).toEqual([verdict, 'fail']);
   });
 });
 
 it.each<[string, string, Changes]>([
   ['three members on a disk that passed its probe', 'inconclusive', { disk, target: { members: 3 } }],
-  ['three on a disk that failed it', 'fail', { disk: { ...disk, verdict: 'fail' }, target: { members: 3 } }],
-  ['three on a disk without a probe', 'fail', { target: { members: 3 } }],
-  ['three on their own machines', 'fail', { disk, target: { members: 3, colocated: false } }],
-  ['three on simulated disks', 'fail', { disk, target: { members: 3, diskModel: 'gp3' } }],
+  ['three members on a failed disk', 'fail', { disk: { ...disk, verdict: 'fail' }, target: { members: 3 } }],
+  ['three members on a disk without a probe', 'fail', { target: { members: 3 } }],
+  ['three members on separate hosts', 'fail', { disk, target: { members: 3, colocated: false } }],
+  ['three members on simulated disks', 'fail', { disk, target: { members: 3, diskModel: 'gp3' } }],
   ['one member', 'fail', { disk }],
-])('slow syncs of %s: %s', (_, verdict, changes) => {
+])('judges slow fsyncs of %s: %s', (_, verdict, changes) => {
   expect(verdictOf(loaded({ ...changes, server: { walFsyncMs: slow } }), DISK_METRICS['wal-fsync']!)).toBe(verdict);
 });
 
 it.each([
   ['m1', 'inconclusive'],
   ['m2', 'fail'],
-])('slow syncs of m1 while %s is short of CPU: %s', (waiting, verdict) => {
+])('judges slow fsyncs of member m1 while %s is short of CPU: %s', (waiting, verdict) => {
   const members = [member('m1', bucketed({ 1: 980, 32: 20 }), bucketed({ 1: 100 })), member('m2')];
   expect(judge(loaded({ server: { members }, samples: cpuSamples(waiting, [40, 30]) })).verdict).toBe(verdict);
 });
@@ -158,7 +158,7 @@ it.each([
   expect(judge(loaded({ server: { walFsyncMs: bucketed(counts) } }))).toMatchObject({ verdict: 'inconclusive', check });
 });
 
-describe('a sync of m1 that ended in the fifth second', () => {
+describe('the stall check of a run', () => {
   const stall = (durationMs: number, { events = [], ...changes }: Changes = {}) =>
     memberChecks(
       loaded({
@@ -184,11 +184,11 @@ describe('a sync of m1 that ended in the fifth second', () => {
     [899, 'beside a long one of m2', 'pass', { events: [{ ...fault(5, 'm2'), kind: 'slow-fsync', durationMs: 950 }] }],
     [899, 'beside a long compaction', 'pass', { events: [{ ...fault(5), kind: 'compaction', durationMs: 950 }] }],
     [2000, 'with a pause of m2', 'fail', { events: [fault(4, 'm2')] }],
-  ])('and took %i ms %s is a stall: %s', (ms, _, verdict, changes) => {
+  ])('judges an fsync of %i ms %s: %s', (ms, _, verdict, changes) => {
     expect(stall(ms, changes)?.verdict).toBe(verdict);
   });
 
-  it('is certain, or excused, only if it is', () => {
+  it('distinguishes a proven stall from one that a histogram bucket or CPU waits leave uncertain', () => {
     expect([stall(2000), stall(900), stall(2000, waited(50))]).toMatchObject([
       { measured: 1024, bound: 'over', doubt: undefined },
       { measured: 512, bound: 'over', doubt: 'bucket' },
@@ -200,7 +200,7 @@ describe('a sync of m1 that ended in the fifth second', () => {
 it.each<[string, NonNullable<Changes['server']>, number, number]>([
   ['an election', { leaderChanges: 1 }, 89, 90],
   ['a stall of over 1,024 ms at an unknown time', { walFsyncMs: bucketed({ 1: 999, 2048: 1 }) }, 12, 13],
-])('%s fails a run, unless its member was kept from a CPU for long enough', (_, server, ...percents) => {
+])('%s fails a run, unless the member waited long enough for CPU to explain it', (_, server, ...percents) => {
   const runs = percents.map((percent) => loaded({ server, durationS: 600, samples: throttled(percent) }));
   expect(runs.map((run) => judge(run).verdict)).toEqual(['fail', 'inconclusive']);
 });
@@ -208,12 +208,12 @@ it.each<[string, NonNullable<Changes['server']>, number, number]>([
 it.each([
   ['mine', 'fail'],
   ['other', 'inconclusive'],
-])('the model of a disk that failed under the load %s, in a run of mine: %s', (profile, verdict) => {
+])('judges the workload "mine" on a disk model whose probe failed with the workload "%s": %s', (profile, verdict) => {
   const target = { diskModel: 'm', diskModelFault: { profile, text: 'it stalled' } };
   expect(judge(loaded({ target, profile: { name: 'mine' } })).verdict).toBe(verdict);
 });
 
-it('passes no probe without samples, and tells the check that failed one', () => {
+it('does not pass a probe without samples, and reports a failed probe check', () => {
   expect(judge(loaded({ disk: judged({ walFsyncMs: none }) })).verdict).toBe('inconclusive');
   const failed = loaded({ disk: judged({ writeWaitMs: timed(6000, 3000, 400) }) });
   expect(judge(failed)).toMatchObject({ id: 'probe', metric: 'disk.checks', verdict: 'fail' });

@@ -25,7 +25,7 @@ const fromBuckets = (counts: readonly (readonly [leMs: number, count: number])[]
   });
 const idle: Run = { ...withoutDisk, total: emptyOperationStats(), operations: {} };
 
-describe('judge', () => {
+describe('judgeRun', () => {
   it.each<[string, Run, string, object]>([
     ['a healthy run', run, 'pass', { id: 'probe' }],
     ['a load without a probe', withoutDisk, 'pass', { id: 'limit' }],
@@ -139,11 +139,11 @@ describe('judge', () => {
       'fail',
       { check: { id: 'backend-commit', needed: 100, remedy: 'faster-commits' } },
     ],
-  ])('of %s', (_name, given, verdict, ruling) => {
+  ])('gives the verdict and the deciding reason for %s', (_name, given, verdict, ruling) => {
     expect(judge(given)).toMatchObject({ verdict, ...ruling });
   });
 
-  it('says nothing about the target after the volume ran full', () => {
+  it('is inconclusive if the volume filled up, unless a write was lost', () => {
     const total = { ...run.total, errors: run.total.scheduled };
     const warnings = [{ code: VOLUME_FULL, text: 'the volume ran full (1 MiB free in /data)' }];
     const full = { ...run, total, partial: true, profile: threshold(0.001), warnings };
@@ -215,7 +215,7 @@ describe('judge', () => {
     expect(judge({ ...run, total, profile, generator: saturated }).verdict).toBe('fail');
   });
 
-  it('fails a slow disk and wrong answers, also if the load generator was saturated or the run was cut short', () => {
+  it('fails a slow disk or a lost write even if the generator was saturated or the run was cut short', () => {
     expect(judge({ ...run, generator: saturated, partial: true, disk: slowDisk }).verdict).toBe('fail');
     expect(judge({ ...run, generator: saturated, audit: { ...CLEAN_AUDIT, lostWrites: 1 } }).verdict).toBe('fail');
   });
@@ -228,7 +228,7 @@ describe('judge', () => {
     expect(judge({ ...run, profile })).toMatchObject({ verdict: 'inconclusive', measured: undefined });
   });
 
-  it('uses the limits of the profile instead of its own', () => {
+  it('uses the profile’s thresholds instead of the built-in ones', () => {
     const errors = { ...run.total, errors: run.total.scheduled };
     const lenient = { metric: 'total.errorShare', comparison: '<=', value: 1 } as const;
     expect(judge({ ...run, total: errors, profile: { ...run.profile, thresholds: [lenient] } }).verdict).toBe('pass');

@@ -52,7 +52,7 @@ async function expectStart(text: string, format: MergedFormat): Promise<void> {
   expect(stderr).toMatch(new RegExp(`"quota-(backend|size)-bytes":${values['quota-backend-bytes']}\\b`));
 }
 
-describeWithPeers(['etcd'], 'etcd starts, and nothing is lowered,', () => {
+describeWithPeers(['etcd'], 'etcd starts, with no default lowered,', () => {
   it.each(MERGED_FORMATS)('with --format %s', async (format) => {
     // At 170 ms only the election timeout must change, to less than five heartbeats of k3s.
     for (const command of [
@@ -65,7 +65,7 @@ describeWithPeers(['etcd'], 'etcd starts, and nothing is lowered,', () => {
     }
   });
 
-  it('with each block of the pages by itself', async () => {
+  it('with each flag snippet of the HTML reports', async () => {
     const plan = join(folder, 'plan.json');
     writeFileSync(
       plan,

@@ -10,7 +10,7 @@ const silencesOf = (lengthsMs: number[], electionMs = 1_000) => lengthsMs.map((m
 const sampledSilencesMs = (samples: object[], changes: number[], handovers: number[]) =>
   sampledSilences(samples, changes, defaults, handovers).map(({ ms }) => ms);
 
-describe('samples', () => {
+describe('leader silences derived from metric samples', () => {
   const leader = { t: 1, isLeader: true };
   it.each([
     [
@@ -74,7 +74,7 @@ describe('samples', () => {
       ],
       [],
     ],
-  ])('with %s', (_, samples, expected) => {
+  ])('measures how long the leader was silent, if at all, for %s', (_, samples, expected) => {
     expect(sampledSilencesMs(samples, [3], handoverTimes(samples))).toEqual(expected);
   });
 
@@ -82,16 +82,16 @@ describe('samples', () => {
     [0.9, []],
     [5.1, []],
     [20, [1_700]],
-  ])('with a slow read, and a handover that another sample shows at %d s', (t, expected) => {
+  ])('ignores a slow read only if a leadership transfer was close in time: transfer at %d s', (t, expected) => {
     expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], [t])).toEqual(expected);
   });
 
-  it('with a slow read but no election', () => {
+  it('ignores a slow read without an election', () => {
     expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [], [])).toEqual([]);
   });
 });
 
-describe('logs', () => {
+describe('leader silences derived from logs', () => {
   const members = ['a', 'b', 'c'].map((name) => ({ name, endpoint: '', loggedFromT: 0 }));
   const event = (kind: MemberEvent['kind'], t: number, ms?: number) => ({
     kind,
@@ -108,7 +108,7 @@ describe('logs', () => {
     ['a missing log', members.slice(1), [], []],
     ['a crash', members, [event('crash', 99)], []],
     ['a log that ends before the election', members, [event('log-end', 60)], []],
-  ])('with %s', (_, logged, events, expected) => {
+  ])('measures how long the leader was silent, if at all, for an election with %s', (_, logged, events, expected) => {
     expect(loggedSilences(logged, [...events, event('election', 100)], defaults)).toEqual(silencesOf(expected));
   });
 });
@@ -120,12 +120,15 @@ it.each([
   [[900], 1_000, 2_000, 'election'],
   [[1_200, 1_900], 1_000, 3_000, 'election'],
   [[11_000], 1_000, 1_000, 'outage'],
-])('silences of %j ms with a timeout of %s ms need %i ms (%s)', (silencesMs, electionTimeoutMs, neededMs, id) => {
-  const settings = electionTimeoutMs ? { electionTimeoutMs } : {};
-  const silences = silencesOf(silencesMs, electionTimeoutMs);
-  expect(plannedTimeouts(1, 0, settings, silences).electionMs).toBe(neededMs);
-  expect(electionNeed(100, { settings, rttMs: 1, syncMs: 0, silences })).toMatchObject({ id, needed: neededMs });
-});
+])(
+  'leader silences of %j ms with an election timeout of %s ms call for %i ms (%s)',
+  (silencesMs, electionTimeoutMs, neededMs, id) => {
+    const settings = electionTimeoutMs ? { electionTimeoutMs } : {};
+    const silences = silencesOf(silencesMs, electionTimeoutMs);
+    expect(plannedTimeouts(1, 0, settings, silences).electionMs).toBe(neededMs);
+    expect(electionNeed(100, { settings, rttMs: 1, syncMs: 0, silences })).toMatchObject({ id, needed: neededMs });
+  },
+);
 
 it('applies the margin to the heartbeat interval as well as the silence', () => {
   const settings = { heartbeatIntervalMs: 500, electionTimeoutMs: 2_500 };
@@ -147,7 +150,7 @@ it('keeps a timeout that was raised after the election', () => {
   expect(plannedTimeouts(1, 0, { electionTimeoutMs: 2_000 }, silencesOf([0])).electionMs).toBe(2_000);
 });
 
-describe('a replay', () => {
+describe('replaying leader pauses to verify timeouts', () => {
   const current = { heartbeatMs: 100, electionMs: 1_000 };
   it.each([
     [4, [], []],
@@ -155,7 +158,7 @@ describe('a replay', () => {
     [0, [0], [1_500]],
     [0, [11_000], []],
     [25_000, [], []],
-  ])('of an fsync of %i ms and silences of %j ms pauses for %j ms', (syncMs, silencesMs, expected) => {
+  ])('turns an fsync of %i ms and leader silences of %j ms into pauses of %j ms', (syncMs, silencesMs, expected) => {
     expect(silencesToReplayMs({ syncMs, silences: silencesOf(silencesMs) })).toEqual(expected);
   });
 
@@ -167,7 +170,7 @@ describe('a replay', () => {
     [[9, 0, 0], 2_000],
     [[0, 1, 0], 3_000],
     [[9, 2, 1], undefined],
-  ])('with %j elections marks %s ms', (counts, expected) => {
+  ])('picks the shortest reliably safe timeout from trials with %j false elections: %s ms', (counts, expected) => {
     const trials = counts.map((falseElections, i) => ({
       ...current,
       electionMs: 1_000 * (i + 1),

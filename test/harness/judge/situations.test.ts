@@ -30,7 +30,7 @@ it('a healthy production cluster has nothing to act on', () => {
   expect(pasteText(advise(production, rtt(1)).recommendations, 'flags')).not.toMatch(/^--/m);
 });
 
-it('a round trip of 20 ms between members needs no other timeouts than the default ones', () => {
+it('keeps the default timeouts at a peer RTT of 20 ms, and raises ones that are too short', () => {
   for (const [name, present] of [
     ['heartbeat-interval', 100],
     ['election-timeout', 1000],
@@ -73,7 +73,7 @@ describe('a database of 7.9 GB that refuses writes', () => {
     expect(setting(run, 'quota-backend-bytes')).toMatchObject({ answer: 'cannot tell', recommended: 8 * GIB });
   });
 
-  it('has no alarm to disarm while it accepts writes', () => {
+  it('is reported only as near its quota if writes still succeed', () => {
     expect(codesToActOn({ ...production, server })).toEqual(['quota-near']);
   });
 });
@@ -81,7 +81,7 @@ describe('a database of 7.9 GB that refuses writes', () => {
 describe('an even number of members', () => {
   const withMembers = (members: number, run = production): Run => ({ ...run, target: { ...run.target, members } });
 
-  it('should be one less or one more', () => {
+  it('is reported as a problem', () => {
     for (const members of [2, 4]) expect(codesToActOn(withMembers(members))).toEqual(['even-members']);
   });
 
@@ -102,7 +102,7 @@ describe('burst credits that run out', () => {
   };
   const exhausted = sampled((t) => (t < 400 ? 1 : 25));
 
-  it('call for a volume with guaranteed writes', () => {
+  it('are reported as a disk that became slower, with the time of the change', () => {
     expect(codesToActOn(exhausted)).toEqual(['disk-became-slower']);
     const [beforeMs, afterMs] = [1, 25].map((ms) => expect.closeTo(ms, 0) as number);
     expect(judgeFindings(exhausted, undefined)[0]).toMatchObject({
@@ -127,7 +127,7 @@ describe('burst credits that run out', () => {
         (t) => (t < 400 ? 300 : 900),
       ),
     ],
-  ])('are not the same as %s', (_name, run) => {
+  ])('are not reported for %s', (_name, run) => {
     expect(finding(run, 'disk-became-slower')).toBeUndefined();
   });
 });

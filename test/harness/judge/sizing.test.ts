@@ -37,11 +37,14 @@ describe('the WAL', () => {
     // A snapshot at most every 10 s, and 30 s of writes until the next purge.
     ['3.6.16', 300_000, 300, 5_000, 72],
     ['3.5.35', 4_000, 20_000, 100_000, 47],
-  ])('of etcd %s with entries of %d bytes at %d/s', (version, entryBytes, writesPerS, snapshotCount, segments) => {
-    const sizing = sizingOf({ version, writesPerS, walBytesPerS: writesPerS * entryBytes });
-    expect([sizing.snapshotCount, Math.round(sizing.walBytes / 64e6)]).toEqual([snapshotCount, segments]);
-    expect(sizing.minVolumeBytes).toBe(2 * sizing.quotaBytes + sizing.walBytes);
-  });
+  ])(
+    'is sized, with its snapshot count, for etcd %s with entries of %d bytes at %d/s',
+    (version, entryBytes, writesPerS, snapshotCount, segments) => {
+      const sizing = sizingOf({ version, writesPerS, walBytesPerS: writesPerS * entryBytes });
+      expect([sizing.snapshotCount, Math.round(sizing.walBytes / 64e6)]).toEqual([snapshotCount, segments]);
+      expect(sizing.minVolumeBytes).toBe(2 * sizing.quotaBytes + sizing.walBytes);
+    },
+  );
 
   it('counts the creation of large objects that are never rewritten', () => {
     const { snapshotCount, replacedSnapshotCount } = sizingOf({ objects: [{ count: 4_000, valueBytes: 300_000 }] });
@@ -49,7 +52,7 @@ describe('the WAL', () => {
     expect(replacedSnapshotCount!.walBytes).toBeGreaterThan(1.2e9);
   });
 
-  it('never raises the current count', () => {
+  it('is never given a higher snapshot count than the current one', () => {
     expect(sizingOf({ snapshotCount: 50 })).toMatchObject({ snapshotCount: 50 });
   });
 });

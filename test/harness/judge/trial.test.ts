@@ -19,7 +19,7 @@ it.each([
   ['generator', REMOTE, 'generator', true],
   ['cpu', SHARING, 'machine', true],
   ['disk', SHARING, 'machine', true],
-])('attributes a miss with the cause %s on %j to: %s', (cause, target, limit, isLowerBound) => {
+])('maps a failed trial with the cause %s on %j to the bottleneck %s', (cause, target, limit, isLowerBound) => {
   expect(trial(cause, target)).toMatchObject({ limit, isLowerBound });
 });
 
@@ -27,7 +27,7 @@ it.each([
   ['generator', 'generator'],
   ['cpu', 'machine'],
   ['few-samples', 'inconclusive'],
-])('gives only a lower bound if a miss has the doubt %s', (doubt, limit) => {
+])('gives only a lower bound on the rate if a trial is inconclusive because of %s', (doubt, limit) => {
   const reason = { ...MISSED, verdict: 'inconclusive', doubt };
   expect(trial('disk', REMOTE, reason)).toMatchObject({ limit, isLowerBound: true });
 });

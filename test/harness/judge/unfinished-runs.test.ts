@@ -7,7 +7,7 @@ import { loaded } from './loaded.ts';
 
 const run = recorded('none');
 
-it('meets no threshold in a run that was cut short', () => {
+it('leaves every threshold inconclusive in a run that was cut short', () => {
   const verdicts = (partial: boolean): Set<string> =>
     new Set(
       judgeByThresholds({ ...run, partial }).deciding.flatMap(({ id, verdict }) => (id === 'limit' ? verdict : [])),
@@ -15,7 +15,7 @@ it('meets no threshold in a run that was cut short', () => {
   expect([verdicts(false), verdicts(true)]).toEqual([new Set(['pass']), new Set(['inconclusive'])]);
 });
 
-it('does not pass a run without requests on its audit', () => {
+it('does not pass a run without requests just because its consistency check passed', () => {
   const empty = { ...run, total: { ...run.total, scheduled: 0 } };
   expect(empty.audit).toBeDefined();
   for (const [first] of [judgeRun(empty), judgeByThresholds(empty).deciding])
@@ -38,7 +38,7 @@ it.each([
   expect(judgeRun(loaded({ total: { completed: 500 }, warnings }))[0]).toMatchObject({ id: 'limit', verdict });
 });
 
-it('does not pass a run without thresholds if only they decide', () => {
+it('does not pass a run without thresholds under --only-thresholds', () => {
   expect(judgeByThresholds(loaded({ audit: undefined })).deciding).toMatchObject([{ id: 'nothing-measured' }]);
 });
 

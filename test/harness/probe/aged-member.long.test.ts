@@ -29,7 +29,7 @@ function probe(disk: AgedDisk, options: Partial<ProbeOptions> = {}, more: Partia
   return runProbe({ path, ...options }, { ...environment, runner: agedDisk(disk), ...more });
 }
 
-it('writes a large commit for each batch of recent revisions, and a small one for each of the others', () => {
+it('simulates compaction with large commits for recent revisions and small commits for older ones', () => {
   const compaction = { ...estimateCompaction(1.2e9, 100), firstAtMs: 1000, everyMs: 300_000 };
   const step = committing({ kind: 'commits', directory: '', backend: new Int32Array(3), compaction }, QUICK);
   const steps = Array.from({ length: 600 }, step);
@@ -42,8 +42,8 @@ it('writes a large commit for each batch of recent revisions, and a small one fo
   expect(writes).toBe(5 + Math.ceil(Math.sqrt(60)));
 });
 
-describe('a compaction', () => {
-  it('counts by its share of five minutes, and has figures of its own', async () => {
+describe('a compaction during a probe', () => {
+  it('is weighted by its share of a five-minute cycle, and reported separately', async () => {
     const result = await probe(QUICK, { enduranceBytes: 600e12 });
     const { count, durationS, share, backendCommitMs } = result.compaction!;
     expect([result.verdict, Math.round(result.durationS!), count, schemaWarning(result)]).toEqual([
@@ -73,23 +73,23 @@ describe('a compaction', () => {
     [{ iops: 3000 }, 'warning', 'fail'],
     [{ iops: 3000, burstWrites: 100_000 }, 'pass', 'pass'],
     [{ iops: 16_000 }, 'pass', 'pass'],
-  ])('decides about %o: %s, and under strict limits: %s', async (disk, ...verdicts) => {
+  ])('gives the disk %o a %s, and in strict mode a %s', async (disk, ...verdicts) => {
     expect([await commitsOf(disk), await commitsOf(disk, { isStrict: true })]).toEqual(verdicts);
   });
 
-  it('stands for as many slow commits as a whole one, although the probe ends during it', async () => {
+  it('is extrapolated to a whole compaction if the probe ends during it', async () => {
     const [whole, cut] = [await probe({ iops: 3000 }), await probe({ iops: 3000 }, { durationS: 10 })];
     const slowOf = ({ compaction }: Probe) => slowCount(compaction!.backendCommitMs, 25)[0] / compaction!.count;
     expect(cut.compaction!.count).toBeLessThan(0.8);
     expect(Math.abs(slowOf(cut) / slowOf(whole) - 1)).toBeLessThan(0.1);
   });
 
-  it('is too small to slow that disk down under a light load', async () => {
+  it('does not slow a 3,000 IOPS disk under a light load', async () => {
     expect(await commitsOf({ iops: 3000 }, { ratePerS: 31 })).toBe('pass');
   });
 });
 
-describe('hiccups of 100 to 400 ms', () => {
+describe('stalls of 100 to 400 ms', () => {
   const atRandom = (perMinute: number, seed: number) => {
     const random = seededRandom(seed);
     const length = 5 * perMinute;
@@ -102,11 +102,11 @@ describe('hiccups of 100 to 400 ms', () => {
     expect([verdict, isWarning]).toEqual(['pass', stalls!.count >= 3]);
   });
 
-  it('are a No at twelve a minute', async () => {
+  it('fail at twelve per minute', async () => {
     expect((await probe({ ...QUICK, hiccups: atRandom(12, 1) })).verdict).toBe('fail');
   });
 
-  it('make the probe go on near the limit and say so, unless it has a duration', async () => {
+  it('extend a borderline probe with a notice, unless a duration was given', async () => {
     // A write waits over 150 ms for 1.2 % of the time.
     const disk = { ...QUICK, hiccups: Array.from({ length: 15 }, (_, i) => ({ atMs: 1000 + i * 20_000, ms: 390 })) };
     const notices: string[] = [];
@@ -126,24 +126,24 @@ describe('the size of the volume', () => {
     return [isWarning ? 'warning' : verdict, measured];
   };
 
-  it('must hold the quota of a stated database twice, and its WAL', async () => {
+  it('must be at least twice the given quota plus the WAL', async () => {
     expect(await judged(16.384e9, { database })).toEqual(['warning', 16.384e9]);
     expect(await judged(17.7e9, { database })).toEqual(['pass', 17.7e9]);
     expect(await judged(16.383e9, { database })).toEqual(['fail', 16.383e9]);
   });
 
   it.each(RECIPES.filter(({ name }) => name === 'wal' || name.startsWith('fio')))(
-    'counts in $name',
+    'is also checked by the recipe $name',
     async ({ name }) => {
       expect(await judged(600e6, { database, recipe: name })).toEqual(['fail', 600e6]);
     },
   );
 
-  it('is only a warning if nobody stated one', async () => {
+  it('only causes a warning if no database size was given', async () => {
     expect(await judged(600e6, {})).toEqual(['warning', 600e6]);
   });
 
-  it('is what is free, and what an installed member uses', async () => {
+  it('counts free space plus the data of an installed member', async () => {
     const installed = join(path, 'installed');
     mkdirSync(join(installed, 'member/snap'), { recursive: true });
     const [verdict, emptyBytes] = await judged(16.383e9, { database, path: installed });

@@ -11,7 +11,7 @@ const CYCLE_MS = 60_000;
 const steady = (perS: number, bytes: number, endsWithRevocation = false) =>
   Array.from({ length: 60 * perS }, (_, i) => ({ atMs: (1000 * i) / perS, bytes: [bytes], endsWithRevocation }));
 
-it('replays a schedule unchanged if it covers the others', () => {
+it('replays a write schedule unchanged if it is heavier than all the others', () => {
   expect(coveringChains([steady(2, 500), steady(10, 900)], CYCLE_MS)).toEqual(steady(10, 900));
 });
 

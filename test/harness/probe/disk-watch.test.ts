@@ -57,6 +57,6 @@ it('detects an invisible writer from the disk’s counters', () => {
   expect(activityOf(115, [['probe', 5]])).toEqual([100, undefined]);
 });
 
-it('does not take the journal for another writer', () => {
+it('does not mistake the filesystem journal for another writer', () => {
   expect(activityOf(105, [['probe', 50]])).toEqual([0, undefined]);
 });

@@ -56,7 +56,7 @@ describe('a load that fails during the probe', () => {
     },
   );
 
-  it('because of a bug keeps its own error', async () => {
+  it('rethrows the original error if the cause is a bug', async () => {
     const runner = simulatedRunner(() => {
       throw new TypeError('a bug');
     });
@@ -64,7 +64,7 @@ describe('a load that fails during the probe', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('because of the disk quota ends the worker thread too', async () => {
+  it('stops the worker thread and cleans up if the disk quota is exceeded', async () => {
     let opened = 0;
     const real = nodeDisk();
     const disk = {
@@ -128,7 +128,7 @@ function start(path: string, ...flags: string[]) {
 }
 
 describe('the command', () => {
-  it('prints the result until an interrupt, exits with 130, and leaves no files', async () => {
+  it('prints a partial result on SIGINT, exits with 130, and leaves no files', async () => {
     const { child, ended, there } = start(directory, '--recipe', 'fio-2300', '--rate', '200');
     await there();
     await sleep(1500);
@@ -173,7 +173,7 @@ describe.skipIf(refusal !== undefined)(`a small real filesystem${refusal === und
   });
   afterEach(() => void spawnSync('umount', ['-l', mounted]));
 
-  it('that becomes full ends the probe with one line, and other files remain', async () => {
+  it('that fills up ends the probe with a one-line error, and other files remain', async () => {
     mount('-t', 'tmpfs', '-o', 'size=400m', 'tmpfs');
     const { child, ended, there } = start(mounted, '--record-sizes', '1500000', '--confidence', '0.9999');
     await there();
@@ -192,7 +192,7 @@ describe.skipIf(refusal !== undefined)(`a small real filesystem${refusal === und
     expect(readdirSync(mounted)).toEqual(['other']);
   });
 
-  it('that becomes read-only ends the probe with one line, and the next probe removes the rest', async () => {
+  it('that becomes read-only ends the probe with a one-line error, and the next probe cleans up', async () => {
     const image = join(directory, 'image');
     writeFileSync(image, '');
     execFileSync('truncate', ['-s', '96M', image]);

@@ -23,8 +23,8 @@ describe.each([
   ['JSON', json],
   ['text without its start', (both: string) => both.slice(both.indexOf('wal: (groupid'))],
   ['text without disk statistics', (both: string) => text(both).split('Disk stats')[0]!],
-])('%s', (_, part) => {
-  it('passes only the run on a new file, in either order', () => {
+])('fio output as %s', (_, part) => {
+  it('passes a job on a new file but not one on a reused file, in either order', () => {
     expect(outcomes(`${part(first)}\n${part(second)}`)).toEqual(['pass', REUSED]);
     expect(outcomes(`${part(second)}\n${part(first)}`)).toEqual([REUSED, 'pass']);
   });
@@ -35,9 +35,9 @@ describe.each([
 });
 
 it.each([
-  ['no announcement and no reads', text(first).replace(/.*Laying.*/, ''), 'pass'],
+  ['no "Laying out" line and no reads', text(first).replace(/.*Laying.*/, ''), 'pass'],
   [
-    'an omitted announcement',
+    'an elided "Laying out" line',
     text(first)
       .replace(/.*Laying.*/, '[...]')
       .split('Disk stats')[0]!,
@@ -66,6 +66,6 @@ it.each([
   ['--overwrite on the command line', `$ fio --overwrite=1\n${text(first)}`, REUSED],
   ['--overwrite in JSON', json(first).replace('"rw" :', '"overwrite" : "1", "rw" :'), REUSED],
   ['a raw device', json(first).replace('"rw" :', '"filename" : "/dev/sdb", "rw" :'), REUSED],
-])('judges a job with %s', (_, output, expected) => {
+])('detects whether fio reused its file, given %s', (_, output, expected) => {
   expect(outcomes(output)).toEqual([expected]);
 });

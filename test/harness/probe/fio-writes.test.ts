@@ -25,7 +25,7 @@ it.each([
   ['direct.txt', 99, /writes blocked.* 15.3 ms.* 611 µs/],
   ['twice-the-limit.txt', 99, /20.1 ms/],
   ['shortened.txt', 3, /6.26 ms/],
-])('judges %s', async (name, code, words) => {
+])('prints the result and sets the exit code for the fio output %s', async (name, code, words) => {
   const { exitCode, stdout } = await runCli(['probe', '--from-fio', pathOf(name), '--details']);
   expect(stdout.replace(/\s+/g, ' ')).toMatch(words);
   expect(stdout).not.toMatch(/NaN|null|undefined/);
@@ -36,21 +36,21 @@ describe.each([
   ['text and JSON', (both: string) => both],
   ['text', (both: string) => both.replace(JSON_PART, '')],
   ['JSON', (both: string) => JSON_PART.exec(both)![0]],
-])('real %s', (_, part) => {
-  it.each(['buffered', 'sync', 'dsync', 'aio', 'lat', 'list'])('%s passes a limit that the disk meets', (name) => {
+])('real fio output as %s', (_, part) => {
+  it.each(['buffered', 'sync', 'dsync', 'aio', 'lat', 'list'])('passes the %s job under a generous limit', (name) => {
     expect(judged(part(read(`real-${name}.txt`)), 400).verdict).toBe('pass');
   });
 
-  it.each(['healthy', 'healthy-direct'])('%s passes', (name) => {
+  it.each(['healthy', 'healthy-direct'])('passes the %s job under etcd’s limit', (name) => {
     expect(judged(part(read(`real-${name}.txt`))).verdict).toBe('pass');
   });
 
-  it.each(['sync', 'dsync', 'aio', 'lat'])('%s does not pass with the time of its writes', (name) => {
+  it.each(['sync', 'dsync', 'aio', 'lat'])('does not pass the %s job once write latency is counted', (name) => {
     expect(judged(part(read(`real-${name}.txt`))).verdict).not.toBe('pass');
   });
 });
 
-describe('writes that wait', () => {
+describe('blocking writes in fio output', () => {
   const direct = read('direct.txt');
   const [writes = '', syncs = ''] = direct.split(/(?= {2}fsync\/)/);
   const scaled = (text: string, factor: number): string =>
@@ -58,7 +58,7 @@ describe('writes that wait', () => {
 
   it.each([
     ['on a quick disk', scaled(writes, 0.2) + syncs, ['pass', 'fio-writes-wait']],
-    ['and leave nothing to the syncs', scaled(writes, 0.2) + scaled(syncs, 0.02), ['pass', 'fio-writes-wait']],
+    ['before near-instant fsyncs', scaled(writes, 0.2) + scaled(syncs, 0.02), ['pass', 'fio-writes-wait']],
     [
       'only for a large copy in memory',
       scaled(writes, 0.2).replace('1071kB/s', '1071MB/s') + scaled(syncs, 0.02),
@@ -72,14 +72,14 @@ describe('writes that wait', () => {
     ['without their percentiles', writes.replace(/ +clat perc[^]*/, '') + syncs, ['inconclusive', 'fio-slow-writes']],
     ['in a part that was left out', `$ fio --sync=dsync --fdatasync=1\n${syncs}`, ['inconclusive', 'fio-slow-writes']],
     ['once for a second', scaled(writes, 0.01).replace(/max=\d+/g, 'max=1000.2k') + syncs, ['fail', 'fio-stall']],
-  ])('%s', (_, text, expected) => expect(outcome(text)).toEqual(expected));
+  ])('judges writes that block %s', (_, text, expected) => expect(outcome(text)).toEqual(expected));
 
-  it('are not taken from the reads', () => {
+  it('does not mistake read latency for write latency', () => {
     const reads = writes.slice(writes.indexOf('  write:')).replace('write:', 'read:');
     expect(outcome(scaled(writes, 0.01).replace('  write:', `${reads}  write:`) + syncs)).toEqual(['pass']);
   });
 
-  it('do not pass in JSON that has no time of them', () => {
+  it('does not pass direct I/O if the JSON has no write latency', () => {
     const unbuffered = read('3.7.json').replace('"rw"', '"direct": "1", "rw"');
     expect(outcome(unbuffered)).toEqual(['inconclusive', 'fio-slow-writes']);
     expect(outcome(unbuffered.replace('"direct": "1"', '"direct": "0"'))).toEqual(['pass']);
@@ -87,13 +87,13 @@ describe('writes that wait', () => {
 });
 
 describe('a shortened output', () => {
-  it('has only the figures of the file', () => {
+  it('reports only the percentiles that the excerpt contains', () => {
     const { walFsyncMs, fio } = judged(read('shortened.txt'));
     expect(walFsyncMs).toMatchObject({ p50: null, p90: null, p99: 6.259, max: 14.21, isCountUnknown: true });
     expect(fio).toBeUndefined();
   });
 
-  it('can be one row of percentiles', () => {
+  it('can be judged from a single row of percentiles', () => {
     const row = (ms: number): string =>
       `sync percentiles (msec):\n[...]\n| 95.00th=[${ms - 1}], 99.00th=[${ms}], 99.90th=[70], 99.95th=[80]`;
     expect(judged(row(4))).toMatchObject({ verdict: 'inconclusive', walFsyncMs: { p99: 4, max: null } });

@@ -72,21 +72,21 @@ describe('results of fio', () => {
   });
 });
 
-describe('fio beside a probe', () => {
+describe('comparing a probe with fio', () => {
   const ofFio = (ms: number) => ({ version: 'fio-3.33', samples: 1000, p50Ms: ms, p99Ms: ms, p999Ms: ms });
   /** One pair for each latency of fio, with etcdmark's `factor` times as high. */
   const compared = (fioMs: readonly number[], factor: (i: number) => number) =>
     summarizePairs(fioMs.map((ms, i) => ({ fio: ofFio(ms), own: latencyFromDurations([ms * factor(i)]) })));
   const busyDisk = [1, 9, 2, 20, 4, 3];
 
-  it('differs by chance if sometimes one and sometimes the other is slower', () => {
+  it('reports no significant difference if neither is consistently slower', () => {
     const fio = compared(busyDisk, (i) => (i % 2 === 0 ? 0.5 : 1.9));
     expect(fioText(buildProbe({ changes: { recipe: 'fio-2300', fio } }))).toContain(
       'The difference is not statistically significant.',
     );
   });
 
-  it('differs by more than chance if one is always slower, however much the disk varies', () => {
+  it('reports a significant difference if one is always slower, however much the disk varies', () => {
     const fio = compared(busyDisk, (i) => 1.5 + i / 100);
     expect(fio.p99Ratio!.ratio).toBeCloseTo(1.5, 1);
     expect(fioText(buildProbe({ changes: { recipe: 'fio-2300', fio } }))).toContain(

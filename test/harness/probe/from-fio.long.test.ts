@@ -30,7 +30,7 @@ it.each([
   ['quoted-again.txt', 0, /passes the fio test.* 1.09 ms/],
   ['text-msec.txt', 99, /p99 43 ms.*2.05 s/],
   ['text-block-only.txt', 3, /sample count is unknown.*2.38 ms limit 10 ms/],
-])('judges %s', async (name, code, words) => {
+])('prints the result and sets the exit code for the fio output %s', async (name, code, words) => {
   const { exitCode, stdout } = await runCli(['probe', '--from-fio', pathOf(name)]);
   expect(stdout.replace(/\s+/g, ' ')).toMatch(words);
   expect(exitCode).toBe(code);
@@ -59,7 +59,7 @@ it.each([
   expect(excerpts.flatMap(verdicts)).toEqual(excerpts.map(() => verdict));
 });
 
-it('counts a quote once wherever it stands, but not other figures', () => {
+it('deduplicates a quoted result wherever it appears, but keeps results that differ', () => {
   const whole = read('with-a-sentence.txt');
   const quotes = [whole, /sync \(usec.*/.exec(whole)![0], 'sync percentiles (usec):\n| 99.00th=[ 1090]'];
   for (const quote of quotes) {
@@ -84,7 +84,7 @@ it.each([
   expect(() => judged(`Our result:\n${output}\n`)).toThrow(new RegExp(`is the output of ${name}: .*run etcdmark`));
 });
 
-it('gives no verdict on a throughput test, and names a job that would', () => {
+it('is inconclusive on a throughput test, and suggests a suitable fio job', () => {
   const bulk = read('wal-and-bulk.txt').replace(/^wal: \(groupid[^]*?(?=^bulk)/m, '');
   const [probe, ...others] = judged(bulk);
   expect([probe!.verdict, probe!.checks![0]!.doubt, others]).toEqual(['inconclusive', 'fio-unlike-wal', []]);
@@ -112,7 +112,7 @@ it.each([
   expect(verdicts(read('two-jobs.json').replace(from, to))).toEqual(['inconclusive', 'inconclusive']);
 });
 
-it('does not let one file stand for another that has no job like the WAL', () => {
+it('stays inconclusive on a file without a WAL-like job, even if another file passes', () => {
   const random = read('text-msec.txt').replace('rw=write', 'rw=randwrite');
   expect(verdicts(`==> a <==\n${read('with-a-sentence.txt')}\n==> b <==\n${random}`)).toEqual(['pass', 'inconclusive']);
 });
@@ -138,7 +138,7 @@ it('judges every run in a log', () => {
 it.each([
   [100, 'pass'],
   [1200, 'fail'],
-])('names a stall of %i ms beside a good p99', (ms, verdict) => {
+])('reports a stall of %i ms despite a good p99', (ms, verdict) => {
   const [probe] = judged(read('3.7.json').replace('16220160', `${ms * 1e6}`));
   expect([probe!.verdict, probe!.warnings[0]!.code]).toEqual([verdict, 'fio-stall']);
 });
@@ -154,7 +154,7 @@ it('refuses text that ends before the results of a job', () => {
   expect(() => judged(cut)).toThrow('out.txt is truncated');
 });
 
-it('never passes a damaged result of a bad run, and names the file if it refuses', () => {
+it('never passes corrupted output of a bad run, and names the file in parse errors', () => {
   const bad = ['two-jobs.json', 'in-memory.json', 'job-failed.json', 'text-msec.txt', 'text-block-only.txt'].map(read);
   const lost = fc.oneof(fc.nat(40), fc.constant(Infinity));
   const added = fc.constantFrom('', '\0', '\n', '"', '{', '}', '-', 'x', '9999', '\uFFFD');
@@ -182,7 +182,7 @@ it('never passes a damaged result of a bad run, and names the file if it refuses
   fc.assert(property, { numRuns: 3000 });
 });
 
-it('keeps the names and figures of several results of etcd-perf, also of equal ones', async () => {
+it('keeps the names and values of several etcd-perf results, even identical ones', async () => {
   const result = (name: string, ns: number) => `==> ${name} <==\r\n99th percentile of fsync is ${ns} ns\r\n\r\n`;
   const folder = mkdtempSync(join(tmpdir(), 'etcd-perf-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -26,7 +26,7 @@ function probe(
   return runProbe({ path, recipe: 'sustained', ...options }, { ...environment, runner: simulatedRunner(syncMsAt) });
 }
 
-it('merges the seconds of a long probe, keeps its stall, and does not take merging for a change of rate', async () => {
+it('downsamples a long probe’s series without losing a stall or detecting a false rate change', async () => {
   const stallOnce = (nowMs: number): number => (nowMs > 999_900 && nowMs < 1_000_500 ? 2_000 : 1);
   const { series = [], walFsyncMs, stalls, sustained } = await probe({ durationS: 5_000, ratePerS: 5 }, stallOnce);
   expect(series).toHaveLength(3_600);
@@ -35,7 +35,7 @@ it('merges the seconds of a long probe, keeps its stall, and does not take mergi
   expect(sustained?.burst).toBeNull();
 });
 
-it('stores a probe every minute, never as a pass, and replaces it with the whole', async () => {
+it('saves an inconclusive partial result every minute, and replaces it with the final result', async () => {
   const partials: Probe[] = [];
   const whole = await probe(
     { durationS: 150, ratePerS: 50 },

@@ -50,13 +50,13 @@ describe('a measurement', () => {
     expect(result.durationS).toBeLessThan(15);
   });
 
-  it('takes its whole time near the budget, and decides there with enough samples', async () => {
+  it('runs for its full duration near the limit, and reaches a verdict with enough samples', async () => {
     expect((await run(withP99(9.4, 7), { maxDurationS: 6 })).verdict).toBe('inconclusive');
     const long = await run(withP99(9.4, 7), { maxDurationS: 300 });
     expect([long.verdict, long.durationS]).toEqual(['pass', expect.closeTo(300, 0)]);
   });
 
-  it('keeps the first sync of a disk that needs longer than the whole time', async () => {
+  it('keeps a first fsync that outlasts the whole duration', async () => {
     const result = await run(
       simulatedRunner(() => 3000),
       { maxDurationS: 1 },
@@ -64,7 +64,7 @@ describe('a measurement', () => {
     expect(result).toMatchObject({ samples: 1, verdict: 'fail' });
   });
 
-  it('has no upper bound with few samples', async () => {
+  it('has no p99 confidence interval with few samples', async () => {
     const result = await run(withP99(1), { spec: { ...spec, ratePerS: 10 }, maxDurationS: 10 });
     expect(result.samples).toBeLessThanOrEqual(101);
     expect(result.p99IntervalMs).toBeNull();
@@ -109,7 +109,7 @@ describe('a measurement', () => {
     await expect(run(runner)).rejects.toThrow('no space left');
   });
 
-  it('gives a load that starts late its whole time', async () => {
+  it('runs for its full duration even if the load starts late', async () => {
     const clock = new ManualClock();
     let start = (): void => {};
     const late: LoadRunner = {

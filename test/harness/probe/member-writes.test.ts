@@ -13,7 +13,7 @@ import { writeQueue } from '../../../src/harness/probe/load/write-queue.ts';
 import { loadProfile, loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { hasPacedWrites, writeChains } from '../../../src/harness/workload/index.ts';
 
-it('syncs all due writes at once, holds the next of a chain during a commit, and repeats', () => {
+it('batches due writes into one fsync, delays dependent writes during a commit, and repeats the cycle', () => {
   const backend = new Int32Array(2);
   const chains = [
     { atMs: 5, bytes: [1, 20] },
@@ -33,7 +33,7 @@ it('syncs all due writes at once, holds the next of a chain during a commit, and
   expect(queue.dueMs(22)).toBe(105);
 });
 
-it('commits about as many bytes as etcd did, with two syncs each, and nothing while the WAL rests', () => {
+it('commits about as many bytes as etcd, with two fsyncs each, and nothing while the WAL is idle', () => {
   // strace of etcd 3.6.16 under ci-200-jobs: about 72 MB of writes became 100 MB of pages in 440 commits.
   // The probe writes a tenth more: also the pages above the last leaf, as the etcd of a Kubernetes cluster does.
   let [bytes, syncs] = [0, 0];
@@ -90,7 +90,7 @@ it.each([
   expect(hasPacedWrites(loadProfiles(['mixed-read-write'], { parameters })[0]!)).toBe(expected);
 });
 
-it('only sets the size of a file without fallocate', () => {
+it('falls back to truncate if fallocate is unavailable', () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-truncate-'));
   const file = nodeDisk().open(join(folder, 'wal'), 'create');
   onTestFinished(() => {

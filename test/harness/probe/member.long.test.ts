@@ -49,7 +49,7 @@ function probe(
 }
 
 describe('the default probe', () => {
-  it('takes its minute for a Yes, and names the load and one hiccup', async () => {
+  it('runs for a full minute before passing, and reports the workload and the longest stall', async () => {
     const result = await probe(disk(stalling(100, 40)));
     expect(schemaWarning(result)).toBeUndefined();
     expect(result.checks.find(({ id }) => id === 'stall').measured).toBeCloseTo(104, -1);
@@ -64,7 +64,7 @@ describe('the default probe', () => {
     expect(probeText(result)).toMatch(/^meets .*provisional.* Tested for 5 s with steady-state /);
   });
 
-  it('says No early to a slow disk', async () => {
+  it('fails a slow disk early', async () => {
     const result = await probe(disk(() => 25));
     expect(result).toMatchObject({ verdict: 'fail', causeCode: 'slow-sync' });
     expect(result.durationS).toBeLessThan(31);
@@ -88,7 +88,7 @@ describe('the default probe', () => {
     expect(probeText(result)).toMatch(headline);
   });
 
-  it('ends with the error of the commits, and leaves no files', async () => {
+  it('rejects with the error of a failed commit, and leaves no files', async () => {
     const full = (): number => {
       throw new Error('no space left');
     };
@@ -109,12 +109,12 @@ describe('the default probe', () => {
   });
 });
 
-it('a fio recipe keeps the verdict of fio, and names the stall', async () => {
+it('a fio recipe reports a stall but does not fail on it', async () => {
   const line = probeVerdictLine(await probe(disk(stalling(2500, 15)), { recipe: 'fio-8000' }));
   expect(line).toMatch(/^PASS.* Longest stall: 2\.5 s .* The fio recipes report stalls but do not fail on them/);
 });
 
-it('a watched disk counts its stalls by the same rule', () => {
+it('the exported stall counter counts fsyncs of 900 ms or more', () => {
   const histogram = fsyncHistogram();
   for (const ms of [1, 899, 900]) histogram.add(ms);
   expect(histogram.text()).toContain('\netcdmark_disk_stalls_total 1\n');

@@ -31,9 +31,9 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
       'a/etcd',
       'in /etc/fstab but not mounted',
     ],
-    ['the same without its folder', fstab('UUID=1 $S/a/new ext4\\n'), 'a/new', 'in /etc/fstab but not mounted'],
+    ['an unmounted, missing path', fstab('UUID=1 $S/a/new ext4\\n'), 'a/new', 'in /etc/fstab but not mounted'],
     [
-      'the same behind a link',
+      'an unmounted volume behind a symlink',
       `ln -s a link; ${fstab('UUID=1 $S/link/new ext4\\n')}`,
       'a/new',
       'in /etc/fstab but not mounted',
@@ -42,7 +42,7 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
     ['a folder in /mnt', 'mount --bind a /mnt', '/mnt/etcd', 'is on /mnt, not on a dedicated mount'],
     ['a missing folder in /mnt', 'mount --bind a /mnt', '/mnt/new', 'is on /mnt, not on a dedicated mount'],
     ['a volume below /mnt', 'mount --bind a /mnt; mount --bind b /mnt/etcd', '/mnt/etcd', undefined],
-  ])('on a host: %s', async (_, setUp, path, expected) => {
+  ])('accepts only a dedicated mount on a host: %s', async (_, setUp, path, expected) => {
     expect(await refusal(setUp, path)).toEqual(expected && expect.stringContaining(expected));
   });
 
@@ -63,11 +63,11 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
 
   it.each([
     ['a whole volume, as a PersistentVolume or with docker run -v', 'a', '/disk', undefined],
-    ['a new folder in it', 'a', '/disk/new', undefined],
+    ['a new directory in a volume', 'a', '/disk/new', undefined],
     ['a plain folder of the host', 'plain', '/disk', 'not on a whole volume'],
     ['the root disk of the host', 'b', '/disk', 'is on the root filesystem of the host'],
     ['a folder of the container', 'a', '/opt', 'not on a dedicated mount'],
-  ])('in a container: %s', async (_, given, path, expected) => {
+  ])('accepts only a dedicated mount in a container: %s', async (_, given, path, expected) => {
     const found = await refusal(`${CONTAINER}; mount --bind ${given} root/disk`, path, 'chroot root');
     expect(found).toEqual(expected && expect.stringContaining(expected));
   });

@@ -59,7 +59,7 @@ describe('a probe', () => {
     [20, 'fail', 'degraded'],
     [80, 'fail', 'critical'],
     [300, 'fail', 'emergency'],
-  ])('with syncs of %d ms gives %s, %s', async (ms, verdict, band) => {
+  ])('with fsyncs of %d ms gets the verdict %s and the rating %s', async (ms, verdict, band) => {
     expect(await probe({}, { runner: simulatedRunner(() => ms) })).toMatchObject({ verdict, band });
   });
 
@@ -124,7 +124,7 @@ describe('simulated volumes', () => {
   it.each([
     [9, 'pass'],
     [11, 'fail'],
-  ])('a p99 of %d ms with a budget of 10 ms: %s', async (p99Ms, verdict) => {
+  ])('judges a p99 of %d ms against a 10 ms limit: %s', async (p99Ms, verdict) => {
     const result = await probe({ durationS: 240 }, { runner: modelRunner(planted(p99Ms), seededRandom(2)) });
     expect(result.verdict).toBe(verdict);
     expect(result.p99IntervalMs![0]).toBeLessThan(p99Ms);
@@ -137,7 +137,7 @@ describe('simulated volumes', () => {
     expect(result.secondsToDecide === null || result.secondsToDecide! > 30).toBe(true);
   });
 
-  it('sustained finds out when burst credits run out, and when they would at another rate', async () => {
+  it('the sustained recipe detects when burst credits run out, and projects that for another rate', async () => {
     // The limit of a 300 GiB gp2 with a hundredth of its bucket, on a disk that is fast enough to reach it.
     const gp2 = findDiskModel('gp2:300GiB');
     const model = { ...planted(3), limits: [{ ...gp2.limits[0]!, credits: 54_000 }] };
@@ -150,7 +150,7 @@ describe('simulated volumes', () => {
     expect(Math.abs(sustained!.exhaustion!.afterS! / (54_000 / (600 * 2.13 - 900)) - 1)).toBeLessThan(0.05);
   });
 
-  it('ladder finds the rate at which a volume reaches its limit', async () => {
+  it('the ladder recipe finds the rate at which a volume reaches its IOPS limit', async () => {
     const model = {
       ...planted(2),
       limits: [{ unit: 'writes', baselinePerS: 852, burstPerS: 852, credits: 0 }],
@@ -166,7 +166,7 @@ describe('simulated volumes', () => {
 });
 
 describe('the highest rate within the budget', () => {
-  it('is found in one step if the disk is fast, and the headline says at least', async () => {
+  it('is found in one step on a fast disk, and reported as a lower bound', async () => {
     const result = await probe({ recipe: 'ladder' }, { runner: simulatedRunner(() => 0.2) });
     expect(result.ladder).toHaveLength(1);
     expect(result.maxRateWithinBudgetPerS).toBeGreaterThan(4000);
@@ -196,7 +196,7 @@ describe('the highest rate within the budget', () => {
     expect(result.secondsToDecide).toBeGreaterThanOrEqual((8 * 299) / 50);
   });
 
-  it('is 0 for a disk that is too slow for any', async () => {
+  it('is 0 if the disk is too slow even at the lowest rate', async () => {
     const result = await probe({ recipe: 'ladder' }, { runner: simulatedRunner(() => 25) });
     expect(result).toMatchObject({ verdict: 'fail', maxRateWithinBudgetPerS: 0 });
     expect(probeText(result)).toContain('Write latency p99 exceeds the 10 ms limit even at 50/s.');
@@ -221,8 +221,8 @@ describe('the time of a probe', () => {
   });
 });
 
-describe('other loads', () => {
-  it('that make the WAL too slow cause a warning, and decide if they were named', async () => {
+describe('competing I/O loads', () => {
+  it('that slow the WAL cause a warning, and fail the probe only if explicitly requested', async () => {
     let noisy = false;
     const quiet = simulatedRunner(() => (noisy ? 40 : 1));
     const runner = {
@@ -276,7 +276,7 @@ describe('a probe refuses', () => {
   it.each([
     ['file', /is not a directory/],
     ['file/below', /has a file as a parent/],
-  ])('a path that is %s', async (name, message) => {
+  ])('a path that is a file or lies under one: %s', async (name, message) => {
     writeFileSync(join(directory, 'file'), '');
     await expect(probe({ path: join(directory, name) })).rejects.toMatchObject({
       name: 'UsageError',
@@ -316,10 +316,10 @@ describe('on the volume of a running etcd', () => {
   };
 
   it.each([
-    ['its many fast syncs decide', 1, 1e6, 100, 'pass'],
-    ['its many slow syncs contradict a fast probe', 1, 1e6, 50_000, 'inconclusive'],
-    ['its many fast syncs of the past do not excuse a slow probe', 40, 1e6, 100, 'fail'],
-    ['its many slow syncs confirm a slow probe', 40, 1e6, 50_000, 'fail'],
+    ['a fast probe passes if etcd’s own fsyncs are fast', 1, 1e6, 100, 'pass'],
+    ['a fast probe is inconclusive if etcd’s own fsyncs are slow', 1, 1e6, 50_000, 'inconclusive'],
+    ['a slow probe fails even if etcd’s own fsyncs were fast', 40, 1e6, 100, 'fail'],
+    ['a slow probe fails if etcd’s own fsyncs are slow too', 40, 1e6, 50_000, 'fail'],
   ])('%s', async (_, syncMs, count, slow, verdict) => {
     const runner = simulatedRunner(() => syncMs);
     const result = await probe({}, { tree: live, runner, readMetrics: metrics(count, slow) });
@@ -334,7 +334,7 @@ describe('on the volume of a running etcd', () => {
     expect(probeVerdictLine(result)).toContain('(1,000,000 samples)');
   });
 
-  it('few syncs whose p99 is within the limit are no sign of a slow disk, even if 1% of them were slow', async () => {
+  it('a short probe with 1% slow fsyncs and a p99 within the limit is inconclusive', async () => {
     let syncs = 0;
     // Three of 300, as many as may be.
     const result = await probe({}, { tree: live, runner: simulatedRunner(() => (++syncs % 100 === 50 ? 12 : 7)) });
@@ -342,7 +342,7 @@ describe('on the volume of a running etcd', () => {
     expect(probeText(result)).toMatch(/1% of samples exceeded the limit.* WAL fsync p99: 7 ms/);
   });
 
-  it('its syncs are the answer if the probe alone is too close to the budget', async () => {
+  it('etcd’s own fsync metrics decide if the probe is too close to the limit', async () => {
     let syncs = 0;
     const runner = simulatedRunner(() => (++syncs % 125 === 0 ? 12 : 9.9));
     const result = await probe({}, { tree: live, runner, readMetrics: metrics(1e6, 100) });
@@ -351,7 +351,7 @@ describe('on the volume of a running etcd', () => {
     expect(probeVerdictLine(result)).toMatch(/^PASS .* WAL fsync p99 9\.9 ms /);
   });
 
-  it('few syncs of it do not decide, and unreadable metrics are named', async () => {
+  it('etcd’s metrics do not decide with few fsyncs, and unreadable metrics are reported', async () => {
     const few = await probe({}, { tree: live, readMetrics: metrics(300, 0) });
     expect(few).toMatchObject({ verdict: 'pass', liveEtcd: { verdict: 'inconclusive' } });
     expect((await probe({}, { tree: live })).liveEtcd?.unreadable).toContain('no metrics');

@@ -52,7 +52,7 @@ describe('a disk model from a probe', () => {
     expect(drawn.at(-1)).toBeLessThanOrEqual(original.walFsyncMs.max! * 1.001);
   });
 
-  it('has the stalls by their period, not in its table, and the throughput', () => {
+  it('models stalls as periodic events outside the latency table, and includes the throughput limit', () => {
     const longest = [12, 27, 42].map((atS) => ({ atS, durationMs: 2500 }));
     const stalls = { count: 3, totalMs: 7500, everyS: 15, longest };
     const traits = {
@@ -111,14 +111,14 @@ describe('a disk model from a probe', () => {
     return delay;
   }
 
-  it('has the latencies of a ladder by rate, without the time in the queue', () => {
+  it('takes per-rate latencies from the ladder recipe, excluding queueing time', () => {
     const ladder = [rung(50, 1, true), rung(100, 4, true), rung(200, 50, false)];
     expect(delayAt(ladder, 10)).toBeCloseTo(1, 1);
     expect(delayAt(ladder, 90)).toBeCloseTo(4, 1);
     expect(delayAt(ladder, 1000)).toBeCloseTo(4, 1);
   });
 
-  it('has the highest rate that a ladder reached as its limit', () => {
+  it('takes its IOPS limit from the highest rate that the ladder recipe achieved', () => {
     const ladder = [rung(100, 1, true), rung(400, 1, false, 210), rung(200, 1, true)];
     const model = modelFromProbe(probe([1], { ladder, deviceUse: deviceUse(3) }), 'l');
     expect(model.limits).toEqual([{ unit: 'writes', baselinePerS: 630, burstPerS: 630, credits: 0 }]);
@@ -163,13 +163,13 @@ describe('the verdict of a probe in its model', () => {
     ],
     ['a folder in memory', { warnings: [{ code: 'memory', text: '' }] }, 'inconclusive', /in-memory filesystem/],
     ['too few syncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /inconclusive when probed/],
-  ])('reaches a plan: %s', (_, more, verdict, text) => {
+  ])('carries over to a plan: %s', (_, more, verdict, text) => {
     const judged = judgeModel(saved(more));
     expect(judged.verdict).toBe(verdict);
     expect(fitText(judged)).toMatch(text);
   });
 
-  it('keeps a run on the model from passing', () => {
+  it('prevents a run on the model from passing if the probe failed', () => {
     const run = buildRun();
     const probedUnder = (profile: string) =>
       runResult({ ...run, target: { ...run.target, diskModelFault: { text: 'slow commits', profile } } }).verdict;

@@ -41,7 +41,7 @@ describeWithPeers(['qemu-storage-daemon', 'nbdkit', 'nbdfuse', 'ceph-osd'], 'a p
     },
   );
 
-  itAsRoot('does not blame a limit on Ceph, which has none', RETRY, async ({ skip }) => {
+  itAsRoot('blames fsync latency, not an IOPS or throughput limit, on unthrottled Ceph', RETRY, async ({ skip }) => {
     const probe = await probeOn(STACKS.ceph.settings, skip, '10s', '--budget', '2ms');
     expect(probe).toMatchObject({ diskVerdict: 'fail', causeCode: 'slow-sync' });
   });

@@ -45,14 +45,14 @@ function rateOf({ sources, objects }: Profile, model: string, resource?: string)
 }
 
 describe('parameters', () => {
-  it('can have another default once another one has a value', () => {
+  it('can have a default that depends on another parameter', () => {
     const text = OWN.replace('default: 100,', 'default: 100, defaultWith: { writes=5/s: 7 },');
     const sets = [{ writes: '5/s' }, { writes: '6/s' }, { writes: '5/s', keys: '3' }];
     expect(sets.map((set) => load(saved(text), set).objects['key']!.count)).toEqual([7, 100, 3]);
     expect(listProfileErrors(saved(text.replace('writes=5/s', 'write=5/s')))).toMatchObject([{ line: 6 }]);
   });
 
-  it('take their defaults, or what is set, in the units that people type', () => {
+  it('take their default or the given value, in forms such as 2k and 120/min', () => {
     const file = saved(OWN);
     expect(loadProfile(file)).toMatchObject({ description: '$writes is text here', objects: { key: { count: 100 } } });
     expect(load(file, { keys: '2,000' })).toMatchObject({ objects: { key: { count: 2_000 } }, set: { keys: '2,000' } });
@@ -61,14 +61,14 @@ describe('parameters', () => {
     expect(rateOf(load('event-flood', { 'events-per-second': '2000' }), 'create', 'events')).toBe(2_000);
   });
 
-  it('go to the profiles that have them', () => {
+  it('apply only to the profiles that define them', () => {
     const parameters = { jobs: '50', 'controller-qps': '50' };
     const profiles = loadProfiles(['ci-200-jobs', 'kubectl-apply-storm', 'event-flood'], { parameters });
     expect(profiles.map(({ set }) => set)).toEqual([parameters, { 'controller-qps': '50' }, undefined]);
     expect(JSON.parse(JSON.stringify(profiles))).toEqual(profiles);
   });
 
-  it('name the shipped profile that they are meant for', () => {
+  it('identify the built-in profiles that define them', () => {
     expect(findProfilesForParameters(['controller-qps', 'deployments'])).toEqual(['kubectl-apply-storm']);
     expect(findProfilesForParameters(['controller-qps'])).toEqual(['ci-200-jobs', 'kubectl-apply-storm']);
     expect(findProfilesForParameters(['jobs', 'events-per-second'])).toEqual(['ci-200-jobs', 'event-flood']);
@@ -91,7 +91,7 @@ describe('parameters', () => {
     ['ci-200-jobs', { 'job-duration': '8' }, 'use a number followed by one of ms, s, m, h'],
     ['kubectl-apply-storm', { change: 'tag' }, '--set change=tag: unknown value "tag"; allowed: new, image'],
     ['kubectl-apply-storm', { deployments: '9000', replicas: '9' }, 'is 81,000 pods; the maximum is 50,000'],
-  ])('of %s are refused as %j', (name, parameters, message) => {
+  ])('of %s reject the invalid setting %j', (name, parameters, message) => {
     expect(() => load(name, parameters)).toThrow(message);
   });
 
@@ -101,7 +101,7 @@ describe('parameters', () => {
     ['count: $keys', 'count: 5', 6, 'parameters.keys: unused parameter'],
     ['default: 20/s', 'default: fast', 12, '"fast" is not a rate'],
     [', description: Keys', '', 6, 'parameters.keys.description: missing'],
-  ])('are checked with their lines: %s as %s', (from, to, line, text) => {
+  ])('report an error with its line number if "%s" becomes "%s"', (from, to, line, text) => {
     expect(listProfileErrors(saved(OWN.replace(from, to)))).toEqual([
       { line, text: expect.stringContaining(text) as string },
     ]);
@@ -111,7 +111,7 @@ describe('parameters', () => {
     ['podObject: app-pod', 'podObject: pod', 'object: manifest\n      replicaSetObject', 'unknown object "pod"'],
     ['growth: 21B', 'count: 21', 'replica-set:', 'computes count and preload for object "replica-set"'],
     ['name: controllers\n    object: manifest', 'name: controllers\n    object: x', 'object: x', 'unknown object "x"'],
-  ])('are checked in the load of whenSet: %s as %s', (from, to, place, message) => {
+  ])('report an error in the whenSet section if "%s" becomes "%s"', (from, to, place, message) => {
     const text = profileText('kubectl-apply-storm').replace(from, to);
     const line = text.slice(0, text.indexOf(place)).split('\n').length;
     expect(() => loadWhenSet(saved(text))).toThrow(new RegExp(`own.yaml:${line}: .*${message}`));
@@ -128,7 +128,7 @@ describe('--nodes and --pods', () => {
     }
   });
 
-  it.each([10, 300])('add the steady load of %d nodes to a profile, and nothing twice', (nodes) => {
+  it.each([10, 300])('add the background load of %d nodes to a profile, without duplicates', (nodes) => {
     const profile = loadProfiles(['ci-200-jobs'], { nodes, parameters: { jobs: '50' } })[0]!;
     expect(rateOf(profile, 'update', 'leases/kube-node-lease')).toBeCloseTo(nodes / 10);
     expect(rateOf(profile, 'update', 'minions')).toBeCloseTo(nodes / 300);
@@ -139,7 +139,7 @@ describe('--nodes and --pods', () => {
     expect(podWatches.map(({ count }) => count)).toEqual([2]);
   });
 
-  it('keep the names and the load of the profile, and do not follow its phases', () => {
+  it('keep the profile’s own objects and sources, and add load that ignores its phases', () => {
     const [alone, both] = [loadProfile('event-flood'), loadProfile('event-flood', { nodes: 20 })];
     expect(both.sources.slice(0, alone.sources.length)).toEqual(alone.sources);
     expect(both.objects).toMatchObject({ event: alone.objects['event']!, 'cluster-event': { preload: 500 } });

@@ -51,7 +51,7 @@ it.each([
   [{ kind: 'recorded', offsets: ['1s'] }, true],
   [{ kind: 'constant', rate: '6/min' }, false],
   [{ kind: 'closed', clients: 1 }, false],
-])('knows whether %j sends nothing after the warm-up: %s', (arrivals, isSilent) => {
+])('warns if the arrivals %j send nothing after the warm-up: %s', (arrivals, isSilent) => {
   const profile = profileWith({ warmup: '2s', sources: [{ name: 'rare', model: 'health', arrivals }] });
   expect(idleSourcesWarning({ profile, seed: 1 })).toEqual(
     isSilent ? expect.stringMatching(/"rare" in the 13 s/) : undefined,
@@ -93,7 +93,7 @@ it.each([
   [{ kind: 'hold', level: '20/s' }, 200],
   [{ kind: 'burst', level: '400/s' }, 4_000],
   [{ kind: 'ramp', from: 1, to: '3' }, 800],
-])('divides the phase %j among the sources that follow it', (phase, total) => {
+])('splits the rate of the phase %j among all sources except steady ones', (phase, total) => {
   const profile = withPhase(phase, [source('put'), source('get', {}, '30/s'), source('count', { pace: 'steady' })]);
   expect(dryRun({ profile, seed: 1 }).sources.map(({ requests }) => requests)).toEqual([
     total / 4,
@@ -136,7 +136,7 @@ it.each([
   ['deletes without a preload', 1, 0, [source('delete')]],
   ['130 deletes of 64 keys', 1, 64, [source('delete')]],
   ['130 deletes of 65 keys', 0, 65, [source('delete')]],
-])('gives %s %i warnings about missing objects', (_, count, preload, sources) => {
+])('for %s, gives %i warnings about missing objects', (_, count, preload, sources) => {
   const profile = profileWith({ objects: { key: { ...KEY, preload }, other: KEY }, sources });
   expect(profileWarnings({ profile }).map(({ code }) => code)).toEqual(new Array(count).fill('missing-objects'));
 });
@@ -149,7 +149,7 @@ it('does not warn about lists that read a backup', () => {
   ]);
 });
 
-it('warns about no built-in profile', () => {
+it('gives no warnings for any built-in profile', () => {
   const profiles = [
     ...[...profileNames(), ...gateProfileNames()].flatMap((name) => [
       loadProfile(name),

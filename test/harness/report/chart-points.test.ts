@@ -27,7 +27,7 @@ describe('the throughput chart', () => {
   };
 
   it.each([6, 6.02, 6.5])(
-    'does not plunge in the last second of a run of %d s, but lists its requests',
+    'does not drop in the partial last second of a %d s run, but lists its requests',
     (durationS) => {
       expect(lowestRate(chartOf(durationS))).toBeGreaterThan(50);
       expect(chartOf(durationS).table.rows.at(-1)![1]).toMatch(/^2 /);
@@ -44,7 +44,7 @@ it('draws a rate of zero during a stall, for which a probe stores no seconds', (
   expect(curve.map(({ t, perS }) => `${t}:${perS}`).join(' ')).toBe('0:9 0.5:9 1:0 3:0 3.5:9 4:9');
 });
 
-it('notes each phase and event of a run in its own seconds', () => {
+it('shows each phase and event in the tooltips of the seconds that it covers', () => {
   const marked: Run = {
     ...run,
     phases: [

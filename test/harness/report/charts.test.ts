@@ -38,7 +38,7 @@ describe('scales', () => {
     );
   });
 
-  it('have a domain without values', () => {
+  it('fall back to a default domain if there are no positive values', () => {
     expect(logDomain([])).toEqual([1, 10]);
     expect(logDomain([0])).toEqual([1, 10]);
   });

@@ -67,7 +67,7 @@ const summaryOf = (result: Result, width = 80): Promise<string> => render(result
 const captures = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map(([, ...parts]) => parts.join(' '));
 
-describe('groups', () => {
+describe('the check groups of a report', () => {
   it.each([
     [['Disk'], judged()],
     [['Disk', 'Host'], probeOf()],
@@ -107,7 +107,7 @@ describe('a summary at 80 columns', () => {
       expect((await summaryOf(runResult(run!))).split('\n\n')[2]).toMatch(/^( {2}[✓✗?!•] .{1,76}(\n|$))+$/);
   });
 
-  it('moves warnings and periods to notes, but not in the line for scripts', async () => {
+  it('moves warnings and time ranges to notes, except in the one-line output', async () => {
     const probe = probeOf(stall(321), PERIOD);
     expect(await summaryOf(probe)).toMatch(/! 12 stalls were long enough[^]*WAL fsync p99: from 55 min/);
     expect(await render(probe, 'text', { brief: true })).toMatch(
@@ -129,7 +129,7 @@ describe('a summary at 80 columns', () => {
   });
 });
 
-describe('the settings on the card', () => {
+describe('the recommended settings in the HTML header', () => {
   const panelOf = async (result: Result): Promise<string | undefined> =>
     /class="panel">([^]*?)<\/div>/.exec(await pageOf(result))?.[1]!.replaceAll(/(<[^>]*>|\s)+/g, ' ');
 
@@ -140,7 +140,7 @@ describe('the settings on the card', () => {
       );
   });
 
-  it('are only those that a probe knows', async () => {
+  it('appear for a probe only if it has a peer RTT or sizing data', async () => {
     const { sizing } = JSON.parse(gunzipSync(readFileSync(MEASURED_PROBE)).toString()) as Probe;
     const peer = { address: 'peer:2380', connectMs: exactly(200), requestMs: exactly(200) };
     expect(await panelOf(probeOf())).toBeUndefined();

@@ -14,7 +14,7 @@ async function rendered(description: blocks.Blocks, width = 100): Promise<Record
   };
 }
 
-describe('one description', () => {
+describe('rendering blocks as text, Markdown and HTML', () => {
   it('gives a table in all three formats', async () => {
     const rows = [
       ['gp3', '3,000'],
@@ -35,7 +35,7 @@ describe('one description', () => {
     expect(html).toContain('<p class="second">More.</p>');
   });
 
-  it('has no details on a terminal, and no heading without content', async () => {
+  it('omits collapsed details on a terminal, and omits empty sections', async () => {
     const { text, markdown, html } = await rendered([
       blocks.line('Yes.'),
       blocks.section('Why', blocks.collapsed('More', blocks.paragraph('Because.'))),
@@ -53,7 +53,7 @@ describe('one description', () => {
     expect(html).toContain(`<span class="whole">${quantity}</span> <span class="whole">ci-200-jobs</span>`);
   });
 
-  it('leaves text to paste as a shell needs it', async () => {
+  it('preserves a shell snippet exactly', async () => {
     const content = `${'10 ms  '.repeat(20)}\n\t\`\`\` a&b`;
     const script = `cat <<'END'\n${content}\nEND`;
     const { text, markdown, html } = await rendered(blocks.paste(script), 40);

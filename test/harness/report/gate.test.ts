@@ -67,7 +67,7 @@ it('shows several candidates in one table, with their trade-offs', async () => {
 });
 
 describe('the result of a gate', () => {
-  it('has the verdict first, then one row for each metric with what to do', async () => {
+  it('shows the verdict, then one row per metric, then the next steps', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
     expect(markdown).toMatch(/^## ✗ Fail: CPU time per write regressed by 20%\.\n/);
     expect(markdown).toMatch(/\| ✗ CPU time per write \|.*\+20%[^]*--bisect[^]*metric: cpuMsPerWrite, upTo/);
@@ -75,7 +75,7 @@ describe('the result of a gate', () => {
     expect(markdown).toMatch(/\| ! Write latency p99 \|/);
   });
 
-  it('names the functions that grew in every format, as text, and draws them on the page', async () => {
+  it('lists the functions whose cost grew in every format, and draws a flame graph in HTML', async () => {
     const name = 'mvcc.(*store).<b>';
     const explanation = {
       metric: 'cpuMsPerWrite',
@@ -97,7 +97,7 @@ describe('the result of a gate', () => {
   it.each([
     [{ cost: 'cpu', functions: [] }, 'No function stands out.'],
     [{ skipped: 'it has no profiler' }, 'Not profiled: it has no profiler.'],
-  ] as const)('says so if it names none: %j', async (rest, text) => {
+  ] as const)('says why the profile diff lists no function: %j', async (rest, text) => {
     const explanation = { metric: 'cpuMsPerWrite', ...rest };
     expect(await markdownOf(documentOf(pairsOf(40, 1.2), { explanation }))).toContain(text);
   });
@@ -117,7 +117,7 @@ describe('the result of a gate', () => {
   it.each([
     [1, 'CPU time per write varies too much'],
     [1.04, 'CPU time per write may have regressed'],
-  ])('suspects an undecided candidate only if it was measured over the limit: %d', async (factor, headline) => {
+  ])('says "may have regressed" only if an inconclusive change exceeds the threshold: %d', async (factor, headline) => {
     const pairs = pairsOf(20, 1).map((pair, i) => ({
       ...pair,
       candidate: {
@@ -130,20 +130,20 @@ describe('the result of a gate', () => {
     expect(markdown).toContain('varied by 34.5% over 20 pairs. To pass, it must be shown to be within +10%.');
   });
 
-  it('says what a pass has ruled out', async () => {
+  it('says when a pass does not rule out a smaller regression', async () => {
     expect(await markdownOf(documentOf(pairsOf(12, 1)))).not.toContain('is not ruled out');
     expect(await markdownOf(documentOf([...pairsOf(3, 0.95), ...pairsOf(3, 1.05)]))).toContain(
       'CPU time per write is within +10%, but a smaller regression is not ruled out.',
     );
   });
 
-  it('names the flag, and no git bisect, if the sides are the same program', async () => {
+  it('suggests reverting the flag instead of git bisect if only a flag differs', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(12, 1.2), { changes: ['--backend-batch-limit'] }));
     expect(markdown).toContain('The only difference is --backend-batch-limit. Revert it');
     expect(markdown).not.toContain('bisect');
   });
 
-  it('gives no warning sign to a small change that only warns', async () => {
+  it('shows no warning for a small, inconclusive change in a warn-only metric', async () => {
     const pairs = pairsOf(12, 1).map((pair, i) => ({
       ...pair,
       candidate: { ...pair.candidate, writeP99Ms: 1.007 * (i % 2 ? 1.6 : 1 / 1.6) },
@@ -153,7 +153,7 @@ describe('the result of a gate', () => {
     expect(await render(gate, 'text', PLAIN)).not.toContain('! ');
   });
 
-  it('says in how many pairs a regression showed, if its typical change is none', async () => {
+  it('says in how many pairs an intermittent regression occurred', async () => {
     const text = await render(documentOf([...pairsOf(41, 1), ...pairsOf(9, 10)]), 'text', PLAIN);
     expect(text.replaceAll(/\s+/g, ' ')).toMatch(/FAIL .*CPU time per write.* up to 10\.1× worse in 9 of 50 pairs/);
   });
@@ -178,7 +178,7 @@ describe('the result of a gate', () => {
     expect(await markdownOf(labelled)).toContain('- Labels: runner=large');
   });
 
-  it('is one line in the history, without the slices', () => {
+  it('is stored as one history line, without the individual pairs', () => {
     const line = historyLine(documentOf(pairsOf(40, 1)));
     expect(line.match(/\n/g)).toHaveLength(1);
     expect(JSON.parse(line)).toMatchObject({ verdict: 'pass', pairCount: 40 });
@@ -240,7 +240,7 @@ describe('the summary of a gate', () => {
     expect(text).toMatch(/Write latency p50 .* Write latency p99 .* Max write throughput .* Read latency p50/);
   });
 
-  it('puts no tick beside a change that is over its threshold', async () => {
+  it('shows a warning instead of a check mark for a change over its threshold', async () => {
     const text = await summaryOf(documentOf(pairsWith(6, (i) => ({ cpuMsPerWrite: i % 2 ? 1.01 : 1.06 }))));
     expect(text).toMatch(/^✓ PASS No regressions beyond the margins, 1 warning\..* ! CPU time per write .* \+3\.5%/);
   });
@@ -288,7 +288,7 @@ describe('the result of a gate whose candidate stalls now and then', () => {
   }));
   const gate = documentOf([], { ...describeDecision(decide({ rounds }, defaultRules()), 0), rounds });
 
-  it('names the stall, with its rounds and its limit, also as a line of a history', async () => {
+  it('reports the stall time, rounds and limit, also when read back from the history', async () => {
     const line = JSON.parse(historyLine(gate)) as GateDocument;
     expect(line).not.toHaveProperty('rounds');
     for (const one of [gate, line]) {
@@ -298,7 +298,7 @@ describe('the result of a gate whose candidate stalls now and then', () => {
     }
   });
 
-  it('passes with the entries that it printed', () => {
+  it('passes once the suggested entries for accepting the regression are applied', () => {
     const { rules } = acceptRegressions(defaultRules(), parse(acceptedFile(gate)!), 'a.yaml', '2026-12-17');
     expect(decide({ rounds }, rules).verdict).toBe('pass');
   });

@@ -62,7 +62,7 @@ describe('the reports of a Run', () => {
     expectGolden('report/comparison.html', page.slice(page.indexOf('<body'), page.indexOf('<details class="more"')));
   });
 
-  it('are the same bytes again, even after another report', async () => {
+  it('are byte-identical when rendered again, even after another report', async () => {
     const first = await render(slow, 'html');
     await render(healthy, 'html');
     expect(await render(slow, 'html')).toBe(first);
@@ -92,7 +92,7 @@ describeWithPeers(['promtool'], 'metrics.prom', () => {
     ['a healthy run', healthy],
     ['a slow run', slow],
     ['a run with hostile names', { ...healthy, profile: { name: 'a"b\\c\n# TYPE d gauge' } }],
-  ])('of %s has no mistake for promtool', (_, run) => {
+  ])('of %s passes promtool check metrics', (_, run) => {
     const options = { input: renderPrometheusText(run), encoding: 'utf8', stdio: 'pipe' } as const;
     expect(execFileSync(peerPath('promtool'), ['check', 'metrics'], options)).toBe('');
   });

@@ -28,7 +28,7 @@ const run = upgradeResult<Run>({
   phases: [{ name: HOSTILE, startS: 0, durationS: 4, total: base.total }],
 });
 
-describe('strings from outside', () => {
+describe('untrusted strings', () => {
   it('are plain text in the page', async () => {
     const page = await pageOf(runsOf([run, run]));
     expect(page).not.toMatch(/<script|<img|onerror=(?!alert\(2\)&gt;)/);
@@ -64,7 +64,7 @@ describe('strings from outside', () => {
     }
   });
 
-  it('cannot move the cursor', async () => {
+  it('cannot inject control characters into terminal output', async () => {
     expect((await render(run, 'text', { color: false, width: 80 })).replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
   });
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { runCli } from '../../support/cli.ts';
 
 it.each(['gp3:1GiB,gp3:40GiB', 'gp3:40GiB,gp3:1GiB', 'gp3:80GiB,gp3:40GiB'])(
-  'orders the cheapest volume that is large enough of %s',
+  'recommends the cheapest sufficient volume among %s',
   async (disks) => {
     const { stdout } = await runCli(['plan', '--nodes=5', `--disk=${disks}`]);
     expect(stdout).toMatch(/^✓ Recommended: gp3/);

@@ -19,7 +19,7 @@ describe('an interruption', () => {
   it.each([
     ['during the probe', judged({ partial: true })],
     ['before the next step', markInterrupted(withHeadline(judged()), ['/mnt/b'])],
-  ])('%s is no pass in any output', async (_, probe) => {
+  ])('%s is inconclusive in every output', async (_, probe) => {
     expect(withHeadline(probe)).toMatchObject({ verdict: 'inconclusive', partial: true });
     expect(withHeadline(probe).reason).not.toBe('ok');
     for (const text of [withHeadline(probe).text, summary(probe), await render(probe, 'markdown')])
@@ -49,7 +49,7 @@ describe('an interruption', () => {
     expect([fleet.verdict, fleet.accepted]).toEqual(['fail', undefined]);
   });
 
-  it('is no pass in the history, also if an earlier release stored one', () => {
+  it('is inconclusive in the history, even if an earlier release stored a pass', () => {
     const stored = { ...judged(), startedAt: '2026-01-01T00:00:00Z', partial: true };
     expect(volumeHistory([stored]).map(({ verdict }) => verdict)).toEqual(['inconclusive']);
   });
@@ -80,7 +80,7 @@ describe('a saturated host', () => {
     expect([probe.verdict, summary(probe).includes('The host’s CPUs were saturated')]).toEqual(['fail', isNamed]);
   });
 
-  it('is named in a comparison, where each disk has its own remedy', () => {
+  it('is reported in a disk comparison, where each disk has its own remedy', () => {
     const stalled = judged({ path: '/b', longestSync: { durationMs: 1500, step: 'wal' } });
     const text = summary(bundleProbes([judged({ ...SLOW, path: '/a' }, on(0, 0.1)), stalled]));
     expect(text).toContain('/a: The host’s CPUs were saturated: other processes used 1.9 of 2 CPUs.');

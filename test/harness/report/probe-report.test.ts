@@ -36,7 +36,7 @@ function probe(path: string, ms: number, changes: Partial<Probe> = {}): Probe {
 const figureIds = (page: string): string[] =>
   [...page.matchAll(/<figure class="chart" id="([^"]+)"/g)].map((m) => m[1]!);
 
-describe('the page about a probe', () => {
+describe('the HTML report of a probe', () => {
   it.each([
     ['wal', wal, ['fsync', 'series', 'disk-percentiles'], ['WAL segment switch', 'The wal recipe appends records']],
     [
@@ -69,7 +69,7 @@ describe('the page about a probe', () => {
     expect(page).toContain('Target rate');
   });
 
-  it('gives the same bytes again', async () => {
+  it('renders deterministically', async () => {
     expect(await pageOf(ladder)).toBe(await pageOf(ladder));
   });
 
@@ -107,7 +107,7 @@ describe('the page about a probe', () => {
     expect(await pageOf(probesOf([hostile, wal]))).not.toContain('<script');
   });
 
-  it('needs a probe', async () => {
+  it('rejects an empty list of probes', async () => {
     await expect(pageOf(probesOf([]))).rejects.toThrow('at least one probe');
   });
 });
@@ -129,7 +129,7 @@ describe('the text about a probe', () => {
     expect(await text(sustained)).toContain('At 300/s, full burst credits would last 12 min.');
   });
 
-  it('does not let a path move the cursor', async () => {
+  it('strips escape sequences from the path', async () => {
     expect(await text(buildProbe({ changes: { path: '/a\u001b[2J' } }))).not.toContain('\u001b');
   });
 });
@@ -161,18 +161,18 @@ describe('the reasons of a sustained probe', () => {
   });
 });
 
-describe('the answer of a probe beside other work', () => {
+describe('the conclusion of a probe with competing I/O', () => {
   const answer = (...verdicts: Probe['verdict'][]): string | undefined => {
     const phases = together.phases!.map((phase, i) => ({ ...phase, verdict: verdicts[i]! }));
     return recipeView({ ...together, verdict: 'inconclusive', phases }).reasons?.[0]?.text;
   };
 
-  it('names the work during which syncs may be too slow', () => {
+  it('names the competing load during which fsyncs may be too slow', () => {
     expect(answer('pass', 'pass', 'pass')).toBe('WAL fsync p99 stayed within the limit in every phase.');
     expect(answer('pass', 'pass', 'inconclusive')).toMatch(/with competing I\/O from: image-pull\.$/);
   });
 
-  it('blames no other work if the syncs may be too slow without it', () => {
+  it('does not blame competing I/O if fsyncs are slow even without it', () => {
     expect(answer('fail', 'fail', 'inconclusive')).toMatch(
       /^WAL fsync p99 may exceed the limit even without competing I\/O/,
     );
@@ -191,7 +191,7 @@ describe('downsampleSeconds', () => {
 });
 
 describe('probeVerdictLine', () => {
-  it('says how to decide an inconclusive probe of an earlier release', () => {
+  it('suggests a next step for an inconclusive probe from an earlier release', () => {
     const inconclusive = { verdict: 'inconclusive', p99IntervalMs: null } as const;
     expect(probeVerdictLine(probe('/a', 9, { ...inconclusive, secondsToDecide: 90 }))).toMatch(
       /^INCONCLUSIVE .*too few samples for an upper bound.*For a conclusive result, run etcdmark probe with --duration 5m\.$/,
@@ -201,7 +201,7 @@ describe('probeVerdictLine', () => {
     );
   });
 
-  it('is about commits for a backend probe', () => {
+  it('reports commit latency for a backend probe', () => {
     const backend = probe('/a', 1, {
       walFsyncMs: emptyLatency(),
       backendCommitMs: latencyFromDurations([4]),

@@ -33,7 +33,7 @@ function setUp({ isTerminal = true, color = false, quiet = false, columns = 100 
 }
 
 describe('progress on a terminal', () => {
-  it('says the step and the time left of the whole job, and goes on while the work tells nothing', () => {
+  it('shows the step and the total time left, and keeps advancing without updates', () => {
     const { progress, wait, line } = setUp();
     progress.begin(PROBE);
     expect(line()).toBe('░░░░░░░░░░ step 1 of 2 · probing the disk · about 100 s left');
@@ -41,7 +41,7 @@ describe('progress on a terminal', () => {
     expect(line()).toBe('███░░░░░░░ step 1 of 2 · probing the disk · about 70 s left · 30 s elapsed');
   });
 
-  it('takes the time left from the work, if that knows better', () => {
+  it('prefers the time left that the task reports to the planned estimate', () => {
     const { progress, line } = setUp();
     progress.begin(PROBE);
     progress.update({ phase: 'wal', elapsedS: 0, leftS: 5 });
@@ -64,7 +64,7 @@ describe('progress on a terminal', () => {
     ]);
   });
 
-  it('never says 0 s: a step that is overdue, or has no estimate, says how long it has taken', () => {
+  it('shows elapsed time instead of "0 s left" if a step is overdue or has no estimate', () => {
     const { progress, written, wait, line } = setUp();
     progress.update({ phase: 'connecting', elapsedS: 0 });
     wait(3);
@@ -75,7 +75,7 @@ describe('progress on a terminal', () => {
     expect(written.filter((text) => /\b0 s/.test(text))).toEqual([]);
   });
 
-  it('draws once a second, however often the work tells, also if the thread is busy', () => {
+  it('redraws once per second, however frequent the updates, even if the event loop is blocked', () => {
     const { progress, written, work } = setUp();
     for (let i = 0; i < 80; i++) {
       progress.update({ phase: 'reading', elapsedS: i / 8 });
@@ -85,7 +85,7 @@ describe('progress on a terminal', () => {
     expect(written.every((text) => text.startsWith(CLEAR) && !text.includes('\n'))).toBe(true);
   });
 
-  it('keeps notes above the bar, and stays away once it is hidden', () => {
+  it('prints notes above the bar, and does not redraw the bar once hidden', () => {
     const { progress, written, wait } = setUp();
     progress.begin(PROBE);
     progress.note('leader changed');
@@ -95,7 +95,7 @@ describe('progress on a terminal', () => {
     expect(written.slice(1)).toEqual([`${CLEAR}leader changed\n`, written[0], CLEAR, 'wrote a.html\n']);
   });
 
-  it.each([5, 20, 40, 60, 80, 120])('fits %d columns, and cuts the phase before the time left', (columns) => {
+  it.each([5, 20, 40, 60, 80, 120])('fits %d columns by truncating the phase name before the time left', (columns) => {
     const { progress, line } = setUp({ columns });
     progress.begin(PROBE);
     progress.update({ phase: '/ディスク'.repeat(30), elapsedS: 0 });
@@ -103,7 +103,7 @@ describe('progress on a terminal', () => {
     expect(/step 1 of 2 · .+… · about 100 s left$/.test(line())).toBe(columns >= 40);
   });
 
-  it.each([true, false])('has colour if that is %s, and lets no phase move the cursor', (color) => {
+  it.each([true, false])('respects color: %s, and strips control characters from the phase name', (color) => {
     const { progress, line } = setUp({ color });
     progress.update({ phase: 'a\u001b[2Jb\nc', elapsedS: 0 });
     expect(line()).toBe(color ? '\u001b[36ma [2Jb c\u001b[39m' : 'a [2Jb c');
@@ -196,6 +196,6 @@ it.each([
   [0.5, 0.25, undefined],
   [10, 0, undefined],
   [10, Infinity, undefined],
-])('after %d s with the share %d done, %s s are left', (elapsedS, share, leftS) => {
+])('after %d s with the fraction %d done, estimates %s s left', (elapsedS, share, leftS) => {
   expect(progressFromFraction('reading', elapsedS, share).leftS).toBe(leftS);
 });

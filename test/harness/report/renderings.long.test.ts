@@ -48,7 +48,7 @@ describe('every report of a Run', () => {
     for (const text of await texts(warned)) expect(text).toContain('the final audit was not answered');
   });
 
-  it('says what the advice on heartbeats needs', async () => {
+  it('says that heartbeat advice needs --peer', async () => {
     for (const text of await texts(run)) expect(text).toContain('--peer HOST:2380');
   });
 
@@ -68,8 +68,8 @@ describe('every report of a Run', () => {
   });
 });
 
-describe('the page about runs', () => {
-  it('allows nothing but its own style sheet and script', async () => {
+describe('the HTML report of runs', () => {
+  it('has a CSP that allows only its own style sheet and script', async () => {
     const page = await pageOf(run);
     expect(page).toMatch(
       /default-src 'none'; style-src 'sha256-[A-Za-z0-9+/]{43}='; script-src 'sha256-[A-Za-z0-9+/]{43}=';/,
@@ -77,7 +77,7 @@ describe('the page about runs', () => {
     expect(page).not.toMatch(/ style="/);
   });
 
-  it('needs a run', async () => {
+  it('rejects an empty list of runs', async () => {
     await expect(pageOf(runsOf([]))).rejects.toThrow(/at least one run/);
   });
 
@@ -105,8 +105,8 @@ describe('the page about runs', () => {
   });
 });
 
-describe('the terminal', () => {
-  it('gets escape sequences only with colour', async () => {
+describe('terminal output', () => {
+  it('contains escape sequences only if color is enabled', async () => {
     expect(await render(run, 'text', { color: false, width: 80 })).not.toContain('\u001b');
     expect(await render(run, 'text', { color: true, width: 80 })).toContain('\u001b[32m');
   });
@@ -117,7 +117,7 @@ describe('the terminal', () => {
     }
   });
 
-  it('gets one line for each load, which does not depend on the disk probe', () => {
+  it('has one line per workload, whose verdict ignores the disk probe', () => {
     const disk = buildProbe({ changes: { verdict: 'inconclusive' } });
     expect(workloadLine(upgradeResult({ ...stored, disk, verdict: 'inconclusive' }))).toMatch(
       /^✓ \S+: p99 latency [\d.]+ ms$/,

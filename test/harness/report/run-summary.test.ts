@@ -30,7 +30,7 @@ it('lists the measurements, then the thresholds, then one row for the built-in c
   expect(text.match(/29\.3 ms/g)).toHaveLength(1);
 });
 
-it('names a subject as passed only if all of its checks passed, and describes a confounder once', () => {
+it('lists a category as passed only if all its checks passed, and mentions CPU contention once', () => {
   const row = { name: 'n', value: 'v', limit: 'l' };
   const reasons = [
     { metric: 'total.responseMs.p99', verdict: 'inconclusive', doubt: 'cpu', row, note: '0.4 CPUs' },
@@ -56,7 +56,7 @@ it('suggests an SLO only if the latency was not judged', async () => {
   expect(await summary(judged(['p99<1s']))).not.toContain('--slo');
 });
 
-it('shows how long the actions took', async () => {
+it('shows the duration of actions such as defragmentation', async () => {
   const events = [
     { t: 1, kind: 'defrag', member: 'a', durationMs: 540 },
     { t: 1.2, kind: 'defrag', member: 'a' },
@@ -83,7 +83,7 @@ describe('--slo', () => {
     [['errors<=0%'], 1, 'fail'],
     [['errors<20%'], 150, 'pass'],
     [['errors<1%', 'p99<1s', 'p50<1ms'], 0, 'fail'],
-  ])('%j with %i errors in 1,000 requests: %s', (slos, errors, verdict) => {
+  ])('judges %j with %i errors in 1,000 requests: %s', (slos, errors, verdict) => {
     expect(judged(slos, total({ scheduled: 1000, completed: 1000 - errors, errors })(RUN)).verdict).toBe(verdict);
   });
 
@@ -96,7 +96,7 @@ describe('--slo', () => {
 });
 
 describe('a generic benchmark', () => {
-  it('is every shipped profile that does not model Kubernetes', () => {
+  it('includes every built-in profile that does not model Kubernetes', () => {
     const names = readdirSync('profiles').flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []);
     const sized = names.filter((name) => !isGenericBenchmark({ ...RUN, profile: { name } }));
     expect(sized).toContain('ci-200-jobs');
@@ -107,7 +107,7 @@ describe('a generic benchmark', () => {
     [{ name: 'mixed-read-write' }, true],
     [{ name: 'mine', loop: 'closed' }, true],
     [{ name: 'mine', loop: 'open' }, false],
-  ])('%j sizes the cluster only conditionally: %s', async (profile, isGeneric) => {
+  ])('gets only conditional quota advice (profile %j, generic: %s)', async (profile, isGeneric) => {
     const run = runResult({ ...RUN, profile });
     const hasQuota = (settings) => settings.some(({ setting }) => setting === 'quota-backend-bytes');
     expect(hasQuota(run.recommendations)).toBe(true);

@@ -10,8 +10,8 @@ const textFor = (format: SettingFormat, rttMs: number, heartbeatIntervalMs = 100
   return pasteText(withAdvice(withSettings(remote, settings), rtt(rttMs)).recommendations, format);
 };
 
-describe('settings to paste', () => {
-  it.each(MERGED_FORMATS)('as %s lower no default, and have timeouts that etcd accepts', (format) => {
+describe('configuration snippets', () => {
+  it.each(MERGED_FORMATS)('in the format %s never lower a default, and have timeouts that etcd accepts', (format) => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 12_000 }), fc.integer({ min: 10, max: 1000 }), (rttMs, heartbeatMs) => {
         const values = merged(textFor(format, rttMs, heartbeatMs), format);
@@ -34,27 +34,30 @@ describe('settings to paste', () => {
     [170, true, false],
     [250, true, false],
     [260, true, true],
-  ])('for OpenShift at %d ms choose the slower profile: %s, and say that it is too short: %s', (rttMs, ...expected) => {
-    const text = textFor('openshift', rttMs);
-    expect([/^oc patch .*"Slower"/m.test(text), text.includes('not sufficient')]).toEqual(expected);
-    expect(text).not.toContain('Standard');
-  });
+  ])(
+    'for OpenShift at an RTT of %d ms select the Slower profile (%s) and call it insufficient (%s)',
+    (rttMs, ...expected) => {
+      const text = textFor('openshift', rttMs);
+      expect([/^oc patch .*"Slower"/m.test(text), text.includes('not sufficient')]).toEqual(expected);
+      expect(text).not.toContain('Standard');
+    },
+  );
 
   it.each([
     [8, /^# No changes needed/],
     [10, /^# The quota must be 10 GiB/],
-  ])('for OpenShift, whose quota is 8 GiB, say of %d GiB: %s', (size, text) => {
+  ])('for OpenShift compare %d GiB with its 8 GiB quota: %s', (size, text) => {
     const quota = { setting: 'quota-backend-bytes', answer: 'change', recommended: size * GIB } as const;
     expect(pasteText([quota], 'openshift')).toMatch(text);
   });
 
-  it('have a lower snapshot-count', () => {
+  it('include a snapshot-count that is lower than the current one', () => {
     const lower = { setting: 'snapshot-count', answer: 'change', current: 100_000, recommended: 10_000 } as const;
     expect(pasteText([lower], 'kubespray')).toMatch(/^etcd_snapshot_count: "10000"$/m);
   });
 
   it.each(['kubeadm-v1beta3', 'kubeadm-v1beta4'] as const)(
-    'as %s are strings, for the manifest that exists',
+    'in the format %s use string values and refer to the existing static pod manifest',
     (format) => {
       const text = textFor(format, 170);
       expect(merged(text, format)['election-timeout']).toBe('1700');

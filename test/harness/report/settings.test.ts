@@ -61,11 +61,11 @@ it.each<[Settings, Facts, RegExp]>([
     { expectedDbBytes: 20 * GIB },
     /Keep 8 GiB. The database is likely to outgrow this quota/,
   ],
-])('says what a running cluster with %j needs with %j', (settings, facts, text) => {
+])('summarizes the recommended settings for a running cluster with %j, given %j', (settings, facts, text) => {
   expect(inShort(runWith(settings, facts))).toMatch(text);
 });
 
-it('assumes one region and leaves room for custom resources, if it knows neither', () => {
+it('assumes one region and leaves room for custom resources if neither was measured', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
     /Keep the defaults .* up to 15 ms\. .* add --peer .* Quota 8 GiB. This leaves room for custom resources/,
   );
@@ -77,20 +77,20 @@ it('advises the same for a measured round trip as for an assumed one', async () 
 });
 
 it.each([{}, { ...apart(300), plannedQuotaBytes: 4 * GIB }])(
-  'does not take the settings of started members for those of the user, with %j',
+  'does not present the settings of test members as the user’s current ones, given %j',
   async (facts) => {
     const text = await render(started(facts), 'text');
     expect(text).not.toMatch(/\(now|Keep (the current|\d)|Raise from/);
   },
 );
 
-it('blames the disk for a timeout that must outlast its stall', () => {
+it('advises fixing the disk first if the election timeout must cover an fsync stall', () => {
   const disk = buildProbe({ medianMs: 900, samples: 50, changes: { verdict: 'fail' } });
   for (const run of [runWith(timeouts(100, 1000), apart(1), { disk }), started({}, { disk })])
     expect(inShort(run)).toMatch(/must cover an fsync stall of .*fix the disk first/);
 });
 
-it('says keep exactly if the advice does', () => {
+it('prints "Keep the current values" if and only if both timeouts should be kept', () => {
   for (const heartbeatMs of [50, 100, 250, 500])
     for (const electionMs of [500, 1000, 2500, 5000])
       for (const rttMs of [0.3, 15, 130, 400]) {
@@ -100,7 +100,7 @@ it('says keep exactly if the advice does', () => {
       }
 });
 
-it.each(['text', 'markdown', 'html'] as const)('has one block of settings as %s', async (format) => {
+it.each(['text', 'markdown', 'html'] as const)('shows the recommended settings exactly once in %s', async (format) => {
   const run = runWith(OWN);
   for (const result of [run, bundleAssessment([run])]) {
     const text = words(
@@ -111,7 +111,7 @@ it.each(['text', 'markdown', 'html'] as const)('has one block of settings as %s'
   }
 });
 
-it('shows only the settings that a run gives a reason to change in its summary', async () => {
+it('shows only the settings that need to change in the summary of a run', async () => {
   const summaryOf = async (run: Run) => words(await render(run, 'text', { summary: true }));
   for (const run of [runWith(OWN), started()]) expect(await summaryOf(run)).not.toMatch(/Timeouts|Quota|Compaction/);
   const far = await summaryOf(runWith({ ...OWN, ...timeouts(100, 1000) }, apart(300)));
@@ -126,7 +126,7 @@ async function foldedIn(run: Run): Promise<Record<string, string>> {
   return Object.fromEntries([...parts].map(([, title, body]) => [plain(title), plain(body)]));
 }
 
-it('has lines to paste only where the defaults of a distribution are too short', async () => {
+it('includes timeouts in a snippet only if the distribution’s defaults are too short', async () => {
   const lines = await foldedIn(started(apart(130)));
   expect(words(await render(started(apart(130)), 'markdown'))).toContain(
     '--heartbeat-interval=130 --election-timeout=1300 --quota-backend-bytes=8589934592',
@@ -143,7 +143,7 @@ it('has Kubernetes snippets only for Kubernetes', async () => {
   expect(page).toMatch(/fills up in about\D*36.min[^]*ETCD_AUTO_COMPACTION_RETENTION=10m/);
 });
 
-it('pastes nothing below the settings of a running cluster, and nothing if those are unknown', async () => {
+it('offers no snippet that lowers a running cluster’s settings, and none if they are unknown', async () => {
   const raised = await render(runWith({ ...timeouts(100, 4000), quotaBackendBytes: 16 * GIB }, apart(300)), 'markdown');
   expect(raised.match(/^--.*/gm)).toEqual(['--heartbeat-interval=300', '--election-timeout=4200']);
   for (const settings of [OWN, {}]) expect(await render(runWith(settings), 'markdown')).not.toMatch(/^--/m);

@@ -29,14 +29,14 @@ function expectOneScreen(text: string): void {
 const slow = buildProbe({ medianMs: 30, changes: { path: '/mnt/a', verdict: 'fail', band: 'degraded' } });
 const fast = buildProbe({ changes: { path: '/mnt/b' } });
 
-it('says which volume to use, without a cross', async () => {
+it('recommends the disk that passed, with no failure mark in the headline', async () => {
   expect(await summaryOf(bundleProbes([slow, fast]))).toMatch(
     /^1 of 2 disks passed\. Recommended: \/mnt\/b\n\n {2}✓ \/mnt\/b .*\n {2}✗ \/mnt\/a /,
   );
   expect(await summaryOf(bundleProbes([slow, { ...slow, path: '/mnt/c' }]))).toMatch(/^✗ 0 of 2 disks passed/);
 });
 
-it('keeps the line of a probe for scripts', async () => {
+it('renders a probe as one line in brief mode, and as rows in the summary', async () => {
   expect(await render(slow, 'text', { brief: true })).toMatch(
     /^FAIL {2}\/mnt\/a: .* WAL fsync p99 67.5 ms \([^\n]*\n$/,
   );
@@ -48,17 +48,20 @@ it('keeps the line of a probe for scripts', async () => {
 it.each([
   [50, 0, 'there are too few samples'],
   [1000, 11, '1.1% of samples exceeded the limit'],
-])('says why %i syncs with %i slow ones are inconclusive, and once what to do', async (count, slow, why) => {
-  const disk = judged({ walFsyncMs: timed(count, slow, 12) });
-  // These members are on another disk, so they do not settle it.
-  const assessment = bundleAssessment([runResult({ ...buildRun({ durationS: 2, kind: 'endpoints' }), disk })]);
-  const text = await summaryOf(assessment);
-  expect(text).toContain(`is inconclusive: ${why}`);
-  for (const one of [text, await render(assessment, 'markdown')])
-    expect(one.match(/probe for longer/g)).toHaveLength(1);
-});
+])(
+  'explains why %i fsyncs with %i slow ones are inconclusive, and gives the next step once',
+  async (count, slow, why) => {
+    const disk = judged({ walFsyncMs: timed(count, slow, 12) });
+    // These members are on another disk, so they do not settle it.
+    const assessment = bundleAssessment([runResult({ ...buildRun({ durationS: 2, kind: 'endpoints' }), disk })]);
+    const text = await summaryOf(assessment);
+    expect(text).toContain(`is inconclusive: ${why}`);
+    for (const one of [text, await render(assessment, 'markdown')])
+      expect(one.match(/probe for longer/g)).toHaveLength(1);
+  },
+);
 
-it('shows a hiccup once, and not as something to do', async () => {
+it('shows a short stall once, as a warning without a next step', async () => {
   const disk = judged({ longestSync: { durationMs: 321, step: 'a' } });
   const text = await summaryOf(bundleAssessment([upgradeResult(buildRun({ durationS: 2, changes: { disk } }))]));
   expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall .* limit 900 ms$/)]);
@@ -66,18 +69,21 @@ it('shows a hiccup once, and not as something to do', async () => {
   expect(text).not.toContain('Look for other');
 });
 
-it('says what to do if a busy CPU left the probe without an answer', async () => {
+it('advises stopping other processes if a busy CPU made the probe inconclusive', async () => {
   const warnings = [{ code: 'cpu-wait', text: 'The probe waited for a CPU.', rulesOutVerdict: true as const }];
   const text = await summaryOf(buildProbe({ medianMs: 30, changes: { verdict: 'inconclusive', warnings } }));
   expect(text).toMatch(/the probe was waiting for CPU[^]*Stop other processes on this host, then run the probe again/);
 });
 
-it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', async (fsyncMedianMs) => {
-  const runs = ['a', 'b', 'c'].map((name) => upgradeResult(buildRun({ durationS: 2, name, fsyncMedianMs })));
-  const text = await summaryOf(bundleAssessment(runs));
-  expectOneScreen(text);
-  expect(text).toMatch(/Timeouts .*100 ms heartbeat[^]*election[^]*Quota +8 GiB/);
-});
+it.each([1, 40])(
+  'fits an assessment with fsyncs of %i ms on one screen, including its settings',
+  async (fsyncMedianMs) => {
+    const runs = ['a', 'b', 'c'].map((name) => upgradeResult(buildRun({ durationS: 2, name, fsyncMedianMs })));
+    const text = await summaryOf(bundleAssessment(runs));
+    expectOneScreen(text);
+    expect(text).toMatch(/Timeouts .*100 ms heartbeat[^]*election[^]*Quota +8 GiB/);
+  },
+);
 
 const limits = (...thresholds: [string, Threshold['comparison'], number][]): Partial<Run> => ({
   profile: {
@@ -89,13 +95,16 @@ const MANY = ['create', 'get', 'list', 'update'].flatMap((kind) =>
   ['p50', 'p90', 'p99'].map((figure): [string, '<', number] => [`operations.${kind}.responseMs.${figure}`, '<', 20]),
 );
 
-it.each([1, 40])('fits a run with syncs of %i ms, however many limits it has', async (fsyncMedianMs) => {
-  for (const changes of [{}, limits(...MANY)])
-    for (const kind of ['bundled', 'endpoints'] as const) {
-      const text = await summaryOf(runResult(buildRun({ durationS: 3, kind, fsyncMedianMs, changes })));
-      expectOneScreen(`${text}\nReport: report.html`);
-    }
-});
+it.each([1, 40])(
+  'fits a run with fsyncs of %i ms on one screen, however many thresholds it has',
+  async (fsyncMedianMs) => {
+    for (const changes of [{}, limits(...MANY)])
+      for (const kind of ['bundled', 'endpoints'] as const) {
+        const text = await summaryOf(runResult(buildRun({ durationS: 3, kind, fsyncMedianMs, changes })));
+        expectOneScreen(`${text}\nReport: report.html`);
+      }
+  },
+);
 
 it.each([
   [0, 0, ['✓ Errors']],
@@ -138,12 +147,12 @@ it('puts the failure of a gate first, with the figures that were measured', asyn
 it.each([
   '--nodes=300 --database-size=4GB --peer-rtt-ms=40 --provider=azure --growth=20%',
   '--profile=ci-200-jobs --nodes=300 --provider=metal',
-])('fits the plan for %s', async (flags) => {
+])('fits the plan for %s on one screen', async (flags) => {
   const { stdout } = await runCli(['plan', ...flags.split(' ')]);
   expectOneScreen(stdout.replace(/\nSteps\n[^]*(?=\n +Per member)/, ''));
 });
 
-it('fits the diagnosis of each log and each file of metrics', async () => {
+it('fits the diagnosis of each sample log and metrics file on one screen', async () => {
   const cases = join(import.meta.dirname, '../diagnose/cases');
   for (const name of readdirSync(cases).filter((one) => /^(log|metrics)-/.test(one))) {
     const { stdout } = await runCli(['diagnose', '--offline', `--${name.split('-')[0]}`, join(cases, name)]);
@@ -151,7 +160,7 @@ it('fits the diagnosis of each log and each file of metrics', async () => {
   }
 });
 
-it('keeps a warning among many limits that pass', async () => {
+it('keeps a warning visible when many passing checks are collapsed', async () => {
   const run = runResult(buildRun({ durationS: 3, changes: limits(...MANY) }));
   const row = { name: 'Longest stall', value: '155 ms', limit: 'must be below 900 ms' };
   const warning = { metric: 'server.stall', verdict: 'pass', isWarning: true, text: '', row } as const;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 
-it('aligns a table by the columns that its characters take', () => {
+it('aligns a table by the display width of its characters', () => {
   const rows = [
     ['/数据', '1 ms'],
     ['/cafe\u0301', '20 ms'],

@@ -8,7 +8,7 @@ const trial = (electionMs: number, falseElections: number, failoverMs: number) =
   failoverMs,
 });
 
-it('quotes the failover time of the timeout that held, and says that a pause was assumed', () => {
+it('reports the failover time of the shortest safe timeout, and marks an assumed pause', () => {
   const replay = {
     server: 'etcd',
     rounds: 10,

@@ -13,12 +13,12 @@ const run = parseRun(
   'f',
 );
 
-it('finds the axes for every second of a week', () => {
+it('computes axis ranges for a week of per-second values', () => {
   const values = Array.from({ length: 7 * 86_400 }, (_, i) => 1 + (i % 90));
   expect([logDomain(values), linearTop(values)]).toEqual([[1, 100], 100]);
 });
 
-it('loses no request and no stall in the slices of 20 hours', () => {
+it('loses no request or stall when downsampling a 20-hour run', () => {
   const { responseMs } = run.total;
   const series = Array.from({ length: SECONDS }, (_, t) => ({
     t,

@@ -15,7 +15,7 @@ import { emptyLatency } from '../../../src/harness/results/run/index.ts';
 const durationsMs = fc.array(fc.double({ min: 0, max: 100_000, noNaN: true }), { minLength: 1, maxLength: 200 });
 
 it.each([0, 2_047, 2_048, 4_095, 4_096, 123_456, HIGHEST_TRACKABLE_US])(
-  'gives %d µs the bucket that the library gives',
+  'puts %d µs in the same bucket as hdr-histogram-js',
   (us) => {
     const histogram = newHistogram();
     histogram.recordValue(us);
@@ -44,7 +44,7 @@ describe('latencyFrom', () => {
     );
   });
 
-  it('gives the mean and the deviation that the library gives', () => {
+  it('gives the same mean and standard deviation as hdr-histogram-js', () => {
     fc.assert(
       fc.property(durationsMs, (samples) => {
         const latency = latencyFromDurations(samples);
@@ -74,7 +74,7 @@ describe('latencyFrom', () => {
     );
   });
 
-  it('records longer durations as one hour', () => {
+  it('clamps durations to one hour', () => {
     const histogram = newHistogram();
     recordMs(histogram, 10 * 3_600_000);
     expect(histogram.maxValue).toBe(HIGHEST_TRACKABLE_US);

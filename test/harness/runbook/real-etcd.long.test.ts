@@ -35,7 +35,7 @@ async function voters({ control }: Operator): Promise<string[]> {
 }
 
 describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
-  it('done with --run under load loses no acknowledged write', ({ expect }) =>
+  it('executed with --run under load loses no acknowledged write', ({ expect }) =>
     withOperator(3, [], async (operator) => {
       const { target, control, newPeerUrl } = operator;
       const added = (...names: string[]): Promise<RunbookInputs['add']> =>
@@ -101,7 +101,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       expect(await voters(operator)).toEqual(['member-1', 'member-2', 'member-3']);
     }));
 
-  it('finds a lost quorum although nobody can log in', ({ expect }) =>
+  it('detects a lost quorum even though authentication is unavailable', ({ expect }) =>
     withOperator(3, [], async ({ target, shell, kill, print }) => {
       const commands = ['user add root:secret', 'user grant-role root root', 'auth enable'];
       await shell(

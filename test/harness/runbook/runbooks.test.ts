@@ -71,11 +71,11 @@ describe('a runbook', () => {
     expect(() => textOf('replace-member')).toThrow('--member (etcd-1, etcd-2, etcd-3)');
   });
 
-  it('lets another member lead before the leader is replaced', () => {
+  it('transfers leadership before replacing the leader', () => {
     expect(textOf('replace-member', { member: 'etcd-1' })).toContain('move-leader a2');
   });
 
-  it('grows only from the present size, with the names of the new members', () => {
+  it('for growing requires the current cluster size and the names of the new members', () => {
     const add = [4, 5].map((i) => ({ name: `etcd-${i}`, peerUrl: `https://10.0.0.${i}:2380` }));
     const text = textOf('grow', { to: '3-to-5', add });
     expect(text.match(/ --learner &&/g)).toHaveLength(2);
@@ -84,7 +84,7 @@ describe('a runbook', () => {
     expect(() => textOf('grow', { to: '3-to-5' })).toThrow('--add etcd-4=');
   });
 
-  it('returns to the revision of the backup, with the tool that can restore it', () => {
+  it('restores to the backup’s revision, with etcdutl or etcdctl depending on the version', () => {
     const snapshot = { path: "/backups/monday's.db", revision: 4_000 };
     const text = textOf('restore', { snapshot });
     expect(text).toContain('Recovers to revision 4000');
@@ -98,7 +98,7 @@ describe('a runbook', () => {
     );
   });
 
-  it('restores a cluster of which no member answers, with the members that the backup names', async () => {
+  it('restores an unreachable cluster using the member list in the backup', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'etcdmark-restore-'));
     const file = join(folder, 'backup.db');
     writeFileSync(file, gunzipSync(readFileSync(join(import.meta.dirname, '../../common/bolt/etcd-3.6.db.gz'))));
@@ -124,12 +124,12 @@ describe('a runbook', () => {
     expect(() => textOf('upgrade', { to: '3.5.21' })).toThrow('already run etcd 3.5.21');
   });
 
-  it.each([1, 2, 3])('warns of the outage in an upgrade of %d members', (size) => {
+  it.each([1, 2, 3])('warns of an outage during an upgrade only below three members: %d', (size) => {
     const text = textOf('upgrade', {}, cluster(...cluster().members.slice(0, size)));
     expect([text.includes('outage'), text.includes('stays available')]).toEqual([size < 3, size === 3]);
   });
 
-  it('counts no jump as changes, and warns if the present revision is unknown', () => {
+  it('does not count a revision bump as lost changes, and warns if the current revision is unknown', () => {
     const snapshot = { path: 'b.db', revision: 2 };
     const restored = cluster(member(1, { status: { ...member(1).status!, revision: 1_000_000_053 } }));
     expect(textOf('restore', { snapshot }, restored)).toMatch(
@@ -140,7 +140,7 @@ describe('a runbook', () => {
 
   describe.each(['k3s', 'rke2', 'openshift', 'talos', 'kubespray'] as const)('for %s', (distribution) => {
     it.each(['replace-member', 'grow', 'lost-quorum', 'restore', 'upgrade'])(
-      'leaves %s to the vendor, also without a connection',
+      'refers to the vendor’s procedure for %s, even without a connection',
       async (name) => {
         const state = {
           ...cluster(member(1), name === 'lost-quorum' ? silent(2) : member(2), silent(3)),
@@ -164,19 +164,19 @@ describe('a runbook', () => {
       },
     );
 
-    it('is refused for a quorum that is not lost', () => {
+    it('refuses lost-quorum while the cluster still has quorum', () => {
       expect(() => textOf('lost-quorum', {}, { ...cluster(), distribution })).toThrow('still has quorum');
     });
   });
 
-  it('offers to replace a learner that is in the way', () => {
+  it('suggests replacing a stuck learner that blocks adding a member', () => {
     const state = cluster(member(1), { ...silent(2), name: '', isLearner: true });
     const add = [{ name: 'new', peerUrl: 'https://10.0.0.9:2380' }];
     expect(() => textOf('grow', { to: '1-to-2', add }, state)).toThrow('replace-member --member a2');
     expect(textOf('replace-member', { member: 'a2', add }, state)).toMatch(/member remove a2.*member add new/s);
   });
 
-  it('says which directory is a guess, and takes a given one', () => {
+  it('says when the data directory is assumed, and uses one that is given', () => {
     const snapshot = { path: 'b.db', revision: 1 };
     expect(textOf('restore', { snapshot })).toMatch(/assumed to be \/var\/lib\/etcd\.\n(#.*\n)*ls -d \S+member\/snap/);
     const text = textOf(
@@ -207,12 +207,12 @@ describe('a runbook', () => {
     );
   });
 
-  it('does not take members for lost that only this machine cannot reach', () => {
+  it('does not treat members as lost if only this host cannot reach them', () => {
     const state = { ...cluster(member(1), silent(2), silent(3)), hasQuorum: true };
     expect(() => textOf('lost-quorum', {}, state)).toThrow('the cluster has quorum');
   });
 
-  it('grows on from where it stopped', () => {
+  it('resumes growing a cluster where it was interrupted', () => {
     const add = [4, 5].map((i) => ({ name: `etcd-${i}`, peerUrl: `https://10.0.0.${i}:2380` }));
     const state = cluster(...[1, 2, 3, 4].map((i) => member(i)), { ...silent(5), name: '', isLearner: true });
     expect(textOf('grow', { to: '3-to-5', add }, state).match(/member (add|promote)|--name=\S+/g)).toEqual([
@@ -234,7 +234,7 @@ describe('a runbook', () => {
     expect(textOf('grow', { to: '3-to-4', add: [{ name, peerUrl: `https://${address}` }] })).toContain(flag);
   });
 
-  it('knows the conditions of etcd 3.7', () => {
+  it('checks the prerequisites for upgrading to etcd 3.7', () => {
     const running = (version: string): ClusterState => ({
       ...cluster(member(1, { status: { ...member(1).status!, version } })),
       experimentalFlags: ['--experimental-initial-corrupt-check'],
@@ -250,7 +250,7 @@ describe('a runbook', () => {
     expect(() => runbookToRun('replace-member', k3s, DETAILS)).toThrow('k3s manages etcd membership itself');
   });
 
-  it.each(DISTRIBUTION_IDS)('for %s has no line that a hostile name of a member can add to', (distribution) => {
+  it.each(DISTRIBUTION_IDS)('for %s allows no shell injection through a member name', (distribution) => {
     const hostile = member(2, { name: 'x\nrm -rf /; $(reboot)', peerUrls: ['https://10.0.0.2:2380'] });
     const snapshot = { path: 'b.db', revision: 1 };
     const add = [{ name: '$(reboot)', peerUrl: 'https://10.0.0.9:2380' }];

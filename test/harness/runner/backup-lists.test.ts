@@ -17,8 +17,8 @@ function page(sizes: readonly number[]): Uint8Array {
   return codecs.RangeResponse.encode({ header: { revision: 70_000 }, kvs, more: true, count: 9_000 });
 }
 
-describe('the answer to a list', () => {
-  it('gives the same reply however it is cut, and is complete only with its last byte', () => {
+describe('incremental parsing of a Range response', () => {
+  it('gives the same reply for any chunking, and completes only at the last byte', () => {
     const sizes = fc.array(fc.nat(400), { maxLength: 20 });
     const property = fc.property(sizes, fc.integer({ min: 1, max: 900 }), (objects, step) => {
       const bytes = framed(page(objects));
@@ -33,7 +33,7 @@ describe('the answer to a list', () => {
     fc.assert(property);
   });
 
-  it('is not kept', () => {
+  it('does not buffer the whole response', () => {
     const bytes = framed(page(new Array<number>(1_000).fill(10_000)));
     const skimmer = new RangeSkimmer();
     for (let at = 0; at < bytes.length; at += 16_384) skimmer.push(bytes.subarray(at, at + 16_384));
@@ -41,19 +41,19 @@ describe('the answer to a list', () => {
     expect(skimmer['buffer'].length).toBeLessThan(64 * 1024);
   });
 
-  it('is refused if a second one follows', () => {
+  it('rejects a second message', () => {
     const bytes = framed(page([1]));
     expect(() => new RangeSkimmer().push(Buffer.concat([bytes, bytes]))).toThrow('expected one message, got several');
   });
 });
 
-describe('the chunks of a streamed list', () => {
+describe('incremental parsing of a RangeStream response', () => {
   const kvsOf = (first: number, sizes: readonly number[]) =>
     sizes.map((size, i) => ({ key: `/pods/${first + i}`, modRevision: 300, value: new Uint8Array(size) }));
   const END = { header: { revision: 70_000 }, more: true, count: 9_000 };
   const UNKNOWN_FIELD = Buffer.of(0x10, 1);
 
-  it('give the reply of one Range however they are cut, and are complete only with the last byte', () => {
+  it('gives the same reply as one Range for any chunking, and completes only at the last byte', () => {
     const sizes = fc.array(fc.array(fc.nat(400), { maxLength: 5 }), { minLength: 1, maxLength: 5 });
     const property = fc.property(sizes, fc.integer({ min: 1, max: 900 }), fc.boolean(), (chunks, step, isExtended) => {
       const parts = chunks.map((chunk, i) => kvsOf(10 * i, chunk));
@@ -75,12 +75,12 @@ describe('the chunks of a streamed list', () => {
     fc.assert(property);
   });
 
-  it('are refused if they are another message', () => {
+  it('rejects a message of another type', () => {
     expect(() => new RangeSkimmer('RangeStream').push(framed(UNKNOWN_FIELD))).toThrow('not a RangeStreamResponse');
   });
 });
 
-describe('a list on a backup', () => {
+describe('a list request against a restored backup', () => {
   const KEYS = [
     '/own/events/x',
     '/own/nodes/x',
@@ -114,9 +114,9 @@ describe('a list on a backup', () => {
   }
 
   it.each([
-    ['its objects in place of preloaded ones', 'pods', ['/registry/pods/a', '/registry/pods/b']],
-    ['its objects, and then those that the load has created', 'events', ['/registry/events/a', '/own/events/x']],
-    ['the load’s own objects of a kind that it lacks', 'nodes', ['/own/nodes/x']],
+    ['the backup’s objects, not preloaded ones', 'pods', ['/registry/pods/a', '/registry/pods/b']],
+    ['the backup’s objects, then newly created ones', 'events', ['/registry/events/a', '/own/events/x']],
+    ['the workload’s objects if the backup has none of that type', 'nodes', ['/own/nodes/x']],
   ])('reads %s', (_, resource, keys) => {
     expect(listOf(resource)).toEqual(keys);
   });

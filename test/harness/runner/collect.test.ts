@@ -40,7 +40,7 @@ describe('collectClasses', () => {
     ['1/s', true, 900],
     ['1/h', false, 900],
   ])(
-    'counts a list at %s with atLeastOnce %s in the total latency only at its real rate',
+    'excludes a list at %s (atLeastOnce: %s) from total latency only if forced above its rate',
     (rate, atLeastOnce, maxMs) => {
       const check = profileOf({
         objects: { pod: PODS },

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { suiteRound, timeCpuSuite } from '../../../src/harness/runner/cpu-suite.ts';
 
-it('does the work that stored histories were timed with', () => {
+it('keeps the CPU benchmark’s work unchanged, so that stored timings stay comparable', () => {
   const round = suiteRound();
   expect([round(), round()]).toEqual([2_007_643, 2_060_237]);
 });
 
-it('gives the times of a round by the given clock', () => {
+it('times the CPU benchmark with the given clock', () => {
   let nowMs = 0;
   expect(timeCpuSuite(() => (nowMs += 10))).toEqual({ meanMs: 10, p50Ms: 10, stdDevMs: 0 });
 });

@@ -8,7 +8,7 @@ import { dryRun, KeyAudit, buildKeyspace, type LedgerReport, newLedger } from '.
 
 const profile = loadProfile('event-flood');
 
-it('merges the seconds of three days without gap or loss', () => {
+it('downsamples three days of per-second points without gaps or loss', () => {
   const series = new MergedSeries<{ t: number; n: number }>((a, b) => ({ t: a.t, n: a.n + b.n }));
   for (let t = 0; t < 259_200; t++) series.add({ t, n: 1 });
   expect(series.points).toHaveLength(720);
@@ -24,7 +24,7 @@ it('counts a second that one generator reports late', () => {
   expect(series.points().map(({ responseMs }) => responseMs.count)).toEqual([0, 2, 0, 0, 0, 0, 0, 0, 0, 1]);
 });
 
-it('keeps the longest of many slow syncs, and a rare event among them', () => {
+it('keeps the slowest fsync and a leader change when the event log overflows', () => {
   const log = new MemberLog(0, 1);
   log.addEvent({ t: 400.5, kind: 'leader-change', text: '' });
   for (let t = 0; t < 1_000; t++)
@@ -33,7 +33,7 @@ it('keeps the longest of many slow syncs, and a rare event among them', () => {
   expect(log.events().slice(-2)).toMatchObject([{ t: 400.5 }, { t: 500 }]);
 });
 
-it('estimates seven days from a sample, and adds compaction', () => {
+it('extrapolates a seven-day dry run from a sample, including compactions', () => {
   const { sources } = dryRun({ profile, seed: 1, durationS: 604_800 });
   const operations = Object.fromEntries(sources.map((one) => [one.source, one.operations]));
   expect(operations).toMatchObject({ 'event-count': 10_080, compactor: 2_016 });
@@ -54,7 +54,7 @@ describe('keys whose lease has expired', () => {
     return ledger.report();
   }
 
-  it('leave the ledger and may still be found, while the others must be', () => {
+  it('are dropped from the write ledger and may still exist, while unexpired keys must exist', () => {
     const ledger = ledgerAt(1_500);
     expect([...ledger.shelves[0]!.pages.keys()]).toEqual([1, 2]);
     const audit = new KeyAudit([ledger], String);
@@ -62,7 +62,7 @@ describe('keys whose lease has expired', () => {
     expect(audit.finish(1_500)).toMatchObject({ acknowledgedWrites: 3_072, doubledWrites: 0, lostWrites: 2_048 });
   });
 
-  it.each([0, 5])('are no wrong events of a watch, and do not hide %i missing ones', (gaps) => {
+  it.each([0, 5])('cause no false watch violations, and do not hide %i missing events', (gaps) => {
     const watch = {
       name: 'w',
       key: '/p/events/',

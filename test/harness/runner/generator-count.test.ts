@@ -26,11 +26,11 @@ it.each<[string, Partial<HostResources>, number]>([
   ['a cgroup of 4 CPUs', { cpuLimit: 4 }, 2],
   ['a cgroup of half a CPU', { cpuLimit: 0.5 }, 1],
   ['a cgroup of 1 GiB', { memoryLimitBytes: GIB }, 2],
-])('a heavy load with %s gets as many as fit', (_, machine, count) => {
+])('limits the generators for a heavy load on a host with %s', (_, machine, count) => {
   expect(chooseGeneratorCount([loadProfile('event-flood'), HEAVY], { ...LARGE, ...machine })).toBe(count);
 });
 
-it('counts the rate of a burst, not the mean', () => {
+it('chooses the generator count from the burst rate, not the mean', () => {
   const phases = [
     { name: 'quiet', kind: 'hold', duration: '19s' },
     { name: 'burst', kind: 'burst', duration: '1s', level: 25 },
@@ -43,11 +43,11 @@ it.each([
   [{ clients: 10_000 }, 2],
   [{ clients: 10_000, rate: '100/s' }, 1],
   [{ clients: 10_000, rate: '45000/s' }, 5],
-])('a closed loop of %o gets %i', (loop, count) => {
+])('gives a closed loop of %o a generator count of %i', (loop, count) => {
   expect(chooseGeneratorCount([reads({ kind: 'closed', ...loop })], LARGE)).toBe(count);
 });
 
-it('counts the events that watches get', () => {
+it('adds generators for a high watch event rate', () => {
   const profile = loadProfile('watch-fanout');
   const withWatches = (count: number) => ({ ...profile, watches: [{ ...profile.watches[0]!, count }] });
   expect([100, 4_000, 400_000].map((count) => chooseGeneratorCount([withWatches(count)], LARGE))).toEqual([1, 10, 32]);

@@ -42,7 +42,7 @@ describe('findKnee', () => {
   it.each([
     ['the lowest rate', (scale: number) => Math.max(0.25, scale), 0, [1, 0.5, 0.25, 0.25]],
     ['whole clients', Math.round, 150, [1, 2, 2, 1]],
-  ])('repeats a load only to confirm it: %s', async (_, load, capacityPerS, expected) => {
+  ])('repeats a load level only to confirm it, when limited by %s', async (_, load, capacityPerS, expected) => {
     const loads: number[] = [];
     const trial = (scale: number) => {
       loads.push(load(scale));
@@ -54,13 +54,13 @@ describe('findKnee', () => {
     expect(knee.isUnfinished).toBeUndefined();
   });
 
-  it('knows the lowest rate of a short trial without running it', () => {
+  it('predicts when scaling a short trial down no longer lowers its rate', () => {
     const share = plannedLoadShare(fitProfile(loadProfile('steady-state'), { durationS: 2 }), 1);
     expect(share(1 / 2, 1)).toBeLessThan(0.9);
     expect(share(1 / 256, 1 / 128)).toBeGreaterThan(0.9);
   });
 
-  it('keeps to the time that it announces, even if trials get slower', async () => {
+  it('finishes within the announced time, even if trials get slower', async () => {
     let nowS = 0;
     const limitsS: number[] = [];
     const knee = await findKnee({
@@ -86,13 +86,13 @@ describe('findKnee', () => {
     expect(KneeSchema.parse(knee).usl?.lambda).toBeGreaterThan(0);
   });
 
-  it('finds a knee below the first rate', async () => {
+  it('finds a maximum rate below the starting rate', async () => {
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(45) });
     expect(knee.maxRatePerS).toBeGreaterThan(20);
     expect(knee.maxRatePerS).toBeLessThan(45);
   });
 
-  it('is not decided by one wrong trial, wherever it comes', async () => {
+  it('tolerates one wrong trial result at any position', async () => {
     const truth = server(2_020);
     for (let wrong = 1; wrong <= 12; wrong++) {
       let count = 0;
@@ -105,7 +105,7 @@ describe('findKnee', () => {
     }
   });
 
-  it('stops at an empty trial, and reports why the measured ones missed', async () => {
+  it('stops at a trial without requests, and reports the bottleneck of the earlier trials', async () => {
     const reason = { metric: 'total.scheduled', verdict: 'inconclusive', text: 'Nothing was measured.' } as const;
     const miss = { reason, limit: 'inconclusive', isLowerBound: true, isUnmeasured: true };
     const trial = (scale: number): Promise<Trial> =>
@@ -120,7 +120,7 @@ describe('findKnee', () => {
     expect(knee).toMatchObject({ maxRatePerS: null, intervalPerS: null });
   });
 
-  it('ends after the last trial, also if every rate is held', async () => {
+  it('terminates with a lower bound if every rate meets the SLO', async () => {
     const progress: (number | undefined)[] = [];
     const onTrial = ({ nextPerS }: { nextPerS: number | undefined }): void => void progress.push(nextPerS);
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(1e9), onTrial });
@@ -135,7 +135,7 @@ describe('findKnee', () => {
 });
 
 describe('the progress of the search', () => {
-  it('tells each trial, the next rate and the time left', async () => {
+  it('reports each trial, the next rate and the time left', async () => {
     const lines: string[] = [];
     let left = Infinity;
     const onTrial = (progress: Parameters<typeof formatTrial>[0]): void => {
@@ -165,7 +165,7 @@ describe('parseSlo', () => {
     ['p(95)<5ms', 'p95'],
     ['p99.99<5ms', 'p99.99'],
     ['p9999<5ms', 'p99.99'],
-  ])('takes %s', (text, quantile) => {
+  ])('accepts %s', (text, quantile) => {
     expect(parseSlo(text).quantile).toBe(quantile);
   });
 

@@ -32,7 +32,7 @@ function second(at: number, count: number, ms: number, more: Partial<SecondRecor
   };
 }
 
-describe('the live figures', () => {
+describe('live statistics', () => {
   it('cover the last three seconds of all generators', () => {
     const live = windowFor();
     for (const record of [
@@ -55,7 +55,7 @@ describe('the live figures', () => {
     expect([ratePerS, p99Ms, requests.planned, requests.completed]).toEqual([0, undefined, 100, 0]);
   });
 
-  it('plan the rate limit of a closed loop until the profile ends, and nothing without a limit', () => {
+  it('count planned requests from a closed loop’s rate limit, and none without a limit', () => {
     const limited = windowFor({ kind: 'closed', clients: 5, rate: '100/s' });
     expect([2, 3, 14].map((elapsedS) => limited.report(elapsedS).requests.planned)).toEqual([200, 100, 800]);
     expect(limited.report(15)).toMatchObject({ phase: 'tail', totalS: 15 });
@@ -86,7 +86,7 @@ describe('the live figures', () => {
     expect(recentWalFsync({ readings }, 8_000)).toEqual({});
   });
 
-  it('are due once a second', () => {
+  it('are updated once per second', () => {
     const [clock, ticks] = [new ManualClock(), [] as number[]];
     const timer = everySecond(clock, clock.nowMs() + 200, (elapsedS) => ticks.push(elapsedS));
     clock.advance(3_300);

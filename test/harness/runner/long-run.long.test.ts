@@ -5,7 +5,7 @@ import { spanEndS, MAX_SERIES_POINTS } from '../../../src/harness/results/merged
 import { parseRun, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { simulatedRun, SYNCS_PER_S } from '../../support/simulated-run.ts';
 
-it('keeps a run of hours small, with every request, every sync and the time of its stall', async () => {
+it('downsamples a two-hour run, but keeps its request and fsync counts and the time of its stall', async () => {
   const durationS = 7_200;
   const run = parseRun(serializeRun(simulatedRun({ durationS, requestsPerS: 8, troubleAtS: 3_701 })), 'run.json');
   expect(run.series.length).toBeLessThanOrEqual(MAX_SERIES_POINTS + 1);

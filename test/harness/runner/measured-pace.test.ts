@@ -19,7 +19,7 @@ function textAfter(writeMs: number, changes: Partial<Run> = {}, facts: Facts = {
   );
 }
 
-it('says what decides the time of a rollout, from the time of the writes', () => {
+it('names the bottleneck of a rollout based on write latency', () => {
   expect(textAfter(3)).toMatch(
     /^Rolling out 40 new Deployments \(3 replicas each\) takes about 1\d s.* bottleneck is the controller rate limit \(20 requests\/s\), not etcd \(mean write latency 3 ms\)/,
   );
@@ -28,7 +28,7 @@ it('says what decides the time of a rollout, from the time of the writes', () =>
 });
 
 it.each([{ partial: true }, { total: { ...total, errors: 1 } }, { operations: {} }])(
-  'does not clear etcd after run %#',
+  'does not rule out etcd as the bottleneck after a partial, failing or empty run (%#)',
   (changes) => {
     expect(textAfter(3, changes)).toMatch(/takes at least .* Only a run that completes without errors shows/);
   },

@@ -26,7 +26,7 @@ async function preloadWith(...answers: object[]): Promise<number> {
   return stored;
 }
 
-it('repeats a write that timed out', async () => {
+it('retries a write that timed out', async () => {
   expect(await preloadWith(TIMED_OUT, { succeeded: true, revision: 7 })).toBe(7);
 });
 

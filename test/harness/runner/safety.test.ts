@@ -20,7 +20,7 @@ describe('stopReason', () => {
     expect(stopReason(healthy, at(text))).toBe(trouble);
   });
 
-  it('lets a healthy cluster be loaded', () => {
+  it('does not stop a run on a healthy cluster', () => {
     expect(stopReason(healthy, healthy)).toBeUndefined();
     expect(
       stopReason(healthy, at('etcd_mvcc_db_total_size_in_bytes 700\netcd_server_quota_backend_bytes 1000\n')),
@@ -28,27 +28,30 @@ describe('stopReason', () => {
   });
 });
 
-describe('without metrics, the status stops a run', () => {
+describe('monitoring a cluster without metrics', () => {
   const healthy = { errors: [], leader: 1n, dbSize: 1, dbSizeQuota: 100 };
   it.each([
     [healthy, []],
     [{ ...healthy, leader: 2n }, ['the cluster: unexpected leader change']],
     [{ ...healthy, dbSize: 90 }, ['the cluster: the database uses 90% of its quota']],
     [undefined, ['no member has responded for 6 s']],
-  ])('case %#', async (later, expected) => {
-    const reasons = new Set<string>();
-    const answers = [healthy, later, later];
-    const status = (): Promise<typeof healthy> => {
-      const answer = answers.shift();
-      return answer === undefined ? Promise.reject(new Error('refused')) : Promise.resolve(answer);
-    };
-    const monitor = new ClusterMonitor({ status }, (reason) => reasons.add(reason));
-    for (const nowMs of [0, 3_000, 6_000]) {
-      monitor.onRound([], nowMs);
-      await new Promise(setImmediate);
-    }
-    expect([...reasons]).toEqual(expected);
-  });
+  ])(
+    'stops the run only if Status shows a new leader or a nearly full database, or fails (%#)',
+    async (later, expected) => {
+      const reasons = new Set<string>();
+      const answers = [healthy, later, later];
+      const status = (): Promise<typeof healthy> => {
+        const answer = answers.shift();
+        return answer === undefined ? Promise.reject(new Error('refused')) : Promise.resolve(answer);
+      };
+      const monitor = new ClusterMonitor({ status }, (reason) => reasons.add(reason));
+      for (const nowMs of [0, 3_000, 6_000]) {
+        monitor.onRound([], nowMs);
+        await new Promise(setImmediate);
+      }
+      expect([...reasons]).toEqual(expected);
+    },
+  );
 });
 
 /** A cluster with these keys that returns one key per page. */

@@ -20,7 +20,7 @@ describe('saturation', () => {
     expect(judgeGenerator(0, 100, 0.95)).toEqual([{ id: 'cpu', measured: 95 }]);
   });
 
-  it('names no more than a whole CPU, although the threads of the process add up', () => {
+  it('caps the reported CPU usage of a multithreaded generator at 100%', () => {
     const { generator } = simulatedRun({ durationS: 2, requestsPerS: 5, troubleAtS: 9, generatorCpuUs: 2_800_000 });
     expect(generator).toMatchObject({ saturation: [{ id: 'cpu', measured: 100 }] });
   });

@@ -13,7 +13,7 @@ describe('supportsProgress', () => {
     ['3.5.13', true],
     ['3.6.0-rc.1', true],
     ['3.7.1', true],
-  ])('etcd %s: %s', (version, asks) => {
+  ])('tells whether etcd %s supports watch progress requests: %s', (version, asks) => {
     expect(supportsProgress(version)).toBe(asks);
   });
 });
@@ -40,7 +40,7 @@ describe('a watch that is 60 events behind when the load ends', () => {
     expect(await audited(6)).toEqual([]);
   });
 
-  it('is not waited for any longer, and the message says how long it had', async () => {
+  it('is reported as incomplete if it has not caught up after ten seconds', async () => {
     expect(await audited(1)).toEqual([
       'watch "w" on /p/events/ had delivered only 11 of 60 events 10 s after the workload ended',
     ]);

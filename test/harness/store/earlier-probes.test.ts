@@ -20,7 +20,7 @@ const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {
     });
 });
 
-it.each(probes)('$name keeps its verdict, has no worse row, and says what would decide', async ({ probe }) => {
+it.each(probes)('$name renders with its stored verdict, and with a next step if inconclusive', async ({ probe }) => {
   const sign = { pass: '✓', fail: '✗', inconclusive: '?' }[probe.verdict];
   const summary = await render(probe, 'text', { summary: true, width: 200 });
   expect([summary[0], /^Disk {2}(\S) /m.exec(summary)![1]], summary).toEqual([sign, sign]);
@@ -34,7 +34,7 @@ it.each(probes)('$name keeps its verdict, has no worse row, and says what would 
 it.each([
   ['ladder', /p99 +10\.8 ms +limit 10 ms/],
   ['backend', /Backend commit p99 +29\.6 ms +limit 25 ms/],
-])('shows the figure that the recipe %s judged', async (recipe, row) => {
+])('shows the metric that the recipe %s judged', async (recipe, row) => {
   const { probe } = probes.find((one) => one.name.startsWith('e1e1bbc') && one.probe.recipe === recipe)!;
   expect(await render(probe, 'text', { summary: true })).toMatch(row);
 });

@@ -32,7 +32,7 @@ async function expectToOpen(json: string): Promise<void> {
   expect(JSON.parse((await runCli(['report', file, '--json'])).stdout)).toMatchObject(JSON.parse(json) as object);
 }
 
-describe('the output of', () => {
+describe('etcdmark report', () => {
   const load = '--members 1 --duration 1s --rate-scale 0.05 --output FOLDER/runs';
   const lines = [
     `assess FOLDER --profile event-flood --probe-duration 1s ${load}`,
@@ -70,16 +70,16 @@ describe('the output of', () => {
     return cluster.stop;
   });
 
-  it.each(lines)('%s', async (line) => {
+  it.each(lines)('opens the JSON output of %s', async (line) => {
     const argv = line.split(' ').map((word) => word.replace('ETCD', cluster.endpoints[0]!).replace('FOLDER', folder));
     const { stdout, stderr } = await runCli([...argv, '--json']);
     expect(stdout, stderr).not.toBe('');
     await expectToOpen(stdout);
   });
 
-  it('cluster', () => expectToOpen(JSON.stringify(cluster)));
+  it('opens the JSON output of cluster', () => expectToOpen(JSON.stringify(cluster)));
 
-  it('every command is tried', () => {
+  it('is tested with every command that prints a result', () => {
     const others = COMMANDS.map(({ name }) => name).filter(
       (name) => !lines.some((line) => line.split(' ')[0] === name),
     );
@@ -93,18 +93,21 @@ const released = JSON.parse(
 ) as Record<string, unknown>[];
 
 describe.each(released.map((one) => [one['kind'] ?? 'profile', one] as const))(
-  '%s of release 087bb78',
+  'a stored %s from release 087bb78',
   (_, document) => {
     const json = JSON.stringify(document, null, 2);
 
-    it('opens', () => expectToOpen(json));
+    it('opens in etcdmark report in every format', () => expectToOpen(json));
 
-    it.each(['utf8', 'utf16le'] as const)('opens as PowerShell saves it in %s', async (encoding) => {
-      const file = saved(Buffer.from(`\uFEFF${json.replaceAll('\n', '\r\n')}\r\n`, encoding));
-      expect(await readResult(file)).toMatchObject(document);
-    });
+    it.each(['utf8', 'utf16le'] as const)(
+      'opens with a BOM and CRLF line endings in %s, as PowerShell saves it',
+      async (encoding) => {
+        const file = saved(Buffer.from(`\uFEFF${json.replaceAll('\n', '\r\n')}\r\n`, encoding));
+        expect(await readResult(file)).toMatchObject(document);
+      },
+    );
 
-    it('is refused if it is cut off, newer or without content', () => {
+    it('is rejected if it is truncated, empty, too new or of an unknown kind', () => {
       const read = (fields: object) => () => parseResult(JSON.stringify(fields), 'x.json');
       expect(() => parseResult(json.slice(0, -9), 'x.json')).toThrow('x.json is truncated');
       expect(read({ ...document, schemaVersion: 2 })).toThrow('x.json has version 2');
@@ -124,7 +127,7 @@ describe.each(released.map((one) => [one['kind'] ?? 'profile', one] as const))(
   },
 );
 
-it('opens one line of diagnose --watch, and does not choose among several', async () => {
+it('opens one line of diagnose --watch output, but rejects a file with several', async () => {
   const { verdict, cause, text, evidence, steps, startedAt: at } = released.find(({ kind }) => kind === 'diagnosis')!;
   const line = `${JSON.stringify({ schemaVersion: 1, kind: 'diagnosis', at, verdict, cause, text, evidence, steps })}\n`;
   await expectToOpen(line);

@@ -46,7 +46,7 @@ describe('writeRunDirectory', () => {
     expect(readFileSync(first.report, 'utf8')).toBe('edited by hand');
   });
 
-  it('does not follow a link with its name', async () => {
+  it('does not follow a symlink that has the name of the run directory', async () => {
     mkdirSync(join(root, 'elsewhere'), { recursive: true });
     symlinkSync(join(root, 'elsewhere'), join(root, NAME));
     symlinkSync(join(root, 'nowhere'), join(root, `${NAME}-2`));
@@ -55,7 +55,7 @@ describe('writeRunDirectory', () => {
     expect(readdirSync(join(root, 'elsewhere'))).toEqual([]);
   });
 
-  it('does not let the name of a profile change the directory', async () => {
+  it('sanitizes the profile name to prevent path traversal', async () => {
     const odd = { ...run, profile: { ...run.profile, name: '../../etc/x y\0.yaml' } };
     const paths = await writeRunDirectory(odd, { root });
     expect(paths.directory).toBe(join(root, '2026-03-14T09-26-53Z-etc-x-y-.yaml'));

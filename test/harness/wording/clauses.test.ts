@@ -11,11 +11,11 @@ it.each([
   ['azure-p30', 'probably too slow'],
   ['nvme-plp', 'varies by product'],
   ['nvme-consumer', 'lack power-loss protection'],
-])('says of %s: %s', (name, text) => {
+])('describes the disk model %s with "%s"', (name, text) => {
   expect(fitText(judgeModel(findDiskModel(name)))).toContain(text);
 });
 
-it('says why a rate was not held', () => {
+it('says why a rate was not sustained', () => {
   const reason = { metric: 'audit', verdict: 'fail', text: '' } as const;
   expect(missText({ reason, limit: 'generator', isLowerBound: true })).toBe('the load generator was saturated');
   expect(missText({ reason, limit: 'etcd', isLowerBound: false })).toBe('the consistency check failed');

@@ -19,7 +19,7 @@ const target =
   (fields: Partial<Run['target']>): Change =>
   (run) => ({ ...run, target: { ...run.target, ...fields } });
 
-it('tells the change of each figure, and the error rates of so few pairs', () => {
+it('reports the change in each metric, and the error rates for the number of pairs', () => {
   const { responseMs } = RUN.total;
   const slower = inPairs(same, total({ responseMs: { ...responseMs, p99: 1.5 * responseMs.p99! } }));
   expect(texts(slower)).toContain('Latency p99 regressed by more than 10%: +50% (confidence interval +50% to +50%).');
@@ -30,7 +30,7 @@ it('tells the change of each figure, and the error rates of so few pairs', () =>
   expect(slower).not.toHaveProperty('notes');
 });
 
-it('asks for enough pairs', () => {
+it('says that at least five pairs are needed', () => {
   expect(texts(inPairs(same, same, 1))).toContain('at least five pairs');
   expect(texts(inPairs(same, same, 4))).toContain('measured in 4 pairs; at least 5 pairs are needed');
 });
@@ -53,7 +53,7 @@ it.each<[string, Change]>([
   expect(texts(inPairs(same, change))).toBe(`The runs differ in ${difference}.`);
 });
 
-it('names the slow member, also if it is no regression', () => {
+it('names the slow member, even if it was also slow in the baseline', () => {
   const slow: Change = (run) => member(70)(member(1)(run));
   expect(inPairs(same, slow).reasons[0]!.text).toMatch(/of m2: .*candidate 6 of 6, baseline 0 of 6/);
   expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^Not counted as a regression: .*of m2/);
@@ -71,14 +71,14 @@ it('says which earlier runs counted, and by how much the newest differs', () => 
   });
 });
 
-it('tells the speed and the noise of the machine', () => {
+it('describes changes in host speed between runs and during a run', () => {
   const notes = [1.4, 0.7].map((slowdown) => ({ id: 'other-speed', slowdown }) as const);
   const { notes: said } = historyComparison({ ...compareWithHistory(NIGHTS, night(21)), notes });
   expect(said!.join()).toMatch(/1\.40× slower.*1\.43× faster/);
   expect(noiseText({ id: 'drift', beforeMs: 1.6, afterMs: 1 })).toContain('1.6 ms before the run and 1 ms after');
 });
 
-it('escapes names from the runs in every form', async () => {
+it('escapes names from the runs in every format', async () => {
   const hostile = buildRun({ durationS: 2, name: '<img src=x>|\u001b[2J' });
   const comparison = compare(hostile, hostile);
   expect(await pageOf(comparison)).not.toContain('<img src=x>');
@@ -91,7 +91,7 @@ const LIMITED = {
   thresholds: [{ metric: 'total.responseMs.p99', comparison: '<' as const, value: 1 }],
 };
 
-it('takes no side in an inconclusive comparison, and marks what is over a limit', async () => {
+it('uses a neutral headline for an inconclusive comparison, and marks values over a threshold', async () => {
   const text = await render(compare(night(1), night(2, 50, { profile: LIMITED })), 'text');
   expect(text).toMatch(/^\? INCONCLUSIVE +These runs cannot confirm or rule out a regression/);
   expect(text).toMatch(/Latency p99 +! .* 1 ms\n/);

@@ -122,7 +122,7 @@ const TIMELINES: Record<string, Timeline> = {
   'a gap': { ...logs(), gaps: [{ text: 'the logs were only partly read', next: 'Run the command again.' }] },
 };
 
-it('words each answer', () => {
+it('matches the golden text for every diagnosis', () => {
   const answers = Object.entries(TIMELINES).map(([name, timeline]) => {
     const { text, evidence, steps } = findCause(timeline);
     return [`# ${name}`, text, ...evidence.map((one) => `- ${one}`), ...steps.map((one) => `> ${one}`), ''].join('\n');
@@ -130,7 +130,7 @@ it('words each answer', () => {
   expectGolden('wording/diagnosis-answers.txt', answers.join('\n'));
 });
 
-it('gives each cause as a clause without figures or a full stop', () => {
+it('phrases each cause as a clause without measurements or a period', () => {
   for (const timeline of Object.values(TIMELINES)) {
     const found = judge(timeline);
     if (isNoCause(found)) continue;
@@ -140,7 +140,7 @@ it('gives each cause as a clause without figures or a full stop', () => {
   }
 });
 
-it('names the members that a pass does not cover', async () => {
+it('names the members that a healthy diagnosis did not observe', async () => {
   const ids = `etcd_server_id{server_id="${A}"} 1\netcd_network_peer_received_bytes_total{From="${B}"} 9\n`;
   const { text, evidence } = await fromFiles('metrics', ids + histogram({ 1: 1_000 }));
   expect(text).toMatch(/^No problems found on m1.log in/);
@@ -161,7 +161,7 @@ function facts(isGood: boolean, ...endpoints: Partial<EndpointFacts>[]): Cluster
   };
 }
 
-it('words each check', () => {
+it('matches the golden text for every check', () => {
   const file = { appliedIndex: 9, databaseBytes: 100 * MIB, inUseBytes: 90 * MIB, quotaBytes: 2_048 * MIB };
   const good = { ...file, compactedAtS: 7_100, leadersSeen: 1, startedAtS: -86_388 };
   const bad = { ...file, ...SLOW, databaseBytes: 1_900 * MIB, compactedAtS: 0, leadersSeen: 5, startedAtS: -288 };

@@ -14,7 +14,7 @@ function undecided(length: number) {
   return describeDecision(decide({ pairs }, defaultRules()), length);
 }
 
-it('names the noise of an undecided metric and of the disk, and stores no codes', () => {
+it('describes the noise of an inconclusive metric and of the disk, and stores no internal codes', () => {
   const { results, disk } = undecided(10);
   expect(disk).toEqual({
     verdict: 'inconclusive',
@@ -31,6 +31,6 @@ it.each<[NextStep, RegExp]>([
   [{ id: 'one-sided', metrics: ['a', 'b'], profile: undefined }, /action: off for a, b in --rules$/],
   [{ id: 'quieter', metrics: ['a', 'b', 'c', 'd', 'e'], profile: undefined }, /quieter .* for 5 metrics in --rules$/],
   [{ id: 'more-time', minutes: 20 }, /--time-budget 20m$/],
-])('words the step %j', (step, text) => {
+])('describes the next step %j', (step, text) => {
   expect(nextStepText(step)).toMatch(text);
 });

@@ -13,7 +13,7 @@ const peer = (address: string, connectMs: number, requestMs?: number) => ({
 });
 
 describe('timeouts from probed peers', () => {
-  it('follow from the farthest peer, with its figures as evidence', () => {
+  it('are based on the farthest peer, and cite its RTT', () => {
     const probe = buildProbe({ changes: { peers: [peer('10.0.0.2:2380', 3, 4), peer('10.0.0.3:2380', 190, 200)] } });
     const [heartbeat, election] = probeTimeouts(probe);
     expect(heartbeat).toMatchObject({ setting: 'heartbeat-interval', answer: 'set', recommended: 200, unit: 'ms' });
@@ -29,11 +29,11 @@ describe('timeouts from probed peers', () => {
     expect(probeTimeouts(near).map((one) => one.recommended)).toEqual([100, 1000]);
   });
 
-  it('follow from the time to connect if the peer answered no request', () => {
+  it('are based on the connect time if the peer answered no request', () => {
     expect(farthestPeer([peer('10.0.0.2:2380', 25)])?.rtt).toMatchObject({ meanMs: 25, samples: 200, source: 'probe' });
   });
 
-  it('cannot follow from a peer on this machine', () => {
+  it('cannot be determined from a peer on this host', () => {
     for (const address of ['127.0.0.1:23080', 'localhost:23080', '[::1]:23080']) {
       const advice = probeTimeouts(buildProbe({ changes: { peers: [peer(address, 0.1, 0.1)] } }));
       expect(advice.map((one) => one.answer)).toEqual(['cannot tell', 'cannot tell']);

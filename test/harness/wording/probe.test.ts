@@ -31,7 +31,7 @@ it.each<[Window, string]>([
     'WAL fsync p99 of b from 5 min to 10 min: 12 ms (must be below 10 ms)',
   ],
   [{ backendCommitMs: timed(600, 60, 40) }, 'Backend commit p99: 40 ms (should be below 25 ms)'],
-])('gives the figure of a check, its limit, and where it was: %#', (window, text) => {
+])('states the value and limit of a check, and its member and time range if any (%#)', (window, text) => {
   expect(worded(window).text).toBe(text);
 });
 
@@ -44,10 +44,10 @@ it.each<[string, RegExp, Partial<Probe>]>([
   ],
   ['slow syncs', /^Use storage that completes a small fsync in under 2 ms/, { ...slow(100), ...traitsOf(6) }],
   ['a minute near the limit', /^For a conclusive result, probe for longer: --duration 5m$/, slow(11)],
-  ['five minutes of that', /^The disk has no headroom .* Use a faster disk/, { ...slow(11), durationS: 300 }],
+  ['5 min near the limit', /^The disk has no headroom .* Use a faster disk/, { ...slow(11), durationS: 300 }],
   ['slow commits', /^For faster commits, provision at least [\d,]+ IOPS/, fewIops],
   [
-    'those on a small volume',
+    'slow commits on a small volume',
     /^This volume \(954 MiB\) is too small for the recommended 8 GiB quota\. Resize it to 20 GiB\. For faster commits/,
     {
       ...fewIops,
@@ -64,7 +64,7 @@ it.each<[Partial<Probe>, RegExp]>([
   [{ ...slow(100), ...traitsOf(4, 9) }, /^the disk takes 5 ms to wake up from idle$/],
   [{ ...slow(100), ...traitsOf(4, 4, 29e6) }, /throughput is limited to about 27.7 MiB\/s$/],
   [fewIops, /limited to about 3,000 IOPS/],
-])('gives the figure of a cause: %#', (changes, cause) => {
+])('includes the measured value in the description of a cause (%#)', (changes, cause) => {
   expect(judged(changes).cause).toMatch(cause);
 });
 
@@ -75,14 +75,14 @@ it('names the mount option to remove', () => {
   expect(warnings).toMatchObject([{ isUnsafe: true, next }]);
 });
 
-it('names the error of a job of fio, and a count of syncs that is only a bound', () => {
+it('reports a fio job’s error, and that its fsync count is only a lower bound', () => {
   const job = { name: 'a', version: 'fio-3.33', error: 28, syncs: { percentiles: [{ level: 99, ms: 4 }] } };
   const [error, origin] = fioResults([job], 'f', { name: 'etcd', p99Ms: 10, source: 'etcd' })[0]!.warnings;
   expect(error!.text).toContain('no space left');
   expect(origin!.text).toContain('lower bound');
 });
 
-it('lets the worst of several results stand for all', () => {
+it('picks the probe with the worst verdict to represent several', () => {
   const probe = judged();
   const worst = worstProbe([probe, { ...probe, path: 'second', verdict: 'fail' }]);
   expect(worst).toMatchObject({ path: 'second', verdict: 'fail' });
@@ -90,7 +90,7 @@ it('lets the worst of several results stand for all', () => {
   expect(worstProbe([probe])).toBe(probe);
 });
 
-it('lets the slowest of equal results stand for all', () => {
+it('picks the slowest probe among those with the same verdict', () => {
   const probes = [2, 4, 3].map((ms) => ({ ...judged(), walFsyncMs: exactly(ms) }));
   expect(worstProbe(probes).walFsyncMs.p99).toBe(4);
 });

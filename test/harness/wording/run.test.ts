@@ -55,7 +55,7 @@ const RUNS: Record<string, Run> = {
   'the bundled cluster': loaded({ target: { kind: 'bundled' } }),
 };
 
-it('words each reason and finding', () => {
+it('matches the golden text for every reason and finding', () => {
   const all = Object.entries(RUNS).flatMap(([name, measured]) => {
     const { reasons, findings } = runResult(measured);
     const told = reasons!.filter(({ verdict }) => verdict !== 'pass');
@@ -77,7 +77,7 @@ it.each([
   ['generator', /^Run the load generator on a host with more idle CPU/],
   ['quota', /--etcd-flag=--quota-backend-bytes=\d+$/],
   ['lists', /^Reduce read traffic/],
-])('the first step for the recorded cause %s is its remedy', (name, step) => {
+])('suggests the matching remedy first for a recorded run with the fault %s', (name, step) => {
   expect(runResult(recorded(name)).cause?.steps[0]).toMatch(step);
 });
 
@@ -88,7 +88,7 @@ it('says below the headline that a disk was simulated, and how far its model can
   expect(JSON.stringify(run.findings)).not.toContain('valid for etcd');
 });
 
-it('shows the conditions below the headline in HTML', async () => {
+it('shows the simulated disk below the headline in HTML', async () => {
   const target = { kind: 'bundled', diskModel: 'io2', diskModelConfidence: 'low' } as const;
   const run = runResult(loaded({ target }));
   const page = await render(run, 'html');
@@ -106,13 +106,13 @@ describe('the report', () => {
     );
   });
 
-  it('keeps other advice out of the answer', () => {
+  it('lists unrelated advice under "Other findings", not with the verdict', () => {
     const run = recorded('links');
     const [answer, rest] = textOf({ ...run, target: { ...run.target, members: 4 } }).split('Other findings');
     expect([answer, rest].map((part) => part!.includes('4 members tolerate'))).toEqual([false, true]);
   });
 
-  it('explains a run of an earlier release, without the findings that contradict that', () => {
+  it('derives the cause for a run from an earlier release, and drops findings that contradict it', () => {
     const { cause: _cause, ...run } = without(recorded('leader-disk'), /^(ping|read|answer|idle)|LongestOver/);
     const finding = { code: 'bottleneck-unknown', severity: 'unknown', text: '', because: [], source: '' } as const;
     const text = renderText(
@@ -122,14 +122,14 @@ describe('the report', () => {
     expect(text).not.toMatch(/metrics are missing/);
   });
 
-  it('draws where the time went only if requests were slow, and says what was not measured', async () => {
+  it('draws the latency breakdown only if requests were slow, and marks unmeasured parts', async () => {
     const page = (run: Run): Promise<string> => render(runResult(run), 'html');
     expect(await page(without(recorded('links'), /^cpu/))).toContain('Waiting for CPU · not measured');
     expect(await page(recorded('none'))).not.toContain('Latency breakdown');
   });
 });
 
-it('has one first step for a disk that several members share', () => {
+it('first suggests --members 1 if several members share a slow disk', () => {
   const { cause } = runResult(loaded({ ...p99(200), ...syncs({ 64: 1000 }), target: { kind: 'etcd', members: 3 } }));
   expect(cause).toMatchObject({
     because: 'the disk is too slow for the 3 members that share it',

@@ -6,13 +6,13 @@ import { bundled, GIB, remote, rtt, sizingOf, slowDisk } from '../judge/advised.
 const worded = (run: Run, name: string, facts: Facts = {}) =>
   runRecommendations({ run, facts }).find(({ setting }) => setting === name)!;
 
-it.each(['heartbeat-interval', 'election-timeout'])('names the command that would decide the %s', (name) => {
+it.each(['heartbeat-interval', 'election-timeout'])('suggests probe --peer to determine the %s', (name) => {
   for (const run of [bundled, remote, { ...remote, target: { ...remote.target, members: 1 } }]) {
     expect(worded(run, name).settle).toMatch(/probe --peer/);
   }
 });
 
-it('states the cost of a longer election timeout, also for each network', () => {
+it('states the failover time of a longer election timeout, also for each typical placement', () => {
   expect(worded(remote, 'election-timeout', rtt(230)).cost).toMatch(/2\.3 s to 4\.6 s/);
   expect(worded(remote, 'election-timeout').cases![2]).toEqual({
     when: 'multi-region (130 ms)',

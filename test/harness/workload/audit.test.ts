@@ -96,7 +96,7 @@ describe('the audit of keys', () => {
     );
   });
 
-  it('accepts an answer that arrives after the answer to a later write', () => {
+  it('accepts write responses that arrive out of order', () => {
     fc.assert(
       fc.property(certain, fc.array(fc.boolean(), { minLength: 30, maxLength: 30 }), (steps, overtaken) => {
         const server = new Server();

@@ -21,7 +21,7 @@ describe('keys', () => {
     ['without namespaces', 0, undefined, (n: number) => `^/p/registry/pods/pod-${n}-[0-9a-z]{7}$`],
     ['padded', 0, 256, (n: number) => `^/p/registry/pods/pod-${String(n).padStart(235, '0')}$`],
     ['padded to less than their length', 0, 1, (n: number) => `^/p/registry/pods/pod-${n}$`],
-  ])('%s: the string and the bytes are equal, and lead back to the object', (_, namespaces, keyBytes, form) => {
+  ])('%s have equal string and byte forms, and map back to their object', (_, namespaces, keyBytes, form) => {
     const space = pods(namespaces, keyBytes);
     const key = space.newKey();
     fc.assert(

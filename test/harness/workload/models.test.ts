@@ -299,8 +299,8 @@ describe('models that read send the requests of kube-apiserver', () => {
   });
 });
 
-describe('models of what kube-apiserver does by itself', () => {
-  it('compact: takes its turn with a Txn, then compacts to the revision of the previous round', () => {
+describe('models of kube-apiserver’s background requests', () => {
+  it('compact: claims compact_rev_key with a Txn, then compacts to the revision of the previous round', () => {
     const { run, store } = setUp({ model: 'compact' });
     const first = run().calls;
     store.revision = 500;
@@ -323,8 +323,11 @@ describe('models of what kube-apiserver does by itself', () => {
   });
 });
 
-it.each(['get', 'list', 'list-keys', 'count'])('%s is serializable if asked to, as a class of its own', (model) => {
-  const sent: Call[] = [];
-  setUp({ model, object: 'pod', serializable: true }).run({}, (call) => sent.push(call));
-  expect(sent).toMatchObject([{ class: `serializable ${model} pods`, request: { serializable: true } }]);
-});
+it.each(['get', 'list', 'list-keys', 'count'])(
+  '%s can be serializable, and is then reported as a separate request class',
+  (model) => {
+    const sent: Call[] = [];
+    setUp({ model, object: 'pod', serializable: true }).run({}, (call) => sent.push(call));
+    expect(sent).toMatchObject([{ class: `serializable ${model} pods`, request: { serializable: true } }]);
+  },
+);

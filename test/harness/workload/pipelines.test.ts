@@ -13,30 +13,33 @@ it.each([
   ['tekton', 'tekton.dev/pipelineruns', 12, 'tekton.dev/taskruns', 9, 11],
   // Argo writes a Workflow of 100 s ten times for its tasks.
   ['argo', 'argoproj.io/workflows', 12, 'argoproj.io/workflowtaskresults', 2, 12],
-])('%s has its rates in the first minute', (system, runs, runUpdates, tasks, taskUpdates, podUpdates) => {
-  // Two jobs a second, with ten tasks each.
-  const profile = fitProfile(ci({ system, jobs: '200', 'job-duration': '100s', 'keep-finished': '1m' }), {
-    durationS: 60,
-  });
-  const counts = countsOf(profile);
-  const expected = {
-    [`update ${runs}`]: 120 * runUpdates,
-    [`update ${tasks}`]: 1200 * taskUpdates,
-    [`create ${tasks}`]: 1200,
-    'update pods': 1200 * podUpdates,
-    'create pods': 1200,
-  };
-  for (const [name, count] of Object.entries(expected)) {
-    expect(counts[name]! / count, name).toBeCloseTo(1, 0.7);
-  }
-  expect(counts['delete pods']).toBe(counts['create pods']);
-  const writes = Object.entries(counts).reduce(
-    (sum, [name, count]) => sum + (/^(create|update|delete) /.test(name) ? count : 0),
-    0,
-  );
-  expect(writeChains(profile, 60_000, 1).flatMap(({ bytes }) => bytes).length / writes).toBeCloseTo(1, 1);
-  expect(countsOf(condenseProfile(profile))[`update ${runs}`]).toBeGreaterThan(0);
-});
+])(
+  '%s reaches its steady-state write rates in the first minute',
+  (system, runs, runUpdates, tasks, taskUpdates, podUpdates) => {
+    // Two jobs a second, with ten tasks each.
+    const profile = fitProfile(ci({ system, jobs: '200', 'job-duration': '100s', 'keep-finished': '1m' }), {
+      durationS: 60,
+    });
+    const counts = countsOf(profile);
+    const expected = {
+      [`update ${runs}`]: 120 * runUpdates,
+      [`update ${tasks}`]: 1200 * taskUpdates,
+      [`create ${tasks}`]: 1200,
+      'update pods': 1200 * podUpdates,
+      'create pods': 1200,
+    };
+    for (const [name, count] of Object.entries(expected)) {
+      expect(counts[name]! / count, name).toBeCloseTo(1, 0.7);
+    }
+    expect(counts['delete pods']).toBe(counts['create pods']);
+    const writes = Object.entries(counts).reduce(
+      (sum, [name, count]) => sum + (/^(create|update|delete) /.test(name) ? count : 0),
+      0,
+    );
+    expect(writeChains(profile, 60_000, 1).flatMap(({ bytes }) => bytes).length / writes).toBeCloseTo(1, 1);
+    expect(countsOf(condenseProfile(profile))[`update ${runs}`]).toBeGreaterThan(0);
+  },
+);
 
 it('writes and reads more for each step of a Tekton task', () => {
   const set = { system: 'tekton', steps: '8', jobs: '100', 'job-duration': '100s', 'keep-finished': '1m' };
@@ -70,7 +73,7 @@ it('keeps finished runs and tasks, but no more finished pods than Kubernetes doe
   expect(preloadOf(ci({ system: 'tekton', 'keep-finished': '0s' }), resources[0]!)).toBe(200);
 });
 
-it('takes longer for a pipeline than for a plain job, unless the time is set', () => {
+it('runs longer for pipelines than for plain jobs, unless job-duration is set', () => {
   const sets = [{ system: 'pods' }, { system: 'argo' }, { system: 'argo', 'job-duration': '20s' }];
   expect(sets.map((set) => measuredMs(ci(set)))).toEqual([20_000, 900_000, 20_000]);
 });

@@ -102,7 +102,7 @@ describe('selectShard', () => {
     [{ model: 'compact' }, [30, 0, 0]],
     [{ model: 'get', object: 'pod' }, [10, 10, 10]],
     [{ model: 'count', object: 'pod' }, [10, 10, 10]],
-  ])('divides %o on a single key into %o', (source, operations) => {
+  ])('splits %o on a single key across three shards as %o', (source, operations) => {
     const shards = shardsOf({ ...source, arrivals: { kind: 'constant', rate: '3/s' } }, 1);
     expect(shards.map((plan) => all(plan).length)).toEqual(operations);
   });
@@ -155,8 +155,8 @@ function loadAt([first, ...rest]: readonly Phase[], ms: number): number {
   return ((from + reached) / 2) * into + loadAt(rest, ms - into);
 }
 
-describe('levels', () => {
-  it('map a load back to its time for any phases', () => {
+describe('the load levels of phases', () => {
+  it('map a cumulative load back to the time at which it is reached', () => {
     fc.assert(
       fc.property(
         fc.array(phase, { minLength: 1, maxLength: 5 }),
@@ -175,16 +175,16 @@ describe('levels', () => {
     );
   });
 
-  it('end with the last phase, even if its load is tiny', () => {
+  it('never give a time after the last phase, even for a subnormal load', () => {
     const phases: Phase[] = [{ kind: 'ramp', name: 'r', duration: 2, from: 5e-324, to: 1e-323 }];
     expect(buildLevels(0, phases).timeOf(0.6250000000000001 * loadAt(phases, 2))).toBeLessThanOrEqual(2);
   });
 
-  it('start a ramp from 0 with a load that underflows', () => {
+  it('map an underflowing load to the start of a ramp from 0', () => {
     expect(buildLevels(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(5e-324)).toBe(0);
   });
 
-  it('start a ramp from 0 without load', () => {
+  it('map zero load to the start of a ramp from 0', () => {
     expect(buildLevels(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(0)).toBe(0);
   });
 
@@ -201,7 +201,7 @@ describe('arrivals', () => {
     expect(timesOf({ kind: 'constant', rate: 0.5 })).toEqual([1_000, 3_000, 5_000, 7_000, 9_000]);
   });
 
-  it('constant on a ramp: ever closer, with the total given by the ramp', () => {
+  it('constant on a ramp: shrinking gaps, with the total given by the ramp', () => {
     const levels = buildLevels(0, [{ kind: 'ramp', name: 'r', duration: 10_000, from: 0, to: 1 }]);
     const all = timesOf({ kind: 'constant', rate: 100 }, levels);
     expect(all).toHaveLength(500);
@@ -226,7 +226,7 @@ describe('arrivals', () => {
     expect(longerThanMean).toBeCloseTo(Math.exp(-1), 1);
   });
 
-  it('bursts: groups at the same time; the rate counts operations', () => {
+  it('bursts: simultaneous groups, with the rate counting operations, not groups', () => {
     const all = timesOf({ kind: 'bursts', rate: 100, burst: 5 }, steadyLevels(60_000));
     expect(all.length % 5).toBe(0);
     for (let i = 0; i < all.length; i += 5) expect(new Set(all.slice(i, i + 5)).size).toBe(1);

@@ -60,16 +60,19 @@ describe('500 jobs of 8 minutes', () => {
   const long = jobs({ jobs: '500', 'job-duration': '8m' });
   const PER_S = 500 / 480;
 
-  it.each([10, 60])('exist from the start of %d s, start and end at their rate, and stop on time', (durationS) => {
-    const profile = fitProfile(long, { durationS });
-    expect([profile.objects['job-pod']!.preload, profile.objects['job']!.preload]).toEqual([500, 500]);
-    const counts = countsOf(profile);
-    for (const name of ['create pods', 'delete pods', 'create jobs', 'delete jobs']) {
-      expect(Math.abs(counts[name]! - PER_S * durationS), name).toBeLessThan(1);
-    }
-    expect(counts['update pods']! / (8 * PER_S * durationS)).toBeCloseTo(1, 0.7);
-    expect(lastMs(profile)).toBeLessThanOrEqual(durationS * 1_000);
-  });
+  it.each([10, 60])(
+    'are preloaded for a %d s run, start and finish at a steady rate, and stop on time',
+    (durationS) => {
+      const profile = fitProfile(long, { durationS });
+      expect([profile.objects['job-pod']!.preload, profile.objects['job']!.preload]).toEqual([500, 500]);
+      const counts = countsOf(profile);
+      for (const name of ['create pods', 'delete pods', 'create jobs', 'delete jobs']) {
+        expect(Math.abs(counts[name]! - PER_S * durationS), name).toBeLessThan(1);
+      }
+      expect(counts['update pods']! / (8 * PER_S * durationS)).toBeCloseTo(1, 0.7);
+      expect(lastMs(profile)).toBeLessThanOrEqual(durationS * 1_000);
+    },
+  );
 
   it('write as much in a probe of 10 s as in a run', () => {
     // 22 writes for each job, and the heartbeats of 50 nodes.
@@ -77,7 +80,7 @@ describe('500 jobs of 8 minutes', () => {
     expect(writes / (10 * (22 * PER_S + 5))).toBeCloseTo(1, 1);
   });
 
-  it('start and end within the slice of a gate', () => {
+  it('are both created and deleted within a gate’s condensed workload', () => {
     const slice = condenseProfile(long);
     const counts = countsOf(slice);
     expect(counts['delete pods']).toBe(counts['create pods']);
@@ -85,7 +88,7 @@ describe('500 jobs of 8 minutes', () => {
     expect(lastMs(slice)).toBeLessThanOrEqual(measuredMs(slice));
   });
 
-  it('are 500 pods in a plan, in one row with those of the cluster', () => {
+  it('count as 500 pods in a plan, combined with the cluster’s own pods', () => {
     const pods = deriveObjects(long, {}).kinds.find(({ name }) => name === 'pods')!;
     expect([pods.count, pods.createsPerS]).toEqual([500, expect.closeTo(PER_S)]);
     const [beside] = loadProfiles(['ci-200-jobs'], { nodes: 10, parameters: long.set! });
@@ -95,7 +98,7 @@ describe('500 jobs of 8 minutes', () => {
 });
 
 describe('jobs', () => {
-  it('stay as many over several generations, also at a scaled rate', () => {
+  it('keep a constant concurrency as they are replaced, also at a scaled rate', () => {
     const profile = fitProfile(jobs({ jobs: '15', 'job-duration': '10s' }), { durationS: 30, rateScale: 2 });
     const counts = countsOf(profile);
     expect([counts['create pods'], counts['delete pods']]).toEqual([90, 90]);
@@ -112,7 +115,7 @@ describe('a rollout', () => {
   const image = storm({ deployments: '15', change: 'image' });
   const wholeS = measuredMs(image) / 1_000;
 
-  it('sends the writes that its result names, and more with real kubelets', () => {
+  it('sends as many writes as it reports, and more with real kubelets than with kwok', () => {
     const { writes, kubeletWrites } = computePace(image).rollout!;
     const counts = countsOf(image);
     expect(counts).toMatchObject({ 'create pods': 45, 'delete pods': 45, 'create replicasets': 15 });
@@ -123,7 +126,7 @@ describe('a rollout', () => {
     expect(simulated.writes['pods']).toBe(writes['pods']! - kubeletWrites['pods']!);
   });
 
-  it('is cut off at the same rates if the load is shorter, and keeps its time', () => {
+  it('is truncated, not sped up, in a shorter run, and still reports its full duration', () => {
     const short = fitProfile(image, { durationS: 5 });
     const writesOf = (profile: Profile): string[] =>
       sentBy(profile).flatMap(({ atMs, call }) =>
@@ -137,14 +140,14 @@ describe('a rollout', () => {
     });
   });
 
-  it.each(['new', 'image'])('of %s is repeated if the load is longer, on objects that exist', (change) => {
+  it.each(['new', 'image'])('with change=%s repeats in a longer run, without conflicting writes', (change) => {
     const once = storm({ deployments: '5', change });
     const thrice = fitProfile(once, { durationS: (3 * measuredMs(once)) / 1_000 });
     expect(countsOf(thrice)['create pods']).toBe(45);
     expect(strayWrites(thrice)).toEqual([]);
   });
 
-  it('ends with all pods replaced, whatever its size, limit and etcd', () => {
+  it('replaces all pods for any size, controller rate limit and etcd latency', () => {
     const upTo = (max: number): fc.Arbitrary<number> => fc.integer({ min: 1, max });
     const terms = fc.record({
       deployments: upTo(8),
@@ -168,7 +171,7 @@ describe('a rollout', () => {
     expect(countsOf(fitProfile(image, { rateScale: 2 }))['create pods']).toBe(90);
   });
 
-  it('has its mean rates in a probe, a gate and a plan', () => {
+  it('has the same mean write rates in a probe, a gate and a plan', () => {
     const { writes } = computePace(image).rollout!;
     const perS = Object.values(writes).reduce((sum, count) => sum + count) / wholeS;
     const probed = writeChains(image, 60_000, 1).flatMap(({ bytes }) => bytes).length / 60;
@@ -183,7 +186,7 @@ describe('a rollout', () => {
     ]);
   });
 
-  it('is estimated from whole rounds in a long dry run', () => {
+  it('is extrapolated from complete rollouts in a long dry run', () => {
     const requestsIn = (durationS: number): number =>
       dryRun({ profile: image, seed: 1, durationS }).sources[0]!.requests!;
     expect(requestsIn(1_000 * wholeS) / requestsIn(wholeS) / 1_000).toBeCloseTo(1, 1);
@@ -194,7 +197,7 @@ describe('a rollout', () => {
     ['etcd', { deployments: '50' }, 500],
     ['etcd', { deployments: '50', 'controller-qps': '500' }, 40],
     ['neither', { deployments: '1' }, 5],
-  ])('is decided by %s with %j and writes of %d ms', (decidedBy, parameters, writeMs) => {
+  ])('has the bottleneck "%s" with %j and writes of %d ms', (decidedBy, parameters, writeMs) => {
     const [least, measured] = [
       computePace(storm(parameters)).rollout!,
       computePace(storm(parameters), writeMs).rollout!,

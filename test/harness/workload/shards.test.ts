@@ -58,7 +58,7 @@ function closed(plan: OperationPlan) {
   return operations;
 }
 
-it('has as many clients in flight with any number of generators, also on a ramp', () => {
+it('keeps the same number of active clients with any number of generators, also on a ramp', () => {
   fc.assert(
     fc.property(load, fc.integer({ min: 0, max: 9_999 }), (given, atMs) => {
       const { whole, parts } = divided(given);

@@ -24,7 +24,7 @@ function digestOf(profile: Profile): string {
   return createHash('sha256').update(JSON.stringify(load)).digest('hex').slice(0, 16);
 }
 
-it('every shipped profile sends what it has sent before, in full and in 10 s', () => {
+it('keeps the requests of every built-in profile unchanged, at full length and at 10 s', () => {
   const digests = Object.fromEntries(
     profileNames().map((name) => {
       const profile = loadProfile(name);

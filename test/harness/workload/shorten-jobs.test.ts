@@ -30,7 +30,7 @@ it.each([1, 5, 12, 45])('ci-200-jobs ends within %d s, at the rates of the profi
   expect(short.sources.map(({ arrivals }) => arrivals)).toEqual(full.sources.map(({ arrivals }) => arrivals));
 });
 
-it('knows the duration that is too short for all jobs', () => {
+it('computes the minimum duration needed to reach full job concurrency', () => {
   expect(jobsIn(8).atOnce).toBeLessThan(200);
   expect(minJobsDurationS(full)).toBeGreaterThan(8);
   expect(minJobsDurationS(loadProfile('event-flood'))).toBe(0);

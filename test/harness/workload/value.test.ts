@@ -27,13 +27,13 @@ function written(values: Values, stamp: Stamp): Uint8Array {
 const stamp = { intendedMs: 123_456.789, object: 5, sequence: 77, source: 2, step: 3, writes: 1 };
 
 describe('values', () => {
-  it('start with a readable stamp', () => {
+  it('start with a header that identifies the write', () => {
     const value = written(createValues(KIND, 1), stamp);
     expect(readStamp(value)).toEqual(stamp);
     expect(String.fromCharCode(...value.subarray(0, 4))).toBe('k8s\0');
   });
 
-  it('have no stamp if another program wrote them', () => {
+  it('have no header if another program wrote them', () => {
     expect(readStamp(new Uint8Array(100))).toBeUndefined();
     expect(readStamp(new Uint8Array(STAMP_BYTES - 1))).toBeUndefined();
   });

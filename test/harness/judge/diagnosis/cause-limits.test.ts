@@ -10,7 +10,7 @@ type Row = [name: string, before: string, within: number, after: string, beyond:
 function turns(...[, before, within, after, beyond, build]: Row): void {
   expect([within, beyond].map((value) => findCause(build(value)).cause)).toEqual([before, after]);
 }
-const TURNS = '%s: %s at %d, %s at %d';
+const TURNS = 'varying %s gives the cause %s at %d and %s at %d';
 
 const local = (electionMs = 1000) => MEMBERS.map((one) => ({ ...one, local: { pid: 7, disks: ['sda'], electionMs } }));
 const process = (figures: Partial<MemberSample['process']>) => ({ process: { isStopped: false, ...figures } });
@@ -22,7 +22,7 @@ const at =
     t === second ? figures : {};
 const repeated = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 
-describe('a disk', () => {
+describe('thresholds for blaming the disk', () => {
   const shared = (othersMiB: number, ownMiB = 0, elsewhereMiB = 0): Timeline =>
     watch(() => ({ syncs: durations(100, 64), ...process({ writtenBytes: ownMiB * MIB }) }), {
       members: local(),
@@ -40,11 +40,11 @@ describe('a disk', () => {
     watch(until(count, { syncs: addBuckets([durations(1000, 2), durations(1, underMs)]), ...more }));
 
   it.each<Row>([
-    ['MiB/s of others', 'disk', 4, 'disk-neighbour', 5, (mib) => shared(mib)],
-    ['MiB/s of others beside 10 of etcd', 'disk', 9, 'disk-neighbour', 10, (mib) => shared(mib, 10)],
+    ['other processes’ MiB/s', 'disk', 4, 'disk-neighbour', 5, (mib) => shared(mib)],
+    ['other MiB/s with etcd at 10', 'disk', 9, 'disk-neighbour', 10, (mib) => shared(mib, 10)],
     ['syncs of 768 ms that make writes wait', 'unknown', 1, 'disk', 2, (count) => longSyncs(count, 1024)],
     [
-      'one such sync and late heartbeats',
+      'late heartbeats during one 768 ms fsync',
       'unknown',
       0,
       'disk',
@@ -55,7 +55,7 @@ describe('a disk', () => {
     ['the bucket of commits', 'unknown', 128, 'disk', 256, commits],
   ])(TURNS, turns);
 
-  it('names the busiest writer only if it writes more than twice what other disks take', () => {
+  it('names the top writer only if it writes more than twice the traffic of the other disks', () => {
     expect([4.9, 5].map((elsewhere) => findCause(shared(10, 0, elsewhere)))).toMatchObject([
       { neighbour: { writer: { command: 'p10', pid: 10 } } },
       { neighbour: { writer: undefined, bytesPerS: 10 * MIB, ownBytesPerS: 0 } },
@@ -63,7 +63,7 @@ describe('a disk', () => {
   });
 });
 
-describe('the CPU', () => {
+describe('thresholds for blaming the CPU', () => {
   const starved = (figures: Partial<MemberSample['process']>, rest: Figures = { answerMs: 200 }) =>
     watch(() => ({ ...process(figures), ...rest }), { members: local() });
   const limited = { throttledS: 0.5 };
@@ -76,20 +76,20 @@ describe('the CPU', () => {
 
   it.each<Row>([
     ['a throttled share', 'none', 0.29, 'cpu', 0.31, (throttledS) => starved({ throttledS })],
-    ['waits in a second that take 3/8 s', 'none', 125, 'cpu', 124, (waits) => starved({ waitedS: 0.375, waits })],
+    ['the number of waits totaling 375 ms', 'none', 125, 'cpu', 124, (waits) => starved({ waitedS: 0.375, waits })],
     ['answers of a throttled member', 'none', 100, 'cpu', 101, (answerMs) => starved(limited, { answerMs })],
-    ['its syncs', 'none', 8, 'cpu', 16, (ms) => starved(limited, { syncs: durations(100, ms) })],
-    ['its elections', 'none', 0, 'cpu', 1, (leaderChanges) => starved(limited, { leaderChanges })],
+    ['fsync latency when throttled', 'none', 8, 'cpu', 16, (ms) => starved(limited, { syncs: durations(100, ms) })],
+    ['elections when throttled', 'none', 0, 'cpu', 1, (leaderChanges) => starved(limited, { leaderChanges })],
     ['answers of a remote member', 'unknown', 100, 'cpu', 101, (ms) => afar(ms)],
-    ['the same if the others take 40 ms', 'unknown', 200, 'cpu', 201, (ms) => afar(ms, 40)],
+    ['remote latency with peers at 40 ms', 'unknown', 200, 'cpu', 201, (ms) => afar(ms, 40)],
     ['late heartbeats of a slow member', 'none', 5, 'cpu', 6, (late) => crawling(late)],
-    ['the same beside three long syncs', 'unknown', 6, 'cpu', 7, (late) => crawling(late, durations(3, 256))],
+    ['late heartbeats with 3 long fsyncs', 'unknown', 6, 'cpu', 7, (late) => crawling(late, durations(3, 256))],
     ['pressure', 'none', 0.49, 'cpu', 0.5, (share) => busy(share, 100)],
     ['reads under pressure', 'none', 99, 'cpu', 100, (ms) => busy(0.5, ms)],
   ])(TURNS, turns);
 });
 
-describe('the network', () => {
+describe('thresholds for blaming the network', () => {
   const trips = (underMs: number, more: Figures = {}): Timeline =>
     watch(() => ({ roundTrips: { a1: durations(1, underMs) }, ...more }));
   const unreachable = (count: number): Timeline => logs(event('peer-unreachable', 1, { peer: 'a1', count }));
@@ -118,14 +118,14 @@ describe('the network', () => {
     ['rejections by a peer', 'none', 0, 'network', 1, (n) => logs(...repeated(n, () => event('peer-rejected', 1)))],
   ])(TURNS, turns);
 
-  it('blames the leader if all others read slowly, and otherwise the one that does', () => {
+  it('blames the leader if all followers read slowly, and otherwise the slow follower', () => {
     const slowAt = (...names: string[]) =>
       findCause(watch(() => ({}), { others: (name) => (names.includes(name) ? { readMs: 80 } : {}) })).member;
     expect([slowAt('m2', 'm3'), slowAt('m3')]).toEqual(['m1', 'm3']);
   });
 });
 
-describe('a pause', () => {
+describe('thresholds for diagnosing a pause', () => {
   const late = { answerMs: 2000 };
   const silent = (seconds: number, others = (): Figures => ({})): Timeline =>
     watch((t) => (t > 12 - seconds ? { answerMs: null } : {}), { others });
@@ -140,9 +140,9 @@ describe('a pause', () => {
 
   it.each<Row>([
     ['one late answer', 'none', 999, 'pause', 1000, (answerMs) => watch(at(6, { answerMs }))],
-    ['own lag beside it', 'none', 1001, 'pause', 1000, (lagMs) => watch(at(6, late), { machine: at(6, { lagMs }) })],
+    ['etcdmark’s own lag', 'none', 1001, 'pause', 1000, (lagMs) => watch(at(6, late), { machine: at(6, { lagMs }) })],
     [
-      'its wait for a CPU',
+      'the CPU wait of a slow member',
       'none',
       2,
       'pause',
@@ -162,17 +162,17 @@ describe('a pause', () => {
     ['seconds of silence', 'unknown', 4, 'pause', 5, (seconds) => silent(seconds)],
     ['bytes that others get meanwhile', 'unknown', 1, 'pause', 0, (a0) => silent(6, () => ({ heardBytes: { a0 } }))],
     ['an outage that is over', 'unknown', 299, 'pause', 300, (seconds) => down(seconds, true)],
-    ['one that lasts', 'unknown', 3, 'pause', 4, (seconds) => down(seconds, false)],
+    ['an ongoing outage', 'unknown', 3, 'pause', 4, (seconds) => down(seconds, false)],
     ['the end of refusals since 10 s', 'unknown', 13, 'pause', 14, (endT) => refused(endT)],
-    ['the return of that peer', 'unknown', 309, 'pause', 310, (backT) => refused(20, backT)],
+    ['the time at which a down peer returns', 'unknown', 309, 'pause', 310, (backT) => refused(20, backT)],
     ['restarts without a reason', 'unknown', 1, 'pause', 2, (n) => logs(...repeated(n, (i) => event('restart', i)))],
     ['a defragmentation', 'unknown', 999, 'pause', 1000, (ms) => defragmented(ms)],
-    ['a request during it', 'unknown', 999, 'pause', 1000, (ms) => defragmented(2000, ms)],
-    ['the end of a request after it', 'unknown', 12, 'pause', 11.9, (t) => defragmented(2000, 2000, t)],
-    ['the end of a request before it', 'unknown', 8, 'pause', 8.1, (t) => defragmented(2000, 2000, t)],
+    ['request latency during a defrag', 'unknown', 999, 'pause', 1000, (ms) => defragmented(2000, ms)],
+    ['the end of a request after a defrag', 'unknown', 12, 'pause', 11.9, (t) => defragmented(2000, 2000, t)],
+    ['the end of a request before a defrag', 'unknown', 8, 'pause', 8.1, (t) => defragmented(2000, 2000, t)],
     ['a logged heartbeat', 'unknown', 999, 'pause', 1000, (ms) => logs(event('late-heartbeat', 10, { ms }))],
     [
-      'a second one after that at 10 s',
+      'the time of a second late heartbeat',
       'unknown',
       12.4,
       'pause',
@@ -185,14 +185,14 @@ describe('a pause', () => {
     [3, 1, false],
     [3, 2, true],
     [2, 1, true],
-  ])('of %i members, %i are gone: the majority is lost: %s', (size, gone, isLost) => {
+  ])('with %i members and %i down, reports a lost quorum: %s', (size, gone, isLost) => {
     const others = (name: string) => (name === 'm2' && gone > 1 ? { answerMs: null } : {});
     const { id } = findCause(watch(() => ({ answerMs: null }), { members: MEMBERS.slice(0, size), others }));
     expect(id).toBe(isLost ? 'lost-majority' : 'absent-member');
   });
 });
 
-describe('timeouts, clients and the quota', () => {
+describe('thresholds for blaming timeouts, clients and the quota', () => {
   const elected = (electionMs: number | undefined, elections = 1, answerMs = 3): Timeline =>
     watch(until(elections, { leaderChanges: 1, answerMs }), electionMs ? { members: local(electionMs) } : {});
   const behind = (seconds: number, pendingEvents: number): Timeline =>
@@ -201,16 +201,16 @@ describe('timeouts, clients and the quota', () => {
 
   it.each<Row>([
     ['the election timeout', 'unknown', 1000, 'timeouts', 999, (ms) => elected(ms)],
-    ['elections with a short one', 'none', 0, 'timeouts', 1, (count) => elected(500, count)],
-    ['elections with an unknown one', 'unknown', 1, 'timeouts', 2, (count) => elected(undefined, count)],
-    ['the longest answer then', 'unknown', 500, 'timeouts', 499, (ms) => elected(undefined, 2, ms)],
+    ['elections with a short timeout', 'none', 0, 'timeouts', 1, (count) => elected(500, count)],
+    ['elections with an unknown timeout', 'unknown', 1, 'timeouts', 2, (count) => elected(undefined, count)],
+    ['latency during elections', 'unknown', 500, 'timeouts', 499, (ms) => elected(undefined, 2, ms)],
     ['MiB/s to clients', 'none', 20, 'clients', 21, (mib) => watch(() => ({ sentBytes: mib * MIB }))],
     ['pending events', 'none', 10_000, 'clients', 10_001, (count) => behind(12, count)],
     ['seconds of twelve with a slow watcher', 'none', 6, 'clients', 7, (seconds) => behind(seconds, 20_000)],
     ['large reads', 'unknown', 2, 'clients', 3, (count) => lists(count, 200)],
     ['one large read', 'unknown', 999, 'clients', 1000, (ms) => lists(1, ms)],
     [
-      'a database of 100',
+      'the percentage of the quota in use',
       'none',
       79,
       'quota',
@@ -220,7 +220,7 @@ describe('timeouts, clients and the quota', () => {
   ])(TURNS, turns);
 });
 
-describe('trouble without a cause', () => {
+describe('thresholds for reporting a problem of unknown cause', () => {
   const counted = (name: string) => (count: number) => watch(at(6, { [name]: count }));
   const requests = (count: number, everyS: number, ms = 200) =>
     logs(...repeated(count, (i) => event('slow-request', i * everyS, { ms })));
@@ -230,7 +230,7 @@ describe('trouble without a cause', () => {
     ['failed proposals', 'none', 6, 'unknown', 7, counted('failedProposals')],
     ['slow requests', 'none', 60, 'unknown', 61, counted('slowRequests')],
     [
-      'the same in two hours',
+      'slow requests in two hours',
       'none',
       120,
       'unknown',
@@ -248,7 +248,7 @@ describe('trouble without a cause', () => {
       (leadersSeen) => watch(() => ({ leadersSeen, startedAtS: -3588 })),
     ],
     [
-      'the same two hours ago',
+      'leaders since a start two hours ago',
       'none',
       7,
       'unknown',
@@ -272,9 +272,9 @@ describe('trouble without a cause', () => {
       (readMs) => watch((t) => ({ readMs: t < 5 ? readMs : undefined })),
     ],
     ['logged requests in a minute', 'none', 5, 'unknown', 6, (count) => requests(count, 1)],
-    ['seconds between six of them', 'none', 12, 'unknown', 11, (everyS) => requests(6, everyS)],
-    ['their length', 'none', 499, 'unknown', 500, (ms) => requests(1, 1, ms)],
-    ['lines of a log with five', 'none', 20, 'unknown', 19, (logLines) => ({ ...requests(5, 1), logLines })],
+    ['seconds between six slow requests', 'none', 12, 'unknown', 11, (everyS) => requests(6, everyS)],
+    ['the duration of a slow request', 'none', 499, 'unknown', 500, (ms) => requests(1, 1, ms)],
+    ['log lines for five slow requests', 'none', 20, 'unknown', 19, (logLines) => ({ ...requests(5, 1), logLines })],
     ['traces in a minute', 'none', 20, 'unknown', 21, (count) => logs(event('slow-trace', 1, { count, ms: 200 }))],
     [
       'seconds without a histogram of syncs',

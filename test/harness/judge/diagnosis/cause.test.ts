@@ -5,7 +5,7 @@ import { durations, findCause, MIB, recordings, timeline } from './support.ts';
 const local = { pid: 7, disks: ['sda'], dataDirectory: '/var/lib/etcd' };
 const onThisMachine = timeline().members.map((member, i) => (i === 0 ? { ...member, local } : member));
 
-describe('the cause', () => {
+describe('the diagnosed cause', () => {
   it('is none in a healthy cluster', () => {
     expect(findCause(timeline())).toMatchObject({ id: 'healthy', cause: 'none', syncUnderMs: 2, stops: [] });
   });
@@ -21,7 +21,7 @@ describe('the cause', () => {
     expect(answer).toMatchObject({ isDisk: true, changesAfterStalls: 1, disk: { verdict: 'fail' } });
   });
 
-  it('is a neighbour that writes to the same disk, by name', () => {
+  it('is a noisy neighbor on the same disk, and names the process', () => {
     const answer = findCause(
       timeline({
         members: onThisMachine,
@@ -36,7 +36,7 @@ describe('the cause', () => {
     expect(answer).toMatchObject({ neighbour: { writer: { command: 'containerd', pid: 12, bytesPerS: 170 * MIB } } });
   });
 
-  it('is the processor if a limit stops the member, although its syncs are slow too', () => {
+  it('is the CPU if the member is throttled, even though its fsyncs are slow too', () => {
     const answer = findCause(
       timeline({
         members: onThisMachine,
@@ -48,14 +48,14 @@ describe('the cause', () => {
     expect(answer).toMatchObject({ id: 'cpu-limit', shortage: { share: expect.closeTo(0.8) as number } });
   });
 
-  it('is the processor of a member elsewhere if its answers and its syncs are slow', () => {
+  it('is the CPU of a remote member if both its responses and its fsyncs are slow', () => {
     const answer = findCause(
       timeline({ sample: (member) => (member === 'etcd-2' ? { answerMs: 300, syncs: durations(30, 64) } : {}) }),
     );
     expect(answer).toMatchObject({ cause: 'cpu', member: 'etcd-2' });
   });
 
-  it('is the network of the member that needs long for a read', () => {
+  it('is the network of the member with slow reads', () => {
     const answer = findCause(timeline({ sample: (member) => (member === 'etcd-3' ? { readMs: 200 } : {}) }));
     expect(answer).toMatchObject({ cause: 'network', member: 'etcd-3' });
   });
@@ -67,11 +67,11 @@ describe('the cause', () => {
     });
   });
 
-  it('is not the network between the members if only the way to this machine is long', () => {
+  it('is not the peer network if only the latency to the client is high', () => {
     expect(findCause(timeline({ sample: () => ({ answerMs: 80, readMs: 82 }) })).cause).toBe('none');
   });
 
-  it('is not the network of a single member, or if this program was late, or if etcd itself measured short round trips', () => {
+  it('is not the network with a single member, a lagging etcdmark, or low peer RTTs in etcd’s metrics', () => {
     const slowReads = { readMs: 200 };
     const alone = timeline({ members: timeline().members.slice(0, 1), sample: () => slowReads });
     const late = timeline({ sample: () => slowReads, machine: () => ({ lagMs: 180 }) });
@@ -96,7 +96,7 @@ describe('the cause', () => {
     expect(answer).toMatchObject({ isDisk: false, count: 1, measured: 1_900, changesAfterPauses: 1 });
   });
 
-  it('is no pause of a member if this program itself was late', () => {
+  it('is not a member pause if etcdmark itself lagged', () => {
     const late = timeline({
       sample: (_, t) => (t === 20 ? { answerMs: 1_900 } : {}),
       machine: (t) => (t === 20 ? { lagMs: 1_850 } : {}),
@@ -104,7 +104,7 @@ describe('the cause', () => {
     expect(findCause(late).cause).toBe('none');
   });
 
-  it('is a member that ended or was restarted', () => {
+  it('is a member that exited or restarted', () => {
     const gone = timeline({
       sample: (member, t) => (member === 'etcd-2' && t > 30 ? { answerMs: null, error: 'refused' } : {}),
     });
@@ -126,7 +126,7 @@ describe('the cause', () => {
     });
   });
 
-  it('is no lost majority while a member without metrics gets its reads confirmed', () => {
+  it('is not a lost quorum while a member without metrics still serves linearizable reads', () => {
     const hidden = silent(['etcd-2', 'etcd-3'], 0);
     expect(findCause(timeline({ sample: (member, t) => ({ metricsError: '404', ...hidden(member, t) }) })).cause).toBe(
       'unknown',
@@ -141,7 +141,7 @@ describe('the cause', () => {
     });
   });
 
-  it('is unknown, and no missing member, if the others hear one that cannot be read', () => {
+  it('is unknown, not a member outage, if peers still receive traffic from an unreachable member', () => {
     const isHidden = silent(['etcd-2'], 0);
     const hidden = timeline({ sample: (member, t) => ({ heardBytes: { a1: 900 }, ...isHidden(member, t) }) });
     expect(findCause(hidden)).toMatchObject({ id: 'hidden-members', cause: 'unknown', silent: [{ member: 'etcd-2' }] });
@@ -150,7 +150,7 @@ describe('the cause', () => {
     expect(findCause(gone).cause).toBe('pause');
   });
 
-  it('is a pause that began after the metrics were answered, if the leader changed and no commit delayed the status', () => {
+  it('is a pause if a slow status call coincides with a leader change and no slow commit explains it', () => {
     const late = (more: Partial<MemberSample>) =>
       timeline({ sample: (member, t) => (member === 'etcd-1' && t === 20 ? { statusMs: 2_000, ...more } : {}) });
     expect(findCause(late({ leaderChanges: 1 })).cause).toBe('pause');
@@ -171,7 +171,7 @@ describe('the cause', () => {
     expect(answer).toMatchObject({ cause: 'disk', member: 'etcd-1' });
   });
 
-  it('is no pause if the member waited for a processor, or if no other member answered quickly either', () => {
+  it('is not a pause if the member was waiting for CPU, or if all members responded slowly', () => {
     const waiting = { answerMs: 1_400, process: { isStopped: false, waitedS: 4 } };
     expect(findCause(timeline({ sample: (member, t) => (member === 'etcd-1' && t === 20 ? waiting : {}) })).cause).toBe(
       'none',
@@ -184,7 +184,7 @@ describe('the cause', () => {
     expect(findCause(elsewhere).cause).toBe('none');
   });
 
-  it('is a pause that was not over when the watch ended', () => {
+  it('is a pause that was still ongoing when monitoring ended', () => {
     const paused = (member: string, t: number): Partial<MemberSample> =>
       member === 'etcd-1' && t === 60 ? { answerMs: null, silentMs: 3_000 } : {};
     expect(findCause(timeline({ sample: paused }))).toMatchObject({
@@ -196,7 +196,7 @@ describe('the cause', () => {
     });
   });
 
-  it('is the timeouts if the leader changes without a delay that the defaults would notice', () => {
+  it('is the timeout settings if the leader changes without any delay that exceeds the defaults', () => {
     const changes = (_: string, t: number): Partial<MemberSample> => (t % 20 === 0 ? { leaderChanges: 1 } : {});
     expect(findCause(timeline({ sample: changes })).cause).toBe('timeouts');
     const members = onThisMachine.map((member, i) =>
@@ -205,7 +205,7 @@ describe('the cause', () => {
     expect(findCause(timeline({ members, sample: changes }))).toMatchObject({ cause: 'timeouts', measured: 50 });
   });
 
-  it('is unknown if the leader changed once without any trace', () => {
+  it('is unknown after a single leader change with no other symptom', () => {
     expect(findCause(timeline({ sample: (_, t) => (t === 20 ? { leaderChanges: 1 } : {}) })).cause).toBe('unknown');
   });
 
@@ -214,7 +214,7 @@ describe('the cause', () => {
     expect(findCause(timeline({ sample: () => ({ alarms: ['NOSPACE'] }) })).id).toBe('no-space');
   });
 
-  it('is a client that reads without end, or does not read its watch', () => {
+  it('is a client that floods etcd with reads, or a slow watcher', () => {
     expect(findCause(timeline({ sample: () => ({ sentBytes: 90 * MIB, ranges: 2 }) })).cause).toBe('clients');
     expect(findCause(timeline({ sample: () => ({ slowWatchers: 1, pendingEvents: 50_000 }) })).cause).toBe('clients');
   });
@@ -239,7 +239,7 @@ describe('the cause', () => {
     expect(findCause(stored(90)).cause).toBe('unknown');
   });
 
-  it('is the CPU if the scrapes of a late leader time out while the others hear it, and a pause if they do not', () => {
+  it('is the CPU if scrapes of the leader time out while peers get its traffic, and otherwise a pause', () => {
     const stored = (bytes: number): Timeline => ({
       ...timeline({
         sample: (member, t) => ({
@@ -258,7 +258,7 @@ describe('the cause', () => {
     expect(findCause(both)).toMatchObject({ count: 2, paused: [{ member: 'etcd-1' }, { member: 'etcd-2' }] });
   });
 
-  it('is the corrupt member, before all else', () => {
+  it('is the corrupt member, which takes priority over other alarms', () => {
     const answer = findCause(
       timeline({ sample: () => ({ alarms: ['NOSPACE', 'CORRUPT'], alarmedIds: { CORRUPT: 'a2' } }) }),
     );
@@ -275,8 +275,8 @@ describe('the cause', () => {
   });
 });
 
-describe('the cause that test/bench/diagnose.mjs planted in a real etcd 3.6', () => {
-  it.each(recordings())('is named: %s', (planted, recorded) => {
+describe('a fault that test/bench/diagnose.mjs injected into a real etcd 3.6', () => {
+  it.each(recordings())('is diagnosed from its recording: %s', (planted, recorded) => {
     expect(findCause(recorded).cause).toBe(planted);
   });
 });

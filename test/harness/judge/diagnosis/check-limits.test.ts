@@ -107,7 +107,7 @@ it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
     last({ syncs: undefined }),
     last({ syncs: undefined }, { syncs: durations(100, 64) }),
   ],
-])('%s turns from %s to %s (%#)', (name, before, after, ...sides) => {
+])('the check "%s" gives %s on one side of its threshold and %s on the other (%#)', (name, before, after, ...sides) => {
   expect(sides.map((timeline) => verdictOf(name, timeline))).toEqual([before, after]);
 });
 
@@ -127,7 +127,7 @@ it.each<[string, Partial<ClusterFacts>, Partial<ClusterFacts>]>([
   ['I/O scheduler', scheduler(true), scheduler(false)],
   ['encrypted connections', endpoints({ usesTls: false, isLoopback: true }), endpoints({}, { usesTls: false })],
   ['closed client port', endpoints({ acceptsAnybody: false }), endpoints({}, { acceptsAnybody: true })],
-])('%s passes up to its limit', (name, ...sides) => {
+])('the check "%s" passes within its limit and fails beyond it', (name, ...sides) => {
   expect(sides.map((facts) => verdictOf(name, healthy, facts))).toEqual(['pass', 'fail']);
 });
 

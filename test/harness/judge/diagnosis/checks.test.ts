@@ -91,7 +91,7 @@ describe('the checks', () => {
     ]);
   });
 
-  it('do not miss a compaction while the members have just started', () => {
+  it('do not report a missing compaction if the members have just started', () => {
     const startedAgo = (seconds: number) =>
       timeline({ sample: () => ({ compactedAtS: 0, startedAtS: NOW_MS / 1_000 - seconds }) });
     expect(failed({}, startedAgo(60))).toMatchObject([{ id: 'stable leader', verdict: 'inconclusive' }]);
@@ -118,12 +118,12 @@ describe('the checks', () => {
   });
 });
 
-it('counts the leader changes before the watch', () => {
+it('counts leader changes from before monitoring began', () => {
   const watched = timeline({ sample: () => ({ leadersSeen: 5, startedAtS: NOW_MS / 1_000 - 300 }) });
   expect(failed({}, watched)).toMatchObject([{ id: 'stable leader', verdict: 'fail', count: 4, upS: 300 }]);
 });
 
-it('does not call plain HTTP on this machine encrypted or closed', () => {
+it('marks the encryption and client port checks as limited for plain HTTP on loopback', () => {
   const endpoints = [{ member: 'etcd-1', usesTls: false, isLoopback: true, acceptsAnybody: true }];
   const limited = checksOf(healthy, { ...FACTS, endpoints }).filter(({ isLimited }) => isLimited);
   expect(limited.map(({ id }) => id)).toEqual(['encrypted connections', 'closed client port']);

@@ -12,7 +12,7 @@ const FACTS = { atMs: Date.parse('2026-12-17T09:48:00Z'), endpoints: [], kinds: 
 /** etcd's defaults, and a limit that follows that of the syncs. */
 const FIXED = ['heartbeatDefault', 'electionDefault', 'writeWait'];
 
-it('replaces the limits that were typed, and keeps the others', () => {
+it('overrides the thresholds given with --limit, and keeps the others', () => {
   expect(limitOption.read([])).toEqual(DEFAULT_THRESHOLDS);
   expect(limitOption.read(['peerRttP99=80', 'quotaFullShare=0.9'])).toEqual({
     ...DEFAULT_THRESHOLDS,
@@ -31,11 +31,11 @@ it.each([
   ['peerRttP99=-1', /needs a number above 0/],
   ['peerRttP99=Infinity', /needs a number above 0/],
   ['quotaFullShare=80', /'quotaFullShare=80' is not a fraction from 0 to 1: write quotaFullShare=0\.8 for 80%/],
-])('refuses %s', (typed, message) => {
+])('rejects --limit %s', (typed, message) => {
   expect(() => limitOption.read([typed])).toThrow(message);
 });
 
-it('knows every limit that the diagnosis and the alerts use', () => {
+it('accepts every adjustable threshold that the diagnosis and the alerts use', () => {
   const used = new Set<string>();
   const limits = new Proxy(DEFAULT_THRESHOLDS, {
     get: (all, name: keyof typeof DEFAULT_THRESHOLDS) => {
@@ -61,21 +61,21 @@ it('knows every limit that the diagnosis and the alerts use', () => {
   expect([...used].filter((name) => !FIXED.includes(name)).sort()).toEqual([...LIMIT_NAMES].sort());
 });
 
-it('changes the answer of the diagnosis', () => {
+it('applies --limit to the diagnosis', () => {
   const slow = timeline({ sample: () => ({ syncs: durations(100, 128) }) });
   expect(findCause(slow).cause).toBe('disk');
   for (const typed of ['walFsyncDegradedP99=200', 'walFsyncHealthyP99=200'])
     expect(findCause(slow, limitOption.read([typed])).cause).toBe('none');
 });
 
-it('changes the alerts', async () => {
+it('applies --limit to the alert rules', async () => {
   const { stdout } = await runCli(['alerts', '--limit', 'walFsyncHealthyP99=20', '--limit=peerRttP99=80']);
   expect(stdout).toMatch(/alert: EtcdDiskSlow\n.* > 0\.02\n/);
   expect(stdout).toMatch(/alert: EtcdNetworkSlow\n.* > 0\.08\n/);
   expect(stdout).toContain('Threshold source: --limit peerRttP99=80.');
 });
 
-it('is described with its usual value and unit in docs/diagnose.md', () => {
+it('documents the default and unit of every threshold in docs/diagnose.md', () => {
   const page = readFileSync(join(import.meta.dirname, '../../../../docs/diagnose.md'), 'utf8').replaceAll(/ +/g, ' ');
   for (const name of LIMIT_NAMES) {
     const { value, unit } = DEFAULT_THRESHOLDS[name];

@@ -39,7 +39,7 @@ describe('steal time', () => {
     [0.29, 200, 'none'],
     [0.31, 200, 'cpu'],
     [0.31, 3, 'none'],
-  ])('of %d in a watch with answers of %d ms: %s', (stolenS, answerMs, cause) => {
+  ])('at %d s per second, with responses of %d ms, is diagnosed as %s', (stolenS, answerMs, cause) => {
     const found = findCause(watch(() => ({ answerMs, process: { isStopped: false, stolenS } }), { members }));
     expect(found).toMatchObject(cause === 'cpu' ? { cause, id: 'steal-time', member: 'm1' } : { cause });
   });
@@ -49,13 +49,13 @@ describe('steal time', () => {
     [20, 'fail', 'steal-time'],
     [30, 'fail', 'steal-time'],
     [31, 'inconclusive', 'steal-time'],
-  ])('of %d percent in a run: %s, %s', (percent, verdict, id) => {
+  ])('at %d percent gives a slow run the verdict %s and the cause %s', (percent, verdict, id) => {
     const run = slowRun(stolen(percent));
     expect([judgeRun(run)[0].verdict, causeOf(run)?.id]).toEqual([verdict, id]);
   });
 });
 
-describe('syncs that fail no check', () => {
+describe('a few long fsyncs', () => {
   /** In an hour, so that they keep few writes waiting. */
   const withSyncs = (count: number, underMs: number, figures: Figures) => {
     const syncs = addBuckets([durations(100_000, 2), durations(count, underMs)]);
@@ -68,20 +68,20 @@ describe('syncs that fail no check', () => {
     [3, 1024, {}, 'doubtful-disk'],
     [1, 512, { lateHeartbeats: 1 }, 'healthy'],
     [1, 2048, { leaderChanges: 1 }, 'slow-disk'],
-  ])('%d of under %d ms with %j: %s', (count, ms, figures, id) => {
+  ])('diagnoses %d fsyncs of up to %d ms with %j as %s', (count, ms, figures, id) => {
     expect(findCause(withSyncs(count, ms, figures)).id).toBe(id);
   });
 
   it.each([
     [198, undefined],
     [199, 'long-syncs'],
-  ])('one of %d ms in the slow second of a run: %s', (walFsyncLongestOverMs, id) => {
+  ])('attributes a slow second of a run with one %d ms fsync to %s', (walFsyncLongestOverMs, id) => {
     expect(causeOf(slowRun({ walFsyncLongestOverMs }, { generator: { eventLoopDelayP99Ms: 2 } }))?.id).toBe(id);
   });
 });
 
-describe('the time went inside etcd', () => {
-  it('with all that was ruled out, and no network for a single member', () => {
+describe('attributing latency to etcd itself', () => {
+  it('lists the causes that were ruled out, omitting the network for a single member', () => {
     const ruledOut = Object.entries({ wal: 2, cpu: 0, generator: 0 });
     expect(causeOf(slowRun())).toEqual({ id: 'inside-etcd', cause: 'etcd', measured: 398, ruledOut });
   });
@@ -89,15 +89,15 @@ describe('the time went inside etcd', () => {
   it.each([
     [100, 'inside-etcd'],
     [101, undefined],
-  ])('only if the other places together leave half of it: 100 ms of disk, and a generator %d ms late', (ms, id) => {
+  ])('requires that other waits explain at most half: 100 ms of disk and %d ms of generator lag', (ms, id) => {
     expect(causeOf(slowRun({ walFsyncLongestOverMs: 99 }, { generator: { scheduleLagMs: exactly(ms) } }))?.id).toBe(id);
   });
 
-  it.each(['walFsyncMeanMs', 'readMs', 'cpuDeniedPercent'])('not if %s was not measured', (name) => {
+  it.each(['walFsyncMeanMs', 'readMs', 'cpuDeniedPercent'])('names no cause if %s was not measured', (name) => {
     expect(causeOf(slowRun({ [name]: undefined }, { target: { members: 3 } }))).toBeUndefined();
   });
 
-  it('not if only errors missed their limit', () => {
+  it('names no cause if only the error rate exceeded its limit', () => {
     expect(causeOf(slowRun({}, { profile: { thresholds: [] }, total: { errors: 100 } }))).toBeUndefined();
   });
 });
@@ -106,9 +106,12 @@ it.each([
   [1000, 200, 'cold-database'],
   [999, 200, 'inside-etcd'],
   [1000, 199, 'inside-etcd'],
-])('a run with %d page faults and reads of %d ms: %s', (majorFaultsPerS, rangeLongestOverMs, id) => {
-  expect(causeOf(slowRun({ majorFaultsPerS, rangeLongestOverMs, slowAppliesPerS: 3 }))?.id).toBe(id);
-});
+])(
+  'attributes a slow run with %d page faults/s and reads of %d ms to %s',
+  (majorFaultsPerS, rangeLongestOverMs, id) => {
+    expect(causeOf(slowRun({ majorFaultsPerS, rangeLongestOverMs, slowAppliesPerS: 3 }))?.id).toBe(id);
+  },
+);
 
 describe('a write flood', () => {
   const requests = (completed: number) => ({
@@ -136,18 +139,18 @@ describe('a write flood', () => {
   it.each([
     [0.9, true],
     [1.1, false],
-  ])('with an SLO of %d ms and fsyncs of 1 ms misses because of the SLO: %s', (sloMs, isBelow) => {
+  ])('blames an SLO of %d ms for being below the fsync latency of 1 ms: %s', (sloMs, isBelow) => {
     const run = flood(sloMs, traffic(30), { server: { walFsyncMs: bucketed({ 1: 1_000 }) } });
     expect(causeOf(run)?.id === 'slo-below-fsync').toBe(isBelow);
   });
 
-  it('names the SLO if the slower fsyncs decide its percentile, unless CPU waits lengthened them', () => {
+  it('blames an SLO below the fsync tail latency, unless CPU waits caused the tail', () => {
     const server = { walFsyncMs: bucketed({ 1: 950, 4: 50 }) };
     expect(causeOf(flood(2, {}, { server }))?.id).toBe('slo-below-fsync');
     expect(causeOf(flood(2, stolen(60), { server }))?.cause).toBe('cpu');
   });
 
-  it('names the SLO beside CPU waits that hit fewer fsyncs than exceed it', () => {
+  it('blames the SLO despite CPU waits if they explain too few of the slow fsyncs', () => {
     const run = flood(1, stolen(60), { server: { walFsyncMs: bucketed({ 1: 200, 8: 800 }) } });
     expect(explainMiss(run, judgeRun(run))!.causes.map(({ id }) => id)).toContain('slo-below-fsync');
   });
@@ -160,11 +163,11 @@ describe('a write flood', () => {
     expect(explainMiss(run, judgeRun(run))!.causes.some(({ id }) => id === 'slo-below-fsync')).toBe(isNamed);
   });
 
-  it('does not name fsyncs for reads', () => {
+  it('does not blame fsync latency in a read-only workload', () => {
     expect(causeOf(flood(0.5, {}, { operations: { 'get events': requests(1_000) } }))?.id).not.toBe('slo-below-fsync');
   });
 
-  it('does not take watch events for reads', () => {
+  it('does not mistake watch events for reads', () => {
     expect(causeOf(flood(100, traffic(9), watched))?.cause).not.toBe('clients');
     expect(runResult(flood(100, traffic(30), watched)).cause?.because).toBe('etcd was busy sending watch events');
   });
@@ -173,17 +176,17 @@ describe('a write flood', () => {
     expect(causeOf(flood(100, { ...traffic(9), ...stolen(60), cpuPercent: 5 }))?.cause).toBe('cpu');
   });
 
-  it('states the read rate of its own table', () => {
+  it('cites the read rate of the run’s operations, not of the server’s metrics', () => {
     expect(runResult(flood(100, traffic(9))).cause?.evidence).toContain('The read rate over the whole run was 100/s.');
   });
 });
 
-describe('the lists of kube-apiserver', () => {
+describe('telling kube-apiserver lists from a flooding client', () => {
   it.each([
     [100, 0.9, 'apiserver-lists', 'etcd'],
     [101, 0.9, 'flooding-client', 'clients'],
     [100, 1, 'flooding-client', 'clients'],
-  ])('in a run that reads %d of 100 MiB with %d lists a second: %s', (mib, ratePerS, id, cause) => {
+  ])('attributes a run that reads %d MiB of a 100 MiB database at %d lists/s to %s', (mib, ratePerS, id, cause) => {
     const operations = { list: { ...loaded().total, ratePerS, serviceMs: exactly(300) } };
     const run = slowRun({ clientSentBytesPerS: mib * MIB }, { operations, server: { dbInUseBytes: 100 * MIB } });
     expect(causeOf(run)).toMatchObject({ id, cause });
@@ -192,21 +195,21 @@ describe('the lists of kube-apiserver', () => {
   it.each([
     [600, 'none'],
     [601, 'clients'],
-  ])('in a watch in which %d of 600 MiB are read: %s', (mib, cause) => {
+  ])('diagnoses reading %d MiB of a 600 MiB database as %s', (mib, cause) => {
     const watched = watch((t) => ({ inUseBytes: 600 * MIB, sentBytes: t === 6 ? mib * MIB : 0 }));
     expect(findCause(watched).cause).toBe(cause);
   });
 });
 
-describe('a slow disk with one election and a database at 81 % of its quota is the cause', () => {
-  it('of a run', () => {
+describe('a slow disk, one election and a database at 81% of its quota', () => {
+  it('blames the disk in a run', () => {
     const server = { walFsyncMs: bucketed({ 64: 1000 }), leaderChanges: 1, dbSizeBytes: 81 * MIB };
     const changes = { server, target: { settings: { quotaBackendBytes: 100 * MIB } } };
     for (const run of [loaded(changes), slowRun({ walFsyncMeanMs: 50 }, changes)])
       expect(causeOf(run)).toMatchObject({ id: 'slow-disk', cause: 'disk' });
   });
 
-  it('of a diagnosis', () => {
+  it('blames the disk first in a diagnosis, and also lists the quota', () => {
     const figures = { syncs: durations(20, 64), databaseBytes: 81 * MIB, quotaBytes: 100 * MIB };
     const { causes } = findCause(watch((t) => ({ ...figures, leaderChanges: Number(t === 6) })));
     expect(causes[0]).toMatchObject({ id: 'slow-disk', cause: 'disk' });

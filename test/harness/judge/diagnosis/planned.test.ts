@@ -26,7 +26,7 @@ it.each<[string, EventKind, number, number, MemberEvent[], Partial<MemberEvent>]
   ['a transfer', 'slow-request', 999, 1001, transfer, {}],
   ['a transfer', 'peer-down', 1000, 1010, transfer, ofM2],
   ['a transfer by a member that returns', 'peer-down', 1000, 1110, returned, ofM2],
-])('%s at 1,000 s excuses %s from %i to %i s', (_, kind, fromT, toT, planned, rest) => {
+])('after %s at 1,000 s, ignores %s events from %i to %i s', (_, kind, fromT, toT, planned, rest) => {
   const isExcused = (t: number): boolean => !kinds(...planned, event(kind, t, rest)).includes(kind);
   expect([fromT - 0.1, fromT, toT, toT + 0.1].map(isExcused)).toEqual([false, true, true, false]);
 });
@@ -36,7 +36,7 @@ it.each<[EventKind, Partial<MemberEvent>]>([
   ['down', { member: 'm3' }],
   ['peer-down', { member: 'm2', peer: 'a2' }],
   ['late-heartbeat', ofM2],
-])('nothing planned excuses %s of %j', (kind, rest) => {
+])('keeps a %s event with %j despite planned maintenance', (kind, rest) => {
   expect(kinds(...restart, ...start, ...transfer, event(kind, 1001, rest))).toContain(kind);
 });
 
@@ -45,7 +45,7 @@ const restarts = (...times: number[]) => times.flatMap((t) => [event('stop', t -
 it.each([
   ['7 s into the log', [event('start', 7)], [event('start', 7.1)]],
   ['after an orderly stop', restarts(100), [event('start', 1), event('start', 100)]],
-])('a start %s is just still planned', (_, ...sides) => {
+])('treats a start %s as planned', (_, ...sides) => {
   expect(sides.map((events) => kinds(...events).includes('restart'))).toEqual([false, true]);
 });
 
@@ -60,17 +60,17 @@ it.each([
   ['7 s after a stop', [...stop, elected(1007)], [...stop, elected(1007.1)]],
   ['just before a stop is logged', [...stop, elected(999.1)], [...stop, elected(999)]],
   ['once for each stop', [...stop, elected(1001)], [...stop, elected(1001), elected(1002, 3)]],
-  ['if the old leader hangs up after it', hangsUp(100, 200), hangsUp(99.9, 200)],
-  ['if it does so within 1.5 s', hangsUp(101.5, 200), hangsUp(101.6, 200)],
-  ['if it is back within ten minutes', hangsUp(101, 699), hangsUp(101, 700)],
-  ['if it was away for over a second', hangsUp(101, 102.1), hangsUp(101, 102)],
-  ['if it did not time out', hangsUp(101, 200), hangsUp(101, 200, { text: 'i/o timeout' })],
+  ['if the old leader then disconnects', hangsUp(100, 200), hangsUp(99.9, 200)],
+  ['if the old leader disconnects within 1.5 s', hangsUp(101.5, 200), hangsUp(101.6, 200)],
+  ['if the old leader is back within ten minutes', hangsUp(101, 699), hangsUp(101, 700)],
+  ['if the old leader was away for over a second', hangsUp(101, 102.1), hangsUp(101, 102)],
+  ['if the old leader did not time out', hangsUp(101, 200), hangsUp(101, 200, { text: 'i/o timeout' })],
   ['if it is not the new leader that hangs up', hangsUp(101, 200), hangsUp(101, 200, { peer: 'a1' })],
-])('an election is planned %s', (_, ...sides) => {
+])('treats an election as planned %s', (_, ...sides) => {
   expect(sides.map((events) => kinds(...events).includes('election'))).toEqual([false, true]);
 });
 
-it('cuts a timeline of over ten minutes into episodes of five, which overlap by half', () => {
+it('splits a timeline of over ten minutes into five-minute episodes that overlap by half', () => {
   const events = [0, 150, 299, 300].map((t) => event('warning', t));
   const timesIn = (durationS: number) =>
     splitIntoEpisodes({ ...logs(...events), durationS }).map(({ timeline }) => timeline.events?.map(({ t }) => t));
@@ -83,7 +83,7 @@ it.each<[EventKind, number[]]>([
   ['planned-election', [120, 150, 299, 300, 479]],
   ['down', [150, 299]],
   ['peer-up', [119, 120, 150, 299, 300, 479, 480]],
-])('the episode from 150 to 450 s has %s at %j', (kind, times) => {
+])('includes in the episode from 150 to 450 s the %s events at %j', (kind, times) => {
   const events = [119, 120, 150, 299, 300, 479, 480].map((t) => event(kind, t));
   const episode = splitIntoEpisodes({ ...logs(...events), durationS: 900 }).find(({ fromT }) => fromT === 150);
   expect(episode?.timeline.events?.map(({ t }) => t)).toEqual(times);

@@ -16,17 +16,17 @@ const PLANTED: Readonly<Record<string, readonly [cause?: string, code?: string]>
   lists: ['clients', 'flooding-client'],
 };
 
-describe.each(RECORDED)('a run with %s', (name) => {
+describe.each(RECORDED)('a recorded run with the injected fault %s', (name) => {
   const [cause, code] = PLANTED[name.replace(/=.*/, '')]!;
 
-  it('names that cause', () => {
+  it('reports the injected fault as the cause', () => {
     const run = runResult(recorded(name));
     expect(run.cause?.cause).toBe(cause);
     if (code !== undefined) expect(run.cause?.code).toBe(code);
     expect(run.verdict).toBe(cause === undefined ? 'pass' : cause === 'generator' ? 'inconclusive' : 'fail');
   });
 
-  it('names no other cause if its members run elsewhere', () => {
+  it('reports no wrong cause without the members’ CPU metrics', () => {
     expect([cause, 'unknown']).toContain(runResult(without(recorded(name), /^cpu/)).cause?.cause);
   });
 
@@ -41,7 +41,7 @@ it.each([
   ['links', 'network'],
   ['generator', 'generator'],
   ['cpu-limit', 'cpu'],
-] as const)('with %s, the longest wait is at the %s', (name, place) => {
+] as const)('with the fault %s, attributes the longest wait to %s', (name, place) => {
   const run = runResult(recorded(name));
   const { ms } = estimateWaits(
     run,
@@ -60,7 +60,7 @@ it('with follower-disks, writes wait longer for the WAL than for the network, re
   expect(wal).toBeGreaterThan(Math.max(network, read, generator));
 });
 
-it.each(['cpu-limit', 'lists', 'leader-disk'])('with %s, the parts of the time do not exceed the whole', (name) => {
+it.each(['cpu-limit', 'lists', 'leader-disk'])('with %s, the latency breakdown does not exceed the total', (name) => {
   const spent = estimateWaits(recorded(name), ['total.responseMs.p99']);
   const shares = splitLatency(spent, 'cpu');
   expect(shares[0]).toMatchObject({ place: 'cpu', ms: shares[0]!.measuredMs });
@@ -68,20 +68,20 @@ it.each(['cpu-limit', 'lists', 'leader-disk'])('with %s, the parts of the time d
   expect(total('ms')).toBeCloseTo(Math.min(spent.slowMs, total('measuredMs')));
 });
 
-it('gives a single member no time in the network', () => {
+it('attributes no network latency to a single member', () => {
   const run = recorded('links');
   expect(estimateWaits({ ...run, target: { ...run.target, members: 1 } }, []).ms.network).toBe(0);
 });
 
-describe('slow links are no cause', () => {
+describe('slow peer links', () => {
   const links = without(recorded('links'), /^cpu/);
 
-  it('of answers that take ten times as long', () => {
+  it('are not blamed for ten times the latency that they caused', () => {
     const total = { ...links.total, responseMs: exactly(10 * links.total.responseMs.p99!) };
     expect(runResult({ ...links, total }).cause?.cause).toBe('unknown');
   });
 
-  it('if reads were quick before the load, and only stand in its queue', () => {
+  it('are not blamed if reads were fast before the load began', () => {
     const queued = withMetrics(links, (metrics) => ({ ...metrics, idleConfirmMs: 1 }));
     expect(runResult(queued).cause?.cause).toBe('unknown');
   });
@@ -92,7 +92,7 @@ it('fails a run with a late generator if other reads were slow too', () => {
   expect(runResult(run).verdict).toBe('fail');
 });
 
-it('blames slow answers during a fault of the profile on that fault', () => {
+it('attributes slow responses during a fault that the profile injects to that fault', () => {
   const events = [{ t: 10, kind: 'fault', member: 'm1', text: 'paused the leader (SIGSTOP)' } as const];
   expect(runResult({ ...recorded('cpu-limit'), events }).cause?.code).toBe('planned-fault');
 });

@@ -27,17 +27,20 @@ it.each([
   [100, 3, 128, 'inconclusive', 'unknown'],
   [200, 2, 64, 'pass', 'none'],
   [199, 2, 64, 'inconclusive', 'unknown'],
-])('of %i syncs, %i take nearly %i ms: a run and a diagnosis say %s', (count, slow, underMs, verdict, cause) => {
-  const [before, after] = [reading(0, 0, 0), reading(count, slow, underMs)];
-  const watched = timeline({
-    sample: (_, t) => (t === 1 ? sampleBetween(before, after) : { syncs: addBuckets([]) }),
-  });
-  expect(judgeP99(serverStats([[before, after]], 1).walFsyncMs, 10).verdict).toBe(verdict);
-  expect(checksOf(watched, { atMs: 0, endpoints: [] }).find(({ id }) => id === 'quick disk')?.verdict).toBe(verdict);
-  expect(findCause(watched).cause).toBe(cause);
-});
+])(
+  'with %i fsyncs, %i of them near %i ms, both a run and a diagnosis give %s',
+  (count, slow, underMs, verdict, cause) => {
+    const [before, after] = [reading(0, 0, 0), reading(count, slow, underMs)];
+    const watched = timeline({
+      sample: (_, t) => (t === 1 ? sampleBetween(before, after) : { syncs: addBuckets([]) }),
+    });
+    expect(judgeP99(serverStats([[before, after]], 1).walFsyncMs, 10).verdict).toBe(verdict);
+    expect(checksOf(watched, { atMs: 0, endpoints: [] }).find(({ id }) => id === 'quick disk')?.verdict).toBe(verdict);
+    expect(findCause(watched).cause).toBe(cause);
+  },
+);
 
-it('the first leader that a restarted member sees is no leader change, in the answer and in the checks', () => {
+it('does not count the first leader that a restarted member sees as a leader change', () => {
   const watched = timeline({
     sample: (member, t) => (member === 'etcd-3' && t === 9 ? { isRestarted: true, leaderChanges: 1 } : {}),
   });

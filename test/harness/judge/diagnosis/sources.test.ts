@@ -24,7 +24,7 @@ const causesOf = (timeline: Timeline) => findCause(timeline).causes.map(({ cause
 describe('merged sources', () => {
   const later = { ...once({}, event('warning', 2, { endT: 3 })), startedAt: '1970-01-01T00:01:40.000Z' };
 
-  it('share the clock of the earliest', () => {
+  it('are aligned to the start of the earliest source', () => {
     const members = MEMBERS.map((one) => ({ ...one, loggedFromT: 1 }));
     const merged = mergeTimelines([{ ...later, members }, watch(() => ({}))]);
     expect(merged).toMatchObject({ durationS: 112, observedS: 24, isUndated: false, events: [{ t: 102, endT: 103 }] });
@@ -32,7 +32,7 @@ describe('merged sources', () => {
     expect([...times, merged.members[0]?.loggedFromT]).toEqual([1, 112, 101, 101]);
   });
 
-  it('take no time from one without a clock', () => {
+  it('ignore the start time of a source without timestamps', () => {
     const undated = { ...watch(() => ({})), isUndated: true };
     expect(mergeTimelines([undated, later])).toMatchObject({ startedAt: later.startedAt, durationS: 12 });
     expect(mergeTimelines([undated]).isUndated).toBe(true);
@@ -43,7 +43,7 @@ describe('merged sources', () => {
     [{ name: 'm2' }, 'm2'],
     [{ name: 'm2', id: 'b' }, 'm2 (b)'],
     [{ name: 'other' }, 'other'],
-  ])('know the member %j as %s', (member, name) => {
+  ])('identify the member %j as %s', (member, name) => {
     const part = { ...logs(event('warning', 1, { member: member.name })), members: [{ endpoint: '', ...member }] };
     expect(mergeTimelines([logs(), part]).events).toMatchObject([{ member: name }]);
   });
@@ -56,7 +56,7 @@ it.each<[number, Partial<MemberSample>, number[]]>([
   [7, {}, [6, 7]],
   [1, { source: 'saved-again' }, [1]],
   [1, { isRestarted: true }, [1]],
-])('an election logged at %d s and one counted at 6 s (%j) are %j', (t, figures, changes) => {
+])('merges an election logged at %d s and one in the metrics at 6 s (%j) into changes at %j', (t, figures, changes) => {
   const timeline = once({ leaderChanges: 1, ...figures }, event('election', t));
   expect(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS).changes).toEqual(changes);
 });
@@ -69,14 +69,14 @@ describe('a scrape that failed from 5 to 7 s', () => {
     [4.1, 'pause'],
     [8.9, 'pause'],
     [9, 'unknown'],
-  ])('and a late heartbeat in the second up to %d s: %s', (t, cause) => {
+  ])('with a late heartbeat at %d s is diagnosed as %s', (t, cause) => {
     expect(findCause(once({ t, lateHeartbeats: 1 }, failed)).cause).toBe(cause);
   });
 
   it.each([
     [1, 'pause'],
     [2, 'unknown'],
-  ])('beside %i syncs of over a quarter second: %s', (count, cause) => {
+  ])('with %i fsyncs of over 250 ms is diagnosed as %s', (count, cause) => {
     const syncs = addBuckets([durations(100, 2), durations(count, 512)]);
     expect(findCause(once({ lateHeartbeats: 1, syncs }, failed)).cause).toBe(cause);
   });
@@ -86,7 +86,7 @@ describe('a scrape that failed from 5 to 7 s', () => {
     [6, 0, 'pause'],
     [6, 1, 'unknown'],
     [7, 1, 'pause'],
-  ])('while in the second up to %i s the others got %i bytes of it: %s', (second, a0, cause) => {
+  ])('is a pause unless peers got traffic meanwhile: at %i s, %i bytes: %s', (second, a0, cause) => {
     const timeline = watch((t) => ({ lateHeartbeats: t === 6 ? 1 : 0 }), {
       others: (_, t) => (t === second ? { heardBytes: { a0 } } : {}),
     });
@@ -94,7 +94,7 @@ describe('a scrape that failed from 5 to 7 s', () => {
   });
 });
 
-describe('slow stored round trips', () => {
+describe('high peer RTTs from Prometheus', () => {
   const trips = (figures: Partial<MemberSample>, ...events: MemberEvent[]): Timeline => {
     const far = { source: 'prometheus', roundTrips: { a0: durations(1, 256) }, ...figures } as const;
     return { ...watch(() => figures, { others: () => far }), events };
@@ -105,12 +105,12 @@ describe('slow stored round trips', () => {
     ['scrapes are slower', 'unknown', trips({ answerMs: 129 })],
     ['a scrape failed', 'unknown', trips({}, event('no-answer', 1))],
     ['it syncs slowly', 'unknown', trips({ syncs: UNDECIDED_SYNCS })],
-  ])('to m1, if %s: %s', (_, cause, timeline) => {
+  ])('diagnoses the affected member if %s: %s', (_, cause, timeline) => {
     expect(findCause(timeline).cause).toBe(cause);
   });
 });
 
-describe('the causes', () => {
+describe('the list of causes', () => {
   const slow = { syncs: durations(100, 64) };
   const throttled = { process: { isStopped: false, throttledS: 0.5 } };
   const beats = (count: number) => Array.from({ length: count }, (_, i) => event('late-heartbeat', i, { ms: 200 }));
@@ -120,45 +120,53 @@ describe('the causes', () => {
 
   it.each<[string, string[], Timeline]>([
     ['an alarm about m2', ['corrupt m2'], once({ alarms: ['CORRUPT'], alarmedIds: { CORRUPT: 'a1' } })],
-    ['an alarm about nobody', ['corrupt undefined'], once({ alarms: ['CORRUPT'] })],
-    ['a logged difference of m3', ['corrupt m3'], corrupt({ peer: 'a2', text: 'hash mismatch' })],
-    ['a logged difference of nobody', ['corrupt undefined'], corrupt({ text: 'hash mismatch' })],
+    ['an alarm without a member ID', ['corrupt undefined'], once({ alarms: ['CORRUPT'] })],
+    ['a logged hash mismatch of m3', ['corrupt m3'], corrupt({ peer: 'a2', text: 'hash mismatch' })],
+    ['a hash mismatch without a member ID', ['corrupt undefined'], corrupt({ text: 'hash mismatch' })],
     ['a damaged file', ['corrupt m1'], corrupt({ text: 'crc mismatch' })],
     ['an I/O error', ['disk m1'], logs(event('disk-error', 1))],
     ['a logged quota error', ['quota m1'], logs(event('no-space', 1))],
     ['a quota alarm that is over', [], once({ alarms: ['NOSPACE'] })],
     ['a restart', ['pause m1'], once({ isRestarted: true })],
-    ['one that Prometheus saw', [], once({ isRestarted: true, source: 'prometheus' })],
+    ['a restart that Prometheus saw', [], once({ isRestarted: true, source: 'prometheus' })],
     ['slow syncs of a throttled member', ['cpu m1', 'disk m1'], always({ ...slow, ...throttled })],
     [
-      'slow syncs of another',
+      'slow fsyncs on the peers of a throttled member',
       ['disk m2', 'cpu m1'],
       watch(() => ({ ...throttled, answerMs: 200 }), { others: () => slow }),
     ],
     ['a pause beside a slow p99', ['disk m1', 'pause m1'], watch((t) => ({ ...slow, answerMs: t === 6 ? 2000 : 3 }))],
-    ['two logged syncs of a member that is late in all', [], logs(...beats(4), sync(2), lost)],
-    ['three of them', ['disk m1'], logs(...beats(4), sync(3), lost)],
-    ['two, with fewer late heartbeats', ['disk m1'], logs(...beats(3), sync(2), lost)],
-    ['two, without trouble with peers', ['disk m1'], logs(...beats(4), sync(2))],
+    ['two slow fsyncs of a generally slow member', [], logs(...beats(4), sync(2), lost)],
+    ['three slow fsyncs of a generally slow member', ['disk m1'], logs(...beats(4), sync(3), lost)],
+    ['two slow fsyncs with few late heartbeats', ['disk m1'], logs(...beats(3), sync(2), lost)],
+    ['two slow fsyncs without peer errors', ['disk m1'], logs(...beats(4), sync(2))],
     ['as many large reads as slow syncs', ['disk m1'], logs(event('large-read', 1, { count: 3 }), sync(3))],
-    ['more of them', ['disk m1', 'clients m1'], logs(event('large-read', 1, { count: 4 }), sync(3))],
+    [
+      'more large reads than slow syncs',
+      ['disk m1', 'clients m1'],
+      logs(event('large-read', 1, { count: 4 }), sync(3)),
+    ],
     ['timeouts of one peer', ['network m2'], logs(event('peer-unreachable', 1, { peer: 'a1', count: 2 }))],
-    ['timeouts of both', ['network m1'], logs(...['a1', 'a2'].map((peer) => event('peer-unreachable', 1, { peer })))],
-  ])('of %s are %j', (_, causes, timeline) => {
+    [
+      'timeouts of both peers',
+      ['network m1'],
+      logs(...['a1', 'a2'].map((peer) => event('peer-unreachable', 1, { peer }))),
+    ],
+  ])('attributes %s to %j', (_, causes, timeline) => {
     expect(causesOf(timeline)).toEqual(causes);
   });
 
   it.each([
     ['leader changes', event('election', 5000)],
     ['warnings', event('warning', 5000, { count: 9 })],
-  ])('of a long log start with the episode that had most %s', (_, more) => {
+  ])('starts with the episode of a long log that had the most %s', (_, more) => {
     const events = [event('crash', 100), event('large-read', 5000, { ms: 2000 }), event('warning', 100), more];
     const early = [event('slow-sync', 100, { ms: 1500, member: 'm2' })];
     expect(causesOf({ ...logs(...early, ...events), durationS: 9000 })[0]).toBe('clients m1');
   });
 });
 
-describe('the marks of an incident', () => {
+describe('the markers on an incident timeline', () => {
   const marksOf = (timeline: Timeline) =>
     buildIncident(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS))?.marks.map((one) => [
       one.kind,
@@ -175,18 +183,18 @@ describe('the marks of an incident', () => {
     [{ isRestarted: true, source: 'prometheus' }, { isRestarted: true }, ['still', 5, 6, 0]],
     [{}, { answerMs: null }, ['still', 5, 6, 0]],
     [{ answerMs: 999 }, { answerMs: 2000 }, ['still', 4, 6, 2000]],
-  ])('begin beyond a limit (%#)', (within, beyond, mark) => {
+  ])('appear only when a metric crosses its threshold (%#)', (within, beyond, mark) => {
     expect([marksOf(once(within)), marksOf(once(beyond))]).toEqual([[], [mark]]);
   });
 
-  it('begin before the line of the log, if that tells how long something took', () => {
+  it('start before the log entry if the entry reports how long a request took', () => {
     const events = (['slow-request', 'no-answer', 'clock-drift'] as const).map((kind, i) =>
       event(kind, 10 + i, { ms: 2000 }),
     );
     expect(marksOf(logs(...events))?.map(([, t]) => t)).toEqual([8, 11, 12]);
   });
 
-  it('join those of a member within a three-hundredth of the whole time', () => {
+  it('are merged per member if they are within 1/300 of the total duration', () => {
     const events = [event('warning', 400), ...[100, 101, 102.1].map((t) => event('warning', t))];
     const marks = marksOf(logs(...events, event('warning', 100.5, { member: 'm2' })));
     expect(marks?.map(([, t, endT]) => [t, endT])).toEqual([
@@ -197,7 +205,7 @@ describe('the marks of an incident', () => {
     ]);
   });
 
-  it('are not drawn without a clock', () => {
+  it('are omitted if the source has no timestamps', () => {
     expect(marksOf({ ...logs(), isUndated: true })).toBeUndefined();
   });
 });

@@ -39,7 +39,7 @@ const diagnosed = (faults: readonly Fault[], source?: 'prometheus') =>
   );
 
 describe.each(Object.entries(OF_DISK))('%s on one member', (_, fault) => {
-  it('are the answer from every source, whatever is added', () =>
+  it('are diagnosed as a disk fault from any source, despite other faults', () =>
     fc.assert(
       fc.property(
         fc.subarray([...HARMLESS, OTHERS.clients, OTHERS.quota, OTHERS.cpu]),
@@ -79,7 +79,7 @@ it('does not blame an unknown election timeout beside syncs of up to 512 ms', ()
   expect(causes.map(({ cause }) => cause)).toEqual(['disk']);
 });
 
-it('finds one slow file among any number of healthy ones, and passes none without syncs', () =>
+it('fails one slow metrics file among healthy ones, and does not pass a file without fsyncs', () =>
   fc.assert(
     fc.asyncProperty(fc.nat(6), async (count) => {
       const healthy = Array<string>(count).fill(histogram({ 1: 1_000_000 }));
@@ -89,7 +89,7 @@ it('finds one slow file among any number of healthy ones, and passes none withou
     { numRuns: 5 },
   ));
 
-it('names the members that a pass does not cover', () => {
+it('lists the unobserved peers of a healthy cluster', () => {
   const heard = timeline({ sample: () => ({ heardBytes: { b7: 9 } }) });
   expect(findCause(heard)).toMatchObject({ id: 'healthy', unseenPeers: ['b7'] });
 });

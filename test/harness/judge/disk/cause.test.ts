@@ -73,7 +73,7 @@ describe('another writer', () => {
     ['only while it writes', 'other-writer', isWriting],
     ['all the time', 'low-iops', () => true],
     ['at other times', 'low-iops', (t) => t % 15 === 9],
-  ])('and fsyncs that are slow %s: %s', (_, code, isSlow) => {
+  ])('with fsyncs that are slow %s gives the cause %s', (_, code, isSlow) => {
     expect(failing({ iops: 2000 }, slowWhen(isSlow), { samples }).causeCode).toBe(code);
   });
 
@@ -88,7 +88,7 @@ describe('another writer', () => {
   it.each([
     [900, 'other-writer'],
     [60, 'low-iops'],
-  ])('with a constant %i small writes/s on a 1,000 IOPS volume: %s', (idleWritesPerS, code) => {
+  ])('with a constant %i small writes/s on a 1,000 IOPS volume gives the cause %s', (idleWritesPerS, code) => {
     expect(
       failing(
         { iops: 1000 },
@@ -107,7 +107,7 @@ describe('a cgroup limit', () => {
     expect(reachedLimits(limitOf(300), { iops: 320, bytesPerS: 1e8 })).toEqual(limitOf(300));
   });
 
-  it('is what the remedy raises', () => {
+  it('is named in the suggested next step', () => {
     expect(failing({ iops: 320 }, { volume: { ioLimits: limitOf(300) } }).next).toContain('cgroup /etcd');
   });
 });

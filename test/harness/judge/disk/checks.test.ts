@@ -20,7 +20,7 @@ function ofEtcd(...args: Parameters<typeof times>) {
   return latencyFromBuckets({ bounds, count: all.length, sumS: all.reduce((a, b) => a + b, 0) / 1000 });
 }
 
-describe('a p99', () => {
+describe('the verdict on a p99', () => {
   it.each([
     [10, 1000, 'pass', false],
     [3, 1000, 'pass', true],
@@ -30,7 +30,7 @@ describe('a p99', () => {
     [0, 367, 'pass', false],
     [0, 368, 'pass', true],
     [1, 20, 'inconclusive', false],
-  ])('with %d slow samples of %d: %s, sure: %s', (slow, length, verdict, isSure) => {
+  ])('with %d slow samples of %d is %s (confident: %s)', (slow, length, verdict, isSure) => {
     expect(judgeP99(timed(slow, length, 10), 10)).toMatchObject({ verdict, isSure });
   });
 
@@ -45,7 +45,7 @@ describe('a p99', () => {
     ]);
   });
 
-  it('has an interval outside of which the verdict is sure', () => {
+  it('is confident only if the limit lies outside the confidence interval', () => {
     const latency = latencyFromDurations(Array.from({ length: 2000 }, (_, i) => (i + 1) / 1000));
     const [low, high] = p99IntervalMs(latency, 0.95)!;
     const verdicts = [low, low + 0.0005, high, high + 0.0005].map((ms) => confidentVerdict(latency, ms));
@@ -59,11 +59,11 @@ describe('a p99', () => {
     ['3 % at 15 ms', ofEtcd(30, 1000, 15, 1.5), 'inconclusive'],
     ['3 % at 17 ms', ofEtcd(30, 1000, 17), 'fail'],
     ['every sync at 8 ms', ofEtcd(1000, 1000, 8), 'pass'],
-  ])('of etcd’s histogram with %s', (_, latency, verdict) => {
+  ])('is derived from an etcd histogram with %s', (_, latency, verdict) => {
     expect(judgeP99(latency, 10).verdict).toBe(verdict);
   });
 
-  it('never proves more slow samples than there were', () => {
+  it('uses bounds that contain the true number of slow samples', () => {
     for (const [slow, slowMs, medianMs] of [
       [500, 15, 9],
       [100, 16, 9.99],
@@ -86,7 +86,7 @@ it.each([
   expect(judgeDisk([{ walFsyncMs }])[0]).toMatchObject({ verdict: 'inconclusive', doubt });
 });
 
-describe('commits', () => {
+describe('backend commits', () => {
   const judged = (backendCommitMs = emptyLatency(), limits: DiskLimits = {}, doubts: Doubt[] = []) => {
     const [{ verdict, isWarning, needed, remedy } = {}] = judgeDisk([{ backendCommitMs, doubts }], limits);
     return [isWarning ? 'warning' : verdict, needed, remedy !== undefined];
@@ -118,12 +118,12 @@ describe('commits', () => {
     [5, 0, undefined],
     [5, 5, true],
     [20, 0, true],
-  ])('with %d slow of 100, and %d of the probe’s 600, warn: %s', (own, probed, isWarning) => {
+  ])('are pooled for the warning: %d of 100 slow in the run, %d of 600 in the probe: %s', (own, probed, isWarning) => {
     const window = { backendCommitMs: ofEtcd(own, 100, 40), otherCommitsMs: [timed(probed, 600, 40)] };
     expect(judgeDisk([window])[0]!.isWarning).toBe(isWarning);
   });
 
-  it('warn of one member, although another has a higher p99 from a single commit', () => {
+  it('trigger a warning for a consistently slow member, not for one with a single outlier', () => {
     const windows = [timed(1, 50, 90), timed(60, 600, 30)].map((backendCommitMs, i) => ({
       member: `m${i}`,
       backendCommitMs,
@@ -135,12 +135,12 @@ describe('commits', () => {
   it.each([
     [550, 'pass'],
     [530, 'warning'],
-  ])('of 35 ms, with %d ms that a busy CPU explains: %s', (totalMs, outcome) => {
+  ])('of 35 ms, with %d ms of total CPU wait, result in a %s', (totalMs, outcome) => {
     const cpu: Doubt = { code: 'cpu', checks: ['backend-commit'], rulesOut: ['fail'], explainedTime: { totalMs } };
     expect(judged(timed(60, 600, 35), {}, [cpu])[0]).toBe(outcome);
   });
 
-  it('fail from 25 ms if that is asked for', () => {
+  it('fail from 25 ms in strict mode', () => {
     const verdicts = [timed(60, 600, 24), timed(8, 600, 25), timed(60, 600, 25)].map(
       (one) => judged(one, { isStrict: true })[0],
     );
@@ -151,7 +151,7 @@ describe('commits', () => {
   it.each([
     [5500, 'inconclusive'],
     [5300, 'fail'],
-  ])('of 200 ms, with %d ms that a busy CPU explains: %s', (totalMs, verdict) => {
+  ])('of 200 ms, with %d ms of total CPU wait, get the verdict %s', (totalMs, verdict) => {
     const cpu: Doubt = { code: 'cpu', checks: ['backend-commit'], rulesOut: ['fail'], explainedTime: { totalMs } };
     expect(judged(timed(60, 600, 200), {}, [cpu])).toEqual([verdict, 100, true]);
   });
@@ -164,7 +164,7 @@ describe('a stall', () => {
     [ofEtcd(1, 1000, 500), 'pass'],
     [ofEtcd(1, 1000, 600), 'inconclusive'],
     [ofEtcd(1, 1000, 1100), 'fail'],
-  ])('fails from the election timeout less a heartbeat: %#', (walFsyncMs, verdict) => {
+  ])('fails once it reaches the election timeout minus one heartbeat interval (%#)', (walFsyncMs, verdict) => {
     expect(judgeDisk([{ longestMs: longestMs(walFsyncMs) }])).toMatchObject([{ id: 'stall', verdict }]);
   });
 
@@ -186,7 +186,7 @@ describe('a stall', () => {
     expect(judgeDisk([{ longestMs: bounds }])).toMatchObject([check]);
   });
 
-  it('follows the timeouts that are set', () => {
+  it('is judged against the configured timeouts', () => {
     const timeouts = { heartbeatIntervalMs: 250, electionTimeoutMs: 2500 };
     expect(judgeDisk([{ longestMs: [2000, 2000] }], { timeouts })).toMatchObject([{ verdict: 'pass', needed: 2250 }]);
   });
@@ -208,7 +208,7 @@ it('lets the worst window of the worst member decide, and says where it was', ()
   });
 });
 
-it('lets a doubt touch only its own checks, and only the verdict that it rules out', () => {
+it('makes only the failed checks that CPU contention affects inconclusive', () => {
   const doubts: Doubt[] = [{ code: 'cpu', checks: ['wal-fsync'], rulesOut: ['fail'] }];
   const verdicts = (slowMs: number) =>
     Object.fromEntries(
@@ -220,7 +220,7 @@ it('lets a doubt touch only its own checks, and only the verdict that it rules o
   expect(verdicts(950)).toEqual({ 'wal-fsync': 'inconclusive', stall: 'fail' });
 });
 
-it('makes overlapping windows up to the last slice, and none of five minutes or less', () => {
+it('builds overlapping five-minute windows up to the end, and none for five minutes or less', () => {
   const periods = (seconds: number) =>
     groupIntoWindows(Array.from({ length: seconds }, (_, i) => ({ fromS: i, toS: i + 1 }))).map(({ fromS, toS }) => [
       fromS,

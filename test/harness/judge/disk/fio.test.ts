@@ -35,7 +35,7 @@ it.each<[string, string, string[], Partial<FioJob>]>([
   ['a p99 just under the budget', 'inconclusive', ['fio-near-limit'], syncs(3, 9.9, 12)],
   ['a steep tail', 'inconclusive', ['fio-near-limit'], syncs(3, 6, 90)],
   ['a p99 of twice the budget', 'fail', [], syncs(3, 20, 30)],
-  ['that p99 of few syncs', 'inconclusive', ['fio-near-limit'], syncs(3, 20, 30, { samples: 400 })],
+  ['a high p99 of few syncs', 'inconclusive', ['fio-near-limit'], syncs(3, 20, 30, { samples: 400 })],
   ['a p95 just under the budget, and a p99 over it', 'fail', [], syncs(9.9, 11, 30)],
   ['a p99 just over the budget', 'inconclusive', ['fio-near-limit'], syncs(3, 10.1, 30)],
   ['a p95 at the budget', 'fail', [], syncs(10, 20, 30)],
@@ -45,11 +45,11 @@ it.each<[string, string, string[], Partial<FioJob>]>([
   ['a median of 10 µs', 'pass', [], good({ p50Ms: 0.01 })],
   ['a median of 9 µs', 'inconclusive', ['fio-in-memory'], good({ p50Ms: 0.009 })],
   ['a sync of 899 ms', 'pass', ['fio-stall'], { ...good({ maxMs: 899 }), durationMs: 1_000_000 }],
-  ['that sync in a short time', 'inconclusive', ['fio-stall'], good({ maxMs: 899 })],
+  ['a sync of 899 ms in a short run', 'inconclusive', ['fio-stall'], good({ maxMs: 899 })],
   ['a sync of 900 ms', 'fail', ['fio-stall'], good({ maxMs: 900 })],
   ['an error', 'inconclusive', ['fio-failed'], { ...good(), error: 28 }],
   ['an error and slow syncs', 'fail', [], { ...syncs(10, 20, 30), error: 28 }],
-])('a job with %s: %s', (_, verdict, codes, one) => {
+])('judges a fio job with %s: %s', (_, verdict, codes, one) => {
   const [probe] = judged(one);
   expect([probe!.verdict, probe!.warnings.map(({ code }) => code)]).toEqual([verdict, [...codes, 'from-fio']]);
 });
@@ -59,7 +59,7 @@ it.each([
   ['one', 0.6, 'pass'],
   ['five', 1.3, 'inconclusive'],
   ['an unknown number of', undefined, 'inconclusive'],
-])('tells %s syncs of 120 ms in 23 s by the standard deviation %s: %s', (_, stdDevMs, verdict) => {
+])('infers %s 120 ms fsyncs in 23 s from a standard deviation of %s: %s', (_, stdDevMs, verdict) => {
   const percentiles = [50, 99, 99.99].map((level, i) => ({ level, ms: [0.5, 1, 2][i]! }));
   const [probe] = judged({ samples: 45_000, syncs: { minMs: 0.1, meanMs: 0.5, maxMs: 120, stdDevMs, percentiles } });
   expect([probe!.verdict, probe!.checks!.find(({ id }) => id === 'write-wait')!.verdict]).toEqual([verdict, verdict]);
@@ -68,25 +68,25 @@ it.each([
 it.each([
   ['wal-fsync', syncs(10, 20, 30, { maxMs: 5000 })],
   ['stall', good({ maxMs: 20_000 })],
-])('lets %s decide before the checks that fail with it', (decidedBy, one) => {
+])('reports %s as the deciding check when several checks fail', (decidedBy, one) => {
   expect(judged(one)).toMatchObject([{ verdict: 'fail', decidedBy }]);
 });
 
-describe('of several jobs', () => {
-  it('one without syncs is not judged, but its error counts for the others', () => {
+describe('a fio result with several jobs', () => {
+  it('skips a job without fsyncs, but its error makes the other jobs inconclusive', () => {
     expect(judged({}, good())).toMatchObject([{ path: 'f, job 2 (a)', verdict: 'pass' }]);
     const [probe] = judged({ error: 28 }, good());
     expect(probe!.verdict).toBe('inconclusive');
     expect(probe!.checks![0]!.doubt).toBe('fio-failed');
   });
 
-  it('one with syncs keeps its error to itself', () => {
+  it('applies the error of a job with fsyncs only to that job', () => {
     const probes = judged({ ...good(), error: 5 }, good());
     expect(probes.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'pass']);
   });
 });
 
-it('bounds the p99 by the next percentiles that fio stored, or not at all', () => {
+it('bounds the p99 by fio’s adjacent percentiles, and gives no interval for few samples', () => {
   const [many] = judged({ ...good(), durationMs: 2000 });
   expect(many).toMatchObject({ path: 'f', durationS: 2, p99IntervalMs: [3, 5] });
   expect(many!.walFsyncMs.buckets).toContainEqual({ leMs: 4, count: 9900 });

@@ -24,7 +24,7 @@ describe.each([
     return { ...usual, [figure]: addBuckets([durations(100 - slow, 2), durations(slow, slowMs)]) };
   };
 
-  it(`are a ${verdict} in a run, also when it is read again`, () => {
+  it(`get the verdict ${verdict} in a one-hour run, also after saving and reloading`, () => {
     const none = durations(0, 2);
     const first = { member: 'm1', atMs: 0, values: {}, apply: undefined, peerRtt: undefined };
     const readings: Reading[] = [{ ...first, walFsync: none, backendCommit: none }];
@@ -41,18 +41,21 @@ describe.each([
     expect([member, fromS! <= 1230, toS! >= 1230 + forS, toS! - fromS!]).toEqual(['m1', true, true, 300]);
   });
 
-  it.each([undefined, 'prometheus'] as const)(`are a ${verdict} in a diagnosis (source: %s)`, (source) => {
-    const minute = timeline();
-    const samples = ENDS_S.flatMap((t) =>
-      minute.samples.slice(0, 3).map((sample) => ({
-        ...sample,
-        ...upTo(sample.member === 'etcd-2' ? t : 0),
-        ...(source && { source }),
-        t,
-        seconds: STEP_S,
-      })),
-    );
-    const { cause, member } = findCause({ ...minute, durationS: 3600, samples, machine: [] });
-    expect([cause, member]).toEqual(verdict === 'fail' ? ['disk', 'etcd-2'] : ['none', undefined]);
-  });
+  it.each([undefined, 'prometheus'] as const)(
+    `get the verdict ${verdict} in a one-hour diagnosis (source: %s)`,
+    (source) => {
+      const minute = timeline();
+      const samples = ENDS_S.flatMap((t) =>
+        minute.samples.slice(0, 3).map((sample) => ({
+          ...sample,
+          ...upTo(sample.member === 'etcd-2' ? t : 0),
+          ...(source && { source }),
+          t,
+          seconds: STEP_S,
+        })),
+      );
+      const { cause, member } = findCause({ ...minute, durationS: 3600, samples, machine: [] });
+      expect([cause, member]).toEqual(verdict === 'fail' ? ['disk', 'etcd-2'] : ['none', undefined]);
+    },
+  );
 });

@@ -107,7 +107,7 @@ describe('host jitter that takes the fsync p99 over the limit', async () => {
     expect(strict).toMatchObject({ verdict: 'fail', diskVerdict: 'pass', decidedBy: 'host-wal-fsync' });
   });
 
-  it('is split off in every five-minute window of a long probe', async () => {
+  it('is separated from disk latency in every five-minute window of a long probe', async () => {
     const long = await probeOf({ wal: healthy, host: jitter }, { durationS: 330 });
     expect([long.verdict, checkOf(long, 'host-wal-fsync').isWarning]).toEqual(['pass', true]);
   });
@@ -131,7 +131,7 @@ describe('slow fsyncs of a workload after a passed probe', async () => {
     ['a host that the workload itself overloaded', 'inconclusive', { cpuDeniedPercent: 30 }, {}],
     ['a freezing host', 'pass', { cpuPausedPercent: 30 }, {}],
     ['a freezing host with --strict-host', 'fail', { cpuPausedPercent: 30 }, { isStrictHost: true }],
-  ])('on %s: %s', (_, verdict, metrics, changes) => {
+  ])('on %s give the verdict %s', (_, verdict, metrics, changes) => {
     expect(assess(metrics, changes).verdict).toBe(verdict);
   });
 
@@ -141,7 +141,7 @@ describe('slow fsyncs of a workload after a passed probe', async () => {
   });
 });
 
-it('does not pass a disk that is slow exactly when the host is late', async () => {
+it('does not pass a disk that is slow only during host delays', async () => {
   const isBusy = (atMs) => atMs % 10_000 < 2000;
   const host = (atMs) => (isBusy(atMs) ? freezing(4, 8)(atMs) : atMs);
   const probe = await probeOf({ wal: (atMs) => (isBusy(atMs) ? 40 : 3), host }, { durationS: 60 });
@@ -149,17 +149,17 @@ it('does not pass a disk that is slow exactly when the host is late', async () =
   expect(probe.checks[0]).toMatchObject({ id: 'wal-fsync', verdict: 'inconclusive', doubt: 'host-delays' });
 });
 
-it('does not pass by subtracting delays if the host is never quiet, and uses the whole extension', async () => {
+it('extends the probe to five minutes and stays inconclusive if the host is never quiet', async () => {
   const probe = await probeOf({ wal: () => 5, host: freezing(16, 20) });
   expect(probe.hostDelays.split.net.walFsyncMs.p99).toBeLessThan(10);
   expect(probe).toMatchObject({ diskVerdict: 'inconclusive', durationS: expect.closeTo(300, 0) });
 });
 
-it('fails a disk that is far slower than a never quiet host explains', async () => {
+it('fails a disk that is far slower than constant host jitter can explain', async () => {
   expect((await probeOf({ wal: () => 85, host: freezing(8, 16) })).diskVerdict).toBe('fail');
 });
 
-it('does not warn about a host that is late for 1% of the time', async () => {
+it('does not warn about a host that is paused for 1% of the time', async () => {
   const { warnings, checks } = await probeOf({ wal: healthy, host: freezing(6, 503) });
   expect([warnings, checks.filter(({ isWarning }) => isWarning)]).toEqual([[], []]);
 });
@@ -192,7 +192,7 @@ it('reports the steal time of the one busy CPU among sixteen', () => {
 });
 
 it.each([0.005, 0.06, 0.5])(
-  'fails a disk that is slow while the control is on time, with a steal share of %d',
+  'fails a disk that is slow even outside host delays, with a steal share of %d',
   (stolenShare) => {
     const slow = { walFsyncMs: timed(1000, 100, 14) };
     const windows = [{ ...slow, hostSplit: { quiet: slow, net: slow } }];
@@ -207,6 +207,6 @@ it.each([
   ['host-busy', {}, { idleCpus: 0, otherCpus: 1.8, ownCpus: 0.2 }],
   ['host-paused', {}],
   ['host-paused', { stealByCpu: oneOfSixteen, longestPauseMs: 1500 }],
-])('names the cause %s (%#)', (id, delays, use = undefined) => {
+])('attributes host delays to %s (%#)', (id, delays, use = undefined) => {
   expect(hostCause({ lateShare: 0.1, longestPauseMs: 30, stealByCpu: [], ...delays }, use).id).toBe(id);
 });

@@ -24,7 +24,7 @@ describe('waiting for a CPU', () => {
   it.each([
     ['wal-fsync', slow],
     ['stall', stalls],
-  ])('does not excuse %s', (id, run) => {
+  ])('does not prevent a bad disk from failing the %s check', (id, run) => {
     expect(runResult(run).verdict).toBe('fail');
     expect(memberChecks(run)[0]).toMatchObject({ id, verdict: 'fail' });
     expect(runResult(run).cause?.code).toBe('slow-disk');
@@ -32,7 +32,7 @@ describe('waiting for a CPU', () => {
     expect(codes(run)).not.toContain('busy-machine');
   });
 
-  it('does not excuse a stall with the small waits of a long time', () => {
+  it('does not explain a stall if the waits are small and spread over ten minutes', () => {
     const samples = [0, 600].map((t) => ({ t, member: 'member-1', metrics: { cpuPercent: 1, cpuDeniedPercent: 2 } }));
     expect(codes({ ...stalls, samples })).toContain('disk-stalls');
   });
@@ -44,7 +44,7 @@ describe('waiting for a CPU', () => {
     expect(checks.find(({ id }) => id === 'stall')).toMatchObject({ verdict: 'fail' });
   });
 
-  it('excuses slow syncs on a good disk', () => {
+  it('makes slow fsyncs on a good disk inconclusive', () => {
     expect(runResult(busy).verdict).toBe('inconclusive');
     expect(codes(busy)).toContain('busy-machine');
   });
@@ -64,7 +64,7 @@ describe('elections on a stalling disk', () => {
     expect(pasteText(recommendations, 'flags')).toContain('--election-timeout=3300\n');
   });
 
-  it.each([4_000, 9_000])('leave a timeout of %d ms, which holds', (electionTimeoutMs) => {
+  it.each([4_000, 9_000])('leave a sufficient election timeout of %d ms unchanged', (electionTimeoutMs) => {
     const { findings, recommendations } = on(looping, { settings: { electionTimeoutMs } });
     expect(findings[0]!.text + pasteText(recommendations, 'flags')).not.toContain('election-timeout');
   });
@@ -85,18 +85,18 @@ describe('an assessment whose probe passed', () => {
     ['the disk stalls under three members', 'fail', stalls, { members: 3 }],
     ['members that waited for a CPU are in the bucket of the limit', 'inconclusive', borderline, { members: 3 }],
     ['the effect of a neighbour is undecided', 'inconclusive', borderline, { neighbour: 'image-pull' }],
-  ])('if %s: %s', (_, verdict, run, target) => {
+  ])('judges the case where %s: %s', (_, verdict, run, target) => {
     expect(assessmentDecision([on({ ...run, disk }, target)]).verdict).toBe(verdict);
   });
 
-  it('repeats only a load of several members', () => {
+  it('considers the shared disk overloaded only if the workload had several members', () => {
     expect([3, 1].map((members) => overloadsSharedDisk(on({ ...slow, disk }, { members })))).toEqual([true, false]);
   });
 
   it.each([
     [64, false],
     [256, true],
-  ])('repeats one whose commits of %d ms would fail one member: %s', (ms, isRepeated) => {
+  ])('considers a shared disk with commits of %d ms overloaded: %s', (ms, isRepeated) => {
     const run = loaded({ disk, target: { members: 3 }, server: { backendCommitMs: bucketed({ [ms]: 100 }) } });
     expect(overloadsSharedDisk(run)).toBe(isRepeated);
   });
@@ -104,17 +104,17 @@ describe('an assessment whose probe passed', () => {
   it.each<[string, Changes, object]>([
     ['near the limit', { server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } }, { remedy: 'longer-load' }],
     [
-      'that for a minute',
+      'near the limit for a minute',
       { durationS: 60, server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } },
       { hasNoReserve: true },
     ],
     ['in the bucket of the limit', { server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { hasNoReserve: true }],
-  ])('asks for more time only if that can decide: a load %s', (_, changes, check) => {
+  ])('suggests a longer run only if it could settle the verdict: fsyncs %s', (_, changes, check) => {
     expect(memberChecks(loaded({ disk, ...changes }))[0]).toMatchObject(check);
   });
 });
 
-it('does not blame a disk model for the commits on the disk below it', () => {
+it('does not judge backend commits on a simulated disk', () => {
   const judged = (run: Run) => run.reasons!.map(({ metric }) => metric);
   expect(judged(on(slow, {}))).toContain('server.backendCommitMs.p99');
   expect(judged(on(slow, { diskModel: 'gp3' }))).not.toContain('server.backendCommitMs.p99');
@@ -123,7 +123,7 @@ it('does not blame a disk model for the commits on the disk below it', () => {
 it.each([
   [{}, 'pass'],
   [{ isStrict: true } as const, 'fail'],
-])('with the facts %j, commits of 32 to 64 ms are a %s, and a finding says what helps', (facts, verdict) => {
+])('with %j, judges commits of 32 to 64 ms as a %s and reports them as slow', (facts, verdict) => {
   const run = runResult(loaded({ facts, server: { backendCommitMs: bucketed({ 64: 100 }) } }));
   expect(run.verdict).toBe(verdict);
   expect(codes(run)).toContain('slow-backend-commit');
@@ -132,7 +132,7 @@ it.each([
 it.each([
   [1, undefined],
   [3, true],
-])('with %d stalls of up to 512 ms, warns: %s', (count, isWarning) => {
+])('warns only about repeated stalls: %d of up to 512 ms, warning: %s', (count, isWarning) => {
   const { reasons } = runResult(loaded({ server: { walFsyncMs: bucketed({ 1: 1000, 512: count }) } }));
   expect(reasons!.find(({ metric }) => metric === 'server.walFsyncMs.max')!.isWarning).toBe(isWarning);
 });
@@ -154,14 +154,14 @@ describe('a run of over five minutes', () => {
     return memberChecks(loaded({ ...changes, server: { members } })).find(({ id }) => id === 'wal-fsync');
   };
 
-  it('fails if only all its syncs together are enough to be sure', () => {
+  it('fails on the whole run’s fsyncs even if no single window is conclusive', () => {
     expect(walCheck({ 1: 11_820, 32: 180 }, { 1: 984, 32: 16 })).toMatchObject({ verdict: 'fail' });
   });
 
   it.each([
     [0, 'fail'],
     [301, 'inconclusive'],
-  ])('is excused only by waits for a CPU in its bad minutes: from %d s on: %s', (fromS, verdict) => {
+  ])('considers only CPU waits during the slow window: waits from %d s give %s', (fromS, verdict) => {
     const waited = (t: number) => [10, t >= fromS && t < fromS + 298 ? 80 : 0] as const;
     const samples = cpuSamples('m1', ...Array.from({ length: 1800 }, (_, t) => waited(t)));
     expect(walCheck({ 1: 179_000, 32: 1000 }, { 1: 29_000, 32: 1000 }, { samples })?.verdict).toBe(verdict);

@@ -23,10 +23,10 @@ describe('a probe', () => {
     ['with a stall on a busy CPU', 'fail', undefined, [stalled, busy]],
     ['with a stall that fio would not count', 'pass', undefined, [stalled, { isLikeFio: true }]],
     ['just below the budget on a busy CPU', 'inconclusive', 'near-limit', [slow(9), busy]],
-    ['just over it on a busy CPU', 'inconclusive', 'cpu-wait', [slow(11), busy]],
+    ['just over the budget on a busy CPU', 'inconclusive', 'cpu-wait', [slow(11), busy]],
     ['just below the budget beside an etcd that passes', 'pass', undefined, [{ ...slow(9), ...live('pass') }]],
-    ['just over it beside one that passes', 'inconclusive', 'near-limit', [{ ...slow(11), ...live('pass') }]],
-  ])('%s: %s, with the doubt %s', (_, verdict, doubt, measured) => {
+    ['over the budget beside a good etcd', 'inconclusive', 'near-limit', [{ ...slow(11), ...live('pass') }]],
+  ])('%s gets the verdict %s (reason for doubt: %s)', (_, verdict, doubt, measured) => {
     const result = judged(...measured);
     expect([result.verdict, result.checks![0]!.doubt]).toEqual([verdict, doubt]);
     // A longer probe does not remove a doubt about the machine.
@@ -43,7 +43,7 @@ describe('a probe', () => {
     ],
     ['write-wait', { writeWaitMs: timed(6000, 600, 149) }, { writeWaitMs: timed(6000, 600, 151) }],
     ['write-wait', { writeWaitMs: timed(30_000, 300, 400) }, { writeWaitMs: timed(30_000, 450, 400) }],
-  ])('turns at the limit of %s (%#)', (id, ...sides) => {
+  ])('goes from pass to fail at the limit of %s (%#)', (id, ...sides) => {
     const outcomes = sides.map((changes) => judged(changes)).map(({ verdict, decidedBy }) => [verdict, decidedBy]);
     expect(outcomes).toEqual([
       ['pass', undefined],
@@ -51,33 +51,33 @@ describe('a probe', () => {
     ]);
   });
 
-  it('names no deciding check if that is the p99', () => {
+  it('omits decidedBy if the fsync p99 decides the verdict', () => {
     expect(judged(slow(100))).not.toHaveProperty('decidedBy');
   });
 
-  it('warns of a stall only if that does not count', () => {
+  it('warns about a stall only if the stall does not affect the verdict', () => {
     const like = { isLikeFio: true };
     const all = [judged(stalled, like), judged(slow(100), like), judged(stalled)];
     expect(all.map(({ warnings }) => warnings.some(({ code }) => code === 'stall'))).toEqual([true, false, false]);
   });
 });
 
-describe('the remedy, and the cause', () => {
+describe('the remedy and the cause', () => {
   const commits = { backendCommitMs: timed(600, 100, 40) };
   const fewIops = { ...commits, ...traitsOf(1, 1, 1e8, 3000) };
 
   it.each<[string, string | undefined, string | undefined, Parameters<typeof judged>]>([
     ['a pass', undefined, undefined, [traitsOf(6)]],
     ['slow syncs', 'faster-syncs', 'slow-sync', [{ ...slow(100), ...traitsOf(6) }]],
-    ['the same on a busy CPU', 'cpu-wait', 'host-quota', [{ ...slow(100), ...fewIops }, busy]],
+    ['slow syncs on a busy CPU', 'cpu-wait', 'host-quota', [{ ...slow(100), ...fewIops }, busy]],
     ['a minute near the limit', 'probe-longer', undefined, [slow(11)]],
-    ['five minutes of that', 'faster-disk', undefined, [{ ...slow(11), durationS: 300 }]],
+    ['five minutes near the limit', 'faster-disk', undefined, [{ ...slow(11), durationS: 300 }]],
     ['five minutes of few syncs', 'higher-rate', undefined, [{ walFsyncMs: timed(300, 0, 0), durationS: 300 }]],
     ['a stall on a disk with slowish syncs', 'find-stalls', 'stalls', [{ ...stalled, ...traitsOf(6) }]],
     ['a stall on a disk with few IOPS', 'find-stalls', 'stalls', [{ ...stalled, ...fewIops }]],
     ['a stall on a busy CPU', 'find-stalls', 'stalls', [stalled, busy]],
     ['slow commits', 'more-iops', 'low-iops', [fewIops]],
-  ])('after %s', (_, remedy, cause, measured) => {
+  ])('match a probe with %s', (_, remedy, cause, measured) => {
     const { checks, causeCode } = judged(...measured);
     expect([checks!.find((check) => check.remedy)?.remedy, causeCode]).toEqual([remedy, cause]);
   });
@@ -109,7 +109,7 @@ describe('the remedy, and the cause', () => {
   it.each([
     [2, false],
     [3, true],
-  ])('give the period of %i stalls: %s', (count, hasPeriod) => {
+  ])('state the interval between stalls only from three stalls on: %i, %s', (count, hasPeriod) => {
     const { cause } = judged({ ...stalling, stalls: { ...stalling.stalls, count, everyS: 17 }, ...traitsOf(1) });
     expect(cause!.includes('17 s')).toBe(hasPeriod);
   });
@@ -119,7 +119,7 @@ describe('the remedy, and the cause', () => {
     expect(causesOf(result)).toStrictEqual({ stall: 'stalls', 'wal-fsync': undefined, 'write-wait': 'stalls' });
   });
 
-  it('is not that of slow commits, if steal time leaves the syncs undecided', () => {
+  it('point to steal time, not slow commits, if it makes the fsync check inconclusive', () => {
     const observations = observed('sata-ssd', { stolenShare: 0.5 });
     const { verdict, causeCode } = judged({ ...slow(100), ...fewIops }, { observations });
     expect([verdict, causeCode]).toEqual(['inconclusive', 'host-steal']);
@@ -136,11 +136,11 @@ it.each<[string, string | undefined, Parameters<typeof judged>]>([
   ['was undecided at a stricter budget', undefined, [{ walFsyncMs: timed(1000, 11, 6), budgetMs: 5 }]],
   ['passed a looser budget', 'fail', [{ ...slow(100), budgetMs: 50 }]],
   [
-    'passed it with five slow minutes',
+    'passed a looser budget with five slow minutes',
     'fail',
     [{ budgetMs: 50, slowestPeriod: { fromS: 0, toS: 300, latencyMs: timed(1000, 100, 30) } }],
   ],
-])('the model of a probe that %s keeps the objection %s', (_, verdict, measured) => {
+])('for a model saved from a probe that %s, the blocking verdict is %s', (_, verdict, measured) => {
   expect(findBlockingCheck(judged(...measured))?.verdict).toBe(verdict);
 });
 
@@ -153,10 +153,13 @@ it.each([
   [{ 1: 994_000, 16: 5000, 32: 1000 }, { 1: 100 }, false, 'pass'],
   [{ 1: 979_000, 16: 20_000, 32: 1000 }, { 1: 100 }, false, 'inconclusive'],
   [{ 1: 980_000, 32: 20_000 }, { 1: 100 }, false, 'fail'],
-])('a running etcd with syncs of %j and commits of %j, strict: %s: %s', (wal, commits, isStrict, verdict) => {
-  const limits = { budgetMs: 10, confidence: 0.95, ...(isStrict && { isStrict }) };
-  expect(liveVerdict({ walFsyncMs: bucketed(wal), backendCommitMs: bucketed(commits) }, limits)).toBe(verdict);
-});
+])(
+  'judges a running etcd with fsyncs of %j and commits of %j (strict: %s) as %s',
+  (wal, commits, isStrict, verdict) => {
+    const limits = { budgetMs: 10, confidence: 0.95, ...(isStrict && { isStrict }) };
+    expect(liveVerdict({ walFsyncMs: bucketed(wal), backendCommitMs: bucketed(commits) }, limits)).toBe(verdict);
+  },
+);
 
 it.each([
   [1, 5.9, 1e9, undefined],
@@ -169,11 +172,11 @@ it.each([
   expect(found && { id: found.id, measured: found.measured }).toEqual(cause);
 });
 
-describe('a ladder', () => {
+describe('a probe at increasing rates', () => {
   const rung = (ratePerS: number, verdict: Verdict, withinBudget = true) =>
     ({ ratePerS, verdict, withinBudget }) as NonNullable<Probe['ladder']>[number];
 
-  it('is judged by the highest rate that was held and passed, or else by the lowest', () => {
+  it('is judged by the highest rate that was sustained and passed, or else by the lowest', () => {
     const missed = [rung(300, 'inconclusive'), rung(400, 'pass', false)];
     expect(judgedRung([rung(100, 'pass'), rung(200, 'pass'), ...missed])?.ratePerS).toBe(200);
     expect(judgedRung(missed)?.ratePerS).toBe(300);
@@ -183,12 +186,12 @@ describe('a ladder', () => {
     [98, 9.9, true],
     [97, 9.9, false],
     [100, 10, false],
-  ])('with %d of 100 syncs a second in %d ms holds the rate: %s', (achievedPerS, ms, isHeld) => {
+  ])('considers %d of 100 fsyncs/s at %d ms sustained: %s', (achievedPerS, ms, isHeld) => {
     expect(isRateSustained({ ratePerS: 100, achievedPerS, responseMs: exactly(ms) }, 10)).toBe(isHeld);
   });
 });
 
-describe('of several phases', () => {
+describe('a probe with several phases', () => {
   const phase = (others: number, ms: number, verdict: Verdict = 'pass') => {
     const beside: readonly string[] = ['commits', 'neighbour'].slice(0, others);
     const timings = { walFsyncMs: exactly(ms), backendCommitMs: exactly(10 * ms) };
@@ -196,12 +199,12 @@ describe('of several phases', () => {
   };
 
   it.each([
-    ['the worst', [phase(0, 20, 'fail'), phase(1, 2)], false, 20, 200],
-    ['the one with more work', [phase(0, 3), phase(1, 2)], false, 2, 30],
-    ['the slower one', [phase(1, 2), phase(1, 3), phase(1, 1)], false, 3, 30],
-    ['no neighbour', [phase(1, 2), phase(2, 20, 'fail')], false, 2, 20],
+    ['the worst phase', [phase(0, 20, 'fail'), phase(1, 2)], false, 20, 200],
+    ['the phase with more background work', [phase(0, 3), phase(1, 2)], false, 2, 30],
+    ['the slowest phase', [phase(1, 2), phase(1, 3), phase(1, 1)], false, 3, 30],
+    ['the phase without a neighbor', [phase(1, 2), phase(2, 20, 'fail')], false, 2, 20],
     ['a neighbour that was asked for', [phase(1, 2), phase(2, 20, 'fail')], true, 20, 200],
-  ])('%s decides, with the slowest commits', (_, phases, withNeighbours, walMs, commitMs) => {
+  ])('is judged by %s, and by the slowest commits', (_, phases, withNeighbours, walMs, commitMs) => {
     const judged = judgedPhase(phases, withNeighbours);
     expect([judged.phase.walFsyncMs.p99, judged.backendCommitMs.p99]).toEqual([walMs, commitMs]);
   });

@@ -49,7 +49,7 @@ it('fails a longer probe that contains five minutes which fail', async () => {
   expect(failed).toBeGreaterThan(3);
 });
 
-it('names the five minutes that fail', async () => {
+it('reports which five-minute window failed', async () => {
   const { checks, slowestPeriod } = await probeOf(
     faultyDisk([{ figure: 'syncs', every: 60, row: 1, ms: 15 }], 400_000, 700_000),
     { durationS: 1000 },
@@ -83,7 +83,7 @@ it('gives the same next step in one line, in the summary, on the page and in JUn
   expect(steps.size).toBeGreaterThan(3);
 });
 
-it('gives ten probes with three hiccups a minute one verdict, and fails twenty a minute', async () => {
+it('consistently passes three latency spikes per minute, and fails twenty', async () => {
   const verdicts = async (perMinute: number) => {
     const all = [];
     for (let seed = 1; seed <= 10; seed++) all.push((await probeOf(hiccups(perMinute, seed))).verdict);

@@ -25,7 +25,7 @@ it.each([
   ['qemu, 150 IOPS after a burst', 13, 'fail', ['low-iops']],
   ['Ceph', 33, 'fail', ['slow-sync', 'host-steal']],
   ['qemu, with tar', 37, 'fail', ['stalls', 'host-steal']],
-])('%s at %i percent steal time: %s', (name, stealPercent, verdict, causes) => {
+])('judges the recording "%s" at %i percent steal time: %s', (name, stealPercent, verdict, causes) => {
   const { hostDelays } = recordings[name];
   const { diskVerdict, checks } = judged(recordings[name], {
     windows: [{ ...recordings[name], hostSplit: hostDelays.split }],

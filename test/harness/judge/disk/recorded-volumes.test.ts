@@ -45,15 +45,18 @@ const volumes = (JSON.parse(text) as Recorded[]).map(({ name, etcdP99Ms, etcdLon
   return { name, verdict, cause, etcd: ofLimit >= 1.5 ? 'misses' : isHealthy ? 'healthy' : 'near a limit' };
 });
 
-it.each(volumes.filter(({ etcd }) => etcd === 'misses'))('gives no pass where etcd missed: $name', ({ verdict }) => {
-  expect(verdict).not.toBe('pass');
-});
+it.each(volumes.filter(({ etcd }) => etcd === 'misses'))(
+  'does not pass a volume where etcd exceeded its limits: $name',
+  ({ verdict }) => {
+    expect(verdict).not.toBe('pass');
+  },
+);
 
 it.each(volumes.filter(({ etcd }) => etcd === 'healthy'))('passes where etcd was healthy: $name', ({ verdict }) => {
   expect(verdict).toBe('pass');
 });
 
-it('has the counts of docs/validation.md', () => {
+it('matches the verdict counts in docs/validation.md', () => {
   const counts: Record<string, number> = {};
   for (const { etcd, verdict } of volumes) counts[`${etcd}: ${verdict}`] = (counts[`${etcd}: ${verdict}`] ?? 0) + 1;
   expect(counts).toEqual({

@@ -43,7 +43,7 @@ it.each([
   [0, true, 'fail'],
   [0, false, 'inconclusive'],
   [1000, true, 'pass'],
-])('%d flushes in 1,000 syncs, where the kernel counts them is %s: %s', (flushes, countsFlushes, verdict) => {
+])('judges %d device flushes in 1,000 fsyncs (kernel counts flushes: %s) as %s', (flushes, countsFlushes, verdict) => {
   const probe = probed({ during: { flushes }, syncs: 1000, countsFlushes }, { disks: [{ writeCache: 'write back' }] });
   expect(probe.verdict).toBe(verdict);
 });

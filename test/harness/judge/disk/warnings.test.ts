@@ -25,7 +25,7 @@ describe('the warnings of a probe', () => {
     ['aws-nitro-ebs', 'too-fast', { medianUs: 120 }],
     ['sata-ssd', 'no-flush', { during: { ...counters, flushes: 3 } }],
     ['sata-ssd', 'coarse-clock', { clockStepUs: 1000 }],
-  ] as const)('%s: %s forbids the verdict pass', (name, code, changes) => {
+  ] as const)('on %s, the warning %s prevents a pass', (name, code, changes) => {
     expect(codes(name, changes)).toContain(code);
     expect(passes(name, changes)).toBe(false);
   });
@@ -43,7 +43,7 @@ describe('the warnings of a probe', () => {
     ['sata-ssd', 'truncated', { truncated: true }],
     ['sata-ssd', 'not-linux', { platform: 'darwin' }],
     ['sata-ssd', 'live-etcd', { live: { evidence: 'process 7' } }],
-  ] as const)('%s: %s allows the verdict pass', (name, code, changes) => {
+  ] as const)('on %s, the warning %s still allows a pass', (name, code, changes) => {
     expect(codes(name, changes)).toContain(code);
     expect(passes(name, changes)).toBe(true);
   });
@@ -65,7 +65,7 @@ describe('the warnings of a probe', () => {
     [{ stolenShare: 0.049 }, 30, undefined, ['steal-time']],
     [{ cpuWaitShare: 0.1, stolenShare: 0.2 }, 200, 'steal-time', ['cpu-wait', 'steal-time']],
   ])(
-    'excuse only the longest pause of %j if calls are not split: syncs of %d ms have the doubt %s',
+    'without per-call host delays, allow only for the longest pause of %j: %d ms fsyncs, doubt %s',
     (lost, slowMs, doubt, warnings) => {
       const probe = judged({ walFsyncMs: timed(1000, 100, slowMs) }, { observations: observed('sata-ssd', lost) });
       expect([probe.verdict, probe.checks![0]!.doubt]).toEqual([doubt ? 'inconclusive' : 'fail', doubt]);
@@ -73,7 +73,7 @@ describe('the warnings of a probe', () => {
     },
   );
 
-  it('otherwise allow the verdict fail', () => {
+  it('do not prevent slow fsyncs on tmpfs from failing', () => {
     expect(ofSlowDisk(observed('tmpfs'))).toBe('fail');
   });
 });

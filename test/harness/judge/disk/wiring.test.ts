@@ -11,11 +11,11 @@ const plan = { writesPerS: 50, minimum: { sizeBytes: 1, iops: 1, mibPerS: 1 } };
 const probe = await probeOf({ host: (atMs) => atMs }, { plan, durationS: 320 });
 const { run } = resultsOn(await traceOf([]));
 
-it.each(Object.keys(CHECKS))('a probe measures the input of %s', (id) => {
+it.each(Object.keys(CHECKS))('a probe supplies the measurement for the check %s', (id) => {
   expect(probe.checks.find((check) => check.id === id)?.verdict).toBe('pass');
 });
 
-it.each(checksAffectedIn('percentile'))('a probe records %s per window, and apart from the host', (id) => {
+it.each(checksAffectedIn('percentile'))('a probe records %s per window, with and without host delays', (id) => {
   const { quiet, net } = probe.hostDelays.split;
   for (const view of [probe, quiet, net]) expect(view[timingOf(id)].count).toBeGreaterThan(0);
   expect(probe.checks.find((check) => check.id === id).fromS).toBeDefined();

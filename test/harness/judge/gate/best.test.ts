@@ -17,21 +17,21 @@ it.each([
   ['maxRatePerS', [1, 0.5, 2], 2],
   ['writeP50Ms', [1, 1, 2], undefined],
   ['readP50Ms', [1, 0.9], undefined],
-])('the best %s of %j is %s', (metric, factors, index) => {
+])('for %s with candidate ratios %j, picks the best at index %s', (metric, factors, index) => {
   expect(bestCandidates(gatesOf(metric, factors))[metric]).toBe(index);
 });
 
-it('names none after too few pairs', () => {
+it('picks no best candidate after too few pairs', () => {
   expect(bestCandidates(gatesOf('writeP50Ms', [1, 0.5], { length: 5 }))).toEqual({});
 });
 
-it('does not name a candidate that failed for a fault', () => {
+it('does not pick a candidate that failed because of a fault', () => {
   const [unsafe, ...others] = gatesOf('writeP50Ms', [0.1, 2, 1]);
   const results = [{ metric: 'candidate', verdict: 'fail' }, ...unsafe!.results];
   expect(bestCandidates([{ results }, ...others])).toEqual({ writeP50Ms: 2 });
 });
 
-it('names a winner between two noisy equals in at most 1% of gates', () => {
+it('picks a winner between two equal, noisy candidates in at most 1% of gates', () => {
   const named = Array.from({ length: 1_000 }, (_, seed) =>
     bestCandidates(gatesOf('writeP50Ms', [1, 1], { noise: 1, seed })),
   );

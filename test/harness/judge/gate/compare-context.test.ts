@@ -23,7 +23,7 @@ it.each([
   ]);
 });
 
-it('reports nothing for equal runs whose own CPU waits decided no check', () => {
+it('reports no warnings or changed settings for equal runs whose CPU waits affected no check', () => {
   const { warnings, settings } = pairComparison(compareStored([crowded(), crowded()]));
   expect([warnings, settings]).toEqual([undefined, undefined]);
 });

@@ -24,7 +24,7 @@ const pairs = (factor: number, count = 8): Run[] =>
   Array.from({ length: 2 * count }, (_, i) => slower(i % 2 === 0 ? 1 : factor, i));
 
 describe('compare', () => {
-  it('shows what changed between two runs, but gives no verdict on noise', () => {
+  it('shows the changes between two runs, but is inconclusive with a single pair', () => {
     const comparison = compare(base, slower(1.5, 1));
     expect(comparison.verdict).toBe('inconclusive');
     const figures = changes(comparison.baselines, comparison.candidates);
@@ -41,7 +41,7 @@ describe('compare', () => {
     [5, 3 / 32],
     [6, 3 / 64],
     [9, 0.01],
-  ])('decides from %i pairs, and tells its error rate', (count, falseAlarms) => {
+  ])('reaches a verdict from %i pairs, and reports its error rates', (count, falseAlarms) => {
     const { verdict, reasons } = compare(...pairs(1.2, count));
     expect(verdict).toBe('fail');
     const p99 = { name: 'Latency p99', smallestEffect: 0.1 };
@@ -61,7 +61,7 @@ describe('compare', () => {
     expect(reasons[0]).toMatchObject({ id: 'few-pairs', measured: 4, needed: 5 });
   });
 
-  it('asks for more pairs at the smallest effect', () => {
+  it('is inconclusive if the change equals the threshold', () => {
     expect(compare(...pairs(1.05, 12)).reasons[0]).toMatchObject({ id: 'ratio', verdict: 'inconclusive' });
   });
 
@@ -108,7 +108,7 @@ describe('compare', () => {
     ]);
   });
 
-  it('fails wrong answers on any machine', () => {
+  it('fails a candidate that lost a write, even if it is faster', () => {
     const wrong = { ...base, audit: { ...CLEAN_AUDIT, lostWrites: 1, violations: ['key /a is lost'] } };
     expect(compare(base, wrong).verdict).toBe('fail');
     expect(compare(...pairs(0.5).with(1, wrong)).verdict).toBe('fail');

@@ -48,7 +48,7 @@ function resultOf(results: readonly MetricRuling[], metric: string): MetricRulin
 }
 
 describe('decide', () => {
-  it('passes equal sides, and says what it could have seen', () => {
+  it('passes an unchanged candidate, and reports the minimum detectable effect', () => {
     const { verdict, results, disk } = decide(pairsOf(100));
     expect(verdict).toBe('pass');
     expect(disk.verdict).toBe('pass');
@@ -73,7 +73,7 @@ describe('decide', () => {
     expect(decide(pairsOf(100, { figures })).verdict).toBe('pass');
   });
 
-  it('says what it could have seen of a metric that passed before it had enough pairs to fail', () => {
+  it('reports the minimum detectable effect of a metric that passed with too few pairs to fail', () => {
     const { verdict, couldHaveSeen } = resultOf(decide(pairsOf(9)).results, 'syncsPerWrite');
     expect(verdict).toBe('pass');
     expect(couldHaveSeen).toBeCloseTo(0.02);
@@ -87,7 +87,7 @@ describe('decide', () => {
     expect(decide([]).verdict).toBe('inconclusive');
   });
 
-  it('decides although the disk moves, because both sides use it in turns', () => {
+  it('reaches a verdict even if disk latency varies between pairs', () => {
     const slower = decide(pairsOf(100, { figures: { writeP50Ms: 1.2 }, disk: 3 }));
     expect(slower).toMatchObject({ verdict: 'fail', disk: { verdict: 'pass' } });
     expect(decide(pairsOf(100, { disk: 3 })).verdict).toBe('pass');
@@ -114,14 +114,17 @@ describe('the limits of a gate', () => {
     [0.92, 0.92, 10_000, 'inconclusive'],
     [0.9, 0.92, 10_000, 'pass'],
     [0.92, 0.9, 10_000, 'pass'],
-  ])('generators at %d and %d, with 10,000 and %i writes/s: %s', (before, after, maxRatePerS, verdict) => {
-    const decision = steady(
-      { ...FIGURES, maxRatePerS: 10_000, generatorCpuShare: before },
-      { ...FIGURES, maxRatePerS, generatorCpuShare: after },
-    );
-    expect(decision.results.map((result) => result.verdict)).toEqual(['pass', 'pass', 'pass', verdict]);
-    expect(decision.results.filter(isUndecided)).toEqual([]);
-  });
+  ])(
+    'judges throughput at generator CPU shares of %d and %d, 10,000 vs. %i writes/s: %s',
+    (before, after, maxRatePerS, verdict) => {
+      const decision = steady(
+        { ...FIGURES, maxRatePerS: 10_000, generatorCpuShare: before },
+        { ...FIGURES, maxRatePerS, generatorCpuShare: after },
+      );
+      expect(decision.results.map((result) => result.verdict)).toEqual(['pass', 'pass', 'pass', verdict]);
+      expect(decision.results.filter(isUndecided)).toEqual([]);
+    },
+  );
 
   it.each([
     ['cpuMsPerWrite', 1, undefined, 'inconclusive'],
@@ -136,7 +139,7 @@ describe('the limits of a gate', () => {
     ['walFsyncP99Ms', 20, 41, 'fail'],
     ['backendCommitP99Ms', 1, 24, 'pass'],
     ['backendCommitP99Ms', 1, 26, 'fail'],
-  ])('%s of %s and %s: %s', (metric, before, after, verdict) => {
+  ])('judges %s with baseline %s and candidate %s: %s', (metric, before, after, verdict) => {
     const decision = steady({ ...FIGURES, [metric]: before }, { ...FIGURES, [metric]: after });
     expect(decision.verdict).toBe(verdict);
     expect(decision.results.some(({ obstacle }) => obstacle === 'one-sided')).toBe(verdict === 'inconclusive');
@@ -149,7 +152,7 @@ describe('the limits of a gate', () => {
     [2, 10, 'fail'],
     [1.1, 9, 'inconclusive'],
     [1.1, 10, 'fail'],
-  ])('%d times the baseline in %i pairs: %s', (writeP50Ms, count, verdict) => {
+  ])('judges %d times the baseline latency in %i pairs: %s', (writeP50Ms, count, verdict) => {
     expect(steady({ writeP50Ms: 1 }, { writeP50Ms }, count).verdict).toBe(verdict);
   });
 
@@ -161,7 +164,7 @@ describe('the limits of a gate', () => {
     [6, 0, 'inconclusive'],
     [7, 0, 'fail'],
     [7, 1, 'inconclusive'],
-  ])('60 pairs with %i slow starts of the candidate and %i of the baseline: %s', (own, others, verdict) => {
+  ])('judges 60 pairs with %i slow candidate outliers and %i baseline outliers: %s', (own, others, verdict) => {
     const pairs = Array.from({ length: 60 }, (_, i) => ({
       baseline: { readP50Ms: i >= 60 - others ? 3 : 1 },
       candidate: { readP50Ms: i < own ? 3 : 1 },
@@ -176,7 +179,7 @@ describe('the limits of a gate', () => {
     ['slowWriteShare', 0, 0.011, 'fail'],
     ['startMs', 200, 1_400, 'pass'],
     ['startMs', 200, 1_600, 'fail'],
-  ])('%s from %d to %d, below its floor: %s', (metric, before, after, verdict) => {
+  ])('applies the noise floor when %s goes from %d to %d: %s', (metric, before, after, verdict) => {
     expect(steady({ [metric]: before }, { [metric]: after }).verdict).toBe(verdict);
   });
 
@@ -196,14 +199,17 @@ describe('the limits of a gate', () => {
     [1.01, 'pass', 0.02],
     [1.09, 'pass', 0.1],
     [1.11, 'inconclusive', undefined],
-  ])('six pairs that vary by a factor of %d: %s, and %s is ruled out', (factor, verdict, ruledOut) => {
-    const pairs = [1, -1, 1, -1, 1, -1].map((sign) => ({
-      baseline: { cpuMsPerWrite: 1 },
-      candidate: { cpuMsPerWrite: factor ** sign },
-    }));
-    const [result] = decide(pairs).results;
-    expect([result!.verdict, result!.ruledOut]).toEqual([verdict, ruledOut]);
-  });
+  ])(
+    'judges six pairs that vary by a factor of %d as %s, ruling out a regression of %s',
+    (factor, verdict, ruledOut) => {
+      const pairs = [1, -1, 1, -1, 1, -1].map((sign) => ({
+        baseline: { cpuMsPerWrite: 1 },
+        candidate: { cpuMsPerWrite: factor ** sign },
+      }));
+      const [result] = decide(pairs).results;
+      expect([result!.verdict, result!.ruledOut]).toEqual([verdict, ruledOut]);
+    },
+  );
 
   it.each([
     [10, 1.04, 'writeP50Ms', 'pass', 'steady'],
@@ -211,21 +217,24 @@ describe('the limits of a gate', () => {
     [10, 1.21, 'writeP50Ms', 'inconclusive', 'noisy'],
     [10, 1.21, 'cpuMsPerWrite', 'pass', 'noisy'],
     [9, 2, 'writeP50Ms', 'pass', 'few-probes'],
-  ])('blames %i probes that vary by %d for an undecided %s: %s', (length, factor, metric, verdict, id) => {
-    const pairs = Array.from({ length }, (_, i) => ({
-      baseline: { [metric]: 2 },
-      candidate: { [metric]: i % 2 ? 1 : 5 },
-      diskMs: i % 2 ? 2 : 2 * factor,
-    }));
-    expect(decide(pairs).disk).toMatchObject({ id, verdict, probes: length });
-  });
+  ])(
+    'judges disk noise from %i probes that vary %d-fold while %s is undecided: %s',
+    (length, factor, metric, verdict, id) => {
+      const pairs = Array.from({ length }, (_, i) => ({
+        baseline: { [metric]: 2 },
+        candidate: { [metric]: i % 2 ? 1 : 5 },
+        diskMs: i % 2 ? 2 : 2 * factor,
+      }));
+      expect(decide(pairs).disk).toMatchObject({ id, verdict, probes: length });
+    },
+  );
 
   it.each([
     [1, 0, false, 'pass'],
     [0, 0, false, 'inconclusive'],
     [1, 0, true, 'inconclusive'],
     [9, 1, true, 'fail'],
-  ])('a self-test with %i passes and %i failures, cut short %s: %s', (pass, fail, isCutShort, verdict) => {
+  ])('judges a self-test with %i passes and %i failures (interrupted: %s) as %s', (pass, fail, isCutShort, verdict) => {
     expect(selfTestVerdict({ pass, fail, inconclusive: 1 }, isCutShort)).toBe(verdict);
   });
 });
@@ -264,7 +273,7 @@ it.each([
   expect(nextSteps({ ...decide(pairsOf(5)), durationS: 5, budgetS })).toMatchObject([step]);
 });
 
-it.each(['pairs', 'rounds'])('reports values whose quotient is the ratio of the %s', (stage) => {
+it.each(['pairs', 'rounds'])('reports baseline and candidate values consistent with the ratio over the %s', (stage) => {
   const metric = stage === 'pairs' ? 'writeP99Ms' : 'largeWriteP50Ms';
   const measured = [
     [1, 8],
@@ -291,7 +300,7 @@ it.each([
 it.each([
   [1, undefined],
   [undefined, 'one-sided'],
-])('tells a count of %s that fell to zero from one that only the candidate has', (syncsPerWrite, obstacle) => {
+])('distinguishes a drop to zero from a metric that the baseline lacks (baseline: %s)', (syncsPerWrite, obstacle) => {
   const pairs = Array.from({ length: 10 }, () => ({ baseline: { syncsPerWrite }, candidate: { syncsPerWrite: 0 } }));
   const rule = { ...defaultRules().find(({ metric }) => metric === 'syncsPerWrite')!, pairs: [] };
   expect(testMetric(rule, pairs, 'pairs').obstacle).toBe(obstacle);

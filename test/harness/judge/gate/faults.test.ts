@@ -15,19 +15,22 @@ it.each([
   [990, ['TIMEOUT'], 1, [], 'errors'],
   [999, ['TIMEOUT'], 0, [], 'unserved'],
   [0, [], 0, ['a key is lost'], 'broken'],
-])('%i answers of 1,000, errors %j, %i lists, violations %j: %s', (completed, errorCodes, lists, violations, kind) => {
-  const operations = { get: { completed }, list: { completed: lists } };
-  expect(findResponseFault({ total: { scheduled: 1000, completed, errorCodes }, operations, violations })?.kind).toBe(
-    kind,
-  );
-});
+])(
+  'classifies %i of 1,000 responses, errors %j, %i lists and violations %j as the fault %s',
+  (completed, errorCodes, lists, violations, kind) => {
+    const operations = { get: { completed }, list: { completed: lists } };
+    expect(findResponseFault({ total: { scheduled: 1000, completed, errorCodes }, operations, violations })?.kind).toBe(
+      kind,
+    );
+  },
+);
 
 it.each([
   [890, 0, []],
   [910, 0, ['stall']],
   [1, 1, ['election']],
   [910, 1, ['election', 'stall']],
-])('a sync or commit of %i ms and %i elections: %j', (ms, elections, kinds) => {
+])('classifies an fsync or commit of %i ms and %i elections as the faults %j', (ms, elections, kinds) => {
   const [slow, quick] = [latencyFromDurations([ms]), latencyFromDurations([1])];
   for (const calls of [
     [slow, quick],
@@ -47,11 +50,11 @@ it.each([
   [8, 0, 'inconclusive'],
   [9, 0, 'fail'],
   [9, 1, 'inconclusive'],
-])('%i faults of the candidate and %i of the baseline: %s', (own, others, verdict) => {
+])('judges %i candidate faults against %i baseline faults: %s', (own, others, verdict) => {
   expect(judgeFaults([...times(own, 'candidate'), ...times(others, 'baseline')])).toMatchObject([{ verdict }]);
 });
 
-it('lets no fault excuse one of another kind', () => {
+it('does not offset candidate faults with baseline faults of another kind', () => {
   const faults = [
     ...times(9, 'baseline', 'stall'),
     ...times(9, 'candidate'),
@@ -73,7 +76,10 @@ it.each([
   [0, 0, true, undefined],
   [undefined, 0, true, undefined],
   [100, undefined, true, undefined],
-])('100 writes with %s syncs of the baseline and %s of the candidate, serial %s: %s', (before, syncs, isSerial, id) => {
-  const side = { writes: 100, isSerial };
-  expect(findSkippedFsyncs({ ...side, syncs: before }, { ...side, syncs })?.id).toBe(id);
-});
+])(
+  'checks for skipped fsyncs in 100 writes: baseline %s, candidate %s, serial %s: %s',
+  (before, syncs, isSerial, id) => {
+    const side = { writes: 100, isSerial };
+    expect(findSkippedFsyncs({ ...side, syncs: before }, { ...side, syncs })?.id).toBe(id);
+  },
+);

@@ -16,14 +16,14 @@ const USUAL = [stack('serve apply put', 300), stack('serve apply notify', 200), 
 const plus = (...more: Stack[]) => ({ baseline: USUAL, candidate: [...USUAL, ...more] });
 const names = ({ functions }: { functions: readonly { name: string }[] }) => functions.map(({ name }) => name);
 
-describe('the functions that grew', () => {
-  it('are those that do the work, with their callers, and neither wrappers nor libraries', () => {
+describe('a CPU profile diff', () => {
+  it('lists the etcd functions whose cost grew, with their callers, but no wrappers or libraries', () => {
     expect(diffProfiles('cpu', plus(stack('serve apply put hash crc32.Update', 200))).functions).toEqual([
       { name: 'mvcc.hash', baseline: 0, candidate: 0.2, callers: ['mvcc.put', 'mvcc.apply'] },
     ]);
   });
 
-  it('begin with a function whose growth is spread over what it calls, and are at most three', () => {
+  it('lists at most three functions, starting with one whose growth is spread over its callees', () => {
     const spread = ['read', 'decode', 'sort', 'copy'].map((name, i) => stack(`serve apply list ${name}`, 400 - i));
     expect(names(diffProfiles('cpu', plus(...spread)))).toEqual(['mvcc.list', 'mvcc.read', 'mvcc.decode']);
   });
@@ -33,11 +33,11 @@ describe('the functions that grew', () => {
     ['work outside etcd', plus(stack('runtime.gcWorker', 900))],
     ['a function that was renamed', { baseline: USUAL, candidate: USUAL.with(0, stack('serve apply store', 300)) }],
     ['a package that has moved', { baseline: [stack('serve put', 300, 'mvcc')], candidate: [stack('serve put', 300)] }],
-  ])('are none for %s', (_, stacks) => {
+  ])('lists no function for %s', (_, stacks) => {
     expect(diffProfiles('cpu', stacks).functions).toEqual([]);
   });
 
-  it('have their place in the flame graph', () => {
+  it('gives each flame graph frame its position, width and change', () => {
     const { frames } = diffProfiles('cpu', plus(stack('serve apply put hash', 400)));
     expect(frames.map(({ name, depth, start, share, change }) => [name, depth, start, share, change])).toEqual([
       ['mvcc.serve', 0, 0, 0.9, 0.4444],
@@ -50,7 +50,7 @@ describe('the functions that grew', () => {
   });
 });
 
-describe('the profile that explains', () => {
+describe('choosing the profile that explains a regression', () => {
   const [loop, sleep, unlock] = [stack('loop', 200), stack('nap time.Sleep', 900), stack('end sync.Unlock', 50_000)];
 
   it.each([
@@ -58,11 +58,11 @@ describe('the profile that explains', () => {
     ['blocked', { cpu: plus(loop), blocked: plus(sleep), locks: plus(unlock) }, 1],
     ['locks', { cpu: plus(loop), blocked: plus(), locks: plus(unlock) }, 10],
     ['locks', { cpu: plus(), blocked: plus(), locks: plus(unlock) }, -1],
-  ])('a time is that of %s in case %#', (cost, stacks, lostMs) => {
+  ])('picks the %s profile for a slowdown (%#)', (cost, stacks, lostMs) => {
     expect(timeGrowth(stacks, lostMs).cost).toBe(cost);
   });
 
-  it('memory is the heap in use, unless only the allocations grew', () => {
+  it('picks the heap profile for memory growth, unless only allocations grew', () => {
     expect(memoryGrowth({ heap: plus(loop), allocations: plus(unlock) }).cost).toBe('heap');
     expect(memoryGrowth({ heap: plus(), allocations: plus(unlock) }).cost).toBe('allocations');
   });
@@ -74,6 +74,6 @@ it.each([
   ['go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).run.func8.1', 'etcdserver.(*EtcdServer).run'],
   ['go.etcd.io/etcd/pkg/v3/adt.Walk[go.shape.*go.etcd.io/x/y.T].deferwrap1', 'adt.Walk'],
   ['go.etcd.io/etcd/server/v3/storage/wal.crc32', 'wal.crc32'],
-])('%s is matched as %s', (name, short) => {
+])('shortens the function name %s to %s', (name, short) => {
   expect(shortName(name)).toBe(short);
 });

@@ -23,7 +23,7 @@ const STEADY = Array.from({ length: 12 }, (_, i) => timed(i + 1, 1));
 it.each([
   [1.2, 1, 'pass'],
   [0.8, 1.2, 'fail'],
-])('corrects a night at %d times the time and %d times the cost across upgrades: %s', (slowdown, cost, verdict) => {
+])('corrects for host speed across etcdmark versions: slowdown %d, CPU cost × %d: %s', (slowdown, cost, verdict) => {
   const newest = timed(20, slowdown, cost);
   expect(compareWithHistory(VARYING, newest).verdict).toBe(verdict);
   // Runs of earlier releases do not stand in the way, and alone they cannot tell.
@@ -36,12 +36,12 @@ it.each([
   [1.4, 1.5, 'fail', true],
   [0.7, 1.4, 'inconclusive', true],
   [1.05, 1.4, 'fail', false],
-])('names a machine at %d times the usual time, with %d times the cost: %s', (slowdown, cost, verdict, isNamed) => {
+])('notes only an unusual host speed: slowdown %d, CPU cost × %d: %s', (slowdown, cost, verdict, isNamed) => {
   const { notes, ...comparison } = compareWithHistory(STEADY, timed(20, slowdown, cost));
   expect([comparison.verdict, notes]).toEqual([verdict, isNamed ? [{ id: 'other-speed', slowdown }] : []]);
 });
 
-it('does not compare the suites of two versions of Node.js', () => {
+it('does not compare CPU benchmarks from different Node.js versions', () => {
   const newest = timed(20, 1.4);
   const environment = { ...newest.environment, node: 'v99.0.0' };
   expect(compareWithHistory(STEADY, { ...newest, environment })).toMatchObject({ verdict: 'fail', notes: [] });
@@ -51,13 +51,13 @@ it.each([
   [times(1, 1.4), times(1.4), undefined],
   [times(1), times(1, 1.6), 'other-work'],
   [times(1.6), times(1), 'drift'],
-])('calls %j and %j noisy for: %s', (before, after, why) => {
+])('classifies host noise from the CPU benchmarks %j (before) and %j (after) as %s', (before, after, why) => {
   const run = night(20, 100, { cpuSuite: { p50Ms: 1, before, after } });
   expect(cpuNoise(run)?.id).toBe(why);
   expect(compareStored([night(1), run]).notes).toMatchObject(why ? [{ id: 'noisy', noise: { id: why } }] : []);
 });
 
-it('does not excuse a running cluster with the speed of this host', () => {
+it('does not attribute the slowdown of an external cluster to the speed of this host', () => {
   const slower = (day: number, slowdown: number, kind: string): Run => {
     const { total, target, ...run } = timed(day, slowdown);
     const ms = (10 + Math.sin(day) / 10) * slowdown;

@@ -20,7 +20,7 @@ it.each([
   ['mine.memoryBytes', 0.2],
   ['mine.nothing', undefined],
   ['toString', undefined],
-])('the smallest effect of %s is %s', (key, effect) => {
+])('the regression threshold of %s is %s', (key, effect) => {
   expect(knownMetric(key)?.smallestEffect).toBe(effect);
 });
 
@@ -31,7 +31,7 @@ it('measures a failover only if asked to', () => {
 it.each([
   { baseline: undefined, candidate: 100 },
   { baseline: 100, candidate: undefined },
-])('counts %j against a pass, but not for a fail', (lacking) => {
+])('stays inconclusive if one of seven pairs is incomplete: %j', (lacking) => {
   const verdictWith = (candidate: number) => {
     const pairs = [...DAYS.map(() => ({ baseline: 100, candidate })), lacking];
     return judgeMetric(
@@ -42,7 +42,7 @@ it.each([
   expect([verdictWith(100), verdictWith(200)]).toEqual(['inconclusive', 'inconclusive']);
 });
 
-it('does not pass a night that is far beyond the step, however wide the spread', () => {
+it('does not pass a run far beyond the threshold, however noisy the history is', () => {
   const metric = { better: 'lower', step: 0.2, earlier: [80, 90, 100, 110, 125] } as const;
   expect(judgeAgainstHistory([{ ...metric, newest: 200 }])).toEqual(['inconclusive']);
 });
@@ -50,7 +50,7 @@ it('does not pass a night that is far beyond the step, however wide the spread',
 it.each([
   [3, 'pass'],
   [4, 'inconclusive'],
-])('a night without an audit after %i of six with one: %s', (count, verdict) => {
+])('judges a run without a consistency check if %i of six earlier runs had one: %s', (count, verdict) => {
   const audited: Change = (run) => ({ ...run, audit: CLEAN_AUDIT });
   const history = nights((day) => (day <= count ? audited : same));
   expect(compareWithHistory(history, night(7, 100)).verdict).toBe(verdict);
@@ -59,12 +59,12 @@ it.each([
 it.each([
   [0.003, 'pass'],
   [0.005, 'inconclusive'],
-])('a night with a share of %d errors after one with 0.003: %s', (share, verdict) => {
+])('judges an error rate of %d after an earlier run with 0.003: %s', (share, verdict) => {
   const history = nights((day) => (day === 1 ? errors(0.003) : same));
   expect(compareWithHistory(history, errors(share)(night(7, 100))).verdict).toBe(verdict);
 });
 
-it('takes a tenth more time for the same load, but no more', () => {
+it('compares runs only if their durations differ by at most 10%', () => {
   const verdictAfter = (durationS: number) =>
     compareWithHistory(
       nights(() => (run) => ({ ...run, durationS })),
@@ -73,14 +73,14 @@ it('takes a tenth more time for the same load, but no more', () => {
   expect([11, 11.1].map(verdictAfter)).toEqual(['pass', 'inconclusive']);
 });
 
-it('lets no hiccup of an earlier night hide a higher p99', () => {
+it('does not let an outlier in the history hide a p99 regression', () => {
   const p99 = (factor: number): Change =>
     total({ responseMs: { ...RUN.total.responseMs, p99: factor * RUN.total.responseMs.p99! } });
   const history = nights((day) => p99(day === 1 ? 100 : 1));
   expect(compareWithHistory(history, { ...p99(10)(night(7, 100)), verdict: 'fail' }).verdict).toBe('fail');
 });
 
-it('says on which side a figure is missing, and by how much one changed', () => {
+it('reports which side lacks a metric, and the value of a metric that regressed', () => {
   const lacking = server({ cpuUsPerOp: null });
   const reasonOf = (history: Run[], newest: Run) =>
     compareWithHistory(history, newest).reasons.find(
@@ -92,13 +92,13 @@ it('says on which side a figure is missing, and by how much one changed', () => 
   expect(reasonOf(nights(), night(7, 150))).toMatchObject({ id: 'spread', verdict: 'fail', measured: 150 });
 });
 
-it('notes the runs of the profile that it left out, and no others', () => {
+it('counts only runs of the same profile as excluded from the history', () => {
   const others = [night(7, 100, { partial: true }), night(8, 100, { profile: { name: 'other' } })];
   expect(compareWithHistory(nights(), night(9)).notes).toEqual([]);
   expect(compareWithHistory([...nights(), ...others], night(9)).notes).toEqual([{ id: 'left-out', count: 1 }]);
 });
 
-it('suggests --machine-changed only if each side has one machine of its own', () => {
+it('suggests --machine-changed only if all baselines ran on one host and all candidates on another', () => {
   const notesOf = (...changes: Change[]) => compareStored(changes.map((change, i) => change(night(i + 1)))).notes;
   expect(notesOf(same, elsewhere, same, elsewhere)).toEqual([{ id: 'machine-hint' }]);
   expect(notesOf(same, elsewhere, same, same)).toEqual([]);

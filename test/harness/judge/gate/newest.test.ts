@@ -48,12 +48,12 @@ describe('the newest run against a history', () => {
     expect(compareWithHistory([...NIGHTS, run], run).verdict).toBe(verdict);
   });
 
-  it('does not pass where the spread could hide a step', () => {
+  it('does not pass if noise in the history could hide a regression', () => {
     const noisy = NIGHTS.map((_, i) => night(i + 1, i % 2 === 0 ? 80 : 125));
     expect(compareWithHistory(noisy, night(21)).verdict).toBe('inconclusive');
   });
 
-  it('passes although an earlier night had a hiccup', () => {
+  it('passes even if an earlier run had a p99 outlier', () => {
     expect(compareWithHistory([...NIGHTS, night(21, 100, SLOW_TAIL)], night(22)).verdict).toBe('pass');
   });
 
@@ -62,7 +62,7 @@ describe('the newest run against a history', () => {
     expect(compareWithHistory(improved, night(21)).verdict).toBe('fail');
   });
 
-  it('names another machine, and judges it only as the change under test', () => {
+  it('reports a changed host, and gives a verdict only if the host is the change under test', () => {
     const moved = night(21, 130, ELSEWHERE);
     const unasked = compareWithHistory(NIGHTS, moved);
     expect(unasked.verdict).toBe('inconclusive');
@@ -73,7 +73,7 @@ describe('the newest run against a history', () => {
   });
 });
 
-describe('measured nights on a machine whose speed varies', () => {
+describe('recorded nightly runs on a host whose speed varies', () => {
   const file = join(import.meta.dirname, '../../../golden/gate/nights.json');
   const { idle } = JSON.parse(readFileSync(file, 'utf8')) as {
     idle: { runs: { cpuUsPerOp: number; generatorUs: number }[] };
@@ -92,7 +92,7 @@ describe('measured nights on a machine whose speed varies', () => {
     }
   });
 
-  it('does not correct away a machine that is much slower, or the change under test', () => {
+  it('does not correct for host speed if the host is much slower or is the change under test', () => {
     expect(compareWithHistory(nights, night(26, 700, generator(600))).verdict).toBe('fail');
     expect(compareWithHistory(nights, night(26, 460, { ...generator(395), ...ELSEWHERE }), true).verdict).toBe(
       'inconclusive',
@@ -101,7 +101,7 @@ describe('measured nights on a machine whose speed varies', () => {
 });
 
 describe('the earlier runs', () => {
-  it('are the latest 30 that are whole and of the same profile', () => {
+  it('are the latest 30 complete runs of the same profile', () => {
     const many = Array.from({ length: 40 }, (_, i) => night(40 - i));
     const others = [night(41, 100, { partial: true }), night(42, 100, { profile: { name: 'other' } })];
     const { baselines, notes } = compareWithHistory([...others, ...many], night(43));
@@ -138,7 +138,7 @@ describe('the earlier runs', () => {
   it.each([
     [4, 14],
     [5, 5],
-  ])('start anew after a change that has lasted for %i nights: %i count', (nights, count) => {
+  ])('are reset only by a lasting level shift: after %i runs at the new level, %i count', (nights, count) => {
     const values = Array.from({ length: 10 + nights }, (_, i) => (i < 10 ? 100 : 200) + Math.sin(i));
     expect(valuesSinceLastChange(values, 0.2)).toHaveLength(count);
   });
@@ -148,7 +148,7 @@ describe('the earlier runs', () => {
     [91, true],
     [131, true],
     [133, false],
-  ])('of 100 to 120 µs in the generator are corrected to %i µs: %s', (us, isCorrected) => {
+  ])('are scaled only to a generator CPU time near their own 100 to 120 µs: %i µs, %s', (us, isCorrected) => {
     const at = (cpuUsPerOp: number, ofMembers = 2 * cpuUsPerOp): Run =>
       night(1, ofMembers, { generator: { ...RUN.generator, cpuUsPerOp } });
     expect(speedAdjustedCpuUs(at(us), [at(100), at(120)])).toEqual(isCorrected ? [2 * us, 2 * us] : undefined);
@@ -156,7 +156,7 @@ describe('the earlier runs', () => {
   });
 });
 
-describe('the spread', () => {
+describe('judging a metric against the variance of its history', () => {
   // The logarithms have the deviation 0.1, so a new one has 0.1095. Student's t with 4 degrees is 2.132 at 5 %, and 3.747 at 1 %.
   const earlier = [-0.1, -0.1, 0, 0.1, 0.1].map((log) => 50 * Math.exp(log));
   const metric = (log: number): SeriesMetric => ({ better: 'lower', step: 0.5, earlier, newest: 50 * Math.exp(log) });
@@ -166,12 +166,12 @@ describe('the spread', () => {
     [0.174, 'inconclusive'],
     [0.408, 'inconclusive'],
     [0.413, 'fail'],
-  ])('judges a logarithm of %d: %s', (log, verdict) => {
+  ])('judges a log ratio of %d: %s', (log, verdict) => {
     expect(judgeAgainstHistory([metric(log)])).toEqual([verdict]);
     expect(judgeAgainstHistory([{ ...metric(-log), better: 'higher' }])).toEqual([verdict]);
   });
 
-  it('shares its false alarms among the figures, and needs five runs', () => {
+  it('splits the false positive rate among the metrics, and needs five earlier runs', () => {
     expect(judgeAgainstHistory([metric(0.413), { ...metric(-1), earlier: earlier.slice(1) }])).toEqual([
       'inconclusive',
       'inconclusive',
@@ -181,7 +181,7 @@ describe('the spread', () => {
   it.each([
     [1.24, 'pass'],
     [1.26, 'fail'],
-  ])('of a steady figure allows half a step: %d is a %s', (newest, verdict) => {
+  ])('allows half the threshold for a constant metric: a ratio of %d is a %s', (newest, verdict) => {
     expect(judgeAgainstHistory([{ ...metric(0), earlier: [1, 1, 1, 1, 1], newest }])).toEqual([verdict]);
   });
 });
@@ -190,7 +190,7 @@ describe('a trend', () => {
   it.each([
     [108, []],
     [113, [{ index: 10 }]],
-  ])('marks half a step, and skips runs that were cut short: 100 to %i', (us, changes) => {
+  ])('marks only changes of over half the threshold, and skips partial runs: 100 to %i', (us, changes) => {
     const runs = NIGHTS.map((_, i) => night(i + 1, (i < 10 ? 100 : us) + Math.sin(i) / 10, { partial: i === 0 }));
     const modelled = night(30, 100, { target: { ...RUN.target, kind: 'bundled', diskModel: 'gp3' } });
     const { series } = buildHistory([modelled, ...runs]);
@@ -202,7 +202,7 @@ describe('a trend', () => {
     expect([trend.values[0], trend.baselines, trend.changes]).toMatchObject([null, undefined, changes]);
   });
 
-  it('of gates has both sides', () => {
+  it('includes the baseline and candidate values of gates', () => {
     const gate = JSON.parse(
       readFileSync(join(import.meta.dirname, '../../../golden/released/087bb78/gate.json'), 'utf8'),
     ) as GateDocument;

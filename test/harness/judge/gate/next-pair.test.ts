@@ -17,17 +17,17 @@ const CPU = ['cpuMsPerWrite'];
 const ALL = [...CPU, 'readP50Ms'];
 
 it.each([
-  ['screens everything', pairsOf(1, [1.3]), 0.1, ALL],
-  ['then runs only the suspect', pairsOf(2, [1.3]), 0.1, CPU],
-  ['does not count the screening for a fail', pairsOf(9, [1.3], 2), 0.1, CPU],
-  ['ends with a fail', pairsOf(10, [1.3], 2), 0.1, undefined],
-  ['drops a suspect that new pairs clear', pairsOf(3, [1.03, 1.03, 0.97], 2), 0.1, ALL],
-  ['lets no lasting suspect starve the others', pairsOf(18, [1.08, 0.99], 2), 0.1, ALL],
-  ['keeps to a suspect whose margin is ruled out', pairsOf(18, [1.08, 0.99]), 0.9, CPU],
-  ['ends when all limits are ruled out', pairsOf(6, [1]), 0.1, undefined],
-  ['tries for the narrow limit in the first half', pairsOf(6, [1.05, 0.95]), 0.5, CPU],
-  ['is content with the margin after that', pairsOf(6, [1.05, 0.95]), 0.51, undefined],
-  ['uses its reserve on a noisy machine', pairsOf(6, [1.2, 0.8]), 1, CPU],
+  ['first measures every metric', pairsOf(1, [1.3]), 0.1, ALL],
+  ['measures only the suspect metric after screening', pairsOf(2, [1.3]), 0.1, CPU],
+  ['does not count screening pairs toward a failure', pairsOf(9, [1.3], 2), 0.1, CPU],
+  ['stops at a confirmed regression', pairsOf(10, [1.3], 2), 0.1, undefined],
+  ['stops focusing on a metric that new pairs clear', pairsOf(3, [1.03, 1.03, 0.97], 2), 0.1, ALL],
+  ['does not let one suspect metric starve the others', pairsOf(18, [1.08, 0.99], 2), 0.1, ALL],
+  ['keeps measuring a suspect metric within its margin', pairsOf(18, [1.08, 0.99]), 0.9, CPU],
+  ['stops when all regressions are ruled out', pairsOf(6, [1]), 0.1, undefined],
+  ['aims for the tight threshold in the first half of its time', pairsOf(6, [1.05, 0.95]), 0.5, CPU],
+  ['accepts the wider margin in the second half of its time', pairsOf(6, [1.05, 0.95]), 0.51, undefined],
+  ['uses its whole time budget on a noisy host', pairsOf(6, [1.2, 0.8]), 1, CPU],
   ['ends when the time is up', pairsOf(6, [1.2, 0.8]), 1.01, undefined],
 ])('a gate %s', (_, pairs, timeShare, metrics) => {
   expect(nextPair(metricStatuses(pairs, defaultRules()), pairs.length, timeShare)?.metrics).toEqual(metrics);
@@ -35,15 +35,15 @@ it.each([
 
 it.each([
   ['confirms the clearest regression first', 2, false, CPU],
-  ['ends with it', 10, false, undefined],
+  ['stops once the first is confirmed', 10, false, undefined],
   ['screens everything for longer if it is exhaustive', 5, true, ALL],
-  ['then confirms all suspects', 6, true, ALL],
+  ['confirms both after screening if it is exhaustive', 6, true, ALL],
 ])('a gate with two regressions %s', (_, length, isExhaustive, metrics) => {
   const pairs = pairsOf(length, [1.3]).map((one) => ({ ...one, candidate: { ...one.candidate, readP50Ms: 2 } }));
   expect(nextPair(metricStatuses(pairs, defaultRules()), length, 0.1, isExhaustive)?.metrics).toEqual(metrics);
 });
 
-it('goes on after a fail if it is exhaustive', () => {
+it('an exhaustive gate continues with the other metrics after a failure', () => {
   const statuses = metricStatuses(pairsOf(10, [1.3], 2), defaultRules());
   expect(nextPair(statuses, 10, 0.9, true)?.metrics).toEqual(['readP50Ms']);
 });

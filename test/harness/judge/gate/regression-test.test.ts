@@ -92,13 +92,13 @@ describe('several metrics together', () => {
     expect(holmAdjusted([0.01, 0.04, 0.03])).toEqual([0.03, 0.06, 0.06]);
   });
 
-  it('each has its own verdict, and one that was not measured is undecided', () => {
+  it('get separate verdicts, and an unmeasured metric is inconclusive', () => {
     const metrics = [slices(2, 15, 0.9), slices(1, 15, 1.4), slices(3, 8, 1.05, 0.2), []].map((pairs) => metric(pairs));
     expect(verdictsOf(...metrics)).toEqual(['pass', 'fail', 'inconclusive', 'inconclusive']);
   });
 });
 
-describe('the limits', () => {
+describe('edge cases of a paired comparison', () => {
   const times = (count: number, candidate: number | undefined): PairedFigure[] =>
     new Array<PairedFigure>(count).fill({ baseline: 100, candidate });
 
@@ -107,14 +107,14 @@ describe('the limits', () => {
     [5, 104, 'pass'],
     [6, 106, 'inconclusive'],
     [7, 106, 'fail'],
-  ])('%i pairs of 100 and %i: %s', (count, candidate, verdict) => {
+  ])('judges %i pairs with baseline 100 and candidate %i: %s', (count, candidate, verdict) => {
     expect(verdictsOf(metric(times(count, candidate)))).toEqual([verdict]);
   });
 
   it.each([
     [1, 'pass'],
     [10, 'inconclusive'],
-  ])('count %i pairs without the candidate against a pass: %s', (count, verdict) => {
+  ])('judges 45 equal pairs plus %i without a candidate value: %s', (count, verdict) => {
     expect(verdictsOf(metric([...times(45, 100), ...times(count, undefined)]))).toEqual([verdict]);
   });
 
@@ -125,18 +125,18 @@ describe('the limits', () => {
     [50, 5, 0, 'inconclusive'],
     [50, 9, 0, 'fail'],
     [200, 1, 0, 'pass'],
-  ])('of %i pairs, %i ten times slower and %i ten times faster: %s', (count, slower, faster, verdict) => {
+  ])('judges %i pairs, %i of them ten times slower and %i ten times faster: %s', (count, slower, faster, verdict) => {
     const pairs = [...times(count - slower - faster, 100), ...times(slower, 1_000), ...times(faster, 10)];
     expect(verdictsOf(metric(pairs))).toEqual([verdict]);
     const own = { worseIn: slower, worstRatio: expect.closeTo(10) as number };
     expect(judgeOutliers(metric(pairs)).intermittent).toEqual(slower > 2 * faster ? own : undefined);
   });
 
-  it('count a rate that collapses in some pairs', () => {
+  it('fails a throughput that collapses in some pairs', () => {
     expect(verdictsOf(metric([...times(41, 100), ...times(9, 10)], 'higher'))).toEqual(['fail']);
   });
 
-  it('ignore pairs in which neither side was measured', () => {
+  it('ignores pairs in which neither side was measured', () => {
     const empty = [undefined, 0].map((value) => ({ baseline: value, candidate: value }));
     expect(verdictsOf(metric([...times(5, 100), ...empty]))).toEqual(['pass']);
   });

@@ -37,21 +37,21 @@ it.each([
   [12, 7, 0, 'fail'],
   [12, 5, 4, 'inconclusive'],
   [12, 2, 2, 'pass'],
-])('%i rounds, of which %i are worse and %i better: %s', (count, worse, better, verdict) => {
+])('judges %i rounds, with the candidate worse in %i and better in %i: %s', (count, worse, better, verdict) => {
   expect(verdictOf(rounds(count, worse, better))).toBe(verdict);
 });
 
-it('passes no rounds that are within the margin, but over the threshold on average', () => {
+it('does not pass rounds whose average exceeds the threshold, even if each is within the margin', () => {
   const writes = (...ratios: number[]): Pair[] =>
     ratios.map((ratio) => ({ baseline: { replicatedWriteP50Ms: 1 }, candidate: { replicatedWriteP50Ms: ratio } }));
   expect([verdictOf(writes(1.2, 1.5, 1.5)), verdictOf(writes(1.1, 1.1, 1.5))]).toEqual(['inconclusive', 'pass']);
 });
 
-it('lets a baseline without any stall allow twice the floor', () => {
+it('allows stalls of up to twice the noise floor if the baseline has none', () => {
   expect([149, 151].map((stalledMs) => verdictOf(rounds(3, 3, 0, stalledMs)))).toEqual(['pass', 'fail']);
 });
 
-it('does not pass what the candidate measured in no round, or in only some', () => {
+it('does not pass a metric that the candidate lacks in some or all rounds', () => {
   const without = (count: number): Pair[] =>
     rounds(3, 0).map((one, i) =>
       i < count ? { ...one, candidate: { ...one.candidate, expiryWaitMs: undefined } } : one,
@@ -62,7 +62,7 @@ it('does not pass what the candidate measured in no round, or in only some', () 
 it.each([
   [0, 1_000_000, 'fail'],
   [1, 1.1, 'pass'],
-])('memory that stays, from %d to %d bytes per write: %s', (before, after, verdict) => {
+])('judges retained memory that goes from %d to %d bytes per write: %s', (before, after, verdict) => {
   const round = { baseline: { keptBytesPerWrite: before }, candidate: { keptBytesPerWrite: after } };
   expect(verdictOf([round, round, round])).toBe(verdict);
 });
@@ -86,14 +86,17 @@ describe('the recorded rounds of real etcds', () => {
   const swapped = (all: readonly Pair[]): Pair[] =>
     all.map(({ baseline, candidate }) => ({ baseline: candidate, candidate: baseline }));
 
-  it('fail no gate of equal sides, and pass three of four', () => {
+  it('never fail an unchanged candidate, and pass it at least 75% of the time', () => {
     const verdicts = [...equal, ...equal.map(swapped)].map(verdictOf);
     expect(verdicts).not.toContain('fail');
     expect(verdicts.filter((verdict) => verdict === 'pass').length).toBeGreaterThanOrEqual(0.75 * verdicts.length);
   });
 
-  it.each(planted)('name $metric first for $fault, and nothing for its repair', ({ metric, rounds: recorded }) => {
-    expect(failedMetrics(decide({ rounds: recorded }, RULES).results)[0]?.metric).toBe(metric);
-    expect(verdictOf(swapped(recorded))).not.toBe('fail');
-  });
+  it.each(planted)(
+    'fail $metric first for $fault, and do not fail with the sides swapped',
+    ({ metric, rounds: recorded }) => {
+      expect(failedMetrics(decide({ rounds: recorded }, RULES).results)[0]?.metric).toBe(metric);
+      expect(verdictOf(swapped(recorded))).not.toBe('fail');
+    },
+  );
 });

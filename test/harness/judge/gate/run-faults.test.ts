@@ -67,7 +67,7 @@ it.each<[string, string, Change, Change]>([
   ['more requests of a closed loop', 'pass', closed, (run) => closed(rate(2)(run))],
   ['another duration', 'inconclusive', same, fields({ durationS: 4 })],
   ['fewer clients', 'inconclusive', same, fields({ profile: { ...RUN.profile, clients: 1 } })],
-])('%s: %s', (_, verdict, before, after) => {
+])('judges %s as %s, both in pairs and against a history', (_, verdict, before, after) => {
   expect([inPairs(before, after).verdict, inHistory(before, after).verdict]).toEqual([verdict, verdict]);
 });
 
@@ -81,11 +81,11 @@ it.each<[string, string, Change, Change]>([
   ['an unseen member in one', 'inconclusive', same, first(1, server({ unseenMembers: ['m3'] }))],
   ['a member near the limit in three', 'pass', member(7), first(3, member(9), member(7))],
   ['19 % more CPU time in all', 'pass', same, server({ cpuUsPerOp: 119 })],
-])('%s of six candidates: %s', (_, verdict, before, after) => {
+])('judges %s of six candidate runs: %s', (_, verdict, before, after) => {
   expect(inPairs(before, after).verdict).toBe(verdict);
 });
 
-it('names the slow member, also if it is no regression', () => {
+it('names the slow member, even if it was also slow in the baseline', () => {
   const slow: Change = (run) => member(70)(member(1)(run));
   const missed = { id: 'missed-check', worst: { check: { member: 'm2' } }, candidate: [6, 6] };
   expect(inPairs(same, slow).reasons[0]).toMatchObject({ ...missed, verdict: 'fail', baseline: [0, 6] });

@@ -38,7 +38,7 @@ it.each([
   [LEAST.iops - 1, NEED.mibPerS, 10, 'fail'],
   [NEED.iops, LEAST.mibPerS - 1, 10, 'fail'],
   [NEED.iops, NEED.mibPerS, 2, 'fail'],
-])('a product with %i IOPS, %i MiB/s and %i GiB: %s', (iops, mibPerS, sizeGiB, verdict) => {
+])('judges a volume type with %i IOPS, %i MiB/s and %i GiB: %s', (iops, mibPerS, sizeGiB, verdict) => {
   const judged = judgeFit({ ...limited(iops, mibPerS), confidence: 'high' }, LOAD, sizeGiB * GIB);
   expect([judged.verdict, isRecommendable(judged)]).toEqual([verdict, verdict === 'pass']);
 });
@@ -52,7 +52,7 @@ it.each([
   [{ sizeBytes: 5 * GIB, iops: LEAST.iops, probedFor: { ...LEAST, iops: 400 } }, 'inconclusive'],
   // As earlier releases saved it.
   [undefined, 'inconclusive'],
-])('a probed volume with %j: %s', (volume, verdict) => {
+])('judges a probed volume with %j: %s', (volume, verdict) => {
   const judged = judgeFit({ ...probed(), ...(volume && { volume }) }, LOAD);
   expect([judged.verdict, isRecommendable(judged)]).toEqual([verdict, verdict !== 'fail']);
 });
@@ -62,7 +62,7 @@ it.each([
   [SAVING.iops, undefined, 'unknown-savings', true],
   [SAVING.iops - 1, undefined, 'below-recommended', false],
   [NEED.iops - 1, 0, 'below-recommended', false],
-])('a product with %i IOPS that saves up %s s lacks them only if that is known: %s', (iops, savedS, id, may) => {
+])('rules out %i IOPS with a burst allowance of %s s only if known to be too few: %s', (iops, savedS, id, may) => {
   const model = {
     ...limited(iops, NEED.mibPerS),
     confidence: 'high' as const,
@@ -117,7 +117,7 @@ it.each<[DiskModel, string, object]>([
   [findDiskModel('gp3'), 'pass', { id: 'p99', isProbed: false }],
   [findDiskModel('nvme-plp'), 'inconclusive', { id: 'objection' }],
   [findDiskModel('nvme-consumer'), 'inconclusive', { id: 'objection' }],
-])('judges the latency of a model: %#', (model, verdict, ruling) => {
+])('judges the latency of a disk model (%#)', (model, verdict, ruling) => {
   expect(judgeModel(model)).toMatchObject({ verdict, ...ruling });
 });
 
@@ -140,7 +140,7 @@ it.each([
   ['measured', 'fail', 0.7, 'fail', 'objection', false],
   ['measured', 'inconclusive', 0.7, 'inconclusive', 'objection', true],
 ])(
-  'judges a %s model with the objection %s and %d of the minimum IOPS: %s',
+  'judges a disk model (confidence %s, probe verdict %s) with %d of the minimum IOPS: %s',
   (confidence, objection, share, ...expected) => {
     const model = {
       ...limited(share * LEAST.iops, NEED.mibPerS),

@@ -24,7 +24,7 @@ it.each([
 
 const BUSY = { ...IDLE_CLUSTER, writesPerS: 300, walBytesPerS: 5e5, pods: 9000, burstFactor: 3 };
 
-it('makes a commit wait for its writes once the saved time is used up', () => {
+it('predicts IOPS-bound commit latency once the burst allowance is used up', () => {
   const commitMs = (savedS: number, load = BUSY): number =>
     predictLatency({ iops: 3000, mibPerS: Infinity, savedS }, writeRatesWithBursts(load)).compactionCommitMs;
   // 120 writes of the largest batch and some ten more, at three a millisecond.
@@ -33,7 +33,7 @@ it('makes a commit wait for its writes once the saved time is used up', () => {
   expect(commitMs(1, { ...BUSY, writesPerS: 30 })).toBe(2);
 });
 
-it('asks more of a volume that saves nothing up, and more for strict commits', () => {
+it('requires more IOPS without a burst allowance, and in strict mode', () => {
   const { iops } = diskNeed(BUSY, 1);
   expect(diskNeed(BUSY, 0).iops).toBeGreaterThan(1.3 * iops);
   expect(diskNeed({ ...BUSY, isStrict: true }, 1).iops).toBeGreaterThan(3 * iops);
@@ -57,7 +57,7 @@ const cases = fc
   }));
 const FIGURES = ['writesPerS', 'walBytesPerS', 'pods', 'databaseBytes'] as const;
 
-it('never needs less for more, and for 5 % more at most 15 % more', () => {
+it('never requires less for a higher load, and at most 15% more for 5% more load', () => {
   fc.assert(
     fc.property(cases, fc.subarray([...FIGURES], { minLength: 1 }), ({ load, savedS }, figures) => {
       const more = { ...load, ...Object.fromEntries(figures.map((name) => [name, 1.05 * load[name]])) };
@@ -78,7 +78,7 @@ it('never needs less for more, and for 5 % more at most 15 % more', () => {
 });
 
 // Whatever the model of latencies: each write is in the WAL and in the database, and each commit has two syncs.
-it('has a minimum that carries the bytes and the syncs of the load, by plain arithmetic', () => {
+it('sets a minimum that covers the load’s burst throughput and fsyncs', () => {
   fc.assert(
     fc.property(cases, ({ load, savedS }) => {
       const { minimum, burstBytesPerS } = diskNeed(load, savedS);
@@ -96,7 +96,7 @@ it.each([
   { nodes: 200, pods: 3000, missedOnIops: 240, heldOnIops: 1700 },
   { nodes: 50, pods: 300, missedOnIops: 225, heldOnIops: 900 },
 ])(
-  'puts the minimum for $nodes nodes between the volumes on which etcd missed and held',
+  'puts the minimum IOPS for $nodes nodes between the volumes on which a real etcd failed and passed',
   ({ nodes, pods, ...real }) => {
     const cluster = {
       ...typicalCluster({ nodes, pods, eventTtlS: 3600 }),

@@ -45,7 +45,7 @@ it.each<[Partial<OutlookInput>, string, string, string?]>([
   [{ ...DUE, ...WIDE }, 'outgrows', 'inconclusive', 'pod size'],
   [{ ...DUE, ...WIDE, isMeasured: true }, 'outgrows', 'inconclusive'],
   [{ ...DUE, restsOnSizes: true, isMeasured: true }, 'outgrows', 'inconclusive', 'pod size'],
-])('decides %j: %s, %s', (changes, state, verdict, assumption) => {
+])('classifies the quota outlook for %j as %s, with the verdict %s', (changes, state, verdict, assumption) => {
   const outlook = decideOutlook({ ...FITTING, ...changes });
   expect([outlook.state, outlook.verdict, outlook.assumption]).toEqual([state, verdict, assumption]);
 });

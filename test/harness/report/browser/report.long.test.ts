@@ -257,7 +257,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     ['probe-volumes', 'fsync p99'],
     ['plan', 'Cost/mo'],
     ['gate', 'Change'],
-  ])('%s: the column "%s", which decides, is visible at 390 px', async (name, column) => {
+  ])('%s: the key column "%s" is visible at 390 px', async (name, column) => {
     await withPage(name, { width: 390 }, async (page) => {
       const [edge] = await page.evaluate(columnEdges, [column]);
       expect(edge).toBeLessThanOrEqual(390);
@@ -265,7 +265,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     });
   });
 
-  it('an assessment answers the question first, and has at most four screens', async () => {
+  it('an assessment opens with its verdict, and is at most four screens long', async () => {
     await withPage('assessment', { width: 1440, folded: true }, async (page) => {
       expect(await page.locator('h1').innerText()).toMatch(/ meets etcd’s disk requirements$/);
       expect((await page.locator('html').boundingBox())!.height).toBeLessThan(4 * 900);

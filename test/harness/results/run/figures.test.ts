@@ -12,7 +12,7 @@ import {
   formatPercent,
 } from '../../../../src/harness/results/run/index.ts';
 
-describe('figures', () => {
+describe('number formatting', () => {
   it.each([
     [formatNumber(0), '0'],
     [formatNumber(0.12345), '0.123'],
@@ -40,7 +40,7 @@ describe('figures', () => {
     [formatPercent(0.377), '37.7%'],
     [formatQuantity(3, 'leaders'), '3 leaders'],
     [formatQuantity(10, 'ms'), '10 ms'],
-  ])('%s is %s', (actual, expected) => {
+  ])('prints %s (expected: %s)', (actual, expected) => {
     expect(actual).toBe(expected);
   });
 

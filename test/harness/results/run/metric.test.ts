@@ -17,7 +17,7 @@ describe('metricAt', () => {
     expect(metricAt(failing, 'total.completedShare')).toBe(0.95);
   });
 
-  it('accepts dots in the name of a class', () => {
+  it('accepts dots in the name of an operation', () => {
     const named = { ...run, operations: { 'update example.com/widgets': run.total } };
     expect(metricAt(named, 'operations.update example.com/widgets.completed')).toBe(run.total.completed);
     expect(metricAt(named, 'operations.update example.com/widgets.serviceMs.p99')).toBe(run.total.serviceMs.p99);
@@ -29,13 +29,13 @@ describe('metricAt', () => {
   });
 
   it.each(['total.nothing', 'nothing.at.all', 'total', 'total.constructor.length', '', 'operations.none.errorShare'])(
-    'has no figure at %j',
+    'returns undefined for the path %j',
     (path) => {
       expect(metricAt(run, path)).toBeUndefined();
     },
   );
 
-  it('has no share if no request was scheduled', () => {
+  it('returns no error rate if no request was scheduled', () => {
     expect(metricAt({ ...run, total: { ...run.total, scheduled: 0 } }, 'total.errorShare')).toBeUndefined();
   });
 });

@@ -75,7 +75,7 @@ describe('a Latency', () => {
     [{ count: 0, ...figures, hdr: null }, /with count 0, all figures must be null/],
     [{ count: 2, ...figures, p50: null, hdr: 'x' }, /no figure may be null/],
     [{ count: 2, ...figures, hdr: null }, /hdr or buckets must be present/],
-  ])('has either all figures or none', (latency, message) => {
+  ])('is rejected if its statistics or histogram do not match its count', (latency, message) => {
     expect(() => parseRun(withTotal(latency), 'run.json')).toThrow(message);
   });
 });
@@ -95,7 +95,7 @@ describe('parseProbe', () => {
     expect(parseProbe(serializeProbe(probe), 'probe.json')).toEqual(probe);
   });
 
-  it('does not read a Probe that does not fit its schema, but its data are stored', () => {
+  it('warns about a probe that violates the schema, but still serializes its data', () => {
     const invalid = { ...buildProbe({ samples: 100 }), path: 1 as unknown as string };
     expect(schemaWarning(invalid)?.text).toMatch(/^this probe contains an unexpected value \(path: /);
     expect(JSON.parse(serializeProbe(invalid))).toEqual(JSON.parse(JSON.stringify(invalid)));

@@ -15,8 +15,8 @@ function steps(seed: number, levels: readonly (readonly [length: number, level: 
   return all.map((level, i) => level * noise[i]! * centre);
 }
 
-describe('change points', () => {
-  it('find the end of burst credits to within a few seconds', () => {
+describe('change point detection', () => {
+  it('finds the end of burst credits to within a few seconds', () => {
     for (let seed = 0; seed < 20; seed++) {
       const found = changePoints(
         steps(seed, [
@@ -30,7 +30,7 @@ describe('change points', () => {
     }
   });
 
-  it('find several', () => {
+  it('finds several changes in one series', () => {
     const found = changePoints(
       steps(3, [
         [100, 1],
@@ -41,19 +41,19 @@ describe('change points', () => {
     expect(found.map((change) => Math.round(change.index / 10))).toEqual([10, 16]);
   });
 
-  it.each([0, 0.5, 0.8])('find nothing in steady noise with correlation %d', (rho) => {
+  it.each([0, 0.5, 0.8])('rarely reports a change in stationary noise with autocorrelation %d', (rho) => {
     let alarms = 0;
     for (let seed = 0; seed < 50; seed++) if (changePoints(steps(seed, [[400, 1]], rho)).length > 0) alarms++;
     expect(alarms).toBeLessThanOrEqual(1);
   });
 
-  it('ignore single spikes', () => {
+  it('ignores single spikes', () => {
     const series = steps(1, [[200, 1]]);
     for (const i of [20, 77, 150]) series[i] = 500;
     expect(changePoints(series)).toEqual([]);
   });
 
-  it('ignore changes below the minimum effect, and short or constant series', () => {
+  it('ignores changes below the minimum effect, and short or constant series', () => {
     const levels: [number, number][] = [
       [300, 1],
       [300, 1.1],

@@ -24,7 +24,7 @@ describe('distributions', () => {
     );
   });
 
-  it('the binomial tail holds for the syncs of a day', () => {
+  it('the binomial tail stays accurate for 100 million samples', () => {
     const { below, above } = shareConfidence(1_000_000, 100_000_000, 0.01);
     expect(below).toBeCloseTo(0.5, 2);
     expect(above).toBeCloseTo(0.5, 2);

@@ -21,15 +21,15 @@ it.each<[number[], number, number]>([
     0.011310577392578125,
     2,
   ],
-])('agrees with SciPy: case %#', (differences, p, digits) => {
+])('gives the same permutation test p-value as SciPy (%#)', (differences, p, digits) => {
   expect(pAboveZero(differences)).toBeCloseTo(p, digits);
 });
 
-it('sees nothing in no differences', () => {
+it('gives a p-value of 1 for empty or all-zero differences', () => {
   expect([pAboveZero([]), pAboveZero([0, 0, 0])]).toEqual([1, 1]);
 });
 
-it('has intervals that hold the true ratio about as often as they say', () => {
+it('gives confidence intervals that contain the true ratio about 95% of the time', () => {
   const random = seededRandom(3);
   const pair = () => ({ baseline: 1, candidate: 1.1 * Math.exp(random.float() + random.float() - 1) });
   const intervals = Array.from({ length: 500 }, () => ratioOf(Array.from({ length: 20 }, pair)).interval);

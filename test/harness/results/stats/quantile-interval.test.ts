@@ -31,7 +31,7 @@ describe('ranks of a quantile interval', () => {
     );
   });
 
-  it('have an upper bound from the smallest deciding sample on', () => {
+  it('give the p99 an upper bound only with at least 368 samples', () => {
     expect(quantileRanks(368, 0.99, 0.05).upper).toBe(368);
     expect(quantileRanks(367, 0.99, 0.05).upper).toBe(368);
   });

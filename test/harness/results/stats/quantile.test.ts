@@ -4,7 +4,7 @@ import { interpolatedQuantile, nearestRank } from '../../../../src/harness/resul
 import { ascending, robustDeviation } from '../../../../src/harness/results/stats/quantile.ts';
 
 describe('quantiles', () => {
-  it('nearest rank is the smallest sample that a share q does not exceed', () => {
+  it('nearest rank is the smallest sample with at least a fraction q of samples at or below it', () => {
     fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 200 }),

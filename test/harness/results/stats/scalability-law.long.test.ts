@@ -29,7 +29,7 @@ describe('the Universal Scalability Law', () => {
     );
   });
 
-  it('has the true cost of coordination in its interval for most sets of noisy points', () => {
+  it('has the true coherency coefficient in its confidence interval for most noisy data sets', () => {
     const law = { lambda: 1000, sigma: 0.03, kappa: 0.0004 };
     let covered = 0;
     for (let seed = 0; seed < 60; seed++) {
@@ -43,7 +43,7 @@ describe('the Universal Scalability Law', () => {
     expect(covered).toBeGreaterThanOrEqual(53);
   });
 
-  it('finds no cost of coordination in a straight line, and refuses too few loads', () => {
+  it('fits no coherency cost to linear scaling, and rejects fewer than three points', () => {
     const points = LOADS.map((load) => ({ load, throughput: 10 * load }));
     expect(fitScalabilityLaw(points, { random: seededRandom(1), resamples: 5 }).kappa).toBeCloseTo(0, 9);
     expect(() => fitScalabilityLaw(points.slice(0, 2), { random: seededRandom(1) })).toThrow(/three or more/);

@@ -6,6 +6,6 @@ it.each([
   [5.56, 4, 1],
   [-1, 4, 0],
   [1, 0, 0],
-])('%d s of %d s are a share of %d', (spent, elapsed, share) => {
+])('converts %d s out of %d s to the fraction %d, clamped between 0 and 1', (spent, elapsed, share) => {
   expect(shareOfTime(spent, elapsed)).toBe(share);
 });

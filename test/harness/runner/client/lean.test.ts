@@ -78,7 +78,7 @@ describe('the load client', () => {
     expect([0, 1, 2, 3].map((connection) => call(connection).revision)).toEqual([10, 11, 10, 11]);
   });
 
-  it('sends calls to another member while theirs is down, and returns to it afterwards', () => {
+  it('fails over to another member while a connection is down, and switches back afterwards', () => {
     const { call, clock, kill, revive } = cluster();
     clock.settle();
     kill(0);
@@ -139,7 +139,7 @@ describe('the load client', () => {
 });
 
 describe('routes', () => {
-  it('choose the next connection that is up, or their own if none is', () => {
+  it('choose the next connection that is up, or the assigned one if all are down', () => {
     const routes = new Routes(4);
     expect([0, 5, 7].map((number) => routes.from(number))).toEqual([0, 1, 3]);
     routes.changed(2, true);

@@ -20,8 +20,8 @@ const range = fc.record({
   count: fc.nat(),
 });
 
-describe('digest', () => {
-  it('reads from a Range what full decoding gives', () => {
+describe('decodeReply', () => {
+  it('extracts the same fields from a Range response as full decoding', () => {
     fc.assert(
       fc.property(range, (answer) => {
         const decoded = codecs.RangeResponse.decode(codecs.RangeResponse.encode(answer));

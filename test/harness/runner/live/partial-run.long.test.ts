@@ -10,7 +10,7 @@ import { loadRun } from '../../../../src/harness/store/read-result.ts';
 import { partialRunWriter, writeRunDirectory } from '../../../../src/harness/store/run-directory.ts';
 import { measureRun } from '../../../../src/harness/tasks/measure-run.ts';
 
-it('stores a run after its first minute, and removes that when the whole is stored', async () => {
+it('saves a partial run after one minute, and removes it when the final result is saved', async () => {
   const root = mkdtempSync(join(tmpdir(), 'partial-run-'));
   const clock = realClock();
   const target = await startTarget({ kind: 'bundled', members: 1 }, { clock });

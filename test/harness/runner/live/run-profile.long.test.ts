@@ -60,7 +60,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
   const run = (name: string, change: Partial<RunProfileOptions> = {}): Promise<RunParts> =>
     runProfile({ profile: loadProfile(name), target, seed: 7, client: 'lean', clock, durationS: 1.5, ...change });
 
-  it('measures the storage sizes that a threshold can name', async () => {
+  it('measures the database and WAL sizes for use in thresholds', async () => {
     const metrics = ['server.dbSizeBytes', 'server.dbInUseBytes', 'server.walSizeBytes'];
     const profile = fewPods({ thresholds: metrics.map((metric) => ({ metric, comparison: '<', value: '1MiB' })) });
     const parts = await run('steady-state', { profile, durationS: 0.5 });
@@ -198,7 +198,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
       facts: {},
     } as const;
 
-    it('frees what it wrote, so that the next one has the same space', async () => {
+    it('compacts its writes, so that the next trial has the same free space', async () => {
       const { header } = await control.put({ key: '/before', value: new Uint8Array([1]) });
       await runTrial({ ...trial, profile: loadProfile('event-flood'), target });
       const old = control.range({ key: '/before', revision: header!.revision });
@@ -224,10 +224,10 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
     });
   });
 
-  describe('on a cluster that was not started here', () => {
+  describe('on an external cluster', () => {
     const others = (): Promise<Target> => startTarget({ kind: 'endpoints', connection: target.connection }, { clock });
 
-    it('keeps keys and leases of others below its prefix, also with two runs at once', async () => {
+    it('preserves other clients’ keys and leases under its prefix, even with two concurrent runs', async () => {
       const { id: lease } = await control.leaseGrant({ id: 0n, ttl: 600 });
       const value = new Uint8Array([1]);
       await control.put({ key: '/mine/registry/before', value, lease });

@@ -57,7 +57,7 @@ describe('ci-200-jobs on a modelled disk', () => {
       }),
     );
 
-  it('that stalls for seconds: the leader changes, and no acknowledged write is lost', async () => {
+  it('loses its leader but no acknowledged write if the disk stalls for seconds', async () => {
     target = await startTarget({ kind: 'bundled', members: 3, diskModel: FLOODED, dataRoot: root }, { clock });
     const enough = new AbortController();
     // The first count is taken under load, so that the run also sees the changes after it.
@@ -76,7 +76,7 @@ describe('ci-200-jobs on a modelled disk', () => {
     expect(parts.audit?.violations ?? []).toEqual([]);
   });
 
-  it('of io2, which does not stall: the leader does not change', async () => {
+  it('keeps its leader on io2, which does not stall', async () => {
     // Long enough that a busy machine causes no election; the stalls of the model take milliseconds.
     const flags = ['--heartbeat-interval=500', '--election-timeout=5000'];
     target = await startTarget({ kind: 'bundled', members: 3, diskModel: 'io2', flags, dataRoot: root }, { clock });

@@ -76,7 +76,7 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
     expect(timeouts!.recommended).toEqual({ heartbeatMs: 100, electionMs: 1_000 });
   });
 
-  it.concurrent('is not raised by a requested handover', async ({ expect }) => {
+  it.concurrent('is not raised by a requested leadership transfer', async ({ expect }) => {
     const result = await withCluster(STEADY_ELECTION_MS, async (cluster) => {
       const running = run(cluster);
       // The run may still be preloading, so repeat the handover until it stops the run.
@@ -87,35 +87,41 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
     expect(runSilences(result)).toEqual([]);
   });
 
-  it.concurrent('finds no silence on a steady slow link', async ({ expect }) => {
+  it.concurrent('does not mistake a steadily slow link for a silent leader', async ({ expect }) => {
     const { timeouts } = await withCluster(STEADY_ELECTION_MS, (cluster) => diagnose(cluster, 12), 150);
     expect(timeouts!.silencesMs).toEqual([]);
   });
 
-  it.concurrent('comes with a stored result if the preload cannot finish', async ({ expect }) => {
-    const result = await withCluster(1_000, async (cluster) => {
-      const running = run(cluster, 1_000);
-      await Promise.race([running, written(cluster, 100)]);
-      await cluster.stall('freeze', 35_000);
-      return running;
-    });
-    expect(result).toMatchObject({ partial: true, total: { completed: 0 } });
-    expect(result.verdict).not.toBe('pass');
-    expect(result.events!.map(({ kind }) => kind)).toContain('leader-change');
-  });
+  it.concurrent(
+    'leaves a partial result with the leader change if a stall keeps the preload from finishing',
+    async ({ expect }) => {
+      const result = await withCluster(1_000, async (cluster) => {
+        const running = run(cluster, 1_000);
+        await Promise.race([running, written(cluster, 100)]);
+        await cluster.stall('freeze', 35_000);
+        return running;
+      });
+      expect(result).toMatchObject({ partial: true, total: { completed: 0 } });
+      expect(result.verdict).not.toBe('pass');
+      expect(result.events!.map(({ kind }) => kind)).toContain('leader-change');
+    },
+  );
 
-  it.concurrent('holds in the replay of a diagnosis, in which the current one does not', async ({ expect }) => {
-    const log = join(scratch, 'stall.log');
-    writeFileSync(log, '2026-03-03 10:15:11.402113 W | wal: sync duration of 1.9s, expected less than 1s\n');
-    const file = join(scratch, 'diagnosis.json');
-    writeFileSync(file, JSON.stringify(await json('diagnose', '--offline', `--log=${log}`)));
-    const args = ['advise', file, '--verify', `--etcd=${peerPath('etcd')}`, '--peer-rtt-ms=5', '--live-etcd-at-risk'];
-    const { tried = [], alternatives = [], replay } = await json<ResultOf<'advice'>>(...args);
-    const [current, recommended] = tried;
-    expect([...tried, ...alternatives].map(({ electionMs }) => electionMs)).toEqual([1_000, 3_000, 2_000, 4_500]);
-    expect(replay).toMatchObject({ server: 'etcd', rounds: 10, silencesMs: [1_900], peerRttMs: 5 });
-    expect(current!.falseElections).toBeGreaterThan(recommended!.falseElections + 5);
-    // No follower calls an election sooner than its timeout after the last heartbeat.
-    expect(recommended!.failoverMs).toBeGreaterThan(2_800);
-  });
+  it.concurrent(
+    'causes far fewer elections than the current one when advise --verify replays a stall',
+    async ({ expect }) => {
+      const log = join(scratch, 'stall.log');
+      writeFileSync(log, '2026-03-03 10:15:11.402113 W | wal: sync duration of 1.9s, expected less than 1s\n');
+      const file = join(scratch, 'diagnosis.json');
+      writeFileSync(file, JSON.stringify(await json('diagnose', '--offline', `--log=${log}`)));
+      const args = ['advise', file, '--verify', `--etcd=${peerPath('etcd')}`, '--peer-rtt-ms=5', '--live-etcd-at-risk'];
+      const { tried = [], alternatives = [], replay } = await json<ResultOf<'advice'>>(...args);
+      const [current, recommended] = tried;
+      expect([...tried, ...alternatives].map(({ electionMs }) => electionMs)).toEqual([1_000, 3_000, 2_000, 4_500]);
+      expect(replay).toMatchObject({ server: 'etcd', rounds: 10, silencesMs: [1_900], peerRttMs: 5 });
+      expect(current!.falseElections).toBeGreaterThan(recommended!.falseElections + 5);
+      // No follower calls an election sooner than its timeout after the last heartbeat.
+      expect(recommended!.failoverMs).toBeGreaterThan(2_800);
+    },
+  );
 });

@@ -99,7 +99,7 @@ describe('readings', () => {
     });
   });
 
-  it('give no share of time above 100%, although threads add up and a stall is booked when it ends', () => {
+  it('cap time percentages at 100%, even if summed threads or a long stall exceed the interval', () => {
     const kernel = { isStopped: false, stoppedS: 0, stolenS: 0, otherProgramsS: 0, waitedS: 0 };
     const idle = { ...parseReading('m', 0, metrics()), kernel };
     const busy = parseReading('m', 1_000, metrics({ fsyncs: [0, 2_000, 0, 0], cpu: 11.4 }));
@@ -118,7 +118,7 @@ describe('readings', () => {
     expect(eventsBetween(after, after, 4)).toEqual([]);
   });
 
-  it('stay positive if a member restarts and has soon counted more than before', () => {
+  it('handle a counter reset even if the restarted member has passed its old count', () => {
     const at = (startedAtS: number, fsyncs: number, cpu: number): Reading => {
       const reading = parseReading('m', startedAtS * 1_000, metrics({ fsyncs: [fsyncs, 0, 0, 0], cpu }));
       return { ...reading, values: { ...reading.values, startedAtS } };
@@ -167,7 +167,7 @@ describe('readings', () => {
     expect(serverStats(members, 1).leaderChanges).toBe(elections);
   });
 
-  it('narrow a slow sync down with the sum of the histogram', () => {
+  it('estimate the duration of a slow fsync from the histogram’s sum', () => {
     const bounds = [
       { leS: 2.048, count: 0 },
       { leS: 4.096, count: 1 },

@@ -174,7 +174,7 @@ describe('the driver with an open loop', () => {
     expect(client.sent).toHaveLength(length);
   });
 
-  it.each([true, false])('takes a stale answer for wrong unless the read is serializable: %s', async (serializable) => {
+  it.each([true, false])('counts a stale read as a violation unless it is serializable: %s', async (serializable) => {
     const time = new ManualTime();
     const reads = { name: 'reads', model: 'get', object: 'pod', serializable, arrivals: constant('10/s') };
     let revision = 100;
@@ -276,7 +276,7 @@ describe('the driver with a closed loop', () => {
     expect(lag().max).toBeLessThan(1);
   });
 
-  it('activates as many clients as the level demands', async () => {
+  it('scales the number of active clients with the load level of the phase', async () => {
     const time = new ManualTime();
     const profile = profileOf({
       phases: [

@@ -21,7 +21,7 @@ function task(preload: number): LoadTaskConfig {
   };
 }
 
-it('takes another load after one that failed', async () => {
+it('can prepare another workload after a failed preload', async () => {
   await expect(generator.prepare(task(1))).rejects.toThrow(/preload failed/);
   await generator.prepare(task(0));
 });

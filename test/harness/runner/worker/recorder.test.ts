@@ -4,7 +4,7 @@ import { newHistogram } from '../../../../src/harness/results/histogram.ts';
 import { addCounts, latencyFromCounts } from '../../../../src/harness/runner/collect.ts';
 import { bucketOf, newCounts, sparse } from '../../../../src/harness/runner/worker/recorder.ts';
 
-describe('counts', () => {
+describe('latency bucket counts', () => {
   it('equal an HdrHistogram of the same samples', () => {
     const ms = fc.oneof(fc.double({ min: 0, max: 5, noNaN: true }), fc.double({ min: 0, max: 2_000_000, noNaN: true }));
     fc.assert(
@@ -38,7 +38,7 @@ describe('counts', () => {
     );
   });
 
-  it('count values outside the range at its bounds', () => {
+  it('clamp out-of-range values to the first and last bucket', () => {
     const counts = newCounts();
     for (const ms of [-5, 1e12, Infinity]) counts[bucketOf(ms)]!++;
     expect([...sparse(counts)].filter((_, i) => i % 2 === 1)).toEqual([1, 2]);

@@ -17,7 +17,7 @@ const shipped = (name: string): Profile => ({
   warmup: 0,
 });
 
-it('plans the same end for jobs, however slowly their requests are answered', async () => {
+it('keeps the planned end time of jobs independent of server latency', async () => {
   const quick = await driven(shipped('ci-200-jobs'), { serviceMs: 1 });
   const slow = await driven(shipped('ci-200-jobs'), { serviceMs: 1_000 });
   expect(slow.recorder.plannedEndMs).toBe(quick.recorder.plannedEndMs);
@@ -27,7 +27,7 @@ it('plans the same end for jobs, however slowly their requests are answered', as
 });
 
 it.each(['ci-200-jobs', 'kubectl-apply-storm', 'event-flood', 'lease-churn'])(
-  '%s hides no stall from the response time',
+  '%s shows a server stall in its latency (no coordinated omission)',
   async (name) => {
     const { figures } = await driven(shipped(name), { serviceMs: 1, stall: { fromMs: 500, toMs: 2_500 } });
     expect(figures().total.responseMs.p99).toBeGreaterThan(1_000);

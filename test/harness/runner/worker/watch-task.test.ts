@@ -59,19 +59,22 @@ describe('a watch that lags', () => {
     [{ readEveryMs: 50 }, 'compacted', true],
     [{ readEveryMs: 50 }, 'canceled', false],
     [{}, 'compacted', false],
-  ] as const)('is not a fault when a compaction ends it, unlike another: %j, %s', async (lag, cause, isOvertaken) => {
-    const clock = new ManualClock();
-    const end = (watch: LoadWatchHandlers) => [watch.onCreated(1), watch.onEnd('compacted at revision 9', cause)];
-    const task = watchTask(clock, end, lag);
-    const ready = task.prepare();
-    clock.advance(1);
-    await ready;
-    expect(task.report().watches[0]).toMatchObject({ isOvertaken });
-  });
+  ] as const)(
+    'is excused only if it lags on purpose and a compaction ends it: %j, %s',
+    async (lag, cause, isOvertaken) => {
+      const clock = new ManualClock();
+      const end = (watch: LoadWatchHandlers) => [watch.onCreated(1), watch.onEnd('compacted at revision 9', cause)];
+      const task = watchTask(clock, end, lag);
+      const ready = task.prepare();
+      clock.advance(1);
+      await ready;
+      expect(task.report().watches[0]).toMatchObject({ isOvertaken });
+    },
+  );
 });
 
 describe('the watches of a run', () => {
-  it('are ready once the server has created them, although it lost the connection before', async () => {
+  it('are retried after a lost connection until the server creates them', async () => {
     const clock = new ManualClock();
     let tries = 0;
     const ready = watchTask(clock, (watch) => {
