@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { request as httpRequest } from 'node:http';
 import { connect } from 'node:http2';
 import process from 'node:process';
 import { realClock } from '../../dist/common/platform/clock.js';
@@ -25,6 +26,8 @@ const CASES = {
   'small-ranges': { method: 'Range', valueBytes: 2000 },
   connections: { stalled: 1000, connections: 20 },
   'same-connection': { stalled: 3000, isShared: true },
+  gateway: { method: 'Range', stalled: 100, isJson: true },
+  'gateway-small-values': { method: 'Range', valueBytes: 10_000, stalled: 100, isJson: true },
 };
 
 async function fill(control, valueBytes) {
@@ -43,6 +46,14 @@ function openList(session, method) {
   return session.request(headers).end(Uint8Array.of(0, 0, 0, 0, request.length, ...request));
 }
 
+function openJsonList(clientUrl) {
+  const body = JSON.stringify({ key: globalThis.btoa('/pods/'), range_end: globalThis.btoa('/pods0') });
+  // The member resets the connection when it stops.
+  return httpRequest(`${clientUrl}/v3/kv/range`, { method: 'POST' }, (response) => response.socket.unref())
+    .on('error', () => undefined)
+    .end(body);
+}
+
 /** Resolves to true if the whole list arrives. */
 async function readList(stream) {
   let bytes = 0;
@@ -53,13 +64,15 @@ async function readList(stream) {
 }
 
 async function measure(name) {
-  const { method, valueBytes, readers, stalled, connections, isShared } = { ...DEFAULTS, ...CASES[name] };
+  const { method, valueBytes, readers, stalled, connections, isShared, isJson } = { ...DEFAULTS, ...CASES[name] };
   const target = await startTarget({ kind: 'bundled', members: 1 }, { clock: realClock() });
   const [{ clientUrl, pid }] = target.members;
   const sessions = Array.from({ length: connections + 1 }, () => connect(clientUrl, { maxSessionMemory: 4096 }));
   try {
     await withControl(target.connection, (control) => fill(control, valueBytes));
-    const unread = Array.from({ length: stalled }, (_, i) => openList(sessions[i % connections], method));
+    const unread = Array.from({ length: stalled }, (_, i) =>
+      isJson ? openJsonList(clientUrl) : openList(sessions[i % connections], method),
+    );
     await Promise.all(unread.map((stream) => once(stream, 'response')));
     const session = sessions[isShared ? 0 : connections];
     const results = await Promise.all(Array.from({ length: readers }, () => readList(openList(session, method))));

@@ -5,7 +5,7 @@ import type { Connection } from '../http2/connection.ts';
 import type { HeaderField } from '../http2/hpack-encoder.ts';
 import { ErrorCode } from '../http2/protocol.ts';
 import type { MessageWriter } from './call.ts';
-import { GrpcStream } from './grpc-stream.ts';
+import { GrpcStream, PREFIX_BYTES } from './grpc-stream.ts';
 import { errorFromHttpStatus, errorFromTrailers, type ResponseHeaders } from './headers.ts';
 import { Metadata } from './metadata.ts';
 import { GrpcError } from './status.ts';
@@ -32,6 +32,8 @@ export interface Cancellable {
 }
 
 export interface StreamHandlers {
+  /** The response is one uncompressed message, and `onMessage` receives its pieces as they arrive. */
+  readonly isPiecewise?: boolean;
   /** `message` is valid only during the call. */
   onMessage(message: Buffer): void;
   /** The last event. `error` is undefined if the status is OK. */
@@ -307,6 +309,8 @@ export class StreamingClientCall extends ClientCall implements ClientStream {
   /** Messages sent before the stream was open. */
   private waiting: Buffer[] = [];
   private halfClosed = false;
+  /** How much of the prefix of a piecewise response has not arrived yet. */
+  private prefixLeftBytes = PREFIX_BYTES;
 
   constructor(connection: CallConnection, method: PreparedMethod, handlers: StreamHandlers, options: CallOptions) {
     super(connection, method, options);
@@ -346,6 +350,14 @@ export class StreamingClientCall extends ClientCall implements ClientStream {
 
   override get bufferedBytes(): number {
     return this.queuedBytes + this.waiting.reduce((sum, message) => sum + message.length, 0);
+  }
+
+  protected override takeMessages(bytes: Buffer, start: number, end: number): void {
+    if (this.handlers.isPiecewise !== true) return super.takeMessages(bytes, start, end);
+    const skippedBytes = Math.min(this.prefixLeftBytes, end - start);
+    this.prefixLeftBytes -= skippedBytes;
+    this.receiveMessage(bytes, start + skippedBytes, end);
+    this.connection.receiving.credit(this, end - start);
   }
 
   protected receiveMessage(bytes: Buffer, start: number, end: number): void {

@@ -11,7 +11,7 @@ import { Stream } from '../http2/stream.ts';
 import type { MessageWriter } from './call.ts';
 import type { DeadlineEntry } from './deadlines.ts';
 
-const PREFIX_BYTES = 5;
+export const PREFIX_BYTES = 5;
 
 export abstract class GrpcStream extends Stream implements AssemblerOwner, DeadlineEntry {
   protected readonly connection: Connection;
@@ -62,7 +62,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
     else this.finishReceiving();
   }
 
-  private takeMessages(bytes: Buffer, start: number, end: number): void {
+  protected takeMessages(bytes: Buffer, start: number, end: number): void {
     if (this.assembler === undefined) {
       // The common case: the payload is exactly one uncompressed message, so no assembler is needed.
       if (end - start >= PREFIX_BYTES && bytes[start] === 0) {

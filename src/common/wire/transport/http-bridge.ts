@@ -71,7 +71,7 @@ function http1Headers(
   if (hasBody) headers['transfer-encoding'] = 'chunked';
   for (const [name, value] of metadata) {
     if (name === TRAILER) continue;
-    const known = headers[name];
+    const known = Object.hasOwn(headers, name) ? headers[name] : undefined;
     headers[name] = known === undefined ? value : [known, value].flat();
   }
   return headers;

@@ -14,7 +14,8 @@ import {
 import { parseTimeout } from '../../../common/wire/grpc/deadlines.ts';
 import { codecs, type Codec } from '../../../common/wire/messages/index.ts';
 import { JsonError, JsonSplitter, parseJson } from './json-text.ts';
-import { messageFromJson, jsonFromMessage } from './json-messages.ts';
+import { messageFromJson, jsonFromEncoded } from './json-messages.ts';
+import { JsonTranscoder } from './json-transcoder.ts';
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
@@ -29,7 +30,8 @@ export interface GatewayCall {
 
 /** Executes the calls. Requests and responses are encoded messages. Clients see the code and message of an ApiError. */
 export interface GatewayBackend {
-  invoke(method: Method, request: Uint8Array, call: GatewayCall): Promise<Uint8Array>;
+  /** Yields the response of a unary method in pieces. */
+  invoke(method: Method, request: Uint8Array, call: GatewayCall): AsyncIterable<Uint8Array>;
   /** `requests` ends when the HTTP request body ends. Server-streaming methods get one request. */
   stream(method: Method, requests: AsyncIterable<Uint8Array>, call: GatewayCall): AsyncIterable<Uint8Array>;
 }
@@ -46,7 +48,7 @@ export interface GatewayRequest extends Omit<GatewayCall, 'timeoutMs'> {
 export interface GatewayResponse {
   readonly status: number;
   readonly contentType: string;
-  /** A whole body, or the lines of a stream. */
+  /** A whole body, the pieces of a long one, or the lines of a stream. */
   readonly body: string | AsyncIterable<string>;
 }
 
@@ -85,6 +87,8 @@ function timeoutOf({ timeout }: GatewayRequest): number | undefined {
   return timeoutMs;
 }
 
+/** A longer response is sent as its client reads it, so a later error can only close the connection. Assumed: one HTTP/2 window. */
+const MAX_WHOLE_BODY_BYTES = 64 * 1024;
 const NOTHING = Buffer.alloc(0);
 const JSON_TYPE = 'application/json';
 
@@ -102,8 +106,25 @@ async function unary(
 ): Promise<GatewayResponse> {
   // As in etcd, anything after the first JSON value is ignored, and an empty body is an empty message.
   const only = await requestsIn(method, body, maxBodyBytes).next();
-  const response = await backend.invoke(method, only.done ? NOTHING : only.value, call);
-  return { status: 200, contentType: JSON_TYPE, body: JSON.stringify(responseJson(method, response)) };
+  const pieces = jsonPieces(method, backend.invoke(method, only.done ? NOTHING : only.value, call));
+  let text = '';
+  while (text.length <= MAX_WHOLE_BODY_BYTES) {
+    const next = await pieces.next();
+    if (next.done) return { status: 200, contentType: JSON_TYPE, body: text };
+    text += next.value;
+  }
+  return { status: 200, contentType: JSON_TYPE, body: prepend(text, pieces) };
+}
+
+async function* jsonPieces(method: Method, response: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+  const transcoder = new JsonTranscoder(method.response);
+  for await (const bytes of response) yield transcoder.push(bytes);
+  yield transcoder.end();
+}
+
+async function* prepend(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {
+  yield first;
+  yield* rest;
 }
 
 async function streaming(
@@ -131,7 +152,7 @@ async function* responseLines(
 ): AsyncGenerator<string> {
   try {
     for (let next = first; next.done !== true; next = await responses.next()) {
-      yield `${JSON.stringify({ result: responseJson(method, next.value) })}\n`;
+      yield `${JSON.stringify({ result: jsonFromEncoded(method.response, next.value) })}\n`;
     }
   } catch (error) {
     const { code, message } = asApiError(error);
@@ -184,11 +205,6 @@ async function* justOne(item: Uint8Array): AsyncGenerator<Uint8Array> {
   yield await Promise.resolve(item);
 }
 
-function responseJson(method: Method, response: Uint8Array): Record<string, unknown> {
-  const codec = codecs[method.response] as unknown as Codec<MessageName>;
-  return jsonFromMessage(method.response, codec.decode(response));
-}
-
 function asApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error;
   if (error instanceof JsonError || error instanceof DecodeError) {
@@ -232,9 +248,9 @@ export async function serveGateway(
   }
   response.flushHeaders();
   try {
-    for await (const line of body) {
+    for await (const text of body) {
       if (gone.signal.aborted) return;
-      if (!response.write(line)) await once(response, 'drain', { signal: gone.signal });
+      if (!response.write(text)) await once(response, 'drain', { signal: gone.signal });
     }
     response.end();
   } catch (error) {

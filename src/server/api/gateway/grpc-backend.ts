@@ -17,6 +17,7 @@ import {
   type CallOptions,
   type GrpcServer,
 } from '../../../common/wire/index.ts';
+import { DEFAULT_LIMITS } from '../../../common/wire/http2/limits.ts';
 import { commonNameOf } from '../../../common/wire/transport/port.ts';
 import type { HttpRoute } from '../http/client-port.ts';
 
@@ -69,6 +70,8 @@ function connectTo({ grpc, clock }: GatewayOptions): ClientPool {
   const pool: ClientPool = new ClientPool({
     endpoints: [{ host: 'localhost', port: 0 }],
     connections: 1,
+    // A stalled call holds one window here, outside the server's budget for responses.
+    limits: { streamWindowBytes: DEFAULT_LIMITS.streamWindowBytes },
     clock,
     network: {
       connect: (_address, onConnected) => {
@@ -98,37 +101,19 @@ function gatewayBackend(pool: ClientPool, clock: Clock, methods: Map<string, Pre
     return call.timeoutMs === undefined ? { metadata } : { metadata, deadlineMs: clock.nowMs() + call.timeoutMs };
   };
   return {
-    invoke: (method, request, call) => unaryCall(pool, prepared(method.path), request, call, optionsOf(call)),
+    invoke: (method, request, call) =>
+      streamCall(pool, prepared(method.path), method, [request], call, optionsOf(call)),
     stream: (method, requests, call) =>
       streamCall(pool, prepared(method.path), method, requests, call, optionsOf(call)),
   };
 }
 
 /** Cancels the call if the HTTP client disconnects. */
-function unaryCall(
-  pool: ClientPool,
-  prepared: PreparedMethod,
-  request: Uint8Array,
-  call: GatewayCall,
-  options: CallOptions,
-): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    const cancel = (): void => running.cancel();
-    const running = pool.unary(prepared, request, options, (error, response) => {
-      call.signal.removeEventListener('abort', cancel);
-      if (error === undefined) resolve(Buffer.from(response));
-      else reject(asApiError(error));
-    });
-    call.signal.addEventListener('abort', cancel, { once: true });
-    if (call.signal.aborted) cancel();
-  });
-}
-
 async function* streamCall(
   pool: ClientPool,
   prepared: PreparedMethod,
   method: Method,
-  requests: AsyncIterable<Uint8Array>,
+  requests: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   call: GatewayCall,
   options: CallOptions,
 ): AsyncIterable<Uint8Array> {
@@ -136,6 +121,7 @@ async function* streamCall(
   const stream = pool.stream(
     prepared,
     {
+      isPiecewise: method.streaming === 'unary',
       onMessage: (message) => queue.push(Buffer.from(message)),
       onEnd: (error) => queue.end(error && asApiError(error)),
     },
@@ -143,6 +129,7 @@ async function* streamCall(
   );
   const cancel = (): void => stream.cancel();
   call.signal.addEventListener('abort', cancel, { once: true });
+  if (call.signal.aborted) cancel();
   const sending = (async () => {
     for await (const request of requests) stream.send(request);
     stream.halfClose();

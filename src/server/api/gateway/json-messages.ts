@@ -15,6 +15,7 @@ import {
   type Message,
 } from '../../../common/api/index.ts';
 import { protoNameOf } from '../../../common/api/protobuf.ts';
+import { codecs, type Codec } from '../../../common/wire/messages/index.ts';
 import { JsonError } from './json-text.ts';
 
 interface InputField {
@@ -189,6 +190,10 @@ const outputFieldsByMessage = new Map<MessageName, readonly OutputField[]>();
 
 export function jsonFromMessage<M extends MessageName>(name: M, message: Message<M>): Record<string, unknown> {
   return outputMessage(name, message);
+}
+
+export function jsonFromEncoded(name: MessageName, bytes: Uint8Array): Record<string, unknown> {
+  return jsonFromMessage(name, (codecs[name] as unknown as Codec<MessageName>).decode(bytes));
 }
 
 function outputMessage(name: MessageName, message: Record<string, unknown>): Record<string, unknown> {

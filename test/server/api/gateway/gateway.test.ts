@@ -25,7 +25,9 @@ function request(path: string, body: AsyncIterable<Uint8Array>, over: Partial<Ga
 }
 
 const refusing: GatewayBackend = {
-  invoke: () => Promise.reject(new Error('not asked for')),
+  invoke: () => {
+    throw new Error('not asked for');
+  },
   stream: () => {
     throw new Error('not asked for');
   },
@@ -75,9 +77,9 @@ describe('the gateway', () => {
     const seen: unknown[] = [];
     const backend: GatewayBackend = {
       ...refusing,
-      async invoke(method, bytes, { token }) {
+      async *invoke(method, bytes, { token }) {
         seen.push(method.path, codecs.PutRequest.decode(bytes).key, token);
-        return codecs.PutResponse.encode({ header: { revision: 7 } });
+        yield codecs.PutResponse.encode({ header: { revision: 7 } });
       },
     };
     const body = chunks('{"key":', '"YQ=="} whatever follows');
@@ -89,7 +91,9 @@ describe('the gateway', () => {
   it('treats an empty body as an empty message', async () => {
     const backend = {
       ...refusing,
-      invoke: async (_: Method, bytes: Uint8Array) => codecs.HashResponse.encode({ hash: bytes.length }),
+      async *invoke(_: Method, bytes: Uint8Array) {
+        yield codecs.HashResponse.encode({ hash: bytes.length });
+      },
     };
     expect(await answerRequest(backend, request('/v3/maintenance/hash', chunks()))).toMatchObject({
       status: 200,
@@ -109,7 +113,13 @@ describe('the gateway', () => {
     [new ApiError('other', 12, 'no such method'), 501, 12],
     [new Error('a bug'), 500, 2],
   ])('gives %s its HTTP status', async (error, status, code) => {
-    const failing = { ...refusing, invoke: () => Promise.reject(error) };
+    const failing = {
+      ...refusing,
+      async *invoke() {
+        yield codecs.RangeResponse.encode({ count: 1 });
+        throw error;
+      },
+    };
     const response = await answerRequest(failing, request('/v3/kv/range', chunks('{}')));
     expect(response.status).toBe(status);
     expect(JSON.parse(response.body as string)).toEqual({ error: error.message, message: error.message, code });

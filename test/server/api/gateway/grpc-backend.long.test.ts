@@ -147,4 +147,26 @@ describe('the gateway on the client port', () => {
     await pass(60);
     expect(dialled).toBe(dialledBefore);
   });
+
+  it('leaves an unread range in the gRPC server, whose budget counts it, until the client reads', async () => {
+    const value = Buffer.alloc(1_000_000, 'v');
+    const kvs = Array.from({ length: 40 }, () => ({ key: 'a', value }));
+    grpc.unary(METHODS.range.path, (call) => call.respond(codecs.RangeResponse.encode({ kvs, count: 40 })));
+    const response = await post();
+    let lastBytes = -1;
+    await expect.poll(() => lastBytes === (lastBytes = grpc.queued.bytes), { interval: 200 }).toBe(true);
+    // The sockets' buffers take several megabytes.
+    expect(lastBytes).toBeGreaterThan(20_000_000);
+    const json = await response.json();
+    expect(json.kvs.filter((kv) => kv.value === value.toString('base64')).length).toBe(40);
+    expect(grpc.queued.bytes).toBe(0);
+  });
+
+  it('closes the connection if a long response fails after its start', async () => {
+    const kvs = [{ key: 'a', value: Buffer.alloc(40_000_000) }];
+    grpc.unary(METHODS.range.path, (call) => call.respond(codecs.RangeResponse.encode({ kvs })));
+    const response = await post();
+    grpc.close();
+    await expect(response.text()).rejects.toThrow('terminated');
+  });
 });

@@ -26,12 +26,13 @@ function forwarding(client: Client): GatewayBackend {
     return metadata;
   };
   return {
-    invoke: (method, request, { token }) =>
-      new Promise((resolve, reject) => {
+    async *invoke(method, request, { token }) {
+      yield await new Promise<Buffer>((resolve, reject) => {
         client.makeUnaryRequest(method.path, same, same, request, metadataOf(token), (error, answer) =>
           answer === undefined ? reject(failure(error)) : resolve(answer),
         );
-      }),
+      });
+    },
     async *stream(method: Method, requests, { token, signal }) {
       const call = client.makeBidiStreamRequest(method.path, same, same, metadataOf(token));
       call.on('error', () => {});
