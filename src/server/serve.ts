@@ -2,6 +2,7 @@
  * `etcdmark serve` runs one member in place of the etcd binary, with the same flags, exit codes, signals and log lines.
  * `startMember` starts the member. This file handles the process itself: arguments, signals and exit.
  */
+// Not execa: loading it would slow every member's start.
 import { spawn } from 'node:child_process';
 import { createWriteStream, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -22,7 +23,7 @@ import {
 import { nodeDisk } from '../common/platform/node-disk.ts';
 import { DEFAULT_STOP_GRACE_MS, exitAfterGrace, type GraceOptions } from './start/stop.ts';
 import { memberConfig, type MemberConfig } from './config/member-config.ts';
-import { serveHelp } from './config/flags.ts';
+import { serveHelp, shortServeHelp } from './config/flags.ts';
 import { takeExperimentFlags, hasFaults } from './config/experiments.ts';
 import { gatewayRoute } from './api/gateway/grpc-backend.ts';
 import { jsonLogger, type Logger } from '../common/platform/log.ts';
@@ -53,7 +54,7 @@ export async function main(): Promise<number> {
 /** Runs a member until a shutdown signal arrives. Returns the exit code. */
 export async function serve(argv: readonly string[], context: CliContext, ownVersion: string): Promise<number> {
   if (argv.some((argument) => /^--?(help|h)$/.test(argument))) {
-    context.stdout.write(serveHelp());
+    context.stdout.write(argv.some((argument) => /^--?help$/.test(argument)) ? serveHelp() : shortServeHelp());
     return EXIT.done;
   }
   if (argv.some((argument) => /^--?version$/.test(argument))) {

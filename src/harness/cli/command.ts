@@ -26,7 +26,7 @@ export interface Command {
   /** Example command lines without the program name (`run event-flood --members 1`), each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   readonly options: OptionTable;
-  /** The flags that `--help` lists first. */
+  /** The flags that `-h` shows, and `--help` lists first. Defaults to those without a group. */
   readonly common?: readonly string[];
   /** Set by `defineGroup`. */
   readonly subcommands?: readonly Command[];

@@ -1,4 +1,4 @@
-/** The text of `etcdmark --help` and `etcdmark COMMAND --help`. yargs lays out the latter. */
+/** The help of the program and of each command. yargs lays out the latter. */
 import type { Argv } from 'yargs';
 import { isPositional, formatChoices, type Option, type OptionTable } from '../tasks/options.ts';
 import { newYargs, usage } from './command-line.ts';
@@ -12,6 +12,11 @@ const WIDTH = 100;
 const MAX_PLACEHOLDER_COLUMNS = 24;
 const PURPOSE = 'etcdmark is a benchmark and disk-qualification harness for etcd.';
 
+/** `-h` prints the short help, which fits on one screen. `--help` prints the full one. */
+type HelpSize = 'short' | 'full';
+
+const SHORT_HELP_EXAMPLES = 2;
+
 interface Section {
   readonly heading: string;
   readonly commands: readonly CommandName[];
@@ -19,7 +24,7 @@ interface Section {
 
 /** The three jobs. Each `example` is for the first command of its job. */
 const JOBS: readonly (Section & { readonly example: string })[] = [
-  { heading: 'Qualify disks', commands: ['probe', 'assess', 'fleet', 'run'], example: '/var/lib/etcd' },
+  { heading: 'Qualify disks', commands: ['probe', 'assess', 'run', 'fleet'], example: '/var/lib/etcd' },
   { heading: 'Gate regressions', commands: ['gate', 'compare'], example: '--baseline 3.6.16 --candidate ./bin/etcd' },
   { heading: 'Plan capacity', commands: ['plan', 'learn', 'disks'], example: '--nodes 500 --provider aws' },
 ];
@@ -33,7 +38,7 @@ const OTHER_SECTIONS: readonly Section[] = [
 const SUMMARY_COLUMN = 16;
 
 /** Lists only the `available` commands, because the single executable lacks some. Fits in 80 columns. */
-export function programHelp(available: readonly string[]): string {
+export function programHelp(available: readonly string[], size: HelpSize): string {
   const row = (label: string, description: string): string => label.padEnd(SUMMARY_COLUMN) + description;
   const section = ({ heading, commands }: Section, indent: string): string[] => {
     const names = commands.filter((name) => available.includes(name));
@@ -43,33 +48,44 @@ export function programHelp(available: readonly string[]): string {
   const examples = JOBS.filter(({ commands }) => available.includes(commands[0]!)).map(
     ({ commands, example }) => `  etcdmark ${commands[0]} ${example}`,
   );
+  const nameList = ({ heading, commands }: Section): string =>
+    row(`${heading}:`, commands.filter((name) => available.includes(name)).join(', '));
+  const globals = Object.values(GLOBAL_OPTIONS).map((option) => row(`  ${displayFlag(option)}`, option.help));
   const paragraphs = [
     [PURPOSE],
     ['Usage: etcdmark <command> [options]'],
     ['Main jobs:', ...JOBS.flatMap((job) => section(job, '  '))],
-    ...OTHER_SECTIONS.map((other) => section(other, '')),
-    ['Global options:', ...Object.values(GLOBAL_OPTIONS).map((option) => row(`  ${displayFlag(option)}`, option.help))],
-    ['Examples:', ...examples],
+    ...(size === 'short'
+      ? [OTHER_SECTIONS.map(nameList)]
+      : [...OTHER_SECTIONS.map((other) => section(other, '')), ['Global options:', ...globals]]),
+    ['Examples:', ...(size === 'short' ? examples.slice(0, SHORT_HELP_EXAMPLES) : examples)],
     [moreHelp('etcdmark')],
   ];
   return paragraphs.map((lines) => lines.join('\n')).join('\n\n');
 }
 
 function moreHelp(parent: string): string {
-  return `Use "${parent} <command> --help" for more information about a command.`;
+  return `Use "${parent} <command> -h" for the usual options, or --help for all.`;
 }
 
-export async function commandHelp(command: Command): Promise<string> {
+export async function commandHelp(command: Command, size: HelpSize): Promise<string> {
   const { name, summary, examples, options, common, subcommands } = command;
-  const shown = sortCommonFirst(visibleOptions(options), common);
-  const layout = subcommands ? groupHelp(command, subcommands) : buildHelp(usage(name, options), `${summary}.`, shown);
-  const help = await layout.getHelp();
+  const isShort = size === 'short';
+  const all = [...sortCommonFirst(visibleOptions(options), common), ...Object.values(GLOBAL_OPTIONS)];
+  const isUsual = (option: Option): boolean => isPositional(option) || (option.group ?? 'Options') === 'Options';
+  const layout = subcommands
+    ? groupHelp(command, subcommands, isShort ? [] : Object.values(GLOBAL_OPTIONS))
+    : buildHelp(usage(name, options), `${summary}.`, isShort ? all.filter(isUsual) : all);
   // Append the examples ourselves: yargs would wrap them, and a wrapped command cannot be pasted.
-  return `${help}\n\nExamples:\n${examples.map(([line, what]) => `  # ${what}\n  etcdmark ${line}`).join('\n\n')}`;
+  const shownExamples = (isShort ? examples.slice(0, SHORT_HELP_EXAMPLES) : examples).map(
+    ([line, what]) => `  # ${what}\n  etcdmark ${line}`,
+  );
+  const footer = isShort && !subcommands ? [`Use "etcdmark ${name} --help" for all options.`] : [];
+  return [await layout.getHelp(), `Examples:\n${shownExamples.join('\n\n')}`, ...footer].join('\n\n');
 }
 
-function groupHelp({ name, summary }: Command, subcommands: readonly Command[]): Argv {
-  const help = buildHelp(`${name} <command>`, `${summary}.`, []).scriptName('');
+function groupHelp({ name, summary }: Command, subcommands: readonly Command[], options: readonly Option[]): Argv {
+  const help = buildHelp(`${name} <command>`, `${summary}.`, options).scriptName('');
   for (const subcommand of subcommands) help.command(subcommandName(subcommand), subcommand.summary);
   return help.epilogue(moreHelp(`etcdmark ${name}`));
 }
@@ -98,7 +114,7 @@ export function displayFlag({ flag, isOnByDefault }: Option): string {
 function buildHelp(call: string, summary: string, options: readonly Option[]): Argv {
   const help = newYargs().wrap(WIDTH).usage(`Usage: etcdmark ${call} [options]\n\n${summary}`);
   help.updateStrings({ 'Positionals:': 'Arguments:' }).group([], 'Arguments:').group([], 'Options:');
-  for (const option of [...options, ...Object.values(GLOBAL_OPTIONS)]) {
+  for (const option of options) {
     const { placeholder = '', choices } = option;
     const isLong = typeof choices === 'object' && !isPositional(option) && placeholder.length > MAX_PLACEHOLDER_COLUMNS;
     const text = isLong ? `${option.help}: ${formatChoices(choices)}` : option.help;

@@ -50,13 +50,14 @@ async function dispatch(
   const rest = argv.filter((_, i) => i !== at);
   if (name === 'version' || rest.includes('--version')) return print(context.version);
   const isHelp = rest.includes('--help') || rest.includes('-h');
+  const size = rest.includes('-h') && !rest.includes('--help') ? 'short' : 'full';
   if (name === undefined || (name === 'help' && rest.length === 0)) {
-    if (isHelp || name === 'help') return print(programHelp(Object.keys(commands)));
+    if (isHelp || name === 'help') return print(programHelp(Object.keys(commands), size));
     throw new UsageError('missing command: see etcdmark --help');
   }
   const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
   if (isHelp || name === 'help' || endsWithHelp(command, rest))
-    return print(await commandHelp(resolveSubcommand(command, rest)));
+    return print(await commandHelp(resolveSubcommand(command, rest), size));
   return runWithSettings(command, rest, context, words);
 }
 

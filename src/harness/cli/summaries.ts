@@ -1,9 +1,9 @@
 /** One-line summaries of the commands. They are kept here so that `etcdmark --help` loads no command. */
 export const SUMMARIES = {
-  assess: 'Test a disk, benchmark etcd on it, and recommend settings',
-  probe: 'Test whether a disk is fast enough for etcd',
-  fleet: 'Test the disks of several hosts, over ssh or in Kubernetes',
-  run: 'Run a workload against etcd and store the result',
+  assess: 'Probe or compare disks, run etcd on them, and recommend settings',
+  probe: 'Test if a disk is fast enough, in a minute and without etcd',
+  fleet: 'Probe the disks of several hosts, over ssh or in Kubernetes',
+  run: 'Benchmark a new or running etcd cluster with one workload',
   disks: 'List the known disk types with their fsync latency and IOPS',
   plan: 'Estimate the database size, memory and disk that etcd needs',
   learn: 'Record a workload profile from a cluster (no keys or values)',

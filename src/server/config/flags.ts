@@ -214,6 +214,43 @@ export function findFlag(name: string): FlagName | undefined {
   return Object.hasOwn(ALIASES, name) ? ALIASES[name] : undefined;
 }
 
+const USAGE = `Usage: etcdmark serve [flags]
+
+Runs one member of the bundled server in place of the etcd binary. Settings come from etcd's flags, from ETCD_* variables,
+or from a configuration file.`;
+
+const USUAL_FLAGS: readonly FlagName[] = [
+  'name',
+  'data-dir',
+  'listen-client-urls',
+  'advertise-client-urls',
+  'listen-peer-urls',
+  'initial-advertise-peer-urls',
+  'initial-cluster',
+  'quota-backend-bytes',
+];
+
+/** The text of `etcdmark serve -h`. */
+export function shortServeHelp(): string {
+  const rows = USUAL_FLAGS.map((name) => {
+    const { initial, about = '' }: FlagSpec = FLAGS[name];
+    return helpRow([`--${name} '${initial}'`, about]);
+  });
+  return `${USAGE}
+
+Flags and their defaults:
+${rows.join('')}
+Examples:
+  # Start a single-member cluster
+  etcdmark serve --name m1 --data-dir /tmp/m1
+
+  # Use an etcd configuration file
+  etcdmark serve --config-file etcd.conf.yml
+
+Use "etcdmark serve --help" for all flags.
+`;
+}
+
 /** The text of `etcdmark serve --help`. */
 export function serveHelp(): string {
   const supported: HelpRow[] = [["--config-file ''", 'read all settings from this YAML file, and ignore other flags']];
@@ -226,10 +263,7 @@ export function serveHelp(): string {
     `--${name} '${initial}'`,
     about,
   ]);
-  return `Usage: etcdmark serve [flags]
-
-Runs one member of the bundled server in place of the etcd binary. Settings come from etcd's flags, from ETCD_* variables,
-or from a configuration file.
+  return `${USAGE}
 
 Flags and their defaults:
 ${supported.map(helpRow).join('')}

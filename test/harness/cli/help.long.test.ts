@@ -29,7 +29,7 @@ describe('help', () => {
   it('groups the commands into the three jobs, operations and utilities', async () => {
     expect(outline((await runCli(['--help'])).stdout)).toEqual([
       'Main jobs:',
-      'Qualify disks: probe assess fleet run',
+      'Qualify disks: probe assess run fleet',
       'Gate regressions: gate compare',
       'Plan capacity: plan learn disks',
       'Operations: diagnose advise backup runbook alerts',
@@ -38,12 +38,22 @@ describe('help', () => {
   });
 
   it('leaves out the headings and examples of commands that are not available', () => {
-    const help = programHelp(['probe', 'report']);
+    const help = programHelp(['probe', 'report'], 'full');
     expect(outline(help)).toEqual(['Main jobs:', 'Qualify disks: probe', 'Utilities: report']);
     expect(help.match(/^ {2}etcdmark \w+/gm)).toEqual(['  etcdmark probe']);
   });
 
   const called = COMMANDS.flatMap((command) => command.subcommands ?? command).filter(({ name }) => name !== 'serve');
+
+  it.each([{ name: '' }, ...new Set([...COMMANDS, ...called])])(
+    'fits $name -h into 35 lines',
+    async ({ name, common = [] }) => {
+      const { stdout } = await runCli(`${name} -h`.trim().split(' '));
+      expect(stdout.trimEnd().split('\n').length).toBeLessThanOrEqual(35);
+      expect(stdout.match(/^ {2}etcdmark /gm).length).toBeLessThanOrEqual(2);
+      for (const flag of [...common, '--help']) expect(stdout).toContain(flag);
+    },
+  );
 
   it.each(called)('shows examples, command options and global options for $name', async ({ name, options }) => {
     const { stdout, exitCode } = await runCli([...name.split(' '), '--help']);

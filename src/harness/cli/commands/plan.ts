@@ -61,7 +61,17 @@ export const planCommand = defineCommand({
     ...UNSHARED_CI_OPTIONS,
     output: outputFile('--output', 'Write --format markdown output to this new file; otherwise the same as --report'),
   },
-  common: ['--provider', '--disk', '--apiserver', '--details', '--report', '--format'],
+  common: [
+    '--nodes',
+    '--growth',
+    '--provider',
+    '--disk',
+    '--endpoints',
+    '--apiserver',
+    '--details',
+    '--report',
+    '--format',
+  ],
   run: async (args, context) => {
     const { stdout } = context;
     const plan = await conclude(await planTask(args, context), context);
