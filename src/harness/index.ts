@@ -24,6 +24,7 @@ import type {
   DiagnoseOptions,
   GateOptions,
   PlanOptions,
+  PlanResult,
   ProbeOptions,
   RunOptions,
 } from './tasks/api-options.ts';
@@ -40,7 +41,7 @@ import { PROBE_OPTIONS, probeTask } from './tasks/probe.ts';
 import { RUN_OPTIONS, runTask } from './tasks/run.ts';
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
-export { type RenderOptions, type Format as ReportFormat, type Result as EtcdmarkResult } from './report/index.ts';
+export { type RenderOptions, type Format as ReportFormat } from './report/index.ts';
 export type { Verdict } from './results/run/index.ts';
 export { readResult } from './store/read-result.ts';
 export type * from './tasks/api-options.ts';
@@ -50,8 +51,8 @@ export type ProbeResult = Probe;
 export type RunResult = Run;
 export type AssessResult = ResultOf<'assessment'>;
 export type GateResult = ResultOf<'gate'>;
-export type PlanResult = ResultOf<'plan'>;
 export type DiagnoseResult = Diagnosis;
+export type EtcdmarkResult = Result | PlanResult;
 
 /** Tests whether the disk that holds a directory is fast enough for etcd. */
 export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
@@ -65,6 +66,9 @@ export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
 type SeveralSlos = Partial<Omit<RunOptions, 'slo'>> & { readonly slo: readonly string[] };
 
 /** Runs one workload against a temporary cluster, or against `endpoints`. */
+export function run(options: RunOptions | Omit<RunOptions, 'profile'> | SeveralSlos): Promise<RunResult>;
+// `Parameters<typeof run>` refers to the last signature, in which `slo` is a string.
+export function run(options: RunOptions | Omit<RunOptions, 'profile'>): Promise<RunResult>;
 export function run(options: RunOptions | Omit<RunOptions, 'profile'> | SeveralSlos): Promise<RunResult> {
   return callTask('run', RUN_OPTIONS, options, async (args, context) => {
     const { output } = options;
@@ -94,7 +98,7 @@ export function gate(options: GateOptions): Promise<GateResult> {
 }
 
 /** Estimates the database size, memory and disk that etcd needs for a Kubernetes cluster. */
-export function plan(options: PlanOptions): Promise<PlanResult> {
+export function plan(options: PlanOptions): Promise<ResultOf<'plan'>> {
   return callTask('plan', PLAN_OPTIONS, options, planTask).then(withHeadline);
 }
 
@@ -105,7 +109,7 @@ export function diagnose(options: DiagnoseOptions = {}): Promise<DiagnoseResult>
 
 /** Renders a result, or a comparison of several probes or runs. For a plan, `format` can also select a configuration snippet. */
 export async function render(
-  result: Result | readonly Result[],
+  result: EtcdmarkResult | readonly EtcdmarkResult[],
   format: Format | SettingFormat | 'junit',
   options?: RenderOptions,
 ): Promise<string> {

@@ -28,12 +28,21 @@ function entryKey(listPath: string, entry: unknown): string {
   return typeof value === 'string' ? `${key}=${value}` : '';
 }
 
+/** The fields whose values programs match. */
+const CODE_FIELD = /\.(id|code|causeCode|kind|setting|state|answer|limit|origin|confidence|verdict|reason|cause)$/;
+/** Some of those fields hold a sentence in other places. */
+const CODE = /^[a-z][\w-]*$/;
+
+export const isCode = (field: string): boolean => field.includes(' = ');
+
 function listFields(
   value: unknown,
   path: string,
   subscripts: (listPath: string, entry: unknown) => string[],
 ): string[] {
   if (value === null || value === undefined) return [];
+  if (typeof value === 'string' && CODE_FIELD.test(path) && CODE.test(value))
+    return [`${path} string`, `${path} = ${value}`];
   if (typeof value !== 'object') return [`${path} ${typeof value}`];
   return Object.entries(value).flatMap(([key, one]) => {
     const steps = Array.isArray(value) ? subscripts(path, one).map((subscript) => `[${subscript}]`) : [`.${key}`];
@@ -43,10 +52,10 @@ function listFields(
 
 /** Such as `.disks[].name string`. All entries of a list share their paths. */
 export function fieldsOf(value: unknown): string[] {
-  return listFields(value, '', () => ['']);
+  return listFields(value, '', () => ['']).filter((field) => !isCode(field));
 }
 
-/** Such as `.disks[name=gp3].verdict string`. These paths reveal a field that vanishes from only one entry. */
+/** Such as `.disks[name=gp3].verdict string`, and codes such as `.remedies[].id = compact`. A key reveals a field that vanishes from only one entry. */
 export function keyedFieldsOf(value: unknown): string[] {
   return listFields(value, '', (listPath, entry) => [entryKey(listPath, entry)]);
 }

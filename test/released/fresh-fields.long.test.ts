@@ -93,4 +93,11 @@ describe('missingFields', () => {
   it('matches a path without a key against any entry', () => {
     expect(missingFields(['.recommendations[].settle string'], { recommendations: [quota] })).toEqual([]);
   });
+
+  it('finds a code that was replaced by another', () => {
+    const before = keyedFieldsOf({ remedies: [{ id: 'smaller-objects' }] });
+    expect(missingFields(before, { remedies: [{ id: 'fewer-objects' }] })).toEqual([
+      '.remedies[].id = smaller-objects',
+    ]);
+  });
 });

@@ -1,4 +1,4 @@
-/** The files in each release's `fields` directory. Each has a call, its exit code, and the JSON paths and types that it printed. */
+/** The files in each release's `fields` directory. Each has a call, its exit code, and the JSON paths, types and codes that it printed. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -19,6 +19,9 @@ export const SHARED_CALLS: Readonly<Record<string, string>> = {
   'plan-object': 'plan --object secrets=40000:5kB:10/min --disk gp3',
   'plan-quota': 'plan --nodes 100 --quota 2GiB --disk gp3',
   'plan-jobs': 'plan --set jobs=300 --disk gp3',
+  'plan-unexplained': 'plan --nodes 100 --database-size 7GiB --quota 8GiB --disk gp3',
+  'plan-large': 'plan --nodes 5000 --disk gp3',
+  'plan-managed-size': 'plan --provider eks --database-size 7GiB',
   'advise-run': 'advise ../2722733/run',
   'advise-assessment': 'advise ../2722733/assess',
   'advise-assessment-with-nodes': 'advise ../9d54da1/assess',

@@ -1,5 +1,5 @@
 /** JSON paths that a measurement prints only on some hosts, or only with some verdicts. */
-import { without } from './fields.ts';
+import { isCode, without } from './fields.ts';
 
 /** Paths that only some machines give, or only a slow or a quick one. Each also stands for the paths below it. */
 const OF_MACHINE = ['warnings', 'stalls', 'environment.virtualization', 'environment.os'];
@@ -88,7 +88,8 @@ const CORRECTED: Readonly<Record<string, readonly string[]>> = {
   'advise ../2722733/assess --json --quiet': ['findings[code=slow-backend-commit]'],
 };
 
-/** The fields that a call prints on every host, even a busy one. */
+/** The fields that a call prints on every host, even a busy one. The codes of a measurement depend on the host. */
 export function stableFields(call: string, fields: readonly string[]): string[] {
-  return without(unstablePaths(call) ?? CORRECTED[call] ?? [], fields);
+  const kept = without(unstablePaths(call) ?? CORRECTED[call] ?? [], fields);
+  return isMeasurement(call) ? kept.filter((field) => !isCode(field)) : kept;
 }

@@ -26,6 +26,8 @@ const SMALL_NODE_BYTES = 8_000;
 const TARGET_SHARE = 0.95;
 /** Assumed: users can do without this share of a resource type, for at most this many types. */
 const MAX_REMOVAL = { share: 0.75, kinds: 2 };
+/** Assumed: the reduction for which a remedy that is not needed states its saving. */
+const LISTED_SHARE = 0.25;
 
 /** A remedy whose effect the plan can model. */
 interface Change extends Omit<Remedy, 'savesBytes'> {
@@ -87,12 +89,33 @@ export function shrinkContents(
 export function listRemedies(cluster: Cluster, overhead: Overhead, growth: number): Remedy[] {
   const before = withoutSlack(cluster);
   const bytes = expectedDatabaseBytes(before, overhead);
-  const changes = [...listSettings(before, overhead, growth), removeLargest(before, overhead, 0.25) ?? []].flat();
+  const changes: Change[] = [
+    ...listSettings(before, overhead, growth),
+    removeLargest(before, overhead, LISTED_SHARE) ?? [],
+    trimLargest(before, overhead) ?? [],
+  ].flat();
+  changes.push({
+    id: 'free-unexplained',
+    isUpperBound: true,
+    managed: cluster.present?.managed,
+    apply: (subject) => ({ ...subject, unexplained: undefined }),
+  });
   const all = changes.map(({ apply, ...remedy }) => ({
     ...remedy,
     savesBytes: bytes - expectedDatabaseBytes(apply(before), overhead),
   }));
   return filterWorthwhile(all, bytes);
+}
+
+/** Makes the objects of the largest resource type smaller. */
+function trimLargest(cluster: Cluster, overhead: Overhead): Change | undefined {
+  const largest = largestKind(estimateUsage(cluster, overhead));
+  if (largest === undefined) return undefined;
+  const apply = changeKinds(
+    ({ name }) => name === largest.name,
+    (kind) => ({ ...kind, at: undefined, valueBytes: (read) => (1 - LISTED_SHARE) * kind.valueBytes(read) }),
+  );
+  return { id: 'smaller-objects', kind: largest.name, share: LISTED_SHARE, apply };
 }
 
 function changeKinds(

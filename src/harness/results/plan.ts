@@ -291,7 +291,7 @@ export const PlanWithoutOrderSchema = documentSchema('plan', {
     nodesInQuota: number.optional(),
   }),
   largest: KindSchema.extend({ share: number }),
-  /** Ways to free space, easiest first, even if none is needed. `outlook.steps` has the ones to take. */
+  /** Ways to free space, settings first, even if none is needed. `outlook.steps` has the ones to take. */
   remedies: listOf(object({ text, savesBytes: number, id: z.enum(REMEDY_IDS).optional() })),
   /** Database size by node count, at the planned number of pods per node. */
   curve: listOf(object({ nodes: number, pods: number, ...SIZES }), 1),

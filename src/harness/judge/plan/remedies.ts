@@ -17,7 +17,7 @@ export function filterWorthwhile(remedies: readonly Remedy[], databaseBytes: num
 
 /** For a setting, `measured` is the current value and `needed` the new one, in seconds or bytes. */
 export type Remedy = Ruling<
-  Exclude<RemedyId, 'free-unexplained' | 'smaller-objects'>,
+  RemedyId,
   {
     savesBytes: number;
     isUpperBound?: boolean;
