@@ -67,7 +67,7 @@ const fromCompiled: Plugin = {
 
 export default defineConfig(({ mode }) => ({
   test: {
-    reporters: ['default', './test/support/skipped-reporter.ts'],
+    reporters: ['./test/support/progress-reporter.ts', 'minimal'],
     globalSetup: ['test/support/global-setup.ts'],
     sequence: { sequencer: SlowestFirst },
     maxWorkers: WORKERS[mode] ?? 2,
