@@ -1,4 +1,5 @@
 /** The real disk: `Disk` implemented with Node's synchronous file calls. */
+// Not execa: members load this file, and the package would slow their start.
 import { spawnSync } from 'node:child_process';
 import {
   closeSync,

@@ -1,4 +1,5 @@
 /** Runs the command line as a process, and handles a closed terminal, a closed pipe and write errors on stdout. */
+// Not execa: every command loads this file, and should not pay for loading a package.
 import { spawn } from 'node:child_process';
 import { closeSync, constants, fstatSync, openSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';

@@ -1,11 +1,10 @@
 /** Downloads etcd releases, so that users can pass a version instead of a binary. */
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unescape } from 'node:querystring';
-import { promisify } from 'node:util';
+import { execa } from 'execa';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
@@ -88,7 +87,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     work = makeTempDirectory(dir);
     const file = join(work.directory, 'archive.tar.gz');
     await writeFile(file, archive);
-    await promisify(execFile)('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name]);
+    await execa('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name]);
     // Several gates can download concurrently, so move complete files into place, and etcd last.
     for (const program of [...RESTORE_TOOLS, 'etcd']) {
       const unpacked = join(work.directory, name, program);

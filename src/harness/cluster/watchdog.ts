@@ -1,4 +1,5 @@
 /** Cleans up members and backup copies even after `kill -9`. */
+// Not execa, which manages a child's lifetime: this one must outlive its parent.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { SHELL_FUNCTIONS } from '../host/temp-directory.ts';

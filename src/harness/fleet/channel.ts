@@ -1,7 +1,6 @@
 /** The connection to the agent on one host: the standard input and output of a child process, such as `ssh`. */
-import type { ChildProcessByStdio } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { Readable, Writable } from 'node:stream';
+import type { Subprocess } from 'execa';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { ProgressReporter } from '../results/progress.ts';
@@ -46,9 +45,12 @@ export interface FleetEnvironment {
   readonly onPartial?: (soFar: Probe) => void;
 }
 
+/** The child gets its own process group, so that Ctrl-C does not kill it before the agent has removed its files. */
+export const CHANNEL_OPTIONS = { detached: true, buffer: false, reject: false } as const;
+
 interface AgentConnection {
   readonly host: string;
-  readonly child: ChildProcessByStdio<Writable, Readable, Readable>;
+  readonly child: Subprocess<typeof CHANNEL_OPTIONS>;
   readonly clock: Clock;
   /** Explains a closed connection from the child's standard error. */
   readonly explain: (stderr: string, exitCode: number | null) => string;

@@ -1,9 +1,8 @@
 /** Calls the cluster through `kubectl`, so that kubeconfig, contexts and authentication work as users expect. */
-import { spawn } from 'node:child_process';
 import { execa } from 'execa';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';
-import { connectAgent, type Agent } from './channel.ts';
+import { CHANNEL_OPTIONS, connectAgent, type Agent } from './channel.ts';
 
 export interface KubectlOptions {
   /** `--context` and `--kubeconfig` for kubectl. */
@@ -56,8 +55,7 @@ export function createKubectl(options: KubectlOptions): Kubectl {
       list<KubernetesEvent>('events', '--sort-by=.metadata.creationTimestamp', ...args).catch(() => []),
     attach: (host, pod, clock) => {
       const args = [...global, 'attach', '--stdin', '--quiet', pod];
-      const child = spawn('kubectl', args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
-      child.on('error', () => undefined);
+      const child = execa('kubectl', args, CHANNEL_OPTIONS);
       const explain = (stderr: string): string =>
         `lost the connection to the pod (${lastLine(stderr) ?? 'no error message'})`;
       return connectAgent({ host, child, clock, explain });

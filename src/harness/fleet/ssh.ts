@@ -4,14 +4,14 @@
  *
  * The system's `ssh` is used, so that host names, keys, users and jump hosts come from the user's configuration.
  */
-import { spawn } from 'node:child_process';
+import { execa } from 'execa';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
-import { connectAgent, type Agent } from './channel.ts';
+import { CHANNEL_OPTIONS, connectAgent, type Agent } from './channel.ts';
 import { tempDirectoryName, SHELL_FUNCTIONS } from '../host/temp-directory.ts';
 import { RUN_AS_OWNER_HINT } from '../probe/index.ts';
 
@@ -92,12 +92,7 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
   // Disable prompts, which would hang because several hosts are contacted at once.
   const settings = ['BatchMode=yes', 'ConnectTimeout=15', 'ServerAliveInterval=5', 'ServerAliveCountMax=3'];
   const flags = settings.flatMap((setting) => ['-o', setting]);
-  // Use a separate process group, so that Ctrl-C does not kill ssh before the agent has removed its files.
-  const child = spawn('ssh', ['-T', ...flags, '--', host, command], {
-    stdio: ['pipe', 'pipe', 'pipe'],
-    detached: true,
-  });
-  child.on('error', () => undefined);
+  const child = execa('ssh', ['-T', ...flags, '--', host, command], CHANNEL_OPTIONS);
   const abort = (): void => void child.kill();
   signal.addEventListener('abort', abort);
   let address: string | undefined;

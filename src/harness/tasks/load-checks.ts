@@ -1,5 +1,5 @@
 /** Preflight checks that run before a workload starts, while the host is still idle. */
-import { spawnSync } from 'node:child_process';
+import { execaSync } from 'execa';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
@@ -125,7 +125,7 @@ const BASE_OPEN_FILES = 100;
  */
 export function assertOpenFileLimit(generators: number): void {
   // Node.js has no getrlimit. `unlimited` parses as NaN, which passes the check below.
-  const limit = parseInt(spawnSync('/bin/sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).stdout);
+  const limit = parseInt(execaSync('/bin/sh', ['-c', 'ulimit -n'], { reject: false }).stdout);
   // One extra process holds the watches.
   const needed = BASE_OPEN_FILES + (generators + 1) * CONNECT_DEFAULTS.connections;
   if (!(limit < needed)) return;

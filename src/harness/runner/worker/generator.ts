@@ -1,4 +1,5 @@
 /** The runner's handle to a load generator process, and the messages that they exchange. */
+// Not execa: `onExit` must follow the last message, and execa's IPC delivers messages from a queue, after a delay.
 import { fork } from 'node:child_process';
 import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
