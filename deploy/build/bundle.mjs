@@ -37,6 +37,11 @@ const histogramsWithNativeZlib = {
   },
 };
 
+// stdlib is only a development dependency, so its code replaces the compiled file that imports it.
+const SPECIAL_FUNCTIONS = 'harness/results/stats/special-functions';
+const stdlib = await rolldown({ input: at(`../src/${SPECIAL_FUNCTIONS}.ts`), platform: 'node', tsconfig: false });
+await stdlib.write({ file: at(`${SPECIAL_FUNCTIONS}.js`), comments: false });
+
 rmSync(at('bundle'), { recursive: true, force: true });
 for (const program of ['harness/cli/own-process.js', 'harness/runner/worker/load-process.js']) {
   const build = await rolldown({

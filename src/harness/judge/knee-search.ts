@@ -2,7 +2,7 @@
  * Chooses the trials of the headroom search. It doubles the rate until a trial misses the SLO, and then bisects. The two rates at the
  * boundary are repeated, and a third trial breaks a tie, so that one hiccup cannot decide the result.
  */
-import type { Miss } from './trial.ts';
+import type { Miss } from './headroom-trial.ts';
 
 /** The search ends when the passing and the failing rate differ by less than this share. */
 const PRECISION = 0.1;

@@ -11,7 +11,7 @@ import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isNearQuota } from '../judge/sizing.ts';
 import { type Outcome, searchState, type LoadShare, searchLeftS, type Search } from '../judge/knee-search.ts';
-import { type Miss, whyMissed } from '../judge/trial.ts';
+import { type Miss, whyMissed } from '../judge/headroom-trial.ts';
 import { missText } from '../wording/load.ts';
 import { formatMs, formatRate, formatSeconds, listViolations, type Knee, type Run } from '../results/run/index.ts';
 import { fitScalabilityLaw, sum } from '../results/stats/index.ts';

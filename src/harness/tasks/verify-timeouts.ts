@@ -14,7 +14,13 @@ import { longestPlannedSyncMs } from '../judge/plan/chosen.ts';
 import { decidingStallMs, isOutage, runSilences } from '../judge/silences.ts';
 import { farthestPeer, plannedTimeouts, type TimeoutFacts } from '../judge/timeouts.ts';
 import { chosenSettings, timeoutsOf, toSettings, type PartialTimeouts } from '../judge/settings.ts';
-import { alternativeTimeouts, isSilenceAssumed, ROUNDS, shortestHeldMs, silencesToReplayMs } from '../judge/trials.ts';
+import {
+  alternativeTimeouts,
+  isSilenceAssumed,
+  ROUNDS,
+  shortestHeldMs,
+  silencesToReplayMs,
+} from '../judge/timeout-trials.ts';
 import type { Diagnosis } from '../results/diagnosis/schema.ts';
 import { MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
 import type { Result, ResultOf } from '../results/result.ts';

@@ -1,6 +1,6 @@
 /** Messages for the headroom search and for load generator saturation. */
 import type { Saturation } from '../judge/saturation.ts';
-import type { Miss } from '../judge/trial.ts';
+import type { Miss } from '../judge/headroom-trial.ts';
 import { formatNumber, type Evidence, type Headroom, type Run } from '../results/run/index.ts';
 import { rowText } from './disk-checks.ts';
 

@@ -105,9 +105,9 @@ describe('the rules of a gate', () => {
   });
 });
 
-describe('docs/gate.md', () => {
+describe('docs/gate-metrics.md', () => {
   it('lists every metric with its limits and action', () => {
-    const text = readFileSync(new URL('../../../docs/gate.md', import.meta.url), 'utf8');
+    const text = readFileSync(new URL('../../../docs/gate-metrics.md', import.meta.url), 'utf8');
     const rows = [...text.matchAll(/^\| `(\w+)` .*\| (\d+)% +\| (\d+)%(?:, (warn)-only|, (off) by default)? +\|$/gm)];
     const listed = rows.map(([, metric, percent, margin, warn, off]) => ({
       metric,

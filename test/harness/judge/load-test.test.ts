@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { plan, render } from '../../../src/harness/index.ts';
 import { needsMoreTime } from '../../../src/harness/judge/assessment.ts';
-import { whyMissed } from '../../../src/harness/judge/trial.ts';
+import { whyMissed } from '../../../src/harness/judge/headroom-trial.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { addBuckets, latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts';

@@ -70,8 +70,12 @@ export function readKubeadm(document: Mapping): EtcdConfig | undefined {
 export function readRancher(document: Mapping): EtcdConfig | undefined {
   const names = Object.keys(document);
   if (!names.some((name) => RANCHER_KEY.test(name))) return undefined;
-  if (document['datastore-endpoint'] || document['disable-etcd'] === 'true')
-    throw new UsageError('this server does not run etcd: pass the configuration of a server that does');
+  if (document['datastore-endpoint'] || document['disable-etcd'] === 'true') {
+    const setting = document['datastore-endpoint'] ? 'datastore-endpoint' : 'disable-etcd';
+    throw new UsageError(
+      `${setting} is set, so this server does not run etcd: pass the configuration of a server that does`,
+    );
+  }
   assertSpelling(names, ['etcd-arg', 'etcd-arg+']);
   const entries = (key: string): Entry[] =>
     [document[key], document[`${key}+`]].flatMap(asList).map((item) => {

@@ -19,7 +19,7 @@ import type { ResultOf } from '../../results/result.ts';
 import { joined } from './parts.ts';
 import { probeRemarks } from './probe-answer.ts';
 import { settingsSection } from './settings.ts';
-import { describeTrials } from './trials.ts';
+import { describeTrials } from './timeout-trials.ts';
 
 export function describeAdvice(advice: ResultOf<'advice'>): Blocks {
   const { findings = [], recommendations, sizing, tried } = advice;

@@ -1,6 +1,6 @@
 /** What a trial of the headroom search says about the limit that it hit. */
 import { expect, it } from 'vitest';
-import { whyMissed } from '../../../src/harness/judge/trial.ts';
+import { whyMissed } from '../../../src/harness/judge/headroom-trial.ts';
 import { type Changes, loaded } from './loaded.ts';
 
 const MISSED = { metric: 'total.responseMs.p99', verdict: 'fail' };
