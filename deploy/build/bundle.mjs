@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
+import './vendor.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../dist/${path}`, import.meta.url));
 /** The program is last, because its file says that the bundle is complete. */
@@ -33,28 +34,26 @@ const histogramsWithNativeZlib = {
   name: 'histograms-with-native-zlib',
   transform: {
     filter: { id: /node_modules\/hdr-histogram-js\// },
-    handler: (code) => code.replaceAll(/eval\('(require\("zlib"\)\.\w+)'\)/g, '$1'),
+    handler: (code) =>
+      code.replaceAll(/eval\('(require\("zlib"\)\.\w+)'\)/g, '$1').replaceAll('require("pako")', 'undefined'),
   },
 };
 
-// stdlib is only a development dependency, so its code replaces the compiled file that imports it.
-const SPECIAL_FUNCTIONS = 'harness/results/stats/special-functions';
-const stdlib = await rolldown({ input: at(`../src/${SPECIAL_FUNCTIONS}.ts`), platform: 'node', tsconfig: false });
-await stdlib.write({ file: at(`${SPECIAL_FUNCTIONS}.js`), comments: false });
-
 rmSync(at('bundle'), { recursive: true, force: true });
-for (const program of ['harness/cli/own-process.js', 'harness/runner/worker/load-process.js']) {
-  const build = await rolldown({
-    input: at(program),
-    platform: 'node',
-    // yargs finds files relative to its own. Vega tries to load canvas, which is optional. The others are rarely needed.
-    external: ['yargs', 'canvas', 'undici', 'yauzl', 'tar'],
-    plugins: [histogramsWithNativeZlib],
-    checks: { eval: false },
-  });
-  // Not minified, so that the stack traces of --debug can be read.
-  await build.write({ dir: at('bundle/harness'), codeSplitting: program.includes('cli'), comments: { jsdoc: false } });
-}
+const harness = await rolldown({
+  input: [at('harness/cli/own-process.js'), at('harness/runner/worker/load-process.js')],
+  platform: 'node',
+  // yargs finds files relative to its own. Vega tries to load canvas, which is optional. The others are rarely or never loaded.
+  external: ['yargs', 'canvas', 'undici', 'yauzl', '@grpc/proto-loader'],
+  plugins: [histogramsWithNativeZlib],
+  checks: { eval: false },
+});
+// Names are kept, so that the stack traces of --debug can be read.
+await harness.write({
+  dir: at('bundle/harness'),
+  comments: { jsdoc: false },
+  minify: { mangle: false, compress: false },
+});
 
 for (const thread of THREADS) {
   const isScript = SCRIPTS.has(thread);

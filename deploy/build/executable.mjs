@@ -6,8 +6,8 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { inject } from 'postject';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { brotliDecompressSync } from 'node:zlib';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const filesIn = (folder, end) => fs.readdirSync(at(folder), { recursive: true }).filter((file) => file.endsWith(end));
@@ -42,7 +42,12 @@ try {
     assets[name] = join(folder, name.replace('/', '-'));
     fs.writeFileSync(assets[name], filesIn(name, '.yaml').join('\n'));
   }
-  const main = at('dist/executable/main.cjs');
+  const unpack = (name) => {
+    fs.writeFileSync(join(folder, name), brotliDecompressSync(fs.readFileSync(at(`dist/executable/${name}.br`))));
+    return join(folder, name);
+  };
+  const main = unpack('main.cjs');
+  const { inject } = await import(pathToFileURL(unpack('postject.cjs')).href);
   fs.writeFileSync(config, JSON.stringify({ main, output: blob, assets, disableExperimentalSEAWarning: true }));
   execFileSync(process.execPath, ['--experimental-sea-config', config], { stdio: 'pipe' });
   fs.writeFileSync(file, node, { mode: 0o755 });

@@ -48,7 +48,7 @@ try {
   for (const spec of specs) {
     const target = await startTarget({ ...spec, members: 1 }, { clock });
     const options = { client: 'lean', endpoints: target.endpoints, connections: 1, timeoutMs: 60_000 };
-    sides.push({ target, client: connectLoadClient(options, clock), timesMs: [] });
+    sides.push({ target, client: await connectLoadClient(options, clock), timesMs: [] });
     await withControl(target.connection, fill);
   }
   for (let round = -WARMUP_ROUNDS; round < rounds; round++) {

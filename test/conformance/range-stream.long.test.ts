@@ -162,7 +162,7 @@ describe.skipIf(etcd === undefined)('RangeStream compared with etcd 3.7 (skipped
     const reply = await agreed(async ({ target: { endpoints } }) => {
       const clock = realClock();
       const options = { client: kind, endpoints, connections: 1, timeoutMs: 60_000, streamsLists: true };
-      const client = connectLoadClient(options, clock);
+      const client = await connectLoadClient(options, clock);
       const answer = await new Promise<object>((resolve) => {
         client.call({ method: 'range', request: { ...LARGE, limit: 500 }, isList: true }, 0, clock.nowMs(), {
           answered: (error, reply) => resolve(error ?? { ...reply, methods: [...client.listMethods!] }),

@@ -1,5 +1,5 @@
 /** Loads a disk model from the catalog, or from a file written by `probe --save-model`. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { definedOf } from '../base/defined.ts';
 import { errorMessage, UsageError } from '../base/errors.ts';
 import { mistakeText } from '../base/schema-mistakes.ts';

@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { execa } from 'execa';
 import { parse } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import type { TlsOptions } from '../cluster/control/index.ts';

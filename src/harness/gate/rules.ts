@@ -1,5 +1,5 @@
 /** Parses the files for `--rules` and `--accepted`. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { type Dimension, DURATION_MS, parseQuantity, SHARE, SIZE_BYTES } from '../../common/base/units.ts';

@@ -3,7 +3,7 @@
  * used, because it drops sparse files and everything after the first of several concatenated archives.
  */
 import { dirname, relative } from 'node:path/posix';
-import type { HeaderData } from 'tar';
+import { Header, type HeaderData, Pax } from '../vendor/tar.ts';
 import { ByteReader } from './byte-reader.ts';
 
 export type TarEntry = { readonly name: string } & (
@@ -34,7 +34,6 @@ const SPECIAL_TYPES = ['FIFO', 'CharacterDevice', 'BlockDevice'];
 
 /** Yields every entry except directories. As in POSIX, an unknown type is a file. Throws if an entry is cut off. */
 export async function* tarEntries(source: AsyncIterable<Buffer>): AsyncGenerator<TarEntry, void> {
-  const { Header, Pax } = await import('tar');
   const reader = new ByteReader(source);
   let overrides: HeaderData = {};
   let paxText = '';

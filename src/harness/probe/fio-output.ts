@@ -1,6 +1,6 @@
 /** Parses fsync and write latencies from fio's text or JSON output, ignoring surrounding text. Source: fio(1), "Output". */
 import { stripVTControlCharacters } from 'node:util';
-import { z } from 'zod';
+import * as z from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { assertJsonWithinLimits } from '../../common/platform/user-file.ts';

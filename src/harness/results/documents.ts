@@ -1,5 +1,5 @@
 /** Schemas of results that contain other results, and of listings such as disks and profiles. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { SizingSchema } from './run/sizing.ts';
 import { FindingSchema, RecommendationSchema } from './run/advice.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';

@@ -1,5 +1,5 @@
 /** The result of `fleet probe`. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { RecommendationSchema } from './run/advice.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
 import { ProbeSchema, type Probe } from './run/probe.ts';

@@ -1,6 +1,6 @@
 /** The stored formats of `gate` and `compare` results, and of their histories. */
 import { LatencySchema } from './run/latency.ts';
-import { z } from 'zod';
+import * as z from 'zod';
 import { StatedClusterSchema } from './run/cluster.ts';
 import {
   documentSchema,

@@ -2,7 +2,7 @@
  * Latency HdrHistograms (whole microseconds, 1 µs to one hour, three significant digits), and conversion to and from a
  * Run's `Latency`.
  */
-import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
+import { decodeFromCompressedBase64, encodeIntoCompressedBase64, Int32Histogram } from 'hdr-histogram-js';
 import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 import { OperationError, assert, errorMessage } from '../../common/base/errors.ts';
 import { emptyLatency, isMeasured, type Latency } from './run/latency.ts';
@@ -14,16 +14,27 @@ export type { Histogram } from 'hdr-histogram-js';
 export const HIGHEST_TRACKABLE_US = 3_600_000_000;
 const SIGNIFICANT_DIGITS = 3;
 
+/** Three significant digits take 2^10 buckets for each power of two. */
+const SUB_BUCKET_BITS = 10;
+
+/** The library's histogram with the same buckets. Its own indexing takes a logarithm and two powers for each value. */
+class MicrosecondHistogram extends Int32Histogram {
+  override countsArrayIndex(us: number): number {
+    const shift = Math.max(0, 31 - SUB_BUCKET_BITS - Math.clz32(us));
+    return (shift << SUB_BUCKET_BITS) + (us >>> shift);
+  }
+
+  override valueFromIndex(index: number): number {
+    const shift = Math.max(0, (index >> SUB_BUCKET_BITS) - 1);
+    return (index - (shift << SUB_BUCKET_BITS)) * (1 << shift);
+  }
+}
+
 /** An empty histogram for `recordMs`. Each bucket counts up to 2^32 − 1. */
 export function newHistogram(): Histogram {
-  return build({
-    bitBucketSize: 32,
-    autoResize: true,
-    lowestDiscernibleValue: 1,
-    highestTrackableValue: 2,
-    numberOfSignificantValueDigits: SIGNIFICANT_DIGITS,
-    useWebAssembly: false,
-  });
+  const histogram = new MicrosecondHistogram(1, 2, SIGNIFICANT_DIGITS);
+  histogram.autoResize = true;
+  return histogram;
 }
 
 /** Records a duration, rounded to whole microseconds. */

@@ -1,5 +1,5 @@
 /** The schema of a stored plan. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
 import { ResourcesSchema } from './run/probe.ts';
 import { RecommendationSchema } from './run/advice.ts';

@@ -68,7 +68,7 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
   const count = Math.ceil(revisions / REVISIONS_PER_KEY);
   const space = buildKeyspace({ objects: { pod: { ...POD, count } }, sources: [] }, prefix, 1).of('pod');
   const random = seededRandom(1);
-  const client = connectLoadClient(await buildConnectOptions(target, control), clock);
+  const client = await connectLoadClient(await buildConnectOptions(target, control), clock);
   let next = 0;
   let failure: string | undefined;
   const put = (object: number, sequence: number, connection: number): Promise<string | undefined> =>

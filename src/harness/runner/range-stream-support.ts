@@ -19,7 +19,7 @@ export async function supportsRangeStream(
 ): Promise<boolean> {
   const options = await buildConnectOptions(target, control);
   for (const endpoint of target.endpoints) {
-    const client = connectLoadClient({ ...options, endpoints: [endpoint], connections: 1 }, clock);
+    const client = await connectLoadClient({ ...options, endpoints: [endpoint], connections: 1 }, clock);
     const error = await new Promise<LoadError | undefined>((answered) => {
       client.call({ method: 'range', request: { key }, isStreamed: true }, 0, clock.nowMs(), { answered });
     });

@@ -26,7 +26,7 @@ export async function timeWatchProgress(
   key: ByteString,
   clock: Clock,
 ): Promise<number> {
-  const client = connectLoadClient({ ...(await buildConnectOptions(target, control)), connections: 1 }, clock);
+  const client = await connectLoadClient({ ...(await buildConnectOptions(target, control)), connections: 1 }, clock);
   const timesMs: number[] = [];
   let sentMs = clock.nowMs();
   let timer: { cancel(): void } | undefined;

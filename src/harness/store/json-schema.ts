@@ -1,5 +1,5 @@
 /** Generates the JSON Schema for each result kind, from the zod schema that also validates and types it. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { PlanWithoutOrderSchema } from '../results/plan.ts';
 import { RESULT_SCHEMAS } from '../results/result.ts';
 

@@ -1,5 +1,5 @@
 /** Reads --prices. The file replaces all list prices, so that different currencies or regions are never compared. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DISK_NAMES, resolveDiskAlias, type PriceList } from '../../common/disk-models/index.ts';

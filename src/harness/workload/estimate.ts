@@ -1,5 +1,5 @@
 /** Estimates what a run would send, for --dry-run. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
 import { toPodSource } from './jobs-model.ts';
 import { type Keyspace, buildKeyspace } from './keyspace.ts';

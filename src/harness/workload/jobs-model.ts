@@ -2,7 +2,7 @@
  * The `jobs` model: a fixed number of concurrent Jobs, in steady state from the first second. The Jobs are preloaded,
  * and each finished Job is replaced, so a run of a few seconds has the request rates of jobs that take hours.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { countUpTo, KUBELET_WRITES, KubeletSchema, QpsSchema } from './kubernetes.ts';
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import { roundModel, type RoundSource, sequence } from './model.ts';

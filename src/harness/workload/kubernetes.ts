@@ -1,5 +1,5 @@
 /** Kubernetes constants shared by the rollout and jobs models. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { COUNT } from '../../common/base/units.ts';
 import { numeric } from './quantities.ts';
 
@@ -24,7 +24,8 @@ export const KUBELET_WRITES = {
 
 /** A whole number from 1 to `maxCount`. */
 export function countUpTo(maxCount: number): z.ZodType<number, number | string> {
-  const error = `must be a whole number from 1 to ${maxCount.toLocaleString('en')}`;
+  // The first call of toLocaleString loads locale data, which would slow every start.
+  const error = (): string => `must be a whole number from 1 to ${maxCount.toLocaleString('en')}`;
   return numeric(z.int({ error }).min(1, { error }).max(maxCount, { error }), COUNT);
 }
 

@@ -1,5 +1,5 @@
 /** The `lease` model, and leases shared by several objects, as kube-apiserver shares them among events. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   type Call,
   type LeaseSlot,

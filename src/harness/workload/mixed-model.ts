@@ -1,5 +1,5 @@
 /** The models `mixed`, `put` and `delete`: plain key-value requests, as sent by tools such as etcd's own benchmark. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
 import { FreeList } from '../../common/base/allocation.ts';
 import type { ObjectKey, ObjectSpace } from './keyspace.ts';

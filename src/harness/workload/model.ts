@@ -5,7 +5,7 @@
  *
  * To add a model, define it with `objectModel`, `clusterModel` or `roundModel`, and add it to the list in models.ts.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
 import type { ByteSource, ByteString } from '../../common/base/bytes.ts';
 import type { Random } from '../../common/base/random.ts';

@@ -1,5 +1,5 @@
 /** The list of workload models. A new model needs one line here. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { compactModel, healthModel, masterleaseModel, statusModel } from './apiserver-models.ts';
 import { jobsModel } from './jobs-model.ts';
 import { leaseModel } from './lease-model.ts';

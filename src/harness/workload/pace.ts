@@ -1,5 +1,5 @@
 /** Rollout and job timing for results: how long they take, and what the bottleneck is. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { measuredMs } from './compose.ts';
 import { jobLifeMs, type JobsSource, REQUESTS_PER_JOB } from './jobs-model.ts';
 import { KUBELET_WRITES } from './kubernetes.ts';

@@ -2,7 +2,7 @@
  * Profile parameters. `$NAME` must be an entire value, and is substituted before the profile is validated. The key that
  * uses it therefore determines the valid values and units, and nothing is evaluated.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { NameSchema } from './schema.ts';
 
 const DefaultSchema = z.union([z.string(), z.number()], { error: 'must be a number or a string, such as 200 or 20s' });

@@ -1,5 +1,5 @@
 /** The profile schema, and one-line validation errors. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { isEmptyValue, mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DURATION_MS, NUMBER, parseInUnit, RATE_PER_S, SHARE, SIZE_BYTES } from '../../common/base/units.ts';

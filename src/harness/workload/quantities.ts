@@ -1,5 +1,5 @@
 /** Schemas of the quantities in profiles and in the files of a gate. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { errorMessage } from '../../common/base/errors.ts';
 import {
   COUNT,

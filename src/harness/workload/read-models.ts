@@ -4,7 +4,7 @@
  * Source of the requests: recorded from kube-apiserver 1.34.4 (test/golden/kubernetes/kube-apiserver.json); before that,
  * etcd's client/v3/kubernetes and pkg/storage/etcd3 of kubernetes/apiserver.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import type { ObjectSpace } from './keyspace.ts';

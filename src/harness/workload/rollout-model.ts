@@ -1,5 +1,5 @@
 /** The model `rollout`: sends the writes of a simulated rollout. Each operation is one object, so that its writes keep their order. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { countUpTo, DEFAULT_CONTROLLER_QPS, KubeletSchema, QpsSchema } from './kubernetes.ts';
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import {

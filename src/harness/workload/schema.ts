@@ -1,5 +1,5 @@
 /** Schemas for the building blocks of profiles: phases, arrivals and objects. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 import { NUMBER, parseQuantity, RATE_PER_S } from '../../common/base/units.ts';
 import {

@@ -32,7 +32,7 @@ export async function measureScenario(scenario, { binary, dataRoot, members = 1 
     { clock },
   );
   const control = connectControl(target.connection);
-  const client = connectLoadClient(
+  const client = await connectLoadClient(
     { client: 'lean', endpoints: target.endpoints.slice(0, 1), connections: CONNECTIONS, timeoutMs: 60_000 },
     clock,
   );

@@ -3,7 +3,7 @@
  *
  * Source: k8s.io/apimachinery, generated.proto of pkg/runtime and pkg/apis/meta/v1. Custom resources are stored as JSON.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Reader } from '../../../common/api/protobuf.ts';
 import { byteStringFrom } from '../../../common/base/bytes.ts';
 

@@ -1,5 +1,5 @@
 /** Queries Prometheus or a compatible server. Source: Prometheus documentation, "HTTP API". */
-import { z } from 'zod';
+import * as z from 'zod';
 import { errorCode, firstLine, OperationError, UsageError } from '../../../common/base/errors.ts';
 import type { TlsOptions } from '../control/index.ts';
 import { httpGet } from '../http.ts';

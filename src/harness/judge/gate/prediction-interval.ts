@@ -4,7 +4,7 @@
  *
  * Source: Hahn and Meeker, "Statistical Intervals", on the prediction of a single future observation.
  */
-import { betainc } from '../../results/stats/special-functions.ts';
+import { betainc } from '../../vendor/stdlib.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { changePoints, holmAdjusted, sum, type ChangePoint } from '../../results/stats/index.ts';
 import { ERROR_RATES } from './regression-test.ts';

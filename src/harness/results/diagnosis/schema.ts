@@ -1,5 +1,5 @@
 /** The schema of a stored diagnosis. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   documentSchema,
   fields,

@@ -1,5 +1,5 @@
 /** Schemas of stored findings and recommendations. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { storedObject } from './stored-object.ts';
 
 /** One observation as text, optionally with its value and the metric's path in the Run (`disk.walFsyncMs.p99`). */

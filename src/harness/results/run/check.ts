@@ -1,5 +1,5 @@
 /** Verdicts, and the common schema that stores a verdict with its value, limit and next step. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { formatBytes, formatCount, formatQuantity } from './figures.ts';
 import { storedObject } from './stored-object.ts';
 

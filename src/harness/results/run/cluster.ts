@@ -1,5 +1,5 @@
 /** The description of the user's cluster that a result applies to. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { definedOf } from '../../../common/base/defined.ts';
 import { pluralize, formatBytes, formatMs } from './figures.ts';
 import { storedObject } from './stored-object.ts';

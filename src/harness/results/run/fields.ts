@@ -1,5 +1,5 @@
 /** Building blocks for result schemas. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { ANSWER, EnvironmentSchema } from './probe.ts';
 import { storedObject } from './stored-object.ts';
 

@@ -1,5 +1,5 @@
 /** What a probe measured about its host. The control is a thread without I/O that records how late it wakes up. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { LatencySchema } from './latency.ts';
 import { storedObject } from './stored-object.ts';
 

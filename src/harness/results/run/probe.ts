@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { HostDelaysSchema } from './host-delays.ts';
 import { LatencySchema } from './latency.ts';
 import { SizingSchema } from './sizing.ts';

@@ -1,5 +1,5 @@
 /** The sizing of one etcd member, as results store it. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { storedObject } from './stored-object.ts';
 
 const bytes = z.number().nonnegative();

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 
 /**
  * An object in a stored result. Fields that a later version has added are accepted and kept. The type does not show them, so a

@@ -6,7 +6,6 @@ import { createSecureContext } from 'node:tls';
 import type { Clock } from '../../../common/base/clock.ts';
 import { tcpNetwork, tlsNetwork } from '../../../common/wire/index.ts';
 import { withBackupLists } from './backup-lists.ts';
-import { grpcJsLoadClient } from './grpc-js.ts';
 import { leanLoadClient } from './lean.ts';
 import { withStreamedLists } from './streamed-lists.ts';
 import type { LoadClient, LoadClientOptions } from './types.ts';
@@ -22,14 +21,15 @@ export interface ConnectOptions extends LoadClientOptions {
   readonly streamsLists?: boolean;
 }
 
-export function connectLoadClient(options: ConnectOptions, clock: Clock): LoadClient {
-  const plain = connect(options, clock);
+export async function connectLoadClient(options: ConnectOptions, clock: Clock): Promise<LoadClient> {
+  const plain = await connect(options, clock);
   const client = options.streamsLists ? withStreamedLists(plain, clock) : plain;
   return options.listed?.length ? withBackupLists(client, options.listed) : client;
 }
 
-function connect(options: ConnectOptions, clock: Clock): LoadClient {
-  if (options.client === 'grpc-js') return grpcJsLoadClient(options);
+async function connect(options: ConnectOptions, clock: Clock): Promise<LoadClient> {
+  // Import lazily: grpc-js is larger than the rest of a load generator.
+  if (options.client === 'grpc-js') return (await import('./grpc-js.ts')).grpcJsLoadClient(options);
   const { tls } = options;
   if (tls === undefined) return leanLoadClient(options, clock, tcpNetwork());
   // A Buffer that was sent between processes arrives as a Uint8Array, which Node's TLS does not accept.

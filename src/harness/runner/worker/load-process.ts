@@ -32,18 +32,36 @@ import { preload } from './preload.ts';
 let clock = realClock();
 let task: LoadTask | WatchTask | undefined;
 
-process.on('message', (message: ToWorker) => {
-  const done = handle(message);
+/** Keeps the messages in order while a new task loads its client. */
+let received = Promise.resolve();
+
+function enqueue(message: ToWorker): void {
+  received = received.then(() => receive(message)).catch((error: unknown) => send(failure(error)));
+}
+
+process.on('message', enqueue);
+process.on('disconnect', () => enqueue({ kind: 'quit' }));
+// Ctrl-C, `timeout` and `systemctl stop` signal all processes of the group. The runner decides when an interrupted run ends.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
+
+async function receive(message: ToWorker): Promise<void> {
+  if (message.kind === 'prepare') {
+    // A process can run several workloads in sequence.
+    task?.close();
+    task = undefined;
+    task = await newTask(message.task);
+  }
   const own = task;
   // Drop replies from a replaced task, which the runner would attribute to the new one.
   const answer = (reply: FromWorker | undefined): void => {
     if (reply !== undefined && own === task) send(reply);
   };
-  done.then(answer, (error: unknown) => answer({ kind: 'failed', message: errorMessage(error) }));
-});
-process.on('disconnect', quit);
-// Ctrl-C, `timeout` and `systemctl stop` signal all processes of the group. The runner decides when an interrupted run ends.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
+  void handle(message).catch(failure).then(answer);
+}
+
+function failure(error: unknown): FromWorker {
+  return { kind: 'failed', message: errorMessage(error) };
+}
 
 async function handle(message: ToWorker): Promise<FromWorker | undefined> {
   switch (message.kind) {
@@ -53,10 +71,7 @@ async function handle(message: ToWorker): Promise<FromWorker | undefined> {
       return undefined;
     }
     case 'prepare':
-      // A process can run several workloads in sequence.
-      task?.close();
-      task = newTask(message.task);
-      await task.prepare();
+      await task?.prepare();
       return { kind: 'ready' };
     case 'start':
       if (task instanceof LoadTask) {
@@ -76,8 +91,8 @@ async function handle(message: ToWorker): Promise<FromWorker | undefined> {
   }
 }
 
-function newTask(config: LoadTaskConfig | WatchTaskConfig): LoadTask | WatchTask {
-  const client = connectLoadClient(config.connect, clock);
+async function newTask(config: LoadTaskConfig | WatchTaskConfig): Promise<LoadTask | WatchTask> {
+  const client = await connectLoadClient(config.connect, clock);
   return config.kind === 'load' ? new LoadTask(config, client) : new WatchTask(config, clock, client);
 }
 
