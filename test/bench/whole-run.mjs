@@ -1,12 +1,12 @@
 // Compares the CPU time of a whole `etcdmark run`, from start to exit, with that of etcd's `benchmark put`.
 //
-//   npm run bench -- whole-run [rounds, 3] [another build's dist/main.js]
+//   npm run bench -- whole-run [rounds, 7] [another build's dist/main.js]
 //
-// Both send 256 B puts at 10,000/s from 100 clients on 8 connections to a running etcd 3.6 without fsync, for 5 s and for 15 s.
-// All processes and threads count, including etcdmark's preload, warm-up, consistency check and reports. A round takes a minute.
+// Both send 256 B puts at 10,000/s for 15 s to a running etcd 3.6 without fsync. `benchmark` runs before etcdmark with its 100 clients on
+// 8 connections, and after it with 200 on 10. All processes and threads count, including etcdmark's preload, warm-up, consistency
+// check and reports. A round takes a minute.
 //
-// Exits with 99 unless, in the median, etcdmark needs less CPU time for 15 s, and at most half as much per additional put
-// (15 s minus 5 s). Needs `npm run peers -- 3.6.16 load-tool`, and an idle host.
+// Exits with 99 if a median ratio is over 0.8. Needs `npm run peers -- 3.6.16 load-tool`, and an idle host.
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import process from 'node:process';
@@ -18,25 +18,30 @@ import { LOAD_TOOL } from '../peers/peers.mjs';
 import { ETCD, scratch } from './support/etcdmark.mjs';
 import { clock, median } from './support/load.mjs';
 
-const ROUNDS = Number(process.argv[2] ?? 3);
+const ROUNDS = Number(process.argv[2] ?? 7);
 const MAIN = resolve(process.argv[3] ?? `${import.meta.dirname}/../../dist/main.js`);
 const RATE_PER_S = 10_000;
-const [SHORT_S, LONG_S] = [5, 15];
-const MAX_RATIO_PER_PUT = 0.5;
+const DURATION_S = 15;
+const MAX_RATIO = 0.8;
 const TICKS_PER_S = 100;
 
-async function etcdmark(endpoint, seconds) {
-  const workload = ['mixed-read-write', `--set=rate=${RATE_PER_S}/s`, '--set=reads=0%', `--duration=${seconds}s`];
+async function etcdmark(endpoint) {
+  const workload = ['mixed-read-write', `--set=rate=${RATE_PER_S}/s`, '--set=reads=0%', `--duration=${DURATION_S}s`];
   const args = [MAIN, 'run', ...workload, `--endpoints=${endpoint}`];
   // Without fsyncs the verdict is inconclusive, so the report shows that the run was completed.
   const { stdout, stderr } = await execa(process.execPath, args, { cwd: scratch, reject: false });
   if (!stdout.includes('report.html')) throw new Error(stderr);
 }
 
-async function benchmark(endpoint, seconds) {
-  const clients = [`--endpoints=${endpoint}`, `--conns=${CONNECT_DEFAULTS.connections}`, '--clients=100'];
-  const puts = [`--total=${RATE_PER_S * seconds}`, `--rate=${RATE_PER_S}`, '--val-size=256', '--key-space-size=10000'];
-  await execa(LOAD_TOOL, [...clients, 'put', ...puts]);
+async function benchmark(endpoint, connections, clients) {
+  const target = [`--endpoints=${endpoint}`, `--conns=${connections}`, `--clients=${clients}`];
+  const puts = [
+    `--total=${RATE_PER_S * DURATION_S}`,
+    `--rate=${RATE_PER_S}`,
+    '--val-size=256',
+    '--key-space-size=10000',
+  ];
+  await execa(LOAD_TOOL, [...target, 'put', ...puts]);
 }
 
 /** The CPU time of all descendants that have exited. Source: proc(5), cutime and cstime. */
@@ -46,16 +51,16 @@ function childrenCpuS() {
 }
 
 /** Runs a tool against a new etcd, whose revision counts the puts. */
-async function measure(tool, seconds) {
+async function measure(tool, ...settings) {
   const target = await startTarget({ kind: 'etcd', binary: ETCD, members: 1, flags: ['--unsafe-no-fsync'] }, { clock });
   try {
     const [startCpuS, startMs] = [childrenCpuS(), clock.nowMs()];
-    await tool(target.endpoints[0], seconds);
+    await tool(target.endpoints[0], ...settings);
     const [cpuS, wallS] = [childrenCpuS() - startCpuS, (clock.nowMs() - startMs) / 1_000];
     const puts = (await withControl(target.connection, (control) => control.status({}))).header.revision - 1;
-    console.log(`${tool.name}, ${seconds} s: ${puts} writes, ${cpuS.toFixed(2)} s of CPU in ${wallS.toFixed(1)} s`);
-    if (puts < RATE_PER_S * seconds) throw new Error(`${tool.name} did not send all puts`);
-    return { cpuS, puts };
+    console.log(`${tool.name}: ${puts} writes, ${cpuS.toFixed(2)} s of CPU in ${wallS.toFixed(1)} s`);
+    if (puts < RATE_PER_S * DURATION_S) throw new Error(`${tool.name} did not send all puts`);
+    return cpuS;
   } finally {
     await target.stop();
   }
@@ -66,14 +71,14 @@ function printMedian(title, ratios) {
   console.log(`${title}, etcdmark / benchmark: ${median(ratios).toFixed(2)} (rounds ${each})`);
 }
 
-const [whole, perPut] = [[], []];
+const sameClients = [];
+const moreClients = [];
 for (let round = 0; round < ROUNDS; round++) {
-  const short = [await measure(etcdmark, SHORT_S), await measure(benchmark, SHORT_S)];
-  const long = [await measure(etcdmark, LONG_S), await measure(benchmark, LONG_S)];
-  const [ours, theirs] = long.map(({ cpuS, puts }, i) => (cpuS - short[i].cpuS) / (puts - short[i].puts));
-  whole.push(long[0].cpuS / long[1].cpuS);
-  perPut.push(ours / theirs);
+  const beforeS = await measure(benchmark, CONNECT_DEFAULTS.connections, 100);
+  const ownS = await measure(etcdmark);
+  sameClients.push(ownS / beforeS);
+  moreClients.push(ownS / (await measure(benchmark, 10, 200)));
 }
-printMedian(`CPU time for ${LONG_S} s`, whole);
-printMedian('CPU time per additional put', perPut);
-if (median(whole) >= 1 || median(perPut) > MAX_RATIO_PER_PUT) process.exitCode = 99;
+printMedian('CPU time with 100 clients', sameClients);
+printMedian('CPU time with 200 clients', moreClients);
+if (Math.max(median(sameClients), median(moreClients)) > MAX_RATIO) process.exitCode = 99;

@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ResultOf } from '../../src/harness/report/index.ts';
 import { startSshHosts, type SshHosts } from '../support/ssh-hosts.ts';
+import { typeErrors } from '../support/type-errors.ts';
 import { expectAssessment, ROOT, SHORT_ASSESSMENT, VERDICT_EXIT_CODES } from './support.ts';
 
 const NOBODY = 65534;
@@ -53,6 +54,21 @@ describe.each([
 
   beforeAll(async () => {
     await asUser(folder)`npm install --no-audit --no-fund ${install}`;
+  });
+
+  it('takes at most 200 packages and 100 MiB', async () => {
+    const { stdout } = await asUser(folder)`du -sk node_modules`;
+    expect(parseInt(stdout)).toBeLessThanOrEqual(100 * 1024);
+    const files = readdirSync(join(home, folder), { recursive: true, encoding: 'utf8' });
+    const manifests = files.filter((file) => /node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/.test(file));
+    expect(manifests.length).toBeGreaterThan(1);
+    expect(manifests.length).toBeLessThanOrEqual(200);
+  });
+
+  it('has types that need no development dependency', async () => {
+    const file = join(home, folder, 'program.mts');
+    writeFileSync(file, "import { plan } from 'etcdmark'; export const nodes: number = (await plan({})).nodes;");
+    expect(await typeErrors([file])).toBe('');
   });
 
   it('assesses a disk', async () => {

@@ -3,8 +3,8 @@ import { Bench } from 'tinybench';
 import { OperationError } from '../../common/base/errors.ts';
 import type { SuiteTimes } from '../results/run/index.ts';
 
-/** Enough for about a hundred rounds. A round spends its time in built-in functions, which need little warm-up. */
-const TIMES_MS = { warmupTime: 20, time: 80 };
+/** 250 ms in total, which is enough for hundreds of rounds. */
+const TIMES_MS = { warmupTime: 100, time: 150 };
 /** 16 MiB, which exceeds one core's cache, as etcd's heap does. */
 const TABLE_WORDS = 2 ** 22;
 /** Steps per round. Most rounds fit in one scheduler time slice, so other processes raise the mean but not the median. */
