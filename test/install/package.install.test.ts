@@ -68,7 +68,7 @@ describe.each([
   it('has types that need no development dependency', async () => {
     const file = join(home, folder, 'program.mts');
     writeFileSync(file, "import { plan } from 'etcdmark'; export const nodes: number = (await plan({})).nodes;");
-    expect(await typeErrors([file])).toBe('');
+    expect(await typeErrors([file], '--skipLibCheck', 'false')).toBe('');
   });
 
   it('assesses a disk', async () => {

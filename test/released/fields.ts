@@ -69,7 +69,7 @@ export function missingFields(expected: readonly string[], value: unknown): stri
 /** Removes the given paths and everything below them. In `paths`, `[]` also matches keyed entries. */
 export function without(paths: readonly string[], fields: readonly string[]): string[] {
   const isExcluded = (field: string): boolean =>
-    paths.some((path) => ['.', '[', ' '].some((next) => field.startsWith(`.${path}${next}`)));
+    paths.some((path) => ['.', '[', ' '].some((next) => `${field} `.startsWith(`.${path}${next}`)));
   return fields.filter((field) => !isExcluded(field) && !isExcluded(field.replaceAll(/\[[^\]]+\]/g, '[]')));
 }
 

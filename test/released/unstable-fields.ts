@@ -86,10 +86,25 @@ const CORRECTED: Readonly<Record<string, readonly string[]>> = {
   'plan --snapshot snapshot.db.gz --disk gp3 --json --quiet': ['warnings'],
   // The p99 of a few commits is too little evidence for a warning.
   'advise ../2722733/assess --json --quiet': ['findings[code=slow-backend-commit]'],
+  // Since 1.4.0, the disk and quota are sized for the database after the steps. The `compact` step also defragments.
+  'plan --nodes 100 --database-size 7GiB --quota 8GiB --disk gp3 --json --quiet': [
+    'disks[name=gp3:30GiB:3000iops:385MiB/s]',
+    'order.quota.id = maximum',
+    'outlook.steps[].id = defragment',
+  ],
 };
+
+/** The ratings that changed when 1.5.0 refitted the disk models. */
+const REFITTED = [
+  'disks[].confidence = medium',
+  ...['io2', 'azure-standard-ssd'].flatMap((name) => [
+    `disks[name=${name}].confidence = low`,
+    `disks[name=${name}].verdict = inconclusive`,
+  ]),
+];
 
 /** The fields that a call prints on every host, even a busy one. The codes of a measurement depend on the host. */
 export function stableFields(call: string, fields: readonly string[]): string[] {
-  const kept = without(unstablePaths(call) ?? CORRECTED[call] ?? [], fields);
+  const kept = without(unstablePaths(call) ?? [...REFITTED, ...(CORRECTED[call] ?? [])], fields);
   return isMeasurement(call) ? kept.filter((field) => !isCode(field)) : kept;
 }

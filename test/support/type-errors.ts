@@ -8,7 +8,7 @@ const FLAGS =
   '--ignoreConfig --noEmit --strict --checkJs --skipLibCheck --module nodenext --allowImportingTsExtensions';
 
 /** Compiles the files as a strict project would, and returns the compiler's messages. */
-export async function typeErrors(files: readonly string[]): Promise<string> {
-  const args = [COMPILER, ...FLAGS.split(' '), ...files];
+export async function typeErrors(files: readonly string[], ...flags: string[]): Promise<string> {
+  const args = [COMPILER, ...FLAGS.split(' '), ...flags, ...files];
   return (await execa(process.execPath, args, { cwd: ROOT, reject: false, all: true })).all;
 }
