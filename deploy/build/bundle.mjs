@@ -48,11 +48,11 @@ const harness = await rolldown({
   plugins: [histogramsWithNativeZlib],
   checks: { eval: false },
 });
-// Names are kept, so that the stack traces of --debug can be read.
+// Function names are kept, so that the stack traces of --debug can be read.
 await harness.write({
   dir: at('bundle/harness'),
   comments: { jsdoc: false },
-  minify: { mangle: false, compress: false },
+  minify: { mangle: { keepNames: true }, compress: false },
 });
 
 for (const thread of THREADS) {

@@ -52,7 +52,8 @@ export type RunResult = Run;
 export type AssessResult = ResultOf<'assessment'>;
 export type GateResult = ResultOf<'gate'>;
 export type DiagnoseResult = Diagnosis;
-export type EtcdmarkResult = Result | PlanResult;
+export type EtcdmarkResult =
+  Result | PlanResult | (Omit<ResultOf<'disk-comparison'>, 'plan'> & { plan?: PlanResult | undefined });
 
 /** Tests whether the disk that holds a directory is fast enough for etcd. */
 export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { build } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
 import {
   HIGHEST_TRACKABLE_US,
@@ -106,4 +107,14 @@ describe('histogramFrom', () => {
   it('reports a histogram that cannot be decoded', () => {
     expect(() => histogramFrom({ ...latencyFromDurations([1]), hdr: 'AAAA' })).toThrow(/cannot decode a histogram/);
   });
+});
+
+it('gives the same percentiles and encoding as the histogram of hdr-histogram-js', () => {
+  const anyUs = fc.tuple(fc.nat(HIGHEST_TRACKABLE_US), fc.nat(31)).map(([us, shift]) => us >>> shift);
+  const law = fc.property(fc.array(anyUs, { minLength: 1 }), (valuesUs) => {
+    const histograms = [newHistogram(), build({ bitBucketSize: 32, numberOfSignificantValueDigits: 3 })];
+    for (const histogram of histograms) for (const us of valuesUs) histogram.recordValue(us);
+    expect(latencyFrom(histograms[0])).toEqual(latencyFrom(histograms[1]));
+  });
+  fc.assert(law);
 });
