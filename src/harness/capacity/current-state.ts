@@ -43,6 +43,6 @@ export function assumedQuotaWarnings(cluster: Cluster): string[] {
   return [
     alarms.value.includes('NOSPACE')
       ? 'The current quota is unknown, so the plan assumes that the file has filled it. Add --quota to state it.'
-      : `The database file is at ${formatPercent(fileBytes / quota.value)} of etcd’s default quota of ${formatBytes(quota.value)}. etcd rejects writes at its quota. Add --quota with yours, or --quota 2GiB if you never set one.`,
+      : `The database file is at ${formatPercent(fileBytes / quota.value)} of etcd’s default quota of ${formatBytes(quota.value)}. etcd rejects writes at its quota. Pass your quota with --quota, or use --quota 2GiB if you never set one.`,
   ];
 }

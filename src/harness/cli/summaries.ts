@@ -1,7 +1,7 @@
 /** One-line summaries of the commands. They are kept here so that `etcdmark --help` loads no command. */
 export const SUMMARIES = {
-  assess: 'Probe or compare disks, run etcd on them, and recommend settings',
-  probe: 'Test if a disk is fast enough, in a minute and without etcd',
+  assess: 'Probe disks, run three workloads on each, and recommend settings',
+  probe: 'Test whether a disk is fast enough, without running etcd',
   fleet: 'Probe the disks of several hosts, over ssh or in Kubernetes',
   run: 'Benchmark a new or running etcd cluster with one workload',
   disks: 'List the known disk types with their fsync latency and IOPS',

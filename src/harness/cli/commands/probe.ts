@@ -58,7 +58,7 @@ export const probeCommand = defineCommand({
       rules: [{ ignoresAllBut: ['path'] }],
     },
   },
-  common: ['--duration', '--plan', '--require-mount', '--details', '--report', '--save-model'],
+  common: ['--duration', '--nodes', '--plan', '--require-mount', '--details', '--report', '--save-model'],
   run: async (args, context) => {
     const { signal, stderr, tryOutput } = context;
     const { history: historyDirectory, saveModel } = args;

@@ -112,10 +112,7 @@ export function buildDiagnosisContext(whole: Timeline, limits: Thresholds): Diag
 function observeMember(info: MemberInfo, { samples: all, machine, events = [] }: Timeline): ObservedMember {
   // Subtract etcdmark's own lag, which would otherwise look like a slow member.
   const lagAt = (t: number): number =>
-    Math.max(
-      0,
-      ...machine.filter((sample) => sample.t >= t - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs),
-    );
+    Math.max(0, ...machine.filter((sample) => sample.t >= t - 2 && sample.t <= t + 1).map(({ lagMs }) => lagMs));
   const samples = all
     .filter(({ member }) => member === info.name)
     .map((sample) => {
@@ -195,8 +192,10 @@ export interface EarlierChanges {
 }
 
 /** Counts leader changes since the members started. Prometheus samples are skipped, because only their time range is of interest. */
-export function earlierChanges({ members, timeline, events, limits }: DiagnosisContext): EarlierChanges | undefined {
-  const planned = Math.max(1, filterByKind(events, 'planned-election').length);
+export function earlierChanges(context: DiagnosisContext): EarlierChanges | undefined {
+  const { members, timeline, events, limits, plannedRestarts } = context;
+  const handovers = plannedRestarts.filter(({ hasHandedOver }) => hasHandedOver).length;
+  const planned = Math.max(1 + handovers, filterByKind(events, 'planned-election').length);
   const known = members.flatMap(({ answered }) => {
     const { source, t = 0, leadersSeen, startedAtS = Infinity } = answered.at(-1) ?? {};
     if (leadersSeen === undefined || source === 'prometheus') return [];

@@ -12,7 +12,7 @@ import { type CauseRuling, rankCauses } from '../diagnosis/cause.ts';
 import { runSilences } from '../silences.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
-import { isMiss, type JudgedMetric } from './reasons.ts';
+import { gracefulLeaders, isMiss, type JudgedMetric } from './reasons.ts';
 import { rangesPerS, watchBytesPerS, writeShare } from './request-mix.ts';
 import { LATENCY_METRIC, estimateWaits } from './time-spent.ts';
 import { isAtQuota, runTimeline, runWaits } from './timeline.ts';
@@ -35,7 +35,9 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
   const isStopped = reasons.some(({ metric }) => metric === 'partial');
   const isStoppedAtQuota = isStopped && isAtQuota(run);
   const isStoppedBySilence = isStopped && runSilences(run).length > 0;
-  const missed = reasons.filter(isMiss);
+  // A planned restart already explains why the run is inconclusive.
+  const isStoppedByRestart = isStopped && gracefulLeaders(run).length > 0;
+  const missed = reasons.filter((reason) => isMiss(reason) && (reason.verdict === 'fail' || !isStoppedByRestart));
   if ((missed.length === 0 && !isStoppedAtQuota && !isStoppedBySilence) || volumeFaultText(run) !== undefined)
     return undefined;
   const metrics = missed.map(({ metric }) => metric);

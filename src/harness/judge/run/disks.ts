@@ -25,10 +25,15 @@ export const DISK_METRICS: Readonly<Record<string, string>> = {
   'write-wait': 'server.writeWaitMs.p99',
 };
 
+/** An election can stop a run before its first measured request. The members are still sampled after that. */
+export function hasObservedMembers({ total, partial, isInterrupted }: MeasuredRun): boolean {
+  return total.scheduled > 0 || (partial && !isInterrupted);
+}
+
 /** Commits are ignored with a disk model, which slows only the WAL: commits go to this host's real disk. */
 function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === undefined): MemberDisk[] {
   const { server, target, events = [], durationS } = run;
-  if (run.total.scheduled === 0 || !isMeasured(server.walFsyncMs)) return [];
+  if (!hasObservedMembers(run) || !isMeasured(server.walFsyncMs)) return [];
   const members = server.members ?? [{ ...server, name: undefined, windows: [], heldUp: undefined }];
   return members.map(({ name: member, windows = [], ...whole }) => {
     const isOwn = (item: { member?: string | undefined }): boolean => item.member === (member ?? item.member);

@@ -12,7 +12,7 @@ import type { DiskCheck, DurabilityProblem } from '../disk/types.ts';
 import { unsafeVolume } from '../disk/volume.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { DISK_METRICS, memberChecks } from './disks.ts';
+import { DISK_METRICS, hasObservedMembers, memberChecks } from './disks.ts';
 import { type Confounder, findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
 import { GENERATOR_LOST } from '../../results/run/run.ts';
@@ -27,7 +27,8 @@ interface Confounded {
 
 /** `metric` is the path of the value in the run result. */
 export type RunRuling = { readonly metric: string; readonly verdict: Verdict } & (
-  | Ruling<'nothing-measured' | 'cut-short' | VolumeFault | 'audit' | 'modelled-fault' | 'no-fsyncs'>
+  | Ruling<'nothing-measured' | VolumeFault | 'audit' | 'modelled-fault' | 'no-fsyncs'>
+  | Ruling<'cut-short', { shutDown: readonly string[] }>
   | Ruling<'probe', { doubt: Check['doubt'] }>
   | Ruling<'unsafe-volume', { unsafe: DurabilityProblem }>
   | Ruling<'member-disk', { check: DiskCheck; doubt: DiskCheck['doubt'] }>
@@ -51,9 +52,10 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
     audit && { id: 'audit', metric: 'audit', verdict: listViolations(audit).length > 0 ? 'fail' : 'pass' },
     disk && probeRuling(disk),
     unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
-    !fault && partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive' },
+    !fault &&
+      partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive', shutDown: gracefulLeaders(run) },
     isEmpty && NOTHING_MEASURED,
-    ...(fault || run.total.scheduled === 0 ? [] : workloadAndDiskRulings(run)),
+    ...(fault || !hasObservedMembers(run) ? [] : workloadAndDiskRulings(run)),
     !fault && diskModelRuling(run),
   ];
   const [first, ...others] = worstFirst(all.filter((ruling) => typeof ruling === 'object'));
@@ -97,6 +99,8 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
     return { id: 'member-disk', metric: DISK_METRICS[id]!, verdict, doubt, check };
   });
   const faults = disks.filter(({ verdict }) => verdict === 'fail');
+  // Without a workload, the members can show a fault, but cannot show that they meet a limit.
+  if (run.total.scheduled === 0) return [...faults, ...electionRulings(run)];
   return [
     ...faults,
     ...electionRulings(run),
@@ -123,6 +127,8 @@ function thresholdRulings(run: MeasuredRun): RunRuling[] {
       if (meetsThreshold(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
       // Limits apply to the whole workload, and the first seconds have too few requests to fail one.
       if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
+      // A planned restart fails the requests in flight.
+      if (run.partial && gracefulLeaders(run).length > 0) return { ...found, verdict: 'inconclusive' };
       // The requests of a lost generator are missing, which is no fault of the target.
       if (run.warnings?.some(({ code }) => code === GENERATOR_LOST)) return { ...found, verdict: 'inconclusive' };
       const confounder = findMissConfounder(run, threshold, measured);
@@ -131,13 +137,17 @@ function thresholdRulings(run: MeasuredRun): RunRuling[] {
   );
 }
 
-/** Counts leader changes, allowing one for each injected fault, and for each leader of a running cluster that shut down gracefully. */
+/** The leaders of a running cluster that handed over and shut down. */
+export function gracefulLeaders(run: MeasuredRun): string[] {
+  if (run.target.kind !== 'endpoints' || !run.server.leaderChanges) return [];
+  return findDepartures(runSamples(run)).flatMap(({ member, hasHandedOver }) => (hasHandedOver ? member : []));
+}
+
+/** Counts leader changes, allowing one for each injected fault and for each graceful shutdown. */
 export function unplannedElections(run: MeasuredRun): number {
-  const { server, target, events = [] } = run;
-  if (!server.leaderChanges) return 0;
-  const planned =
-    target.kind === 'endpoints' ? findDepartures(runSamples(run)).filter(({ hasHandedOver }) => hasHandedOver) : [];
-  return Math.max(0, server.leaderChanges - planned.length - events.filter(({ kind }) => kind === 'fault').length);
+  const { server, events = [] } = run;
+  const planned = gracefulLeaders(run).length + events.filter(({ kind }) => kind === 'fault').length;
+  return Math.max(0, (server.leaderChanges ?? 0) - planned);
 }
 
 function electionRulings(run: MeasuredRun): RunRuling[] {

@@ -240,11 +240,11 @@ export const NETWORK: Wording<NetworkCause, CauseText, DiagnosisContext> = {
     because: `${found.member} is running, but cannot reach the other members`,
     ...slowLinks(found, context),
   }),
-  'frozen-links': ({ member, measured, responseMs }) => ({
+  'frozen-links': ({ member, measured }) => ({
     summary: 'The network between the members was interrupted.',
     because: 'the network between the members was interrupted',
     detail: `The leader, ${member}, could not reach a majority for at least ${formatMs(measured)}.`,
-    evidence: [`Meanwhile, every member responded to etcdmark within ${formatMs(responseMs)}, and no disk stalled.`],
+    evidence: ['Meanwhile, every member kept responding to etcdmark, and no disk stalled.'],
     steps: ['Check the peer links for packet loss, and any VPN, proxy or firewall between the members for restarts.'],
   }),
   'slow-round-trips': ({ member, measured, slow, doubt }, { timeline }) => ({

@@ -197,8 +197,8 @@ function endingText(stops: readonly MemberEvent[], { timeline }: DiagnosisContex
     : `The logs of ${members} end with a shutdown. Check that these members are running again.`;
 }
 
-function stabilityTexts({ syncUnderMs, coverage }: Healthy, { events }: DiagnosisContext): string[] {
-  const wasElected = filterByKind(events, 'planned-election').length > 0;
+function stabilityTexts({ syncUnderMs, coverage }: Healthy, { events, plannedRestarts }: DiagnosisContext): string[] {
+  const wasElected = plannedRestarts.length > 0 || filterByKind(events, 'planned-election').length > 0;
   return nonEmptyTexts([
     coverage.minCoveredS !== undefined &&
       (wasElected ? 'All leader elections were planned or followed a startup.' : 'The leader did not change.'),

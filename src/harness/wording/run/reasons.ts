@@ -25,7 +25,13 @@ type Words = Partial<Reason>;
 
 const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   'nothing-measured': () => ({ note: NOTHING_MEASURED }),
-  'cut-short': (_, { warnings }) => {
+  'cut-short': ({ shutDown }, { warnings }) => {
+    if (shutDown.length > 0) {
+      return {
+        note: `The run was stopped early, because the leader ${shutDown[0]} shut down gracefully. The results are partial.`,
+        next: 'Run the workload again when all members are back.',
+      };
+    }
     const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
     return { note: `${capitalize(why)}. The results are partial.` };
   },

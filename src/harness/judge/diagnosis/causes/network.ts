@@ -44,7 +44,7 @@ export type NetworkCause =
       { measured: number; needed: number; quick: RoundTrip[]; slow: RoundTrip[] }
     >
   | MemberFinding<'slow-round-trips', { measured: number; slow: RoundTrip[]; doubt: 'slow-member' | undefined }>
-  | MemberFinding<'frozen-links', { measured: number; responseMs: number }>
+  | MemberFinding<'frozen-links', { measured: number }>
   | MemberFinding<'unreachable-peer', Failures>
   | MemberFinding<'rejected-peer', Failures & { remedy: 'cluster-id' | 'certificates' }>;
 
@@ -105,7 +105,7 @@ export function frozenLinks(context: DiagnosisContext): NetworkCause | undefined
         return largest(during.map(({ answerMs, statusMs = 0 }) => Math.max(answerMs ?? Infinity, statusMs)));
       });
       const responseMs = largest(slowestMs);
-      return responseMs < (measured - UNSAMPLED_MS) / 2 ? { member: info.name, measured, responseMs } : [];
+      return responseMs < (measured - UNSAMPLED_MS) / 2 ? { member: info.name, measured } : [];
     }),
   );
   const [longest] = found.sort((a, b) => b.measured - a.measured);
