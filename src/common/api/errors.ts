@@ -74,7 +74,7 @@ export const API_ERRORS = {
   leaseExists: [FAILED_PRECONDITION, 'etcdserver: lease already exists'],
   memberExists: [FAILED_PRECONDITION, 'etcdserver: member ID already exist'],
   peerUrlExists: [FAILED_PRECONDITION, 'etcdserver: Peer URLs already exists'],
-  // etcd sends this one as Unknown: its server maps it to an error without a gRPC status.
+  // etcd sends this error as Unknown: its server maps it to an error without a gRPC status.
   notEnoughStartedMembers: [UNKNOWN, 'etcdserver: re-configuration failed due to not enough started members'],
   memberNotLearner: [FAILED_PRECONDITION, 'etcdserver: can only promote a learner member'],
   learnerNotReady: [FAILED_PRECONDITION, 'etcdserver: can only promote a learner member which is in sync with leader'],
@@ -93,7 +93,7 @@ export const API_ERRORS = {
   authNotEnabled: [FAILED_PRECONDITION, 'etcdserver: authentication is not enabled'],
   downgradeInProgress: [FAILED_PRECONDITION, 'etcdserver: cluster has a downgrade job in progress'],
   noInflightDowngrade: [FAILED_PRECONDITION, 'etcdserver: no inflight downgrade job'],
-  // These three were Unavailable before 3.6.
+  // The next three errors had the code Unavailable before 3.6.
   notCapable: [FAILED_PRECONDITION, 'etcdserver: not capable'],
   notSupportedForLearner: [FAILED_PRECONDITION, 'etcdserver: rpc not supported for learner'],
   clusterVersionUnavailable: [FAILED_PRECONDITION, 'etcdserver: cluster version not found during downgrade'],

@@ -108,12 +108,12 @@ export const WIRE_FIXED32 = 5;
 const MAX_GROUP_DEPTH = 32;
 
 /**
- * How deep messages may be nested. Only transactions nest, two levels each. etcd allows 128 operations in a transaction
- * together with those nested in it, so a valid request has at most 256 levels.
+ * The nesting limit for messages. Only transactions are recursive, and each adds two levels (TxnRequest and RequestOp).
+ * etcd allows 128 operations per transaction, including nested operations, so a valid request has at most 256 levels.
  */
 const MAX_DEPTH = 300;
 
-/** Each byte holds seven of the 64 bits. */
+/** The size of a 64-bit varint, at seven bits per byte. */
 const MAX_VARINT_BYTES = 10;
 
 /**
@@ -344,7 +344,7 @@ export function tagOf<M extends MessageName>(message: M, field: keyof Schema[M] 
 
 const numbersOf = new Map<MessageName, ReadonlySet<number>>();
 
-/** Skips a field that `message` does not have. Throws if it has the field with another wire type, as etcd does. */
+/** Skips a field that is not in the schema of `message`. Like etcd, throws if a known field has the wrong wire type. */
 export function skipUnknown(message: MessageName, reader: Reader, tag: number): void {
   let numbers = numbersOf.get(message);
   if (numbers === undefined) {

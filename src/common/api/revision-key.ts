@@ -29,7 +29,7 @@ export function mainOf(bytes: Uint8Array): number {
   return readUint64(bytes, 0);
 }
 
-/** Undefined if the bytes are not the key of a revision or a tombstone. */
+/** Decodes a key of the `key` bucket. Returns undefined if the bytes encode neither a revision nor a tombstone. */
 export function readRevisionKey(bytes: Uint8Array): { main: number; sub: number; isTombstone: boolean } | undefined {
   const isTombstone = bytes.length === REVISION_KEY_BYTES + 1 && bytes[REVISION_KEY_BYTES] === TOMBSTONE_MARK;
   if ((bytes.length !== REVISION_KEY_BYTES && !isTombstone) || bytes[8] !== SEPARATOR) return undefined;

@@ -527,9 +527,12 @@ export const SCHEMA = {
   ResignRequest: { leader: [1, 'LeaderKey'] },
   ResignResponse: { header: [1, 'ResponseHeader'] },
 
-  // what etcd writes into a Raft entry
+  // Raft entry payloads
 
-  /** The id is a number: only the member that proposed the request looks it up, and its ids stay below 2^53. */
+  /**
+   * `id` need not be a bigint: only the member that proposed the request looks it up, and members generate IDs below
+   * 2^53.
+   */
   RequestHeader: {
     id: [1, 'uint64', 'ID'],
     username: [2, 'string'],

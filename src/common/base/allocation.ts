@@ -13,7 +13,7 @@ export class FreeList<T> {
   }
 
   give(item: T): void {
-    // V8 compiles this to a store; `push` and `pop` stay function calls.
+    // V8 inlines an indexed assignment, whereas `push` and `pop` would remain function calls.
     this.items[this.count++] = item;
   }
 }

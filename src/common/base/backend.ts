@@ -25,7 +25,7 @@ export const BUCKETS = [
 /** Every bucket except the revision bucket. `commit` writes the consistent index and its term to `meta`. */
 export type Bucket = (typeof BUCKETS)[number];
 
-/** `main` counts the requests that changed something, `sub` the changes within one request. */
+/** An MVCC revision. `main` counts the requests that changed keys, and `sub` counts the changes within one request. */
 export interface Revision {
   readonly main: number;
   readonly sub: number;
@@ -79,9 +79,9 @@ export interface Backend {
   /** The size of the file without its free pages (etcd's dbSizeInUse). */
   readonly sizeInUseBytes: number;
 
-  /** The state after the last commit. Later writes do not change it. There must be no uncommitted writes. */
+  /** Opens a point-in-time view of the backend as of the last commit. There must be no uncommitted writes. */
   snapshot(): BackendSnapshot;
-  /** The same state as an etcd database with its checksum, as `etcdctl snapshot save` stores it. */
+  /** Like `snapshot`, but in the format of `etcdctl snapshot save`: a bbolt file followed by its checksum. */
   backup(): BackendBackup;
   /**
    * Begins to receive a snapshot that will replace the content. The current content stays usable until `finish` is called,
@@ -100,7 +100,10 @@ export interface BackendSnapshot {
   readonly consistentTerm: number;
   /** The next bytes of the snapshot stream, or undefined at its end. */
   next(): Uint8Array | undefined;
-  /** Must always be called, also after an error: the pages of an open snapshot cannot be reused. */
+  /**
+   * Releases the snapshot. Always call this, even after an error: an open snapshot keeps database pages from being
+   * reused.
+   */
   close(): void;
 }
 

@@ -56,7 +56,10 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && compareBytes(a, b) === 0;
 }
 
-/** The first key after all keys that start with `prefix`. `\0`, which means no end, if there is no such key. */
+/**
+ * Returns the range end for a prefix query: the first key after all keys that start with `prefix`. If there is no such
+ * key, returns `\0`, which etcd treats as unbounded.
+ */
 export function prefixEnd(prefix: ByteString): ByteString {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const code = prefix.charCodeAt(i);

@@ -2,7 +2,7 @@
 import { UsageError } from './errors.ts';
 
 export interface InputLimit {
-  /** The first column of the table in docs/limits.md. */
+  /** A description of the limited input, as shown in the first column of the table in docs/limits.md. */
   readonly what: string;
   readonly max: number;
   /** The unit that `max` is in: `bytes`, `seconds`, or a word for what is counted. */
@@ -32,12 +32,12 @@ export const INPUT_LIMITS = {
   watches: { what: 'the watches of a profile', max: 500_000, unit: 'watches' },
   clients: { what: 'the clients or the burst of one source', max: 100_000, unit: 'at once' },
   steps: { what: 'the events, updates or renewals of one pod or lease', max: 100_000, unit: 'requests' },
-  /** Ten times the highest rate of one generator process on a fast machine. */
+  /** Ten times the highest request rate that one load generator process reaches on a fast host. */
   rate: { what: 'the rate of one source', max: 2_000_000, unit: 'per second' },
   storedResult: { what: 'a stored result', max: 512 * MIB, unit: 'bytes' },
   /** Enough for a few hundred etcd scrapes, or one kube-apiserver scrape with a few thousand custom resources. */
   metrics: { what: 'relevant series in saved metrics or kube-apiserver metrics', max: 200_000, unit: 'lines' },
-  /** Without etcd_server_id, each scrape counts as a member. */
+  /** If the metrics lack etcd_server_id, each scrape counts toward this limit as a separate member. */
   members: { what: 'the members in saved metrics', max: 1_000, unit: 'members' },
   kinds: { what: 'resource types with objects or writes in kube-apiserver metrics', max: 5_000, unit: 'kinds' },
   plannedParts: { what: 'the objects or disks listed for a plan', max: 50, unit: 'names' },

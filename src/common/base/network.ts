@@ -9,7 +9,7 @@
 export interface DuplexHandler {
   /** `chunk` is valid only during the call. */
   onData(chunk: Uint8Array): void;
-  /** `write` returned false earlier, and may be called again. */
+  /** Called when writing can resume, after `write` returned false. */
   onDrain(): void;
   /** The other end will send nothing more. */
   onEnd(): void;

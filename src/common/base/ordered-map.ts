@@ -7,7 +7,7 @@ import type { ByteString } from './bytes.ts';
 
 /** The maximum number of entries in a leaf, and of children in an inner node. */
 const CAPACITY = 64;
-/** A smaller node is merged with a neighbour if both fit into one node. */
+/** A node with fewer entries than this is merged with a sibling if both fit into one node. */
 const SPARSE = CAPACITY / 4;
 
 interface Leaf<V> {
@@ -251,8 +251,8 @@ function entriesIn<V>(node: Node<V>): number {
 }
 
 /**
- * Moves the upper part of `node` into a new node. Returns the new node and the key that separates the two. Keys that are
- * inserted in order always split the last node, so there the left part stays nearly full.
+ * Moves the upper part of `node` into a new node. Returns the new node and the key that separates the two. The
+ * rightmost node is split unevenly, so that inserting keys in ascending order leaves nearly full nodes.
  */
 function split<V>(node: Node<V>, isLast: boolean): [ByteString, Node<V>] {
   const at = isLast ? CAPACITY - SPARSE / 2 : CAPACITY / 2;

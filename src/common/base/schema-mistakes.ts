@@ -24,7 +24,7 @@ export function mistakeText(issue: z.core.$ZodRawIssue): string {
   return wanted === undefined ? 'has a wrong value' : `write ${wanted}${needsQuotes ? ', in quotes' : ''}`;
 }
 
-/** YAML reads a key without a value as null. */
+/** Whether the user left a value empty. Null counts as empty, because YAML parses a key without a value as null. */
 export function isEmptyValue(value: unknown): boolean {
   return value === null || value === '' || (Array.isArray(value) && value.length === 0);
 }

@@ -9,18 +9,18 @@ const URL_WITH_USER = /(:\/\/)(?<=[a-z][a-z0-9+.-]*:\/\/)(?!\/)[^\s"']*[^\s"'/]@
 /** `user:password@host:port`. */
 const USER_BEFORE_HOST = /(^|[\s"'=,])([^\s"'=,:/@]+):[^\s"'/][^\s"']*@(?=[\w.[\]:-]+:\d)/g;
 /**
- * Matches `user=name:password` in a gate's --baseline or --candidate. Skips an already redacted password that is
+ * Matches `user=name:password` in `gate --baseline` or `--candidate`. Skips an already redacted password that is
  * followed by a quote, so that the quote is kept.
  */
 const USER_WORD = /(\buser=[^\s:]*):(?!PASSWORD['"])\S+/g;
 
-/** Matches a secret environment variable, such as `API_TOKEN=value`, in a gate's --baseline or --candidate. */
+/** Matches a secret environment variable, such as `API_TOKEN=value`, in `gate --baseline` or `--candidate`. */
 const SECRET_VARIABLE = /\b([A-Z0-9_]*(?:PASSWORD|SECRET|_TOKEN|_KEY))=[^\s'"]+/g;
 /** etcd's flags that take a secret. A discovery URL contains its token. */
 const SECRET_FLAG_NAME = '(?<![\\w-])--?(?:discovery(?:-password|-token|-user)?|initial-cluster-token)';
 const SECRET_FLAG = new RegExp(`(${SECRET_FLAG_NAME})=[^\\s'"]+`, 'g');
 
-/** Whether the word ends with an etcd flag whose value is a secret. */
+/** Whether a command-line argument ends with an etcd flag whose value is a secret. */
 export function endsWithSecretFlag(word = ''): boolean {
   return new RegExp(`${SECRET_FLAG_NAME}$`).test(word);
 }

@@ -19,7 +19,7 @@ export class SequenceMap<V> {
   private numbers: number[] = newNumbers(MIN_SLOTS);
   private inSlots = 0;
   private maxInSlots = 0;
-  /** Entries that stayed so long that a later key needed their slot. */
+  /** Overflow storage for old entries whose array slot was taken over by a newer key. */
   private readonly longLived = new Map<number, V>();
 
   get size(): number {

@@ -12,7 +12,7 @@ export function splitShellWords(command: string): string[] {
   return (command.match(QUOTED_WORD) ?? []).map((word) => word.replace(/'([^']*)'|\\(')/g, '$1$2'));
 }
 
-/** A value, `true` for a flag without one, or `false` to leave the flag out. */
+/** Maps each flag to its new value. `true` adds the flag without a value, and `false` removes the flag. */
 export type OptionChanges = Readonly<Record<`--${string}`, string | boolean>>;
 
 /** Flags without a value, which may still be followed by `true` or `false`. */

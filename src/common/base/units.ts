@@ -1,7 +1,7 @@
 /** Parses quantities in flags and files: `10 ms`, `1m30s`, `8Gi`, `20k`, `20,000`, `6/min`, `2,5 %`. */
 import { UsageError } from './errors.ts';
 
-/** What a quantity measures. */
+/** A type of quantity, such as a duration or a size, and the units that it accepts. */
 export interface Dimension {
   /** The unit's conversion factor, or undefined for an unknown unit. `unit` is in lower case, and empty for a bare number. */
   readonly factorOf: (unit: string) => number | undefined;
@@ -104,7 +104,7 @@ export function parseInUnit(text: string, dimension: Dimension, unit: string, wh
   const factor = dimension.factorOf(unit.toLowerCase()) ?? 1;
   const value = parseQuantity(text, dimension, where);
   if (value !== undefined) return stripFloatNoise(value / factor);
-  // For a value in MiB, `20M` does not mean 20 million MiB.
+  // Reject a bare `k` or `M` suffix, so that `20M` for a value in MiB is not parsed as 20 million MiB.
   if (factor !== 1 && /[km]\s*$/i.test(text)) return undefined;
   return parseQuantity(text, dimension.isWhole === true && factor === 1 ? COUNT : NUMBER, where);
 }
@@ -119,7 +119,7 @@ function listInterpretations(digits: string, isWhole: boolean): string[] {
   const decimal = digits.replace(',', '.');
   if (mayBeThousands(digits)) {
     const thousands = digits.replace(/\D/, '');
-    // A point may be a decimal point with three digits after it, but `20,000` never means twenty with a decimal comma.
+    // `20.000` can be the decimal number 20, but the comma in `20,000` is always a thousands separator.
     if (digits.includes('.')) return isWhole ? [decimal, thousands] : [decimal];
     return isWhole || digits.endsWith('000') ? [thousands] : [decimal, thousands];
   }

@@ -30,13 +30,16 @@ export interface BoltEntry {
 
 export interface BoltBucket {
   readonly name: ByteString;
-  /** In key order. Can be read once. Throws BoltDamage. */
+  /** The bucket's entries in key order. Can be iterated only once. Throws BoltDamage. */
   readonly entries: Generator<BoltEntry, void, void>;
 }
 
 export interface BoltReader {
   readonly pageBytes: number;
-  /** The size of all pages. A backup has its checksum after them; the file of a running etcd may be longer. */
+  /**
+   * The total size of the database pages. The file may be longer: a backup ends with a checksum, and a running etcd
+   * preallocates space.
+   */
   readonly sizeBytes: number;
   /** The names of the buckets, sorted. */
   readonly buckets: readonly ByteString[];
@@ -60,7 +63,7 @@ const MIN_PAGE_BYTES = 1024;
 const MAX_PAGE_BYTES = 64 * 1024;
 /** If a free list page has this element count, the real count is in the first eight bytes after the page header. */
 const LONG_FREE_LIST = 0xffff;
-/** Deeper than any tree in a file that fits on a disk. */
+/** The B+tree depth limit. No valid file that fits on a disk has a tree this deep. */
 const MAX_DEPTH = 64;
 /** The maximum read-ahead for sequential page reads. */
 const READ_AHEAD_BYTES = 256 * 1024;
@@ -99,11 +102,11 @@ class Reader implements BoltReader {
   readonly buckets: readonly ByteString[];
   readonly #file: Pick<DiskFile, 'read' | 'sizeBytes'>;
   readonly #meta: Meta;
-  /** The value of each bucket in the root bucket. */
+  /** Maps each bucket name to its entry in bbolt's root bucket, which holds a root page number or an inline page. */
   readonly #roots = new Map<ByteString, Uint8Array>();
   /** One bit for each page that the root bucket uses. */
   readonly #rootPages: Uint8Array;
-  /** Bytes that were read ahead. They are never overwritten, so open pages are views of them. */
+  /** The read-ahead buffer. Its bytes are never overwritten, so pages can reference them without copying. */
   #ahead: Uint8Array = new Uint8Array(0);
   #aheadStart = 0;
 
@@ -160,7 +163,7 @@ class Reader implements BoltReader {
     }
   }
 
-  /** A stored list of free pages must name exactly the pages that nothing else uses. */
+  /** Verifies that the file's free list, if it has one, contains exactly the unused pages. */
   #checkFreeList(used: Uint8Array): void {
     const { freeList, pageCount } = this.#meta;
     if (freeList === undefined) return;

@@ -18,7 +18,7 @@ export function* storedRevisions(bolt: BoltReader): Generator<StoredRevision, vo
   for (const { key, value } of bolt.entries(REVISION_BUCKET)) yield storedRevision(key, value);
 }
 
-/** An entry of the bucket. Throws BoltDamage. */
+/** Decodes an entry of etcd's `key` bucket. Throws BoltDamage. */
 export function storedRevision(key: Uint8Array, value: Uint8Array): StoredRevision {
   const revision = readRevisionKey(key);
   if (revision === undefined)

@@ -25,7 +25,10 @@ import type { BoltEntry } from './reader.ts';
 /** A bucket to write. */
 export interface BoltContent {
   readonly name: ByteString;
-  /** The entries in key order, the same ones on every call. Each is used before the next one is read. */
+  /**
+   * Returns the entries in key order, and must return the same entries on every call. An entry only needs to stay valid
+   * until the next is read.
+   */
   readonly entries: () => Iterable<BoltEntry>;
 }
 
@@ -41,7 +44,10 @@ const MAX_INLINE_BYTES = PAGE_BYTES / 4;
 /** The transaction ID in meta page 0. etcd's next transaction increments it, and so overwrites meta page 1. */
 const TRANSACTION = 2;
 
-/** Reads all entries once. `buckets` must be sorted by name. */
+/**
+ * Reads all entries once to compute the file size, and returns that size with a generator of the file's pages.
+ * `buckets` must be sorted by name.
+ */
 export function writeBolt(buckets: readonly BoltContent[]): BoltOutput {
   const plan = new PageBuilder();
   for (const page of allPages(buckets, plan)) void page;
@@ -87,7 +93,7 @@ class PageBuilder {
     this.#isWriting = isWriting;
   }
 
-  /** Returns the number of the page. */
+  /** Allocates pages for a completed node, and returns its page number. */
   finish(node: Node): number {
     const number = this.nextPage;
     this.lastPages = Math.ceil(node.sizeBytes / PAGE_BYTES);
@@ -143,7 +149,10 @@ class Tree {
     return value;
   }
 
-  /** `reference` has the flags of an entry or the number of a child page. */
+  /**
+   * Appends an element at `level`. `reference` holds the entry's flags in a leaf, or the child's page number in a
+   * branch.
+   */
   #add(level: number, key: Uint8Array, value: Uint8Array, reference: number): void {
     const node = (this.#levels[level] ??= new Node(false));
     if (node.count > 0 && node.sizeBytes + ELEMENT_BYTES + key.length + value.length > PAGE_BYTES) {
@@ -160,7 +169,7 @@ const NO_VALUE = new Uint8Array(0);
 /** The content of a page that is being filled. */
 class Node {
   readonly #isLeaf: boolean;
-  /** For each element: its reference, key size and value size. */
+  /** Three numbers per element: its flags (leaf) or child page number (branch), its key size and its value size. */
   readonly #elements: number[] = [];
   /** Keys and values, one after another. */
   #data = new Uint8Array(PAGE_BYTES);

@@ -7,11 +7,12 @@ import { assertCreatable, DISK_ALIASES, parseVolumeName, resolveDiskAlias, volum
 import { sizedVolume, VOLUME_TYPES, type Speed, type Volume, type VolumeType } from './volume-types.ts';
 
 /**
- * Fitted to gp3: a median of 2.8 ms and a p99 of 5 ms. EBS results differ more between sources than between volume types, so all types
- * share this fit. Unmeasured cloud SSDs use it too, whatever their vendors claim. In every model, the outliers are assumed.
+ * The fsync latency of cloud SSDs, fitted to gp3: a median of 2.8 ms and a p99 of 5 ms. EBS results differ more between
+ * publications than between volume types, so all types share this fit. Unmeasured cloud SSDs use it too, whatever their
+ * vendors claim. In every model, the outlier parameters are assumptions.
  */
 const CLOUD_SSD_LATENCY = lognormal(2800, 0.245, 0.001, 6, 12);
-/** Fitted to the median of the sources, with the spread that was measured on other local SSDs. */
+/** The median is fitted to published fsync measurements. The spread comes from measurements of other local SSDs. */
 const DATA_CENTER_NVME_LATENCY = lognormal(250, 0.4, 0.0001, 1, 5);
 
 // Amazon EBS and instance stores
@@ -19,7 +20,10 @@ const DATA_CENTER_NVME_LATENCY = lognormal(250, 0.4, 0.0001, 1, 5);
 const EC2_GUIDE = VOLUME_TYPES.gp3.source;
 const BURST_BENCHMARK_SOURCE =
   'fio on gp3 and io2, showing a one-second burst allowance, 2020: https://github.com/miztiik/ebs-gp3-perf/tree/586f626d7330/fio_results';
-/** Every run in `BURST_BENCHMARK_SOURCE` exceeded its limit by 0.99 s of I/O, as did a 3,000 IOPS gp3 in bitofsky/aws-ebs-benchmark (2021). */
+/**
+ * An EBS volume can burst by one second's worth of its rate limit. Every run in `BURST_BENCHMARK_SOURCE` completed 0.99
+ * s worth of I/O more than its limit allows, as did a 3,000 IOPS gp3 in bitofsky/aws-ebs-benchmark (2021).
+ */
 const EBS_BURST_ALLOWANCE_S = 1;
 /** The access date of undated sources. */
 const SOURCES_ACCESSED = '2026-12';
@@ -176,7 +180,7 @@ interface PremiumSize {
   readonly megabytesPerS: number;
 }
 
-/** Full credits allow a 30-minute burst. IOPS and throughput have separate buckets. */
+/** Models an Azure Premium SSD tier. IOPS and throughput have separate burst credits, each enough for 30 minutes. */
 function azurePremium({ name, baseline, megabytesPerS }: PremiumSize): DiskModel {
   const burstS = 1800;
   return {
@@ -293,7 +297,7 @@ const LOCAL_MODELS: readonly DiskModel[] = [
 
 const unsourced = { sources: [], confidence: 'low', note: UNMEASURED_NOTE } as const;
 
-/** Models that a plan lists only if they are named, and never recommends. */
+/** Disk models that `etcdmark plan` never recommends, and lists only if the user names them. */
 const UNLISTED: readonly DiskModel[] = [
   { ...persistentDisk('hyperdisk-balanced', 'Hyperdisk Balanced', 3000, 140 * MIB), ...unsourced },
   {
@@ -345,7 +349,7 @@ export function isUnlisted(name: string): boolean {
   return UNLISTED.some((model) => model.name === parseVolumeName(name).product);
 }
 
-/** The models that a plan chooses from. */
+/** The disk models that `etcdmark plan` chooses its recommendation from. */
 export const DISK_MODELS: readonly DiskModel[] = [...AWS_MODELS, ...GOOGLE_MODELS, ...AZURE_MODELS, ...LOCAL_MODELS];
 
 export const ALL_DISK_MODELS: readonly DiskModel[] = [...DISK_MODELS, ...UNLISTED];

@@ -9,7 +9,7 @@ export const DEVICE_WRITES_PER_SYNC = 2.13;
 const LEAF_BYTES_PER_BYTE = 1.4;
 /** Larger writes count as several I/Os. Source: AWS, "Amazon EBS I/O characteristics": 256 KiB. */
 export const MAX_WRITE_PAGES = 64;
-/** Each commit rewrites the branch pages above the last leaf. */
+/** The size in pages of each write of a B+tree branch page. Every commit rewrites the branches above the last leaf. */
 const REWRITTEN_PAGES = [1, 1, 1, 1];
 
 /**
@@ -23,7 +23,7 @@ export function commitPages(bytes: number, pageBytes = PAGE_BYTES): number[] {
   return [...REWRITTEN_PAGES, ...Array.from({ length }, (_, i) => Math.min(gapPages, pages - i * gapPages))];
 }
 
-/** A number of device writes and pages. Plans use means, so the values may be fractional. */
+/** The I/O cost of a commit, in device writes and pages. Capacity plans use means, so the values may be fractional. */
 export interface Size {
   readonly writes: number;
   readonly pages: number;

@@ -8,7 +8,7 @@ export interface PublishedMeasurement {
    */
   readonly pattern: 'append' | 'overwrite' | 'unstated';
   readonly method: string;
-  /** The median or the mean. Two values are the ends of a range. */
+  /** The published median or mean fsync latency: a single value, or `[low, high]` for a range. */
   readonly typicalMs?: readonly number[] | undefined;
   readonly p99Ms?: number | undefined;
   readonly source: string;
@@ -80,7 +80,10 @@ export function withoutOverwrites(measurements: readonly PublishedMeasurement[])
   return measurements.filter(({ pattern }) => pattern !== 'overwrite');
 }
 
-/** A model's confidence and sources, by the same rule for every disk. `limitSources` document its IOPS and throughput. */
+/**
+ * Returns a disk model's citations, and a confidence level based on the number of sources that measured its latency.
+ * `limitSources` are the citations for its IOPS and throughput limits.
+ */
 export function citeEvidence(product: string, ...limitSources: string[]): Pick<DiskModel, 'confidence' | 'sources'> {
   const measurements = publishedMeasurements(product);
   const count = new Set(withoutOverwrites(measurements).map(({ source }) => source)).size;

@@ -23,28 +23,37 @@ export interface DiskModel {
   readonly bytesPerS: number;
   readonly latency: LatencyModel;
   readonly limits: readonly LimitModel[];
-  /** The burst allowance in seconds of unused IOPS and throughput; absent if unknown. Only plans use it, so model files omit it. */
+  /**
+   * The burst allowance: how many seconds of unused IOPS and throughput the volume can accumulate. Absent if unknown.
+   * Only capacity planning uses it, so model files omit it.
+   */
   readonly savedS?: number;
   readonly episodes?: EpisodeModel;
-  /** The volume stalls once per period. */
+  /** Periodic stalls: the volume blocks I/O for `lengthMs` once every `everyS` seconds. */
   readonly stalls?: { readonly everyS: number; readonly lengthMs: number };
-  /** Why the disk cannot pass. WAL latencies alone may not show the problem, as with slow backend commits. */
+  /** A known problem that prevents a passing verdict even if WAL latencies look good, such as slow backend commits. */
   readonly objection?: {
     readonly verdict: 'fail' | 'inconclusive';
-    /** A lower-case clause without a period. */
+    /** A description of the problem, as a lowercase clause without a period. */
     readonly text: string;
     /** The workload that revealed the problem. */
     readonly profile?: string | undefined;
   };
-  /** Other probe results. `sizeBytes` is the space available to etcd, and `probedFor` is the minimum of the plan that the probe used. */
+  /**
+   * Volume properties recorded by `etcdmark probe`. `sizeBytes` is the space available to etcd. `probedFor` is the
+   * minimum IOPS and throughput required by the capacity plan that the volume was tested against.
+   */
   readonly volume?: {
     readonly sizeBytes?: number | undefined;
     readonly iops?: number | undefined;
-    /** Set if a rate limit caused the slow fsyncs in `latency`, which then holds only for the probed workload. */
+    /**
+     * The fsync latency without throttling. Set if a rate limit slowed the fsyncs measured in `latency`, in which case
+     * `latency` is valid only for the probed workload.
+     */
     readonly unthrottledSyncMs?: number | undefined;
     readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
   };
-  /** Competing I/O that shares the limits. It is set per run, so model files omit it. */
+  /** I/O from another process that competes for the volume's rate limits. Set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
 }
 
@@ -58,7 +67,10 @@ export interface LognormalLatency {
   readonly outliers: { readonly share: number; readonly fromMs: number; readonly toMs: number };
 }
 
-/** Measured quantiles, with one table per rate in ascending order. The first table at or above the current rate applies. */
+/**
+ * Measured latency quantiles, with one table per fsync rate in ascending order. The first table at or above the current
+ * rate applies.
+ */
 interface MeasuredLatencies {
   readonly kind: 'measured';
   readonly tables: readonly { readonly ratePerS: number; readonly quantiles: readonly QuantilePoint[] }[];

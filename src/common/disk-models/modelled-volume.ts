@@ -9,13 +9,13 @@ export interface ModelledVolume {
   readonly model: DiskModel;
   /** Returns the latency of an fsync that starts at `nowMs`, with `bytes` written since the previous one. `nowMs` must not decrease. */
   nextSyncDelayMs(nowMs: number, bytes: number, random: Random): number;
-  /** The credits left in each limit that has credits. */
+  /** Returns the remaining burst credits of each burstable rate limit. */
   credits(): number[];
 }
 
 /** The model's latencies include the transfer of this many bytes. */
 const BYTES_IN_LATENCY = 8192;
-/** The current rate is an exponential average over about this time. */
+/** The time constant of the exponential moving average that estimates the current fsync rate. */
 const RATE_WINDOW_MS = 1000;
 
 export function modelledVolume(given: DiskModel): ModelledVolume {
@@ -109,7 +109,7 @@ function createStallDelay({ stalls }: DiskModel): StartDelay {
 
 /** The largest request that counts as one I/O on an SSD volume. Source: Amazon EBS user guide, "I/O characteristics". */
 const LARGEST_IO_BYTES = 256 * 1024;
-/** Delays competing I/O so that the members can start. Assumed to end within their warm-up. */
+/** The delay before competing I/O begins, which lets the members start. Assumed to be shorter than the warm-up. */
 const NEIGHBOUR_AFTER_MS = 3000;
 
 /**
@@ -191,7 +191,10 @@ function quantileAt(points: readonly QuantilePoint[], q: number): number {
 }
 
 interface TokenBucket {
-  /** Takes `tokens` at `nowMs` or as soon after as the limit allows. Returns the time at which they were taken. */
+  /**
+   * Takes `tokens` from the bucket at `nowMs`, or as soon afterwards as the limit allows. Returns the time at which
+   * they were taken.
+   */
   admit(nowMs: number, tokens: number): number;
   /** The credits left after the last call of `admit`. */
   readonly credits: number;
@@ -203,7 +206,7 @@ const TOLERANCE_MS = 10;
 export function tokenBucket({ baselinePerS, burstPerS, credits: capacity }: LimitModel): TokenBucket {
   let credits = capacity;
   let filledMs: number | undefined;
-  /** The time at which the next tokens are due at exactly the burst rate. */
+  /** The time at which the next request would be admitted if requests were paced at exactly the burst rate. */
   let dueMs = -Infinity;
   return {
     get credits() {

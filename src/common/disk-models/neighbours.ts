@@ -13,7 +13,10 @@ import { type DiskModel, INSTANT_BYTES_PER_S } from './model.ts';
 
 const MIB = 1 << 20;
 
-/** `syncEvery` is the number of steps between syncs; 0 means no syncs. */
+/**
+ * The I/O pattern of each competing process: `stepsPerS` reads or writes per second, of `stepBytes` each, with an fsync
+ * after every `syncEvery` of them (0 means never).
+ */
 export const NEIGHBOUR_SHAPES = {
   'image-pull': { stepBytes: MIB, syncEvery: 64, stepsPerS: 100 },
   'log-writer': { stepBytes: 512, syncEvery: 500, stepsPerS: 1000 },
@@ -21,7 +24,10 @@ export const NEIGHBOUR_SHAPES = {
   defragmentation: { stepBytes: 256 * 1024, syncEvery: 256, stepsPerS: 400 },
 } as const;
 
-/** Throws UsageError if the neighbour is unknown, or if the model cannot show its effect. */
+/**
+ * Adds the competing I/O pattern `name` to a disk model. Throws UsageError if the name is unknown, or if the model has
+ * no throughput limit to compete for.
+ */
 export function withNeighbour(model: DiskModel, name: string): DiskModel {
   if (!Object.hasOwn(NEIGHBOUR_SHAPES, name)) {
     throw new UsageError(`unknown neighbour '${name}': use ${Object.keys(NEIGHBOUR_SHAPES).join(', ')}`);

@@ -25,7 +25,10 @@ interface Provider {
   readonly prices: PriceList;
   /** Instance families, each sorted from the smallest type up. */
   readonly families: readonly (readonly Instance[])[];
-  /** Replaces `families` for a disk that has other limits, or that those families cannot attach. */
+  /**
+   * Overrides `families` by disk type, if instance limits differ for that disk or the default families cannot attach
+   * it.
+   */
   readonly familiesWith?: ReadonlyMap<string, Provider['families']>;
   readonly source?: string;
 }
@@ -63,7 +66,7 @@ export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
       family((size) => `m7i.${size}`, MIB_PER_MB, [['large', 2, 3600, 81.25], ['xlarge', 4, 6000, 156.25], ['2xlarge', 8, 12_000, 312.5], ['4xlarge', 16, 20_000, 625], ['8xlarge', 32, 40_000, 1250], ['16xlarge', 64, 80_000, 2500]]),
       family((size) => `m6in.${size}`, MIB_PER_MB, [['large', 2, 6250, 195.3], ['xlarge', 4, 12_500, 390.6], ['2xlarge', 8, 25_000, 781.2], ['4xlarge', 16, 50_000, 1562.5], ['8xlarge', 32, 100_000, 3125]]),
     ],
-    // Both families have only EBS. AWS marks families with an instance store by a d, as in m6id.
+    // Neither family above has an instance store. AWS marks families that have one with a `d`, as in m6id.
     familiesWith: new Map([['instance-nvme', []]]),
   },
   gcp: {
@@ -123,7 +126,10 @@ export function throughputText(diskName: string, mibPerS: number): string {
   return `${roundedUp(mibPerS / MIB_PER_UNIT[unit]).toLocaleString('en')} ${unit}`;
 }
 
-/** Returns the smallest sufficient instance type of each family, sorted by size. Without a disk name, the lower limits apply. */
+/**
+ * Returns the smallest sufficient instance type of each family, sorted by size. Instance I/O limits can depend on the
+ * disk type; without `diskName`, the default (lower) limits apply.
+ */
 export function findInstanceTypes(provider: ProviderName, need: InstanceResources, diskName = ''): Instance[] {
   const keys = ['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const;
   const { families, familiesWith } = PROVIDERS[provider];

@@ -53,7 +53,7 @@ export function parseVolumeName(text: string): {
   const [bytes = 0, iops, bytesPerS] = [SIZE_BYTES, IOPS, BYTES_PER_S].map(
     (dimension) => details.flatMap((detail) => parseQuantity(detail, dimension, `disk model ${name}`) ?? [])[0],
   );
-  // No volume is smaller than 1 GiB, so `io2:5k` is not a size. Volumes have whole GiB.
+  // No volume is smaller than 1 GiB, so the `5k` in `io2:5k` is not a size. Sizes are rounded up to whole GiB.
   const sizeGiB = bytes < 1e9 ? SIZES_GIB.get(product) : Math.ceil(bytes / 2 ** 30);
   const type = new Map<string, VolumeType>(Object.entries(VOLUME_TYPES)).get(product);
   const mibPerS = bytesPerS === undefined ? undefined : roundToProvisionedMiBPerS(bytesPerS / 2 ** 20, type);
@@ -63,7 +63,7 @@ export function parseVolumeName(text: string): {
 function roundToProvisionedMiBPerS(mibPerS: number, type: VolumeType | undefined): number {
   if (type === undefined) return mibPerS;
   const { base, unit } = type;
-  // AWS itself calls the 125 MiB/s of a default gp3 "125 MB/s".
+  // Treat "125 MB/s" as gp3's base throughput of 125 MiB/s, because AWS itself mixes up the two units.
   if (mibPerS >= base.mibPerS * MIB_PER_MB && mibPerS < base.mibPerS) return base.mibPerS;
   return Math.round(mibPerS / MIB_PER_UNIT[unit]) * MIB_PER_UNIT[unit];
 }
@@ -78,7 +78,7 @@ export function volumeName(product: string, { unit }: VolumeType, { sizeGiB, iop
 export function assertCreatable(product: string, type: VolumeType, given: Partial<Volume>, text: string): void {
   const rule = findViolatedRule(type, given);
   if (rule === undefined) return;
-  // Treat the values as minimums, so that each can be raised to fit the others.
+  // Find the closest valid volume, treating the requested size, IOPS and throughput as minimums.
   const { sizeGiB, iops, mibPerS } = sizedVolume(type, { sizeGiB: 0, iops: 0, mibPerS: 0, ...given });
   const nearest = type.perGiB
     ? { sizeGiB }

@@ -20,7 +20,7 @@ export interface VolumeType {
   readonly perGiB?: Speed;
   /** The maximum provisioning ratios, for types whose performance is provisioned separately from size. */
   readonly ratios?: { readonly iopsPerGiB: number; readonly mibPerSPerIops: number };
-  /** A lower throughput-to-IOPS ratio that applies above this throughput. */
+  /** Above a throughput of `mibPerS`, this lower throughput-to-IOPS ratio applies. */
   readonly slowerAbove?: { readonly mibPerS: number; readonly mibPerSPerIops: number };
   /** The provider's design durability. */
   readonly durabilityPercent?: number;
@@ -33,7 +33,10 @@ const GOOGLE =
 export const MIB_PER_MB = 1e6 / 2 ** 20;
 export const MIB_PER_UNIT = { 'MiB/s': 1, 'MB/s': MIB_PER_MB } as const;
 
-/** Source of AWS's ranges: botocore 1.45, CreateVolume. Google's highest speeds are those of its largest N2 machines. */
+/**
+ * The size, IOPS and throughput limits of each volume type. AWS's allowed ranges are from botocore 1.45, CreateVolume.
+ * Google's maximum IOPS and throughput are those of its largest N2 instances.
+ */
 export const VOLUME_TYPES = {
   gp3: {
     source: `AWS, limits of gp2 and gp3, undated copy, read 2026-12: ${EC2_GUIDE}/general-purpose.md`,
@@ -85,7 +88,7 @@ export const VOLUME_TYPES = {
     unit: 'MB/s',
     base: { iops: 3000, mibPerS: 125 * MIB_PER_MB },
     min: { sizeGiB: 1, iops: 3000 },
-    // The cited revision has 1,200 MB/s. Microsoft has since raised the limit.
+    // The cited version of the Azure docs gives a maximum of 1,200 MB/s. Microsoft has since raised the limit.
     max: { sizeGiB: 65_536, iops: 80_000, mibPerS: 2000 * MIB_PER_MB },
     ratios: { iopsPerGiB: 500, mibPerSPerIops: 0.25 * MIB_PER_MB },
   },

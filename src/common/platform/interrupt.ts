@@ -12,14 +12,17 @@ export const UNINTERRUPTIBLE = undefined;
 
 export type Interrupt = AbortSignal | typeof UNINTERRUPTIBLE;
 
-/** Assumed: a healthy member completes the requests in flight within this time, and cleanup still starts within 2 s. */
+/**
+ * How long in-flight requests may continue after Ctrl-C. Assumed to be long enough for a healthy member to complete
+ * them, and short enough for cleanup to start within 2 s.
+ */
 export const INTERRUPT_GRACE_MS = 1_000;
 
 /** Calls `listener` when `signal` aborts, or now if it already has. Returns a function that removes the listener. */
 export function onInterrupt(signal: Interrupt, listener: () => void): () => void {
   if (signal?.aborted) listener();
   else if (signal) {
-    // Any number of concurrent calls share one signal.
+    // Disable Node's listener leak warning, because any number of concurrent calls can share one signal.
     setMaxListeners(0, signal);
     signal.addEventListener('abort', listener, { once: true });
   }

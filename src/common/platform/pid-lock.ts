@@ -45,7 +45,7 @@ function lockByPid(directory: string, hasFlock: boolean): DiskLock {
     const [, pid, hadFlock] = MARK.exec(name) ?? [];
     const file = join(key, name);
     if (pid === undefined || file === own) continue;
-    // The file is stale if its owner held the flock that we now hold, even if its PID has been reused.
+    // If the PID file's owner used flock and we now hold that lock, the file is stale even if the PID has been reused.
     const isGone = (hasFlock && hadFlock !== undefined) || Number(pid) === process.pid;
     if (!isGone && isRunning(Number(pid)) && isOfThisBoot(file)) {
       release();

@@ -1,5 +1,5 @@
 /** Process utilities shared by the server and the harness: exit codes, CLI context, file locations and forced exit. */
-// Not execa: members load this file, and the package would slow their start.
+// Avoids execa, because the server imports this file and loading execa would slow its startup.
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { constants, getPriority, setPriority } from 'node:os';

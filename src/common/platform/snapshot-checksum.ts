@@ -3,11 +3,14 @@ import { createHash } from 'node:crypto';
 import type { DiskFile } from '../base/disk.ts';
 
 const CHECKSUM_BYTES = 32;
-/** A database consists of whole sectors, so the size tells whether a checksum follows. */
+/** A database's size is a multiple of this, so the remainder of the file size shows whether a checksum is appended. */
 const SECTOR_BYTES = 512;
 const CHUNK_BYTES = 1024 * 1024;
 
-/** `turn` is called after each megabyte, so that other work can run. Resolves with undefined if the file has no checksum. */
+/**
+ * Verifies a snapshot's SHA-256 checksum. Resolves to undefined if the file has none. Calls `turn` after each MiB, so
+ * that other work can run.
+ */
 export async function checksumMatches(
   file: Pick<DiskFile, 'read' | 'sizeBytes'>,
   turn: () => Promise<void>,

@@ -111,7 +111,7 @@ function assertYamlWithinLimits(text: string, name: string, partLimit: InputLimi
     const last = open.at(-1);
     const isMapping = last?.type === 'block-map' || (last?.type === 'flow-collection' && last.start.source === '{');
     if (isMapping) assertWithin(INPUT_LIMITS.mapping, last.items.length, name);
-    // The last item may be only a comment or a space.
+    // Do not count the parser's last item, which may hold only a comment or whitespace.
     if (partLimit && open[1]) assertWithin(partLimit, open[1].items.length - 1, name);
   }
 }
@@ -152,7 +152,9 @@ function assertUniqueKeys(document: Document, lines: LineCounter): void {
   });
 }
 
-/** YAML reads `{ count: 20,000 }` as a count of 20 and a key `000`. */
+/**
+ * Rejects a number split at its thousands separator: YAML parses `{ count: 20,000 }` as `count: 20` and a key `000`.
+ */
 function assertNoSplitNumber(document: Document, text: string, lines: LineCounter): void {
   visit(document, {
     Pair: (_, { key, value }) => {

@@ -1,5 +1,5 @@
 /** The size and free space of a filesystem. */
-// Not execa: members load this file, and the package would slow their start.
+// Avoids execa, because the server imports this file and loading execa would slow its startup.
 import { spawnSync } from 'node:child_process';
 import { statfsSync, type StatsFs } from 'node:fs';
 

@@ -29,13 +29,13 @@ export class Admission {
     return sending.queuedBytes > (isServerFull ? FAIR_UNREAD_BYTES : limits.maxUnreadAnswerBytes);
   }
 
-  /** Calls `start` when the client has caught up. */
+  /** Queues a call. `start` runs once the client has read enough of its pending responses. */
   add(start: () => void): void {
     this.waiting.add(start);
     this.timer ??= this.retryLater();
   }
 
-  /** Returns false if the call has already started. */
+  /** Removes a call from the queue. Returns false if the call has already started. */
   remove(start: () => void): boolean {
     return this.waiting.delete(start);
   }

@@ -32,7 +32,7 @@ export interface PacedCall extends Call {
   readonly bufferedBytes: number;
   /**
    * Starts a message of `sizeBytes`, at most 2^32 - 1, with some or all of its parts. The parts are not copied, so they
-   * must not change afterwards. Their blocks return to the pool once sent.
+   * must not change afterwards. Their buffers return to the output buffer pool once sent.
    */
   startMessage(sizeBytes: number, parts: readonly OutgoingPart[]): void;
   /** Sends a copy of the next bytes of the started message. */
@@ -75,7 +75,7 @@ export type MessageWriter = (into: Buffer, offset: number) => number;
 
 /** A call with any number of messages in both directions. Set the listeners before the handler returns. */
 export interface StreamCall extends PacedCall {
-  /** `message` is valid only during the call of the listener. */
+  /** Sets the listener for request messages. `message` is valid only until the listener returns. */
   onMessage(listener: (message: Buffer) => void): void;
   /** The client will send nothing more. */
   onHalfClose(listener: () => void): void;

@@ -32,20 +32,22 @@ export interface Cancellable {
 }
 
 export interface StreamHandlers {
-  /** The response is one uncompressed message, and `onMessage` receives its pieces as they arrive. */
+  /**
+   * If true, `onMessage` receives chunks of the response as they arrive. The response must be one uncompressed message.
+   */
   readonly isPiecewise?: boolean;
-  /** `message` is valid only during the call. */
+  /** Called for each response message. `message` is valid only until this callback returns. */
   onMessage(message: Buffer): void;
   /** The last event. `error` is undefined if the status is OK. */
   onEnd(error: GrpcError | undefined): void;
   /** The metadata of the response headers, before the first message. */
   onMetadata?(metadata: Metadata): void;
-  /** `send` returned false earlier, and may be called again. */
+  /** Called when sending can resume, after `send` returned false. */
   onDrain?(): void;
 }
 
 export interface ClientStream extends Cancellable {
-  /** If it returns false, wait for `onDrain` before the next call. */
+  /** Sends a request message. If the result is false, wait for `onDrain` before sending another. */
   send(message: OutgoingMessage): boolean;
   readonly bufferedBytes: number;
   /** Tells the server that no more messages follow. */
@@ -57,7 +59,9 @@ export interface ClientStream extends Cancellable {
 
 let nextId = 0;
 
-/** A method to call. Create it once, because each connection keeps the encoded header block of each prepared method. */
+/**
+ * A gRPC method and its fixed metadata. Reuse instances, because each connection caches encoded headers per instance.
+ */
 export class PreparedMethod {
   /** A small unique number: the index of the method's header block in each connection. */
   readonly id: number;
@@ -91,7 +95,7 @@ export function metadataFields(metadata: Metadata, index: boolean): HeaderField[
 }
 
 const NO_BYTES = Buffer.alloc(0);
-/** No response has arrived. */
+/** A sentinel offset, meaning that no response message has arrived. */
 const NONE = -1;
 
 /** The status for an HTTP/2 error code. Source: gRPC over HTTP/2, "HTTP2 Transport Mapping", errors. */
@@ -104,7 +108,7 @@ const RESET_TO_STATUS = new Map<number, GrpcCode>([
 
 /** The connection interface that a call depends on. */
 interface CallConnection extends Connection {
-  /** The server has never answered, so it has not started any call. */
+  /** True if the server never responded on this connection, and so cannot have started any call. */
   readonly neverConnected: boolean;
   /** Removes a queued call that ended before its stream was opened. */
   withdraw(call: ClientCall): void;
@@ -143,7 +147,7 @@ export abstract class ClientCall extends GrpcStream implements Cancellable {
       this.trailers = headers;
       this.endReceiving();
     } else if (headers.httpStatus >= 100 && headers.httpStatus < 200) {
-      // An interim response. The final one follows.
+      // Ignore an informational (1xx) response. The final response follows.
     } else if (this.headersReceived) {
       this.abandon(ErrorCode.ProtocolError, new GrpcError(GrpcCode.INTERNAL, 'the server sent headers twice'));
     } else if (headers.httpStatus !== 200 || !headers.isGrpc) {
@@ -161,14 +165,14 @@ export abstract class ClientCall extends GrpcStream implements Cancellable {
   }
 
   protected refuseMessage(code: GrpcCode, message: string): void {
-    // A server may fail a call in the middle of a message. Its status then names the cause.
+    // A server may fail a call in the middle of a message. Its status then explains why the message is truncated.
     const status =
       code === GrpcCode.INTERNAL && this.trailers !== undefined ? errorFromTrailers(this.trailers) : undefined;
     this.abandon(ErrorCode.Cancel, status ?? new GrpcError(code, message));
   }
 
   receiveReset(code: number, reason: string): void {
-    // The response is complete. The server only refuses the rest of the request.
+    // Ignore a reset after the trailers: the response is complete, and the server only wants no more request data.
     if (this.trailers !== undefined) return;
     // The server may notice the deadline first. grpc-go's server then cancels the stream.
     const isDue = this.deadlineMs !== undefined && this.deadlineMs <= this.connection.clock.nowMs();
@@ -234,7 +238,9 @@ export abstract class UnaryClientCall extends ClientCall {
     this.request = request;
   }
 
-  /** Called once, with an error or with the response `response[start, end)`, which is valid during the call. */
+  /**
+   * Called once, with an error or with the response `response[start, end)`, which is valid until this method returns.
+   */
   protected abstract answered(error: GrpcError | undefined, response: Buffer, start: number, end: number): void;
 
   /** Copies the request, because the call must wait until the server allows another stream. */
@@ -309,7 +315,7 @@ export class StreamingClientCall extends ClientCall implements ClientStream {
   /** Messages sent before the stream was open. */
   private waiting: Buffer[] = [];
   private halfClosed = false;
-  /** How much of the prefix of a piecewise response has not arrived yet. */
+  /** With `isPiecewise`, the bytes of the five-byte gRPC message prefix that have not arrived yet. */
   private prefixLeftBytes = PREFIX_BYTES;
 
   constructor(connection: CallConnection, method: PreparedMethod, handlers: StreamHandlers, options: CallOptions) {

@@ -37,15 +37,18 @@ interface ClientConnectionOptions {
   readonly authority: string;
   readonly keepaliveTimeMs: number;
   readonly keepaliveTimeoutMs: number;
-  /** The server's settings have arrived, so it speaks HTTP/2. */
+  /** Called when the server's SETTINGS frame arrives, which confirms that it speaks HTTP/2. */
   readonly onReady: () => void;
-  /** The connection takes no more calls, because the server is shutting down or the stream ids are used up. */
+  /**
+   * Called when the connection stops accepting calls, because the server is shutting down or the stream ids are used
+   * up.
+   */
   readonly onRetired: () => void;
   /** Called when the connection has ended, before its calls are notified. */
   readonly onLost: (reason: string) => void;
 }
 
-/** The header block of a method, followed by a timeout. */
+/** A method's encoded request headers, with `grpc-timeout` appended. */
 interface TimedBlock {
   readonly common: Buffer;
   readonly timeoutMs: number;
@@ -78,7 +81,7 @@ export class ClientConnection extends Connection {
     super.takeChunk(chunk);
   }
 
-  /** The server has never answered, so it has not started any call. */
+  /** True if the server never responded on this connection, and so cannot have started any call. */
   get neverConnected(): boolean {
     return !this.settingsReceived;
   }
@@ -152,7 +155,7 @@ export class ClientConnection extends Connection {
   private withTimeout(methodId: number, common: Buffer, leftMs: number): Buffer {
     const timeoutMs = Math.max(1, Math.ceil(leftMs));
     const known = this.timedBlocks[methodId];
-    // A prepared block returns the same Buffer while it is valid, so an identity check is enough.
+    // `PreparedBlock` returns the same Buffer until the headers must be re-encoded, so an identity check is enough.
     if (known?.common === common && known.timeoutMs === timeoutMs) return known.bytes;
     const field = { name: 'grpc-timeout', value: formatTimeout(timeoutMs), index: false };
     const bytes = Buffer.concat([Buffer.from(common), this.encoder.encode([field])]);

@@ -45,7 +45,7 @@ export interface PoolOptions {
   readonly onConnectionChange?: (connection: number, state: 'ready' | 'lost', reason: string) => void;
 }
 
-/** Responses can be as large as the stored data. etcd's client has no limit for them; this one has a high limit. */
+/** Responses can be as large as the stored data. etcd's client has no limit for them; this client has a high limit. */
 const CLIENT_LIMITS: ConnectionLimits = {
   ...DEFAULT_LIMITS,
   streamWindowBytes: 1_048_576,
@@ -54,7 +54,7 @@ const CLIENT_LIMITS: ConnectionLimits = {
   // grpc-go's server measures the bandwidth with up to one PING per round trip while it sends data.
   pingRate: { burst: 100_000, perSecond: 50_000 },
 };
-/** A connection that has lasted this long is replaced at once when its server shuts down. */
+/** If the server gracefully closes a connection that is at least this old, the client reconnects without backoff. */
 const STABLE_AFTER_MS = 1000;
 const NO_OPTIONS: CallOptions = {};
 const NO_BYTES = Buffer.alloc(0);
@@ -77,7 +77,7 @@ export class ClientPool {
   private readonly limits: ConnectionLimits;
   private readonly deadlines: Deadlines;
   private readonly slots: Slot[];
-  /** All open connections. Retired ones stay until their last call has ended. */
+  /** All open connections, including those that accept no new calls but still have calls in flight. */
   private readonly connections = new Set<ClientConnection>();
   private readyListeners: (() => void)[] = [];
   private turn = 0;
@@ -105,7 +105,7 @@ export class ClientPool {
     for (const slot of this.slots) this.dial(slot);
   }
 
-  /** The number of connections. `connection` in the options of a call must be lower. */
+  /** The number of connections in the pool. `CallOptions.connection` must be less than this. */
   get size(): number {
     return this.slots.length;
   }
@@ -279,7 +279,9 @@ interface BackoffOptions {
   readonly jitter: number;
 }
 
-/** gRPC's values, except for the first delay: a restarted server is often ready in less than a second. */
+/**
+ * gRPC's default reconnect backoff, but with a shorter first delay: a restarted server is often ready within a second.
+ */
 const DEFAULT_BACKOFF: BackoffOptions = { firstMs: 100, maxMs: 20_000, factor: 1.6, jitter: 0.2 };
 
 /** Exponential backoff for reconnecting. Source: gRPC, "Connection Backoff Protocol". */

@@ -1,14 +1,14 @@
 /** The deadlines of calls, and the `grpc-timeout` header that tells the server about them. */
 import type { Clock, Timer } from '../../base/clock.ts';
 
-/** The shortest time between two checks. */
+/** The minimum interval between scans for expired deadlines. */
 const CHECK_INTERVAL_MS = 4;
 
 /** An open call. */
 export interface DeadlineEntry {
   /** Undefined if the call has no deadline, or if the deadline was cleared. */
   readonly deadlineMs: number | undefined;
-  /** May be called for a call that has just ended. */
+  /** Called when the deadline expires, possibly just after the RPC has ended. */
   deadlinePassed(): void;
 }
 
@@ -21,7 +21,7 @@ export class Deadlines {
   private readonly clock: Clock;
   private readonly forEachOpen: (visit: (entry: DeadlineEntry) => void) => void;
   private timer: Timer | undefined;
-  /** The time of the next check. No deadline is earlier than one check interval before it. */
+  /** The time of the next scan for expired deadlines: at most `CHECK_INTERVAL_MS` after the earliest deadline. */
   private checkMs = Infinity;
 
   /** `forEachOpen` visits every open call. */
@@ -78,7 +78,10 @@ export function parseTimeout(text: string): number | undefined {
   return match === null ? undefined : Number(match[1]) * UNIT_MS[match[2]!]!;
 }
 
-/** Formats a `grpc-timeout`, rounded up to milliseconds (seconds above 27 hours) so that equal timeouts match. */
+/**
+ * Formats a `grpc-timeout`, rounded up to milliseconds (seconds above 27 hours) so that nearly equal timeouts give the
+ * same header value.
+ */
 export function formatTimeout(timeoutMs: number): string {
   const wholeMs = Math.max(1, Math.ceil(timeoutMs));
   if (wholeMs <= MAX_TIMEOUT_VALUE) return `${wholeMs}m`;

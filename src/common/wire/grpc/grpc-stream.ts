@@ -23,7 +23,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
   /** Data received while paused, at most one flow-control window. */
   private held: Buffer[] | undefined = undefined;
   private endPending = false;
-  /** Ignores everything that arrives, because the call has been answered or has ended. */
+  /** If true, incoming data is discarded, because the call has been answered or has ended. */
   protected deaf = false;
   /** The compression of the peer's messages, if they are compressed. */
   protected encoding: MessageEncoding = 'identity';
@@ -36,7 +36,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
   }
 
   abstract deadlinePassed(): void;
-  /** A complete message: `bytes[start, end)`, valid during the call. */
+  /** Handles a complete message. `bytes[start, end)` is valid only until this method returns. */
   protected abstract receiveMessage(bytes: Buffer, start: number, end: number): void;
   /** The peer will send nothing more. All messages have been delivered. */
   protected abstract receiveEnd(): void;
@@ -140,7 +140,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
 
   resume(): void {
     this.paused = false;
-    // A listener called by the loop below may call `resume`. The loop then continues by itself.
+    // Guard against reentry: a listener in the loop below may call `resume`, and the running loop then continues.
     if (this.resuming) return;
     this.resuming = true;
     while (this.held !== undefined && this.held.length > 0 && !this.paused) {
@@ -230,7 +230,7 @@ export abstract class GrpcStream extends Stream implements AssemblerOwner, Deadl
     sending.end(this, offset, bytes.length, false);
   }
 
-  /** False if the queue is above the high-water mark. `notifyDrain` is then called later. */
+  /** Returns false if the send queue is above the high-water mark. `notifyDrain` is then called once it drains. */
   protected hasRoom(): boolean {
     if (this.queuedBytes <= this.connection.limits.sendHighWaterBytes) return true;
     this.wantsDrain = true;
@@ -254,11 +254,17 @@ function checkWritten(actual: number, expected: number): void {
 const FIRST_CAPACITY_BYTES = 1024;
 
 interface AssemblerOwner {
-  /** A prefix has arrived: the compression flag and the length. Return false to refuse the message and all later bytes. */
+  /**
+   * Called with the compression flag and length from a message's prefix. Return false to reject the message and all
+   * later bytes.
+   */
   announce(flag: number, messageBytes: number): boolean;
-  /** A complete message: `bytes[start, end)`, valid during the call. Return false to stop before the next one. */
+  /**
+   * Called with a complete message. `bytes[start, end)` is valid only until this method returns. Return false to stop
+   * before the next message.
+   */
   deliver(bytes: Buffer, start: number, end: number): boolean;
-  /** Memory for the whole announced message has been granted. */
+  /** True if the connection's reassembly memory budget has reserved the full length of the incoming message. */
   readonly granted: boolean;
 }
 
@@ -269,7 +275,7 @@ interface AssemblerOwner {
 export class MessageAssembler {
   private readonly owner: AssemblerOwner;
   private buffer: Buffer = Buffer.alloc(0);
-  /** The bytes of prefix and message in `buffer`. */
+  /** The number of bytes received into `buffer` so far, including the gRPC message prefix. */
   private filled = 0;
   /** The length of prefix and message; 0 until the prefix is complete. */
   private total = 0;

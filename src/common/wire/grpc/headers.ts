@@ -8,7 +8,7 @@ import { decodeStatusMessage, GrpcError, toStatusCode } from './status.ts';
 
 /** Must be a power of two. */
 const CACHE_SLOTS = 16;
-/** Longer blocks are rare, and comparing them would cost more than it saves. */
+/** Longer header blocks are not cached: they are rare, and comparing them would cost more than it saves. */
 const MAX_CACHED_BLOCK_BYTES = 256;
 
 /**
@@ -89,7 +89,7 @@ export interface RequestHeaders {
   readonly timeoutMs: number | undefined;
   /** The compression of the request's messages. */
   readonly encoding: MessageEncoding;
-  /** HTTP/2 does not allow these fields, so the stream must be reset. */
+  /** True if the headers violate HTTP/2, in which case the stream must be reset. */
   readonly malformed: boolean;
   /** True if the block has no pseudo-headers, as in request trailers. */
   readonly isTrailers: boolean;
@@ -190,7 +190,7 @@ const HEADERS_TOO_LARGE: Rejection = {
 
 /** The headers or the trailers of a response. Source: gRPC over HTTP/2, "Responses". */
 export interface ResponseHeaders {
-  /** 0 in trailers. */
+  /** The value of `:status`, or 0 for trailers, which have none. */
   readonly httpStatus: number;
   readonly isGrpc: boolean;
   readonly grpcStatus: number | undefined;
@@ -226,7 +226,7 @@ export function errorFromTrailers(trailers: ResponseHeaders): GrpcError | undefi
   return errorFromHttpStatus(trailers.httpStatus);
 }
 
-/** The response is not gRPC. Source: gRPC's "HTTP to gRPC Status Code Mapping". */
+/** Maps the HTTP status of a non-gRPC response to a gRPC error. Source: gRPC's "HTTP to gRPC Status Code Mapping". */
 export function errorFromHttpStatus(httpStatus: number): GrpcError {
   const code = HTTP_TO_GRPC.get(httpStatus) ?? GrpcCode.UNKNOWN;
   return new GrpcError(code, `the server answered with HTTP status ${httpStatus} instead of gRPC`);

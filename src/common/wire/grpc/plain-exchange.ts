@@ -10,10 +10,12 @@ import type { RequestHeaders } from './headers.ts';
 export type PlainHandler = (exchange: PlainExchange) => void;
 
 interface PlainListener {
-  /** A part of the body, valid during the call. Call `consumed` after it is used. */
+  /**
+   * Called with a chunk of the request body, valid until this callback returns. Call `consumed` after using the chunk.
+   */
   onBody(chunk: Buffer): void;
   onBodyEnd(): void;
-  /** `write` may be called again. */
+  /** Called when writing can resume, after `write` returned false. */
   onDrain(): void;
   /** The client has cancelled the request or is gone. */
   onCancel(): void;

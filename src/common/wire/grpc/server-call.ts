@@ -49,7 +49,7 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
   private drainListener: (() => void) | undefined = undefined;
   private cancelListeners: (() => void)[] | undefined = undefined;
   private message: Buffer | undefined = undefined;
-  /** `message` is still a view of the received chunk. */
+  /** True while `message` points into the connection's receive buffer and has not been copied. */
   private borrowing = false;
   private keepsMessage = false;
   private headersSent = false;

@@ -17,7 +17,7 @@ import type { Metadata } from './metadata.ts';
 import { PlainExchange, type PlainHandler } from './plain-exchange.ts';
 import { ServerCall, type CallConnection, type MethodEntry } from './server-call.ts';
 
-/** Gets the events of all calls, for metrics. `path` may have no handler. */
+/** Receives the events of all calls, for metrics. This includes calls to a `path` that has no handler. */
 export interface CallObserver {
   started(path: string, metadata: Metadata): void;
   /** A request message arrived. */
@@ -25,7 +25,7 @@ export interface CallObserver {
   /** A response message is being sent. */
   sent(path: string): void;
   ended(path: string, code: GrpcCode): void;
-  /** The duration of a call that has ended. Calls are only timed if this is set. */
+  /** Receives the duration of each finished call. Calls are timed only if this callback is set. */
   readonly took?: (call: EndedCall, seconds: number) => void;
 }
 
@@ -57,7 +57,7 @@ export class GrpcServer {
   /** The bytes of all request and response messages so far. */
   receivedBytes = 0;
   sentBytes = 0;
-  /** The responses that clients have not read yet. */
+  /** The total size of the responses that are queued because clients have not read them yet. */
   readonly queued: QueueTotal = { bytes: 0 };
   private readonly onHandlerError: ((error: unknown, path: string) => void) | undefined;
   private readonly methods = new Map<string, MethodEntry>();
@@ -194,12 +194,12 @@ class ServerConnection extends Connection implements CallConnection {
   private readonly headerReader: HeaderReader<RequestHeaders>;
   private readonly plainHandler: PlainHandler | undefined;
   private readonly onLost: () => void;
-  /** The number of bytes of the preface that have arrived. */
+  /** How many bytes of the client's HTTP/2 connection preface have arrived. */
   private prefaceBytes = 0;
   private lastStreamId = 0;
   /** The number of calls whose handler may still be running, even if their stream is closed. */
   private activeCalls = 0;
-  /** Streams above this one were opened after the final GOAWAY, and are ignored. */
+  /** Streams with a higher ID were opened after the final GOAWAY, and are ignored. */
   private lastAcceptedId = MAX_STREAM_ID;
   private drainTimer: Timer | undefined;
   private isDraining = false;

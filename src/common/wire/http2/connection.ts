@@ -55,7 +55,7 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
   /** The stream that still references the current receive buffer without having copied it. */
   private borrower: Stream | undefined;
   protected settingsReceived = false;
-  /** Bytes have arrived since this was last set to false, so the peer is alive. */
+  /** Set whenever bytes arrive. The keepalive check clears this flag, and uses it to tell whether the peer is alive. */
   protected heard = false;
   ended = false;
 
@@ -83,9 +83,12 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     });
   }
 
-  /** A complete header block arrived: `bytes[start, end)`, valid during the call. It must be decoded. */
+  /**
+   * Handles a complete header block. `bytes[start, end)` is valid only until this method returns. Every block must be
+   * decoded, to keep the HPACK table in sync.
+   */
   abstract headers(id: number, bytes: Buffer, start: number, end: number, endStream: boolean): void;
-  /** Whether the stream is idle (never opened). The peer may only send frames that open such a stream. */
+  /** Whether the stream is idle (never opened). On an idle stream, the peer may only send frames that open it. */
   protected abstract isIdleStream(id: number): boolean;
   /** The highest peer-initiated stream ID that may have been processed, as reported in GOAWAY. */
   protected abstract lastPeerStreamId(): number;
@@ -119,7 +122,7 @@ export abstract class Connection implements DuplexHandler, FrameEvents {
     throw error;
   }
 
-  /** The server overrides this to check the preface first. */
+  /** Processes received bytes. The server overrides this to check the HTTP/2 connection preface first. */
   protected takeChunk(chunk: Buffer): void {
     this.reader.push(chunk);
   }
@@ -346,7 +349,7 @@ class StreamTable {
     this.byId.forEach(visit);
   }
 
-  /** A copy of the list, lowest id first. */
+  /** Returns a new array of the open streams, sorted by ID. */
   all(): Stream[] {
     return this.byId.inOrder().map(([, stream]) => stream);
   }

@@ -110,7 +110,9 @@ export class SendFlow {
     this.pump();
   }
 
-  /** The peer has changed its initial window by `bytes`, which may be negative. */
+  /**
+   * Adjusts each stream's send window after the peer changes its initial window size by `bytes`, which may be negative.
+   */
   widenAll(streams: readonly Stream[], bytes: number): void {
     for (const stream of streams) {
       if (stream.sendWindow + bytes > MAX_WINDOW_BYTES) {
@@ -155,7 +157,7 @@ export class SendFlow {
   }
 }
 
-/** Moves the first `bytes` of a stream's queue to `offset` in `into`, and returns emptied blocks to the pool. */
+/** Moves the first `bytes` of a stream's queue to `offset` in `into`, and returns emptied blocks to the buffer pool. */
 function takeQueued(stream: Stream, into: Buffer, offset: number, bytes: number): void {
   stream.queuedBytes -= bytes;
   const { queue } = stream;
@@ -234,7 +236,7 @@ export class ReceiveFlow {
     );
   }
 
-  /** Opens the connection's window beyond the protocol's default. */
+  /** Raises the connection's receive window from the HTTP/2 default to the configured size. */
   open(): void {
     const beyondDefault = this.limits.connectionWindowBytes - DEFAULT_WINDOW_BYTES;
     if (beyondDefault > 0) this.frames.windowUpdate(0, beyondDefault);
@@ -294,7 +296,9 @@ class AssemblyBudget {
     this.grant = grant;
   }
 
-  /** Calls `grant` now, or when other streams have released enough. Requests are served in order. */
+  /**
+   * Requests `bytes` of memory. Calls `grant` now, or once other streams release enough. Requests are served in order.
+   */
   request(stream: Stream, bytes: number): void {
     this.waiting.set(stream, bytes);
     this.serve();

@@ -13,9 +13,9 @@ import {
   readUint32,
 } from './protocol.ts';
 
-/** Every payload is `bytes[start, end)` and valid only during the call. */
+/** Callbacks for parsed frames. Each payload is `bytes[start, end)`, and is valid only until the callback returns. */
 export interface FrameEvents {
-  /** `frameBytes` is what counts against the windows: the payload and its padding. */
+  /** Called for a DATA frame. `frameBytes` is the size that counts for flow control: the payload plus padding. */
   data(id: number, frameBytes: number, bytes: Buffer, start: number, end: number, endStream: boolean): void;
   /** A complete header block. It must always be decoded, because it changes the decoder's table. */
   headers(id: number, bytes: Buffer, start: number, end: number, endStream: boolean): void;
@@ -33,7 +33,10 @@ export interface FrameEvents {
 }
 
 interface FrameSink {
-  /** The payload is `bytes[start, end)`, valid during the call. Returning false stops the reader for good. */
+  /**
+   * Handles a frame. The payload `bytes[start, end)` is valid until this method returns. Return false to stop the
+   * reader permanently.
+   */
   onFrame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): boolean;
 }
 
@@ -54,7 +57,10 @@ export class FrameReader {
     this.maxFrameBytes = maxFrameBytes;
   }
 
-  /** Throws ConnectionError if a frame is above the limit, and every error of the sink. */
+  /**
+   * Splits a chunk into frames for the sink. Throws ConnectionError for an oversized frame, and propagates the sink's
+   * errors.
+   */
   push(chunk: Buffer, from = 0): void {
     let offset = from;
     if (this.partialBytes > 0) offset = this.completePartial(chunk, offset);

@@ -25,7 +25,7 @@ export class HpackDecoder {
 
   /** The last block had a field that HTTP/2 does not allow. */
   malformed = false;
-  /** The last block's fields were larger than the limit. Those beyond it were not passed to the sink. */
+  /** True if the last header block exceeded the header list size limit. Fields beyond the limit were dropped. */
   tooLarge = false;
 
   constructor(maxTableBytes: number, maxListBytes: number) {

@@ -26,7 +26,10 @@ export class HpackEncoder {
   private readonly table = new DynamicTable(TABLE_LIMIT_BYTES);
   private block = Buffer.allocUnsafe(512);
   private length = 0;
-  /** The smallest and the last table size set since the last block. The next block must announce them; -1 for none. */
+  /**
+   * The smallest and the latest dynamic table size since the previous header block, or -1 if the size is unchanged. The
+   * next block must signal both to the peer.
+   */
   private smallestResize = -1;
   private lastResize = -1;
 
@@ -137,7 +140,7 @@ export class PreparedBlock {
     const versionBefore = encoder.version;
     const announcesResize = encoder.hasPendingResize;
     const block = encoder.encode(this.fields);
-    // A block that announces a size or adds a field to the table may be sent only once.
+    // Do not cache a header block that resizes the dynamic table or adds to it: such a block may be sent only once.
     if (encoder.version !== versionBefore || announcesResize) return block;
     this.bytes = Buffer.from(block);
     this.version = versionBefore;

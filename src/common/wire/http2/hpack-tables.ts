@@ -163,7 +163,10 @@ export class DynamicTable {
     }
   }
 
-  /** Doubles the ring buffer, whose length is a power of two. A field counts at least 32 bytes, which limits the length. */
+  /**
+   * Doubles the ring buffer, whose length is a power of two. Growth is bounded, because each field counts at least 32
+   * bytes toward the table's size limit.
+   */
   private grow(): void {
     const capacity = Math.max(8, this.names.length * 2);
     const names = new Array<string>(capacity).fill('');

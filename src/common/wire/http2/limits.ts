@@ -35,9 +35,12 @@ export interface ConnectionLimits {
   readonly maxPendingOutputBytes: number;
   readonly settingsRate: Rate;
   readonly pingRate: Rate;
-  /** Streams that the peer resets, or that we reset because of the peer's error: CVE-2023-44487 and CVE-2025-8671. */
+  /**
+   * The rate limit for streams that the peer resets, or that we reset because of the peer's error: CVE-2023-44487 and
+   * CVE-2025-8671.
+   */
   readonly resetRate: Rate;
-  /** Frames without effect: empty DATA, PRIORITY, unknown types, frames on closed streams. */
+  /** The rate limit for frames that have no effect: empty DATA, PRIORITY, unknown types, frames on closed streams. */
   readonly idleFrameRate: Rate;
 }
 

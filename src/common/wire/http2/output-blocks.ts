@@ -24,9 +24,7 @@ export function giveBlock(block: Buffer): void {
 /** Bytes that wait to be sent. */
 export interface OutgoingPart {
   readonly bytes: Buffer;
-  /**
-   * The block to return to the pool after `bytes` are sent or dropped. Undefined if a later part is in the same block.
-   */
+  /** The pooled buffer to release once `bytes` are sent or dropped. Undefined if a later part shares that buffer. */
   readonly block: Buffer | undefined;
 }
 

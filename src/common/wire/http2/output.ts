@@ -13,10 +13,10 @@ import {
   type Settings,
 } from './protocol.ts';
 
-/** A filled block that the duplex may still read. */
+/** A full output buffer that cannot be reused yet, because the transport may still be sending from it. */
 interface FullBlock {
   readonly block: Buffer;
-  /** The total number of bytes written when the block was full. */
+  /** The connection's total bytes written at the time this block filled up. */
   readonly writtenBytes: number;
 }
 
@@ -34,7 +34,7 @@ export class Output {
   private scheduled = false;
   private discarded = false;
   private writtenBytes = 0;
-  /** In the order in which the blocks were filled. */
+  /** Full output buffers that are not yet returned to the buffer pool, oldest first. */
   private readonly full: FullBlock[] = [];
   /** The current block. Call `reserve`, write at the offset it returns, then call `commit`. */
   buffer: Buffer = NO_BLOCK;
@@ -111,7 +111,10 @@ export class Output {
     this.flushed = 0;
   }
 
-  /** Returns fully sent blocks to the pool. Data is sent in order, so only the newest blocks can still be pending. */
+  /**
+   * Returns fully sent blocks to the buffer pool. Data is sent in order, so only the newest blocks can still be
+   * pending.
+   */
   private reclaim(): void {
     if (this.full.length === 0 || this.discarded) return;
     const sentBytes = this.writtenBytes - this.duplex.pendingBytes;

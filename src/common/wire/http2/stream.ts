@@ -35,21 +35,21 @@ export abstract class Stream {
   endsAfterQueue = false;
   /** `send` has returned false, so `notifyDrain` must be called. */
   wantsDrain = false;
-  /** The links of `SenderList`. */
+  /** The neighbors in `SenderList`, the linked list of streams that are waiting to send. */
   previousSender: Stream | undefined = undefined;
   nextSender: Stream | undefined = undefined;
   isSender = false;
 
-  /** Payload of DATA: `bytes[start, end)`, valid during the call. */
+  /** Handles the payload of a DATA frame. `bytes[start, end)` is valid only until this method returns. */
   abstract receiveData(bytes: Buffer, start: number, end: number, endStream: boolean): void;
   /** The peer has reset the stream, or we have because of the peer's error. `code` is an HTTP/2 error code. */
   abstract receiveReset(code: number, reason: string): void;
   /** The connection has ended. */
   abstract receiveLoss(reason: string): void;
-  /** The bytes last passed to `receiveData` become invalid now: copy what is still needed. */
+  /** Called before the buffer last passed to `receiveData` is reused. Copy any bytes that are still needed. */
   abstract settle(): void;
   /** Half-closes the local side. Called when the queue is empty and `endsAfterQueue` is set. */
   abstract sendEnd(): void;
-  /** The queue has shrunk to half of the high-water mark. */
+  /** Called when the send queue has drained to half of the high-water mark. */
   abstract notifyDrain(): void;
 }

@@ -9,7 +9,7 @@ import { bigVarintSize, type Reader, tagOf, varintSize, writeBigVarint, writeVar
 import { type ByteSource, type ByteString, writeBytes } from '../../base/bytes.ts';
 import { assert } from '../../base/errors.ts';
 
-/** A reader of Buffers, because they convert text much faster than a Uint8Array. */
+/** A protobuf reader over a Buffer, which decodes text much faster than a plain Uint8Array. */
 export type BufferReader = Reader<Buffer>;
 
 /** A low-level codec that other codecs can nest. It allocates no buffer and writes no length prefix. */
@@ -88,7 +88,7 @@ export function readText(reader: BufferReader): string {
   const length = reader.length();
   const start = reader.pos;
   const text = reader.bytes.toString('utf8', start, (reader.pos += length));
-  // Node replaces invalid UTF-8 by U+FFFD, but the sender may also have sent that character.
+  // Node decodes invalid UTF-8 as U+FFFD. Valid text can contain that character too, so check the bytes to be sure.
   if (text.includes('\ufffd') && !isUtf8(reader.bytes.subarray(start, reader.pos))) {
     throw new DecodeError('text is not UTF-8');
   }

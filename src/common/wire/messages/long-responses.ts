@@ -16,7 +16,7 @@ import { headerSize, writeHeader } from './response-header.ts';
 
 /** The maximum size of a field prefix: a one-byte tag and a varint length below 2^32. */
 const MAX_OPENING_BYTES = 6;
-/** `insert` moves at most this many bytes. */
+/** The maximum number of bytes that `BlockWriter.insert` shifts to make room for an insertion. */
 const MAX_MOVED_BYTES = 1024;
 const NO_BYTES = Buffer.alloc(0);
 
@@ -30,7 +30,7 @@ export function gapParts(gapBytes: number): MessagePart[] {
   return gapBytes === 0 ? [] : [{ ...ownPart(NO_BYTES), gapBytes }];
 }
 
-/** Writes bytes into a sequence of blocks from the pool. */
+/** Writes bytes into a sequence of fixed-size blocks from the output buffer pool. */
 export class BlockWriter {
   /** The number of bytes written so far. */
   bytes = 0;
@@ -128,7 +128,10 @@ export function rangeKvsSize(kvs: readonly Uint8Array[]): number {
   return kvs.reduce((sum, kv) => sum + rangeKvSize(kv), 0);
 }
 
-/** Encodes a piece of a RangeResponse. Only the last KeyValue of a piece can be large, so that one is not copied. */
+/**
+ * Encodes a batch of KeyValues for a RangeResponse. Only the last KeyValue in a batch can be large, so it is returned
+ * as a separate array instead of being copied.
+ */
 export function encodeRangeKvs(kvs: readonly Uint8Array[]): Uint8Array[] {
   const last = kvs.at(-1);
   if (last === undefined) return [];
@@ -165,7 +168,10 @@ const NO_PREFIX = Buffer.alloc(0);
 const HAS_SUCCEEDED = Buffer.alloc(2);
 writeTrue(SUCCEEDED, HAS_SUCCEEDED, 0);
 
-/** The tags and lengths before the response of one operation. They are known only when that response is complete. */
+/**
+ * The protobuf tags and length prefixes that precede one operation's response in a TxnResponse. The lengths are known
+ * only when that response is complete.
+ */
 interface Opening {
   readonly tag: number;
   /** The offset in `written` at which to insert the tags and lengths. */
@@ -186,7 +192,7 @@ export class TxnResponseParts {
   private readonly header: Buffer;
   private readonly nestedHeader: Buffer;
   private readonly rangeHeader: Buffer;
-  /** The message without `insertions`. */
+  /** The bytes encoded so far, without the length prefixes and placeholders that are pending in `insertions`. */
   private readonly written = new BlockWriter();
   /** The length prefixes and placeholders that must still be spliced into `written`, sorted by position. */
   private readonly insertions: (Opening | Gap)[] = [];
@@ -196,11 +202,12 @@ export class TxnResponseParts {
   private readonly admit: (kv: Uint8Array) => boolean;
   /** The size of the current range's KeyValues that were not buffered. */
   private gapBytes = 0;
-  /** Whether each transaction has succeeded, in the order in which they began. */
+  /** The `succeeded` flag of the transaction and of each nested transaction, in the order in which they began. */
   readonly outcomes: boolean[] = [];
 
   /**
-   * KeyValues that `admit` rejects are counted but not buffered. Once it rejects one, it must reject all later ones.
+   * `admit` decides whether to buffer each KeyValue. A rejected KeyValue still counts toward the message length. After
+   * its first rejection, `admit` must reject all later KeyValues.
    */
   constructor(prefix: Buffer, revision: number, raftTerm: number, admit: (kv: Uint8Array) => boolean) {
     this.admit = admit;

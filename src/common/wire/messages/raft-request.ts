@@ -18,7 +18,7 @@ import {
 /** The fields of InternalRaftRequest that hold a request. */
 export type RaftRequestKind = Exclude<keyof Schema['InternalRaftRequest'], 'id' | 'header'>;
 
-/** The position of the request in an entry, and its sender. */
+/** The location of a client's request within a Raft entry's data, and the user who sent it. */
 export interface RaftRequest {
   /** The id that the proposing member gave the request; 0 if there is none. */
   readonly id: number;

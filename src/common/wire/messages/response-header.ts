@@ -48,7 +48,7 @@ function read(reader: BufferReader): ResponseHeader {
   return header;
 }
 
-/** The size of the fields after the prefix (`encodeHeaderPrefix`), which differ between responses. */
+/** The encoded size of the revision and Raft term, the ResponseHeader fields that change between responses. */
 function headerTailSize(revision: number, raftTerm: number): number {
   return (revision === 0 ? 0 : sizeVarint(revision)) + (raftTerm === 0 ? 0 : sizeVarint(raftTerm));
 }
@@ -58,8 +58,8 @@ function writeHeaderTail(revision: number, raftTerm: number, into: Buffer, offse
   return raftTerm === 0 ? offset : writeVarintField(RAFT_TERM, raftTerm, into, offset);
 }
 
-// Responses that are written without creating objects. The cluster id and member id of a member never change, so they are
-// encoded once (`prefix`).
+// The functions below write response headers without creating message objects. A member's cluster ID and member ID
+// never change, so they are encoded once and passed as `prefix`.
 
 /** The encoded cluster id and member id of a ResponseHeader. */
 export function encodeHeaderPrefix(clusterId: bigint, memberId: bigint): Buffer {

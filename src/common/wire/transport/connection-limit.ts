@@ -15,7 +15,10 @@ export class ConnectionLimit {
   readonly #onFull: () => void;
   #isFull = false;
 
-  /** `onFull` is called for the first connection that is refused, and again only after half of the others were closed. */
+  /**
+   * `onFull` is called when the limit first rejects a connection, and not again until half of the open connections have
+   * closed.
+   */
   constructor(maxOpen: number, open: OpenConnections, onFull: () => void) {
     this.#maxOpen = maxOpen;
     this.#open = open;

@@ -26,7 +26,7 @@ export function bridgeToHttp(server: HttpServer, peer: PeerInfo): PlainHandler {
     try {
       forward(exchange, near);
     } catch (error) {
-      // HTTP/2 allows characters in methods, paths and values that HTTP/1.1 does not.
+      // Forwarding can throw, because HTTP/2 allows characters in methods, paths and headers that HTTP/1.1 does not.
       near.destroy();
       exchange.respond(400, [['content-type', 'text/plain; charset=utf-8']]);
       exchange.write(Buffer.from(`Bad Request: ${errorMessage(error)}\n`));

@@ -31,7 +31,7 @@ export interface PortOptions {
   readonly grpc: GrpcServer;
   readonly http: RequestListener;
   readonly connectionLimit?: ConnectionLimit;
-  /** Calls back when clients can be served. Those that connect earlier wait. */
+  /** Must call `done` once the server is ready. Clients that connect earlier wait until then. */
   readonly whenReady?: (done: () => void) => void;
   readonly tls?: ServerTlsFiles;
   /** With `tls`, serve plain connections on the same port too. */
@@ -133,7 +133,7 @@ export class Port {
     else this.detectProtocol(socket);
   }
 
-  /** Reads the first bytes, puts them back and passes the socket to the server of their protocol. */
+  /** Peeks at a connection's first bytes, and hands the socket to the server for the detected protocol. */
   private detectProtocol(socket: Socket): void {
     socket.setTimeout(FIRST_BYTES_TIMEOUT_MS, () => socket.destroy());
     let seen = Buffer.alloc(0);

@@ -52,7 +52,7 @@ export function selfSignedCertificate(options: SelfSignedOptions): { readonly ce
   const signatureAlgorithm = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,
-    // 16 bytes that start with 1, so that the number is positive and unique.
+    // The leading 1 keeps the serial number positive, and the 15 random bytes make it unique.
     serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
     signature: signatureAlgorithm,
     issuer: name,

@@ -102,7 +102,7 @@ export function followedClientTls(files: ClientTlsFiles): { readonly secureConte
       try {
         secureContext = read() ?? secureContext;
       } catch {
-        // The old certificates stay in use. If they are no longer valid, the connection fails with the reason.
+        // Keep the old certificates if reloading fails. If they are no longer valid, the connection's error says so.
       }
       return secureContext;
     },
@@ -158,7 +158,10 @@ function checked<T extends SecureContextOptions>(options: T, path: string): T {
 
 // ---------------------------------------------------------------- client connections
 
-/** The server must support HTTP/2. Reads the files once, and throws like `readClientTls`. */
+/**
+ * Returns a network that connects over TLS to servers that support HTTP/2. Reads the certificate files once, and throws
+ * OperationError if they cannot be read or used.
+ */
 export function tlsNetwork(files: ClientTlsFiles): Pick<Network, 'connect'> {
   const secureContext = files.secureContext ?? readClientTls(files);
   return {
@@ -227,7 +230,7 @@ export function rejectClients(server: TlsServer, options: TlsRejection): void {
 }
 
 function requestedName(socket: TLSSocket): string {
-  // Node's types say that the name is always there. It is `false` if the client sent none.
+  // Node's types omit that `servername` is `false` if the client sent no SNI name.
   const { servername } = socket as { servername?: string | false | null };
   return typeof servername === 'string' ? servername : '';
 }
@@ -268,7 +271,7 @@ function revokedSerials(path: string): ReadonlySet<string> {
 /** The first revoked serial number in the client's certificate chain, in hexadecimal. */
 function revokedSerialOf(socket: TLSSocket, revoked: ReadonlySet<string>): string | undefined {
   const seen = new Set<DetailedPeerCertificate>();
-  // Without a certificate the object is empty. A root certificate is its own issuer.
+  // Walk the certificate chain up to the root, which is its own issuer. Node returns `{}` if there is no certificate.
   let certificate: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
   while (certificate?.serialNumber !== undefined && !seen.has(certificate as DetailedPeerCertificate)) {
     if (revoked.has(withoutZeros(certificate.serialNumber))) return certificate.serialNumber;
