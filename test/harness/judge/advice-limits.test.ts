@@ -37,7 +37,7 @@ it.each<[NonNullable<Changes['target']>, string]>([
   [{ members: 3, colocated: false }, 'one-machine'],
   [{ members: 3, kind: 'endpoints', colocated: true }, 'one-machine'],
   [{ members: 3, kind: 'endpoints', colocated: false }, 'no-rtt'],
-])('says why the round trip of %j is unknown', (target, why) => {
+])('says why the peer RTT is unknown for the target %j', (target, why) => {
   expect(timeouts({ run: loaded({ target }), facts: {} })[0]!.because[0]).toEqual({ id: why });
 });
 
@@ -60,14 +60,14 @@ describe('a stored run', () => {
     },
   );
 
-  it('gets advice only if it has none', () => {
+  it('gets findings and advice on a format upgrade only if it has none', () => {
     const { reasons: _reasons, ...early } = run;
     expect(upgradeResult({ ...early, findings: [], recommendations: [] }).findings).toEqual(run.findings);
     const own = { findings: run.findings.slice(0, 1), recommendations: run.recommendations.slice(0, 1) };
     expect(upgradeResult({ ...run, ...own })).toMatchObject(own);
   });
 
-  it('keeps the stored verdict even if the reasons would now give another', () => {
+  it('keeps its verdict even if judging it again would give a different one', () => {
     expect(upgradeResult({ ...run, verdict: 'fail' }).verdict).toBe('fail');
   });
 });

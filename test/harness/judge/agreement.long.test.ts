@@ -113,34 +113,37 @@ it.each([
   expect(run.findings.some(({ code }) => code === 'quota-near')).toBe(room === 'fail');
 });
 
-it.each([1, 130, 400])('one disk and a round trip of %d ms get the same verdict and timeouts everywhere', (ms) => {
-  const timeouts = (advice: readonly Recommendation[]): unknown[] =>
-    advice.filter(({ unit }) => unit === 'ms').map(({ answer, recommended }) => [answer, recommended]);
-  const peer = {
-    address: '10.0.0.2:2380',
-    connectMs: latencyFromDurations([ms]),
-    requestMs: latencyFromDurations([ms]),
-  };
-  for (const disk of [quickDisk!, slowDisk]) {
-    const measured = { ...withSettings(remote, {}), disk };
-    const run = runResult({ ...measured, facts: rtt(peer.requestMs.mean!) });
-    const fleet = buildFleetResult(
-      { hosts: [{ host: 'a', probe: disk }], roundTrips: [{ from: 'a', to: 'b', peer }], sharedStorage: [] },
-      { warnAboveMs: 10, accepted: false },
-    );
-    const probed = timeouts(withPeers(disk, [peer]).timeouts!);
-    expect(probed).toHaveLength(2);
-    for (const advice of [
-      run.recommendations,
-      readvised(runResult(measured), rtt(peer.requestMs.mean!)).recommendations,
-      fleet.timeouts,
-    ]) {
-      expect(timeouts(advice)).toEqual(probed);
+it.each([1, 130, 400])(
+  'every command gives the same verdict and timeouts for one disk and a peer RTT of %d ms',
+  (ms) => {
+    const timeouts = (advice: readonly Recommendation[]): unknown[] =>
+      advice.filter(({ unit }) => unit === 'ms').map(({ answer, recommended }) => [answer, recommended]);
+    const peer = {
+      address: '10.0.0.2:2380',
+      connectMs: latencyFromDurations([ms]),
+      requestMs: latencyFromDurations([ms]),
+    };
+    for (const disk of [quickDisk!, slowDisk]) {
+      const measured = { ...withSettings(remote, {}), disk };
+      const run = runResult({ ...measured, facts: rtt(peer.requestMs.mean!) });
+      const fleet = buildFleetResult(
+        { hosts: [{ host: 'a', probe: disk }], roundTrips: [{ from: 'a', to: 'b', peer }], sharedStorage: [] },
+        { warnAboveMs: 10, accepted: false },
+      );
+      const probed = timeouts(withPeers(disk, [peer]).timeouts!);
+      expect(probed).toHaveLength(2);
+      for (const advice of [
+        run.recommendations,
+        readvised(runResult(measured), rtt(peer.requestMs.mean!)).recommendations,
+        fleet.timeouts,
+      ]) {
+        expect(timeouts(advice)).toEqual(probed);
+      }
+      for (const verdict of [run.verdict, assessmentDecision([run]).verdict, fleet.verdict])
+        expect(verdict).toBe(disk.verdict);
     }
-    for (const verdict of [run.verdict, assessmentDecision([run]).verdict, fleet.verdict])
-      expect(verdict).toBe(disk.verdict);
-  }
-});
+  },
+);
 
 describe('a stored run', () => {
   it('is not judged again', async () => {
@@ -150,7 +153,7 @@ describe('a stored run', () => {
     expect(await render(run, 'text')).toContain('An older limit was missed');
   });
 
-  it('gains reasons on upgrade if it has none, and keeps its verdict', () => {
+  it('gets its missing verdict reasons on a format upgrade, and keeps its verdict', () => {
     const run = upgradeResult<Run>({ ...remote, verdict: 'fail' });
     expect(run).toMatchObject({ verdict: 'fail', reasons: runResult(remote).reasons });
     expect(assessmentDecision([run]).verdict).toBe('fail');

@@ -21,12 +21,12 @@ describe('an assessment whose probe passed', () => {
   it.each<[string, string, Changes]>([
     ['on the same disk', 'inconclusive', { target: { volume: disk.volume } }],
     ['that failed', 'fail', { total: { errors: 100 } }],
-  ])('judges a CPU-starved workload %s: %s', (_, verdict, changes) => {
+  ])('with a CPU-starved workload %s gets the verdict %s', (_, verdict, changes) => {
     expect(assessmentDecision([short({ disk, ...changes })]).verdict).toBe(verdict);
   });
 
   it.each<[string, string | undefined, Changes]>([
-    ['in the bucket of the limit', 'bucket', syncsOf(16)],
+    ['whose fsync p99 shares a histogram bucket with the limit', 'bucket', syncsOf(16)],
     ['near the limit', 'near-limit', { server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } }],
     ['of three members on one disk', 'shared', { ...syncsOf(64), target: { members: 3 } }],
     ['without metrics of a member', undefined, { server: { unseenMembers: ['m2'] } }],
@@ -79,7 +79,7 @@ describe('an assessment with healthy members', () => {
     ['near a limit and in memory', 'inconclusive', judged(near, on('tmpfs'))],
     ['near a limit and cut short', 'inconclusive', judged({ ...near, partial: true })],
     ['that had not ended', 'inconclusive', judged({}, on('sata-ssd', { unfinishedStep: 'a' }))],
-  ])('combines the workloads with a probe %s: %s', (_, verdict, probe) => {
+  ])('and a probe %s gets the overall verdict %s', (_, verdict, probe) => {
     expect(probe.verdict).not.toBe('pass');
     expect(assessmentDecision([run({ disk: probe }), run({ disk: probe })]).verdict).toBe(verdict);
   });
@@ -117,7 +117,7 @@ describe('an assessment without a probe', () => {
     expect([load.verdict, assessmentDecision([load]).verdict]).toEqual([verdict, 'inconclusive']);
   });
 
-  it('a load that wrote nothing does not pass the disk', () => {
+  it('is inconclusive about the disk if the workload wrote nothing', () => {
     const reads = run({ server: { walFsyncMs: bucketed({}) }, audit: { ...CLEAN_AUDIT, acknowledgedWrites: 0 } });
     expect([reads.verdict, assessmentDecision([reads]).verdict]).toEqual(['pass', 'inconclusive']);
   });
@@ -129,11 +129,11 @@ it.each<[string, string, Changes, Partial<Run>]>([
   ['that was stored as failed beside a good probe', 'fail', { disk }, { verdict: 'fail' }],
   ['that was stored as passed, but lost a write', 'fail', {}, { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }],
   ['with a clean audit', 'pass', { audit: CLEAN_AUDIT }, {}],
-])('judges a workload %s: %s', (_, verdict, measured, stored) => {
+])('gives a workload %s the verdict %s', (_, verdict, measured, stored) => {
   expect(workloadVerdict({ ...run(measured), ...stored })).toBe(verdict);
 });
 
-describe('the findings of several runs', () => {
+describe('merging the findings of several runs', () => {
   const finding = (code: string, severity: Finding['severity'] = 'warning'): Finding => ({
     ...run().findings[0]!,
     code,
@@ -146,14 +146,14 @@ describe('the findings of several runs', () => {
       { ...run({ profile: { name: 'two' } }), findings: second },
     ]).map(({ severity, title }) => `${severity} ${title}`);
 
-  it('keep the worst of each code, list the worst first, and name the runs unless all have it', () => {
+  it('keeps the most severe per code, sorts by severity, and names the affected runs unless all are affected', () => {
     expect(merged([finding('a'), finding('b', 'info')], [finding('b', 'critical')], { disk })).toEqual([
       'critical b',
       'warning a (one)',
     ]);
   });
 
-  it('name no run for the probed disk, which all share', () => {
+  it('does not attribute a disk finding to one run if all runs share the probed disk', () => {
     expect(merged([finding('disk-a')], [], { disk })).toEqual(['warning disk-a']);
     expect(merged([finding('disk-a')], [])).toEqual(['warning disk-a (one)']);
   });

@@ -7,14 +7,14 @@ const withKeys = (keys: number): BackupEvidence => ({ ...good, figures: { keys, 
 const unread = (isDamaged: boolean): BackupEvidence => ({ file: 'b', unread: { why: 'why', isDamaged } });
 
 it.each<[string, string, BackupEvidence, BackupEvidence[]]>([
-  ['with half the keys', 'pass', good, [withKeys(100)]],
-  ['with less than half', 'fail', good, [unread(false), withKeys(101)]],
+  ['with half the keys of the previous backup', 'pass', good, [withKeys(100)]],
+  ['with less than half the keys of an earlier backup', 'fail', good, [unread(false), withKeys(101)]],
   ['whose predecessor is damaged', 'inconclusive', good, [unread(true)]],
   ['that is damaged', 'fail', unread(true), []],
   ['that is encrypted', 'inconclusive', unread(false), []],
   ['that is empty', 'fail', { ...withKeys(0), restored: undefined }, []],
   ['that restores other keys', 'fail', { ...good, restored: { ...restored, difference: 'a key' } }, []],
   ['that needs a user', 'inconclusive', { ...good, restored: { ...restored, isLocked: true } }, []],
-])('judges a backup %s: %s', (_, verdict, backup, previous) => {
+])('gives a backup %s the verdict %s', (_, verdict, backup, previous) => {
   expect(judgeBackup(backup, { previous, beside: [] }, 0.5).verdict).toBe(verdict);
 });

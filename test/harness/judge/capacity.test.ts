@@ -36,7 +36,7 @@ it.each([
   [null, undefined, 'change'],
   [1, 2, 'keep'],
   [1, 4, 'change'],
-])('advises on the quota for a %s GiB database and a planned quota of %s GiB: %s', (file, planned, answer) => {
+])('for a %s GiB database and a planned quota of %s GiB, advises to %s the current quota', (file, planned, answer) => {
   const run = server({ dbSizeStartBytes: 0, dbSizeBytes: file && file * GIB })(remote);
   expect(setting(run, 'quota-backend-bytes', { plannedQuotaBytes: planned && planned * GIB }).answer).toBe(answer);
 });
@@ -52,6 +52,9 @@ it('never keeps a quota that the tested load fills', () => {
 it.each([
   [undefined, 4],
   [5, 8],
-])('raises a full 2 GiB quota for the retry: expected size %s GiB, new quota %d GiB', (expected, quota) => {
-  expect(quotaForRetry({ run: bundled, facts: { expectedDbBytes: expected && expected * GIB } })).toBe(quota * GIB);
-});
+])(
+  'retries a run that filled its 2 GiB quota: an expected database of %s GiB gets a %d GiB quota',
+  (expected, quota) => {
+    expect(quotaForRetry({ run: bundled, facts: { expectedDbBytes: expected && expected * GIB } })).toBe(quota * GIB);
+  },
+);

@@ -52,10 +52,13 @@ describe('a run', () => {
     'server.leaderChanges': { elections: 1 },
   };
 
-  it.each([...Object.values(DISK_METRICS), 'server.leaderChanges'])('fails %s for one faulty member', (metric) => {
-    const run = withMember({ ...HEALTHY_MEMBER, ...FAULTY_MEMBERS[metric]! });
-    expect([run.verdict, failedReasons(run)]).toEqual(['fail', expect.arrayContaining([metric])]);
-  });
+  it.each([...Object.values(DISK_METRICS), 'server.leaderChanges'])(
+    'fails the check %s if one member is faulty',
+    (metric) => {
+      const run = withMember({ ...HEALTHY_MEMBER, ...FAULTY_MEMBERS[metric]! });
+      expect([run.verdict, failedReasons(run)]).toEqual(['fail', expect.arrayContaining([metric])]);
+    },
+  );
 
   it('passes each disk check with healthy members', () => {
     const { verdict, reasons } = withMember(HEALTHY_MEMBER);
@@ -76,7 +79,7 @@ describe('a run', () => {
     ['target.volume', mounted('rw,nobarrier'), mounted('rw')],
     ['total.completedShare', { total: { completed: 500 } }, { total: { completed: 1_000 } }],
     ['total.errorShare', { total: { errors: 50 } }, { total: { errors: 0 } }],
-  ])('fails %s on a bad measurement and passes on a good one', (metric, bad, good) => {
+  ])('fails the check %s on a bad measurement and passes on a good one', (metric, bad, good) => {
     expect(failedReasons(runResult(loaded(bad)))).toEqual([metric]);
     expect(runResult(loaded(good)).verdict).toBe('pass');
   });

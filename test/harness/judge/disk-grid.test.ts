@@ -58,7 +58,7 @@ describe('a grid of simulated disks', () => {
     ['slow fsyncs on a busy host', 'inconclusive', BUSY],
     ['a member that ran out of CPU', 'inconclusive', SATURATED],
     ['a local disk that is slower than the model', 'inconclusive', { server: { walFsyncMs: bucketed({ 32: 1000 }) } }],
-  ])('judges a cell with %s as %s', (_, verdict, changes) => {
+  ])('gives a disk with %s the verdict %s', (_, verdict, changes) => {
     expect(diskResult('gp3', simulated('gp3', 'event-flood', changes)).verdict).toBe(verdict);
   });
 
@@ -76,12 +76,15 @@ describe('a grid of simulated disks', () => {
   it.each([
     [undefined, 'chooses gp3, but that disk failed ci-200-jobs'],
     ['image-pull', 'gp3 on a dedicated volume'],
-  ])('qualifies the headline if the chosen disk failed with the neighbor %s', (neighbour, text) => {
-    const makeRun = (disk, name) => simulated(disk, name, { ...(disk === 'gp3' && SLOW), target: { neighbour } });
-    const result = compare(['nvme', 'gp3'], makeRun, ['ci-200-jobs']);
-    expect(summary(result)).toContain(text);
-    expect(renderJUnit(result)).toMatch(/name="gp3: ci-200-jobs"[^>]*>\s+<failure/);
-  });
+  ])(
+    'adds a caveat to the headline if the recommended disk failed a workload (competing I/O: %s)',
+    (neighbour, text) => {
+      const makeRun = (disk, name) => simulated(disk, name, { ...(disk === 'gp3' && SLOW), target: { neighbour } });
+      const result = compare(['nvme', 'gp3'], makeRun, ['ci-200-jobs']);
+      expect(summary(result)).toContain(text);
+      expect(renderJUnit(result)).toMatch(/name="gp3: ci-200-jobs"[^>]*>\s+<failure/);
+    },
+  );
 
   it('shows the finished cells after an interrupt, and recommends nothing', () => {
     const result = diskComparison({ disks: [diskResult('io2', simulated('io2', 'ci-200-jobs'))] }, ['io2', 'gp3']);
@@ -90,7 +93,7 @@ describe('a grid of simulated disks', () => {
   });
 });
 
-describe('a grid of measured disks', () => {
+describe('choosing among measured disks', () => {
   const steady = (ms) => latencyFromDurations(Array(2000).fill(ms));
   const measured = (disks) =>
     compare(Object.keys(disks), (path, name) =>

@@ -17,7 +17,7 @@ it.each([
   expect(changes.map((count, i) => counter.next(count, terms[i]))).toEqual(expected);
 });
 
-describe('restarts', () => {
+describe('member restarts', () => {
   /** Each member is down in the given seconds. Member a leads until second 15. */
   function causeWith(downAt: Record<string, number[]>, failoverMs: number) {
     const members = ['a', 'b', 'c'].map((name) => ({ name, endpoint: name }));
@@ -36,7 +36,7 @@ describe('restarts', () => {
     return findCause({ startedAt: '2026-03-10T09:00:00Z', durationS: 25, members, samples, machine: [] }).cause;
   }
 
-  it('are no fault if they happen in turn and the leader hands over', () => {
+  it('are not a fault in a rolling restart with a leadership transfer', () => {
     expect(causeWith({ c: [3], b: [9], a: [15] }, 5)).toBe('none');
   });
 
@@ -55,6 +55,6 @@ it.each([
   ['a distant client', [200, 201, 203, 202, 200], true],
   ['a busy host', [5, 80, 120, 300, 150], false],
   ['too few reads', [2, 3], false],
-])('decides whether slow reads show the RTT with %s', (_, localMs, expected) => {
+])('trusts a high peer RTT from timed reads only if member-local calls are consistent: %s', (_, localMs, expected) => {
   expect(isNetworkDelay(290, [localMs])).toBe(expected);
 });

@@ -92,7 +92,7 @@ it.each([
   [10.1, 0, 0, 100, [10.1]],
   [0, 0, 0.91, 20, [91]],
 ])(
-  'checks generator saturation at %d ms lag, %d ms event loop delay, %d CPU and a %d ms p99: %j',
+  'detects a saturated load generator from %d ms lag, %d ms event loop delay, %d CPU and a %d ms p99: %j',
   (lag, delay, cpu, p99, values) => {
     expect(saturation(exactly(lag), exactly(delay), cpu, exactly(p99)).map(({ measured }) => measured)).toEqual(values);
   },

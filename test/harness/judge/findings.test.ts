@@ -124,7 +124,7 @@ describe('findings', () => {
       { server: { ...remote.server, backendCommitMs: latencyFromDurations(Array(100).fill(30)) } },
     ],
     ['no-steady-state', { steadyState: { reached: false, fromS: null, text: 'The rate kept falling' } }],
-  ])('include %s only if there is a reason', (code, changes: Partial<Run>) => {
+  ])('include %s for a run with that problem, but not for a healthy run', (code, changes: Partial<Run>) => {
     expect(finding(remote, code)).toBeUndefined();
     expect(finding({ ...remote, ...changes }, code)).toBeDefined();
   });

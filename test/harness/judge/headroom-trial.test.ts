@@ -19,9 +19,12 @@ it.each([
   ['generator', REMOTE, 'generator', true],
   ['cpu', SHARING, 'machine', true],
   ['disk', SHARING, 'machine', true],
-])('maps a failed trial with the cause %s on %j to the bottleneck %s', (cause, target, limit, isLowerBound) => {
-  expect(trial(cause, target)).toMatchObject({ limit, isLowerBound });
-});
+])(
+  'maps a failed max-throughput trial with the cause %s on the target %j to the bottleneck %s',
+  (cause, target, limit, isLowerBound) => {
+    expect(trial(cause, target)).toMatchObject({ limit, isLowerBound });
+  },
+);
 
 it.each([
   ['generator', 'generator'],

@@ -79,7 +79,7 @@ it('reports an interrupted run as inconclusive, even if it missed a threshold', 
 it.each([
   [36, true],
   [11.5, false],
-])('a load of 10.7 s that takes %d s fell behind: %s', async (tookS, isBehind) => {
+])('reports whether a workload planned for 10.7 s that took %d s fell behind schedule: %s', async (tookS, isBehind) => {
   const text = await shown({ ...total({ ratePerS: 161 })(RUN), schedule: { plannedS: 10.7, plannedPerS: 540, tookS } });
   expect(text.includes('fell behind schedule: it took 36 s instead of 10.7 s')).toBe(isBehind);
   expect(text).toContain('540/s planned');
@@ -140,14 +140,14 @@ describe('a search for the maximum rate', () => {
     expect(plans.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
   });
 
-  it('does not limit a plan if the load generator was the bottleneck', async () => {
+  it('does not cap the growth in a capacity plan if the load generator was the bottleneck', async () => {
     const planned = await planOf({ ...byGenerator, factor: 1.2 });
     expect([planned.verdict, planned.carries.limit === 'load']).toEqual(['pass', false]);
     expect(await render(planned, 'text')).toMatch(/at least 1.2× the request rate/);
   });
 });
 
-describe('the commits of a load in an assessment', () => {
+describe('the backend commits of a workload in an assessment', () => {
   const commits = (slow: number) => latencyFromBuckets(addBuckets([bucketsOf(3, 98 - slow), bucketsOf(133, slow)]));
   const assessed = (slow: number, earlier: number[] = []): Run => {
     const members = member(1)(RUN).server.members!.map((one) => ({ ...one, backendCommitMs: commits(slow) }));
@@ -167,7 +167,7 @@ describe('the commits of a load in an assessment', () => {
     expect([assessed(1).verdict, needsMoreTime(assessed(1))]).toEqual(['pass', false]);
   });
 
-  it('give no finding for one hiccup, and cite the probe if they contradict it', () => {
+  it('give no finding for one outlier, and a finding that also cites the fast probe if many are slow', () => {
     const disk = judged({ backendCommitMs: latencyFromDurations(Array<number>(600).fill(3)) });
     const evidence = (slow: number) =>
       runResult({ ...assessed(slow), disk }).findings.find(({ code }) => code === 'slow-backend-commit')?.because;

@@ -139,7 +139,7 @@ describe('the recommended heartbeat interval and election timeout', () => {
     expect(grounds(remote, 'election-timeout', rtt(230))).not.toContain('fix-disk');
   });
 
-  it('have the answer `set` if the present value is unknown', () => {
+  it('get the advice "set" if the current value is unknown', () => {
     const run = withSettings(remote, undefined);
     expect(setting(run, 'heartbeat-interval', rtt(10))).toMatchObject({
       answer: 'set',

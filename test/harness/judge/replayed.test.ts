@@ -4,7 +4,7 @@ import { plan } from '../../../src/harness/index.ts';
 import { plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
 import { observedIn } from '../../../src/harness/tasks/verify-timeouts.ts';
 
-it('replays the peer RTT of a plan', async () => {
+it('derives the timeouts to verify from the peer RTT of a plan, matching the plan’s advice', async () => {
   const planned = await plan({ nodes: 10, peerRttMs: 230 });
   const { rttMs, syncMs, settings } = observedIn(planned)!;
   expect(plannedTimeouts(rttMs!, syncMs, settings)).toEqual({ heartbeatMs: 230, electionMs: 2_300 });
@@ -14,9 +14,12 @@ it('replays the peer RTT of a plan', async () => {
 it.each([
   [{ heartbeatInterval: 500, electionTimeout: 5_000 }, 5_000, false],
   [{ heartbeatInterval: 500 }, 2_500, true],
-])('starts from the timeouts that a plan was given: %o', async (given, electionTimeoutMs, isAssumed) => {
-  expect(observedIn(await plan({ nodes: 10, ...given }))).toMatchObject({
-    settings: { heartbeatIntervalMs: 500, electionTimeoutMs },
-    isAssumed,
-  });
-});
+])(
+  'treats the timeouts given to a plan as the current ones when verifying it: %o',
+  async (given, electionTimeoutMs, isAssumed) => {
+    expect(observedIn(await plan({ nodes: 10, ...given }))).toMatchObject({
+      settings: { heartbeatIntervalMs: 500, electionTimeoutMs },
+      isAssumed,
+    });
+  },
+);

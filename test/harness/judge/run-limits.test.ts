@@ -52,7 +52,7 @@ it.each<[string, string, Changes]>([
     'pass',
     { disk, total: { scheduled: 0 }, server: { walFsyncMs: slow, leaderChanges: 1 } },
   ],
-])('judges a run with %s: %s', (_, verdict, changes) => {
+])('gives a run with %s the verdict %s', (_, verdict, changes) => {
   expect(judge(loaded(changes)).verdict).toBe(verdict);
 });
 
@@ -115,7 +115,7 @@ describe('a missed threshold', () => {
     ['excused by a slow shared disk', 'inconclusive', loaded({ ...shared, server: { walFsyncMs: slow } })],
     ['not excused by a fast shared disk', 'fail', loaded(shared)],
     ['not excused by a stall', 'fail', loaded({ ...shared, server: { walFsyncMs: bucketed({ 64: 999, 2048: 1 }) } })],
-  ])('on completed requests is %s, but errors always fail', (_, verdict, run) => {
+  ])('for the share of completed requests is %s, while a missed error threshold always fails', (_, verdict, run) => {
     expect([verdictOf(run, 'total.completedShare'), verdictOf(run, 'total.errorShare')]).toEqual([verdict, 'fail']);
   });
 });
@@ -127,7 +127,7 @@ it.each<[string, string, Changes]>([
   ['three members on separate hosts', 'fail', { disk, target: { members: 3, colocated: false } }],
   ['three members on simulated disks', 'fail', { disk, target: { members: 3, diskModel: 'gp3' } }],
   ['one member', 'fail', { disk }],
-])('judges slow fsyncs of %s: %s', (_, verdict, changes) => {
+])('gives slow fsyncs of %s the verdict %s', (_, verdict, changes) => {
   expect(verdictOf(loaded({ ...changes, server: { walFsyncMs: slow } }), DISK_METRICS['wal-fsync']!)).toBe(verdict);
 });
 
@@ -208,10 +208,13 @@ it.each<[string, NonNullable<Changes['server']>, number, number]>([
 it.each([
   ['mine', 'fail'],
   ['other', 'inconclusive'],
-])('judges the workload "mine" on a disk model whose probe failed with the workload "%s": %s', (profile, verdict) => {
-  const target = { diskModel: 'm', diskModelFault: { profile, text: 'it stalled' } };
-  expect(judge(loaded({ target, profile: { name: 'mine' } })).verdict).toBe(verdict);
-});
+])(
+  'fails a run on a disk model only if the model’s probe failed with the same workload (%s: %s)',
+  (profile, verdict) => {
+    const target = { diskModel: 'm', diskModelFault: { profile, text: 'it stalled' } };
+    expect(judge(loaded({ target, profile: { name: 'mine' } })).verdict).toBe(verdict);
+  },
+);
 
 it('does not pass a probe without samples, and reports a failed probe check', () => {
   expect(judge(loaded({ disk: judged({ walFsyncMs: none }) })).verdict).toBe('inconclusive');

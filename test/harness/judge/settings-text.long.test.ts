@@ -52,8 +52,8 @@ async function expectStart(text: string, format: MergedFormat): Promise<void> {
   expect(stderr).toMatch(new RegExp(`"quota-(backend|size)-bytes":${values['quota-backend-bytes']}\\b`));
 }
 
-describeWithPeers(['etcd'], 'etcd starts, with no default lowered,', () => {
-  it.each(MERGED_FORMATS)('with --format %s', async (format) => {
+describeWithPeers(['etcd'], 'a real etcd starts, with no setting below its default,', () => {
+  it.each(MERGED_FORMATS)('from the settings printed by --format %s', async (format) => {
     // At 170 ms only the election timeout must change, to less than five heartbeats of k3s.
     for (const command of [
       ['advise', stored(170)],
@@ -65,7 +65,7 @@ describeWithPeers(['etcd'], 'etcd starts, with no default lowered,', () => {
     }
   });
 
-  it('with each flag snippet of the HTML reports', async () => {
+  it('from each flag snippet in the HTML reports', async () => {
     const plan = join(folder, 'plan.json');
     writeFileSync(
       plan,

@@ -110,7 +110,7 @@ describe('burst credits that run out', () => {
     });
   });
 
-  it('contradict a probe that saw the disk while it was fast', () => {
+  it('suppress the "disk-healthy" finding of a probe that ran while the disk was still fast', () => {
     const probed = { ...exhausted, disk: remote.disk! };
     expect(finding(probed, 'disk-healthy')).toBeUndefined();
     expect(finding({ ...production, disk: remote.disk! }, 'disk-healthy')).toBeDefined();

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { chooseRetention, combineSizings, type SizingInput } from '../../../src/harness/judge/sizing.ts';
 import { GIB, sizingOf } from './advised.ts';
 
-describe('the quota', () => {
+describe('the recommended backend quota', () => {
   it.each<[Partial<SizingInput>, number, string]>([
     [{}, 2, 'database'],
     [{ isMeasured: false }, 8, 'custom-resources'],
@@ -38,7 +38,7 @@ describe('the WAL', () => {
     ['3.6.16', 300_000, 300, 5_000, 72],
     ['3.5.35', 4_000, 20_000, 100_000, 47],
   ])(
-    'is sized, with its snapshot count, for etcd %s with entries of %d bytes at %d/s',
+    'gets the expected size and snapshot count for etcd %s with entries of %d bytes at %d/s',
     (version, entryBytes, writesPerS, snapshotCount, segments) => {
       const sizing = sizingOf({ version, writesPerS, walBytesPerS: writesPerS * entryBytes });
       expect([sizing.snapshotCount, Math.round(sizing.walBytes / 64e6)]).toEqual([snapshotCount, segments]);
@@ -63,9 +63,12 @@ it.each([
   [4e5, 8 * GIB, 3600],
   [2e6, undefined, 300],
   [1e8, undefined, 300],
-])('a history that grows by %d bytes/s, under a quota of %s, is kept for %d s', (bytesPerS, quotaBytes, retentionS) => {
-  expect(chooseRetention((seconds) => 2 * seconds * bytesPerS, quotaBytes)).toBe(retentionS);
-});
+])(
+  'for MVCC history that grows by %d bytes/s under a quota of %s, recommends a retention of %d s',
+  (bytesPerS, quotaBytes, retentionS) => {
+    expect(chooseRetention((seconds) => 2 * seconds * bytesPerS, quotaBytes)).toBe(retentionS);
+  },
+);
 
 it('combines workloads by the largest quota, the lowest snapshot count and the shortest retention', () => {
   const uncompacted = (retentionS: number) => ({ retentionS, fillsInS: 100 });

@@ -26,7 +26,7 @@ it.each([
   [{ partial: true }, 'cut-short'],
   [{ warnings: [{ code: VOLUME_FULL, text: 'full' }] }, 'volume-full'],
   [{ partial: true, warnings: [{ code: 'volume-failed', text: 'EIO' }] }, 'volume-failed'],
-])('gives one reason for a run without requests that ended with %j', (changes, id) => {
+])('reports only why a run ended early (%j), not that it had no requests', (changes, id) => {
   const rulings = judgeRun({ ...run, total: { ...run.total, scheduled: 0 }, ...changes });
   expect(rulings.filter(({ verdict }) => verdict !== 'pass')).toMatchObject([{ id }]);
 });
@@ -34,7 +34,7 @@ it.each([
 it.each([
   [[], 'fail'],
   [[{ code: GENERATOR_LOST, text: 'lost' }], 'inconclusive'],
-])('judges missing responses with the warnings %j: %s', (warnings, verdict) => {
+])('fails missing responses unless a load generator was lost (warnings %j: %s)', (warnings, verdict) => {
   expect(judgeRun(loaded({ total: { completed: 500 }, warnings }))[0]).toMatchObject({ id: 'limit', verdict });
 });
 

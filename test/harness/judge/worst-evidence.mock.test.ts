@@ -48,7 +48,7 @@ describe.each(RECIPES)('probe --recipe $name', ({ name }) => {
 describe.each([
   ['run', ['run', 'steady-state']],
   ['assess', ['assess', folder, '--profile', 'steady-state', '--probe-duration', '9s']],
-])('%s', (_, argv) => {
+])('etcdmark %s', (_, argv) => {
   const FAULTS = [{ walMs: 70 }, { commitMs: 140 }, { stallMs: 2500 }, { elections: 1 }];
   const GAPS = [{ walMs: undefined }, { commitMs: undefined }];
   const judged = (first: SimulatedMember[], healthy: number, withPage = false, flags: string[] = []) => {
@@ -68,7 +68,7 @@ describe.each([
     ['pass', []],
     ['fail', [FAULTS[0]!]],
     ['inconclusive', [GAPS[0]!]],
-  ])('says %s in every output', async (verdict, faults) => {
+  ])('reports the verdict %s consistently in every output format', async (verdict, faults) => {
     expect(await judged(faults, 2, true)).toBe(verdict);
   });
 
@@ -77,7 +77,7 @@ describe.each([
     expect([await judged(slow, 2), await judged(slow, 2, false, ['--strict-commits'])]).toEqual(['pass', 'fail']);
   });
 
-  it.each(FAULTS)('fails with %o, whichever faults and healthy members are added', (fault) =>
+  it.each(FAULTS)('fails if one member has %o, whichever faults and healthy members are added', (fault) =>
     fc.assert(
       fc.asyncProperty(
         fc.subarray(FAULTS, { maxLength: 1 }),
@@ -89,7 +89,7 @@ describe.each([
   );
 
   // A gross fault fails whatever else is there, so these are near the limits. disk/properties.long.test.ts does the same for a probe.
-  it('never improves with one more small fault', async () => {
+  it('never gives a better verdict when a small fault is added', async () => {
     const rankOf = async (faults: SimulatedMember[]) =>
       VERDICTS.indexOf(await judged(faults, 0, false, ['--strict-commits']));
     const seen = new Set<number>();
@@ -102,7 +102,7 @@ describe.each([
     expect(seen.size).toBeGreaterThan(1);
   });
 
-  it.each(GAPS)('does not pass --strict-commits with %o', (gap) =>
+  it.each(GAPS)('does not pass with --strict-commits if a member lacks a measurement: %o', (gap) =>
     fc.assert(
       fc.asyncProperty(
         fc.subarray(FAULTS),

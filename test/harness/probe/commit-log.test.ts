@@ -16,7 +16,7 @@ it('records when each compaction ran, including an unfinished one', () => {
   ]);
 });
 
-it('records either all compactions or none', () => {
+it('records up to 12 compaction periods, and omits the list instead of truncating it beyond that', () => {
   expect(periodsOf('.cc'.repeat(12))).toHaveLength(12);
   for (const count of [13, 14, 100]) expect(periodsOf('.cc'.repeat(count))).toBeUndefined();
 });

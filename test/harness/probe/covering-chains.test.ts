@@ -11,11 +11,11 @@ const CYCLE_MS = 60_000;
 const steady = (perS: number, bytes: number, endsWithRevocation = false) =>
   Array.from({ length: 60 * perS }, (_, i) => ({ atMs: (1000 * i) / perS, bytes: [bytes], endsWithRevocation }));
 
-it('replays a write schedule unchanged if it is heavier than all the others', () => {
+it('merging write schedules returns the heaviest unchanged if it covers all the others', () => {
   expect(coveringChains([steady(2, 500), steady(10, 900)], CYCLE_MS)).toEqual(steady(10, 900));
 });
 
-it('reaches the highest write rate, throughput and revocation rate without adding them up', () => {
+it('merging write schedules takes the maximum, not the sum, of their write, byte and lease revocation rates', () => {
   const chains = coveringChains([steady(100, 500), steady(10, 100_000), steady(20, 300, true)], CYCLE_MS);
   const rates = [countWrites, countRevocations, countBytes].map((measure) => sum(chains, measure) / 60);
   expect(rates).toEqual([100, 20, 10 * 100_000 + 90 * 250]);

@@ -72,7 +72,9 @@ describe('blocking writes in fio output', () => {
     ['without their percentiles', writes.replace(/ +clat perc[^]*/, '') + syncs, ['inconclusive', 'fio-slow-writes']],
     ['in a part that was left out', `$ fio --sync=dsync --fdatasync=1\n${syncs}`, ['inconclusive', 'fio-slow-writes']],
     ['once for a second', scaled(writes, 0.01).replace(/max=\d+/g, 'max=1000.2k') + syncs, ['fail', 'fio-stall']],
-  ])('judges writes that block %s', (_, text, expected) => expect(outcome(text)).toEqual(expected));
+  ])('gives the expected verdict and warnings for writes that block %s', (_, text, expected) =>
+    expect(outcome(text)).toEqual(expected),
+  );
 
   it('does not mistake read latency for write latency', () => {
     const reads = writes.slice(writes.indexOf('  write:')).replace('write:', 'read:');
@@ -110,7 +112,7 @@ it.each([
   [10, 'INFO: 99.9th percentile of fsync is 10000000 ns (10.0 ms)', ['pass', 'fio-p999']],
   [9.9, 'INFO: 99.9th percentile of fsync is 9900000 ns (9.9 ms)', ['pass']],
   [14.7, '', ['pass']],
-])('explains a p99.9 of %d ms if etcd-perf rejects it: %s', (p999Ms, line, expected) => {
+])('passes a p99.9 of %d ms, with a warning if etcd-perf would reject it: %s', (p999Ms, line, expected) => {
   const percentile = { 50: 1e6, 90: 1.2e6, 95: 1.5e6, 99: 2e6, 99.5: 3e6, 99.9: p999Ms * 1e6 };
   const sync = { lat_ns: { min: 5e5, max: 2e7, mean: 1.1e6, N: 50_000, percentile } };
   const job = { jobname: 'etcd_perf', sync, write: { runtime: 60_000, total_ios: 50_000, io_bytes: 4e8 } };

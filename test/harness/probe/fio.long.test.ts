@@ -95,8 +95,8 @@ describe('comparing a probe with fio', () => {
   });
 });
 
-describeWithPeers(['fio'], 'fio itself', () => {
-  it('alternates with a probe, and leaves no files', async () => {
+describeWithPeers(['fio'], 'the real fio binary', () => {
+  it('runs alternately with a probe for a paired comparison, and leaves no files', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'etcdmark-test-fio-'));
     try {
       const options = { path: directory, recipe: 'fio-2300', liveEtcdAtRisk: true };

@@ -36,7 +36,7 @@ it.each([
   expect(exitCode).toBe(code);
 });
 
-it('keeps the list of probes if all jobs but one are skipped', async () => {
+it('still prints a "probes" array in JSON if all fio jobs but one are skipped', async () => {
   const { stdout } = await runCli(['probe', '--from-fio', pathOf('wal-and-bulk.txt'), '--json']);
   const judgedJob = { verdict: 'pass', fio: { p99Ms: expect.closeTo(1.43) } };
   expect(JSON.parse(stdout)).toMatchObject({ ...judgedJob, kind: 'probes', reason: 'ok', probes: [judgedJob] });
@@ -80,7 +80,7 @@ it.each([
   ['kbench', 'Latency in ns (Read/Write)\n  Random:  97222 / 44548'],
   ['ioping', '4 KiB <<< . (ext4 /dev/sda1): request=1 time=412.3 us (warmup)'],
   ['Troubleshoot', 'Write latency is high. p99 target >= 10ms'],
-])('says what to run instead of %s', (name, output) => {
+])('rejects the output of %s, and suggests an etcdmark command', (name, output) => {
   expect(() => judged(`Our result:\n${output}\n`)).toThrow(new RegExp(`is the output of ${name}: .*run etcdmark`));
 });
 

@@ -7,7 +7,7 @@ describe('the text about a running etcd', () => {
     [1, 'etcd has made only 1 fsync since it started'],
     [99, 'etcd has made only 99 fsyncs since it started'],
     [100, "etcd's own WAL fsync p99 since it started is 4 ms (100 samples)"],
-  ])('reports the p99 only with enough samples: %d fsyncs', (count, text) => {
+  ])('reports etcd’s own WAL fsync p99 only with enough samples: %d fsyncs', (count, text) => {
     const walFsyncMs = latencyFromDurations(Array.from({ length: count }, () => 4));
     expect(liveEtcdTexts({ liveEtcd: { pid: 9, evidence: 'etcd runs', walFsyncMs } })).toEqual([
       'an etcd process is running here (pid 9)',

@@ -4,7 +4,7 @@ import { appendLoad } from '../../../src/harness/probe/load/member-load.ts';
 import { fixedSize } from '../../../src/harness/probe/load/record-sizes.ts';
 import { SimulatedDisk } from '../../support/disks/simulated-disk.ts';
 
-it('a load that is stopped while it waits for the next segment closes each file once', () => {
+it('closes each file once if the probe is stopped while waiting for the next WAL segment', () => {
   // Closing a descriptor twice can close a file that was opened in the meantime.
   const disk = new SimulatedDisk();
   const stopped = new Error('stopped');

@@ -66,7 +66,7 @@ it.each([4, 64])('commits whole pages of %d KiB, as the kernel reports them', (s
   expect(writes).toEqual(Array(6).fill([1024 * sizeKiB, 0]));
 });
 
-it('keeps the burst of a profile, and its steady load until the end', () => {
+it('schedules a profile’s initial write burst, then its steady write rate until the end', () => {
   const chains = writeChains(loadProfile('ci-200-jobs'), 60_000, 1);
   const writesPerS = (fromS: number, toS: number): number =>
     chains.filter(({ atMs }) => atMs >= fromS * 1000 && atMs < toS * 1000).flatMap(({ bytes }) => bytes).length /
@@ -86,7 +86,7 @@ it.each([
   [{ rate: '10/s' }, true],
   // A whole minute has more writes than `writeChains` allows.
   [{ rate: '100000/s' }, true],
-])('tells whether mixed-read-write with %o has paced writes', (parameters, expected) => {
+])('detects whether the mixed-read-write profile with %o has a set write rate', (parameters, expected) => {
   expect(hasPacedWrites(loadProfiles(['mixed-read-write'], { parameters })[0]!)).toBe(expected);
 });
 

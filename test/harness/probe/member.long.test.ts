@@ -56,7 +56,7 @@ describe('the default probe', () => {
     expect(probeText(result)).toMatch(/^meets .* Tested for 60 s with ci-200-jobs /);
   });
 
-  it('can pass in a shorter time, under another load', async () => {
+  it('passes provisionally with a shorter duration and another workload profile', async () => {
     const result = await probe(
       disk(() => 2),
       { durationS: 5, profile: loadProfile('steady-state') },

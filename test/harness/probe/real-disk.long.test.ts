@@ -32,13 +32,13 @@ describe('a probe of the real disk', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('measures the backend with its own budget', () => {
+  it('measures backend commits against their own 25 ms limit', () => {
     const result = probe('backend', 1);
     expect(result).toMatchObject({ budgetMs: 25, walFsyncMs: { count: 0 } });
     expect(result.backendCommitMs?.count).toBeGreaterThan(0);
   });
 
-  it('runs other loads together with WAL and backend', () => {
+  it('measures the WAL alone, with backend commits, and with each competing I/O load', () => {
     const { phases } = probe('together', 1.2);
     expect(phases?.map((phase) => phase.name)).toEqual([
       'wal alone',
@@ -75,7 +75,7 @@ describe('a probe of the real disk', () => {
   });
 });
 
-describeWithPeers(['strace'], 'the system calls of a sample', () => {
+describeWithPeers(['strace'], 'the system calls of one fsync latency sample', () => {
   it('are one write and one fdatasync, both on the measuring thread', () => {
     const trace = join(directory, 'trace');
     const probed = mkdtempSync(join(directory, 'volume-'));

@@ -5,8 +5,8 @@ import { parseBudget, parseRecordSizes, RECIPES } from '../../../src/harness/pro
 import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../../../src/harness/probe/load/record-sizes.ts';
 import { recipeText } from '../../../src/harness/report/describe/probe-recipes.ts';
 
-describe('recipes', () => {
-  it('have different names, a description, and need free space', () => {
+describe('probe recipes', () => {
+  it('each have a unique name, a description and a free space requirement', () => {
     expect(new Set(RECIPES.map(({ name }) => name)).size).toBe(RECIPES.length);
     for (const { name, neededBytes, durationS } of RECIPES) {
       expect(recipeText({ recipe: name }), name).toContain(`The ${name} recipe `);
@@ -16,8 +16,8 @@ describe('recipes', () => {
   });
 });
 
-describe('budgets', () => {
-  it('are names or milliseconds', () => {
+describe('fsync latency budgets', () => {
+  it('are parsed from a preset name or a positive duration, and rejected otherwise', () => {
     expect(parseBudget('openshift-heavy')).toMatchObject({ p99Ms: 2 });
     expect(parseBudget('7.5ms')).toMatchObject({ name: 'custom', p99Ms: 7.5 });
     for (const text of ['fast', '0', '0ms', '5', '-1ms', '10kB', ''])
@@ -25,7 +25,7 @@ describe('budgets', () => {
   });
 });
 
-describe('record sizes', () => {
+describe('WAL record sizes', () => {
   it('are drawn by weight and never above the largest', () => {
     const next = sizeSampler(KUBERNETES_RECORD_SIZES, seededRandom(1));
     const drawn = Array.from({ length: 20_000 }, next);
@@ -34,7 +34,7 @@ describe('record sizes', () => {
     expect(Math.max(...drawn)).toBeLessThanOrEqual(87_500);
   });
 
-  it('are parsed or refused', () => {
+  it('are parsed from bytes:weight pairs, and rejected if invalid', () => {
     expect(parseRecordSizes('900:60,4000:40')).toEqual([
       { bytes: 900, weight: 60 },
       { bytes: 4000, weight: 40 },

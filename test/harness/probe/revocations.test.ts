@@ -37,7 +37,7 @@ function simulate(syncMs: number) {
   return { syncs: wal.samples, commits: database.samples, compaction };
 }
 
-it('makes one commit per revocation', () => {
+it('makes one backend commit per lease revocation', () => {
   const forced = simulate(0.1).commits.filter(({ isForced }) => isForced);
   expect(forced.length).toBeGreaterThan(900);
   expect(forced.length).toBeCloseTo(countRevocations(chains), -1);
@@ -60,7 +60,7 @@ it.each([
   expect(log.writeWaitMs(1).p99! > 150).toBe(isSlow);
 });
 
-it('plans for revocations, and passes them on to the probe', async () => {
+it('includes lease revocations in a plan’s requirements and in the probe workload derived from it', async () => {
   const { stdout } = await runCli(['plan', '--profile', 'lease-churn', '--disk', 'gp3', '--growth', '0%', '--json']);
   const needs = plannedNeeds(JSON.parse(stdout));
   expect(needs).toMatchObject({ revocationsPerS: 100, burstRevocationsPerS: 300 });

@@ -139,7 +139,7 @@ describe('--nodes and --pods', () => {
     expect(podWatches.map(({ count }) => count)).toEqual([2]);
   });
 
-  it('keep the profile’s own objects and sources, and add load that ignores its phases', () => {
+  it('leave the profile’s own objects and requests unchanged, and add steady background load', () => {
     const [alone, both] = [loadProfile('event-flood'), loadProfile('event-flood', { nodes: 20 })];
     expect(both.sources.slice(0, alone.sources.length)).toEqual(alone.sources);
     expect(both.objects).toMatchObject({ event: alone.objects['event']!, 'cluster-event': { preload: 500 } });
@@ -150,7 +150,7 @@ describe('--nodes and --pods', () => {
     expect(rates).toEqual([50, 200]);
   });
 
-  it('add only the part that a profile does not scale itself', () => {
+  it('add background nodes or pods only if the profile does not already scale with that flag', () => {
     const file = saved(OWN.replace('count: $keys', 'per: node, count: $keys'));
     expect(Object.keys(loadProfile(file, { nodes: 5 }).objects)).toEqual(['key']);
     const { objects } = loadProfile(file, { nodes: 5, pods: 70 });

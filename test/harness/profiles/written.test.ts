@@ -37,12 +37,12 @@ it.each([
   ['errorShare', '0.01', 0.01],
   ['ratePerS', '600/min', 10],
   ['errors', 0, 0],
-])('reads a threshold on %s of %s', (metric, written, value) => expect(valueOf(metric, written)).toBe(value));
+])('parses a threshold on %s written as %s', (metric, written, value) => expect(valueOf(metric, written)).toBe(value));
 
 it.each([
   ['responseMs.p99', '5%', /thresholds.0.value: .*such as 100ms/],
   ['errors', '100ms', /not a valid value for total.errors/],
-])('refuses a threshold on %s of %s', (metric, written, error) =>
+])('rejects a threshold on %s with the invalid value %s', (metric, written, error) =>
   expect(() => valueOf(metric, written)).toThrow(error),
 );
 
@@ -119,7 +119,7 @@ it.each([
   [300, [source('put', {}, '1/s')], []],
   [1, CLOSED, []],
   [10, CLOSED, ['implausible-level']],
-])('checks whether a ramp to %s is plausible', (to, sources, codes) => {
+])('warns about a ramp to the load level %s only if that level is implausibly high', (to, sources, codes) => {
   const profile = withPhase({ kind: 'ramp', from: 0, to }, sources);
   expect(profileWarnings({ profile }).map(({ code }) => code)).toEqual(codes);
 });

@@ -107,7 +107,7 @@ describe('a summary at 80 columns', () => {
       expect((await summaryOf(runResult(run!))).split('\n\n')[2]).toMatch(/^( {2}[✓✗?!•] .{1,76}(\n|$))+$/);
   });
 
-  it('moves warnings and time ranges to notes, except in the one-line output', async () => {
+  it('prints warnings and time ranges below the table, but inline in the one-line output', async () => {
     const probe = probeOf(stall(321), PERIOD);
     expect(await summaryOf(probe)).toMatch(/! 12 stalls were long enough[^]*WAL fsync p99: from 55 min/);
     expect(await render(probe, 'text', { brief: true })).toMatch(
@@ -115,12 +115,12 @@ describe('a summary at 80 columns', () => {
     );
   });
 
-  it('moves the limit of a long row to a note', async () => {
+  it('prints the limit of a check below the table if its row is too long', async () => {
     const text = await summaryOf(assessmentOf(probeOf(), WORKLOADS[4]!.slice(0, 1)));
     expect(text).toMatch(/✗ kubectl-apply-storm latency p99 \(create\): .*\(must be below\s+123 µs\)/);
   });
 
-  it('shortens the settings before it drops a note', async () => {
+  it('condenses the recommended settings instead of dropping a warning', async () => {
     const warnings = [1, 2, 3, 4].map((i) => ({ code: 'cgroup-limit', text: `Warning ${i}.` }));
     const text = await summaryOf(assessmentOf({ ...probeOf(stall(321)), warnings }));
     expect(text).toMatch(
@@ -164,7 +164,7 @@ it.each([
     expect(/<figure[^]*?<\/figure>/.exec(await pageOf(result))![0]).toMatch(pattern);
 });
 
-it('names the limit that a workload is rerun for', () => {
+it('names the limit that a workload came close to when announcing its rerun', () => {
   const run = HEALTHY[1]!;
   const reason = {
     metric: 'server.walFsyncMs.p99',

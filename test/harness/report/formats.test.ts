@@ -46,12 +46,18 @@ describe('rendering blocks as text, Markdown and HTML', () => {
     expect(markdown + html).not.toContain('Empty');
   });
 
-  it.each(['10 ms', '2 MB/s', '1.5 GiB', '120 µs'])('keeps %s on one line', async (quantity) => {
-    const { text, markdown, html } = await rendered(blocks.paragraph(`${'x'.repeat(34)} ${quantity} ci-200-jobs`), 40);
-    expect(text).toContain(`x\n  ${quantity} ci-200-jobs`);
-    expect(markdown).toContain(`x ${quantity.replace(' ', '\u00a0')} ci-200-jobs`);
-    expect(html).toContain(`<span class="whole">${quantity}</span> <span class="whole">ci-200-jobs</span>`);
-  });
+  it.each(['10 ms', '2 MB/s', '1.5 GiB', '120 µs'])(
+    'does not break the line between the number and unit of %s',
+    async (quantity) => {
+      const { text, markdown, html } = await rendered(
+        blocks.paragraph(`${'x'.repeat(34)} ${quantity} ci-200-jobs`),
+        40,
+      );
+      expect(text).toContain(`x\n  ${quantity} ci-200-jobs`);
+      expect(markdown).toContain(`x ${quantity.replace(' ', '\u00a0')} ci-200-jobs`);
+      expect(html).toContain(`<span class="whole">${quantity}</span> <span class="whole">ci-200-jobs</span>`);
+    },
+  );
 
   it('preserves a shell snippet exactly', async () => {
     const content = `${'10 ms  '.repeat(20)}\n\t\`\`\` a&b`;

@@ -309,11 +309,14 @@ it.each([
   ['maxRatePerS', [0.5, 0.6, 0.4, 0.5, 0.5, 0.6], 'at least 10 pairs, and only 6 were measured'],
   ['writeP50Ms', [2, 2, 2, 2, 2, 2, 2, 2, 2, 1], 'a fail requires higher confidence'],
   ['writeP50Ms', [1, 1, 1, 1, 1, 1.19, 1.22], 'a pass requires higher confidence'],
-])('says what is missing if the interval of an inconclusive %s looks conclusive: %j', async (metric, ratios, text) => {
-  const gate = documentOf(ratios.map((ratio) => ({ baseline: { [metric]: 1 }, candidate: { [metric]: ratio } })));
-  expect(gate.results).toMatchObject([{ verdict: 'inconclusive', text: expect.stringContaining(text) }]);
-  expect((await render(gate, 'text', { ...PLAIN, summary: true })).replaceAll(/\s+/g, ' ')).toContain(text);
-});
+])(
+  'explains why %s is inconclusive although its confidence interval looks conclusive: %j',
+  async (metric, ratios, text) => {
+    const gate = documentOf(ratios.map((ratio) => ({ baseline: { [metric]: 1 }, candidate: { [metric]: ratio } })));
+    expect(gate.results).toMatchObject([{ verdict: 'inconclusive', text: expect.stringContaining(text) }]);
+    expect((await render(gate, 'text', { ...PLAIN, summary: true })).replaceAll(/\s+/g, ' ')).toContain(text);
+  },
+);
 
 it.each([
   ['successive builds', [['./1/etcd'], ['./2/etcd'], ['./3/etcd']], { Gates: 3 }],

@@ -37,7 +37,7 @@ describe('untrusted strings', () => {
     expect(page).toContain('&lt;script&gt;');
   });
 
-  it('may be names of object properties', async () => {
+  it('are rendered even if they match an Object.prototype property, such as "hasOwnProperty"', async () => {
     const odd = upgradeResult({ ...base, operations: { constructor: base.total, hasOwnProperty: base.total } });
     expect(await pageOf(odd)).toContain('hasOwnProperty');
   });
@@ -70,7 +70,7 @@ describe('untrusted strings', () => {
 });
 
 describe('a summary', () => {
-  it('stays below the size limit of a step summary', async () => {
+  it('stays below the size limit of a GitHub Actions step summary', async () => {
     const violations = Array.from({ length: 20_000 }, (_, i) => `violation ${i} `.repeat(10));
     const long = { ...run, audit: { ...run.audit!, violations }, findings: [], disk: buildProbe({ samples: 10 }) };
     const warnings = violations.map((text) => ({ code: 'x', text }));

@@ -34,13 +34,13 @@ describe('an interruption', () => {
     expect(text).toMatch(/^\? 1 of 2 disks passed.*Not measured: \/c\./);
   });
 
-  it('before the next step keeps a failure, and the checks that passed', () => {
+  it('before the next disk is probed keeps a failure, and otherwise makes only the fsync check inconclusive', () => {
     expect(markInterrupted(judged(SLOW), ['/b'])).toMatchObject({ verdict: 'fail', partial: true });
     const open = markInterrupted(judged(), ['/b']).checks!.filter(({ verdict }) => verdict !== 'pass');
     expect(open).toMatchObject([{ id: 'wal-fsync', doubt: 'interrupted' }]);
   });
 
-  it('keeps a failure, which --accept then does not cover', () => {
+  it('leaves a failed probe failed in a fleet result, even with --accept', () => {
     const probe = judged({ ...SLOW, partial: true });
     const fleet = buildFleetResult(
       { hosts: [{ host: 'a', probe }], roundTrips: [], sharedStorage: undefined },
@@ -75,10 +75,13 @@ describe('a saturated host', () => {
     [0.24, 0.1, true],
     [0.26, 0.1, false],
     [0, 1.1, false],
-  ])('with %d idle CPUs and %d used by the probe is named: %s', (idleCpus, ownCpus, isNamed) => {
-    const probe = judged(SLOW, on(idleCpus, ownCpus));
-    expect([probe.verdict, summary(probe).includes('The host’s CPUs were saturated')]).toEqual(['fail', isNamed]);
-  });
+  ])(
+    'is reported only if other processes used the CPUs (%d idle, %d used by the probe: %s)',
+    (idleCpus, ownCpus, isNamed) => {
+      const probe = judged(SLOW, on(idleCpus, ownCpus));
+      expect([probe.verdict, summary(probe).includes('The host’s CPUs were saturated')]).toEqual(['fail', isNamed]);
+    },
+  );
 
   it('is reported in a disk comparison, where each disk has its own remedy', () => {
     const stalled = judged({ path: '/b', longestSync: { durationMs: 1500, step: 'wal' } });

@@ -109,7 +109,7 @@ describe('progress on a terminal', () => {
     expect(line()).toBe(color ? '\u001b[36ma [2Jb c\u001b[39m' : 'a [2Jb c');
   });
 
-  it('holds the bar while a step is extended, and then continues', () => {
+  it('does not move the bar backward when a step is extended, and advances it later', () => {
     const { progress, wait, line } = setUp();
     progress.begin(PROBE);
     wait(45);
@@ -119,7 +119,7 @@ describe('progress on a terminal', () => {
     expect(line()).toMatch(/^█{5}░{5} /);
   });
 
-  it('holds the bar and the counter while earlier steps are rerun', () => {
+  it('does not move the bar or the step counter backward when an earlier step is rerun', () => {
     const { progress, wait, line } = setUp();
     progress.begin(LOAD);
     wait(20);
@@ -127,7 +127,7 @@ describe('progress on a terminal', () => {
     expect(line()).toBe('████████░░ step 2 of 2 · probing the disk · about 100 s left');
   });
 
-  it('holds the bar of a phase without steps when its estimate grows', () => {
+  it('does not move the bar backward when the time estimate of a phase grows', () => {
     const { progress, wait, line } = setUp();
     progress.update({ phase: 'reading', elapsedS: 0, leftS: 10 });
     wait(5);

@@ -44,7 +44,7 @@ it('lists a category as passed only if all its checks passed, and mentions CPU c
   expect(runChecks({ ...RUN, reasons, cause }).notes.map(({ text }) => text)).toEqual(['0.5 CPUs']);
 });
 
-it('marks commits above their target as a note if they neither warn nor fail', () => {
+it('marks a backend commit p99 above 25 ms as informational if it neither warns nor fails', () => {
   const reason = { metric: 'server.backendCommitMs.p99', verdict: 'pass', unit: 'ms', needed: 25, row: {} };
   const marks = (measured: number) =>
     runChecks({ ...RUN, reasons: [{ ...reason, measured }] }).checks.map(({ mark }) => mark);
@@ -83,12 +83,12 @@ describe('--slo', () => {
     [['errors<=0%'], 1, 'fail'],
     [['errors<20%'], 150, 'pass'],
     [['errors<1%', 'p99<1s', 'p50<1ms'], 0, 'fail'],
-  ])('judges %j with %i errors in 1,000 requests: %s', (slos, errors, verdict) => {
+  ])('%j with %i errors in 1,000 requests gives the verdict %s', (slos, errors, verdict) => {
     expect(judged(slos, total({ scheduled: 1000, completed: 1000 - errors, errors })(RUN)).verdict).toBe(verdict);
   });
 
   it.each([['errors<1'], ['errors<0%'], ['errors<101%'], ['errors>1%'], ['p99<1s', 'p(99)<2s']])(
-    'rejects %s',
+    'rejects the invalid or duplicate SLO %s',
     (...slos) => {
       expect(() => judged(slos)).toThrow(/^--slo/);
     },
@@ -117,7 +117,7 @@ describe('a generic benchmark', () => {
   });
 });
 
-it('names the server and the undersized workloads in the summary of an assessment', async () => {
+it('mentions the bundled server, and workloads that ran below their planned load, in an assessment summary', async () => {
   const run = runResult({
     ...RUN,
     target: { ...RUN.target, kind: 'bundled' },

@@ -29,7 +29,7 @@ async function kubelet({ root, target, start, kill }: Operator, signal: AbortSig
 const TOOLS = `crictl() { test "$4" != '^etcd$' || cat running; }; sleep() { command sleep 0.3; }\n`;
 
 describeWithPeers(['etcd', 'etcdctl', 'bash'], 'the runbooks for kubeadm', () => {
-  it('remove a member, recover the quorum, and restore twice with a rising revision', () =>
+  it('remove a member, recover the quorum, and restore a snapshot twice with a rising revision', () =>
     withOperator(3, [], async (operator) => {
       const { target, root, print, shell, kill } = operator;
       const etcdctl = (command: string): Promise<string> =>

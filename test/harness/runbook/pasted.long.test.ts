@@ -5,8 +5,8 @@ import { hostTree } from '../../../src/harness/host/index.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { withOperator } from './operator.ts';
 
-describeWithPeers(['etcd', 'etcdctl', 'bash'], 'pasted runbooks', () => {
-  it.concurrent.for([3, 5])('leave %d members healthy', (size, { expect }) =>
+describeWithPeers(['etcd', 'etcdctl', 'bash'], 'runbook commands pasted into a shell', () => {
+  it.concurrent.for([3, 5])('leave a cluster of %d members healthy', (size, { expect }) =>
     withOperator(size, [`--quota-backend-bytes=${4 << 20}`], async (operator) => {
       const { target, root, control, print, paste, shell, kill, newPeerUrl } = operator;
       const names = target.members.map(({ name }) => name);

@@ -61,7 +61,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       }
     }));
 
-  it('says where it was interrupted, and goes on from there', ({ expect }) =>
+  it('lists the remaining steps when interrupted, and resumes from there when run again', ({ expect }) =>
     withOperator(3, [], async (operator) => {
       const { target, control } = operator;
       const { header } = await control.put({ key: 'a', value: Buffer.from('b') });

@@ -199,7 +199,7 @@ describe('a runbook', () => {
     );
   });
 
-  it('stops the other survivor of five first, and counts no learner towards the majority', () => {
+  it('to recover a lost quorum, first stops the second of two survivors, and does not count learners as voters', () => {
     const text = textOf('lost-quorum', {}, cluster(member(1), member(2), silent(3), silent(4), silent(5)));
     expect(text).toMatch(/permanently lost: etcd-3, etcd-4, etcd-5\..*1\. On etcd-2, which is still running: stop/s);
     expect(textOf('lost-quorum', {}, cluster(member(1), silent(2), member(3, { isLearner: true })))).toContain(
@@ -230,7 +230,7 @@ describe('a runbook', () => {
     ],
     ['e4', '[fd00::4]:2380', '--listen-client-urls=https://[fd00::4]:2379,https://127.0.0.1:2379'],
     ['x$&y', '10.0.0.1:3380', `'--data-dir=/var/lib/x$&y'`],
-  ])('starts %s at %s with %s', (name, address, flag) => {
+  ])('starts the new member %s, with the peer address %s, using the flags %s', (name, address, flag) => {
     expect(textOf('grow', { to: '3-to-4', add: [{ name, peerUrl: `https://${address}` }] })).toContain(flag);
   });
 

@@ -40,7 +40,7 @@ describe('collectClasses', () => {
     ['1/s', true, 900],
     ['1/h', false, 900],
   ])(
-    'excludes a list at %s (atLeastOnce: %s) from total latency only if forced above its rate',
+    'excludes a list at %s (atLeastOnce: %s) from total latency only if it ran just because of atLeastOnce',
     (rate, atLeastOnce, maxMs) => {
       const check = profileOf({
         objects: { pod: PODS },

@@ -38,7 +38,7 @@ function steady() {
   return { seed: 1, clock: { nowMs: () => (nowMs += 1_000) }, loadShare: (low: number, high: number) => low / high };
 }
 
-describe('findKnee', () => {
+describe('the search for the maximum rate (findKnee)', () => {
   it.each([
     ['the lowest rate', (scale: number) => Math.max(0.25, scale), 0, [1, 0.5, 0.25, 0.25]],
     ['whole clients', Math.round, 150, [1, 2, 2, 1]],
@@ -54,7 +54,7 @@ describe('findKnee', () => {
     expect(knee.isUnfinished).toBeUndefined();
   });
 
-  it('predicts when scaling a short trial down no longer lowers its rate', () => {
+  it('predicts when a smaller scale factor no longer lowers the request rate of a short trial', () => {
     const share = plannedLoadShare(fitProfile(loadProfile('steady-state'), { durationS: 2 }), 1);
     expect(share(1 / 2, 1)).toBeLessThan(0.9);
     expect(share(1 / 256, 1 / 128)).toBeGreaterThan(0.9);

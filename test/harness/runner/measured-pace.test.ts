@@ -34,7 +34,7 @@ it.each([{ partial: true }, { total: { ...total, errors: 1 } }, { operations: {}
   },
 );
 
-it('says which part of a rollout was sent', () => {
+it('says what fraction of a rollout a short run covers, and how often a long run repeats it', () => {
   const texts = [undefined, 4, 60].map((durationS) => coverageText(computePace(fitProfile(storm!, { durationS }))));
   expect(texts).toEqual([
     '',

@@ -37,6 +37,6 @@ it('reads the revision of a write that timed out but was applied', async () => {
 it.each([
   [{ succeeded: false }],
   [{ code: 'RESOURCE_EXHAUSTED', message: 'etcdserver: mvcc: database space exceeded' }],
-])('fails at once after %j', async (answer) => {
+])('fails the preload without retrying after the response %j', async (answer) => {
   await expect(preloadWith(answer)).rejects.toThrow('preload failed');
 });

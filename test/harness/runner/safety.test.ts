@@ -16,7 +16,7 @@ describe('stopReason', () => {
     ],
     ['no leader', 'etcd_server_has_leader 0\n', 'm1: no leader'],
     ['a new leader', 'etcd_server_leader_changes_seen_total 4\n', 'm1: unexpected leader change'],
-  ])('stops for %s', (_, text, trouble) => {
+  ])('stops a run for %s', (_, text, trouble) => {
     expect(stopReason(healthy, at(text))).toBe(trouble);
   });
 

@@ -34,7 +34,7 @@ it.each(probes)('$name renders with its stored verdict, and with a next step if 
 it.each([
   ['ladder', /p99 +10\.8 ms +limit 10 ms/],
   ['backend', /Backend commit p99 +29\.6 ms +limit 25 ms/],
-])('shows the metric that the recipe %s judged', async (recipe, row) => {
+])('shows the deciding metric and its limit for a stored probe with the %s recipe', async (recipe, row) => {
   const { probe } = probes.find((one) => one.name.startsWith('e1e1bbc') && one.probe.recipe === recipe)!;
   expect(await render(probe, 'text', { summary: true })).toMatch(row);
 });

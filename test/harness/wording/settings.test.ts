@@ -37,7 +37,7 @@ it.each<[string, RegExp, Run, Facts?]>([
     remote,
     { sizing: sizingOf({ walBytesPerS: 3e5 }) },
   ],
-])('explains the %s with %s', (name, words, run, facts) => {
+])('explains the recommended %s with text that matches %s', (name, words, run, facts) => {
   const texts = worded(run, name, facts).because.map(({ text }) => text);
   expect(texts.join('\n')).toMatch(words);
 });

@@ -202,7 +202,7 @@ describe('the audit of keys', () => {
     expect(audit(ledger, found, 0).lostWrites).toBe(0);
   });
 
-  it('drops deleted objects but keeps their totals, and never drops objects that are written again', () => {
+  it('drops deleted objects from the write ledger unless they will be rewritten, but still counts their writes', () => {
     const ledger = newLedger([1_500]);
     let revision = 1;
     const writes = 100_000;

@@ -92,7 +92,7 @@ describe('composeProfile', () => {
       }),
       'top: watch "late" starts 11 revisions behind, but the preload writes only 10',
     ],
-  ])('refuses %s', (_, profile, message) => {
+  ])('reports an error for %s', (_, profile, message) => {
     expect(() => composeProfile(profile, lookup(base, profile))).toThrow(message);
   });
 });

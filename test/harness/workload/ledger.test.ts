@@ -9,8 +9,8 @@ const step = fc.record({
   kind: fc.constantFrom('look', 'put', 'delete'),
 });
 
-describe('the ledger', () => {
-  it('returns the writes and the last revision of every object, on any page', () => {
+describe('the ledger of acknowledged writes', () => {
+  it('returns each object’s write count and last revision after any sequence of puts and deletes', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
         // With this limit no page is dropped.

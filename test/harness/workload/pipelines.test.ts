@@ -66,7 +66,7 @@ it.each([
   expect([objects['finished-jobs-task']!.size, objects['finished-job-pod']!.size]).toEqual([taskBytes, podBytes]);
 });
 
-it('keeps finished runs and tasks, but no more finished pods than Kubernetes does', () => {
+it('preloads finished Tekton PipelineRuns and TaskRuns, but at most Kubernetes’ 12,500 terminated pods', () => {
   const profile = ci({ system: 'tekton', jobs: '100', 'keep-finished': '24h' });
   const resources = ['tekton.dev/pipelineruns', 'tekton.dev/taskruns', 'pods'];
   expect(resources.map((resource) => preloadOf(profile, resource))).toEqual([100 + 9600, 550 + 96_000, 550 + 12_500]);

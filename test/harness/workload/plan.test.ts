@@ -53,7 +53,7 @@ describe('planOperations', () => {
     expect(operations.map(({ atMs }) => atMs)).toEqual(operations.map(({ atMs }) => atMs).toSorted((a, b) => a - b));
   });
 
-  it('does not change a source if another is removed', () => {
+  it('keeps the schedule of one request source unchanged if another is removed', () => {
     const without = { ...profile, sources: profile.sources.slice(1) };
     const beats = (operations: Operation[], source: number) =>
       operations.filter((operation) => operation.source === source).map(({ atMs, object }) => [atMs, object]);
@@ -102,7 +102,7 @@ describe('selectShard', () => {
     [{ model: 'compact' }, [30, 0, 0]],
     [{ model: 'get', object: 'pod' }, [10, 10, 10]],
     [{ model: 'count', object: 'pod' }, [10, 10, 10]],
-  ])('splits %o on a single key across three shards as %o', (source, operations) => {
+  ])('splits the operations of %o on a single key across three shards, with the counts %o', (source, operations) => {
     const shards = shardsOf({ ...source, arrivals: { kind: 'constant', rate: '3/s' } }, 1);
     expect(shards.map((plan) => all(plan).length)).toEqual(operations);
   });

@@ -86,7 +86,7 @@ describe('parseProfile', () => {
       () => parse({ objects: { pod: { resource: 'pods', size: '10B' } } }),
       'x.yaml: objects.pod.size: the value size must be between 24 B and 1571840 B',
     ],
-  ])('refuses %s', (_, act, message) => {
+  ])('rejects a profile with %s', (_, act, message) => {
     expect(act).toThrow(new UsageError(message));
   });
 

@@ -56,7 +56,7 @@ function strayWrites(profile: Profile): string[] {
   return stray;
 }
 
-describe('500 jobs of 8 minutes', () => {
+describe('500 concurrent CI jobs of 8 minutes each', () => {
   const long = jobs({ jobs: '500', 'job-duration': '8m' });
   const PER_S = 500 / 480;
 
@@ -74,7 +74,7 @@ describe('500 jobs of 8 minutes', () => {
     },
   );
 
-  it('write as much in a probe of 10 s as in a run', () => {
+  it('have the same write rate in a 10 s disk probe as in a run', () => {
     // 22 writes for each job, and the heartbeats of 50 nodes.
     const writes = writeChains(long, 10_000, 1).flatMap(({ bytes }) => bytes).length;
     expect(writes / (10 * (22 * PER_S + 5))).toBeCloseTo(1, 1);

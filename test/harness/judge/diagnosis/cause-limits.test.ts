@@ -55,7 +55,7 @@ describe('thresholds for blaming the disk', () => {
     ['the bucket of commits', 'unknown', 128, 'disk', 256, commits],
   ])(TURNS, turns);
 
-  it('names the top writer only if it writes more than twice the traffic of the other disks', () => {
+  it('names the process that writes most only if it writes over twice the traffic of the other disks', () => {
     expect([4.9, 5].map((elsewhere) => findCause(shared(10, 0, elsewhere)))).toMatchObject([
       { neighbour: { writer: { command: 'p10', pid: 10 } } },
       { neighbour: { writer: undefined, bytesPerS: 10 * MIB, ownBytesPerS: 0 } },

@@ -158,7 +158,7 @@ describe('the diagnosed cause', () => {
     expect(findCause(late({})).cause).toBe('none');
   });
 
-  it('is the disk if the commit that delayed the status was counted later', () => {
+  it('is the disk if a slow commit delayed a Status call but appeared in the metrics only later', () => {
     const answer = findCause(
       timeline({
         sample: (member, t) => {
@@ -219,14 +219,14 @@ describe('the diagnosed cause', () => {
     expect(findCause(timeline({ sample: () => ({ slowWatchers: 1, pendingEvents: 50_000 }) })).cause).toBe('clients');
   });
 
-  it('is a pause of all members if heartbeats were late too, and unknown if only their answers were', () => {
+  it('is a cluster-wide pause if responses and heartbeats were late, and unknown if only responses were', () => {
     const stalls = (lateHeartbeats: number) =>
       timeline({ sample: (_, t) => (t % 2 === 0 ? { answerMs: 1_300, lateHeartbeats } : {}) });
     expect(findCause(stalls(2))).toMatchObject({ isTogether: true, count: 30, measured: 1_300, isDisk: false });
     expect(findCause(stalls(0)).cause).toBe('unknown');
   });
 
-  it("is the network by etcd's own round trips, unless every scrape took as long", () => {
+  it('is the network if etcd reports high peer RTTs, unless the metrics scrapes were slow too', () => {
     const stored = (answerMs: number) =>
       timeline({
         sample: (member) => ({

@@ -28,8 +28,8 @@ const healthy = timeline({
 const failed = (facts: Partial<ClusterFacts> = {}, watched = healthy): CheckRuling[] =>
   checksOf(watched, { ...FACTS, ...facts }).filter(({ verdict }) => verdict !== 'pass');
 
-describe('the checks', () => {
-  it('all pass in a healthy cluster, and each has its source', () => {
+describe('the cluster health checks', () => {
+  it('all pass in a healthy cluster, and each cites a source', () => {
     expect(failed()).toEqual([]);
     const checks = checksOf(healthy, FACTS);
     expect(checks.length).toBeGreaterThan(12);
@@ -38,7 +38,7 @@ describe('the checks', () => {
 
   it.each<[string, Partial<ClusterFacts>, object]>([
     [
-      'a certificate',
+      'a certificate that expires soon',
       { endpoints: [{ member: 'etcd-1', ...secure, certificateEndsAtMs: inDays(12.5) }] },
       { id: 'certificates', days: 12.5, hasExpired: false },
     ],
@@ -75,7 +75,7 @@ describe('the checks', () => {
       { host: { ...FACTS.host!, schedulers: [{ disk: 'sda', scheduler: 'bfq', isRotational: false }] } },
       { id: 'I/O scheduler', disks: [{ disk: 'sda', scheduler: 'bfq' }] },
     ],
-  ])('find %s', (_, facts, expected) => {
+  ])('report a failure for %s', (_, facts, expected) => {
     expect(failed(facts)).toMatchObject([{ verdict: 'fail', ...expected }]);
   });
 
@@ -123,7 +123,7 @@ it('counts leader changes from before monitoring began', () => {
   expect(failed({}, watched)).toMatchObject([{ id: 'stable leader', verdict: 'fail', count: 4, upS: 300 }]);
 });
 
-it('marks the encryption and client port checks as limited for plain HTTP on loopback', () => {
+it('passes the encryption and client port checks with a caveat for plain HTTP on loopback', () => {
   const endpoints = [{ member: 'etcd-1', usesTls: false, isLoopback: true, acceptsAnybody: true }];
   const limited = checksOf(healthy, { ...FACTS, endpoints }).filter(({ isLimited }) => isLimited);
   expect(limited.map(({ id }) => id)).toEqual(['encrypted connections', 'closed client port']);

@@ -89,7 +89,7 @@ describe('attributing latency to etcd itself', () => {
   it.each([
     [100, 'inside-etcd'],
     [101, undefined],
-  ])('requires that other waits explain at most half: 100 ms of disk and %d ms of generator lag', (ms, id) => {
+  ])('requires that disk waits (100 ms) and generator lag (%d ms) explain at most half of the latency', (ms, id) => {
     expect(causeOf(slowRun({ walFsyncLongestOverMs: 99 }, { generator: { scheduleLagMs: exactly(ms) } }))?.id).toBe(id);
   });
 
@@ -139,18 +139,18 @@ describe('a write flood', () => {
   it.each([
     [0.9, true],
     [1.1, false],
-  ])('blames an SLO of %d ms for being below the fsync latency of 1 ms: %s', (sloMs, isBelow) => {
+  ])('blames the SLO only if it is below the 1 ms fsync latency (SLO %d ms, blamed: %s)', (sloMs, isBelow) => {
     const run = flood(sloMs, traffic(30), { server: { walFsyncMs: bucketed({ 1: 1_000 }) } });
     expect(causeOf(run)?.id === 'slo-below-fsync').toBe(isBelow);
   });
 
-  it('blames an SLO below the fsync tail latency, unless CPU waits caused the tail', () => {
+  it('reports that the SLO is below the fsync tail latency, unless CPU waits caused the tail', () => {
     const server = { walFsyncMs: bucketed({ 1: 950, 4: 50 }) };
     expect(causeOf(flood(2, {}, { server }))?.id).toBe('slo-below-fsync');
     expect(causeOf(flood(2, stolen(60), { server }))?.cause).toBe('cpu');
   });
 
-  it('blames the SLO despite CPU waits if they explain too few of the slow fsyncs', () => {
+  it('reports that the SLO is below the fsync latency if CPU waits explain too few of the slow fsyncs', () => {
     const run = flood(1, stolen(60), { server: { walFsyncMs: bucketed({ 1: 200, 8: 800 }) } });
     expect(explainMiss(run, judgeRun(run))!.causes.map(({ id }) => id)).toContain('slo-below-fsync');
   });
@@ -158,7 +158,7 @@ describe('a write flood', () => {
   it.each([
     [1, true],
     [5, false],
-  ])('counts only the part of an fsync without CPU waits against an SLO of %d ms: %s', (sloMs, isNamed) => {
+  ])('excludes CPU waits when checking whether an SLO of %d ms is below the fsync latency: %s', (sloMs, isNamed) => {
     const run = flood(sloMs, { ...stolen(80), walFsyncMeanMs: 8 });
     expect(explainMiss(run, judgeRun(run))!.causes.some(({ id }) => id === 'slo-below-fsync')).toBe(isNamed);
   });

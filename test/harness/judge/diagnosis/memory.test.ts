@@ -12,7 +12,7 @@ it.each<[string, Partial<MemberSample>, string]>([
   ['slow requests from afar, with little resident', { ...resident(299), slowRequests: 2 }, 'memory'],
   ['slow requests from afar, with half resident', { ...resident(300), slowRequests: 2 }, 'none'],
   ['little resident that slows nothing', resident(100), 'none'],
-])('diagnoses %s: %s', (_, sample, cause) => {
+])('given %s, diagnoses the cause "%s"', (_, sample, cause) => {
   const watched = timeline({ sample: (member, t) => (member === 'etcd-2' && t === 30 ? sample : {}) });
   expect(findCause(watched).cause).toBe(cause);
 });

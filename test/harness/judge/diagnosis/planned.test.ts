@@ -36,7 +36,7 @@ it.each<[EventKind, Partial<MemberEvent>]>([
   ['down', { member: 'm3' }],
   ['peer-down', { member: 'm2', peer: 'a2' }],
   ['late-heartbeat', ofM2],
-])('keeps a %s event with %j despite planned maintenance', (kind, rest) => {
+])('still reports a %s event with %j during planned maintenance', (kind, rest) => {
   expect(kinds(...restart, ...start, ...transfer, event(kind, 1001, rest))).toContain(kind);
 });
 
@@ -45,7 +45,7 @@ const restarts = (...times: number[]) => times.flatMap((t) => [event('stop', t -
 it.each([
   ['7 s into the log', [event('start', 7)], [event('start', 7.1)]],
   ['after an orderly stop', restarts(100), [event('start', 1), event('start', 100)]],
-])('treats a start %s as planned', (_, ...sides) => {
+])('does not report a member start %s as an unexpected restart', (_, ...sides) => {
   expect(sides.map((events) => kinds(...events).includes('restart'))).toEqual([false, true]);
 });
 
@@ -83,7 +83,7 @@ it.each<[EventKind, number[]]>([
   ['planned-election', [120, 150, 299, 300, 479]],
   ['down', [150, 299]],
   ['peer-up', [119, 120, 150, 299, 300, 479, 480]],
-])('includes in the episode from 150 to 450 s the %s events at %j', (kind, times) => {
+])('for a timeline window from 150 to 450 s, keeps the %s events at the seconds %j', (kind, times) => {
   const events = [119, 120, 150, 299, 300, 479, 480].map((t) => event(kind, t));
   const episode = splitIntoEpisodes({ ...logs(...events), durationS: 900 }).find(({ fromT }) => fromT === 150);
   expect(episode?.timeline.events?.map(({ t }) => t)).toEqual(times);

@@ -76,7 +76,7 @@ it('attributes no network latency to a single member', () => {
 describe('slow peer links', () => {
   const links = without(recorded('links'), /^cpu/);
 
-  it('are not blamed for ten times the latency that they caused', () => {
+  it('are not blamed if the request latency is ten times what they explain', () => {
     const total = { ...links.total, responseMs: exactly(10 * links.total.responseMs.p99!) };
     expect(runResult({ ...links, total }).cause?.cause).toBe('unknown');
   });
@@ -87,7 +87,7 @@ describe('slow peer links', () => {
   });
 });
 
-it('fails a run with a late generator if other reads were slow too', () => {
+it('fails a run despite load generator lag if the monitoring reads were slow too', () => {
   const run = withMetrics(recorded('generator'), (metrics) => ({ ...metrics, readMs: 5_000 }));
   expect(runResult(run).verdict).toBe('fail');
 });
@@ -102,6 +102,6 @@ it.each([
   ['cpu-limit', 'slow-network', false],
   ['quota', 'request-errors', true],
   ['none', 'request-errors', false],
-])('keeps the finding of earlier releases: a run with %s has %s: %s', (name, code, has) => {
+])('keeps the finding codes of earlier releases: with the fault %s, %s is reported: %s', (name, code, has) => {
   expect(runResult(recorded(name)).findings.some((finding) => finding.code === code)).toBe(has);
 });

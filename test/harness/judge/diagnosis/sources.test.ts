@@ -56,10 +56,13 @@ it.each<[number, Partial<MemberSample>, number[]]>([
   [7, {}, [6, 7]],
   [1, { source: 'saved-again' }, [1]],
   [1, { isRestarted: true }, [1]],
-])('merges an election logged at %d s and one in the metrics at 6 s (%j) into changes at %j', (t, figures, changes) => {
-  const timeline = once({ leaderChanges: 1, ...figures }, event('election', t));
-  expect(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS).changes).toEqual(changes);
-});
+])(
+  'deduplicates an election logged at %d s and one in the metrics at 6 s (%j): leader changes at %j',
+  (t, figures, changes) => {
+    const timeline = once({ leaderChanges: 1, ...figures }, event('election', t));
+    expect(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS).changes).toEqual(changes);
+  },
+);
 
 describe('a scrape that failed from 5 to 7 s', () => {
   const failed = event('no-answer', 5, { endT: 7, ms: 2000, isOver: true });
@@ -86,7 +89,7 @@ describe('a scrape that failed from 5 to 7 s', () => {
     [6, 0, 'pause'],
     [6, 1, 'unknown'],
     [7, 1, 'pause'],
-  ])('is a pause unless peers got traffic meanwhile: at %i s, %i bytes: %s', (second, a0, cause) => {
+  ])('is a member pause unless peers received its traffic meanwhile (at %i s, %i bytes: %s)', (second, a0, cause) => {
     const timeline = watch((t) => ({ lateHeartbeats: t === 6 ? 1 : 0 }), {
       others: (_, t) => (t === second ? { heardBytes: { a0 } } : {}),
     });
@@ -104,8 +107,8 @@ describe('high peer RTTs from Prometheus', () => {
     ['scrapes are no slower', 'network', trips({ answerMs: 128 })],
     ['scrapes are slower', 'unknown', trips({ answerMs: 129 })],
     ['a scrape failed', 'unknown', trips({}, event('no-answer', 1))],
-    ['it syncs slowly', 'unknown', trips({ syncs: UNDECIDED_SYNCS })],
-  ])('diagnoses the affected member if %s: %s', (_, cause, timeline) => {
+    ['fsyncs are slow too', 'unknown', trips({ syncs: UNDECIDED_SYNCS })],
+  ])('if %s, give the cause "%s"', (_, cause, timeline) => {
     expect(findCause(timeline).cause).toBe(cause);
   });
 });
@@ -152,14 +155,14 @@ describe('the list of causes', () => {
       ['network m1'],
       logs(...['a1', 'a2'].map((peer) => event('peer-unreachable', 1, { peer }))),
     ],
-  ])('attributes %s to %j', (_, causes, timeline) => {
+  ])('given %s, is %j', (_, causes, timeline) => {
     expect(causesOf(timeline)).toEqual(causes);
   });
 
   it.each([
     ['leader changes', event('election', 5000)],
     ['warnings', event('warning', 5000, { count: 9 })],
-  ])('starts with the episode of a long log that had the most %s', (_, more) => {
+  ])('starts with the time window of a long log that had the most %s', (_, more) => {
     const events = [event('crash', 100), event('large-read', 5000, { ms: 2000 }), event('warning', 100), more];
     const early = [event('slow-sync', 100, { ms: 1500, member: 'm2' })];
     expect(causesOf({ ...logs(...early, ...events), durationS: 9000 })[0]).toBe('clients m1');

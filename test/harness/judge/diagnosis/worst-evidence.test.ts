@@ -52,7 +52,7 @@ describe.each(Object.entries(OF_DISK))('%s on one member', (_, fault) => {
       { numRuns: 30 },
     ));
 
-  it('are listed after the lack of CPU time that can explain them', () => {
+  it('are ranked below CPU throttling of that member, which can explain them', () => {
     const starved = on('etcd-2', () => ({ answerMs: 300, process: { isStopped: false, throttledS: 0.8 } }));
     const { isDisk, causes } = diagnosed([fault, starved]);
     expect(isDisk).toBeUndefined();
@@ -74,7 +74,7 @@ it('lists every cause, and says "not the disk" only if all disks passed', () =>
     { numRuns: 30 },
   ));
 
-it('does not blame an unknown election timeout beside syncs of up to 512 ms', () => {
+it('blames only the disk for fsyncs of up to 512 ms if the election timeout is unknown', () => {
   const { causes } = diagnosed([HARMLESS[0]!, () => ({ syncs: durations(3, 512) })]);
   expect(causes.map(({ cause }) => cause)).toEqual(['disk']);
 });

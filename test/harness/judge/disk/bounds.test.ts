@@ -10,7 +10,7 @@ it.each([
   ['below its buckets', 0.49, [10, 30]],
   ['above its buckets', 1.51, [10, 30]],
   ['that is missing', null, [10, 30]],
-])('bounds the total time of a histogram with a mean %s', (_, mean, bounds) => {
+])('bounds the sum of a histogram’s samples if its mean is %s', (_, mean, bounds) => {
   expect(totalMs({ ...bucketed({ 1: 10, 2: 10 }), mean })).toEqual(bounds);
 });
 

@@ -62,7 +62,7 @@ it('names the burst credits that a sustained probe exhausted', () => {
   });
 });
 
-describe('another writer', () => {
+describe('another process writing to the disk', () => {
   const isWriting = (t) => t % 15 < 4;
   const samples = samplesOf((t) => ({ otherBytes: isWriting(t) ? 100 * MIB : 0 }));
   const slowWhen = (isSlow) => ({
@@ -80,7 +80,7 @@ describe('another writer', () => {
   it.each([
     [900, true],
     [1, false],
-  ])('that was seen to write %i MiB is named: %s', (mib, isNamed) => {
+  ])('is named only if it wrote enough (%i MiB, named: %s)', (mib, isNamed) => {
     const topWriter = { command: 'tar', writtenBytes: mib * MIB };
     expect(failing({}, slowWhen(isWriting), { samples, topWriter }).cause.includes('(tar)')).toBe(isNamed);
   });
@@ -125,7 +125,7 @@ it.each([
   expect(log.stalls()).toMatchObject({ count: startsS.length, episodes, everyS });
 });
 
-it('does not count a slow step of a bulk microbenchmark as a stall', async () => {
+it('does not count a slow sync of the IOPS or throughput microbenchmark as a stall', async () => {
   const [usual, slow] = [formulaRunner({ host: (atMs) => atMs }), simulatedRunner(() => 1010)];
   const start = (spec, onBatch) => (spec.shape.kind === 'database' ? slow : usual).start(spec, onBatch);
   const probe = await probeOf({}, {}, undefined, { ...usual, start });

@@ -108,7 +108,7 @@ describe('backend commits', () => {
     [ofEtcd(60, 600, 130), ['fail', 100, true]],
     [undefined, ['warning', 25, false]],
   ])(
-    'warn from 25 ms, are inconclusive if they may take 100, and fail if they certainly do: %#',
+    'warn at a p99 of 25 ms, are inconclusive if it may reach 100 ms, and fail if it certainly does (%#)',
     (latency, expected) => {
       expect(judged(latency)).toEqual(expected);
     },
@@ -118,10 +118,13 @@ describe('backend commits', () => {
     [5, 0, undefined],
     [5, 5, true],
     [20, 0, true],
-  ])('are pooled for the warning: %d of 100 slow in the run, %d of 600 in the probe: %s', (own, probed, isWarning) => {
-    const window = { backendCommitMs: ofEtcd(own, 100, 40), otherCommitsMs: [timed(probed, 600, 40)] };
-    expect(judgeDisk([window])[0]!.isWarning).toBe(isWarning);
-  });
+  ])(
+    'of a run and its probe are judged together: %d of 100 and %d of 600 slow, warning: %s',
+    (own, probed, isWarning) => {
+      const window = { backendCommitMs: ofEtcd(own, 100, 40), otherCommitsMs: [timed(probed, 600, 40)] };
+      expect(judgeDisk([window])[0]!.isWarning).toBe(isWarning);
+    },
+  );
 
   it('trigger a warning for a consistently slow member, not for one with a single outlier', () => {
     const windows = [timed(1, 50, 90), timed(60, 600, 30)].map((backendCommitMs, i) => ({
@@ -173,16 +176,19 @@ describe('a stall', () => {
     [600, 1, true],
     [100, 3, true],
     [328, undefined, true],
-  ])('of %d ms, with a count of %s, warns: %s', (ms, stallCount, isWarning) => {
-    expect(judgeDisk([{ longestMs: [ms, ms], stallCount }])).toMatchObject([
-      { verdict: 'pass', measured: ms, isWarning },
-    ]);
-  });
+  ])(
+    'triggers a warning only if it is long or may recur (%d ms, count %s, warning: %s)',
+    (ms, stallCount, isWarning) => {
+      expect(judgeDisk([{ longestMs: [ms, ms], stallCount }])).toMatchObject([
+        { verdict: 'pass', measured: ms, isWarning },
+      ]);
+    },
+  );
 
   it.each([
     [[256, 512], { verdict: 'pass', measured: 512, bound: 'up to' }],
     [[1024, 2048], { verdict: 'fail', measured: 1024, bound: 'over' }],
-  ])('between %j ms is reported by the bound that proves its verdict', (bounds, check) => {
+  ])('in the range %j ms is reported by its upper bound on a pass and its lower bound on a fail', (bounds, check) => {
     expect(judgeDisk([{ longestMs: bounds }])).toMatchObject([check]);
   });
 
@@ -192,7 +198,7 @@ describe('a stall', () => {
   });
 });
 
-it('lets the worst window of the worst member decide, and says where it was', () => {
+it('takes the verdict from the worst time window of the worst member, and names both', () => {
   const windows = [
     { member: 'a', walFsyncMs: timed(0, 9000, 0) },
     { member: 'b', fromS: 300, toS: 600, walFsyncMs: timed(90, 3000, 12) },

@@ -49,7 +49,7 @@ it.each<[string, string, string[], Partial<FioJob>]>([
   ['a sync of 900 ms', 'fail', ['fio-stall'], good({ maxMs: 900 })],
   ['an error', 'inconclusive', ['fio-failed'], { ...good(), error: 28 }],
   ['an error and slow syncs', 'fail', [], { ...syncs(10, 20, 30), error: 28 }],
-])('judges a fio job with %s: %s', (_, verdict, codes, one) => {
+])('gives a fio job with %s the verdict %s', (_, verdict, codes, one) => {
   const [probe] = judged(one);
   expect([probe!.verdict, probe!.warnings.map(({ code }) => code)]).toEqual([verdict, [...codes, 'from-fio']]);
 });
@@ -98,7 +98,7 @@ it('bounds the p99 by fio’s adjacent percentiles, and gives no interval for fe
 it.each([
   [4, 5, 100],
   [5, 5, 20],
-])('a p99 of %i and a p99.5 of %i ms imply at least %i syncs', (p99, p995, samples) => {
+])('infers from a p99 of %i ms and a p99.5 of %i ms that fio made at least %i fsyncs', (p99, p995, samples) => {
   const [probe] = judged(syncs(3, p99, p995, { samples: undefined }));
   expect(probe!.fio?.samples).toBe(samples);
 });

@@ -36,6 +36,6 @@ it.each([
   ['sda', { ...FLUSHED, [SCSI_CACHE]: 'none' }],
   ['vda', { ...FLUSHED, cache_type: 'write through' }],
   ['nvme0n1', { 'queue/fua': '0' }],
-])('passes %s without a write cache: %j', (name, attributes) => {
+])('passes the write-through device %s with the sysfs attributes %j', (name, attributes) => {
   expect(probeWriteThrough(name, attributes).verdict).toBe('pass');
 });

@@ -112,7 +112,7 @@ describe('host jitter that takes the fsync p99 over the limit', async () => {
     expect([long.verdict, checkOf(long, 'host-wal-fsync').isWarning]).toEqual(['pass', true]);
   });
 
-  it('is a warning in a fleet', () => {
+  it('is a warning, not a failure, in a fleet result', () => {
     const fleet = buildFleetResult({ hosts: [{ host: 'a', probe }], roundTrips: [] }, { warnAboveMs: 100 });
     expect([fleet.verdict, fleet.hosts[0].warning]).toEqual(['pass', expect.stringContaining('with jitter')]);
   });

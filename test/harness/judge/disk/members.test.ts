@@ -85,7 +85,7 @@ describe('an assessment whose probe passed', () => {
     ['the disk stalls under three members', 'fail', stalls, { members: 3 }],
     ['members that waited for a CPU are in the bucket of the limit', 'inconclusive', borderline, { members: 3 }],
     ['the effect of a neighbour is undecided', 'inconclusive', borderline, { neighbour: 'image-pull' }],
-  ])('judges the case where %s: %s', (_, verdict, run, target) => {
+  ])('if %s, gets the verdict %s', (_, verdict, run, target) => {
     expect(assessmentDecision([on({ ...run, disk }, target)]).verdict).toBe(verdict);
   });
 
@@ -140,7 +140,7 @@ it.each([
 it.each([
   [[], 'no-fsyncs'],
   [['m1'], 'no-metrics'],
-])('without fsyncs, and without metrics from %j, reports %s', (unseenMembers, id) => {
+])('is inconclusive without fsyncs: members without metrics %j, reason %s', (unseenMembers, id) => {
   const times = { walFsyncMs: bucketed({}), backendCommitMs: bucketed({ 4: 100 }) };
   const run = loaded({ server: { ...times, members: [{ name: 'm1', ...times }], unseenMembers } });
   expect(judgeRun(run)[0]).toMatchObject({ id, verdict: 'inconclusive' });

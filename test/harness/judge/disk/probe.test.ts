@@ -140,7 +140,7 @@ it.each<[string, string | undefined, Parameters<typeof judged>]>([
     'fail',
     [{ budgetMs: 50, slowestPeriod: { fromS: 0, toS: 300, latencyMs: timed(1000, 100, 30) } }],
   ],
-])('for a model saved from a probe that %s, the blocking verdict is %s', (_, verdict, measured) => {
+])('a disk model saved from a probe that %s inherits any non-passing verdict: %s', (_, verdict, measured) => {
   expect(findBlockingCheck(judged(...measured))?.verdict).toBe(verdict);
 });
 
@@ -166,11 +166,14 @@ it.each([
   [5.1, 5.1, 30e6, { id: 'slow-sync', measured: 5.1 }],
   [4, 9, 30e6, { id: 'wakes-up', measured: 5 }],
   [4, 4, 29e6, { id: 'low-throughput', measured: 29e6 }],
-])('syncs of %d ms, of %d ms after a pause, and %d bytes/s have the cause %j', (busyMs, idleMs, bytesPerS, cause) => {
-  const measured = { ...probe, ...traitsOf(busyMs, idleMs, bytesPerS), budgetMs: 10 };
-  const found = diskCause(measured, { id: 'wal-fsync', measured: 30, needed: 10 });
-  expect(found && { id: found.id, measured: found.measured }).toEqual(cause);
-});
+])(
+  'diagnoses fsyncs of %d ms when busy and %d ms when idle, at a throughput of %d bytes/s, as %j',
+  (busyMs, idleMs, bytesPerS, cause) => {
+    const measured = { ...probe, ...traitsOf(busyMs, idleMs, bytesPerS), budgetMs: 10 };
+    const found = diskCause(measured, { id: 'wal-fsync', measured: 30, needed: 10 });
+    expect(found && { id: found.id, measured: found.measured }).toEqual(cause);
+  },
+);
 
 describe('a probe at increasing rates', () => {
   const rung = (ratePerS: number, verdict: Verdict, withinBudget = true) =>
@@ -204,8 +207,11 @@ describe('a probe with several phases', () => {
     ['the slowest phase', [phase(1, 2), phase(1, 3), phase(1, 1)], false, 3, 30],
     ['the phase without a neighbor', [phase(1, 2), phase(2, 20, 'fail')], false, 2, 20],
     ['a neighbour that was asked for', [phase(1, 2), phase(2, 20, 'fail')], true, 20, 200],
-  ])('is judged by %s, and by the slowest commits', (_, phases, withNeighbours, walMs, commitMs) => {
-    const judged = judgedPhase(phases, withNeighbours);
-    expect([judged.phase.walFsyncMs.p99, judged.backendCommitMs.p99]).toEqual([walMs, commitMs]);
-  });
+  ])(
+    'takes its fsync latency from %s, and its commit latency from the slowest commits',
+    (_, phases, withNeighbours, walMs, commitMs) => {
+      const judged = judgedPhase(phases, withNeighbours);
+      expect([judged.phase.walFsyncMs.p99, judged.backendCommitMs.p99]).toEqual([walMs, commitMs]);
+    },
+  );
 });

@@ -24,14 +24,14 @@ describe.each([
 ])('the mount option %s', (option, verdict) => {
   const isUnsafe = verdict === 'fail';
 
-  it(`is a ${verdict} in a probe on a busy machine, and in its model`, () => {
+  it(`gives the verdict ${verdict} to a probe on a busy host, and to its saved disk model`, () => {
     const probe = probed({ cpuWaitShare: 0.5 }, { mount: { filesystem: 'ext4', options: ['rw', option] } });
     expect([probe.verdict, findBlockingCheck(probe)?.verdict ?? 'pass']).toEqual([verdict, verdict]);
     expect(probe.warnings.some((one) => one.isUnsafe)).toBe(isUnsafe);
     expect(probe.checks![0]!.remedy).toBe(isUnsafe ? 'no-barrier' : undefined);
   });
 
-  it(`is a ${verdict} in a run`, () => {
+  it(`gives the verdict ${verdict} to a run`, () => {
     const volume = { ...judged().volume, mountOptions: `rw,${option}` };
     const run = runResult({ ...remote, target: { ...remote.target, volume } });
     expect(run.verdict).toBe(verdict);
@@ -62,7 +62,7 @@ it.each([
   [{ mibPerS: 10, iops: 2400 }, 'pass fail inconclusive'],
   [{ mibPerS: 10, iops: 1000 }, 'pass fail fail'],
   [{ sizeBytes: undefined, iops: undefined, mibPerS: undefined }, 'inconclusive inconclusive inconclusive'],
-])('judges size, throughput and IOPS of %j: %s', (has, verdicts) => {
+])('checks the size, throughput and IOPS of a volume with %j against the minimum: %s', (has, verdicts) => {
   const checks = judgeDisk([{ minimum: MINIMUM, has: { ...MINIMUM, ...has } as typeof MINIMUM }]);
   const verdictOf = (id: string) => checks.find((check) => check.id === id)?.verdict;
   expect(['size', 'throughput', 'iops'].map(verdictOf).join(' ')).toBe(verdicts);

@@ -65,7 +65,7 @@ describe('the warnings of a probe', () => {
     [{ stolenShare: 0.049 }, 30, undefined, ['steal-time']],
     [{ cpuWaitShare: 0.1, stolenShare: 0.2 }, 200, 'steal-time', ['cpu-wait', 'steal-time']],
   ])(
-    'without per-call host delays, allow only for the longest pause of %j: %d ms fsyncs, doubt %s',
+    'let CPU contention of %j excuse only moderately slow fsyncs (%d ms, reason for doubt: %s)',
     (lost, slowMs, doubt, warnings) => {
       const probe = judged({ walFsyncMs: timed(1000, 100, slowMs) }, { observations: observed('sata-ssd', lost) });
       expect([probe.verdict, probe.checks![0]!.doubt]).toEqual([doubt ? 'inconclusive' : 'fail', doubt]);
@@ -101,7 +101,7 @@ it.each<[string, Partial<Observations>, Partial<Observations>]>([
   ],
   ['live-etcd-stalled', liveSync(899), liveSync(900)],
   ['unfinished', {}, { unfinishedStep: 'a' }],
-])('the warning %s starts at its limit (%#)', (code, ...sides) => {
+])('the warning %s appears only from its threshold on (%#)', (code, ...sides) => {
   const warns = (changes: Partial<Observations>) =>
     probeWarnings(observed('sata-ssd', changes)).some((one) => one.id === code);
   expect(sides.map(warns)).toEqual([false, true]);

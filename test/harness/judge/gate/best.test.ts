@@ -43,10 +43,13 @@ it.each([
   ['maxRatePerS', 1.3, 1],
   ['writeP50Ms', 1.1, undefined],
   ['writeP50Ms', 1.3, 0],
-])('names the best %s only if the intervals do not overlap: up to 1.2, and from %d', (metric, low, index) => {
-  const gates = [
-    { ratio: 1, interval: [0.8, 1.2] },
-    { ratio: 1.5, interval: [low, 2] },
-  ].map((change) => ({ results: [{ metric, pairs: 10, ...change }] }));
-  expect(bestCandidates(gates)[metric]).toBe(index);
-});
+])(
+  'picks a best candidate for %s only if the confidence intervals (up to 1.2, from %d) are disjoint',
+  (metric, low, index) => {
+    const gates = [
+      { ratio: 1, interval: [0.8, 1.2] },
+      { ratio: 1.5, interval: [low, 2] },
+    ].map((change) => ({ results: [{ metric, pairs: 10, ...change }] }));
+    expect(bestCandidates(gates)[metric]).toBe(index);
+  },
+);

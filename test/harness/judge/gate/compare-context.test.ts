@@ -16,7 +16,7 @@ it.each([
   ['short-of-cpu', contended],
   ['generator', loaded({ generator: { saturated: true } })],
   ['partial', loaded({ partial: true })],
-])('reports the disturbance %s on either side', (id, run) => {
+])('reports the noise source %s in either the baseline or the candidate', (id, run) => {
   expect(compareStored([run, loaded()]).notes).toMatchObject([{ side: 'baseline', noise: { id } }]);
   expect(compareStored([loaded(), run, loaded(), loaded()]).notes).toMatchObject([
     { side: 'candidate', count: 1, runs: 2 },

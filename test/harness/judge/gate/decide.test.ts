@@ -115,7 +115,7 @@ describe('the limits of a gate', () => {
     [0.9, 0.92, 10_000, 'pass'],
     [0.92, 0.9, 10_000, 'pass'],
   ])(
-    'judges throughput at generator CPU shares of %d and %d, 10,000 vs. %i writes/s: %s',
+    'allows for load generator saturation (CPU %d vs. %d) when judging 10,000 vs. %i writes/s: %s',
     (before, after, maxRatePerS, verdict) => {
       const decision = steady(
         { ...FIGURES, maxRatePerS: 10_000, generatorCpuShare: before },
@@ -139,11 +139,14 @@ describe('the limits of a gate', () => {
     ['walFsyncP99Ms', 20, 41, 'fail'],
     ['backendCommitP99Ms', 1, 24, 'pass'],
     ['backendCommitP99Ms', 1, 26, 'fail'],
-  ])('judges %s with baseline %s and candidate %s: %s', (metric, before, after, verdict) => {
-    const decision = steady({ ...FIGURES, [metric]: before }, { ...FIGURES, [metric]: after });
-    expect(decision.verdict).toBe(verdict);
-    expect(decision.results.some(({ obstacle }) => obstacle === 'one-sided')).toBe(verdict === 'inconclusive');
-  });
+  ])(
+    'gives the metric %s, at %s in the baseline and %s in the candidate, the verdict %s',
+    (metric, before, after, verdict) => {
+      const decision = steady({ ...FIGURES, [metric]: before }, { ...FIGURES, [metric]: after });
+      expect(decision.verdict).toBe(verdict);
+      expect(decision.results.some(({ obstacle }) => obstacle === 'one-sided')).toBe(verdict === 'inconclusive');
+    },
+  );
 
   it.each([
     [1, 5, 'inconclusive'],
@@ -248,7 +251,7 @@ it.each<[Partial<MetricResult>, object[]]>([
   [{ obstacle: 'generator' }, [{ id: 'generator' }]],
   [{ obstacle: 'one-sided' }, [{ id: 'one-sided' }]],
   [{}, [{ id: 'more-time', minutes: 10 }]],
-])('the next step after five minutes with %j is %j', (changes, step) => {
+])('given the metric result %j after five minutes, suggests the next steps %j', (changes, step) => {
   const result: MetricResult = {
     metric: 'writeP50Ms',
     verdict: 'inconclusive',
@@ -269,30 +272,33 @@ it.each([
   [480, { id: 'more-time', minutes: 16 }],
   [3_600, { id: 'more-time', minutes: 120 }],
   [3_660, { id: 'quieter' }],
-])('the step after an inconclusive gate with a budget of %i s is %j', (budgetS, step) => {
+])('after an inconclusive gate with a time budget of %i s, suggests %j', (budgetS, step) => {
   expect(nextSteps({ ...decide(pairsOf(5)), durationS: 5, budgetS })).toMatchObject([step]);
 });
 
-it.each(['pairs', 'rounds'])('reports baseline and candidate values consistent with the ratio over the %s', (stage) => {
-  const metric = stage === 'pairs' ? 'writeP99Ms' : 'largeWriteP50Ms';
-  const measured = [
-    [1, 8],
-    [4, 4],
-    [16, 16],
-    [100, undefined],
-  ].map(([baseline, candidate]) => ({
-    baseline: { [metric]: baseline },
-    candidate: { [metric]: candidate },
-  }));
-  const { baseline, candidate, ratio } = decideGate({ [stage]: measured }, defaultRules()).results[0]!;
-  expect([baseline, candidate, ratio]).toEqual([expect.closeTo(4), expect.closeTo(8), expect.closeTo(2)]);
-});
+it.each(['pairs', 'rounds'])(
+  'reports baseline and candidate values that match the reported ratio, when measured in %s',
+  (stage) => {
+    const metric = stage === 'pairs' ? 'writeP99Ms' : 'largeWriteP50Ms';
+    const measured = [
+      [1, 8],
+      [4, 4],
+      [16, 16],
+      [100, undefined],
+    ].map(([baseline, candidate]) => ({
+      baseline: { [metric]: baseline },
+      candidate: { [metric]: candidate },
+    }));
+    const { baseline, candidate, ratio } = decideGate({ [stage]: measured }, defaultRules()).results[0]!;
+    expect([baseline, candidate, ratio]).toEqual([expect.closeTo(4), expect.closeTo(8), expect.closeTo(2)]);
+  },
+);
 
 it.each([
   ['equal sides', {}, false, 'inconclusive', ['not-run']],
   ['a regression', { syncsPerWrite: 2 }, false, 'fail', []],
   ['an interrupt', {}, true, 'inconclusive', ['cut-short']],
-])('judges a gate whose planned rounds did not run, after %s', (_, figures, isCutShort, verdict, ids) => {
+])('does not pass a gate whose planned workload rounds never ran, after %s', (_, figures, isCutShort, verdict, ids) => {
   const decision = decideGate({ pairs: pairsOf(100, { figures }), rounds: [], isCutShort }, defaultRules());
   expect([decision.verdict, decision.faults.map(({ id }) => id)]).toEqual([verdict, ids]);
 });

@@ -23,23 +23,29 @@ const STEADY = Array.from({ length: 12 }, (_, i) => timed(i + 1, 1));
 it.each([
   [1.2, 1, 'pass'],
   [0.8, 1.2, 'fail'],
-])('corrects for host speed across etcdmark versions: slowdown %d, CPU cost × %d: %s', (slowdown, cost, verdict) => {
-  const newest = timed(20, slowdown, cost);
-  expect(compareWithHistory(VARYING, newest).verdict).toBe(verdict);
-  // Runs of earlier releases do not stand in the way, and alone they cannot tell.
-  expect(compareWithHistory([night(-1), ...VARYING], newest).verdict).toBe(verdict);
-  expect(compareWithHistory(VARYING, { ...newest, cpuSuite: undefined }).verdict).toBe('inconclusive');
-});
+])(
+  'corrects for a host slowdown of %d× across etcdmark versions: %d× the CPU cost gives %s',
+  (slowdown, cost, verdict) => {
+    const newest = timed(20, slowdown, cost);
+    expect(compareWithHistory(VARYING, newest).verdict).toBe(verdict);
+    // Runs of earlier releases do not stand in the way, and alone they cannot tell.
+    expect(compareWithHistory([night(-1), ...VARYING], newest).verdict).toBe(verdict);
+    expect(compareWithHistory(VARYING, { ...newest, cpuSuite: undefined }).verdict).toBe('inconclusive');
+  },
+);
 
 it.each([
   [1.4, 1, 'inconclusive', true],
   [1.4, 1.5, 'fail', true],
   [0.7, 1.4, 'inconclusive', true],
   [1.05, 1.4, 'fail', false],
-])('notes only an unusual host speed: slowdown %d, CPU cost × %d: %s', (slowdown, cost, verdict, isNamed) => {
-  const { notes, ...comparison } = compareWithHistory(STEADY, timed(20, slowdown, cost));
-  expect([comparison.verdict, notes]).toEqual([verdict, isNamed ? [{ id: 'other-speed', slowdown }] : []]);
-});
+])(
+  'mentions the host’s speed only if unusual: host slowdown %d×, CPU cost %d×, verdict %s',
+  (slowdown, cost, verdict, isNamed) => {
+    const { notes, ...comparison } = compareWithHistory(STEADY, timed(20, slowdown, cost));
+    expect([comparison.verdict, notes]).toEqual([verdict, isNamed ? [{ id: 'other-speed', slowdown }] : []]);
+  },
+);
 
 it('does not compare CPU benchmarks from different Node.js versions', () => {
   const newest = timed(20, 1.4);

@@ -31,7 +31,7 @@ it('measures a failover only if asked to', () => {
 it.each([
   { baseline: undefined, candidate: 100 },
   { baseline: 100, candidate: undefined },
-])('stays inconclusive if one of seven pairs is incomplete: %j', (lacking) => {
+])('stays inconclusive if one of seven pairs lacks its baseline or candidate value: %j', (lacking) => {
   const verdictWith = (candidate: number) => {
     const pairs = [...DAYS.map(() => ({ baseline: 100, candidate })), lacking];
     return judgeMetric(
@@ -50,7 +50,7 @@ it('does not pass a run far beyond the threshold, however noisy the history is',
 it.each([
   [3, 'pass'],
   [4, 'inconclusive'],
-])('judges a run without a consistency check if %i of six earlier runs had one: %s', (count, verdict) => {
+])('if %i of six earlier runs had a consistency check, a run without one gets the verdict %s', (count, verdict) => {
   const audited: Change = (run) => ({ ...run, audit: CLEAN_AUDIT });
   const history = nights((day) => (day <= count ? audited : same));
   expect(compareWithHistory(history, night(7, 100)).verdict).toBe(verdict);

@@ -44,7 +44,7 @@ describe('the newest run against a history', () => {
       night(21, 100, { ...OVERLOADED, profile: { ...RUN.profile, loop: 'closed' } }),
       'inconclusive',
     ],
-  ])('judges %s', (_, run, verdict) => {
+  ])('gives the expected verdict for %s', (_, run, verdict) => {
     expect(compareWithHistory([...NIGHTS, run], run).verdict).toBe(verdict);
   });
 
@@ -100,7 +100,7 @@ describe('recorded nightly runs on a host whose speed varies', () => {
   });
 });
 
-describe('the earlier runs', () => {
+describe('the earlier runs used as a baseline', () => {
   it('are the latest 30 complete runs of the same profile', () => {
     const many = Array.from({ length: 40 }, (_, i) => night(40 - i));
     const others = [night(41, 100, { partial: true }), night(42, 100, { profile: { name: 'other' } })];
@@ -122,7 +122,7 @@ describe('the earlier runs', () => {
     [{ model: 'Samsung PM9A3' }, 'inconclusive'],
     [{ mountPoint: '/mnt/b' }, 'inconclusive'],
     [{ filesystem: 'xfs' }, 'inconclusive'],
-  ])('must be of the same disk: %j is %s', (other, verdict) => {
+  ])('must be from the same disk: the volume change %j gives the verdict %s', (other, verdict) => {
     expect(
       compareWithHistory(
         NIGHTS.map((run) => on(run)),
@@ -148,12 +148,15 @@ describe('the earlier runs', () => {
     [91, true],
     [131, true],
     [133, false],
-  ])('are scaled only to a generator CPU time near their own 100 to 120 µs: %i µs, %s', (us, isCorrected) => {
-    const at = (cpuUsPerOp: number, ofMembers = 2 * cpuUsPerOp): Run =>
-      night(1, ofMembers, { generator: { ...RUN.generator, cpuUsPerOp } });
-    expect(speedAdjustedCpuUs(at(us), [at(100), at(120)])).toEqual(isCorrected ? [2 * us, 2 * us] : undefined);
-    expect(speedAdjustedCpuUs(at(us), [at(100), at(120, 220)])).toBeUndefined();
-  });
+  ])(
+    'are adjusted for host speed only if the generator’s CPU time is near their 100 to 120 µs (%i µs: %s)',
+    (us, isCorrected) => {
+      const at = (cpuUsPerOp: number, ofMembers = 2 * cpuUsPerOp): Run =>
+        night(1, ofMembers, { generator: { ...RUN.generator, cpuUsPerOp } });
+      expect(speedAdjustedCpuUs(at(us), [at(100), at(120)])).toEqual(isCorrected ? [2 * us, 2 * us] : undefined);
+      expect(speedAdjustedCpuUs(at(us), [at(100), at(120, 220)])).toBeUndefined();
+    },
+  );
 });
 
 describe('judging a metric against the variance of its history', () => {
@@ -190,17 +193,20 @@ describe('a trend', () => {
   it.each([
     [108, []],
     [113, [{ index: 10 }]],
-  ])('marks only changes of over half the threshold, and skips partial runs: 100 to %i', (us, changes) => {
-    const runs = NIGHTS.map((_, i) => night(i + 1, (i < 10 ? 100 : us) + Math.sin(i) / 10, { partial: i === 0 }));
-    const modelled = night(30, 100, { target: { ...RUN.target, kind: 'bundled', diskModel: 'gp3' } });
-    const { series } = buildHistory([modelled, ...runs]);
-    expect(series.map(({ name, entries }) => [name, entries[0]!.version])).toEqual([
-      ['kubectl-apply-storm', '3.5.12'],
-      ['kubectl-apply-storm on gp3', 'bundled'],
-    ]);
-    const trend = series[0]!.trends.find(({ metric }) => metric === 'server.cpuUsPerOp')!;
-    expect([trend.values[0], trend.baselines, trend.changes]).toMatchObject([null, undefined, changes]);
-  });
+  ])(
+    'marks only changes of over half the threshold, and skips partial runs (CPU time from 100 to %i µs)',
+    (us, changes) => {
+      const runs = NIGHTS.map((_, i) => night(i + 1, (i < 10 ? 100 : us) + Math.sin(i) / 10, { partial: i === 0 }));
+      const modelled = night(30, 100, { target: { ...RUN.target, kind: 'bundled', diskModel: 'gp3' } });
+      const { series } = buildHistory([modelled, ...runs]);
+      expect(series.map(({ name, entries }) => [name, entries[0]!.version])).toEqual([
+        ['kubectl-apply-storm', '3.5.12'],
+        ['kubectl-apply-storm on gp3', 'bundled'],
+      ]);
+      const trend = series[0]!.trends.find(({ metric }) => metric === 'server.cpuUsPerOp')!;
+      expect([trend.values[0], trend.baselines, trend.changes]).toMatchObject([null, undefined, changes]);
+    },
+  );
 
   it('includes the baseline and candidate values of gates', () => {
     const gate = JSON.parse(

@@ -29,7 +29,7 @@ it.each([
   ['accepts the wider margin in the second half of its time', pairsOf(6, [1.05, 0.95]), 0.51, undefined],
   ['uses its whole time budget on a noisy host', pairsOf(6, [1.2, 0.8]), 1, CPU],
   ['ends when the time is up', pairsOf(6, [1.2, 0.8]), 1.01, undefined],
-])('a gate %s', (_, pairs, timeShare, metrics) => {
+])('when scheduling its next pair of runs, a gate %s', (_, pairs, timeShare, metrics) => {
   expect(nextPair(metricStatuses(pairs, defaultRules()), pairs.length, timeShare)?.metrics).toEqual(metrics);
 });
 

@@ -42,7 +42,7 @@ describe('a paired comparison', () => {
     ['lower', 1.0, 'pass'],
     ['higher', 0.8, 'fail'],
     ['higher', 1.2, 'pass'],
-  ] as const)('%s is better, ratio %d: %s', (better, ratio, verdict) => {
+  ] as const)('if %s is better, gives a candidate-to-baseline ratio of %d the verdict %s', (better, ratio, verdict) => {
     expect(verdictsOf(metric(slices(7, 12, ratio), better))).toEqual([verdict]);
   });
 
@@ -148,6 +148,12 @@ it.each([
   [{ acceptedMax: 20_000 }, 0, 12],
   [{ limitMs: 4_500 }, 1, 12],
   [{ floor: 2_000 }, 1, 6],
-])('reports the worst ratio to the baseline with %j', (limits, worseIn, worstRatio) => {
-  expect(excesses({ ...metric([{ baseline: 1_000, candidate: 12_000 }]), ...limits })).toEqual({ worseIn, worstRatio });
-});
+])(
+  'counts the regressed pairs and reports the worst ratio to the baseline, given the limits %j',
+  (limits, worseIn, worstRatio) => {
+    expect(excesses({ ...metric([{ baseline: 1_000, candidate: 12_000 }]), ...limits })).toEqual({
+      worseIn,
+      worstRatio,
+    });
+  },
+);

@@ -41,7 +41,7 @@ it.each([
   expect(verdictOf(rounds(count, worse, better))).toBe(verdict);
 });
 
-it('does not pass rounds whose average exceeds the threshold, even if each is within the margin', () => {
+it('does not pass a metric whose mean regression exceeds the threshold, even if each round is tolerable', () => {
   const writes = (...ratios: number[]): Pair[] =>
     ratios.map((ratio) => ({ baseline: { replicatedWriteP50Ms: 1 }, candidate: { replicatedWriteP50Ms: ratio } }));
   expect([verdictOf(writes(1.2, 1.5, 1.5)), verdictOf(writes(1.1, 1.1, 1.5))]).toEqual(['inconclusive', 'pass']);

@@ -67,7 +67,7 @@ it.each<[string, string, Change, Change]>([
   ['more requests of a closed loop', 'pass', closed, (run) => closed(rate(2)(run))],
   ['another duration', 'inconclusive', same, fields({ durationS: 4 })],
   ['fewer clients', 'inconclusive', same, fields({ profile: { ...RUN.profile, clients: 1 } })],
-])('judges %s as %s, both in pairs and against a history', (_, verdict, before, after) => {
+])('gives %s the verdict %s, both in paired runs and against a history', (_, verdict, before, after) => {
   expect([inPairs(before, after).verdict, inHistory(before, after).verdict]).toEqual([verdict, verdict]);
 });
 
@@ -81,7 +81,7 @@ it.each<[string, string, Change, Change]>([
   ['an unseen member in one', 'inconclusive', same, first(1, server({ unseenMembers: ['m3'] }))],
   ['a member near the limit in three', 'pass', member(7), first(3, member(9), member(7))],
   ['19 % more CPU time in all', 'pass', same, server({ cpuUsPerOp: 119 })],
-])('judges %s of six candidate runs: %s', (_, verdict, before, after) => {
+])('with %s of six candidate runs, gives the verdict %s', (_, verdict, before, after) => {
   expect(inPairs(before, after).verdict).toBe(verdict);
 });
 

@@ -12,6 +12,6 @@ it.each([
 it.each([
   ['pass', 'inconclusive'],
   ['fail', 'fail'],
-])('turns a disk’s %s into %s beyond the limits of Kubernetes', (verdict, expected) => {
+])('turns the disk verdict %s into %s if the plan exceeds the Kubernetes scalability limits', (verdict, expected) => {
   expect(downgradePass({ verdict }).verdict).toBe(expected);
 });

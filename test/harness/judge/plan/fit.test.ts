@@ -38,7 +38,7 @@ it.each([
   [LEAST.iops - 1, NEED.mibPerS, 10, 'fail'],
   [NEED.iops, LEAST.mibPerS - 1, 10, 'fail'],
   [NEED.iops, NEED.mibPerS, 2, 'fail'],
-])('judges a volume type with %i IOPS, %i MiB/s and %i GiB: %s', (iops, mibPerS, sizeGiB, verdict) => {
+])('gives a volume type with %i IOPS, %i MiB/s and %i GiB the verdict %s', (iops, mibPerS, sizeGiB, verdict) => {
   const judged = judgeFit({ ...limited(iops, mibPerS), confidence: 'high' }, LOAD, sizeGiB * GIB);
   expect([judged.verdict, isRecommendable(judged)]).toEqual([verdict, verdict === 'pass']);
 });
@@ -52,7 +52,7 @@ it.each([
   [{ sizeBytes: 5 * GIB, iops: LEAST.iops, probedFor: { ...LEAST, iops: 400 } }, 'inconclusive'],
   // As earlier releases saved it.
   [undefined, 'inconclusive'],
-])('judges a probed volume with %j: %s', (volume, verdict) => {
+])('gives a probed volume with %j the verdict %s', (volume, verdict) => {
   const judged = judgeFit({ ...probed(), ...(volume && { volume }) }, LOAD);
   expect([judged.verdict, isRecommendable(judged)]).toEqual([verdict, verdict !== 'fail']);
 });
@@ -62,22 +62,25 @@ it.each([
   [SAVING.iops, undefined, 'unknown-savings', true],
   [SAVING.iops - 1, undefined, 'below-recommended', false],
   [NEED.iops - 1, 0, 'below-recommended', false],
-])('rules out %i IOPS with a burst allowance of %s s only if known to be too few: %s', (iops, savedS, id, may) => {
-  const model = {
-    ...limited(iops, NEED.mibPerS),
-    confidence: 'high' as const,
-    ...(savedS !== undefined && { savedS }),
-  };
-  const judged = judgeFit(model, LOAD);
-  expect([judged.verdict, judged.ruling.id, isRecommendable(judged)]).toEqual(['inconclusive', id, may]);
-});
+])(
+  'rules out a volume with %i IOPS and a burst allowance of %s s only if it is known to fall short: %s',
+  (iops, savedS, id, may) => {
+    const model = {
+      ...limited(iops, NEED.mibPerS),
+      confidence: 'high' as const,
+      ...(savedS !== undefined && { savedS }),
+    };
+    const judged = judgeFit(model, LOAD);
+    expect([judged.verdict, judged.ruling.id, isRecommendable(judged)]).toEqual(['inconclusive', id, may]);
+  },
+);
 
-it('counts burst credits only while the usual load leaves them full', () => {
+it('relies on gp2 burst credits only if the steady load does not drain them', () => {
   const gp2 = findDiskModel('gp2:80GiB');
   expect([IDLE_CLUSTER, LOAD].map((load) => judgeFit(gp2, load).verdict)).toEqual(['pass', 'fail']);
 });
 
-it('tells how far a cluster can grow until a disk misses its minimum', () => {
+it('tells how far a cluster can grow before its minimum requirements exceed the disk', () => {
   const grown = (by: number) => ({
     ...LOAD,
     writesPerS: by * LOAD.writesPerS,
@@ -117,7 +120,7 @@ it.each<[DiskModel, string, object]>([
   [findDiskModel('gp3'), 'pass', { id: 'p99', isProbed: false }],
   [findDiskModel('nvme-plp'), 'inconclusive', { id: 'objection' }],
   [findDiskModel('nvme-consumer'), 'inconclusive', { id: 'objection' }],
-])('judges the latency of a disk model (%#)', (model, verdict, ruling) => {
+])('derives a disk model’s verdict from its latency, stalls and confidence level (%#)', (model, verdict, ruling) => {
   expect(judgeModel(model)).toMatchObject({ verdict, ...ruling });
 });
 
@@ -127,11 +130,14 @@ it.each([
   [5, probed(), 'log-writer', 'fail'],
   [20, limited(200, 80), undefined, 'fail'],
   [40, limited(200, 80), undefined, 'inconclusive'],
-])('blames a model for syncs of %i ms only if it can be that slow: %#', (ms, model, neighbour, verdict) => {
-  const run = { ...member(ms)(RUN), target: { ...RUN.target, neighbour } };
-  expect(judgeRunOnModel({ ...run, verdict: 'fail' }, model).verdict).toBe(verdict);
-  expect(judgeRunOnModel(run, model).verdict).toBe('pass');
-});
+])(
+  'fails a disk model for measured fsyncs of %i ms only if the model can be that slow (%#)',
+  (ms, model, neighbour, verdict) => {
+    const run = { ...member(ms)(RUN), target: { ...RUN.target, neighbour } };
+    expect(judgeRunOnModel({ ...run, verdict: 'fail' }, model).verdict).toBe(verdict);
+    expect(judgeRunOnModel(run, model).verdict).toBe('pass');
+  },
+);
 
 it.each([
   ['measured', undefined, 0.8, 'inconclusive', 'undecided', true],
@@ -160,7 +166,7 @@ it.each([
   [249, 'inconclusive'],
   [251, 'fail'],
 ])(
-  'judges %d revocations/s, with bursts of three times that, on a disk without limits: %s',
+  'gives an unthrottled disk at %d lease revocations/s, with 3× bursts, the verdict %s',
   (revocationsPerS, verdict) => {
     expect(judgeFit({ ...limited(1e6, 1e4), confidence: 'high' }, { ...LOAD, revocationsPerS }).verdict).toBe(verdict);
   },

@@ -18,7 +18,7 @@ it.each([
   [{ databaseBytes: 0.9e9 }, { mibPerS: 90 }],
   [{ databaseBytes: 6e9 }, { mibPerS: 195 }],
   [{ sizing: sizeDatabase(0, false) }, { sizeBytes: 20 * GIB, minimum: { sizeBytes: 16 * GIB + 448e6 } }],
-])('a load of %j needs %j', (load, need) => {
+])('derives from the cluster load %j the disk requirements %j', (load, need) => {
   expect(diskNeed({ ...IDLE_CLUSTER, ...load })).toMatchObject(need);
 });
 

@@ -26,7 +26,7 @@ describeWithPeers(['chromium'], 'the assess report', () => {
   describe.each([
     ['pass', 1],
     ['fail', 40],
-  ] as const)('of a %s', (verdict, fsyncMedianMs) => {
+  ] as const)('with the verdict %s', (verdict, fsyncMedianMs) => {
     beforeAll(async () => {
       const disk = buildProbe({ medianMs: fsyncMedianMs, changes: { series: sustained.series!, verdict } });
       const runs = WORKLOADS.map((name) =>

@@ -150,7 +150,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect((await valuesIn(plot(id)))[0]).toContain(pattern.exec((await label.textContent())!)![1]);
   });
 
-  it('draws ample free space beyond the mark of the required space', async () => {
+  it('extends the free space bar past the required-space marker if there is ample space', async () => {
     await open('probe');
     const row = page.locator('.checks tr', { hasText: 'Free space' });
     const [bar, mark] = [await row.locator('rect').last().boundingBox(), await row.locator('path').boundingBox()];
@@ -205,7 +205,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(violations.filter(({ impact }) => impact === 'serious' || impact === 'critical')).toEqual([]);
   });
 
-  describe.each([...MEASURED, ...RELEASED, 'failed-gate', 'plan'])('%s', (name) => {
+  describe.each([...MEASURED, ...RELEASED, 'failed-gate', 'plan'])('the %s report', (name) => {
     it('prints every chart, but no data table, on at most four pages', async () => {
       await open(name);
       const charts = await page.locator('figure:visible').count();

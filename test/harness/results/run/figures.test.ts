@@ -40,7 +40,7 @@ describe('number formatting', () => {
     [formatPercent(0.377), '37.7%'],
     [formatQuantity(3, 'leaders'), '3 leaders'],
     [formatQuantity(10, 'ms'), '10 ms'],
-  ])('prints %s (expected: %s)', (actual, expected) => {
+  ])('formats a value as "%s" (expected: "%s")', (actual, expected) => {
     expect(actual).toBe(expected);
   });
 

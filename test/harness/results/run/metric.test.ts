@@ -6,12 +6,12 @@ import { buildRun } from '../../../support/run-builder.ts';
 const run = buildRun({ durationS: 3 });
 
 describe('metricAt', () => {
-  it('follows a path into the Run', () => {
+  it('looks up a dotted path in a run result', () => {
     expect(metricAt(run, 'total.responseMs.p99')).toBe(run.total.responseMs.p99);
     expect(metricAt(run, 'operations.create.completed')).toBe(run.operations['create']?.completed);
   });
 
-  it('calculates shares of the scheduled requests', () => {
+  it('computes the error and completion rates as fractions of the scheduled requests', () => {
     const failing = { ...run, total: { ...run.total, scheduled: 200, completed: 190, errors: 10 } };
     expect(metricAt(failing, 'total.errorShare')).toBe(0.05);
     expect(metricAt(failing, 'total.completedShare')).toBe(0.95);

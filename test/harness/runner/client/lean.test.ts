@@ -138,8 +138,8 @@ describe('the load client', () => {
   });
 });
 
-describe('routes', () => {
-  it('choose the next connection that is up, or the assigned one if all are down', () => {
+describe('connection selection', () => {
+  it('picks the next connection that is up, or the assigned one if all are down', () => {
     const routes = new Routes(4);
     expect([0, 5, 7].map((number) => routes.from(number))).toEqual([0, 1, 3]);
     routes.changed(2, true);

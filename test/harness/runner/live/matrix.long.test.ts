@@ -6,7 +6,7 @@ import { describeWithPeers } from '../../../support/peers.ts';
 
 const MATRIX = fileURLToPath(new URL('../../../bench/matrix.mjs', import.meta.url));
 
-describeWithPeers(['etcd'], 'one profile on two targets', () => {
+describeWithPeers(['etcd'], 'one profile on both the bundled server and etcd', () => {
   it('sends the same requests, writes the same keys, and passes every audit', async () => {
     const args = [MATRIX, '2', '0.5', 'ci-200-jobs', 'bundled:3,etcd:1'];
     const { stdout, exitCode } = await execa(process.execPath, args, { reject: false });

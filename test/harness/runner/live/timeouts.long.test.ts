@@ -57,19 +57,22 @@ function written({ endpoints }: StallingCluster, writes: number) {
 }
 
 describeWithPeers(['etcd'], 'the recommended election timeout', () => {
-  it.concurrent.for(['pause', 'freeze'] as const)('prevents the elections after a %s', async (kind, { expect }) => {
-    const advisedMs = await withCluster(1_000, async (cluster) => {
-      const { timeouts } = await whileStalling(cluster, kind, [STALL_MS], GAP_MS, diagnose(cluster, 16));
-      const { recommendations } = await whileStalling(cluster, kind, [STALL_MS], GAP_MS, run(cluster));
-      expect(cluster.elections()).toBeGreaterThan(2);
-      return [timeouts!.recommended.electionMs, Number(recommendations[1]!.recommended)];
-    });
-    await withCluster(Math.min(...advisedMs), async (cluster) => {
-      const before = cluster.elections();
-      await whileStalling(cluster, kind, [STALL_MS], 1_500, sleep(12_000));
-      expect(cluster.elections()).toBe(before);
-    });
-  });
+  it.concurrent.for(['pause', 'freeze'] as const)(
+    'prevents the elections that the fault "%s" caused',
+    async (kind, { expect }) => {
+      const advisedMs = await withCluster(1_000, async (cluster) => {
+        const { timeouts } = await whileStalling(cluster, kind, [STALL_MS], GAP_MS, diagnose(cluster, 16));
+        const { recommendations } = await whileStalling(cluster, kind, [STALL_MS], GAP_MS, run(cluster));
+        expect(cluster.elections()).toBeGreaterThan(2);
+        return [timeouts!.recommended.electionMs, Number(recommendations[1]!.recommended)];
+      });
+      await withCluster(Math.min(...advisedMs), async (cluster) => {
+        const before = cluster.elections();
+        await whileStalling(cluster, kind, [STALL_MS], 1_500, sleep(12_000));
+        expect(cluster.elections()).toBe(before);
+      });
+    },
+  );
 
   it.concurrent('is the default for a healthy cluster', async ({ expect }) => {
     const { timeouts } = await withCluster(1_000, (cluster) => diagnose(cluster, 3));

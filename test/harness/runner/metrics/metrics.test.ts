@@ -59,10 +59,10 @@ describe('parseMetrics', () => {
   });
 });
 
-describe('buckets', () => {
+describe('histogram buckets', () => {
   const reading = (fsyncs: number[]) => parseReading('m', 0, metrics({ fsyncs })).walFsync!;
 
-  it('subtract the earlier reading', () => {
+  it('are computed as the difference between two scrapes', () => {
     const between = bucketsBetween(reading([10, 0, 0, 0]), reading([15, 5, 0, 0]));
     expect(between.count).toBe(10);
     expect(quantileMs(between, 0.5)).toBeCloseTo(1, 9);
@@ -85,7 +85,7 @@ describe('buckets', () => {
   });
 });
 
-describe('readings', () => {
+describe('consecutive metrics scrapes', () => {
   const before = parseReading('m', 1_000, metrics({ fsyncs: [10, 0, 0, 0], cpu: 10 }));
   const after = parseReading('m', 3_000, metrics({ fsyncs: [10, 20, 0, 0], cpu: 11, leaderChanges: 2 }));
 
@@ -111,7 +111,7 @@ describe('readings', () => {
     expect(sampleBetween(before, after, 3, undefined).metrics).not.toHaveProperty('cpuPercent');
   });
 
-  it('give an event for each change', () => {
+  it('produce a leader-change event only if the leader changed between them', () => {
     expect(eventsBetween(before, after, 3)).toEqual([
       { t: 3, kind: 'leader-change', member: 'm', text: 'leader changed' },
     ]);
@@ -153,7 +153,7 @@ describe('readings', () => {
         [1, 2, 2, null, -1],
       ],
     ],
-  ])('count only elections if %s', (_, elections, counters) => {
+  ])('count only real elections as leader changes if %s', (_, elections, counters) => {
     // A negative counter is the first of a new process, and null a member that is down.
     const members = counters.map((counts: (number | null)[]) => {
       let startedAtS = -100;

@@ -60,7 +60,7 @@ describe('a watch that lags', () => {
     [{ readEveryMs: 50 }, 'canceled', false],
     [{}, 'compacted', false],
   ] as const)(
-    'is excused only if it lags on purpose and a compaction ends it: %j, %s',
+    'may end early only if it lags on purpose and a compaction ends it (lag %j, cause %s)',
     async (lag, cause, isOvertaken) => {
       const clock = new ManualClock();
       const end = (watch: LoadWatchHandlers) => [watch.onCreated(1), watch.onEnd('compacted at revision 9', cause)];
