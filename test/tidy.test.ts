@@ -43,15 +43,18 @@ describe('the repository', () => {
     expect(wrong).toEqual(['test/tidy.test.ts']);
   });
 
-  it.each(['conformance', 'simulation'])('has exactly one match for each injected %s bug', async (folder) => {
-    const { PLANTED_FAULTS } = (await import(`./${folder}/planted-faults.mjs`)) as { PLANTED_FAULTS: PlantedFault[] };
-    const wrong = PLANTED_FAULTS.flatMap(({ name, edits }) =>
-      edits
-        .filter(({ file, find }) => readFileSync(file, 'utf8').split(find).length !== 2)
-        .map(({ file, find }) => `${name}: ${file} must contain this exactly once: ${find}`),
-    );
-    expect(wrong).toEqual([]);
-  });
+  it.each(['conformance', 'simulation'])(
+    'contains exactly one match for each source snippet that the %s tests patch to inject a bug',
+    async (folder) => {
+      const { PLANTED_FAULTS } = (await import(`./${folder}/planted-faults.mjs`)) as { PLANTED_FAULTS: PlantedFault[] };
+      const wrong = PLANTED_FAULTS.flatMap(({ name, edits }) =>
+        edits
+          .filter(({ file, find }) => readFileSync(file, 'utf8').split(find).length !== 2)
+          .map(({ file, find }) => `${name}: ${file} must contain this exactly once: ${find}`),
+      );
+      expect(wrong).toEqual([]);
+    },
+  );
 
   it('resolves every relative named import of the .mjs scripts in test/', () => {
     // No compiler checks these files.

@@ -55,24 +55,28 @@ describeWithPeers(['go', 'etcd'], 'the Go client library', () => {
     if (unreachable !== undefined) skip(unreachable);
   };
 
-  it('passes on a real etcd', { timeout: RUN_MS }, async (context) => {
+  it('passes the conformance checks against a real etcd', { timeout: RUN_MS }, async (context) => {
     needModules(context);
     allRight(await runOn([await bench.member({ program: 'etcd' })]));
   });
 
-  it('passes on one bundled member', { timeout: RUN_MS }, async (context) => {
+  it('passes the conformance checks against a single bundled server', { timeout: RUN_MS }, async (context) => {
     needModules(context);
     allRight(await runOn([await bench.member()]));
   });
 
-  it('passes on three bundled members, also while the leader is killed', { timeout: RUN_MS }, async (context) => {
-    needModules(context);
-    const members = await bench.cluster(3);
-    allRight(await runOn(members));
-    const outcome = await runOn(members, ['--failover']);
-    expect(outcome, outcome.output).toMatchObject({ code: 0 });
-    expect(outcome.output).toMatch(/^kill [\s\S]*^start [\s\S]*^failover: right/m);
-  });
+  it(
+    'passes the checks against a three-member bundled cluster, even if the leader is killed',
+    { timeout: RUN_MS },
+    async (context) => {
+      needModules(context);
+      const members = await bench.cluster(3);
+      allRight(await runOn(members));
+      const outcome = await runOn(members, ['--failover']);
+      expect(outcome, outcome.output).toMatchObject({ code: 0 });
+      expect(outcome.output).toMatch(/^kill [\s\S]*^start [\s\S]*^failover: right/m);
+    },
+  );
 
   function go(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Outcome> {
     // GOTOOLCHAIN=local: do not download another version of Go.

@@ -158,21 +158,24 @@ describe.skipIf(etcd === undefined)('RangeStream compared with etcd 3.7 (skipped
     expect(counted).toBe(5);
   });
 
-  it.each(['lean', 'grpc-js'] as const)('gives the %s load client the same reply', async (kind) => {
-    const reply = await agreed(async ({ target: { endpoints } }) => {
-      const clock = realClock();
-      const options = { client: kind, endpoints, connections: 1, timeoutMs: 60_000, streamsLists: true };
-      const client = await connectLoadClient(options, clock);
-      const answer = await new Promise<object>((resolve) => {
-        client.call({ method: 'range', request: { ...LARGE, limit: 500 }, isList: true }, 0, clock.nowMs(), {
-          answered: (error, reply) => resolve(error ?? { ...reply, methods: [...client.listMethods!] }),
+  it.each(['lean', 'grpc-js'] as const)(
+    'returns the same list result as etcd to the %s load generator client',
+    async (kind) => {
+      const reply = await agreed(async ({ target: { endpoints } }) => {
+        const clock = realClock();
+        const options = { client: kind, endpoints, connections: 1, timeoutMs: 60_000, streamsLists: true };
+        const client = await connectLoadClient(options, clock);
+        const answer = await new Promise<object>((resolve) => {
+          client.call({ method: 'range', request: { ...LARGE, limit: 500 }, isList: true }, 0, clock.nowMs(), {
+            answered: (error, reply) => resolve(error ?? { ...reply, methods: [...client.listMethods!] }),
+          });
         });
+        client.close();
+        return answer;
       });
-      client.close();
-      return answer;
-    });
-    expect(reply).toMatchObject({ kvs: 500, more: true, lastKey: 'large/0499', methods: ['RangeStream'] });
-  });
+      expect(reply).toMatchObject({ kvs: 500, more: true, lastKey: 'large/0499', methods: ['RangeStream'] });
+    },
+  );
 
   it('gives etcdctl get --stream the same output', async () => {
     const output = await agreed(({ target }) => {

@@ -41,9 +41,9 @@ const NOT_SENT: Readonly<Record<string, string>> = {
 const profiles = profileNames().map((name) => loadProfile(name));
 const recordedShapes = new Set(Object.values(recorded.scenarios).flatMap(({ shapes }) => Object.keys(shapes)));
 
-describe('the profiles compared with a real kube-apiserver', () => {
+describe('the workload profiles compared with a recording of a real kube-apiserver', () => {
   it.each(profiles.map((profile) => [profile.name, profile] as const))(
-    '%s sends only request shapes that kube-apiserver sent, apart from listed exceptions',
+    '%s sends only request types that kube-apiserver sent, apart from listed exceptions',
     (_, profile) => {
       const strange = [...shapesOfProfile(profile, NOT_OF_AN_APISERVER)].filter(
         ([shape]) => !recordedShapes.has(shape) && NOT_RECORDED[shape] === undefined,
@@ -52,7 +52,7 @@ describe('the profiles compared with a real kube-apiserver', () => {
     },
   );
 
-  it('cover every request shape of kube-apiserver, apart from listed exceptions', () => {
+  it('cover every request type that kube-apiserver sent, apart from listed exceptions', () => {
     const sent = new Set(profiles.flatMap((profile) => [...shapesOfProfile(profile, NOT_OF_AN_APISERVER).keys()]));
     const missing = [...recordedShapes].filter((shape) => !sent.has(shape));
     expect(missing.sort()).toEqual(Object.keys(NOT_SENT).sort());

@@ -32,7 +32,7 @@ const CONFIGMAPS = 300;
 const LEASES = 100;
 const SECRETS = 20;
 
-describeWithNewEtcd('a learned profile (needs KUBERNETES=folder)', () => {
+describeWithNewEtcd('a workload profile from `etcdmark learn` (needs KUBERNETES=folder)', () => {
   it.skipIf(KUBERNETES === '')(
     'sends the same mix of requests as kube-apiserver, with values of the same sizes',
     async () => {

@@ -22,7 +22,7 @@ const KUBERNETES = process.env['KUBERNETES'] ?? '';
 const WARMUP_MS = 125_000;
 const JOB_EVERY_MS = 500;
 
-describeWithNewEtcd('the plan of a learned profile (needs KUBERNETES=folder)', () => {
+describeWithNewEtcd('the capacity plan for a profile from `etcdmark learn` (needs KUBERNETES=folder)', () => {
   it.skipIf(KUBERNETES === '')(
     'predicts the real database size within 30%',
     async () => {

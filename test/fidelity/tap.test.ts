@@ -83,7 +83,7 @@ it('the recording proxy captures requests with their metadata, sizes and respons
   expect(recorder.requests[2]).toMatchObject({ answer: { kvs: 1, count: 1 } });
 });
 
-it('the summary counts request shapes by scenario and resource', async () => {
+it('the summary of a recording counts each request type by scenario and Kubernetes resource', async () => {
   const { recorder, call, watch } = await tapped();
   await watch();
   recorder.begin('calls');

@@ -49,7 +49,7 @@ describe.each([
     folder: 'project',
     program: join(home, 'project/node_modules/.bin/etcdmark'),
   },
-])('installed $name', ({ install, folder, program }) => {
+])('the package, installed $name', ({ install, folder, program }) => {
   const etcdmark = (...args: string[]) => asUser(folder)(program, args, { reject: false });
 
   beforeAll(async () => {
@@ -79,7 +79,7 @@ describe.each([
     ['probe . --duration=1s', 'WAL fsync p99'],
     ['gate --baseline=bundled --candidate=bundled --profile=gate/one-writer --time-budget=1s', /: \d+ pairs? in/],
     ['plan --nodes=400 --disk=gp3 --output=plan.html', 'Report: plan.html'],
-  ])('runs %s', async (line, expected) => {
+  ])('runs `etcdmark %s` and prints the expected result', async (line, expected) => {
     const { exitCode, stdout, stderr } = await etcdmark(...line.split(' '));
     expect(VERDICT_EXIT_CODES, stderr).toContain(exitCode);
     expect(stdout).toMatch(expected);

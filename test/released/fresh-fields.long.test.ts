@@ -49,26 +49,29 @@ async function runCall(checkout: string, release: string, call: string): Promise
 
 const allRecordings = readdirSync(RELEASES).flatMap(listRecordings);
 
-it.for(Object.entries(SHARED_CALLS))('%s prints the fields of earlier releases', async ([name, command], { skip }) => {
-  skip(command.startsWith('fleet') && !hasSshd, 'sshd is not installed');
-  const call = `${command} --json --quiet`;
-  const recordings = allRecordings.filter((recording) => recording.name === name);
-  if (RECORDED === undefined) {
-    expect(new Set(recordings.map((recording) => recording.call))).toEqual(new Set([call]));
-    const outcome = await runCall(join(import.meta.dirname, '../..'), recordings[0]!.release, call);
-    for (const recording of recordings) expectRecordedFields(recording, outcome);
-    return;
-  }
-  const { checkout, release } = RECORDED;
-  if (recordings.some((recording) => recording.release === release)) return;
-  const { exitCode, stdout, stderr } = await runCall(checkout, release, call);
-  skip(stderr.includes('unknown flag'), 'the call is newer than the release');
-  expect(VERDICT_EXIT_CODES, stderr).toContain(exitCode);
-  // To keep the files small, omit the fields that another release has recorded for the same call.
-  const known = new Set(recordings.flatMap(({ fields }) => fields));
-  const fields = stableFields(call, [...new Set(keyedFieldsOf(JSON.parse(stdout)))]);
-  writeRecording({ release, name, call, exitCode, fields: fields.filter((field) => !known.has(field)).sort() });
-});
+it.for(Object.entries(SHARED_CALLS))(
+  '%s still prints every JSON field that earlier releases printed',
+  async ([name, command], { skip }) => {
+    skip(command.startsWith('fleet') && !hasSshd, 'sshd is not installed');
+    const call = `${command} --json --quiet`;
+    const recordings = allRecordings.filter((recording) => recording.name === name);
+    if (RECORDED === undefined) {
+      expect(new Set(recordings.map((recording) => recording.call))).toEqual(new Set([call]));
+      const outcome = await runCall(join(import.meta.dirname, '../..'), recordings[0]!.release, call);
+      for (const recording of recordings) expectRecordedFields(recording, outcome);
+      return;
+    }
+    const { checkout, release } = RECORDED;
+    if (recordings.some((recording) => recording.release === release)) return;
+    const { exitCode, stdout, stderr } = await runCall(checkout, release, call);
+    skip(stderr.includes('unknown flag'), 'the call is newer than the release');
+    expect(VERDICT_EXIT_CODES, stderr).toContain(exitCode);
+    // To keep the files small, omit the fields that another release has recorded for the same call.
+    const known = new Set(recordings.flatMap(({ fields }) => fields));
+    const fields = stableFields(call, [...new Set(keyedFieldsOf(JSON.parse(stdout)))]);
+    writeRecording({ release, name, call, exitCode, fields: fields.filter((field) => !known.has(field)).sort() });
+  },
+);
 
 it('covers every command that prints JSON', () => {
   const covered = Object.values(SHARED_CALLS).map((call) => call.split(' ')[0]);
@@ -90,11 +93,11 @@ describe('missingFields', () => {
     expect(missingFields(expected, { recommendations: [{ ...quota, cost: 'None.' }, heartbeat] })).toEqual([]);
   });
 
-  it('matches a path without a key against any entry', () => {
+  it('accepts a field in any list entry if the expected JSON path does not select a specific entry', () => {
     expect(missingFields(['.recommendations[].settle string'], { recommendations: [quota] })).toEqual([]);
   });
 
-  it('finds a code that was replaced by another', () => {
+  it('reports a code value, such as a remedy ID, that was renamed', () => {
     const before = keyedFieldsOf({ remedies: [{ id: 'smaller-objects' }] });
     expect(missingFields(before, { remedies: [{ id: 'fewer-objects' }] })).toEqual([
       '.remedies[].id = smaller-objects',

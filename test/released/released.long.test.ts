@@ -43,18 +43,21 @@ async function outputOf(...argv: string[]): Promise<string> {
 // Some releases have only recorded fields.
 const withStoredResults = readdirSync(RELEASES).filter((release) => existsSync(join(RELEASES, release, 'run')));
 
-describe.each(withStoredResults)('release %s', (release) => {
+describe.each(withStoredResults)('compatibility with release %s', (release) => {
   const at = (name: string): string => join(RELEASES, release, name);
   const present = (...names: string[]): string[] => names.filter((name) => existsSync(at(name)));
 
-  it.each(['run', 'assess', 'history', ...present('recipes')])('reads stored %s without loss', async (folder) => {
-    const stored = filesIn(at(folder), '.json').map(readJson) as Stored[];
-    const answer = JSON.parse(await outputOf('report', at(folder), '--json')) as Stored;
-    const read = answer.runs ?? answer.probes ?? [answer];
-    expect(read).toHaveLength(stored.length);
-    const backOf = (one: Stored): unknown => read.find(({ startedAt }) => startedAt === one.startedAt);
-    expect(stored.flatMap((one) => lostValues(one, backOf(one)))).toEqual([]);
-  });
+  it.each(['run', 'assess', 'history', ...present('recipes')])(
+    'reads the results stored in %s/ without losing a value',
+    async (folder) => {
+      const stored = filesIn(at(folder), '.json').map(readJson) as Stored[];
+      const answer = JSON.parse(await outputOf('report', at(folder), '--json')) as Stored;
+      const read = answer.runs ?? answer.probes ?? [answer];
+      expect(read).toHaveLength(stored.length);
+      const backOf = (one: Stored): unknown => read.find(({ startedAt }) => startedAt === one.startedAt);
+      expect(stored.flatMap((one) => lostValues(one, backOf(one)))).toEqual([]);
+    },
+  );
 
   it.each(['run', 'assess', 'history', ...present('recipes', 'gate.json', 'plan.json', 'diagnosis.json')])(
     'upgrades the stored %s idempotently',
@@ -96,7 +99,7 @@ describe.each(withStoredResults)('release %s', (release) => {
   });
 
   it.each(readdirSync(at('.')).filter((name) => /^(gate|plan|diagnosis|backup|fleet|probe).*\.json$/.test(name)))(
-    'reads stored %s without loss',
+    'reads the stored result file %s without losing a value',
     async (name) => {
       expect(lostValues(readJson(at(name)), JSON.parse(await outputOf('report', at(name), '--json')))).toEqual([]);
     },
@@ -161,25 +164,28 @@ describe.each(withStoredResults)('release %s', (release) => {
   });
 });
 
-describe('release 9c4d3be', () => {
-  it('still gives wal-fsync as the reason if an fio result also has a stall', async () => {
+describe('compatibility with release 9c4d3be', () => {
+  it('still reports wal-fsync as the failure reason for an fio result that also has a stall', async () => {
     const { stdout } = await runCli(['probe', '--from-fio', join(RELEASES, '9c4d3be/inputs/fio.txt'), '--json']);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'fail', reason: 'wal-fsync' });
   });
 });
 
-describe('release c777666', () => {
-  it.each(['etcd', 'role in (etcd)'])('still passes the label selector nodes: %s only to fleet', (selector) => {
-    const cwd = mkdtempSync(join(scratch, 'settings-'));
-    writeFileSync(join(cwd, 'etcdmark.yaml'), `nodes: '${selector}'`);
-    const call = (...argv: string[]) => spawnSync(process.execPath, [MAIN, ...argv], { cwd, encoding: 'utf8' });
-    expect(call('probe', '--from-fio', join(RELEASES, '9c4d3be/inputs/fio.txt'))).toMatchObject({ status: 99 });
-    expect(call('gate', '--baseline=./no-etcd', '--candidate=./no-etcd').stderr).toContain('no-etcd');
-    const key = /\w+/.exec(selector)![0];
-    expect(call('fleet', 'probe', '--kubernetes', '--print-yaml').stdout).toContain(`- key: ${key}\n`);
-  });
+describe('compatibility with release c777666', () => {
+  it.each(['etcd', 'role in (etcd)'])(
+    'still applies the setting "nodes: %s" only to the fleet command, as a label selector',
+    (selector) => {
+      const cwd = mkdtempSync(join(scratch, 'settings-'));
+      writeFileSync(join(cwd, 'etcdmark.yaml'), `nodes: '${selector}'`);
+      const call = (...argv: string[]) => spawnSync(process.execPath, [MAIN, ...argv], { cwd, encoding: 'utf8' });
+      expect(call('probe', '--from-fio', join(RELEASES, '9c4d3be/inputs/fio.txt'))).toMatchObject({ status: 99 });
+      expect(call('gate', '--baseline=./no-etcd', '--candidate=./no-etcd').stderr).toContain('no-etcd');
+      const key = /\w+/.exec(selector)![0];
+      expect(call('fleet', 'probe', '--kubernetes', '--print-yaml').stdout).toContain(`- key: ${key}\n`);
+    },
+  );
 
-  it('still reports growthFactor for a disk with limits', async () => {
+  it('still includes growthFactor in the JSON plan for a gp3 volume', async () => {
     const metrics = join(ROOT, 'test/harness/capacity/cases/apiserver-large-database.txt');
     expect(JSON.parse(await outputOf('plan', '--apiserver', metrics, '--disk=gp3', '--json'))).toHaveProperty(
       'disks.0.growthFactor',
@@ -195,7 +201,7 @@ describe('release c777666', () => {
   });
 });
 
-describe('the first release', () => {
+describe('compatibility with the first release', () => {
   const dryRun = 'run event-flood --duration 1s --dry-run';
 
   it.each([
@@ -205,7 +211,7 @@ describe('the first release', () => {
     ['disks gp3 --json false --quiet=1', 'disks gp3'],
     ['profiles --action show --name event-flood', 'profiles show event-flood'],
     ['run help', 'run --help'],
-  ])('still accepts %s', async (then, now) => {
+  ])('gives the old command line "%s" the same output as its current equivalent', async (then, now) => {
     expect(await outputOf(...then.split(' '))).toBe(await outputOf(...now.split(' ')));
   });
 
@@ -214,7 +220,7 @@ describe('the first release', () => {
     ['assess', '--path'],
     ['report', '--run'],
     ['advise', '--run'],
-  ])('still accepts the positional argument of %s as %s', async (command, flag) => {
+  ])('still accepts the positional argument of the %s command as the flag %s', async (command, flag) => {
     expect(await runCli([command, flag, '/dev/null/x', '--zz'])).toEqual(await runCli([command, '--zz']));
   });
 

@@ -43,7 +43,7 @@ function compile(paths: readonly string[]): Promise<string> {
   return typeErrors([join(project, 'consumer.mts')]);
 }
 
-it('compiles a program that reads every released field', async () => {
+it('compiles a program that reads every field of the previously released library types', async () => {
   expect(releasedPaths()).toContain('EtcdmarkResult.usualObjects[] string');
   expect(await compile(releasedPaths())).toBe('');
 });

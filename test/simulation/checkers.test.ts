@@ -54,7 +54,7 @@ describe('the Raft safety checker', () => {
     expect(() => ledger.elect('b', 4, 1, [2])).toThrow('leader completeness: b, leader of term 4, lacks');
   });
 
-  it('accepts an election that is reported after a later leader has committed entries', () => {
+  it('does not require the leader of an earlier term, reported late, to have entries of a later term', () => {
     const ledger = new Ledger();
     ledger.elect('a', 3, 1, [3]);
     ledger.apply(1n, entry);
@@ -100,7 +100,7 @@ describe('the watch checker', () => {
     expect(checker.missingUpTo(6)).toBe(0);
   });
 
-  it('accepts that compacted events are missing', () => {
+  it('accepts a watch that skips events removed by a compaction', () => {
     const { agreed, checker, events } = setUp(2);
     apply(agreed, 'compaction', codecs.CompactionRequest.encode({ revision: 5 }));
     checker.compacted(5);
@@ -128,7 +128,7 @@ describe('the watch checker', () => {
         checker.deliver(2, [{ ...first!, kv: { ...first!.kv!, value: Buffer.from('x') } }, second!]);
       },
     ],
-  ])('reports %s', (_why, guarantee, run) => {
+  ])('reports a violated watch guarantee for %s', (_why, guarantee, run) => {
     const world = setUp();
     expect(() => run(world)).toThrow(guarantee);
   });

@@ -127,7 +127,7 @@ describe('the linearizability check of one key', () => {
       ],
       verdict: 'ok',
     },
-  ])('classifies $name as $verdict', ({ history, verdict }) => {
+  ])('gives $name the linearizability verdict "$verdict"', ({ history, verdict }) => {
     expect(checkRegister(operationsOf(history))).toBe(verdict);
   });
 
@@ -164,7 +164,7 @@ describe('the linearizability check of one key', () => {
       ],
       verdict: 'ok',
     },
-  ])('classifies $name as $verdict', ({ history, verdict }) => {
+  ])('gives a history with $name the linearizability verdict "$verdict"', ({ history, verdict }) => {
     expect(checkRegister(history)).toBe(verdict);
   });
 
@@ -193,7 +193,7 @@ describe('the linearizability check of one key', () => {
     );
   });
 
-  it('returns `unknown` if it takes too many steps', () => {
+  it('returns `unknown` if the search for a valid ordering exceeds its iteration limit', () => {
     const history = Array.from({ length: 12 }, (_, i): Short => ['put', `v${i}`, i, 100 + i]);
     expect(checkRegister(operationsOf([...history, ['get', 'ghost', 200, 201]]), 50)).toBe('unknown');
   });
@@ -242,7 +242,7 @@ describe('the revision order check', () => {
       history: [put(2, 0, 1), { ...get(2, 2, 2, 3), value: 'other' }],
       why: 'did not write',
     },
-  ])('rejects $name', ({ history, why }) => {
+  ])('reports a violation for a history with $name', ({ history, why }) => {
     expect(checkRevisionOrder(history)).toContain(why);
   });
 });

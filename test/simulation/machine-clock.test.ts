@@ -3,7 +3,7 @@ import { seededRandom } from '../../src/common/base/random.ts';
 import { MachineClock } from './machine-clock.ts';
 import { Scheduler } from './scheduler.ts';
 
-it('advances on every timer, so that a loop that sleeps until a deadline terminates', async () => {
+it('a drifting simulated clock advances on every timer, so that waiting for a deadline terminates', async () => {
   const random = seededRandom(1);
   for (let i = 0; i < 1000; i++) {
     const scheduler = new Scheduler();

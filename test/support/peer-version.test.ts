@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { before, from, peerVersion } from './peer-version.ts';
 
-it('parses a version and refuses other text', () => {
+it('parses an etcd version, and rejects text that is not a version', () => {
   expect(peerVersion('3.6.16')).toEqual([3, 6, 16]);
   expect(peerVersion('3.6')).toEqual([3, 6, 0]);
   expect(peerVersion('3.8.0-alpha.0')).toEqual([3, 8, 0]);
@@ -17,7 +17,7 @@ it.each([
   ['3.6.0', false],
   ['3.10.0', false],
   ['4.0.0', false],
-])('determines whether %s predates a backported change: %s', (version, isBefore) => {
+])('etcd %s predates a change released in 3.4.34, 3.5.16 and 3.6: %s', (version, isBefore) => {
   const releases = ['3.4.34', '3.5.16', '3.6'];
   expect(before(...releases)(peerVersion(version))).toBe(isBefore);
   expect(from(...releases)(peerVersion(version))).toBe(!isBefore);

@@ -13,13 +13,16 @@ describe('parseGoDurationMs', () => {
     ['100us', 0.1],
     ['2µs', 0.002],
     ['7ns', 0.000_007],
-  ])('reads %s', (text, durationMs) => {
+  ])('parses the duration %s to milliseconds', (text, durationMs) => {
     expect(parseGoDurationMs(text)).toBeCloseTo(durationMs, 9);
   });
 
-  it.each(['', '5', 's', '-1s', '1s ', '1d', '1,5s', '1s2', 'x1s', '1e3s'])('refuses "%s"', (text) => {
-    expect(parseGoDurationMs(text)).toBeUndefined();
-  });
+  it.each(['', '5', 's', '-1s', '1s ', '1d', '1,5s', '1s2', 'x1s', '1e3s'])(
+    'returns undefined for the invalid duration "%s"',
+    (text) => {
+      expect(parseGoDurationMs(text)).toBeUndefined();
+    },
+  );
 
   it('sums the components of a compound duration', () => {
     const part = fc.tuple(fc.nat(1_000), fc.constantFrom(['h', 3.6e6], ['m', 6e4], ['s', 1e3], ['ms', 1] as const));

@@ -9,7 +9,7 @@ it('has the same limits in the code and in docs/limits.md', () => {
   expect(rows.sort()).toEqual(limits.sort());
 });
 
-it('accepts an input at the limit, and names the input and the limit in the error above it', () => {
+it('accepts an input at its limit, and rejects a larger input with an error that names the input and limit', () => {
   expect(() => assertWithin(INPUT_LIMITS.depth, 64, 'a.yaml')).not.toThrow();
   expect(() => assertWithin(INPUT_LIMITS.depth, 65, 'a.yaml')).toThrow(/^a.yaml is over the limit of 64 levels/);
 });

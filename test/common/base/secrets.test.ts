@@ -8,7 +8,7 @@ it.each([
   ['--endpoints=root:hunter2@10.0.0.1:2379', '--endpoints=root:PASSWORD@10.0.0.1:2379'],
   ['cannot read -----BEGIN EC PRIVATE KEY-----\nabc\n-----END EC PRIVATE KEY----- now', 'cannot read PRIVATE-KEY now'],
   ['-----BEGIN PRIVATE KEY-----\nabc', 'PRIVATE-KEY'],
-])('replaces the secret in %j', (text, expected) => {
+])('redacts the secret in %j', (text, expected) => {
   expect(withoutSecrets(text)).toBe(expected);
 });
 
@@ -21,7 +21,7 @@ it.each([
   expect(withoutSecrets(text)).toBe(text);
 });
 
-it('handles a word of several megabytes, which would take hours in quadratic time', () => {
+it('redacts secrets in text that contains a 4 MB word without taking quadratic time', () => {
   const word = 'a'.repeat(4e6);
   expect(withoutSecrets(`${word} https://me:pw@host`).slice(word.length)).toBe(' https://PASSWORD@host');
 });

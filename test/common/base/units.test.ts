@@ -30,7 +30,7 @@ describe('parseQuantity', () => {
     [['5', '5/', '5/s/s', '5ms'], undefined, RATE_PER_S],
     [['7%', '7,0 %'], 0.07, SHARE],
     [['1MiB/s', '60 Mi/min'], 2 ** 20, BYTES_PER_S],
-  ])('reads %j as %s', (texts, value, dimension) => {
+  ])('parses each of the spellings %j as %s', (texts, value, dimension) => {
     for (const text of texts) expect(parseQuantity(text, dimension), text).toBe(value);
   });
 
@@ -40,7 +40,7 @@ describe('parseQuantity', () => {
     ['2.300B', '2.3B or 2300B', SIZE_BYTES],
     ['3M', 'minutes (3min) or months (90d)', DURATION_MS],
     ['500m', '500MB or, as in Kubernetes, 0.5B', SIZE_BYTES],
-  ])('rejects the ambiguous %s and names both interpretations', (text, readings, dimension) => {
+  ])('rejects the ambiguous quantity %s and names both interpretations', (text, readings, dimension) => {
     expect(() => parseQuantity(text, dimension, '--x')).toThrow(`--x: '${text}' can mean ${readings}: write one`);
   });
 

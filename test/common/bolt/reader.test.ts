@@ -54,7 +54,7 @@ describe('readBolt', () => {
     ['a short file', BACKUP.subarray(0, 60), 'this is not a readable etcd database: it has only 60 bytes'],
     ['a text file', new Uint8Array(9000).fill(65), 'this is not a readable etcd database: it does not start like one'],
     ['half a file', BACKUP.subarray(0, 30000), 'the file is cut off: it has 30000 bytes instead of 61440'],
-  ])('refuses %s', (_name, bytes, message) => {
+  ])('throws BoltDamage when it reads %s', (_name, bytes, message) => {
     expect(() => readBolt(fileOf(bytes))).toThrow(new BoltDamage(message));
   });
 
@@ -73,7 +73,7 @@ describe('readBolt', () => {
     expect(() => hashOf(damaged)).toThrow('it is used twice');
   });
 
-  it('refuses a free list with a page in use', () => {
+  it('rejects a database whose freelist contains a page that is in use', () => {
     const damaged = BACKUP.slice();
     const end = damaged.length - 32;
     const withFreeList = new Uint8Array(end + PAGE);

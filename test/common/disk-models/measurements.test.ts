@@ -25,7 +25,7 @@ const MODELS = ALL_DISK_MODELS.map((model) => {
 
 describe('a disk model with published measurements', () => {
   it.each(MODELS.filter(({ typicalMs }) => typicalMs.length > 0))(
-    '$name has 0.9 to 2 times the published median',
+    '$name has a median sync latency of 0.9 to 2 times the published median',
     ({ p50Ms, typicalMs }) => {
       const ratio = p50Ms / nearestRank(typicalMs, 0.5);
       expect(ratio).toBeGreaterThan(0.9);
@@ -34,7 +34,7 @@ describe('a disk model with published measurements', () => {
   );
 
   it.each(MODELS.filter(({ tailsMs }) => tailsMs.length > 0))(
-    '$name has a p99 of 1 to 2 times the slowest published figure',
+    '$name has a p99 sync latency of 1 to 2 times the highest published latency',
     ({ p99Ms, tailsMs, typicalMs }) => {
       const ratio = p99Ms / Math.max(...tailsMs, ...typicalMs);
       expect(ratio).toBeGreaterThan(0.99);
@@ -43,7 +43,7 @@ describe('a disk model with published measurements', () => {
   );
 
   it.each(MODELS.filter(({ all, appends }) => all.length > appends.length))(
-    '$name is slower than the published latencies for overwrites',
+    '$name has a higher median sync latency than published benchmarks that overwrite instead of append',
     ({ p50Ms, all }) => {
       for (const { typicalMs } of all.filter(({ pattern }) => pattern === 'overwrite'))
         expect(p50Ms).toBeGreaterThan((typicalMs[0] + typicalMs.at(-1)) / 2);
@@ -60,7 +60,7 @@ it.each(MODELS.filter(({ appends }) => appends.length === 0))(
 );
 
 it.each(MODELS)(
-  '$name cites its measurements, and has low confidence only if it has none for appends',
+  '$name cites its sources, and is marked low-confidence only if none of them measured appending writes',
   ({ all, appends, confidence, sources }) => {
     expect(sources).toEqual(expect.arrayContaining(all.map(({ source }) => source)));
     expect(confidence === 'low').toBe(appends.length === 0);

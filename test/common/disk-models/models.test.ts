@@ -34,7 +34,7 @@ it.each([
   [20, 25, 128],
   [200, 150, 250],
   [334, 250, 250],
-])('gp2 of %d GiB writes %d MiB/s without credits, and %d with them', (sizeGiB, baseline, burst) => {
+])('a %d GiB gp2 volume writes %d MiB/s without burst credits, and %d MiB/s with them', (sizeGiB, baseline, burst) => {
   const { baselinePerS, burstPerS } = findDiskModel(`gp2:${sizeGiB}GiB`).limits[1]!;
   expect([baselinePerS / 2 ** 20, burstPerS / 2 ** 20]).toEqual([baseline, burst]);
 });
@@ -46,7 +46,7 @@ describe('a token bucket', () => {
     [100, 2000],
     [334, 2703],
     [750, 7200],
-  ])('lets gp2 of %d GiB burst for %d seconds', (sizeGiB, seconds) => {
+  ])('lets a %d GiB gp2 volume burst for %d seconds', (sizeGiB, seconds) => {
     const [limit] = findDiskModel(`gp2:${sizeGiB}GiB`).limits;
     const bucket = tokenBucket(limit!);
     let nowMs = 0;
@@ -71,8 +71,8 @@ describe('a token bucket', () => {
   });
 });
 
-describe('shipped models', () => {
-  it('have sources and unique names', () => {
+describe('the built-in disk models', () => {
+  it('cite sources and have unique names', () => {
     for (const model of DISK_MODELS) {
       expect(model.sources.length, model.name).toBeGreaterThan(0);
       expect(model.asOf, model.name).toMatch(/^\d{4}-\d{2}$/);
@@ -88,7 +88,7 @@ describe('shipped models', () => {
     ['ssd', 0.32, 0.92],
     ['hdd', 24, 68],
     ['nvme-consumer', 1.7, 5.4],
-  ])('%s has a median of %d ms and a p99 of %d ms, even without pauses between syncs', (name, p50, p99) => {
+  ])('%s has a sync latency of %d ms at p50 and %d ms at p99 for back-to-back syncs', (name, p50, p99) => {
     const volume = modelledVolume(findDiskModel(name));
     const random = seededRandom(1);
     let nowMs = 0;
@@ -131,7 +131,7 @@ describe('shipped models', () => {
     expect(Math.abs(mean(counts.slice(-200)) / (900 / 2.13) - 1)).toBeLessThan(0.01);
   });
 
-  it('adds the transfer time of large syncs', () => {
+  it('add the data transfer time to the latency of a large sync', () => {
     const model: DiskModel = {
       ...findDiskModel('sd-card'),
       latency: { kind: 'lognormal', medianUs: 1000, sigma: 0, outliers: { share: 0, fromMs: 0, toMs: 0 } },
@@ -140,7 +140,7 @@ describe('shipped models', () => {
     expect(delayMs).toBeCloseTo(1 + 100, 6);
   });
 
-  it('multiplies the latency during slow episodes, for about the configured fraction of the time', () => {
+  it('multiply the sync latency during intermittent slowdowns, for about the configured fraction of the time', () => {
     const model: DiskModel = {
       ...findDiskModel('gp3'),
       latency: { kind: 'lognormal', medianUs: 1000, sigma: 0, outliers: { share: 0, fromMs: 0, toMs: 0 } },
@@ -155,9 +155,12 @@ describe('shipped models', () => {
     expect(slow / 100_000).toBeLessThan(0.12);
   });
 
-  it.each(['gp9', 'gp2:0GiB', 'io2:5000', '', 'io2:5k', 'gp3:9GiB:8GiB'])('rejects %j', (name) => {
-    expect(() => findDiskModel(name)).toThrow(/unknown disk model .*: use one of .*gp3/);
-  });
+  it.each(['gp9', 'gp2:0GiB', 'io2:5000', '', 'io2:5k', 'gp3:9GiB:8GiB'])(
+    'looking up the invalid model name %j fails with a list of valid names',
+    (name) => {
+      expect(() => findDiskModel(name)).toThrow(/unknown disk model .*: use one of .*gp3/);
+    },
+  );
 });
 
 describe('disk names', () => {
@@ -170,9 +173,12 @@ describe('disk names', () => {
     expect(findDiskModel(alias).name).toBe(name);
   });
 
-  it.each(['nvme', 'ssd', 'sata-ssd', 'longhorn'])('lists %s in the error for an unknown name', (name) => {
-    expect(() => findDiskModel('gp9')).toThrow(` ${name},`);
-  });
+  it.each(['nvme', 'ssd', 'sata-ssd', 'longhorn'])(
+    'lists %s among the valid names in the error for an unknown disk model',
+    (name) => {
+      expect(() => findDiskModel('gp9')).toThrow(` ${name},`);
+    },
+  );
 });
 
 describe('a model file', () => {
@@ -182,7 +188,7 @@ describe('a model file', () => {
     expect(() => parseModel(Buffer.from(text, 'utf16le').toString(), 'f.json')).toThrow('f.json is not UTF-8');
   });
 
-  it('reads back every shipped model', () => {
+  it('round-trips every built-in disk model', () => {
     for (const model of DISK_MODELS)
       expect(parseModel(serializeModel(model), 'f')).toEqual({ ...model, savedS: undefined });
   });
@@ -198,7 +204,7 @@ describe('a model file', () => {
   });
 });
 
-describe('the quantiles of a model', () => {
+describe('the latency quantiles of a disk model', () => {
   it.each(['gp3', 'gp3-busy', 'azure-standard-ssd', 'hdd', 'nfs'])('match the sampled sync latencies of %s', (name) => {
     const model = { ...findDiskModel(name), limits: [] };
     const random = seededRandom(7);
@@ -209,7 +215,7 @@ describe('the quantiles of a model', () => {
     }
   });
 
-  it('are interpolated for a measured model', () => {
+  it('are interpolated between the stored quantiles if the model was built from measurements', () => {
     const quantiles = [
       { q: 0, us: 100 },
       { q: 0.5, us: 400 },

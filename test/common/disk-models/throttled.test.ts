@@ -20,7 +20,7 @@ function simulatedP99Ms(causeCode, bytes) {
   return delays.sort((a, b) => a - b)[989];
 }
 
-it('keeps a throttled volume fast under a light workload', () => {
+it('predicts low latency for a throttled volume under a light workload', () => {
   expect(simulatedP99Ms('low-throughput', 1000)).toBeCloseTo(1);
 });
 
@@ -28,6 +28,6 @@ it('slows down WAL fsyncs when the writes reach the throughput limit', () => {
   expect(simulatedP99Ms('low-throughput', 20_000)).toBeGreaterThan(25);
 });
 
-it('keeps the probed latencies if throttling did not cause them', () => {
+it('simulates a slow disk with its measured sync latency if throttling did not cause that latency', () => {
   expect(simulatedP99Ms('slow-sync', 1000)).toBeCloseTo(80, 0);
 });

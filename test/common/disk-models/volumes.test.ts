@@ -80,7 +80,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
     }
   });
 
-  it('resolves by name to a model with the same limits, whose own name round-trips', () => {
+  it('resolves from its name to a disk model with the same IOPS and throughput limits, whose name resolves too', () => {
     for (const { sizeGiB, iops, mibPerS } of needs.map((need) => sizedVolume(type, need))) {
       const model = findDiskModel(`${product}:${iops}iops:${sold(mibPerS)}${type.unit}:${sizeGiB}GiB`);
       expect(model.limits.map(({ baselinePerS }) => baselinePerS)).toEqual([iops, mibPerS * MIB]);
@@ -143,9 +143,12 @@ describe('the name of a volume', () => {
     expect(() => findDiskModel(text)).toThrow(message);
   });
 
-  it.each(['./gp3:125MiB/s', 'runs-10:30/model', 'gp3:125MiB/s.json'])('treats %s as a model file', (text) => {
-    expect(isModelFile(text)).toBe(true);
-  });
+  it.each(['./gp3:125MiB/s', 'runs-10:30/model', 'gp3:125MiB/s.json'])(
+    'treats %s as the path of a disk model file',
+    (text) => {
+      expect(isModelFile(text)).toBe(true);
+    },
+  );
 });
 
 it('gives the smallest gp3 volume the baseline 3,000 IOPS and 125 MiB/s', () => {
@@ -166,7 +169,7 @@ it.each([
   expect(pricePerMonth(PROVIDERS.aws.prices.disks['io2']!, volume, VOLUME_TYPES.io2)).toBeCloseTo(price);
 });
 
-it('gives only gp3 and io2 a burst allowance of one second', () => {
+it('lets only gp3 and io2 volumes accumulate one second of unused capacity for bursts', () => {
   const saving = [...DISK_MODELS, findDiskModel('io2:5000iops')].filter(({ savedS }) => savedS !== undefined);
   expect(saving.map(({ name, savedS }) => `${name} ${savedS}`)).toEqual([
     'gp3 1',

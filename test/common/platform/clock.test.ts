@@ -57,7 +57,7 @@ describe('the real clock', () => {
     expect(called).toBe(false);
   });
 
-  it('runs a `soon` callback after the current event loop turn', async () => {
+  it('defers a callback passed to soon() until after the current event loop turn', async () => {
     let called = false;
     const done = new Promise<void>((resolve) =>
       clock.soon(() => {
@@ -71,7 +71,7 @@ describe('the real clock', () => {
     expect(called).toBe(true);
   });
 
-  it('runs an `afterOthers` callback after all `soon` callbacks, including nested ones', async () => {
+  it('runs a low-priority afterOthers() callback after all soon() callbacks, including nested ones', async () => {
     const order: string[] = [];
     const step = (name: string, then: () => void = () => undefined) => {
       return () => {
@@ -87,7 +87,7 @@ describe('the real clock', () => {
     expect(order).toEqual(['a', 'b', 'c', 'long']);
   });
 
-  it('does not let a stream of `soon` callbacks starve an `afterOthers` callback', async () => {
+  it('does not let continuous soon() callbacks starve a low-priority afterOthers() callback', async () => {
     let turns = 0;
     let isOver = false;
     const again = (): void => {

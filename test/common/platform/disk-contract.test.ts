@@ -31,7 +31,7 @@ function read(disk: Disk, path: string): string {
 describe.each([
   ['the real disk', nodeDisk],
   ['the simulated disk', () => new SimulatedDisk()],
-])('%s', (_, make) => {
+])('the Disk interface, implemented by %s', (_, make) => {
   let disk: Disk;
   let root = '';
   beforeEach(() => {
@@ -79,7 +79,7 @@ describe.each([
     file.close();
   });
 
-  it('lists, renames, replaces and removes', () => {
+  it('lists, renames, replaces and removes files', () => {
     for (const name of ['b', 'a']) {
       const file = disk.open(`${root}/${name}`, 'create');
       file.write(text(name), 0);

@@ -52,7 +52,7 @@ it.each([
 it.each([
   ['with flock if the holder has no flock', WITH_FLOCK, ''],
   ['without flock if the holder has flock', WITHOUT_FLOCK, '.flock'],
-])('refuses the lock to a process %s', (_, disk, ending) => {
+])('denies a held directory lock to a process %s', (_, disk, ending) => {
   markOf(process.ppid, ending);
   expect(() => lockDirectory(disk, directory)).toThrow(`process ${process.ppid} uses it`);
 });

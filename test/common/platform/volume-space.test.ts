@@ -6,7 +6,7 @@ import { itOnLinux } from '../../support/linux.ts';
 /** What virtiofs reports on Docker Desktop. */
 const reported = { ...statfsSync('/'), bsize: 2 ** 20, blocks: 30, bfree: 20, bavail: 10 };
 
-itOnLinux('does not count blocks in units of the preferred I/O size', () => {
+itOnLinux('computes volume space from the filesystem block size, not from the preferred I/O size', () => {
   const { bsize } = statfsSync('/proc');
   expect(readVolumeSpace('/proc', reported)).toEqual({
     totalBytes: 30 * bsize,
@@ -15,6 +15,6 @@ itOnLinux('does not count blocks in units of the preferred I/O size', () => {
   });
 });
 
-it('falls back to the block size if stat fails', () => {
+it('computes volume space from the block size that statfs reports if stat fails', () => {
   expect(readVolumeSpace('/no/such/path', reported).availableBytes).toBe(10 * 2 ** 20);
 });

@@ -88,7 +88,7 @@ describe.each([0, 500_000])('with %i bytes of the response memory budget left', 
 });
 
 it.each([range(ALL), stream(ALL), txn({ success: gets(ALL) })])(
-  '300 stalled %s calls take bounded memory, and readers are served',
+  'bounds the memory of 300 %s calls whose clients do not read, and still serves other clients',
   (...request) => {
     const { cluster, read, stall, settle, queued } = setUp();
     const expected = read(request);
@@ -127,7 +127,7 @@ describe('a response under backpressure', () => {
     expect(digests(call.answers)).toEqual(expected);
   });
 
-  it('delays a compaction by at most 4 s if its client is stalled, and then fails', () => {
+  it('delays a compaction by at most 4 s if its client stops reading, and then ends with an error', () => {
     const { call, deleteAndCompact, settle, cluster } = paced();
     const compaction = deleteAndCompact();
     cluster.clock.advance(4000);
@@ -143,15 +143,18 @@ describe('a response under backpressure', () => {
     expect(done(deleteAndCompact())).toBeDefined();
   });
 
-  it.each([false, true])('survives a snapshot install, unless its revision is compacted (%s)', (isCompacted) => {
-    const { call, expected, member, settle } = paced();
-    const leader = setUp();
-    if (isCompacted) leader.done(leader.deleteAndCompact());
-    vi.spyOn(member, 'store', 'get').mockReturnValue(leader.member.store);
-    call.resume();
-    settle();
-    expect([call.code(), digests(call.answers)]).toEqual(
-      isCompacted ? [GrpcCode.OUT_OF_RANGE, []] : [GrpcCode.OK, expected],
-    );
-  });
+  it.each([false, true])(
+    'completes after a raft snapshot is installed, unless its revision is compacted (compacted: %s)',
+    (isCompacted) => {
+      const { call, expected, member, settle } = paced();
+      const leader = setUp();
+      if (isCompacted) leader.done(leader.deleteAndCompact());
+      vi.spyOn(member, 'store', 'get').mockReturnValue(leader.member.store);
+      call.resume();
+      settle();
+      expect([call.code(), digests(call.answers)]).toEqual(
+        isCompacted ? [GrpcCode.OUT_OF_RANGE, []] : [GrpcCode.OK, expected],
+      );
+    },
+  );
 });

@@ -258,7 +258,7 @@ function lockWithLongQueue() {
   return { cluster, client, done, member, turns: () => turns - before };
 }
 
-it('a lock reads a long queue in several turns of the event loop', () => {
+it('a Lock call yields to the event loop while it scans a long queue of waiters', () => {
   const { cluster, client, done, turns } = lockWithLongQueue();
   const point = client.unary('lock', { name: 'free' });
   cluster.clock.advance(100);
@@ -275,7 +275,7 @@ it('a lock reads a long queue in several turns of the event loop', () => {
   expect(done(lock).key).toEqual(kvs[0]!.key);
 });
 
-it('a cancelled lock does not delay compactions', () => {
+it('a Lock call that is cancelled while it scans the waiters does not block compaction', () => {
   const { cluster, client, done, member } = lockWithLongQueue();
   cluster.clock.soon = (callback) => void cluster.clock.after(1, callback);
   const lock = client.unary('lock', { name: 'l' });

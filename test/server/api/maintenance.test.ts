@@ -24,7 +24,7 @@ it('HashKV answers with the revision that it hashed, also if a write comes in be
 describe('Downgrade', () => {
   const version = '3.5';
 
-  it('lowers the version of every member until it is cancelled', () => {
+  it('lowers the storage version of every member until the downgrade is cancelled', () => {
     const cluster = new MemoryCluster(3);
     cluster.elect();
     const clients = [0, 1, 2].map((i) => new MemberClient(cluster.services(i), cluster.clock));

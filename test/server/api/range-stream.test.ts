@@ -49,7 +49,7 @@ describe('RangeStream', () => {
     expect(chunksRead()).toBeGreaterThan(6);
   });
 
-  it('does not delay a compaction while it is stalled, and then fails', () => {
+  it('lets a compaction proceed while the client is not reading, and then fails with OUT_OF_RANGE', () => {
     const { stream, client, done, member, settle } = stalled();
     const { header } = done(client.unary('deleteRange', ALL));
     done(client.unary('compact', { revision: header!.revision, physical: true }));

@@ -119,7 +119,7 @@ describe.each(CASES)('a transaction that reads many keys, %s', (_what, request) 
     expect(member.store.compactor.isRunning).toBe(false);
   });
 
-  it('fails if a range needs a compacted revision, even if this is found late', () => {
+  it('fails with OUT_OF_RANGE if it reads a compacted revision after evaluating many comparisons', () => {
     const { cluster, client, done, member } = memberWithManyKeys();
     const { currentRevision: revision } = member.store;
     done(client.unary('put', { key: 'x' }));

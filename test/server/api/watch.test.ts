@@ -29,7 +29,7 @@ it('limits the watch requests per event loop turn, and serves streams round-robi
   expect(turns.slice(2)).toEqual(['a 256', 'b 256', 'a 88', 'b 43']);
 });
 
-it('pauses a stream after an expensive request, and resumes it only once', () => {
+it('pauses a watch stream after an expensive request, and resumes it once even if it was paused twice', () => {
   const clock = new ManualClock();
   const pacer = new WatchPacer(clock);
   const calls: string[] = [];

@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { JwtTokens } from '../../../src/server/auth/jwt-tokens.ts';
 
-it('signs once for all logins of a user in the same second', () => {
+it('signs one JWT for all logins of a user in the same second', () => {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const pem = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   const tokens = new JwtTokens({ signMethod: 'ES256', ttlMs: 60_000, publicKey: undefined, privateKey: pem });

@@ -15,7 +15,7 @@ async function matrixOf(program: Program): Promise<string> {
   return accessMatrix(endpoint);
 }
 
-describe('the access matrix', () => {
+describe('the access matrix (which user may call which method)', () => {
   it('covers every method except RangeStream and AuthDisable', () => {
     const missing = Object.keys(METHODS).filter((name) => !ROWS.some(({ method }) => method === name));
     // etcd 3.6 has no RangeStream. test/conformance/range-stream.long.test.ts checks its permissions.
@@ -28,7 +28,7 @@ describe('the access matrix', () => {
 });
 
 describeWithNewEtcd('etcd', () => {
-  it('still has the recorded access matrix', async () => {
+  it('still allows and denies each method as recorded in the access matrix', async () => {
     expectGolden(GOLDEN, await matrixOf('etcd'));
   });
 });

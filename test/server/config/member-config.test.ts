@@ -122,7 +122,7 @@ describe('memberConfig', () => {
     [['--initial-cluster-state', 'old'], "'old' is not one of new, existing"],
     [['--log-level', 'loud'], "'loud' is not one of"],
     [['--v2-deprecation', 'not-yet'], "'not-yet' is not one of"],
-  ])('throws UsageError for %j', (argv, message) => {
+  ])('throws UsageError for the invalid arguments %j', (argv, message) => {
     expect(() => configure(argv)).toThrow(UsageError);
     expect(() => configure(argv)).toThrow(message);
   });
@@ -143,7 +143,7 @@ describe('memberConfig', () => {
     [['--client-cert-auth'], '--client-cert-auth needs --cert-file'],
     [['--listen-peer-urls', 'https://127.0.0.1:1'], 'needs a certificate'],
     [['--listen-metrics-urls', 'https://127.0.0.1:1'], 'needs a certificate'],
-  ])('throws OperationError for %j', (argv, message) => {
+  ])('throws OperationError for the invalid configuration %j', (argv, message) => {
     expect(() => configure(argv)).toThrow(OperationError);
     expect(() => configure(argv)).toThrow(message);
   });

@@ -29,7 +29,7 @@ async function serve(directory: string, hasFlock: boolean) {
 }
 
 it.each([true, false])(
-  'locks out a second member until the first is killed (first member has flock: %s)',
+  'keeps a second member out of a data directory until the first is killed (first member has flock: %s)',
   async (hasFlock) => {
     const directory = mkdtempSync(join(tmpdir(), 'data-directory-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));

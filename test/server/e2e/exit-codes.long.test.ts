@@ -68,11 +68,14 @@ const CASES: readonly [Readonly<Record<string, string>>, string[], number][] = [
 ];
 
 describeWithPeers(['etcd'], 'an invalid configuration', () => {
-  it.each(CASES)('%j %j makes both servers exit with code %i', async (changes, extra, code) => {
-    const flags = Object.entries({ ...given, ...changes }).map(
-      ([name, value]) => `--${name}=${value.replace('ROOT', root)}`,
-    );
-    expect(await ended('etcd', [...flags, ...extra])).toBe(code);
-    expect(await ended(process.execPath, [MAIN, 'serve', ...flags, ...extra])).toBe(code);
-  });
+  it.each(CASES)(
+    'with the flags %j %j makes both etcd and the bundled server exit with code %i',
+    async (changes, extra, code) => {
+      const flags = Object.entries({ ...given, ...changes }).map(
+        ([name, value]) => `--${name}=${value.replace('ROOT', root)}`,
+      );
+      expect(await ended('etcd', [...flags, ...extra])).toBe(code);
+      expect(await ended(process.execPath, [MAIN, 'serve', ...flags, ...extra])).toBe(code);
+    },
+  );
 });

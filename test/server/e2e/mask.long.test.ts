@@ -11,7 +11,7 @@ const FORMS = [
   (hash: string) => `[{"HashKV":{"hash":${hash},"compact_revision":-1}}]\n`,
 ];
 
-describe('mask', () => {
+describe('masking command output for comparison', () => {
   it.each(FORMS)('hides a hash of any length (%#)', (form) => {
     const masked = mask(form('1234567890'));
     fc.assert(

@@ -16,18 +16,21 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
   it.each([
     ['etcd', 'bundled'],
     ['bundled', 'etcd'],
-  ] as const)('%s starts on the restored snapshot of %s', async (target, source) => {
-    const member = await bench.member({ program: source }, 'source');
-    await fill(member);
-    const file = await save(member);
-    const content = await contentOf(member);
-    await member.process.terminate();
-    const restored = await bench.planCluster(1, { program: target });
-    restore(file, restored[0]!);
-    await start(restored);
-    expect(await contentOf(restored[0]!)).toEqual(content);
-    await ctl(restored[0]!, 'put', 'written-later', 'x');
-  });
+  ] as const)(
+    'the %s server starts with the same data from a snapshot saved by the %s server',
+    async (target, source) => {
+      const member = await bench.member({ program: source }, 'source');
+      await fill(member);
+      const file = await save(member);
+      const content = await contentOf(member);
+      await member.process.terminate();
+      const restored = await bench.planCluster(1, { program: target });
+      restore(file, restored[0]!);
+      await start(restored);
+      expect(await contentOf(restored[0]!)).toEqual(content);
+      await ctl(restored[0]!, 'put', 'written-later', 'x');
+    },
+  );
 
   it('starts on the data folder of a stopped etcd', async () => {
     const flags = ['--snapshot-count=20'];
@@ -78,7 +81,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
   });
 
   it.each(['a copy of the snapshot', 'etcdutl snapshot restore'])(
-    'sends the restored content to a member that joins after %s',
+    'replicates the data to a new member of a cluster that was restored with %s',
     async (how) => {
       const member = await bench.member({}, 'source');
       await fill(member);

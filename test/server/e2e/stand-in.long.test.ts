@@ -128,7 +128,7 @@ describe('etcd-compatible configuration', () => {
   });
 });
 
-describe('started with a wrong data directory or port', () => {
+describe('a member started with a wrong data directory or port', () => {
   it('refuses a data directory that another member uses, and does not disturb it', async () => {
     const first = await bench.member();
     const [client, peer] = (await freePorts(2)) as [number, number];
@@ -186,7 +186,7 @@ describe('started with a wrong data directory or port', () => {
   });
 });
 
-describe('stopping', () => {
+describe('member shutdown', () => {
   it('transfers leadership and exits with code 0 on SIGTERM', async () => {
     const members = await bench.cluster(3, { flags: ['--election-timeout=5000'] });
     const leader = await leaderOf(members);
@@ -224,7 +224,7 @@ describe('stopping', () => {
   });
 });
 
-describe('stopping with problems', () => {
+describe('member shutdown under adverse conditions', () => {
   it('exits cleanly despite idle connections and incomplete handshakes', async () => {
     const [http, metrics] = await freePorts(2);
     const flags = [

@@ -71,7 +71,7 @@ describe('users', () => {
   });
 
   describeWithPeers(['etcdctl'], 'etcdctl', () => {
-    it('works with --user', async () => {
+    it("authenticates with --user, and is limited to that user's permissions", async () => {
       const ctl = (...args: string[]) => bench.ctl([member], args);
       const alice = `--user=alice:${ALICE_PASSWORD}`;
       expect(await ctl(alice, 'put', 'a', '1')).toMatchObject({ code: 0, stdout: 'OK\n' });

@@ -25,7 +25,7 @@ describe('BackendBacklog', () => {
     expect(backlog.bytes).toBe(0);
   });
 
-  it('is empty after the backend’s content is replaced', () => {
+  it('counts 0 unpersisted bytes after a reset', () => {
     const backlog = new BackendBacklog();
     backlog.onApplied([entry(1000)]);
     backlog.onCommitted(1);

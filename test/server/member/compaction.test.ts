@@ -137,7 +137,7 @@ describe('CompactionDriver', () => {
     expect(steps.length).toBe(second);
   });
 
-  it('measures the pauses for the index and for the backend separately', () => {
+  it('records compaction pauses of the key index and of the backend in separate metrics', () => {
     const { clock, driver, steps, registry } = setUp(4000, 1000);
     driver.wake();
     clock.advance(1000);

@@ -9,10 +9,10 @@ import { codecs } from '../../../src/common/wire/messages/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { MemoryCluster } from '../../support/memory-cluster.ts';
 
-describe('contradicted', () => {
+describe('comparing the KV hashes of members', () => {
   const answer = (id: bigint, hash: number, compactRevision = 5) => ({ id, hash, compactRevision });
 
-  it('names the members that differ from the majority, and member 0 without a majority', () => {
+  it('returns the members whose hash differs from the majority, or member ID 0 if there is no majority', () => {
     expect(contradicted([answer(1n, 7), answer(2n, 7), answer(3n, 7)])).toEqual([]);
     expect(contradicted([answer(1n, 7), answer(2n, 8), answer(3n, 7)])).toEqual([2n]);
     expect(contradicted([answer(1n, 7), answer(2n, 8)])).toEqual([0n]);

@@ -31,14 +31,14 @@ function pacedFollower() {
   return { raft, save, ticks, finishSave: () => saves.shift()!() };
 }
 
-describe('raft that waits for the disk', () => {
-  it('campaigns as usual while no save is in progress', () => {
+describe('a raft node that pauses during WAL writes', () => {
+  it('starts an election as usual while no WAL write is in progress', () => {
     const { ticks, raft } = pacedFollower();
     ticks(MOST_TICKS);
     expect(raft.hasReady()).toBe(true);
   });
 
-  it("counts at most one tick during a save, like etcd's ticker", () => {
+  it("counts at most one election tick during a WAL write, like etcd's ticker", () => {
     const { ticks, raft, save, finishSave } = pacedFollower();
     save();
     ticks(10 * MOST_TICKS);
@@ -50,7 +50,7 @@ describe('raft that waits for the disk', () => {
     expect(raft.hasReady()).toBe(true);
   });
 
-  it('withholds Ready until a save has finished', () => {
+  it('withholds the next raft Ready until the WAL write has finished', () => {
     const { ticks, raft, save, finishSave } = pacedFollower();
     ticks(MOST_TICKS);
     save();
@@ -62,7 +62,7 @@ describe('raft that waits for the disk', () => {
     expect(wasReady).toBe(true);
   });
 
-  it('differs from a plain RaftNode, which counts every tick', () => {
+  it('a plain RaftNode counts every tick and reaches its election timeout (control case)', () => {
     const raft = follower(RaftNode);
     for (let i = 0; i < MOST_TICKS; i++) raft.tick();
     expect(raft.hasReady()).toBe(true);

@@ -65,7 +65,7 @@ describe('LeaderAssurance', () => {
     expect(outcomes).toEqual([apiError('timeout').message, notLeader, notLeader, notLeader]);
   });
 
-  it('bypasses the cached confirmation in `confirm`', () => {
+  it('asks the quorum again when confirm() is called, even if a leadership confirmation is cached', () => {
     const { rounds, outcomes, assurance, ask, answer } = setUp();
     ask();
     answer();

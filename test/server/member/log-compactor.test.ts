@@ -52,14 +52,14 @@ beforeEach(() => {
 const apply = (index: number): void => compactor.onApplied(index, 1);
 
 describe('LogCompactor', () => {
-  it('keeps some entries before the snapshot in memory, and none on disk', () => {
+  it('releases the WAL up to a snapshot, but keeps some earlier entries in memory', () => {
     apply(99);
     expect(released).toEqual([]);
     apply(100);
     expect([released, compactedIndex]).toEqual([[100], 90]);
   });
 
-  it('keeps the entries after a snapshot in memory while it is sent, and for a while after it is delivered', () => {
+  it('keeps the entries after a snapshot in memory during the snapshot transfer, and for a while afterwards', () => {
     const end = compactor.hold(2n, 100);
     apply(200);
     clock.advance(10 * DELAY_MS);
@@ -73,7 +73,7 @@ describe('LogCompactor', () => {
     expect(compactedIndex).toBe(390);
   });
 
-  it('compacts the log at once after a failed transfer, because the next snapshot is newer', () => {
+  it('compacts the log right after a failed snapshot transfer, because the retry sends a newer snapshot', () => {
     const end = compactor.hold(2n, 100);
     apply(200);
     end(false);
@@ -114,7 +114,7 @@ describe('LogCompactor', () => {
     expect(compactedIndex).toBe(290);
   });
 
-  it('stops its timers', () => {
+  it('cancels a delayed log compaction when it is stopped', () => {
     compactor.hold(2n, 100)(true);
     apply(200);
     compactor.stop();

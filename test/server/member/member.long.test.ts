@@ -57,7 +57,7 @@ describe('one member', () => {
     expect(cluster.fatal).toEqual([]);
   });
 
-  it('skips log entries that cannot be read, and starts again with them in its log', () => {
+  it('skips malformed raft entries, and can restart with them in its log', () => {
     const cluster = new MemoryCluster(1);
     const leader = cluster.elect();
     // A request of 127 bytes of which one is there, and a put whose field `lease` is cut short.
@@ -76,7 +76,7 @@ describe('one member', () => {
     expect(cluster.fatal).toEqual([]);
   });
 
-  it('measures a backend commit until it is persisted', () => {
+  it('includes the time to reach the disk in the duration of a backend commit', () => {
     const cluster = new MemoryCluster(1, {}, undefined, 40);
     const leader = cluster.elect();
     put(leader, KEY, 'v1');
@@ -201,7 +201,7 @@ describe('three members', () => {
     expect(cluster.fatal).toEqual([]);
   });
 
-  it('ignore a snapshot that is installed after they have stopped', () => {
+  it('a stopped member ignores a snapshot whose installation finishes after the stop', () => {
     const cluster = new MemoryCluster(3, { snapshotCount: 50, snapshotCatchupEntries: 5 });
     cluster.elect();
     const behind = [0, 1, 2].find((i) => !cluster.services(i).member.isLeader)!;
@@ -304,13 +304,16 @@ describe('the remaining member when one of two is removed', () => {
     }
   });
 
-  it.each(['leader', 'follower'])('sees the removed %s stop within an election timeout', (leaving) => {
-    const { cluster, stays } = removing(leaving);
-    cluster.clock.advance(SETTINGS.electionMs);
-    expect(cluster.fatal.map(({ message }) => message)).toEqual([new MemberRemovedError().message]);
-    cluster.clock.advance(2 * SETTINGS.electionMs);
-    expect(cluster.services(stays).member.isLeader).toBe(true);
-  });
+  it.each(['leader', 'follower'])(
+    'leads alone after the removed %s stops, which takes at most one election timeout',
+    (leaving) => {
+      const { cluster, stays } = removing(leaving);
+      cluster.clock.advance(SETTINGS.electionMs);
+      expect(cluster.fatal.map(({ message }) => message)).toEqual([new MemberRemovedError().message]);
+      cluster.clock.advance(2 * SETTINGS.electionMs);
+      expect(cluster.services(stays).member.isLeader).toBe(true);
+    },
+  );
 
   it.each(['leader', 'follower'])(
     'can lead alone after a crash at any time during the removal of the %s',
@@ -349,7 +352,7 @@ it('rejects malformed forwarded requests and responses', () => {
   expect(answers).toEqual([1, 'etcdserver: request timed out']);
 });
 
-describe('a proposal from the peer port', () => {
+describe('an invalid proposal received on the peer port', () => {
   const request: EntryType = ENTRY_NORMAL;
   const change: EntryType = ENTRY_CONF_CHANGE;
   const txn = codecs.TxnRequest.encode({ success: [{ requestPut: { key: '' } }] });

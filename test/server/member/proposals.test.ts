@@ -111,7 +111,7 @@ describe('Proposals', () => {
     expect(batches).toHaveLength(1);
   });
 
-  it('proposes a request once, even if raft finds a new leader during the call', () => {
+  it('does not propose a request twice if the leader changes while it is being proposed', () => {
     const { clock, batches, submit, proposals, whileProposing } = setUp();
     whileProposing(() => proposals.flush());
     submit('a');
@@ -119,7 +119,7 @@ describe('Proposals', () => {
     expect(batches).toHaveLength(1);
   });
 
-  it('keeps requests that arrive during a call to raft', () => {
+  it('does not lose a request that arrives while another batch is being proposed', () => {
     const { clock, batches, outcomes, submit, proposals, whileProposing } = setUp();
     whileProposing(() => submit('b'));
     submit('a');
@@ -129,7 +129,7 @@ describe('Proposals', () => {
     expect(outcomes).toEqual(['a: ok', 'b: ok']);
   });
 
-  it('proposes again if raft finds a leader during the call and still answers “no leader”', () => {
+  it('retries a proposal that raft drops with “no leader” if a leader was found in the meantime', () => {
     const { clock, batches, submit, proposals, whileProposing } = setUp([{ kind: 'dropped', reason: 'no leader' }]);
     whileProposing(() => proposals.flush());
     submit('a');
@@ -178,7 +178,7 @@ describe('Proposals', () => {
     expect(proposals.pending).toBe(1);
   });
 
-  it('does not answer a request with an entry from before a restart', () => {
+  it('does not match a new request to a raft entry that was proposed before a restart', () => {
     const first = setUp();
     first.submit('a');
     first.clock.settle();

@@ -17,7 +17,7 @@ const nested = (success: ReturnType<typeof opOf>[], failure: ReturnType<typeof o
 const DUPLICATE = 'etcdserver: duplicate key given in txn request';
 const TOO_MANY = 'etcdserver: too many operations in txn request';
 
-describe('request checks', () => {
+describe('request validation checks', () => {
   it('refuse an empty key', () => {
     const empty = 'etcdserver: key is not provided';
     expect(() => checkRangeRequest(rangeRequest({}))).toThrow(empty);
@@ -34,7 +34,7 @@ describe('request checks', () => {
     checkRangeRequest(rangeRequest({ key: 'a', sortOrder: 2, sortTarget: 4 }));
   });
 
-  it('refuse a value or lease together with its ignore flag', () => {
+  it('reject a put that combines a value with ignore_value, or a lease with ignore_lease', () => {
     expect(() => checkPutRequest(putRequest({ key: 'a', value: 'x', ignoreValue: true }))).toThrow(
       'etcdserver: value is provided',
     );
@@ -48,7 +48,7 @@ describe('request checks', () => {
     expect(() => checkTxnRequest(txnRequest({ success: [opOf({})] }))).toThrow('etcdserver: key not found');
   });
 
-  it('count operations over nested transactions', () => {
+  it('count the operations of nested transactions toward the operation limit', () => {
     const three = [get('a'), get('b'), get('c')];
     checkTxnRequest(txnRequest({ success: three }), 3);
     expect(() => checkTxnRequest(txnRequest({ failure: three }), 2)).toThrow(TOO_MANY);
@@ -81,7 +81,7 @@ describe('request checks', () => {
     ['a nested deletion of what an earlier nested transaction puts', [nested([put('a')]), nested([del('a')])]],
     ['puts within an open-ended deleted range, as etcd does', [del('a', '\0'), put('a'), nested([put('b')])]],
     ['a range whose end is its start', [del('a', 'a'), put('a')]],
-  ])('accept %s', (_what, ops) => {
+  ])('accept a transaction with %s', (_what, ops) => {
     checkTxnRequest(txnRequest({ success: ops, failure: ops }));
   });
 });

@@ -52,7 +52,7 @@ describe('compaction', () => {
     expect(testStore.reopen().compactor.isRunning).toBe(false);
   });
 
-  it('accepts the compaction of revision 0 once', () => {
+  it('accepts a first compaction at revision 0, and rejects a second as already compacted', () => {
     expect(testStore.apply({ compaction: { revision: 0, physical: false } }).error).toBeUndefined();
     expect(testStore.apply({ compaction: { revision: 0, physical: false } }).error?.name).toBe('compacted');
   });

@@ -11,7 +11,7 @@ function setOf(all: readonly (readonly [string, string])[]): KeyIntervals {
   return set;
 }
 
-it('contains a key if and only if one of its intervals does', () => {
+it('a set of key intervals contains a key if and only if one of the intervals does', () => {
   fc.assert(
     fc.property(intervals, intervals, key, (some, others, wanted) => {
       const isIn = ([start, end]: readonly [string, string]): boolean => start <= wanted && wanted < end;

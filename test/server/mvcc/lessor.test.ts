@@ -27,7 +27,7 @@ describe('Lessor', () => {
     expect(lessor.size).toBe(4);
   });
 
-  it('expires and renews leases only while it is the primary', () => {
+  it('expires and renews leases only while it is the primary lessor, on the leader', () => {
     lessor.grant(1n, 10, 1000);
     expect(lessor.nextExpiryMs).toBe(Infinity);
     expect(lessor.takeExpired(1e12, 10, 1000)).toEqual([]);
@@ -151,7 +151,7 @@ describe('Lessor', () => {
     expect(forgetful.timesOf(1n, 0)).toEqual({ grantedTtlS: 1000, remainingS: 1000 });
   });
 
-  it('requests a checkpoint reset on every renewal until it is applied, even for an in-flight checkpoint', () => {
+  it("asks to clear a lease's TTL checkpoint, even an unapplied one, on every renewal until it is cleared", () => {
     lessor.grant(1n, 1000, 0);
     lessor.promote(0, 0);
     const [checkpoint] = lessor.takeCheckpoints(300_000, 10);

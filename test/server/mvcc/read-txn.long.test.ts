@@ -163,7 +163,7 @@ describe('a read-only transaction in chunks', () => {
     expect(plain(readOn(longer))).toEqual(plain(readOn(opened)));
   });
 
-  it('gives the same output to a sink attached before or after the first chunk', () => {
+  it('streams the same results whether or not its first chunk was read in advance', () => {
     putMany('a');
     const told = (opened: OpenedTxn): string[] => {
       const lines: string[] = [];

@@ -103,7 +103,7 @@ describe('Store', () => {
     expect(isReadOnlyTxn(txnRequest({ failure: [opOf({ requestPut: putRequest({ key: 'a' }) })] }))).toBe(false);
   });
 
-  it('tolerates the empty revision that a restored snapshot may end with', () => {
+  it('opens a backend whose last revision has no key-value, as in a restored snapshot', () => {
     on.put('a', 'x');
     on.backend.putRevision(1000, 0, false, new Uint8Array(0));
     on.reopen();

@@ -16,7 +16,7 @@ describe('peer frames', () => {
     );
   });
 
-  it('are the same if they are encoded in parts', () => {
+  it('are encoded to the same bytes whether the payload is one buffer or several', () => {
     const pieces = [Buffer.from('ab'), Buffer.from('c')];
     expect(Buffer.concat(encodeFrameParts(1, pieces))).toEqual(encodeFrame(1, Buffer.from('abc')));
   });

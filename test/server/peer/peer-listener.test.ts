@@ -9,12 +9,12 @@ const caller = (subject: unknown, subjectaltname = '', authorized = true): Calle
 const commonNames = (...names: string[]) => ({ commonNames: names, hostnames: [] });
 const hostnames = (...names: string[]) => ({ commonNames: [], hostnames: names });
 
-describe('isAllowed', () => {
-  it('accepts all members if no names are set', () => {
+describe('the allowlist for peer certificates', () => {
+  it('accepts any peer if no allowed names are configured', () => {
     expect(isAllowed(caller({}, '', false), commonNames())).toBe(true);
   });
 
-  it('checks the last common name', () => {
+  it('matches only the last common name of a certificate that has several', () => {
     expect(isAllowed(caller({ CN: 'm2' }), commonNames('m1', 'm2'))).toBe(true);
     expect(isAllowed(caller({ CN: ['m9', 'm2'] }), commonNames('m2'))).toBe(true);
     expect(isAllowed(caller({ CN: ['m2', 'm9'] }), commonNames('m2'))).toBe(false);
@@ -22,7 +22,7 @@ describe('isAllowed', () => {
     expect(isAllowed(caller({}), commonNames('m1'))).toBe(false);
   });
 
-  it('checks the host names of the certificate', () => {
+  it('matches allowed hostnames against subject alternative names, not the common name', () => {
     const named = caller({ CN: 'm1' }, 'DNS:a.example.org, DNS:*.b.example.org, IP Address:127.0.0.1');
     expect(isAllowed(named, hostnames('x.b.example.org'))).toBe(true);
     expect(isAllowed(named, hostnames('c.example.org', '127.0.0.1'))).toBe(true);

@@ -141,7 +141,7 @@ describe('a stream to another member', () => {
     expect(warnings).toBe(1);
   });
 
-  it('connects again after it was refused, and reports if this member was removed', async () => {
+  it("reconnects after the peer rejects it, and reports this member's removal on HTTP 410", async () => {
     const { port, url } = await openPort();
     port.refuseWith = 412;
     const opened = open(url);

@@ -141,7 +141,7 @@ describe('the peer codec', () => {
     );
   });
 
-  it('keeps its format: a change here needs a new version of the protocol', () => {
+  it('keeps the wire format stable, because a change needs a new protocol version', () => {
     const hex = (sent: Message): string => Buffer.from(encodeMessage(sent)).toString('hex');
     expect(hex({ type: 'heartbeat', from: 1n, to: 2n, term: 3, commit: 4, readRound: 5 })).toBe(
       ['01 f0ca748b 02', u64(1), u64(2), u64(3), u64(4), u64(5)].join('').replaceAll(' ', ''),

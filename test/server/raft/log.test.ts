@@ -27,7 +27,7 @@ function termsOf(log: RaftLog): number[] {
 }
 
 describe('RaftLog', () => {
-  it('behaves as an array of terms during appends, conflicts and compaction', () => {
+  it('matches a plain array model under random appends, conflicts and compactions', () => {
     const act = fc.oneof(
       fc.record({ kind: fc.constant('own' as const), a: fc.nat(3), b: fc.nat(3) }),
       fc.record({ kind: fc.constant('received' as const), a: fc.nat(20), b: fc.nat(4) }),
@@ -119,7 +119,7 @@ describe('RaftLog', () => {
     expect(() => logOf([1]).appendReceived(1, [entryOf(1, 3)])).toThrow(AssertionError);
   });
 
-  it('concludes from a second membership change that the first is committed, even without the commit index', () => {
+  it('treats a membership change as committed at startup if the log contains a later membership change', () => {
     const data = encodeConfChange({ id: 1n, type: CONF_ADD_VOTER, member: 1n, context: new Uint8Array(0) });
     const types: EntryType[] = [0, 1, 0, 1, 0];
     const entries = types.map((type, i) => entryOf(1, i + 1, type, data));
@@ -141,7 +141,7 @@ describe('PersistedState', () => {
    * both begin with. A token is made anew each time an entry is put into the log, so the same entry put back later is not
    * taken for the one that was written before.
    */
-  it('reports the same persisted index as a replay of the finished writes', () => {
+  it('reports the last log index that is on disk, under random appends, overwrites and write completions', () => {
     const act = fc.oneof(
       fc.record({ kind: fc.constant('append' as const), n: fc.integer({ min: 1, max: 4 }) }),
       fc.record({ kind: fc.constant('replace' as const), n: fc.nat(6) }),

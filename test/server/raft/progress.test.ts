@@ -35,7 +35,7 @@ it('two quorums always overlap', () => {
 });
 
 describe('Inflights', () => {
-  it('behaves as a queue', () => {
+  it('tracks in-flight appends like a FIFO queue', () => {
     const act = fc.oneof(
       fc.record({ kind: fc.constant('add' as const), by: fc.integer({ min: 1, max: 5 }) }),
       fc.record({ kind: fc.constant('free' as const), by: fc.nat(30) }),
@@ -66,7 +66,7 @@ describe('Inflights', () => {
     );
   });
 
-  it('refuses more messages than the window holds', () => {
+  it('throws when more appends are added than the in-flight limit allows', () => {
     const inflights = new Inflights(1);
     inflights.add(1);
     expect(() => inflights.add(2)).toThrow(AssertionError);

@@ -166,7 +166,7 @@ describe('log replication (Raft paper 5.3)', () => {
     expect(cluster.raft(1n).status()).toEqual(before);
   });
 
-  it('an append before the commit index is accepted up to the commit index, and changes nothing', () => {
+  it('a follower answers a stale append below its commit index by acknowledging the commit index', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.raft(1n).propose([bytes('a'), bytes('b')]);

@@ -26,19 +26,22 @@ describe('election restriction (Raft paper 5.4.1)', () => {
     { candidate: [1, 2], voter: [1, 1, 1], granted: true },
     { candidate: [1, 1, 1], voter: [1, 2], granted: false },
     { candidate: [], voter: [1], granted: false },
-  ])('vote for log terms $candidate from a member with $voter: $granted', ({ candidate, voter, granted }) => {
-    const cluster = clusterOf([candidate, voter]);
-    cluster.raft(2n).step({
-      type: 'vote',
-      from: 1n,
-      to: 2n,
-      term: 9,
-      lastIndex: candidate.length,
-      lastTerm: candidate.at(-1) ?? 0,
-      transfer: false,
-    });
-    expect(cluster.raft(2n).ready().messagesAfterPersist).toMatchObject([{ type: 'voteAnswer', rejected: !granted }]);
-  });
+  ])(
+    'a candidate with log terms $candidate gets the vote of a member with log terms $voter: $granted',
+    ({ candidate, voter, granted }) => {
+      const cluster = clusterOf([candidate, voter]);
+      cluster.raft(2n).step({
+        type: 'vote',
+        from: 1n,
+        to: 2n,
+        term: 9,
+        lastIndex: candidate.length,
+        lastTerm: candidate.at(-1) ?? 0,
+        transfer: false,
+      });
+      expect(cluster.raft(2n).ready().messagesAfterPersist).toMatchObject([{ type: 'voteAnswer', rejected: !granted }]);
+    },
+  );
 
   it('a member that lacks a committed entry is not elected', () => {
     const cluster = clusterOf([[1, 1], [1, 1], [1]]);

@@ -54,7 +54,7 @@ describe('snapshots (Raft paper 7)', () => {
     expect(snapshot.snapshot).toEqual({ index: applied, term: 1, confState });
   });
 
-  it('while a transfer is pending, the leader sends neither another snapshot nor entries', () => {
+  it('while a snapshot transfer is pending, the leader sends neither another snapshot nor entries', () => {
     const { cluster } = behind();
     const sent: string[] = [];
     cluster.passes = (message) => {
@@ -70,7 +70,7 @@ describe('snapshots (Raft paper 7)', () => {
     expect(cluster.raft(1n).status().progress.get(3n)).toMatchObject({ state: 'snapshot' });
   });
 
-  it('an answer from the follower ends a transfer whose result was not reported', () => {
+  it('the leader resumes replication when the follower acknowledges a snapshot, before the transport reports it', () => {
     const { cluster, snapshot } = behind();
     cluster.raft(3n).step(snapshot);
     cluster.settle();

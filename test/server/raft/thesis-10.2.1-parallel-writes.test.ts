@@ -43,7 +43,7 @@ describe('the leader writes to its disk while its followers do (thesis 10.2.1)',
     expect(raft.ready().committed).toMatchObject([{ index: 2 }]);
   });
 
-  it('the next Ready can be taken while earlier ones are written, and one sync can finish several', () => {
+  it('raft returns a new Ready while earlier Readys are being written, and one sync can persist several', () => {
     const cluster = leaderOf([1n]);
     const raft = cluster.raft(1n);
     const numbers = ['a', 'b', 'c'].map((text) => {
@@ -68,7 +68,7 @@ describe('the leader writes to its disk while its followers do (thesis 10.2.1)',
     expect(ready.messagesAfterPersist).toMatchObject([{ type: 'appendAnswer', index: 2 }]);
   });
 
-  it('a commit index alone needs no sync', () => {
+  it('a change to only the commit index needs no WAL sync', () => {
     const cluster = leaderOf([1n, 2n, 3n]);
     cluster.raft(1n).propose([bytes('a')]);
     cluster.drain(1n);

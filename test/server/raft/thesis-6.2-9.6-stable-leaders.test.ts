@@ -13,7 +13,7 @@ describe('check-quorum (thesis 6.2)', () => {
     expect(cluster.raft(1n).status()).toMatchObject({ role: 'follower', leader: 0n, term: 1 });
   });
 
-  it('a leader of three members needs only one follower', () => {
+  it('the leader of a three-member cluster stays leader if only one follower responds', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.isolate(3n);

@@ -101,7 +101,7 @@ describe('linearizable reads by ReadIndex (thesis 6.4)', () => {
     }
   });
 
-  it('an answer to a request from before a restart is ignored', () => {
+  it('a member ignores the response to a ReadIndex request that it sent before a restart', () => {
     const cluster = new TestCluster([1n, 2n, 3n]);
     cluster.elect(1n);
     cluster.raft(3n).readIndex(5);

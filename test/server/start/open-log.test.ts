@@ -48,7 +48,7 @@ describe('a snapshot that is saved in the background', () => {
     saveInBackground: (_snapshot, done) => (answer = done),
   };
 
-  it('is recorded in the log when its file is durable', () => {
+  it('is recorded in the WAL only after the snapshot file is durable', () => {
     const events: string[] = [];
     const log = open(snapshots);
     log.snapshotSaver.save(MARK, () => events.push('saved'));
@@ -65,7 +65,7 @@ describe('a snapshot that is saved in the background', () => {
     expect(fatal.map(({ message }) => message)).toEqual(['no space']);
   });
 
-  it('is ignored after the log is closed', () => {
+  it('is ignored if it finishes after the WAL is closed', () => {
     const log = open(snapshots);
     log.snapshotSaver.save(MARK, () => expect.unreachable());
     log.close(() => undefined);
@@ -76,7 +76,7 @@ describe('a snapshot that is saved in the background', () => {
   });
 });
 
-it('rejects if the log fails while it is opened', async () => {
+it('fails to open the WAL if its first write fails', async () => {
   const disk = new SimulatedDisk();
   disk.makeDirectory(DATA_DIRECTORY);
   const errors: Error[] = [];

@@ -27,12 +27,12 @@ async function start(thresholdBytes: number, outcome: DefragmentOutcome = DONE) 
   return { rewrites, said };
 }
 
-it('defragments the file if enough of it is free, and logs its decision', async () => {
+it('defragments the database at startup if its free space reaches the threshold, and logs the decision', async () => {
   expect(await start(601)).toEqual({ rewrites: 0, said: ['Skipping defragmentation'] });
   expect(await start(600)).toEqual({ rewrites: 1, said: ['finished defragmentation'] });
   expect(await start(0)).toEqual({ rewrites: 0, said: [] });
 });
 
-it('fails if the file cannot be defragmented', async () => {
+it('fails startup if the database cannot be defragmented', async () => {
   await expect(start(1, { error: new Error('no room') })).rejects.toThrow('no room');
 });

@@ -2,7 +2,7 @@ import { expect, it, beforeEach } from 'vitest';
 import { ClosingSteps, exitAfterGrace, type GraceOptions } from '../../../src/server/start/stop.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
-it('runs shutdown steps one at a time, in reverse order', async () => {
+it('runs shutdown actions one at a time, in reverse order of registration', async () => {
   const closing = new ClosingSteps();
   const events: string[] = [];
   let endSecond: () => void = () => undefined;
@@ -18,7 +18,7 @@ it('runs shutdown steps one at a time, in reverse order', async () => {
   expect([events, closing.current, closing.count]).toEqual([['third', 'first'], undefined, 0]);
 });
 
-it('leaves the given number of shutdown steps for a later close', async () => {
+it('close(n) runs all but the last n shutdown actions, which a later close() runs', async () => {
   const closing = new ClosingSteps();
   const events: string[] = [];
   for (const name of ['a', 'b', 'c']) closing.add(name, () => void events.push(name));
@@ -28,7 +28,7 @@ it('leaves the given number of shutdown steps for a later close', async () => {
   expect(events).toEqual(['c', 'b', 'a']);
 });
 
-it('names the shutdown step that failed, and keeps the remaining steps', async () => {
+it('names the shutdown action that failed, and leaves the remaining actions pending', async () => {
   const closing = new ClosingSteps();
   closing.add('lock', () => undefined);
   closing.add('log', () => Promise.reject(new Error('no such file')));

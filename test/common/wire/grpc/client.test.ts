@@ -217,7 +217,7 @@ describe('sending requests', () => {
   });
 });
 
-describe('the pool', () => {
+describe('the connection pool', () => {
   it('picks connections round-robin, unless a call specifies a connection', () => {
     const { servers, pool, clock } = rawClient({ connections: 3 });
     for (let i = 0; i < 6; i++) unary(pool, METHOD, Buffer.alloc(0));
@@ -257,7 +257,7 @@ describe('the pool', () => {
     expect(pool.trouble).toBeUndefined();
   });
 
-  it('fails the calls of a lost connection, and does not mark them as unprocessed', () => {
+  it('fails the in-flight calls of a lost connection as possibly processed by the server', () => {
     const { servers, outcome, clock } = called();
     servers[0]!.onEnd();
     clock.settle();
@@ -268,7 +268,7 @@ describe('the pool', () => {
     });
   });
 
-  it('fails a call as unprocessed if it starts in the error callback of a lost connection', () => {
+  it('fails a call as not processed by the server if it starts in the error callback of a lost connection', () => {
     const { pool, servers, clock } = rawClient();
     const errors: unknown[] = [];
     pool.unary(METHOD, Buffer.from('first'), undefined, (first) => {

@@ -82,7 +82,7 @@ describe('deadlines', () => {
     expect(second.passedAtMs).toBe(-1);
   });
 
-  it('check the open calls once per timeout, however many calls there are', () => {
+  it('are enforced with one scan of the open calls per timeout period, regardless of the number of calls', () => {
     const calls = new Calls();
     for (let i = 0; i < 5_000; i++) {
       const entry = new Entry(calls, calls.clock.nowMs() + 1_000);

@@ -85,7 +85,7 @@ describe('cancellation', () => {
   });
 });
 
-describe('drain', () => {
+describe('draining a server', () => {
   it('lets open calls finish, accepts no more, and closes the connection', () => {
     const { clock, pool, server, network } = grpcPair();
     const waiting: UnaryCall[] = [];

@@ -6,14 +6,14 @@ describe('the header block cache', () => {
   const find = (cache: BlockCache<string>, version: number, bytes = block): string | undefined =>
     cache.find(bytes, 4, 10, version);
 
-  it('finds equal bytes with the same table version', () => {
+  it('hits for identical header bytes if the HPACK table is unchanged', () => {
     const cache = new BlockCache<string>();
     cache.store(block, 4, 10, 1, 'first');
     expect(find(cache, 1)).toBe('first');
     expect(cache.find(Buffer.from('abcdef'), 0, 6, 1)).toBe('first');
   });
 
-  it('does not find different bytes or another table version', () => {
+  it('misses for different header bytes, or after the HPACK table has changed', () => {
     const cache = new BlockCache<string>();
     cache.store(block, 4, 10, 1, 'first');
     expect(find(cache, 2)).toBeUndefined();

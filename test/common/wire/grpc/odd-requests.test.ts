@@ -43,7 +43,7 @@ describe('a compressed message', () => {
     expect([code, body]).toEqual([GrpcCode.OK, Buffer.concat([prefixed(a), prefixed(b), prefixed(c)])]);
   });
 
-  it('is never decompressed beyond the limit', async () => {
+  it('is never decompressed beyond the message size limit', async () => {
     const ask = await asker();
     for (const bytes of [MAX_BYTES + 1, 50 * MAX_BYTES]) {
       expect(await ask('/t.T/Echo', prefixed(gzipSync(Buffer.alloc(bytes)), 1), GZIP)).toMatchObject({
@@ -105,7 +105,7 @@ describe('a call', () => {
     ['/Echo', 'malformed method name: "/Echo"'],
     ['/', 'malformed method name: "/"'],
     ['Echo', 'malformed method name: "Echo"'],
-  ])('fails for the path %s with: %s', async (path, message) => {
+  ])('to the invalid method path %s fails with UNIMPLEMENTED and the message: %s', async (path, message) => {
     const ask = await asker();
     expect(await ask(path, prefixed(Buffer.from('x')))).toMatchObject({ code: GrpcCode.UNIMPLEMENTED, message });
   });

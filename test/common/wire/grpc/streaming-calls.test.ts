@@ -128,7 +128,7 @@ describe('streams', () => {
     }
   });
 
-  it('all get their messages when a thousand share a connection', () => {
+  it('deliver every message when 1,000 streams share a connection', () => {
     const { clock, pool, server } = grpcPair();
     const calls: StreamCall[] = [];
     server.stream('/t.T/Other', opened(calls));

@@ -35,9 +35,9 @@ describe('grpc-timeout', () => {
     ['4m', 4],
     ['5u', 0.005],
     ['99999999n', 99.999999],
-  ])('reads %s', (text, ms) => expect(parseTimeout(text)).toBeCloseTo(ms, 9));
+  ])('parses the header value %s to milliseconds', (text, ms) => expect(parseTimeout(text)).toBeCloseTo(ms, 9));
 
-  it.each(['', '1', 'm', '123456789m', '-1m', '1.5S', '1h'])('refuses %j', (text) => {
+  it.each(['', '1', 'm', '123456789m', '-1m', '1.5S', '1h'])('rejects the malformed header value %j', (text) => {
     expect(parseTimeout(text)).toBeUndefined();
   });
 
@@ -56,9 +56,9 @@ describe('metadata', () => {
     [{ a: ' x' }, 'without outer spaces'],
     [{ 'a-bin': 'text' }, 'the value of a -bin name must be bytes'],
     [{ a: Buffer.alloc(1) }, 'the name of a value in bytes must end in -bin'],
-  ])('refuses %o', (entries, text) => expect(() => Metadata.of(entries)).toThrow(text));
+  ])('rejects the invalid name or value in %o', (entries, text) => expect(() => Metadata.of(entries)).toThrow(text));
 
-  it('keeps all values of a name in order', () => {
+  it('keeps all values of a repeated metadata key in order', () => {
     const metadata = Metadata.of({ a: '1', b: '2' }).with('a', '3');
     expect(metadata.getAll('a')).toEqual(['1', '3']);
     expect([...metadata]).toEqual([
@@ -71,7 +71,7 @@ describe('metadata', () => {
 });
 
 describe('status codes', () => {
-  it('have names', () => {
+  it('map from their numbers to their names', () => {
     expect([0, 1, 14, 99].map(statusName)).toEqual(['OK', 'Canceled', 'Unavailable', 'Code(99)']);
     expect([toStatusCode(16), toStatusCode(17), toStatusCode(-1)]).toEqual([16, 2, 2]);
   });

@@ -10,7 +10,7 @@ const ECHO = new PreparedMethod('/t.T/Echo');
 const OTHER = new PreparedMethod('/t.T/Other');
 
 describe('unary calls', () => {
-  it('carry messages of any size over chunks of any size', () => {
+  it('deliver messages of any size, however the transport splits the bytes', () => {
     const sizes = fc.oneof(
       fc.integer({ min: 0, max: 40 }),
       fc.integer({ min: 16_370, max: 16_390 }),
@@ -56,7 +56,7 @@ describe('unary calls', () => {
     expect(seen).toEqual(Array.from({ length: 500 }, (_, i) => i));
   });
 
-  it('accept a function that writes the message to the output buffer', () => {
+  it('can send a message through a callback that writes directly to the output buffer', () => {
     const { clock, pool, server } = grpcPair();
     server.unary('/t.T/Other', (call) => {
       const text = call.request.toString();
@@ -122,7 +122,7 @@ describe('unary calls', () => {
     expect(next.response?.toString()).toBe('next');
   });
 
-  it('carry the metadata of the method and of the call, text and bytes', () => {
+  it('deliver per-method and per-call metadata, with text and binary values', () => {
     const { clock, pool, server } = grpcPair();
     const seen: Metadata[] = [];
     server.unary('/t.T/Other', (call) => {

@@ -136,7 +136,7 @@ describe('attacks', () => {
     expect(peer.goodbye).toBe('EnhanceYourCalm: too many stream resets');
   });
 
-  it('data dribble (CVE-2019-9511): a window that opens byte by byte costs frames, not memory', () => {
+  it('data dribble (CVE-2019-9511): a response arrives intact if the flow-control window opens byte by byte', () => {
     const { peer } = rawServer({}, 65_536, Buffer.concat([CLIENT_HELLO, settingsFrame({ 4: 0 })]));
     peer.say(request(1, '/t.T/Echo'), message(1, 'dribble'));
     expect(peer.dataOf(1)).toHaveLength(0);

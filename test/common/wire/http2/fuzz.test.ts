@@ -47,7 +47,7 @@ const BROKEN_OFF = [
 const chunkBytes = fc.constantFrom(1, 7, 64, 65_536);
 
 describe('random input', { timeout: 3_600_000 }, () => {
-  it('a server continues or ends the connection, and has no open calls afterwards', () => {
+  it('does not crash the server, or leak calls or connections', () => {
     fc.assert(
       fc.property(conversation, chunkBytes, (parts, chunkBytes) => {
         const { clock, server, peer } = rawServer({}, chunkBytes, CLIENT_HELLO);
@@ -70,7 +70,7 @@ describe('random input', { timeout: 3_600_000 }, () => {
     );
   });
 
-  it('a client tells every caller exactly once how the call ended', () => {
+  it('does not stop the client from reporting the outcome of every call exactly once', () => {
     const method = new PreparedMethod('/t.T/Method');
     fc.assert(
       fc.property(conversation, (parts) => {

@@ -85,7 +85,7 @@ describe('HPACK decoder', () => {
     expect(decoder.malformed).toBe(false);
   });
 
-  it('does not deliver fields above the limit, but keeps the table correct', () => {
+  it('drops header fields beyond the header list size limit, but still adds them to the dynamic table', () => {
     const decoder = new HpackDecoder(4096, 100);
     // Two fields of 34 bytes fit. The third does not, but is still added to the table.
     expect(decode(decoder, '400161016240016301644001650166')).toEqual(['a: b', 'c: d']);

@@ -46,7 +46,7 @@ describe('HPACK encoder', () => {
     expect(encoder.encode(fields)).toHaveLength(2);
   });
 
-  it('never adds a field without `index` to the table', () => {
+  it('does not add a header field with `index: false` to the dynamic table', () => {
     const encoder = new HpackEncoder();
     const { version } = encoder;
     encoder.encode([{ name: 'token', value: 'secret', index: false }]);
@@ -57,7 +57,7 @@ describe('HPACK encoder', () => {
 describe('a prepared header block', () => {
   const fields = [{ name: ':path', value: '/a.B/C', index: true }];
 
-  it('is encoded again after a change of the table or its size', () => {
+  it('is encoded again after the dynamic table or its size changes', () => {
     const encoder = new HpackEncoder();
     const decoder = new HpackDecoder(4096, 65_536);
     const block = new PreparedBlock(fields);

@@ -48,7 +48,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ what: fc.constantFrom('stop', 'read', 'giveUp'), size: fc.constant(0) }) },
 );
 
-it('clients that stop reading, continue or cancel get the right responses', () => {
+it('keeps responses intact in pooled output buffers while clients pause, resume or cancel', () => {
   const clients = fc.array(fc.tuple(fc.nat({ max: 2 }), step), { maxLength: 40 });
   fc.assert(
     fc.property(clients, fc.constantFrom(1000, 65_536), (steps, chunkBytes) => {
@@ -86,7 +86,7 @@ it('clients that stop reading, continue or cancel get the right responses', () =
   );
 });
 
-it('a response that waits in a socket does not change while others are sent', async () => {
+it('does not overwrite a response that is queued on a slow socket while sending other responses', async () => {
   const { server, port } = await liveServer();
   serveLong(server);
   const answerBytes = 4 * 1024 * 1024;
@@ -118,7 +118,7 @@ it('a response that waits in a socket does not change while others are sent', as
   }
 });
 
-it('reuses a released block, and rejects a double release', () => {
+it('reuses an output buffer that was returned to the buffer pool, and rejects returning it twice', () => {
   // Takes the blocks that other tests have returned.
   const [block] = Array.from({ length: 200 }, takeBlock) as [Buffer];
   giveBlock(block);
@@ -127,7 +127,7 @@ it('reuses a released block, and rejects a double release', () => {
   expect(takeBlock()).not.toBe(block);
 });
 
-it('releases the blocks of sent, dropped and reset responses', () => {
+it('recycles the output buffers of responses that were sent, discarded or reset', () => {
   const { server, peer } = rawServer({}, 65_536, WIDE_HELLO);
   const seen = new Set<Buffer>();
   let isDropped = false;

@@ -69,7 +69,7 @@ async function grpcJsServer(): Promise<number> {
 const SIZES = [0, 1, 16_379, 65_530, 65_536, 1_000_000, 10_000_000];
 
 describe('a grpc-js client', () => {
-  it('gets messages of 0 B to 10 MB back', async () => {
+  it('gets messages of 0 B to 10 MB echoed by our server', async () => {
     const { port } = await liveServer({ server: { limits: { maxMessageBytes: 10_000_000 } } });
     const client = grpcJsClient(port.port);
     for (const size of SIZES) {
@@ -79,7 +79,7 @@ describe('a grpc-js client', () => {
     }
   });
 
-  it('understands our errors', async () => {
+  it('decodes the error statuses of our server', async () => {
     const { port, server } = await liveServer();
     server.unary('/t.T/Fail', (call) => call.fail(GrpcCode.ABORTED, 'später %'));
     const client = grpcJsClient(port.port);
@@ -113,7 +113,7 @@ describe('a grpc-js client', () => {
 });
 
 describe('a grpc-js server', () => {
-  it('returns messages of 0 B to 10 MB', async () => {
+  it('echoes messages of 0 B to 10 MB to our client', async () => {
     const pool = await readyPool(await grpcJsServer());
     for (const size of SIZES) {
       const message = Buffer.alloc(size, size % 251);
@@ -128,7 +128,7 @@ describe('a grpc-js server', () => {
     await expect(call('/t.T/None')).rejects.toMatchObject({ code: GrpcCode.UNIMPLEMENTED });
   });
 
-  it('gets our metadata, text and bytes', async () => {
+  it('receives text and binary metadata from our client', async () => {
     const pool = livePool(await grpcJsServer());
     const echo = new PreparedMethod('/t.T/Echo');
     const text = await callUnary(pool, echo, Buffer.alloc(0), { metadata: Metadata.of({ 'answer-with': 'text' }) });

@@ -112,7 +112,7 @@ describeWithPeers(['openssl'], 'TLS', () => {
     expect(await served()).toBe('localhost');
   });
 
-  it('names the file that cannot be used', async () => {
+  it('names the missing or invalid TLS file in the error', async () => {
     const missing = { certFile: '/nowhere/cert.pem', keyFile: '/nowhere/key.pem' };
     await expect(liveServer({ tls: missing })).rejects.toThrow(/TLS: ENOENT.*\/nowhere\/cert\.pem/);
     const noList = { ...made.server, crlFile: made.server.certFile };

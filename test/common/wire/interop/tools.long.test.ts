@@ -59,7 +59,7 @@ describeWithPeers(['curl', 'nghttp', 'h2load', 'openssl'], 'HTTP/2 tools', () =>
     expect(out).toMatch(/^HTTP\/2 415/);
   });
 
-  it('curl reaches the HTTP listener by HTTP/1.1, and over TLS by both versions', async () => {
+  it('curl reaches the HTTP listener over plain HTTP/1.1, and over TLS with HTTP/1.1 and HTTP/2', async () => {
     const plain = await liveServer();
     expect(await run('curl', '-s', `http://${plain.endpoint}/version`)).toBe('GET /version 0');
     const { endpoint } = await liveServer({ tls: certificates.server });
@@ -112,7 +112,7 @@ describeWithPeers(['curl', 'nghttp', 'h2load', 'openssl'], 'HTTP/2 tools', () =>
 });
 
 describeWithPeers(['h2spec'], 'h2spec', () => {
-  it('passes all cases except two on stream priorities, which RFC 9113 lets a server ignore', async () => {
+  it('the server passes all cases except two on stream priorities, which RFC 9113 lets it ignore', async () => {
     const certificates = makeCertificates();
     onTestFinished(() => certificates.remove());
     const { port } = await liveServer({ tls: certificates.server, server: { limits: { maxConcurrentStreams: 100 } } });

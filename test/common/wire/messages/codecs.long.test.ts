@@ -28,8 +28,8 @@ describe('compared with protobufjs', () => {
     expect(names.map((name) => referenceType(name).fullName).sort()).toEqual(referenceMessages().sort());
   });
 
-  describe.each(names)('%s', (name) => {
-    it('has the same fields', () => {
+  describe.each(names)('the protobuf message %s', (name) => {
+    it('has the same field names and numbers as in protobufjs', () => {
       const ours = rowsOf(name).map(([field, row]) => [protoNameOf(field, row), row[0]]);
       const theirs = referenceType(name).fieldsArray.map((field) => [field.name, field.id]);
       expect(ours.sort()).toEqual(theirs.sort());

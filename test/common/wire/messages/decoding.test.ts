@@ -24,7 +24,7 @@ describe('64-bit integers', () => {
     expect(codecs.StatusResponse.decode(hex('28 ffffffffffffffffff01')).raftIndex).toBe(2 ** 53);
   });
 
-  it('compare correctly with any non-negative safe integer after clamping', () => {
+  it('still compare correctly with any non-negative safe integer after decoding clamps them to ±2^53', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.maxSafeNat(), (theirs, ours) => {
         // Compare.lease is a bigint in a oneof, so its codec writes any 64-bit integer, including 0.
@@ -97,7 +97,7 @@ describe('invalid bytes', () => {
     ['a nested message longer than its parent', 'RequestOp', '12050a016b'],
     ['text that is not UTF-8', 'AuthenticateRequest', '0a02c328'],
     ['an overlong encoding in text', 'AuthenticateRequest', '0a02c080'],
-  ] as const)('throws DecodeError: %s (%s)', (_what, name, bytes) => {
+  ] as const)('throws DecodeError for malformed protobuf: %s (%s)', (_what, name, bytes) => {
     expect(() => codecs[name].decode(hex(bytes))).toThrow(DecodeError);
   });
 

@@ -24,7 +24,7 @@ function fieldOf(content: Buffer): Buffer {
 }
 
 describe('BlockWriter', () => {
-  it('returns the added, the encoded and the inserted bytes in order', () => {
+  it('outputs the expected bytes after any sequence of appends, protobuf field writes and insertions', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const writer = new BlockWriter();
@@ -49,7 +49,7 @@ describe('BlockWriter', () => {
     );
   });
 
-  it('inserts bytes within the current block, but not in an earlier block', () => {
+  it('can insert bytes into the buffer that it is filling, but not into an earlier, full buffer', () => {
     const writer = new BlockWriter();
     writer.add(Buffer.from('ac'));
     expect(writer.insert(1, Buffer.from('b'))).toBe(true);
@@ -114,7 +114,7 @@ function responsesOf({ ops }: Txn, revision: number): object[] {
 }
 
 describe('TxnResponseParts', () => {
-  it('writes the same bytes as the codec', () => {
+  it('encodes a TxnResponse to the same bytes as the generic protobuf codec', () => {
     const prefix = encodeHeaderPrefix(7n, 8n);
     fc.assert(
       fc.property(txn, fc.maxSafeNat(), fc.maxSafeNat(), (whole, revision, term) => {

@@ -13,7 +13,7 @@ import {
 const kinds = Object.keys(SCHEMA.InternalRaftRequest).filter((f) => f !== 'id' && f !== 'header') as RaftRequestKind[];
 
 describe('a request in a raft entry', () => {
-  it('has the same bytes as with the codec of InternalRaftRequest', () => {
+  it('is encoded to the same bytes as by the generic InternalRaftRequest codec', () => {
     const numbers = fc.tuple(fc.maxSafeNat(), fc.maxSafeNat());
     fc.assert(
       fc.property(fc.constantFrom(...kinds), numbers, fc.string(), fc.uint8Array(), (kind, [id, rev], user, bytes) => {
@@ -31,7 +31,7 @@ describe('a request in a raft entry', () => {
     );
   });
 
-  it('maps its kind to a protobuf message type', () => {
+  it('has a kind that maps to a protobuf message type, such as put to PutRequest', () => {
     expect(raftRequestMessage('put')).toBe('PutRequest');
     expect(raftRequestMessage('authenticate')).toBe('InternalAuthenticateRequest');
   });

@@ -31,8 +31,8 @@ function written(size: number, write: (into: Buffer, offset: number) => number):
   return into.subarray(10, 10 + size);
 }
 
-describe('direct response writers', () => {
-  it('encode a PutResponse like the codec', () => {
+describe('the specialized response encoders', () => {
+  it('encode a PutResponse like the generic protobuf codec', () => {
     fc.assert(
       fc.property(header, fc.option(kv, { nil: undefined }), (h, prevKv) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
@@ -45,7 +45,7 @@ describe('direct response writers', () => {
     );
   });
 
-  it('encode a RangeResponse like the codec', () => {
+  it('encode a RangeResponse like the generic protobuf codec', () => {
     fc.assert(
       fc.property(header, kvs, fc.boolean(), fc.maxSafeNat(), (h, list, more, count) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
@@ -58,7 +58,7 @@ describe('direct response writers', () => {
     );
   });
 
-  it('encode a DeleteRangeResponse like the codec', () => {
+  it('encode a DeleteRangeResponse like the generic protobuf codec', () => {
     fc.assert(
       fc.property(header, kvs, fc.maxSafeNat(), (h, list, deleted) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
@@ -71,7 +71,7 @@ describe('direct response writers', () => {
     );
   });
 
-  it('encode a WatchResponse like the codec', () => {
+  it('encode a WatchResponse like the generic protobuf codec', () => {
     const watchId = fc.bigInt({ min: -1n, max: 2n ** 63n - 1n });
     fc.assert(
       fc.property(header, kvs, fc.boolean(), watchId, (h, list, fragment, id) => {
@@ -87,7 +87,7 @@ describe('direct response writers', () => {
     );
   });
 
-  it('encode a ResponseHeader that the codec can decode', () => {
+  it('encode a ResponseHeader that the generic protobuf codec can decode', () => {
     fc.assert(
       fc.property(header, (h) => {
         const bytes = encodeHeader(encodeHeaderPrefix(h.clusterId, h.memberId), h.revision, h.raftTerm);

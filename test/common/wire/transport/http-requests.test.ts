@@ -24,7 +24,7 @@ describe('requestTarget', () => {
     ['http://[', '/', ''],
     ['*', '*', ''],
     ['', '/', ''],
-  ])('reads %j', (url, path, query) => {
+  ])('splits the request URL %j into path and query', (url, path, query) => {
     const target = requestTarget({ url } as IncomingMessage);
     expect([target.path, target.query.toString()]).toEqual([path, query]);
   });
@@ -59,7 +59,7 @@ describe('an HTTP/2 request over TLS that HTTP/1.1 does not allow', () => {
     ['a control character in a value', { 'x-odd': 'a\x7fb' }, '400'],
     ['an invalid method', { ':method': 'GE T' }, '400'],
     ['a body that is shorter than announced', { 'content-length': '5' }, 'frame of type 3'],
-  ])('gets a status or a reset, and the port keeps serving: %s', async (_name, fields, status) => {
+  ])('gets an HTTP status or a stream reset, and later requests still succeed: %s', async (_name, fields, status) => {
     const { port } = await liveServer({ tls: certificate() });
     expect(await statusOver2(port.port, headerBlock({ ...ordinary, ...fields }))).toBe(status);
     expect(await statusOver2(port.port, headerBlock(ordinary))).toBe('200');

@@ -46,7 +46,7 @@ describe('selfSignedCertificate', () => {
 });
 
 describeWithPeers(['openssl'], 'selfSignedCertificate, read by openssl', () => {
-  it('is well formed', () => {
+  it('has the expected signature algorithm, key usage, CA flag and IP address', () => {
     const text = execFileSync('openssl', ['x509', '-noout', '-text'], { input: made().cert, encoding: 'utf8' });
     expect(text).toContain('Signature Algorithm: ecdsa-with-SHA256');
     expect(text).toMatch(/Key Usage: critical\s+Digital Signature, Key Encipherment, Certificate Sign, CRL Sign\n/);

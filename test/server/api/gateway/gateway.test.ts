@@ -73,7 +73,7 @@ describe('the gateway', () => {
     expect(wrongMethod).toMatchObject({ status: 501, body: '{"code":12,"message":"Method Not Allowed"}' });
   });
 
-  it('forwards a call with its token', async () => {
+  it('forwards a call with its auth token', async () => {
     const seen: unknown[] = [];
     const backend: GatewayBackend = {
       ...refusing,
@@ -112,7 +112,7 @@ describe('the gateway', () => {
     [apiError('corrupt'), 500, 15],
     [new ApiError('other', 12, 'no such method'), 501, 12],
     [new Error('a bug'), 500, 2],
-  ])('gives %s its HTTP status', async (error, status, code) => {
+  ])('maps the gRPC error %s to the matching HTTP status', async (error, status, code) => {
     const failing = {
       ...refusing,
       async *invoke() {
@@ -125,11 +125,14 @@ describe('the gateway', () => {
     expect(JSON.parse(response.body as string)).toEqual({ error: error.message, message: error.message, code });
   });
 
-  it.each(['{"key":"Zm9', '{"key":"%%"}', '[]', 'nope'])('refuses %s', async (text) => {
-    const response = await answerRequest(refusing, request('/v3/kv/range', chunks(text)));
-    expect(response.status).toBe(400);
-    expect(JSON.parse(response.body as string)).toMatchObject({ code: 3 });
-  });
+  it.each(['{"key":"Zm9', '{"key":"%%"}', '[]', 'nope'])(
+    'responds with 400 to the invalid request body %s',
+    async (text) => {
+      const response = await answerRequest(refusing, request('/v3/kv/range', chunks(text)));
+      expect(response.status).toBe(400);
+      expect(JSON.parse(response.body as string)).toMatchObject({ code: 3 });
+    },
+  );
 
   it('refuses a body that is too long', async () => {
     const response = await answerRequest(
@@ -158,7 +161,7 @@ describe('the gateway', () => {
     expect((await answerRequest(counting, request('/v3/watch', chunks('{"create_request":')))).status).toBe(400);
   });
 
-  it('writes an error after the first response as a line, and an earlier one as the HTTP status', async () => {
+  it('reports a stream error as the HTTP status before the first response, and as a JSON line after it', async () => {
     const failing = (after: number): GatewayBackend => ({
       ...refusing,
       async *stream() {

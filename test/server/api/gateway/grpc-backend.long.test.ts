@@ -148,7 +148,7 @@ describe('the gateway on the client port', () => {
     expect(dialled).toBe(dialledBefore);
   });
 
-  it('leaves an unread range in the gRPC server, whose budget counts it, until the client reads', async () => {
+  it("counts a range response against the gRPC server's memory budget until the HTTP client reads it", async () => {
     const value = Buffer.alloc(1_000_000, 'v');
     const kvs = Array.from({ length: 40 }, () => ({ key: 'a', value }));
     grpc.unary(METHODS.range.path, (call) => call.respond(codecs.RangeResponse.encode({ kvs, count: 40 })));

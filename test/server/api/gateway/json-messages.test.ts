@@ -7,7 +7,7 @@ import { messageFromJson, jsonFromMessage } from '../../../../src/server/api/gat
 import { arbitraryMessage } from '../../../common/wire/messages/reference.ts';
 
 describe('messages as JSON', () => {
-  it.each(Object.keys(SCHEMA) as MessageName[])('%s is the same after a round trip', (name) => {
+  it.each(Object.keys(SCHEMA) as MessageName[])('%s is unchanged by a round trip through JSON', (name) => {
     const codec = codecs[name] as unknown as Codec<MessageName>;
     fc.assert(
       fc.property(arbitraryMessage(name), (message) => {
@@ -18,7 +18,7 @@ describe('messages as JSON', () => {
     );
   });
 
-  it('have the names of the .proto file, strings for 64-bit integers, base64, enum names, and no zeros', () => {
+  it('use .proto field names, strings for 64-bit integers, base64 and enum names, and omit zero values', () => {
     const message = codecs.WatchResponse.decode(
       codecs.WatchResponse.encode({
         header: { memberId: 2n ** 64n - 1n, revision: 5 },
@@ -114,7 +114,7 @@ describe('messages as JSON', () => {
     expect(() => messageFromJson(name, json)).toThrow(where);
   });
 
-  it('have a limit for nesting', () => {
+  it('are rejected if nested too deeply', () => {
     let json: object = {};
     for (let i = 0; i < 10_000; i++) json = { success: [{ requestTxn: json }] };
     expect(() => messageFromJson('TxnRequest', json)).toThrow(JsonError);

@@ -80,9 +80,12 @@ describe('parsing', () => {
     );
   });
 
-  it.each(['', '{', '{"a"', '{"a":}', '"', 'nope', '{"a":1}}'])('refuses %j', (text) => {
-    expect(() => parseJson(text)).toThrow(JsonError);
-  });
+  it.each(['', '{', '{"a"', '{"a":}', '"', 'nope', '{"a":1}}'])(
+    'throws JsonError for the malformed JSON %j',
+    (text) => {
+      expect(() => parseJson(text)).toThrow(JsonError);
+    },
+  );
 
   it('refuses a request with so many fields that parsing them would block other clients', () => {
     const fields = Array.from({ length: 50_001 }, (_, i) => `"${i}":1`);

@@ -8,7 +8,7 @@ import { arbitraryMessage } from '../../../common/wire/messages/reference.ts';
 
 const responses = new Set(Object.values(METHODS).map(({ response }) => response));
 
-it.each([...responses])('converts %s to the same JSON for any piece size', (name) => {
+it.each([...responses])('converts a protobuf %s to the same JSON however its bytes are chunked', (name) => {
   const law = fc.property(arbitraryMessage(name), fc.integer({ min: 1, max: 100 }), (message, pieceBytes) => {
     const bytes = codecs[name].encode(message);
     const transcoder = new JsonTranscoder(name);
@@ -19,7 +19,7 @@ it.each([...responses])('converts %s to the same JSON for any piece size', (name
   fc.assert(law, { numRuns: 25 });
 });
 
-it('converts a large value before it is complete, and rejects a truncated message', () => {
+it('starts converting a large value to JSON before all of it has arrived, and rejects a truncated message', () => {
   const kvs = [{ key: 'a', value: Buffer.alloc(60_000) }];
   const bytes = codecs.TxnResponse.encode({ responses: [{ responseRange: { kvs } }] });
   const transcoder = new JsonTranscoder('TxnResponse');

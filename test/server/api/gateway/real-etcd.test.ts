@@ -195,7 +195,7 @@ describeWithPeers(['etcd'], 'compared with the gateway of a real etcd', () => {
     });
   });
 
-  it('streams leases and snapshots in the same way', async () => {
+  it('streams lease keep-alives and snapshots like etcd', async () => {
     const lines = async (base: string, path: string, body: string): Promise<unknown[]> => {
       const text = await (await fetch(base + path, { method: 'POST', body })).text();
       return text
@@ -210,7 +210,7 @@ describeWithPeers(['etcd'], 'compared with the gateway of a real etcd', () => {
     expect(ours.map((line) => Object.keys(line as object))).toEqual(theirs.map((line) => Object.keys(line as object)));
   });
 
-  it('streams a watch in the same way, until the client disconnects', async () => {
+  it('streams a watch like etcd, until the client disconnects', async () => {
     const watch = async (base: string): Promise<unknown[]> => {
       const leave = new AbortController();
       const body = '{"create_request":{"key":"Zm9v","start_revision":"1","prev_kv":true}}';

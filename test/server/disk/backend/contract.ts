@@ -90,7 +90,7 @@ export function describeContract(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('shows writes before and after the commit', () =>
+  it('makes writes readable both before and after they are committed', () =>
     withBackend(async (backend) => {
       const write = backend.allocate(3);
       write.set([1, 2, 3]);
@@ -182,7 +182,7 @@ export function describeContract(makePlace: () => Promise<Place>): void {
       await closed(backend);
     }));
 
-  it('reports the flushed index and the duration of each commit', () =>
+  it('reports the last raft index flushed to disk, and the duration of each commit', () =>
     withBackend(async (backend) => {
       const reported: number[] = [];
       const durationsMs: number[] = [];

@@ -120,7 +120,7 @@ describe('LmdbFile', () => {
     file.close();
   });
 
-  it('detects corruption, except in keys and transaction IDs, which have no checksum', () => {
+  it("detects corruption, except in LMDB's own keys and transaction IDs, which have no checksum", () => {
     const expected = contents(path);
     let refused = 0;
     const damage = [

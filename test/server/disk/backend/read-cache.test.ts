@@ -24,7 +24,7 @@ describe('ReadCache', () => {
     expect(held).toBeGreaterThan(40);
   });
 
-  it('deletes entries from both cache generations', () => {
+  it('deletes both recently added and older entries', () => {
     const cache = new ReadCache(40);
     cache.set('a', bytes(15));
     cache.set('b', bytes(15));

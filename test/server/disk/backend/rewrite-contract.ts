@@ -6,7 +6,7 @@ import { closed, fill, flushed, onFreshBackends, revisionsOf, type Place } from 
 export function describeRewrites(makePlace: () => Promise<Place>): void {
   const withBackend = onFreshBackends(makePlace);
 
-  it('grows, and shrinks when it is defragmented', () =>
+  it('grows with writes, and shrinks when it is defragmented after deletions', () =>
     withBackend(async (backend) => {
       fill(backend, 2, 4000, 1000);
       backend.commit(1, 1);

@@ -43,7 +43,7 @@ describe('snapshot files', () => {
     expect(disk.list(DIRECTORY)).toHaveLength(2);
   });
 
-  it('are quarantined if corrupt, truncated or renamed, leaving the older snapshots', () => {
+  it('are quarantined if corrupt, truncated or renamed, while older snapshots stay usable', () => {
     const bytes = encodeSnapshotFile(snapshot(20));
     const path = `${DIRECTORY}/0000000000000003-0000000000000014.snap`;
     const attempt = (change: (disk: SimulatedDisk) => void): void => {

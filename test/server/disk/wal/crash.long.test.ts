@@ -170,7 +170,7 @@ describe('the tail of the log', () => {
     }
   });
 
-  it('does not overwrite the first .broken copy when it is torn again', () => {
+  it('keeps the .broken copy from its first repair when a second torn write is repaired', () => {
     const disk = diskWith(bytes.subarray(0, end - 9));
     recoverLog(disk, DIRECTORY, [], SEGMENT_BYTES);
     const file = disk.open(FIRST, 'read-write');

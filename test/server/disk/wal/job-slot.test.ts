@@ -8,7 +8,7 @@ const PIECE = { segment: { sequence: 3, firstIndex: 2 ** 40 }, previous: undefin
 const JOB = { pieces: [PIECE], sync: true, wasQueued: true, remove: [] };
 const BUFFER = Uint8Array.of(1, 2, 3, 4, 5, 6);
 
-it('passes a small job to the thread, and its outcome back', () => {
+it('passes a small WAL write to the worker thread through shared memory, and returns its timings', () => {
   const slot = new JobSlot();
   const ofThread = new JobSlot(slot.memory);
   slot.put(JOB, BUFFER);

@@ -150,7 +150,7 @@ describe('the WAL on a worker thread', () => {
   });
 });
 
-describe('inline syncs on the main thread', () => {
+describe('WAL syncs on the main thread instead of the worker thread', () => {
   const job: WriteJob = {
     pieces: [{ segment: { sequence: 0, firstIndex: 0 }, previous: undefined, position: 0, start: 0, end: 300 }],
     sync: true,
@@ -167,7 +167,7 @@ describe('inline syncs on the main thread', () => {
     return allowed;
   };
 
-  it('run at startup, pause until enough syncs were fast, then run for 15 of every 16 jobs', () => {
+  it('are used at startup, pause until enough syncs were fast, and then handle 15 of every 16 writes', () => {
     const policy = new InlinePolicy(2);
     expect(allowedOf(policy, 15, 0.1)).toBe(15);
     expect(allowedOf(policy, 17, 0.1)).toBe(0);
