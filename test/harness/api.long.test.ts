@@ -108,7 +108,7 @@ it.each<[string, unknown, RegExp]>([
   ['gate', { baseline: 'bundled' }, /candidate is missing/],
   ['plan', { nodes: NaN }, /--nodes: 'NaN'/],
   ['startCluster', { members: 1.5 }, /--members: '1.5'/],
-])('%s refuses %j', async (name, options, message) => {
+])('%s() throws a UsageError for the options %j', async (name, options, message) => {
   await expect(call(name, options)).rejects.toThrow(message);
   await expect(call(name, options)).rejects.toThrow(api.UsageError);
 });
@@ -135,7 +135,7 @@ describe('aborting an API call', () => {
     expect(await api.readResult(output)).toMatchObject({ kind: 'run', partial: true });
   });
 
-  it('stops a cluster', async () => {
+  it('stops a started cluster and removes its data', async () => {
     const dataDir = newFolder();
     const controller = new AbortController();
     const { members } = await api.startCluster({ members: 1, dataDir, signal: controller.signal });

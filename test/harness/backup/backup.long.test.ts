@@ -57,7 +57,7 @@ describe('backup check', () => {
     ['a compressed file that was cut off', gzipSync(BACKUP).subarray(0, -9), /the gzip file is truncated/],
     ['an error page', `<html>${'x'.repeat(5000)}`, /this is not a readable etcd database/],
     ['a database that was damaged already', signed(changed(DATABASE, branchPage() + 8)), /page \d+ is damaged/],
-  ])('refuses %s with its reason', async (name, bytes, reason) => {
+  ])('fails %s, and says what is wrong with the backup', async (name, bytes, reason) => {
     const { exitCode, stdout } = await runCli(['backup', 'check', file(name, bytes), '--json', '--quiet']);
     const document = JSON.parse(stdout) as { verdict: string; text: string };
     expect(document).toMatchObject({ kind: 'backup', verdict: 'fail' });
@@ -155,7 +155,7 @@ describe('a randomly corrupted backup', () => {
     await fc.assert(property, { numRuns: 100 });
   });
 
-  it('throws only BoltDamage for a corrupted database without a checksum', async () => {
+  it('throws only corruption errors (BoltDamage) for a corrupted database without a checksum', async () => {
     const property = fc.asyncProperty(place, async (n) => {
       await inspected(changed(DATABASE, n % DATABASE.length), false).catch((error: unknown) =>
         expect(error).toBeInstanceOf(BoltDamage),

@@ -79,7 +79,7 @@ it('passes a volume for a small cluster although it lacks the IOPS for a larger 
   expect((await planOf({ nodes: 1, disk: probe })).verdict).toBe('pass');
 });
 
-it('sends the planned rate, and the planned burst for ten seconds of a minute', () => {
+it('schedules a one-minute probe at the planned write rate, with 10 s at the planned burst rate', () => {
   const chains = plannedChains(NEEDS, 60_000, seededRandom(1));
   const burst = chains.filter(({ atMs }) => atMs >= 10_000 && atMs < 20_000);
   expect(burst.length / 10 / NEEDS.burstWritesPerS).toBeCloseTo(1, 1);
@@ -108,7 +108,7 @@ it.each([
   [['assess', '--plan', FILE, '--endpoints=127.0.0.1:1'], 'need a directory to probe'],
   [['probe', '--plan', save('probe.json', JSON.stringify(buildProbe()))], 'use the output of etcdmark plan --json'],
   [['probe', '--plan', `${import.meta.dirname}/cases/plan-without-order.json`], 'regenerate it'],
-])('refuses %j', async (argv, message) => {
+])('rejects the invalid use of --plan in %j', async (argv, message) => {
   const { exitCode, stderr } = await runCli(argv);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
 });

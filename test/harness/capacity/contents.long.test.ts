@@ -87,7 +87,7 @@ describe('a backup', () => {
     ...times(2, () => [`/vault/${SECRET}`, json(['vault'])]),
   ];
 
-  it('is split into objects, history and free pages, with kind, namespace and writer', async () => {
+  it('is broken down into objects, history and free pages, by resource type, namespace and field manager', async () => {
     const { contents, leftOut } = await planned('--snapshot', backupOf(WRITES, 40_960), '--disk=gp3');
     const { kinds, namespaces, rewritten, liveBytes, historyBytes, fileBytes } = contents!;
     const versionBytes = RUN.length + 100_000;
@@ -216,10 +216,13 @@ describe('a running etcd', () => {
     expect([idle, quiet, busy].map(({ isHistoryUnknown }) => isHistoryUnknown)).toEqual([true, true, undefined]);
   });
 
-  it.each([10e6, 1e6])('estimates no more than the %i bytes that are in use', async (inUseBytes) => {
-    const { liveBytes, historyBytes } = await observed(inUseBytes);
-    expect(liveBytes + historyBytes).toBeCloseTo(inUseBytes);
-  });
+  it.each([10e6, 1e6])(
+    'caps estimated live data plus history at the in-use database size of %i bytes',
+    async (inUseBytes) => {
+      const { liveBytes, historyBytes } = await observed(inUseBytes);
+      expect(liveBytes + historyBytes).toBeCloseTo(inUseBytes);
+    },
+  );
 });
 
 it.each([
@@ -232,8 +235,13 @@ it.each([
   [{ isKubernetes: false }, { name: 'events', liveBytes: 5e8 }, [['fewer-objects', 5e8]]],
   [{ historyBytes: 8e8 }, { historyBytes: 6e8 }, [['compact-sooner', 4e8], ['fewer-writes', 3e8]]], // prettier-ignore
   [{ historyBytes: 8e8, isCompacted: false }, { historyBytes: 6e8 }, [['compact', 8e8]]],
-])('for a 1 GB database with %j and a resource type with %j, suggests %j', (file, kind, expected) => {
-  const kinds = [{ name: 'pods', liveBytes: 0, historyBytes: 0, ...kind }];
-  const usual = { fileBytes: 1e9, freeBytes: 0, historyBytes: 0, isKubernetes: true, isCompacted: true };
-  expect(remediesForFile({ ...usual, kinds, ...file }).map(({ id, savesBytes }) => [id, savesBytes])).toEqual(expected);
-});
+])(
+  'for a 1 GB database with %j and a resource type with %j, suggests freeing space with %j',
+  (file, kind, expected) => {
+    const kinds = [{ name: 'pods', liveBytes: 0, historyBytes: 0, ...kind }];
+    const usual = { fileBytes: 1e9, freeBytes: 0, historyBytes: 0, isKubernetes: true, isCompacted: true };
+    expect(remediesForFile({ ...usual, kinds, ...file }).map(({ id, savesBytes }) => [id, savesBytes])).toEqual(
+      expected,
+    );
+  },
+);

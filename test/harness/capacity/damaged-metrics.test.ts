@@ -18,7 +18,7 @@ it.each([
   [' 5.0e+09', '\n5.0e+09', 'apiserver_storage_size_bytes{storage_cluster_id="etcd-0"}'],
   ['5.0e+09', '5,0e+09', '} 5,0e+09'],
   [' 3000', ' 3,000', '{resource="pods"} 3,000'],
-])('refuses %j written as %j, and shows the line', async (right, wrong, shown) => {
+])('rejects metrics in which %j is corrupted to %j, and quotes the line', async (right, wrong, shown) => {
   const error: unknown = await observed(WHOLE.replace(right, wrong)).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(UsageError);
   expect(String(error)).toContain(shown);

@@ -37,7 +37,7 @@ describe('the plan summary', () => {
     expect(await summaryOf(plan)).toContain('100 nodes growing to 170 at 30% per year');
   });
 
-  it.each(['30%/week', '30/year', '-5%/year', '1%/year/year'])('refuses the growth %s', async (growth) => {
+  it.each(['30%/week', '30/year', '-5%/year', '1%/year/year'])('rejects the invalid growth rate %s', async (growth) => {
     expect((await runCli(['plan', '--nodes=3', `--growth=${growth}`])).exitCode).toBe(2);
   });
 

@@ -166,7 +166,7 @@ describeWithPeers(['etcd'], 'following the advice', () => {
       expect(flags.join(' ')).not.toContain('auto-compaction');
     }));
 
-  it('the flags do not raise the quota beyond what the minimum volume holds', async ({ expect }) => {
+  it('the recommended flags do not raise the quota beyond what fits on a minimum-size volume', async ({ expect }) => {
     const { sizing, flags } = await plan({ ...LARGE_VALUES, writesPerS: 40 }, '--quota', '256MiB');
     const quotaFlags = flags.filter((flag) => flag.startsWith('--quota-backend-bytes'));
     expect([[], [`--quota-backend-bytes=${sizing.quotaBytes}`]]).toContainEqual(quotaFlags);

@@ -9,16 +9,19 @@ const save = fileSaver();
 const pathOf = (name: string): string => join(import.meta.dirname, 'cases', name);
 const caseOf = (name: string): string => readFileSync(pathOf(name), 'utf8');
 
-describe('a database larger than its objects explain', () => {
-  it.each(['14000000', '60000000'])('does not scale unexplained space with --what-if: %s bytes', async (bytes) => {
-    const file = save('m.txt', caseOf('apiserver-small-cluster.txt').replace('14000000', bytes));
-    const { target } = await planned('--apiserver', file, '--what-if=nodes=500,pods=15000');
-    const typed = await planned('--nodes=500', '--pods=15000');
-    expect(Math.abs(target!.databaseBytes.value / typed.databaseBytes.value - 1)).toBeLessThan(0.2);
-    expect(target!.quotaBytes.value).toBe(typed.quotaBytes.value);
-  });
+describe('a database that is larger than its objects account for', () => {
+  it.each(['14000000', '60000000'])(
+    'does not scale the excess space with --what-if for a database of %s bytes',
+    async (bytes) => {
+      const file = save('m.txt', caseOf('apiserver-small-cluster.txt').replace('14000000', bytes));
+      const { target } = await planned('--apiserver', file, '--what-if=nodes=500,pods=15000');
+      const typed = await planned('--nodes=500', '--pods=15000');
+      expect(Math.abs(target!.databaseBytes.value / typed.databaseBytes.value - 1)).toBeLessThan(0.2);
+      expect(target!.quotaBytes.value).toBe(typed.quotaBytes.value);
+    },
+  );
 
-  it('grows unexplained space only in the upper estimate if object sizes are unknown', async () => {
+  it('scales the excess space only in the upper size estimate if object sizes are unknown', async () => {
     const plan = await planned('--apiserver', pathOf('apiserver-large-database.txt'), '--what-if=nodes=200,pods=6000');
     const { value, high } = plan.target!.databaseBytes;
     expect([value < 1.1 * plan.databaseBytes.value, high > 9e9]).toEqual([true, true]);
@@ -71,7 +74,7 @@ it.each([
   ['--object=a=0:1e300B', /1024 GiB/],
   [Array.from({ length: 51 }, (_, i) => `--object=k${i}=1:1kB`).join(' '), /50 names/],
   ['--object=a=1:1B:1e9/s', /2,000,000 per second/],
-])('refuses %s', async (flags, reason) => {
+])('rejects the out-of-range plan options %s', async (flags, reason) => {
   const { exitCode, stderr } = await runCli(['plan', ...flags.split(' ')]);
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(reason)]);
 });

@@ -33,7 +33,7 @@ it.each([
   ['--nodes=300 --database-size=7GB --quota=16GiB', 'pass', 'ok'],
   // The estimate fits, but its high end does not.
   ['--nodes=400 --quota=700MiB', 'inconclusive', 'measure-first'],
-])('%s on EKS is %s', async (flags, verdict, reason) => {
+])('gives an EKS plan with %s the verdict %s', async (flags, verdict, reason) => {
   expect(await planned('--provider=eks', ...flags.split(' '))).toMatchObject({ verdict, reason });
 });
 

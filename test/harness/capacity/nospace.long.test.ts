@@ -125,29 +125,32 @@ describeWithPeers(['etcd', 'etcdctl', 'openssl', 'bash'], 'a cluster with a NOSP
     { cause: 'history', prepare: (cluster: Cluster) => fill(cluster, 2), first: 'compact' },
     { cause: 'free pages', prepare: fillWithFreePages, first: 'compact' },
     { cause: 'live data', prepare: (cluster: Cluster) => fill(cluster, Infinity), first: 'raise-quota' },
-  ])('accepts writes after recovery if $cause filled it', async ({ prepare, first }, { expect, onTestFinished }) => {
-    const cluster = await startCluster(certificates);
-    onTestFinished(cluster.stop);
-    await cluster.ready();
-    await prepare(cluster);
-    const listKeys = async () => (await cluster.etcdctl(['get', '/app/', '--prefix', '--keys-only'])).stdout;
-    const keys = await listKeys();
+  ])(
+    'accepts writes after the recommended recovery if $cause filled the quota',
+    async ({ prepare, first }, { expect, onTestFinished }) => {
+      const cluster = await startCluster(certificates);
+      onTestFinished(cluster.stop);
+      await cluster.ready();
+      await prepare(cluster);
+      const listKeys = async () => (await cluster.etcdctl(['get', '/app/', '--prefix', '--keys-only'])).stdout;
+      const keys = await listKeys();
 
-    const backup = await planned('--snapshot', await cluster.backUp());
-    expect([backup.verdict, backup.current!.alarms.value]).toEqual(['fail', ['NOSPACE']]);
-    expect(backup.outlook.steps[0]!.id).toBe(first);
-    expect(backup.outlook.steps.filter(({ command }) => command?.includes('HOST:PORT'))).toHaveLength(1);
+      const backup = await planned('--snapshot', await cluster.backUp());
+      expect([backup.verdict, backup.current!.alarms.value]).toEqual(['fail', ['NOSPACE']]);
+      expect(backup.outlook.steps[0]!.id).toBe(first);
+      expect(backup.outlook.steps.filter(({ command }) => command?.includes('HOST:PORT'))).toHaveLength(1);
 
-    const { verdict, outlook } = await planned(...cluster.connection);
-    expect([verdict, outlook.steps[0]!.id]).toEqual(['fail', first]);
-    for (const { command } of outlook.steps)
-      await (command!.startsWith('--') ? cluster.restartWith(command!.split(' ')) : paste(command!));
+      const { verdict, outlook } = await planned(...cluster.connection);
+      expect([verdict, outlook.steps[0]!.id]).toEqual(['fail', first]);
+      for (const { command } of outlook.steps)
+        await (command!.startsWith('--') ? cluster.restartWith(command!.split(' ')) : paste(command!));
 
-    expect(await listKeys()).toBe(keys);
-    await cluster.etcdctl(['put', '/app/0'], VALUE);
-    const second = await planned(...cluster.connection);
-    expect([second.verdict, second.outlook.steps]).toEqual(['pass', []]);
-    const { header, kvs } = JSON.parse((await onOther('get key --rev=2 --write-out=json')).stdout);
-    expect([header.revision, atob(kvs[0].value)]).toEqual([3, 'old']);
-  });
+      expect(await listKeys()).toBe(keys);
+      await cluster.etcdctl(['put', '/app/0'], VALUE);
+      const second = await planned(...cluster.connection);
+      expect([second.verdict, second.outlook.steps]).toEqual(['pass', []]);
+      const { header, kvs } = JSON.parse((await onOther('get key --rev=2 --write-out=json')).stdout);
+      expect([header.revision, atob(kvs[0].value)]).toEqual([3, 'old']);
+    },
+  );
 });

@@ -39,7 +39,7 @@ describe('the metrics of kube-apiserver', () => {
     ]);
   });
 
-  it('give plan estimates whose ranges span less than a factor of two', () => {
+  it('give plan estimates whose upper bound is less than twice the lower bound', () => {
     const observed = observeMetrics(parseMetrics(METRICS), 5_000_000);
     const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
     expect(cluster).toMatchObject({ nodes: 10, pods: 200 });
@@ -226,7 +226,7 @@ describe('the compaction interval of a running etcd', () => {
   });
 });
 
-it('gives a 10 s rate sample a range that covers real variation, and narrows it for longer samples', () => {
+it('allows for real variation in a write rate sampled for 10 s, and for less in a longer sample', () => {
   for (const sampledPerS of [58, 178])
     expect(Math.max(sampledPerS / 99, 99 / sampledPerS)).toBeLessThan(sampledRateSpread(10));
   expect(sampledRateSpread(300)).toBe(1.2);

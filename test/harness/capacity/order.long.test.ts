@@ -42,7 +42,7 @@ it.each([
   ['gp3:1GiB', /^✗ This volume \(1 GiB\) is too small for the recommended 8 GiB quota/],
   ['azure-p4', /^✗ Replace the volume now/],
   ['hdd', /^✗ hdd is not suitable for etcd/],
-])('does not recommend %s', async (disk, answer) => {
+])('reports the disk %s as insufficient for 500 nodes', async (disk, answer) => {
   const { stdout } = await runCli(['plan', '--nodes=500', '--disk', disk]);
   expect(stdout).toMatch(answer);
   expect(stdout).not.toMatch(/can\s+grow\s+to\s+about/);
@@ -51,7 +51,7 @@ it.each([
 it.each([
   [{ stalls: { everyS: 60, lengthMs: 2500 } }, 'fail'],
   [{ bytesPerS: 1e12 }, 'inconclusive'],
-])('does not pass a probed disk with a good p99 and %j', async (fault, verdict) => {
+])('does not pass a probed disk with a good fsync p99 but the anomaly %j', async (fault, verdict) => {
   const file = save(
     'disk.json',
     serializeModel({
@@ -102,7 +102,7 @@ it('plans more memory for etcd 3.5, which keeps its log until a snapshot', async
   expect((await memoryOf('3.5')) / (await memoryOf('3.6'))).toBeGreaterThan(1.8);
 });
 
-it('renders a stored plan that has no `order` field, and suggests planning again', async () => {
+it('renders an old stored plan without provisioning advice, and suggests planning again', async () => {
   const { stdout, stderr } = await runCli([
     'report',
     `${import.meta.dirname}/cases/plan-without-order.json`,
@@ -131,7 +131,7 @@ it.each([
   ['90s', '60s'],
   ['60s', undefined],
   ['30s', undefined],
-])('shortens a compaction interval of %s to %s', async (now, advised) => {
+])('for a compaction interval of %s, recommends the shorter interval %s', async (now, advised) => {
   const { remedies } = await planned('--nodes=5', '--object=pods=100:10kB:500/s', `--compaction-interval=${now}`);
   expect(/compaction-interval=(\w+)/.exec(JSON.stringify(remedies))?.[1]).toBe(advised);
 });

@@ -39,7 +39,7 @@ it.each<[string, string, string, string[]]>([
   ['--provider eks --database-size 7.2GB', 'fail', 'full', ['find-objects', 'larger-tier']],
   ['--provider eks --database-size 7.2GB --quota 16GB', 'pass', 'fits', []],
   ['--provider gke --database-size 5GB --object applications=1375:60kB', 'fail', 'full', ['find-objects']],
-])('plan %s has the verdict %s and the outlook %s', async (line, verdict, state, steps) => {
+])('plan %s has the verdict %s and the quota forecast "%s"', async (line, verdict, state, steps) => {
   const plan = await planOf(line);
   expect([plan.verdict, plan.outlook.state, stepsOf(plan)]).toEqual([verdict, state, steps]);
 });
@@ -59,12 +59,12 @@ it('sizes a backup that is mostly history by its size after compaction', async (
   expect(plan.order.databaseBytes.value).toBeLessThan(2 * MIB);
 });
 
-it('counts the time until the quota is full from the given size', async () => {
+it('estimates the time until the quota is full, starting from --database-size', async () => {
   const { order } = await planOf(`${PATRONI} --database-size 2.1GB --quota 2GiB`);
   expect(order.sizing.autoCompaction!.fillsInS! / DAY_S).toBeCloseTo(2.4, 1);
 });
 
-it('treats unexplained space as constant in the low estimate and as growing in the high estimate', async () => {
+it('grows database space that objects do not account for only in the upper size estimate', async () => {
   const { byMonth, file } = await planOf('--nodes 300 --database-size 2GiB');
   const { lowBytes, highBytes } = byMonth.at(-1)!;
   expect(file!.unexplainedBytes / GIB).toBeCloseTo(1.8, 1);
@@ -87,7 +87,7 @@ it.each([
   expect((await planOf(`--nodes 10 --peer-rtt-ms ${rttMs}`)).warnings).toHaveLength(count);
 });
 
-describe('the retained history', () => {
+describe('the estimated MVCC history size', () => {
   const historyOf = async (flags: string) => (await planOf(`${SEGMENTS} ${flags}`)).historyBytes.value;
 
   it.each([
@@ -96,7 +96,7 @@ describe('the retained history', () => {
     ['--compaction-interval 24h', 25],
     // Five minutes of writes, and then as many revisions as 55 minutes add.
     ['--auto-compaction-mode revision --auto-compaction-retention 66000', 1],
-  ])('with %s is %i hours of writes', async (flags, hours) => {
+  ])('with %s equals %i hours of writes', async (flags, hours) => {
     const perHourBytes = (await historyOf('--auto-compaction-retention 1h')) / 2;
     expect((await historyOf(flags)) / perHourBytes / hours).toBeCloseTo(1, 1);
   });
@@ -115,11 +115,14 @@ it.each([
   ['systemd', '--etcd-version=3.6.16', undefined],
   ['kubeadm-v1beta4', '--etcd-version=3.5', undefined],
   ['flags', '--etcd-version=3.5', /--snapshot-count=10000/],
-])('sets the snapshot count for %s with %s only if its default is too high', async (format, version, expected) => {
-  const { stdout } = await runCli(['plan', '--nodes=1000', version, '--format', format]);
-  if (expected) expect(stdout).toMatch(expected);
-  else expect(stdout).not.toMatch(/snapshot.count/i);
-});
+])(
+  'sets the snapshot count in the %s snippet with %s only if the default is too high',
+  async (format, version, expected) => {
+    const { stdout } = await runCli(['plan', '--nodes=1000', version, '--format', format]);
+    if (expected) expect(stdout).toMatch(expected);
+    else expect(stdout).not.toMatch(/snapshot.count/i);
+  },
+);
 
 it.each([
   ['--nodes 3 --database-in-use 1GB', '--database-size'],
@@ -127,7 +130,7 @@ it.each([
   ['--nodes 3 --auto-compaction-retention soon', '--auto-compaction-retention'],
   ['--nodes 3 --auto-compaction-mode revision --auto-compaction-retention 1h', 'revisions'],
   ['--nodes 3 --auto-compaction-mode revision', '--auto-compaction-retention'],
-])('rejects %s', async (line, named) => {
+])('rejects the invalid or incomplete plan options %s', async (line, named) => {
   expect(await runCli(['plan', ...line.split(' ')])).toMatchObject({
     exitCode: 2,
     stderr: expect.stringContaining(named),

@@ -45,7 +45,7 @@ describe('simulatePageUse', () => {
   });
 });
 
-it('matches the precomputed page overhead of a typical cluster with the simulation', () => {
+it('reproduces the precomputed bbolt page overhead of a typical cluster by simulation', () => {
   const usual = {
     ...typicalCluster({ nodes: 7, pods: 90, eventTtlS: 3600 }),
     members: 3,

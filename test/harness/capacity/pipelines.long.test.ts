@@ -31,12 +31,15 @@ it.each([
   [TEKTON, []],
   [`${TEKTON} keep-finished=24h`, ['--nodes=300']],
   ['system=argo run-size=300kB', []],
-])('with %s %j, the maximum job count can fill 80%% of the quota by the end of the plan', async (set, more) => {
-  const [fit] = (await plan(`${set} jobs=200`, ...more)).jobsFit!.quotas;
-  const { order } = await plan(`${set} jobs=${fit!.leastJobs ?? fit!.jobs}`, ...more);
-  expect(fit!.quotaBytes).toBe(2 * GIB);
-  expect(order.databaseBytes.high / (0.8 * 2 * GIB)).toBeCloseTo(1, 0.7);
-});
+])(
+  'with %s %j, reports the job capacity at which the upper size estimate reaches 80%% of the quota',
+  async (set, more) => {
+    const [fit] = (await plan(`${set} jobs=200`, ...more)).jobsFit!.quotas;
+    const { order } = await plan(`${set} jobs=${fit!.leastJobs ?? fit!.jobs}`, ...more);
+    expect(fit!.quotaBytes).toBe(2 * GIB);
+    expect(order.databaseBytes.high / (0.8 * 2 * GIB)).toBeCloseTo(1, 0.7);
+  },
+);
 
 // Tekton 1.15.0 on Kubernetes 1.34.3 and etcd 3.6.16. The model was built from these runs, so they guard it but do not validate it.
 describe('the measured Tekton workloads', () => {
@@ -57,7 +60,7 @@ describe('the measured Tekton workloads', () => {
     ['A as submitted', `${SMALL} jobs=30 job-duration=3m`, A],
     ['A as it ran', `${SMALL} jobs=40 job-duration=268s`, { ...A, writesPerS: 74, walSyncsPerS: 60 }],
     ['B', `${LARGE} jobs=9 job-duration=3m`, B],
-  ])('estimates workload %s within 30%%, with ranges that contain the measurements', async (_name, set, real) => {
+  ])('estimates workload %s within 30%%, with bounds that contain the measured values', async (_name, set, real) => {
     const result = await plan(`${RUNS} ${set}`, ...SETTINGS);
     for (const name of ['databaseBytes', 'walBytesPerS'] as const)
       expect(Math.abs(result[name].value / real[name] - 1), name).toBeLessThan(0.3);
@@ -66,7 +69,7 @@ describe('the measured Tekton workloads', () => {
   });
 
   it.each(['run-size=7kB task-size=24kB', 'steps=8', 'run-size=7kB'])(
-    'gives ranges that contain workload B, and a warning, if only %s is known',
+    'warns, and keeps the measured values within the estimated bounds, if only %s is known',
     async (set) => {
       const result = await plan(`${RUNS} ${set} jobs=9 job-duration=3m`, ...SETTINGS);
       expectInRange(result, B);
@@ -76,7 +79,7 @@ describe('the measured Tekton workloads', () => {
 });
 
 it.each(['keep-finished=12h', 'tasks=25', 'job-duration=6m', 'job-duration=50m', 'steps=8'])(
-  'gives ranges for the default parameters that contain the estimate for %s',
+  'gives size and WAL bounds for the default job parameters that contain the estimates for %s',
   async (set) => {
     const [usual, other] = [await plan(`${TEKTON} jobs=20`), await plan(`${TEKTON} jobs=20 ${set}`)];
     for (const name of ['databaseBytes', 'walBytesPerS'] as const) {
@@ -126,14 +129,17 @@ it.each([
   [`${TEKTON} jobs=300`, 'measure-first'],
   [`${TEKTON} jobs=300 job-duration=15m tasks=10`, 'ok'],
   ['system=argo jobs=500 run-size=300kB pod-size=10kB', 'beyond-limits'],
-])('passes %s only if the verdict does not depend on an assumed size: %s', async (set, reason) => {
-  expect((await plan(set)).reason).toBe(reason);
-  const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
-  expect(stdout).toMatch(
-    /Jobs +The (8 GiB quota|memory limit|vCPU count|volume) supports about [\d,]+ concurrent jobs/,
-  );
-  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
-});
+])(
+  'passes the plan for %s only if the verdict does not depend on an assumed size (reason: %s)',
+  async (set, reason) => {
+    expect((await plan(set)).reason).toBe(reason);
+    const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
+    expect(stdout).toMatch(
+      /Jobs +The (8 GiB quota|memory limit|vCPU count|volume) supports about [\d,]+ concurrent jobs/,
+    );
+    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
+  },
+);
 
 it.each([
   ['system=jenkins', 'pods, tekton, argo'],
@@ -144,7 +150,7 @@ it.each([
   ['system=argo steps=3', 'only Tekton tasks have steps'],
   ['pod-size=20kB', 'set system=tekton'],
   ['system=tekton tasks=0', '--set tasks=0'],
-])('refuses %s', async (set, text) => {
+])('rejects the invalid CI job parameters %s', async (set, text) => {
   const { exitCode, stderr } = await runCli(['plan', ...flagsOf(set)]);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(text)]);
 });

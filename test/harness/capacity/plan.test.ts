@@ -44,7 +44,7 @@ describe('makePlan', () => {
     [5, 100],
     [500, 20_000],
     [5000, 150_000],
-  ])('keeps its ranges within a factor of four for %i nodes and %i pods', (nodes, pods) => {
+  ])('keeps the bounds of each estimate within a factor of four for %i nodes and %i pods', (nodes, pods) => {
     const { databaseBytes, memoryBytes, walBytesPerS, walSyncsPerS } = plan(nodes, pods);
     for (const { low, value, high } of [databaseBytes, memoryBytes, walBytesPerS, walSyncsPerS]) {
       expect(low).toBeLessThanOrEqual(value);
@@ -152,7 +152,7 @@ describe('published figures', () => {
   it.each([
     [10_000, 12_000, 2.33],
     [50_021, 642_243, 16.7],
-  ])('gives a range that contains the published database size for %i nodes and %i pods', (nodes, pods, gb) => {
+  ])('estimates bounds that contain the published database size for %i nodes and %i pods', (nodes, pods, gb) => {
     const { low, high } = nvsentinel(nodes, pods, 9_626, MEASURED);
     expect(low).toBeLessThan(gb * GB);
     expect(high).toBeGreaterThan(gb * GB);
@@ -193,7 +193,7 @@ describe('syncsPerS', () => {
   });
 });
 
-describe('the range of the planned WAL syncs', () => {
+describe('the estimated range of the WAL fsync rate', () => {
   // Measured by test/bench/capacity.mjs on etcd 3.6.16.
   it.each([
     ['event flood', 600, 2.603, 296.2],

@@ -19,7 +19,7 @@ it.each([
   ['gcp', { iops: 15_001 }, ['n2-standard-16']],
   ['azure', { mibPerS: 106 }, ['Standard_D4s_v6']],
   ['azure', { iops: 1e6 }, []],
-] as const)('selects %s instance types for %j', (provider, need, types) => {
+] as const)('selects %s instance types that meet the requirements %j', (provider, need, types) => {
   expect(findInstanceTypes(provider, { ...SMALL, ...need }).map(({ name }) => name)).toEqual(types);
 });
 
@@ -28,7 +28,7 @@ it.each([
   ['azure', 'azure-p30', 16_100, 'Standard_D16s_v6'],
   ['gcp', 'pd-ssd', 25_000, 'n2-standard-16'],
   ['gcp', 'pd-balanced', 25_000, 'n2-standard-32'],
-] as const)('applies the %s instance limits that are specific to %s', (provider, disk, iops, type) => {
+] as const)('chooses the %s instance type by its IOPS limit for the disk type %s', (provider, disk, iops, type) => {
   const deployment = { diskName: disk, writtenBytesPerYear: 0, members: 3, prices: PROVIDERS[provider].prices };
   expect(chooseInstance(provider, { ...SMALL, iops }, deployment).types).toEqual([type]);
 });

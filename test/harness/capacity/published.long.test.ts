@@ -14,7 +14,7 @@ it.each([
   ['--nodes=1300', 'gp3:20GiB', 'pass'],
   // Gardener's former default.
   ['--nodes=1', 'gp2:80GiB', 'pass'],
-])('agrees with the published sizing for %s on %s: %s', async (cluster, disk, expected) => {
+])('agrees with published sizing guidance for %s on the disk %s (verdict: %s)', async (cluster, disk, expected) => {
   const { verdict, disks } = await today(...cluster.split(' '), `--disk=${disk}`);
   expect([verdict, disks[0]!.verdict]).toEqual([expected, expected]);
 });
@@ -23,9 +23,12 @@ it.each([
 it.each([
   ['gp3', false],
   ['gp3:16000iops:1000MiB/s', true],
-])('for the Kubernetes scalability tests, %s meets the recommendation: %s', async (disk, hasIt) => {
-  expect((await today('--nodes=5000', '--churn=6000/min', `--disk=${disk}`)).disks[0]!.meetsOrder).toBe(hasIt);
-});
+])(
+  'reports whether the disk %s meets the recommendation for a 5,000-node scalability test: %s',
+  async (disk, hasIt) => {
+    expect((await today('--nodes=5000', '--churn=6000/min', `--disk=${disk}`)).disks[0]!.meetsOrder).toBe(hasIt);
+  },
+);
 
 it.each([
   [50, 3600],

@@ -31,13 +31,13 @@ describe('data that a plan does not include', () => {
     ['workflows=600:250kB:0/s', false],
     ['workflows=600:250kB:1/s', false],
     ['pods=600:20kB', false],
-  ])('warns that no writes are assumed for --object=%s: %s', async (object, isWarned) => {
+  ])('warns only if a custom resource has no write rate: --object=%s (warning: %s)', async (object, isWarned) => {
     expect((await shortAnswer(`--nodes=25 --object=${object} --disk=gp3`)).includes('The plan assumes no writes')).toBe(
       isWarned,
     );
   });
 
-  it('does not scale unexplained database space with --what-if', async () => {
+  it('does not scale database space that objects do not account for with --what-if', async () => {
     const { databaseBytes, target, warnings } = await plan(
       '--nodes=8 --database-size=3GB --what-if=nodes=120 --disk=gp3',
     );
@@ -93,11 +93,14 @@ it.each([
   ['--nodes=10 --database-size=6GiB --months=0', undefined],
   ['--nodes=10 --database-size=7GiB --months=0', 'databaseBytes'],
   ['--object=nodes=6000:1kB:1/s', undefined],
-])('passes %s only within the supported limits (exceeded: %s)', async (flags, figure) => {
-  const { verdict, beyond, ...all } = await plan(`${flags} --provider=aws`);
-  const passes = [verdict, ...(all.target ?? all).disks.map((disk) => disk.verdict)].includes('pass');
-  expect([beyond?.figure, passes]).toEqual([figure, figure === undefined]);
-});
+])(
+  'passes the plan for %s only if the cluster is within the supported scale (limit exceeded: %s)',
+  async (flags, figure) => {
+    const { verdict, beyond, ...all } = await plan(`${flags} --provider=aws`);
+    const passes = [verdict, ...(all.target ?? all).disks.map((disk) => disk.verdict)].includes('pass');
+    expect([beyond?.figure, passes]).toEqual([figure, figure === undefined]);
+  },
+);
 
 it.each([
   ['--nodes=1000 --months=0', undefined],
@@ -142,7 +145,7 @@ it('says that more IOPS do not reduce fsync latency if IOPS are not the bottlene
   expect(/IOPS vs. cost[^]*?Modeled for/.exec(busy)![0]).not.toMatch(/ [12]\sms/);
 });
 
-describe('a limit far in the future', () => {
+describe('a capacity limit that is reached far in the future', () => {
   it('still reports the date ranges and the node count that fits the quota', async () => {
     const { quotaReached, alertReached, carries } = await plan('--set system=tekton --set jobs=50 --disk gp3');
     for (const { low, value, high } of [quotaReached, alertReached])

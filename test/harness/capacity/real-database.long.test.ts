@@ -69,7 +69,7 @@ function planFor({ count, bytes }: Keys, perS: number, flags: string[]) {
 }
 
 describeWithPeers(['etcd'], 'a real etcd', () => {
-  describe.concurrent('with history', () => {
+  describe.concurrent('with MVCC history', () => {
     it('shrinks to the predicted size after the recommended compaction step', ({ expect, annotate }) =>
       withEtcd([`--quota-backend-bytes=${64 * MIB}`], async (client, { endpoint }) => {
         const keys = { count: 1_000, bytes: 3_000 };
@@ -120,7 +120,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
       }),
     );
 
-    it('is told by plan and by run to shorten a retention of 24 hours', ({ expect }) =>
+    it('gets advice from plan and run to shorten a 24-hour auto-compaction retention', ({ expect }) =>
       withEtcd(['--auto-compaction-retention=24'], async (client, { endpoint }) => {
         let isPlanned = false;
         const planning = planned('--endpoints', endpoint).finally(() => (isPlanned = true));
@@ -153,13 +153,15 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
         });
       }));
 
-    it.for(['/app/a/', '/app/z/'])('gives a live data estimate unskewed by small keys under %s', (prefix, { expect }) =>
-      withEtcd([], async (client, { endpoint }) => {
-        await put(client, { prefix: '/app/documents/', count: 1_000, bytes: 20_000 });
-        await put(client, { prefix, count: 30, bytes: 200 });
-        const { contents } = await planned('--endpoints', endpoint);
-        expect(contents!.liveBytes / 20e6).toBeCloseTo(1, 1);
-      }),
+    it.for(['/app/a/', '/app/z/'])(
+      'estimates the live data size without bias from a few small values under %s',
+      (prefix, { expect }) =>
+        withEtcd([], async (client, { endpoint }) => {
+          await put(client, { prefix: '/app/documents/', count: 1_000, bytes: 20_000 });
+          await put(client, { prefix, count: 30, bytes: 200 });
+          const { contents } = await planned('--endpoints', endpoint);
+          expect(contents!.liveBytes / 20e6).toBeCloseTo(1, 1);
+        }),
     );
   });
 

@@ -72,20 +72,25 @@ describe('a plan', () => {
     expect([large.order.addMemoryAtBytes, large.order.sizing.quotaBytes]).toEqual([undefined, 20e6]);
   });
 
-  it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])('%s assumes no compaction', async (flag) => {
-    const { order, text } = await planned(flag, '--disk=gp3');
-    expect(order.sizing).toMatchObject({
-      isKubernetes: false,
-      quotaBytes: 2 * GIB,
-      autoCompaction: { retentionS: 600 },
-    });
-    // A real etcd filled its quota in about 85 minutes.
-    expect(order.sizing.autoCompaction!.fillsInS! / 60 / 85).toBeCloseTo(1.1, 0.6);
-    expect(text).toContain('This requires auto-compaction');
-    expect((await planned(flag, '--disk=gp3', '--compaction-interval=5m')).order.sizing.autoCompaction).toBeUndefined();
-  });
+  it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])(
+    'assumes no compaction for the non-Kubernetes workload %s, and recommends auto-compaction',
+    async (flag) => {
+      const { order, text } = await planned(flag, '--disk=gp3');
+      expect(order.sizing).toMatchObject({
+        isKubernetes: false,
+        quotaBytes: 2 * GIB,
+        autoCompaction: { retentionS: 600 },
+      });
+      // A real etcd filled its quota in about 85 minutes.
+      expect(order.sizing.autoCompaction!.fillsInS! / 60 / 85).toBeCloseTo(1.1, 0.6);
+      expect(text).toContain('This requires auto-compaction');
+      expect(
+        (await planned(flag, '--disk=gp3', '--compaction-interval=5m')).order.sizing.autoCompaction,
+      ).toBeUndefined();
+    },
+  );
 
-  it('keeps the figures of a stored plan, and warns if its minimum does not hold its quota', async () => {
+  it('keeps the figures of a stored plan, and warns if its minimum volume is too small for its quota', async () => {
     const stored = join(import.meta.dirname, '../../golden/released/c5cdba9/plan.json');
     expect(await printed('report', stored, '--details')).toMatch(
       /minimum volume is too small for its 8 GiB quota.* 8.36 GiB/,
@@ -145,7 +150,7 @@ describe('a run', () => {
       false,
       () => runOf(APP, { events: [compaction], facts: { mayCompact: true } }),
     ],
-  ])('assumes that the database is compacted, given %s: %s', (_, isCompacted, run) => {
+  ])('infers from %s whether the database is compacted: %s', (_, isCompacted, run) => {
     const { autoCompaction } = run().facts!.sizing!;
     expect(autoCompaction === undefined || autoCompaction.replacedBytes !== undefined).toBe(isCompacted);
   });
@@ -153,7 +158,7 @@ describe('a run', () => {
   it.each([
     ['resource: flags', 'resource: services', false],
     ['sources:', 'sources:\n  - { name: compactor, model: compact, arrivals: { kind: constant, rate: 6/h } }', true],
-  ])('assumes compaction if %j in the profile is replaced by %j: %s', (from, to, isCompacted) => {
+  ])('infers whether the database is compacted from a profile with %j replaced by %j: %s', (from, to, isCompacted) => {
     const { sizing } = runOf(save('app.yaml', readFileSync(APP, 'utf8').replace(from, to))).facts!;
     expect([sizing!.isKubernetes, sizing!.autoCompaction === undefined]).toEqual([false, isCompacted]);
   });

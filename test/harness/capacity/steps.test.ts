@@ -56,12 +56,15 @@ it.each([
   ['2.1GB', true],
   ['3GB', false],
   ['2.1GB --quota 8GiB', false],
-])('warns about the default quota at %s: %s', async (size, warns) => {
-  const { warnings } = await planOf(`--nodes 5 --disk gp3 --database-size ${size}`);
-  expect(warnings.some((text) => text.includes('--quota'))).toBe(warns);
-});
+])(
+  'warns only if the database is near an assumed default quota: --database-size %s (warning: %s)',
+  async (size, warns) => {
+    const { warnings } = await planOf(`--nodes 5 --disk gp3 --database-size ${size}`);
+    expect(warnings.some((text) => text.includes('--quota'))).toBe(warns);
+  },
+);
 
-it('keeps the stated timeouts', async () => {
+it('keeps the given --heartbeat-interval and --election-timeout in the recommended settings', async () => {
   const { settings, current } = await planOf('--nodes 5 --disk gp3 --heartbeat-interval 500 --election-timeout 8s');
   expect(settings.slice(0, 2).map(({ recommended }) => recommended)).toEqual([500, 8000]);
   expect(current!.electionMs).toEqual({ value: 8000, origin: 'given' });
@@ -71,14 +74,17 @@ it.each([
   ['200/s', 'full', ['auto-compact']],
   ['5/min', 'outgrows', ['auto-compact']],
   ['1/h', 'fits', []],
-])('judges an uncompacted database at %s by when its history fills the quota', async (rate, state, steps) => {
-  const plan = await planOf(
-    `--object a=100:1kB:${rate} --auto-compaction-retention 0 --database-size 1MB --quota 2GiB --disk gp3`,
-  );
-  expect([plan.outlook.state, stepIds(plan)]).toEqual([state, steps]);
-});
+])(
+  'recommends auto-compaction at a write rate of %s only if history would fill the quota',
+  async (rate, state, steps) => {
+    const plan = await planOf(
+      `--object a=100:1kB:${rate} --auto-compaction-retention 0 --database-size 1MB --quota 2GiB --disk gp3`,
+    );
+    expect([plan.outlook.state, stepIds(plan)]).toEqual([state, steps]);
+  },
+);
 
-it('computes how much data to remove from the database size on the due date', async () => {
+it('bases the amount of data to remove on the database size projected for the removal date', async () => {
   const { outlook } = await planOf('--provider eks --database-size 3GiB --growth 10%');
   const { beforeBytes = 0, afterBytes = 0, steps } = outlook;
   expect(beforeBytes / GIB).toBeCloseTo(6.4);
@@ -97,18 +103,18 @@ it.each([
   expect(steps.filter(({ id }) => id === 'larger-tier').map(({ lastsUntil }) => lastsUntil)).toEqual(dates);
 });
 
-it('keeps a step that saves little if the database needs it', async () => {
+it('recommends reclaiming even a small amount of free space if the database needs it', async () => {
   expect(stepIds(await planOf('--provider aks --database-size 6GiB --database-in-use 5.8GiB --months 1'))).toEqual([
     'ask-provider',
   ]);
 });
 
-it('has steps for a full cluster even if --what-if shrinks it', async () => {
+it('recommends remedies for a full database even if --what-if shrinks the cluster', async () => {
   const { outlook } = await planOf('--provider eks --nodes 3000 --quota 2GiB --what-if nodes=10');
   expect([outlook.state, outlook.steps.length > 0]).toEqual(['full', true]);
 });
 
-it('does not warn about unexplained space if the objects are unknown', async () => {
+it('does not warn that objects fail to account for the database size if the objects are unknown', async () => {
   expect((await planOf('--provider gke --database-size 2GiB --database-in-use 300MiB')).warnings).toEqual([]);
 });
 
@@ -139,12 +145,15 @@ it('attributes old revisions in a Kubernetes backup to history, not to unexplain
   expect([Math.round(file!.historyBytes / 1e6), warnings]).toEqual([7, []]);
 });
 
-it.each([3, 400])('sets a memory limit for %i nodes that suffices up to addMemoryAtBytes', async (nodes) => {
-  const flags = `--nodes ${nodes} --etcd-version 3.6 --disk gp3`;
-  const { order } = await planOf(flags);
-  const grown = await planOf(`${flags} --months 0 --database-size ${Math.floor(order.addMemoryAtBytes!)}`);
-  expect(grown.order.memoryLimitBytes).toBeLessThanOrEqual(order.memoryLimitBytes!);
-});
+it.each([3, 400])(
+  'sets a memory limit for %i nodes that suffices up to the database size at which it advises more memory',
+  async (nodes) => {
+    const flags = `--nodes ${nodes} --etcd-version 3.6 --disk gp3`;
+    const { order } = await planOf(flags);
+    const grown = await planOf(`${flags} --months 0 --database-size ${Math.floor(order.addMemoryAtBytes!)}`);
+    expect(grown.order.memoryLimitBytes).toBeLessThanOrEqual(order.memoryLimitBytes!);
+  },
+);
 
 it('allows only as many jobs as the recommended hardware supports', async () => {
   const withJobs = (jobs: number) =>
@@ -156,7 +165,7 @@ it('allows only as many jobs as the recommended hardware supports', async () => 
   expect(hardware(await withJobs(1.2 * jobs))).not.toEqual(hardware(first));
 });
 
-it('reads a large plain number as bytes, and rejects a small one', () => {
+it('parses a large size without a unit as bytes, and rejects a small size without a unit', () => {
   expect(['2147483648', '5.368709e+09', '2,147,483,648'].map((text) => bytes.parse(text, '--quota'))).toEqual([
     2 * GIB,
     5_368_709_000,
@@ -165,7 +174,7 @@ it('reads a large plain number as bytes, and rejects a small one', () => {
   expect(() => bytes.parse('8192', '--quota')).toThrow('is not a size');
 });
 
-it('requires a percent sign for every value except 0', () => {
+it('requires a percent sign in every percentage except 0', () => {
   expect(percent.parse('0', '--growth')).toBe(0);
   expect(() => percent.parse('1', '--growth')).toThrow('is not a percentage');
 });

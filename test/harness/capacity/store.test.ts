@@ -56,7 +56,7 @@ it('refuses an empty etcd, and a prefix without keys', async () => {
   await expect(findStore(etcd(APISIX), '/service/')).rejects.toThrow('no keys under /service/');
 });
 
-it.each([0, 2, 777, 50_000])('finds a compaction at revision %i', async (revision) => {
+it.each([0, 2, 777, 50_000])('detects that etcd was last compacted at revision %i', async (revision) => {
   expect(await compactedRevision(etcd(APISIX, revision), '', 50_000)).toBe(revision);
 });
 

@@ -50,7 +50,7 @@ function requirements(plan: Plan): Record<string, number> {
 }
 
 describe('a plan for several workloads', () => {
-  it('needs the maximum of each resource, in any order', async () => {
+  it('takes the maximum of each requirement across the workloads, regardless of their order', async () => {
     const plan = (names: string[]) => planned('--nodes=150', '--provider=aws', ...flagsFor(names));
     const alone = await Promise.all(THREE.map(async (name) => requirements(await plan([name]))));
     const together = await plan(THREE);

@@ -35,7 +35,7 @@ it.each([
 it.each([
   [95, 'inconclusive'],
   [20, 'fail'],
-])('assesses a good disk with slow responses at %d%% member CPU usage as %s', (cpuPercent, verdict) => {
+])('with a good disk, slow responses and %d%% member CPU usage, gives the verdict %s', (cpuPercent, verdict) => {
   const run = buildRun({ durationS: 2, changes: { disk: buildProbe() } });
   const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics: { cpuPercent, cpuDeniedPercent: 0 } }));
   const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.001 } as const];

@@ -22,11 +22,14 @@ async function json<Result>(argv: readonly string[], env: Record<string, string>
   return JSON.parse(stdout) as Result;
 }
 
-it.each(['probe', 'fleet', 'assess', 'run', 'gate', 'plan'])('%s has all "Your cluster" options', (name) => {
-  const { options } = COMMANDS.find((command) => command.name === name)!;
-  const inGroup = Object.keys(options).filter((key) => options[key]!.group === 'Your cluster');
-  expect(inGroup).toEqual(Object.keys(YOUR_CLUSTER));
-});
+it.each(['probe', 'fleet', 'assess', 'run', 'gate', 'plan'])(
+  '%s accepts every option of the "Your cluster" help group',
+  (name) => {
+    const { options } = COMMANDS.find((command) => command.name === name)!;
+    const inGroup = Object.keys(options).filter((key) => options[key]!.group === 'Your cluster');
+    expect(inGroup).toEqual(Object.keys(YOUR_CLUSTER));
+  },
+);
 
 describe('--set on the command line', () => {
   const env = { ETCDMARK_SET: 'job-duration=8m' };
@@ -64,13 +67,13 @@ describe('a plan', () => {
     expect(stdout.replace(/\s+/g, ' ')).toMatch(/300 nodes growing .* Database 3.73 GiB now.* at least 4\d/);
   });
 
-  it('scales the unexplained part of --database-size with the cluster only in the upper estimate', async () => {
+  it('scales the part of --database-size that objects do not account for only in the upper estimate', async () => {
     const { target } = await planned('--nodes=300', '--database-size=2GB', '--what-if=nodes=600', '--disk=gp3');
     const { value, high } = target!.databaseBytes;
     expect([value > 2.2e9, value < 2.3e9, high > 3.8e9]).toEqual([true, true, true]);
   });
 
-  it('marks only the --set parameters as given, and reports the writes of a rollout', async () => {
+  it('marks only the --set parameters as user input, and reports the writes of a Deployment rollout', async () => {
     const { inputs, rollout } = await planned('--set=deployments=20', '--disk=gp3');
     expect(inputs.filter(({ origin }) => origin === 'given')).toEqual([{ name: 'deployments=20', origin: 'given' }]);
     expect(rollout).toMatchObject({ deployments: 20, writes: { pods: 360 } });
@@ -137,7 +140,7 @@ it.each([
   ['gate --baseline=bundled --candidate=127.0.0.1:1 --database-size=1GB', 'add --allow-fill'],
   ['run', 'missing argument'],
   ['fleet probe --kubernetes --print-yaml --nodes=300', '--nodes has no effect on the printed Job'],
-])('refuses %s', async (line, message) => {
+])('exits with a usage error for the command line %s', async (line, message) => {
   const { exitCode, stderr } = await runCli(line.split(' '));
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
 });

@@ -42,7 +42,7 @@ describe('a suggested command for a cluster', () => {
   });
 
   it.each(['runbook recover-space --run', 'diagnose', 'plan'])(
-    'has a HOST:PORT placeholder that is rejected if the target is unknown: %s',
+    'if the endpoints are unknown, has a HOST:PORT placeholder that fails when run unedited: %s',
     async (call) => {
       const { exitCode, stderr } = await runCli(splitShellWords(etcdmarkCommand(call, undefined)).slice(1));
       expect(stderr).toContain('HOST:PORT');
@@ -54,7 +54,7 @@ describe('a suggested command for a cluster', () => {
     ['Free up space now: ', etcdmarkCommand('runbook recover-space', target), ''],
     ['Next: clear the alarm: ', etcdctlCommand('alarm disarm', target), ''],
     ['To measure the database, run ', 'etcdmark plan --snapshot FILE', ', or give its size.'],
-  ])('stays on one line after "%s"', (before, command, after) => {
+  ])('is not wrapped in a narrow terminal when it follows the text "%s"', (before, command, after) => {
     expect(toText([{ type: 'paragraph', text: before + command + after }], { width: 40 })).toContain(command);
   });
 });

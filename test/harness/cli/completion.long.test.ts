@@ -34,7 +34,7 @@ describeWithPeers(['bash'], 'completion bash', () => {
     [['fleet', '--hosts', 'watch', 'pr'], ['probe']],
     [['runbook', 'def'], ['defragment']],
     [['runbook', 'upgrade', '--ru'], []],
-  ])('completes %j', async (words, expected) => {
+  ])('offers tab completions for the arguments %j', async (words, expected) => {
     const { stdout } = await runCli(['completion', 'bash']);
     const ask =
       'COMP_WORDS=(etcdmark "$@"); COMP_CWORD=$#; _etcdmark_yargs_completions; printf "%s\\n" "${COMPREPLY[@]}"';
@@ -65,7 +65,7 @@ describeWithPeers(['zsh'], 'completion zsh', () => {
     ['etcdmark run event-fl', 'event-flood'],
     ['etcdmark run --find', '--find-knee'],
     ['etcdmark run --client=gr', 'grpc-js'],
-  ])('completes %j', async (typed, expected) => {
+  ])('tab-completes the command line %j', async (typed, expected) => {
     writeFileSync(script, PROGRAM + (await runCli(['completion', 'zsh'])).stdout);
     const args = ['-f', '-c', TYPE_IN_ZSH, 'zsh', script, typed, expected];
     // It fails if the time is over before the word appears.

@@ -20,7 +20,7 @@ it.each([
   bundleProbes([buildProbe(), buildProbe()]),
   runResult(buildRun()),
   bundleAssessment([runResult(buildRun())]),
-])('makes a passed $kind inconclusive after a late interrupt', async (passed) => {
+])('makes a passed $kind result inconclusive if an interrupt arrives after the measurement', async (passed) => {
   expect((await conclude(passed, { signal: new AbortController().signal })).verdict).toBe('pass');
   const result = withHeadline(await conclude(passed, interrupted));
   expect(parseResult(JSON.stringify(result), 'result')).toMatchObject({ verdict: 'inconclusive' });
@@ -28,10 +28,13 @@ it.each([
   expect(renderJUnit(result)).toContain('<skipped');
 });
 
-it.each(['gate', 'fleet', 'diagnosis'])('keeps a failed %s after an interrupt, but never a pass', async (name) => {
-  expect((await conclude({ ...stored(name), verdict: 'fail' }, interrupted)).verdict).toBe('fail');
-  expect((await conclude({ ...stored(name), verdict: 'pass' }, interrupted)).verdict).toBe('inconclusive');
-});
+it.each(['gate', 'fleet', 'diagnosis'])(
+  'after an interrupt, keeps a failed %s verdict but turns a pass into inconclusive',
+  async (name) => {
+    expect((await conclude({ ...stored(name), verdict: 'fail' }, interrupted)).verdict).toBe('fail');
+    expect((await conclude({ ...stored(name), verdict: 'pass' }, interrupted)).verdict).toBe('inconclusive');
+  },
+);
 
 it.each(['plan', 'backup'])('discards a %s result after an interrupt', async (name) => {
   await expect(conclude(stored(name), interrupted)).rejects.toBe('SIGINT');

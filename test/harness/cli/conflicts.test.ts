@@ -25,11 +25,14 @@ it.each<[Rule, string, string]>([
   [{ excludes: ['--c'] }, 'kept', 'kept'],
   [{ requires: ['--c'] }, 'rejected', 'rejected'],
   [{ requires: ['--c', '--b'] }, 'kept', 'kept'],
-])('under the rule %j, a command-line flag is %s and a preset value is %s', (rule, asFlag, asSetting) => {
-  expect([outcome(rule, []), outcome(rule, ['--b'])]).toEqual([asFlag, asSetting]);
-});
+])(
+  'under the conflict rule %j, an option is %s as a command-line flag and %s as a configured setting',
+  (rule, asFlag, asSetting) => {
+    expect([outcome(rule, []), outcome(rule, ['--b'])]).toEqual([asFlag, asSetting]);
+  },
+);
 
-it('has no rule that names an unknown flag', () => {
+it('has no option conflict rule that names an unknown flag', () => {
   const options = COMMANDS.flatMap((command) => Object.values<Option>({ ...command.options, ...GLOBAL_OPTIONS }));
   const flags = options.map(({ flag }) => flag);
   const named = options.flatMap(({ rules = [] }) =>

@@ -60,7 +60,7 @@ it.each([
   ['ROOT/a ROOT/b --disk-model gp3', /remove --disk-model/],
   ['ROOT/a ROOT/b --etcd-flag=--wal-dir=ROOT', /remove --wal-dir/],
   ['ROOT/a ROOT/b --data-root ROOT', /remove --data-root/],
-])('refuses assess %s before the first step', async (flags, message) => {
+])('rejects assess %s before it measures anything', async (flags, message) => {
   const { stderr, exitCode } = await call(`assess ${flags} --output ROOT/out`);
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)]);
   expect(stderr).not.toContain('step 1');

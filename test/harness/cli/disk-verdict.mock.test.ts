@@ -86,7 +86,7 @@ describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('the clu
   });
 });
 
-describe.each(['probe', 'assess'])('%s', (command) => {
+describe.each(['probe', 'assess'])('the disk verdict of %s', (command) => {
   it.each([
     [[], 'disk requirements: fsync latency is too high (default workload: 200 parallel CI jobs)'],
     [['--nodes=40'], 'disk requirements: fsync latency is too high (40 nodes)'],

@@ -26,10 +26,13 @@ const examples = COMMANDS.flatMap((command) => [command, ...(command.subcommands
 
 it('finds more than 80 command examples in the docs', () => expect(pasted.length).toBeGreaterThan(80));
 
-it.each([...new Set([...pasted, ...examples])].filter((line) => !line.startsWith('serve')))('parses %s', (line) => {
-  const [name, ...words] = wordsOf(line);
-  expect(() => parseOptions(optionsOf(name!), words, name!)).not.toThrow();
-});
+it.each([...new Set([...pasted, ...examples])].filter((line) => !line.startsWith('serve')))(
+  'parses the documented command %s',
+  (line) => {
+    const [name, ...words] = wordsOf(line);
+    expect(() => parseOptions(optionsOf(name!), words, name!)).not.toThrow();
+  },
+);
 
 it('uses only existing flags in inline commands in the docs', () => {
   const named = pages.flatMap((page) => [...textOf(page).matchAll(/`etcdmark (?!serve)([a-z]+) ([^`\n]+)`/g)]);

@@ -12,32 +12,35 @@ afterAll(() => rmSync(directory, { recursive: true }));
 it.each([
   [1, false],
   [130, true],
-])('writes the other outputs, names each failure, and exits with %i (interrupted: %s)', async (code, isInterrupted) => {
-  const interrupt = new AbortController();
-  const [broken, report] = [join(directory, `broken-${code}`), join(directory, `probe-${code}.html`)];
-  const fio = join(import.meta.dirname, '../../golden/fio/fio-3.7.json');
-  // The input is read after the outputs were checked.
-  const breakDirectory = (path: unknown): void => {
-    if (path !== fio) return;
-    rmSync(broken, { recursive: true });
-    writeFileSync(broken, '');
-  };
-  userFileReads.subscribe(breakDirectory);
-  onTestFinished(() => void userFileReads.unsubscribe(breakDirectory));
-  const outputs = ['--history', broken, '--junit', join(broken, 'probe.xml'), '--report', report];
-  const printed = new TextStream();
-  printed._write = (...chunk) => {
-    if (isInterrupted) interrupt.abort();
-    TextStream.prototype._write.apply(printed, chunk);
-  };
-  const { exitCode, stdout, stderr } = await runCli(['probe', '--from-fio', fio, ...outputs], {
-    stdout: printed,
-    signal: interrupt.signal,
-  });
-  expect(stdout).toContain('passes the fio test');
-  expect(stderr).toMatch(/etcdmark: --history: .*\netcdmark: --junit: /);
-  expect([exitCode, existsSync(report)]).toEqual([code, true]);
-});
+])(
+  'if an output file cannot be written, reports it, writes the others, and exits with %i (interrupted: %s)',
+  async (code, isInterrupted) => {
+    const interrupt = new AbortController();
+    const [broken, report] = [join(directory, `broken-${code}`), join(directory, `probe-${code}.html`)];
+    const fio = join(import.meta.dirname, '../../golden/fio/fio-3.7.json');
+    // The input is read after the outputs were checked.
+    const breakDirectory = (path: unknown): void => {
+      if (path !== fio) return;
+      rmSync(broken, { recursive: true });
+      writeFileSync(broken, '');
+    };
+    userFileReads.subscribe(breakDirectory);
+    onTestFinished(() => void userFileReads.unsubscribe(breakDirectory));
+    const outputs = ['--history', broken, '--junit', join(broken, 'probe.xml'), '--report', report];
+    const printed = new TextStream();
+    printed._write = (...chunk) => {
+      if (isInterrupted) interrupt.abort();
+      TextStream.prototype._write.apply(printed, chunk);
+    };
+    const { exitCode, stdout, stderr } = await runCli(['probe', '--from-fio', fio, ...outputs], {
+      stdout: printed,
+      signal: interrupt.signal,
+    });
+    expect(stdout).toContain('passes the fio test');
+    expect(stderr).toMatch(/etcdmark: --history: .*\netcdmark: --junit: /);
+    expect([exitCode, existsSync(report)]).toEqual([code, true]);
+  },
+);
 
 it('does not print terminal escape characters from a path', async () => {
   const output = join(directory, '\x1b[31m.json');

@@ -88,7 +88,7 @@ describe('a subcommand', () => {
     ['--kubernetes true fleet PROBE --print-yaml /data', {}],
     ['fleet --path /data --action probe --kubernetes --print-yaml', {}],
     ['fleet probe /data', { ETCDMARK_KUBERNETES: 'true', ETCDMARK_PRINT_YAML: 'true', ETCDMARK_PORT: '1' }],
-  ])('may be written as %s', async (line, env) => {
+  ])('gives the same output for the equivalent command line %s', async (line, env) => {
     const { stdout } = await cli('fleet probe /data --kubernetes --print-yaml');
     expect(await cli(line, env)).toEqual({ exitCode: 0, stdout, stderr: '' });
   });

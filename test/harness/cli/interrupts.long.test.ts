@@ -209,7 +209,7 @@ async function expectNothingLeft(): Promise<void> {
   expect((await countKeys()).count).toBe(0);
 }
 
-it('has an interrupt test for every long-running command and every step', () => {
+it('has an interrupt test for every phase of every long-running command', () => {
   const interrupted = Object.keys(STOPS).map((line) => line.split(' ')[0]);
   const listed = [...interrupted, ...SHORT_COMMANDS, ...RUN_UNTIL_STOPPED];
   expect(COMMANDS.filter(({ name }) => !listed.includes(name))).toEqual([]);
@@ -226,29 +226,32 @@ it('has an interrupt test for every long-running command and every step', () => 
 
 describe.each(Object.entries(STOPS))('interrupting %s', (line, stops) => {
   for (const { step, at = /./, args = '', freezes, keeps, isSkipped } of stops) {
-    it.skipIf(isSkipped)(`stops in step ${step ?? 0} at ${at.source}${freezes ? ', frozen' : ''}`, async () => {
-      const interrupt = new AbortController();
-      const { name } = target.members[0]!;
-      const junit = keeps ? '--junit OUTPUT/junit.xml' : '';
-      let position: LogLine | undefined;
-      const { exitCode, stdout, stderr } = await run(`${line} ${args} ${junit}`, interrupt.signal, (logged) => {
-        if (logged.step !== undefined) position = logged;
-        if (interrupt.signal.aborted || position?.step !== step || !at.test(logged.msg)) return;
-        if (freezes) target.faults!.pause(name);
-        // Let the step start its first wait.
-        setImmediate(() => interrupt.abort('SIGINT'));
-      });
-      target.faults!.resume(name);
-      expect(exitCode, stderr).toBe(130);
-      if (step !== undefined) expect(position?.stepCount).toBe(stops.at(-1)!.step);
-      const result = stdout === '' ? undefined : JSON.parse(stdout);
-      expect(result?.verdict).not.toBe('pass');
-      if (keeps) {
-        expect(result, stderr).toMatchObject(keeps);
-        expect(existsSync(join(words.OUTPUT, 'junit.xml'))).toBe(true);
-      }
-      await expectNothingLeft();
-    });
+    it.skipIf(isSkipped)(
+      `stops if interrupted in phase ${step ?? 0} at the log message ${at.source}${freezes ? ', with a member paused' : ''}`,
+      async () => {
+        const interrupt = new AbortController();
+        const { name } = target.members[0]!;
+        const junit = keeps ? '--junit OUTPUT/junit.xml' : '';
+        let position: LogLine | undefined;
+        const { exitCode, stdout, stderr } = await run(`${line} ${args} ${junit}`, interrupt.signal, (logged) => {
+          if (logged.step !== undefined) position = logged;
+          if (interrupt.signal.aborted || position?.step !== step || !at.test(logged.msg)) return;
+          if (freezes) target.faults!.pause(name);
+          // Let the step start its first wait.
+          setImmediate(() => interrupt.abort('SIGINT'));
+        });
+        target.faults!.resume(name);
+        expect(exitCode, stderr).toBe(130);
+        if (step !== undefined) expect(position?.stepCount).toBe(stops.at(-1)!.step);
+        const result = stdout === '' ? undefined : JSON.parse(stdout);
+        expect(result?.verdict).not.toBe('pass');
+        if (keeps) {
+          expect(result, stderr).toMatchObject(keeps);
+          expect(existsSync(join(words.OUTPUT, 'junit.xml'))).toBe(true);
+        }
+        await expectNothingLeft();
+      },
+    );
   }
 });
 

@@ -88,11 +88,11 @@ async function killWhile(args: readonly string[], wanted: readonly string[]): Pr
 }
 
 describe.skipIf(!existsSync('/proc/self/stat'))('after a SIGKILL', () => {
-  it('no bundled member, load generator or watcher is left', () =>
+  it('no bundled member, load generator or watchdog process keeps running', () =>
     killWhile(['event-flood', '--members', '3'], ['--name=member-3', 'load-process', 'etcdmark-guard']));
 
   describeWithPeers(['etcd'], 'with a real etcd', () => {
-    it('no etcd is left', () =>
+    it('no etcd process keeps running', () =>
       killWhile(['check-perf-s', '--etcd', 'etcd', '--members', '1'], ['--name=member-1', 'load-process']));
   });
 });

@@ -37,10 +37,13 @@ describe('--metrics-listen', () => {
     );
   });
 
-  it.each([':9464', '9464', 'localhost', '127.0.0.1:70000'])('refuses %s', async (address) => {
-    const { exitCode, stderr } = await runCli(['probe', '--metrics-listen', address]);
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('is not HOST:PORT')]);
-  });
+  it.each([':9464', '9464', 'localhost', '127.0.0.1:70000'])(
+    'rejects the address %s, which is not a valid HOST:PORT',
+    async (address) => {
+      const { exitCode, stderr } = await runCli(['probe', '--metrics-listen', address]);
+      expect([exitCode, stderr]).toEqual([2, expect.stringContaining('is not HOST:PORT')]);
+    },
+  );
 
   it('serves fsync metrics until the probe ends', async () => {
     const [stderr, stop] = [new TextStream(), new AbortController()];
@@ -62,7 +65,7 @@ describe('--metrics-listen', () => {
     ['is scraped every 2 s', [7_000, 9_000], 2_000],
     ['is no longer scraped', [1_000, 3_000], 0],
     ['is scraped every minute', [-51_000, 9_000], 0],
-  ])('if the endpoint %s (%j), waits %d ms for a final scrape', (_, scrapedAtMs, waitMs) => {
+  ])('if the endpoint %s (scrape times: %j), waits %d ms for a final scrape', (_, scrapedAtMs, waitMs) => {
     expect(finalWaitMs(scrapedAtMs, 10_000)).toBe(waitMs);
   });
 });

@@ -64,7 +64,7 @@ describe('parseOptions', () => {
     ['--color=0', { color: false }],
     ['--more a - help 007 -- 1e3', { more: ['a', '-', 'help', '007', '1e3'] }],
     ['--peer=--a=1 --peer=-- --peer= --peer "b" --peer 01', { peer: ['--a=1', '--', '', '"b"', '01'] }],
-  ])('reads %s', (line, values) => {
+  ])('parses the flags %s', (line, values) => {
     expect(parse('storm', ...line.split(' '))).toMatchObject(values);
   });
 
@@ -90,12 +90,12 @@ describe('parseOptions', () => {
     [['storm', '--no-user'], 'unknown flag --no-user: did you mean --user?'],
     [['storm', '--dry-run=maybe'], "--dry-run takes no value: remove '=maybe'"],
     [['--dry-run'], 'missing argument: etcdmark run <profile> [more...]'],
-  ])('refuses %j', (argv, message) => {
+  ])('rejects the invalid arguments %j', (argv, message) => {
     expect(() => parse(...argv)).toThrow(message);
   });
 });
 
-describe('nearest', () => {
+describe('suggesting the closest match for a typo', () => {
   it.each([
     ['porbe', 'probe'],
     ['event-flud', 'event-flood'],

@@ -24,7 +24,7 @@ afterEach(() => rmSync(cwd, { recursive: true }));
 
 const shell = (line: string) => execa(peerPath('bash'), ['-c', line], { cwd, reject: false, detached: true });
 
-describeWithPeers(['bash'], 'the process', () => {
+describeWithPeers(['bash'], 'the etcdmark process', () => {
   it('still exits with 99 on a failed check if its output pipe is closed', async () => {
     const { exitCode } = await shell(
       `set -o pipefail; head -c 10000 /dev/zero >cut.db; ${ETCDMARK} backup check cut.db 2>&1 | true`,
@@ -83,7 +83,7 @@ describeWithPeers(['bash', 'etcd', 'etcdctl'], 'a run on a running etcd', () => 
   const run = (duration: string): string =>
     `${ETCDMARK} run event-flood --endpoints ${etcd.endpoint} --rate-scale 0.1 --duration ${duration} --output runs`;
 
-  it('is stored and cleans up when the terminal closes', async () => {
+  it('stores a partial result and deletes its keys and leases when the terminal closes', async () => {
     const child = shell(`exec ${run('168h')}`);
     await vi.waitUntil(keys, PATIENT);
     child.stdout.destroy();

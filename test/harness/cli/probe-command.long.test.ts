@@ -47,7 +47,7 @@ describe('probe', () => {
     [['--recipe', 'fio-2300', '--record-sizes', '900:1'], /--record-sizes has no effect with --recipe fio-2300/],
     [['--project-rate', '100'], /--project-rate has no effect with --recipe member: use it with sustained/],
     [['--budget', 'fast'], /unknown budget 'fast'/],
-  ])('rejects %j before it measures', async (flags, message) => {
+  ])('rejects the flags %j before it measures', async (flags, message) => {
     writeFileSync(join(folder, 'taken'), 'mine');
     const args = flags.map((flag) => (flag === 'taken' ? join(folder, 'taken') : flag));
     const { exitCode, stderr } = await runCli(['probe', folder, ...args]);
@@ -122,7 +122,7 @@ describe('probe', () => {
 });
 
 describeWithPeers(['etcd'], 'a probe next to a real etcd', () => {
-  it('probes slowly with a warning, and rejects heavy recipes', async () => {
+  it('probes at a low write rate with a warning, and rejects an I/O-heavy --recipe', async () => {
     const [client, peer] = (await freePorts(2)) as [number, number];
     const data = join(folder, 'etcd');
     const url = (port: number): string => `http://127.0.0.1:${port}`;

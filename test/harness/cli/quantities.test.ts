@@ -30,7 +30,7 @@ it.each([
   ['alerts', '--limit', 'fragmentedAbove=8Gi', 'fragmentedAbove=8589934592'],
   ['alerts', '--limit', 'clientBytesPerS=8MB/s', 'clientBytesPerS=8000000'],
   ['alerts', '--limit', 'leaderChangesPerHour=48/day', 'leaderChangesPerHour=2'],
-])('parses %s %s %s as %s', (command, flag, typed, plain) => {
+])('parses "%s %s %s" the same as the value %s', (command, flag, typed, plain) => {
   const { options } = COMMANDS.find(({ name }) => name === command)!;
   expect(parseOptions(options, [flag, typed], command)).toEqual(parseOptions(options, [flag, plain], command));
 });
@@ -69,7 +69,7 @@ objects:
   return file;
 }
 
-it.each(['20000', '20k', '20,000'])('reads a profile with a count of %s', (count) => {
+it.each(['20000', '20k', '20,000'])('parses the object count %s in a profile', (count) => {
   expect(loadProfile(profileWith(count))).toMatchObject({
     phases: [{ duration: 90_000, level: 1.125 }],
     objects: { pod: { size: 4096, count: 20_000 } },

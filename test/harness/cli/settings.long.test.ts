@@ -114,7 +114,7 @@ run:
     [{ fileText: 'a: b: c' }, 'etcdmark.yaml is not valid YAML: '],
     [{ fileText: 'just text' }, "etcdmark.yaml: write options as 'name: value', such as 'duration: 30s'"],
     [{ env: { ETCDMARK_DURATOIN: '5s' } }, 'unknown variable ETCDMARK_DURATOIN: did you mean ETCDMARK_DURATION?'],
-  ])('rejects %j', (given, message) => {
+  ])('rejects the invalid settings %j', (given, message) => {
     expect(() => words('run', given)).toThrow(message);
   });
 

@@ -13,11 +13,14 @@ it.each([
   ['jobs: 5', { ETCDMARK_JOBS: '' }, [], []],
   ['jobs: 5', {}, ['--set', 'jobs=8'], []],
   ['set: { jobs: 5, system: argo }', {}, ['--jobs', '8'], ['system=argo']],
-])('treats jobs and set.jobs as one setting: %j, %j, %j', (fileText, env, argv, pairs) => {
-  const all = resolveSettings({ env, fileText, command, commands: [command], globalOptions: {} });
-  const { settings } = dropOverridden(all, argv, YOUR_CLUSTER);
-  expect(settings.map(({ word }) => word)).toEqual(pairs.map((pair) => `--set=${pair}`));
-});
+])(
+  'treats jobs and set.jobs as one setting across the file %j, environment %j and arguments %j',
+  (fileText, env, argv, pairs) => {
+    const all = resolveSettings({ env, fileText, command, commands: [command], globalOptions: {} });
+    const { settings } = dropOverridden(all, argv, YOUR_CLUSTER);
+    expect(settings.map(({ word }) => word)).toEqual(pairs.map((pair) => `--set=${pair}`));
+  },
+);
 
 it('passes the library option jobs as a profile parameter', async () => {
   const set = await callTask('plan', YOUR_CLUSTER, { jobs: 5, set: { system: 'argo' } }, async (args) => args.set);

@@ -106,7 +106,7 @@ it('members get a larger quota only for a large preload', () => {
   expect(Number(flagsFor(5_000)?.[0]?.replace('--quota-backend-bytes=', ''))).toBeGreaterThan(2 ** 32);
 });
 
-it('one side of a gate can have TLS', () => {
+it('parses the tls setting in the --candidate value of a gate', () => {
   expect(parseSide('etcd tls --snapshot-count=9', '--candidate', {})).toMatchObject({
     tls: true,
     flags: ['--snapshot-count=9'],

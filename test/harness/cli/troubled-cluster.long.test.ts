@@ -8,7 +8,7 @@ import { describeWithPeers } from '../../support/peers.ts';
 import { withOperator } from '../runbook/operator.ts';
 
 describeWithPeers(['etcd', 'etcdctl', 'bash'], 'an unhealthy cluster', () => {
-  it('accepts writes after each command that is printed for its NOSPACE alarm', ({ expect }) =>
+  it('accepts writes again after running each suggested command for clearing its NOSPACE alarm', ({ expect }) =>
     withOperator(1, [], async ({ target, control, shell }) => {
       const env = { ETCDCTL_ENDPOINTS: target.endpoints[0]! };
       const { memberId } = (await control.status({})).header!;

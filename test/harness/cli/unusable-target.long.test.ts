@@ -51,44 +51,47 @@ const selfSignedServer = (): Promise<number> => {
   return portOf(createTlsServer(selfSignedCertificate({ hosts: ['127.0.0.1'], ...dates })));
 };
 
-describe.each([[['run', 'event-flood']], [['assess', tmpdir(), '--profile', 'event-flood']]])('%j', (command) => {
-  it.each<[string, () => Promise<number>, string, RegExp]>([
-    ['a closed port', closedPort, '', /127\.0\.0\.1:\d+ refused the connection: check that etcd is running there/],
-    ['a server that is not etcd', webServer, '', /127\.0\.0\.1:\d+ is not etcd: the \/version response has no/],
-    ['TLS to a server without TLS', webServer, 'https://', /127\.0\.0\.1:\d+ does not accept TLS: use http:\/\//],
-    [
-      'no TLS to a server with TLS',
-      tlsServer,
-      'http://',
-      /127\.0\.0\.1:\d+ does not accept plain HTTP: if it uses TLS/,
-    ],
-    [
-      'a self-signed certificate',
-      selfSignedServer,
-      'https://',
-      /has a certificate signed by an unknown authority \(.+\): pass the CA with --cacert/,
-    ],
-  ])('fails before measuring, given %s', async (_, listen, scheme, message) => {
-    const endpoint = `${scheme}127.0.0.1:${await listen()}`;
-    const { exitCode, stdout, stderr } = await runCli([...command, '--endpoints', endpoint]);
-    expect(stderr).toMatch(message);
-    // Calibration and the probe would each write a line.
-    expect(stderr.trim().split('\n')).toHaveLength(1);
-    expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
-  });
+describe.each([[['run', 'event-flood']], [['assess', tmpdir(), '--profile', 'event-flood']]])(
+  'the command %j with an unusable target',
+  (command) => {
+    it.each<[string, () => Promise<number>, string, RegExp]>([
+      ['a closed port', closedPort, '', /127\.0\.0\.1:\d+ refused the connection: check that etcd is running there/],
+      ['a server that is not etcd', webServer, '', /127\.0\.0\.1:\d+ is not etcd: the \/version response has no/],
+      ['TLS to a server without TLS', webServer, 'https://', /127\.0\.0\.1:\d+ does not accept TLS: use http:\/\//],
+      [
+        'no TLS to a server with TLS',
+        tlsServer,
+        'http://',
+        /127\.0\.0\.1:\d+ does not accept plain HTTP: if it uses TLS/,
+      ],
+      [
+        'a self-signed certificate',
+        selfSignedServer,
+        'https://',
+        /has a certificate signed by an unknown authority \(.+\): pass the CA with --cacert/,
+      ],
+    ])('fails before measuring, given %s', async (_, listen, scheme, message) => {
+      const endpoint = `${scheme}127.0.0.1:${await listen()}`;
+      const { exitCode, stdout, stderr } = await runCli([...command, '--endpoints', endpoint]);
+      expect(stderr).toMatch(message);
+      // Calibration and the probe would each write a line.
+      expect(stderr.trim().split('\n')).toHaveLength(1);
+      expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
+    });
 
-  it('reports a missing etcd binary before measuring', async () => {
-    const { exitCode, stderr } = await runCli([...command, '--etcd', '/bin/nope']);
-    expect(stderr).toMatch(/^etcdmark: cannot start \/bin\/nope: file not found[^\n]*\n$/);
-    expect(exitCode).toBe(1);
-  });
+    it('reports a missing etcd binary before measuring', async () => {
+      const { exitCode, stderr } = await runCli([...command, '--etcd', '/bin/nope']);
+      expect(stderr).toMatch(/^etcdmark: cannot start \/bin\/nope: file not found[^\n]*\n$/);
+      expect(exitCode).toBe(1);
+    });
 
-  it('reports an unknown disk model before measuring', async () => {
-    const { exitCode, stderr } = await runCli([...command, '--disk-model', 'floppy']);
-    expect(stderr).toMatch(/^etcdmark: unknown disk model 'floppy': [^\n]*\n$/);
-    expect(exitCode).toBe(2);
-  });
-});
+    it('reports an unknown disk model before measuring', async () => {
+      const { exitCode, stderr } = await runCli([...command, '--disk-model', 'floppy']);
+      expect(stderr).toMatch(/^etcdmark: unknown disk model 'floppy': [^\n]*\n$/);
+      expect(exitCode).toBe(2);
+    });
+  },
+);
 
 describeWithPeers(['etcd'], 'a real etcd', () => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-unusable-'));

@@ -28,7 +28,7 @@ const apply = (text: string, ...flags: string[]) =>
 const { manifest } = CONFIG_FORMATS;
 const POD = manifest({ 'data-dir': '/data' });
 
-describe.each(Object.entries(CONFIG_FORMATS))('the format %s', (_, format) => {
+describe.each(Object.entries(CONFIG_FORMATS))('an etcd configuration file in the format %s', (_, format) => {
   it('gives the same settings with CRLF, a BOM and comments', () => {
     const settings = { 'backend-batch-limit': '5', 'quota-backend-bytes': '8589934592', 'data-dir': '/data' };
     expect(read(format(settings))).toEqual(settings);
@@ -41,7 +41,7 @@ describe.each(Object.entries(CONFIG_FORMATS))('the format %s', (_, format) => {
     );
   });
 
-  it.each(['{{ limit }}', '${LIMIT}', '<%= @limit %>'])('rejects the placeholder %s', (value) => {
+  it.each(['{{ limit }}', '${LIMIT}', '<%= @limit %>'])('rejects the unrendered template placeholder %s', (value) => {
     expect(() => read(format({ 'backend-batch-limit': value }))).toThrow('unrendered');
   });
 });
@@ -110,7 +110,7 @@ it.each([
   ['etcd:v3.7.0-rc.0-arm64', '3.7.0-rc.0'],
   ['etcd@sha256:3a', undefined],
   ['etcd:latest', undefined],
-])('finds the version of %s', (image, version) => {
+])('extracts the etcd version from the image name %s', (image, version) => {
   expect(parseImage(image).version).toBe(version);
 });
 
@@ -130,7 +130,7 @@ it.each([
   ['etcd:\n\tlocal: s3cret', 'the tab at line 2'],
   ['token: *s3cret', 'not valid YAML'],
   ['a: 1\n---\ntoken: s3cret: b', 'at line 3'],
-])('rejects %j without quoting a value', (text, message) => {
+])('rejects the invalid configuration %j without leaking its values', (text, message) => {
   expect(() => read(text)).toThrow(message);
   expect(() => read(text)).not.toThrow('s3cret');
 });
@@ -165,15 +165,18 @@ it.each([
   ['ETCD_NAME=a', 'ETCD_NAME=a\nOPTIONS="--max-wals=1"', { OPTIONS: 'relevant' }],
   ['ETCD_NAME=a', 'ETCD_NAME=a\nDAEMON_ARGS="--max-wals 1"', { 'max-wals': 'tested' }],
   ['ExecStart=/opt/a/etcd', 'ExecStart=/opt/b/etcd', { 'startup command': 'relevant' }],
-])('classifies the differences between %j and %j', (before, after, expected) => {
-  const differences = listDifferences(apply(before), apply(after));
-  const kinds = differences.map(({ name, isTested, affectsPerformance }) => [
-    name,
-    isTested ? 'tested' : affectsPerformance ? 'relevant' : 'harmless',
-  ]);
-  expect(Object.fromEntries(kinds)).toEqual(expected);
-  expect(JSON.stringify(differences)).not.toContain('s3cret');
-});
+])(
+  'classifies each difference between the configs %j and %j as tested, untested but relevant, or harmless',
+  (before, after, expected) => {
+    const differences = listDifferences(apply(before), apply(after));
+    const kinds = differences.map(({ name, isTested, affectsPerformance }) => [
+      name,
+      isTested ? 'tested' : affectsPerformance ? 'relevant' : 'harmless',
+    ]);
+    expect(Object.fromEntries(kinds)).toEqual(expected);
+    expect(JSON.stringify(differences)).not.toContain('s3cret');
+  },
+);
 
 it('labels candidates by their changed settings, or by file name if the label is too long', () => {
   const texts = ['max-wals: 2', 'name: a', 'backend-batch-limit: 5000\nsnapshot-count: 5000'];

@@ -37,7 +37,7 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
     await cluster.stop();
   });
 
-  it('runs a workload through the proxy, but does not use its metrics or pass', async () => {
+  it('runs a workload through the proxy, but ignores the proxy’s metrics and never gives a pass', async () => {
     const { target, server, verdict, reasons } = await run({ ...load, endpoints: proxy });
     expect([target.isBehindProxy, server.walFsyncMs.count]).toEqual([true, 0]);
     expect(verdict).not.toBe('pass');

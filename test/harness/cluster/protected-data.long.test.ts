@@ -134,12 +134,14 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
   };
 
   for (const [name, path] of Object.entries(DIRECTORIES)) {
-    it.each(routes({ [name]: path }))(`has its ${name} protected from %s`, (_, argv) =>
+    it.each(routes({ [name]: path }))(`keeps its ${name} untouched when that path is passed through %s`, (_, argv) =>
       expectUntouched(argv, /holds the data of an etcd member/),
     );
   }
 
-  it.each(routes(OTHERS))('has its log file and peers protected from %s', (_, argv) => expectUntouched(argv));
+  it.each(routes(OTHERS))('keeps its log file and peers untouched when they are passed through %s', (_, argv) =>
+    expectUntouched(argv),
+  );
 
   it.each([
     ...routes({ 'config-file': FILE }),

@@ -78,7 +78,7 @@ describeWithPeers(['etcd'], 'a real etcd cluster started by etcdmark', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  it('can be used by its endpoints; stop then leaves it running', async () => {
+  it('can be used as an external target by its endpoints, and keeps running when that target is stopped', async () => {
     const { endpoints: all, members, version } = await start(3);
     const endpoints = all.slice(0, 1);
     const same = await startTarget({ kind: 'endpoints', connection: { endpoints } }, { clock });

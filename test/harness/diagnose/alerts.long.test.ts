@@ -88,7 +88,7 @@ describeWithPeers(['promtool'], 'the alerts', () => {
     return `${status} ${stdout}${stderr}`;
   };
 
-  it('are valid rules', () => {
+  it('pass promtool check rules', () => {
     expect(promtool('check', 'rules', rules)).toMatch(new RegExp(`^0 .*${alerts().length} rules found`, 's'));
   });
 
@@ -172,7 +172,7 @@ describeWithPeers(['promtool'], 'the alerts', () => {
     ['etcd', [0, 0, 0], OF_TARGETS],
     ['etcd', [], ['EtcdMetricsMissing']],
     ['database', [1, 1, 1], ['EtcdMetricsMissing']],
-  ])('for job %s with up values %j, fire %j', (job, ups, expected) => {
+  ])('for the scrape job %s with `up` values %j, fire the alerts %j', (job, ups, expected) => {
     const members = ups.flatMap((up, i) =>
       (up ? ['up', 'etcd_server_has_leader'] : ['up']).map((name) =>
         growing(`${name}{job="${job}",instance="m${i}"}`, 0, up),

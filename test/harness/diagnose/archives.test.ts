@@ -45,7 +45,7 @@ it.each<[string, Buffer]>([
   ['m2.zip', zipOf({ 'm2.log': SLOW })],
   ['m2.tar', tarOf({ 'm2.log': SLOW })],
   ['m2.tgz', gzipSync(tarOf({ '.a': 'a'.repeat(200_000), 'b.bin': Buffer.alloc(0), 'm2.log.gz': gzipSync(SLOW) }))],
-])('reads %s in a folder', async (name, archive) => {
+])('reads the log archive %s inside a log directory', async (name, archive) => {
   const log = folderOf({ 'm1.log': HEALTHY, [name]: archive });
   expect(await offline({ log })).toMatchObject({ cause: 'disk', member: 'm2' });
 });

@@ -20,7 +20,7 @@ const LOGS = ['capnslog', 'docker-json', 'journal-text', 'k3s-no-space', 'large-
 describe.each([
   ['log', LOGS.map((name) => caseText(`log-${name}.log`))],
   ['metrics', [caseText('metrics-rare-stalls.txt')]],
-] as const)('--%s', (flag, texts) => {
+] as const)('diagnose --%s with a damaged file', (flag, texts) => {
   const file = fc.constantFrom(...texts).map((text) => Buffer.from(text));
   const cut = ([bytes, at]: [Buffer, number]): Buffer => bytes.subarray(0, at % bytes.length);
   const overwritten = ([bytes, at, noise]: [Buffer, number, Uint8Array]): Buffer =>
@@ -39,7 +39,9 @@ describe.each([
         .map(cut),
     ],
     ['overwritten bytes', fc.tuple(file, fc.nat(), fc.uint8Array({ maxLength: 30 })).map(overwritten)],
-  ])('never passes %s', (_, damaged) => fc.assert(fc.asyncProperty(damaged, (content) => expectNoPass(flag, content))));
+  ])('never gives a pass for %s', (_, damaged) =>
+    fc.assert(fc.asyncProperty(damaged, (content) => expectNoPass(flag, content))),
+  );
 
   it.each(['a', ' 1', '{"level":', '"\\', 'a:'])('never passes or crashes on a huge line of repeated %s', (piece) =>
     expectNoPass(flag, piece.repeat(1e6)),

@@ -54,7 +54,7 @@ describe.skipIf(!hasGnuTar).each([
     `mkdir ${ID + ID}; truncate -s 1M ${ID + ID}/m2.log; cat ../slow >> ${ID + ID}/m2.log`,
     'mkdir .hidden; cp ../slow .hidden/m2.log',
     'cp ../slow m2.log; ln -s /missing m3.log',
-  ])('finds the slow member after: %s', async (script) => {
+  ])('finds the slow member in logs prepared with the script: %s', async (script) => {
     expect(await diagnose(script)).toMatchObject({ cause: 'disk', member: 'm2' });
   });
 
@@ -80,7 +80,7 @@ describe.skipIf(!hasGnuTar).each([
     `echo '2026-01-05 10:00:01.000000 I | mvcc: store.index: compact 5 2026-01-05 10:00:09.000000 W | wal: slow' > m2.log`,
     'echo "sync duration of 2.88s, expected less than 1s" > m2.txt',
     String.raw`printf 'LPKSHHRH\0\0_COMM=etcd\0' > m2.journal`,
-  ])('reports the unreadable entry after: %s', async (script) => {
+  ])('reports an unreadable file in logs prepared with the script: %s', async (script) => {
     expect(await diagnose(script)).toMatchObject(unread('m2'));
   });
 
@@ -97,7 +97,7 @@ describe.skipIf(!hasGnuTar).each([
     String.raw`printf 'goroutine 1 [select]:\n\tgo.etcd.io/etcd/server/v3/etcdserver/server.go:830 +0x1c\n' > stacks.txt`,
     `echo 'E0105 10:00:09.000000 1 status.go:71] apiserver received an error: etcdserver: key not found' > apiserver.log`,
     String.raw`printf 'LPKSHHRH\0\0_COMM=sshd\0' > system.journal`,
-  ])('passes after: %s', async (script) => {
+  ])('passes healthy logs prepared with the script: %s', async (script) => {
     expect((await diagnose(script)).verdict).toBe('pass');
   });
 });
@@ -177,7 +177,10 @@ it.each([
   ['echo "*" > .gitignore', 'pass'],
   ['ln -s /missing m2.txt', 'inconclusive'],
   [`echo '${histogram({ 200: 10_000 })}' > .m2.txt`, 'fail'],
-])('handles dotfiles and broken symlinks in a --metrics directory (%#)', async (script, verdict) => {
-  const metrics = prepare(`rm m1.log; echo '${histogram({ 1: 10_000 })}' > m1.txt; ${script}`);
-  expect((await offline({ metrics })).verdict).toBe(verdict);
-});
+])(
+  'reads metrics in dotfiles, and is inconclusive for a broken symlink in a --metrics directory (%#)',
+  async (script, verdict) => {
+    const metrics = prepare(`rm m1.log; echo '${histogram({ 1: 10_000 })}' > m1.txt; ${script}`);
+    expect((await offline({ metrics })).verdict).toBe(verdict);
+  },
+);

@@ -31,10 +31,11 @@ describe.each([
   ['log-journal-text.log', 'disk', /4 WAL fsyncs .* 1.25 s/],
   ['log-docker-json.log', 'disk', /3 WAL fsyncs .* 1.44 s/],
   ['log-rotated.log.gz', 'disk', /3 WAL fsyncs .* 1.44 s/],
-])('%s', (name, cause, text) => {
+])('diagnosing the log %s', (name, cause, text) => {
   const expected = { cause, verdict: 'fail', text: expect.stringMatching(text) as unknown };
 
-  it(`finds cause ${cause}`, async () => expect(await offline({ log: casePath(name) })).toMatchObject(expected));
+  it(`reports the cause "${cause}"`, async () =>
+    expect(await offline({ log: casePath(name) })).toMatchObject(expected));
 
   it('gives the same diagnosis if the live cluster is now healthy', async () => {
     const options = {
@@ -97,7 +98,7 @@ describe.each([
     ['in talosctl', `192.0.2.11: ${line}`],
     ['with BOM and CRLF', `\ufeff${line}\r\n`],
     ['as packed UTF-16', gzipSync(Buffer.from(`\ufeff${line}\r\n`, 'utf16le'))],
-  ])('is read %s', async (_, content) => {
+  ])('is parsed when it appears %s', async (_, content) => {
     expect((await fromFiles('log', content)).log).toMatchObject({
       lines: 1,
       from: TIME,

@@ -13,7 +13,7 @@ describe('the peer round trip histogram', () => {
       .replaceAll('{le', '{To="b2",le')
       .replace('_count ', '_count{To="b2"} ');
 
-  it('does not blame the network for handshakes, but mentions them', async () => {
+  it('does not blame the network for slow connection handshakes, but mentions them', async () => {
     const { cause, evidence } = await fromFiles('metrics', caseText('metrics-handshakes.txt'));
     expect(cause).toBe('none');
     expect(evidence.join()).toMatch(/over 51.2 ms, but the faster half of the probes took under 800 µs/);
@@ -30,7 +30,7 @@ describe('the peer round trip histogram', () => {
     ['a link of 80 ms', { 80: 1_000, 250: 1_000 }, 'network'],
     ['a link that is slow for a quarter of the time, beside slow handshakes', { 1: 750, 100: 1_250 }, 'network'],
     ['handshakes beyond the last bucket', { 1: 1_000, 20_000: 1_000 }, 'unknown'],
-  ])('diagnoses %s', async (_, counts, cause) => {
+  ])('blames the network only if the peer link itself is slow: %s', async (_, counts, cause) => {
     expect((await fromFiles('metrics', withTrips(counts))).cause).toBe(cause);
   });
 

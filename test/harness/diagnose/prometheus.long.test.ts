@@ -130,7 +130,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
     [{ selector: 'a=~"("' }, /rejected the query.*--selector/],
     [{ prometheusUser: 'reader:wrong' }, /denied access \(HTTP 401\)/],
     [{ prometheusCacert: undefined }, /Add --prometheus-cacert/],
-  ])('says what is wrong with %j', (options, message) =>
+  ])('explains why the Prometheus query fails with the options %j', (options, message) =>
     expect(offline({ ...access, ...options })).rejects.toThrow(message),
   );
 

@@ -34,7 +34,9 @@ it.each([
   ['many leaders', 'unknown', `${HEALTHY}etcd_server_leader_changes_seen_total 40`],
   ['a full database', 'quota', 'etcd_mvcc_db_total_size_in_bytes 2.1e+09\netcd_server_quota_backend_bytes 2.147e+09'],
   ['a slow member after a quick one', 'disk', HEALTHY + histogram({ 30: 200 })],
-])('diagnoses %s as %s', async (_, cause, content) => expect((await fromFiles('metrics', content)).cause).toBe(cause));
+])('diagnoses saved metrics with %s as cause %s', async (_, cause, content) =>
+  expect((await fromFiles('metrics', content)).cause).toBe(cause),
+);
 
 it('evaluates the interval between two scrapes of a member separately', async () => {
   const id = `etcd_server_id{server_id="${A}"} 1\n`;

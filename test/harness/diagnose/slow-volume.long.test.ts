@@ -17,15 +17,26 @@ const WRITES = 3;
 const save = fileSaver();
 
 describe.skipIf(!canRun)('a real etcd on a volume with slow flushes (needs root and FUSE)', () => {
-  it.concurrent.for(etcds)('%s logs what the parser expects', { timeout: 600_000 }, async (etcd, { expect }) => {
-    const env = { SYNC_MS: '1050', WRITES: String(WRITES) };
-    const { stdout } = await execa(join(import.meta.dirname, 'record-slow-volume'), [etcd, '--logger', 'zap'], { env });
-    const log = save(`${etcds.indexOf(etcd)}.log`, stdout);
-    const [traces, syncs, starts, elections] = await countEvents(log, ['slow-trace', 'slow-sync', 'start', 'election']);
-    expect(traces).toBeGreaterThanOrEqual(WRITES);
-    expect(syncs).toBeGreaterThanOrEqual(WRITES);
-    expect(starts).toBe(1);
-    expect(elections).toBeGreaterThan(0);
-    expect(await offline({ log })).toMatchObject({ cause: 'disk', member: 'm1' });
-  });
+  it.concurrent.for(etcds)(
+    '%s logs slow fsyncs and slow traces in a format that the log parser recognizes',
+    { timeout: 600_000 },
+    async (etcd, { expect }) => {
+      const env = { SYNC_MS: '1050', WRITES: String(WRITES) };
+      const { stdout } = await execa(join(import.meta.dirname, 'record-slow-volume'), [etcd, '--logger', 'zap'], {
+        env,
+      });
+      const log = save(`${etcds.indexOf(etcd)}.log`, stdout);
+      const [traces, syncs, starts, elections] = await countEvents(log, [
+        'slow-trace',
+        'slow-sync',
+        'start',
+        'election',
+      ]);
+      expect(traces).toBeGreaterThanOrEqual(WRITES);
+      expect(syncs).toBeGreaterThanOrEqual(WRITES);
+      expect(starts).toBe(1);
+      expect(elections).toBeGreaterThan(0);
+      expect(await offline({ log })).toMatchObject({ cause: 'disk', member: 'm1' });
+    },
+  );
 });

@@ -70,7 +70,7 @@ it.each([
   ['log', 'log-rke2-journal.log', /RKE2 runs etcd in a pod, so use --log \/var\/log\/pods/],
   ['log', 'endpoint-status.txt', /etcdctl endpoint status.*--database-size.*First line: \+-----/],
   ['metrics', 'endpoint-status.txt', /etcdctl endpoint status.*--database-size/],
-] as const)('suggests the right input instead of --%s %s', async (flag, name, words) => {
+] as const)('rejects the unsuitable input --%s %s, and suggests what to use instead', async (flag, name, words) => {
   await expect(fromFiles(flag, caseText(name))).rejects.toThrow(words);
 });
 
@@ -142,7 +142,7 @@ it.each([
     line(0, 'etcd', 'rejected connection from "10.0.0.2:4711" (error "open /etc/a.pem: permission denied")'),
     /^Inconclusive/,
   ],
-])('diagnoses %s', async (_, log, words) => {
+])('reports whether etcd started, and why not, given %s', async (_, log, words) => {
   const { text, evidence, steps } = await fromFiles('log', log);
   expect(`${text} ${evidence[0]} | ${steps.join(' | ')}`).toMatch(words);
 });

@@ -27,7 +27,7 @@ it.each([
   ['a later tail', zap(9_000, 'compact tree index'), /^No problems found in [^.]+\. All leader elections were planned/],
   ['the tail of a start', tailOfStart(130), /^No problems found in [^.]+\. All leader elections were planned/],
   ['the tail of a late start', tailOfStart(1_300), /^m1 was stopped at .* Downtime was 20 min\.$/],
-])('diagnoses a shutdown followed by %s in the next container log', async (_, next, text) => {
+])('reports downtime only for a late restart: a shutdown, then %s in the next container log', async (_, next, text) => {
   const log = `==> etcd [b] <==\n${next}==> etcd [a] <==\n${started(0)}${stopped(100)}`;
   expect((await fromFiles('log', log)).text).toMatch(text);
 });
@@ -72,7 +72,7 @@ describe('in the journal of k3s', () => {
     expect(await fromFiles('log', boot(0) + lines)).toMatchObject({ cause, members: { length: 1 } });
   });
 
-  it('rejects a log that contains only the temporary etcd', async () => {
+  it('rejects a log that covers only the temporary etcd that k3s runs at startup', async () => {
     await expect(fromFiles('log', temporary(0))).rejects.toThrow('only the temporary etcd');
   });
 });

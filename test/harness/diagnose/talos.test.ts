@@ -28,12 +28,15 @@ describe('a support bundle', () => {
       'zipped with its folder',
       () => fromFiles('log', zipOf(BUNDLE.map((one) => ({ ...one, name: `./support/${one.name}` })))),
     ],
-  ])('is read %s, with node names and a next step that needs no shell', async (_, diagnosed) => {
-    const { cause, member, members, steps } = await diagnosed();
-    expect([cause, member]).toEqual(['disk', '192.0.2.13']);
-    expect(members.map(({ name }) => name)).toEqual(['192.0.2.11', '192.0.2.12', '192.0.2.13']);
-    expect(steps[0]).toMatch(/: etcdmark fleet probe --kubernetes$/);
-  });
+  ])(
+    'is read %s, and the diagnosis names the nodes and suggests a probe that needs no shell on them',
+    async (_, diagnosed) => {
+      const { cause, member, members, steps } = await diagnosed();
+      expect([cause, member]).toEqual(['disk', '192.0.2.13']);
+      expect(members.map(({ name }) => name)).toEqual(['192.0.2.11', '192.0.2.12', '192.0.2.13']);
+      expect(steps[0]).toMatch(/: etcdmark fleet probe --kubernetes$/);
+    },
+  );
 
   it.each([
     ['write /var/lib/etcd/member/wal/0.wal: input/output error', 'talosctl dmesg'],

@@ -79,7 +79,7 @@ describeWithPeers(['victoria-metrics'], '--prometheus with VictoriaMetrics', () 
   it.each([
     [undefined, /has 2 etcd clusters/],
     ['a=~"("', /rejected the query.*--selector/],
-  ])('says what is wrong with the selector %s', (selector, message) =>
+  ])('explains why the query fails with the label selector %s', (selector, message) =>
     expect(offline({ prometheus, selector })).rejects.toThrow(message),
   );
 });

@@ -45,7 +45,7 @@ describe('a k3s or RKE2 server whose address changed', () => {
     ]);
   });
 
-  it('does not suggest cluster-reset after a single failed check', async () => {
+  it('does not suggest cluster-reset if the log shows the failure only once', async () => {
     const { cause, steps } = await fromFiles('log', log.split('\n').slice(0, 6).join('\n'));
     expect([cause, steps.join().includes('reset')]).toEqual(['unknown', false]);
   });

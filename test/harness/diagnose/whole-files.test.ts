@@ -178,15 +178,18 @@ it.each([
   ['kubectl logs --prefix --timestamps', `[pod/etcd-0/etcd] ${TIME} ${LINE}`],
   ['an old minikube', `* ==> etcd [0a1b] <==\n* ${LINE}`],
   ['kubectl cluster-info dump', `==== START logs for container etcd of pod kube-system/etcd-0 ====\n${LINE}`],
-])('reads %s', async (_, content) => {
+])('finds a slow fsync in a log exported as %s', async (_, content) => {
   const { log, evidence } = await fromFiles('log', content);
   expect(log).toMatchObject({ from: TIME, slowSyncs: { count: 1, longestMs: 2_500 } });
   expect(evidence.join()).not.toContain('Incomplete data');
 });
 
-it.each([LINE.slice(0, -4), LINE.replace('2.5s"}', '120m')])('omits the duration of the truncated %s', async (line) => {
-  expect((await fromFiles('log', line)).text).toMatch(/1 WAL fsync on m1 took over 1 s\.$/);
-});
+it.each([LINE.slice(0, -4), LINE.replace('2.5s"}', '120m')])(
+  'does not report an fsync duration from the truncated log line %s',
+  async (line) => {
+    expect((await fromFiles('log', line)).text).toMatch(/1 WAL fsync on m1 took over 1 s\.$/);
+  },
+);
 
 it('accepts a log that starts in the middle of a line', async () => {
   expect((await fromFiles('log', caseText('log-tail-of-start.log').slice(30))).cause).toBe('none');

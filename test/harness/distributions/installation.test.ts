@@ -46,7 +46,7 @@ it.each([
   '\ufeffETCD_ELECTION_TIMEOUT="5000"\r\n# ETCD_NAME=x\r\nETCD_PEER_CLIENT_CERT_AUTH=true\r\n',
   '\ufeffelection-timeout: 5000\r\nwal-dir:\r\npeer-transport-security:\r\n  client-cert-auth: true\r\n',
   'spec: {containers: [{command: [etcd, --peer-client-cert-auth, --election-timeout, "5000"]}]}',
-])('reads the settings in %j', (text) => {
+])('parses the etcd settings in a configuration file that contains %j', (text) => {
   expect(Object.fromEntries(parseSettingsFile(text))).toEqual({
     'election-timeout': '5000',
     'peer-client-cert-auth': 'true',

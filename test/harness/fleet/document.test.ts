@@ -32,12 +32,12 @@ describe('the fleet verdict', () => {
     expect(fleetOf([host('a', 80), missing]).verdict).toBe('fail');
   });
 
-  it('can be accepted only if a disk failed', () => {
+  it('is marked as accepted by --accept only if a disk failed', () => {
     expect(fleetOf([host('a', 80)], { ...LIMITS, accepted: true })).toMatchObject({ verdict: 'fail', accepted: true });
     expect(fleetOf([host('a', 1)], { ...LIMITS, accepted: true })).not.toHaveProperty('accepted');
   });
 
-  it('cannot be accepted if a host is unreachable', () => {
+  it('is not overridden by --accept if a host is unreachable', () => {
     const hosts = [host('a', 80), { host: 'gone', error: 'Connection refused' }];
     expect(fleetOf(hosts, { ...LIMITS, accepted: true })).not.toHaveProperty('accepted');
   });
@@ -105,7 +105,7 @@ describe('the fleet report', () => {
   });
 });
 
-describe('the notes of a fleet report', () => {
+describe('the caveats in a fleet report', () => {
   const hosts = [host('a', 1), host('b', 2)];
   const textOf = (changes: Partial<FleetMeasurement>) =>
     renderText(buildFleetResult({ hosts, roundTrips: [], sharedStorage: undefined, ...changes }, LIMITS)).replace(

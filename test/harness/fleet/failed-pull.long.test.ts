@@ -49,20 +49,23 @@ it.each([
   [['--image=etcdmark'], 'etcdmark', /ErrImagePull/],
   [[], '', /etcdmark image is not present.*docker push.*--image/],
   [['--image=other'], '', /failed to run etcdmark.*--image/],
-])('with %j, pulls %j, explains the image error, and cleans up', async (flags, pulled, message) => {
-  const kubectl = save('kubectl', KUBECTL);
-  const pulls = save('kubectl.pulled', '');
-  const data = join(dirname(kubectl), 'etcd');
-  rmSync(data, { recursive: true, force: true });
-  mkdirSync(data);
-  vi.stubEnv('PATH', dirname(kubectl));
-  const { exitCode, stdout } = await runCli(['fleet', 'probe', data, '--kubernetes', '--json', ...flags]);
-  expect(readdirSync(data)).toEqual([]);
-  expect(existsSync(`${kubectl}.pod`)).toBe(false);
-  expect(readFileSync(pulls, 'utf8')).toBe(pulled);
-  expect(JSON.parse(stdout)).toMatchObject({ hosts: [{ error: expect.stringMatching(message) as string }] });
-  expect(exitCode).toBe(1);
-});
+])(
+  'with the flags %j, tries to pull the image %j, explains the image error, and cleans up',
+  async (flags, pulled, message) => {
+    const kubectl = save('kubectl', KUBECTL);
+    const pulls = save('kubectl.pulled', '');
+    const data = join(dirname(kubectl), 'etcd');
+    rmSync(data, { recursive: true, force: true });
+    mkdirSync(data);
+    vi.stubEnv('PATH', dirname(kubectl));
+    const { exitCode, stdout } = await runCli(['fleet', 'probe', data, '--kubernetes', '--json', ...flags]);
+    expect(readdirSync(data)).toEqual([]);
+    expect(existsSync(`${kubectl}.pod`)).toBe(false);
+    expect(readFileSync(pulls, 'utf8')).toBe(pulled);
+    expect(JSON.parse(stdout)).toMatchObject({ hosts: [{ error: expect.stringMatching(message) as string }] });
+    expect(exitCode).toBe(1);
+  },
+);
 
 it.each(['probe', 'watch'])('deploy/%s.yaml never pulls, and creates no directory before the image check', (name) => {
   const text = readFileSync(`deploy/${name}.yaml`, 'utf8');

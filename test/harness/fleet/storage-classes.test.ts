@@ -130,7 +130,7 @@ describe('fleet probe --print-yaml', () => {
     ['--storage-class=a --require-mount', 'remove --require-mount'],
     ['--volume-size=8Gi', 'add --storage-class'],
     ['--storage-class=a --kubernetes=false', 'requires --kubernetes'],
-  ])('refuses %s', async (words, text) => {
+  ])('rejects the invalid or conflicting options %s', async (words, text) => {
     const start = PRINT.filter((word) => !words.includes(`${word}=`));
     const { exitCode, stderr } = await runCli([...start, ...words.split(' ')]);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining(text)]);
@@ -164,7 +164,7 @@ describe('a PVC that stays Pending', () => {
     ['provisioner ebs.csi.aws.com', false, { claimEvents: [EXTERNAL] }],
     ['failed (throttled)', false, { claimEvents: [EXTERNAL, event('ProvisioningFailed', 'throttled')] }],
     ['is not starting (no device)', false, { isScheduled: true, podEvents: [event('FailedMount', 'no device')] }],
-  ])('reports "%s" (permanent: %s)', (text, isFinal, changes) => {
+  ])('is explained with the message "%s" (permanent failure: %s)', (text, isFinal, changes) => {
     expect(reasonOf(changes)).toEqual({ text: expect.stringContaining(text) as string, isFinal });
   });
 

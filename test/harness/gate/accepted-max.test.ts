@@ -15,13 +15,16 @@ it.each([
   ['walFsyncP99Ms', 2, 30, { max: '45ms' }],
   ['keptBytesPerWrite', 10, 2_048, { max: '3KiB' }],
   ['readP50Ms', 1, 2, { upTo: '200%' }],
-])('%s from %d to %d is accepted with %j, but not at twice that value', (metric, before, after, limit) => {
-  const gate = (value: number, rules = defaultRules()) =>
-    decide({ pairs: new Array(10).fill({ baseline: { [metric]: before }, candidate: { [metric]: value } }) }, rules);
-  const file = parse(acceptedFile({ ...gate(after), startedAt: TODAY, candidate: { target: 'etcd' } })!);
-  expect(file.accepted).toMatchObject([{ metric, ...limit }]);
-  expect([after, 2 * after].map((value) => gate(value, accept(file)).verdict)).toEqual(['pass', 'fail']);
-});
+])(
+  'accepts a regression of %s from %d to %d with the suggested limit %j, but fails at twice the new value',
+  (metric, before, after, limit) => {
+    const gate = (value: number, rules = defaultRules()) =>
+      decide({ pairs: new Array(10).fill({ baseline: { [metric]: before }, candidate: { [metric]: value } }) }, rules);
+    const file = parse(acceptedFile({ ...gate(after), startedAt: TODAY, candidate: { target: 'etcd' } })!);
+    expect(file.accepted).toMatchObject([{ metric, ...limit }]);
+    expect([after, 2 * after].map((value) => gate(value, accept(file)).verdict)).toEqual(['pass', 'fail']);
+  },
+);
 
 it.each([
   [{ metric: 'startMs' }, 'upTo'],
@@ -29,7 +32,7 @@ it.each([
   [{ metric: 'startMs', max: 3 }, 'max'],
   [{ metric: 'startMs', max: '3%' }, 'max'],
   [{ metric: 'maxRatePerS', max: '300/s' }, 'max'],
-])('rejects %j', (entry, key) => {
+])('rejects the invalid accepted-regression entry %j', (entry, key) => {
   const accepted = [{ ...entry, reason: 'intended', until: TODAY }];
   expect(() => accept({ schemaVersion: 1, accepted })).toThrow(`accepted.0.${key}`);
 });

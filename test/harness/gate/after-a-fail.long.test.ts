@@ -79,7 +79,7 @@ it.each([
   expect(() => decodeStacks(file, measured)).toThrow(reason);
 });
 
-it('stores the pprof profiles, and keeps the explanation if they cannot be written', async () => {
+it('stores the pprof profiles, and still explains the regression if they cannot be written', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-profiles-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const stacks = [{ functions: ['main.run', 'time.Sleep'], cost: 5e9, samples: 5e9 }];

@@ -97,7 +97,7 @@ describe('a gate with a broken candidate', () => {
 it.each([
   ['can write its data', () => 'bundled data-root=/proc', /cannot create a data directory in \/proc/],
   ['starts', () => script('broken', 'exit 4'), /the baseline failed to start/],
-])('a gate exits with 1 if neither side %s', async (_, sideOf, message) => {
+])('a gate exits with 1 if neither the baseline nor the candidate %s', async (_, sideOf, message) => {
   const side = sideOf();
   const { exitCode, stderr } = await runCli(['gate', '--baseline', side, '--candidate', side, ...WRITES]);
   expect([exitCode, stderr]).toEqual([1, expect.stringMatching(message)]);

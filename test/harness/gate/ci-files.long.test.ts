@@ -242,12 +242,19 @@ describe('the GitHub action', () => {
   it.each([
     ['', 'resources.limits.cpu 2 → 1'],
     ['main', 'resources.limits.cpu 4 → 1'],
-  ])('compares config with its version in base: %j', async (base, difference) => {
-    const { place, head } = checkOutChange();
-    const event = { GITHUB_EVENT_NAME: 'pull_request', GITHUB_SHA: head, GITHUB_BASE_REF: 'main' };
-    const result = await runAction(ROOT, { config: CONFIG, base }, event, place);
-    expect(result).toMatchObject({ status: 0, verdict: 'inconclusive', summary: expect.stringContaining(difference) });
-  });
+  ])(
+    'compares the etcd config file with its version in the base revision (base input: %j)',
+    async (base, difference) => {
+      const { place, head } = checkOutChange();
+      const event = { GITHUB_EVENT_NAME: 'pull_request', GITHUB_SHA: head, GITHUB_BASE_REF: 'main' };
+      const result = await runAction(ROOT, { config: CONFIG, base }, event, place);
+      expect(result).toMatchObject({
+        status: 0,
+        verdict: 'inconclusive',
+        summary: expect.stringContaining(difference),
+      });
+    },
+  );
 
   it.each([
     [{}, 'push', 'Set config'],
@@ -256,7 +263,7 @@ describe('the GitHub action', () => {
     [{ config: CONFIG }, 'push', 'set base'],
     [{ config: CONFIG, base: 'typo' }, 'push', 'cannot fetch typo'],
     [{ config: CONFIG, base: 'main' }, 'pull_request_target', 'checked out the base branch'],
-  ])('rejects the inputs %j on %s', async (given, GITHUB_EVENT_NAME, message) => {
+  ])('rejects the inputs %j on a %s event', async (given, GITHUB_EVENT_NAME, message) => {
     const { place, head } = checkOutChange();
     writeFileSync(join(place, 'new.yaml'), 'snapshot-count: 5');
     const result = await runAction(etcdmarkThatExits(0), given, { GITHUB_EVENT_NAME, GITHUB_SHA: head }, place);
@@ -301,7 +308,7 @@ describe('the pull request comment', () => {
     ['by default', {}, {}, FAIL],
     ['for an invalid mode', { comment: 'yes' }, {}, USAGE_ERROR],
     ['outside a pull request', { comment: 'always' }, { 'github.event.pull_request.number': '' }, FAIL],
-  ])('makes no request %s', async (_, inputs, overrides, expected) => {
+  ])('makes no GitHub API request %s', async (_, inputs, overrides, expected) => {
     const github = await startMockGitHub();
     const { status } = await runGate(github, FAIL, inputs, overrides);
     expect([status, github.requests]).toEqual([expected, []]);
@@ -378,7 +385,7 @@ describe('the pull request comment', () => {
     ['expired-secret', PASS, /401 \(Bad credentials\)\.$/],
     ['broken\nsecret', PASS, /\*\*\*/],
     ['', PASS, /the input 'token' is empty/],
-  ])('only warns about the token %j, and keeps exit code %i', async (token, code, warning) => {
+  ])('only warns if posting fails with the token %j, and keeps exit code %i', async (token, code, warning) => {
     const github = await startMockGitHub();
     const { status, log, summary } = await runGate(github, code, { comment: 'always', token });
     expect(/::warning title=etcdmark gate::Could not post.*$/.exec(log)?.[0]).toMatch(warning);
@@ -391,12 +398,15 @@ describe('the pull request comment', () => {
     ['POST', 502, {}],
     ['GET', 403, { 'retry-after': '1' }],
     ['GET', 429, { 'x-ratelimit-remaining': '0', 'x-ratelimit-reset': '1' }],
-  ])('is posted once although a %s returned %i', async (method, status, headers) => {
-    const github = await startMockGitHub();
-    github.nextReplies.set(method, [status, {}, headers]);
-    const { log } = await runGate(github, PASS, { comment: 'always' });
-    expect([github.comments.length, log.includes('::warning')]).toEqual([1, false]);
-  });
+  ])(
+    'is posted exactly once even if a GitHub API %s request first returns HTTP %i',
+    async (method, status, headers) => {
+      const github = await startMockGitHub();
+      github.nextReplies.set(method, [status, {}, headers]);
+      const { log } = await runGate(github, PASS, { comment: 'always' });
+      expect([github.comments.length, log.includes('::warning')]).toEqual([1, false]);
+    },
+  );
 
   it('neither waits for a long rate limit, nor blames the token for it', async () => {
     const github = await startMockGitHub();
@@ -408,14 +418,14 @@ describe('the pull request comment', () => {
   it.each([
     ['7', 1],
     ['7/../7', 0],
-  ])('for the input pull-request: %s is posted %i times', async (number, count) => {
+  ])('is posted only for a valid pull-request input: "%s" gives %i comments', async (number, count) => {
     const github = await startMockGitHub();
     const otherEvent = { 'github.event.pull_request.number': '', 'github.event.pull_request.head.sha': '' };
     await runGate(github, FAIL, { comment: 'always', 'pull-request': number }, otherEvent);
     expect(github.comments).toHaveLength(count);
   });
 
-  it('is skipped with a different message for each outcome', async () => {
+  it('logs a different reason for not commenting after a pass, an inconclusive result and an error', async () => {
     const github = await startMockGitHub();
     const runs = await Promise.all(
       [PASS, INCONCLUSIVE, USAGE_ERROR].map((code) => runGate(github, code, { comment: 'on-regression' })),
@@ -462,7 +472,7 @@ describe('the GitLab component', () => {
     expect(Object.keys(job.variables).filter((name) => !name.startsWith('GATE_'))).toEqual([]);
   });
 
-  it('compares config with its version in the base of the merge request', () => {
+  it('compares the etcd config file with its version in the base of the merge request', () => {
     const { place, base } = checkOutChange();
     const etcdmark = etcdmarkThatExits(0);
     const env = { ...jobEnvironment({ config: CONFIG, baseline: '3.6.16' }), CI_MERGE_REQUEST_DIFF_BASE_SHA: base };
@@ -517,24 +527,29 @@ describe('the GitLab component', () => {
     [3, 'false', 3],
     [3, 'true', 1],
     [99, 'false', 99],
-  ])('turns exit code %i with fail-on-inconclusive: %s into %i, and allows 3', (code, isStrict, expected) => {
-    const place = mkdtempSync(join(folder, 'job-'));
-    const inputs: Record<string, string> = {
-      baseline: 'etcd',
-      candidate: './etcd',
-      etcdmark: 'unused',
-      'fail-on-inconclusive': isStrict,
-      profiles: PROFILES,
-      rules: 'upgrade',
-      ...(code === 3 && { 'live-etcd-at-risk': 'true' }),
-    };
-    const script = [`gate_checkout=${etcdmarkThatExits(code)}`, ...job.script].join('\n');
-    const { status } = spawnSync('sh', ['-ec', script], { cwd: place, env: jobEnvironment(inputs) });
-    expect(status).toBe(expected);
-    expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(`${PROFILE_FLAGS} --junit`);
-    expect(readFileSync(join(place, 'gate.md'), 'utf8').includes('--live-etcd-at-risk')).toBe(code === 3);
-    expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(' --rules upgrade ');
-    expect(job.allow_failure.exit_codes).toBe(3);
-    expect(readFileSync(join(place, job.artifacts.paths[0]!), 'utf8')).toContain('--baseline etcd --candidate ./etcd');
-  });
+  ])(
+    'turns exit code %i with fail-on-inconclusive: %s into %i, and treats exit code 3 as an allowed failure',
+    (code, isStrict, expected) => {
+      const place = mkdtempSync(join(folder, 'job-'));
+      const inputs: Record<string, string> = {
+        baseline: 'etcd',
+        candidate: './etcd',
+        etcdmark: 'unused',
+        'fail-on-inconclusive': isStrict,
+        profiles: PROFILES,
+        rules: 'upgrade',
+        ...(code === 3 && { 'live-etcd-at-risk': 'true' }),
+      };
+      const script = [`gate_checkout=${etcdmarkThatExits(code)}`, ...job.script].join('\n');
+      const { status } = spawnSync('sh', ['-ec', script], { cwd: place, env: jobEnvironment(inputs) });
+      expect(status).toBe(expected);
+      expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(`${PROFILE_FLAGS} --junit`);
+      expect(readFileSync(join(place, 'gate.md'), 'utf8').includes('--live-etcd-at-risk')).toBe(code === 3);
+      expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(' --rules upgrade ');
+      expect(job.allow_failure.exit_codes).toBe(3);
+      expect(readFileSync(join(place, job.artifacts.paths[0]!), 'utf8')).toContain(
+        '--baseline etcd --candidate ./etcd',
+      );
+    },
+  );
 });

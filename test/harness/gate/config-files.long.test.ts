@@ -86,7 +86,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     [{ 'quota-backend-bytes': '8Gi' }, 2, 'quota-backend-bytes has an invalid value'],
     [{ 'experimental-max-wals': '1' }, 2, 'has no flag --experimental-max-wals'],
     [{ 'heartbeat-interval': '900' }, 1, 'does not start with the settings in'],
-  ])('rejects %j before the measurement', async (settings, exitCode, message) => {
+  ])('rejects the invalid candidate settings %j before measuring', async (settings, exitCode, message) => {
     expect(await gate(etcd, [BASE, settings].map(manifest))).toMatchObject({
       exitCode,
       stderr: expect.stringContaining(message),

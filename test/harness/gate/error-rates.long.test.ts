@@ -55,7 +55,7 @@ describe.each([
     expect(pass).toBeGreaterThanOrEqual(minPassShare);
   });
 
-  it('seldom fail a candidate at the threshold', async () => {
+  it('fail at most 5% of candidates whose regression equals the threshold', async () => {
     expect(
       (await simulate('CPU per write at its threshold', 20, always('cpuMsPerWrite', 1.02))).fail,
     ).toBeLessThanOrEqual(0.05);
@@ -64,11 +64,11 @@ describe.each([
   it.each([
     ['CPU per write at its margin', always('cpuMsPerWrite', 1.1)],
     ['Watch latency at its margin', always('watchP50Ms', 1.5)],
-  ])('pass at most 5%% with %s', async (title, candidate) => {
+  ])('pass at most 5%% of candidates with a regression that must be ruled out: %s', async (title, candidate) => {
     expect((await simulate(title, 20, candidate)).pass).toBeLessThanOrEqual(0.05);
   });
 
-  it('never pass a candidate that is slow in two pairs, and report a single slow pair', async () => {
+  it('never pass a candidate that is slow in two paired runs, and report it if it is slow in one', async () => {
     const { decisions, fail } = await simulate('Reads 10× slower in one start of five', 15, SLOW_STARTS);
     expect(fail).toBeGreaterThan(0);
     for (const { pairs, results } of decisions.filter(({ verdict }) => verdict === 'pass')) {
@@ -104,9 +104,12 @@ describe.each([
     ['Rounds: large writes at their threshold', 400, always(LARGE, 1.5), defaultRules([LARGE]), 1, 0.17],
     ['Rounds: large writes at their margin', 100, always(LARGE, 2), defaultRules([LARGE]), 0.05, 1],
     ['Rounds: large writes at threshold = margin', 800, always(LARGE, 1.5), oneLimit(LARGE, 0.5), 0.17, 0.17],
-  ])('stay within their error rates: %s', async (title, gates, candidate, rules, maxPassShare, maxFailShare) => {
-    const { pass, fail } = await simulate(title, gates, candidate, rules);
-    expect(pass).toBeLessThanOrEqual(maxPassShare);
-    expect(fail).toBeLessThanOrEqual(maxFailShare);
-  });
+  ])(
+    'stay within their false pass and false fail rates: %s',
+    async (title, gates, candidate, rules, maxPassShare, maxFailShare) => {
+      const { pass, fail } = await simulate(title, gates, candidate, rules);
+      expect(pass).toBeLessThanOrEqual(maxPassShare);
+      expect(fail).toBeLessThanOrEqual(maxFailShare);
+    },
+  );
 });

@@ -56,7 +56,7 @@ describeWithPeers(['etcd'], 'a prefilled database', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('is not compacted on a running cluster without --allow-compaction, and only existing keys remain', async () => {
+  it('on a running cluster, is not compacted without --allow-compaction, and its keys are deleted afterward', async () => {
     const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock: realClock() });
     const control = connectControl(target.connection);
     onTestFinished(() => target.stop().finally(() => control.close()));

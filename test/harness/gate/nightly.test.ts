@@ -94,15 +94,20 @@ describe('the history of a gate', () => {
 });
 
 describe('a running cluster as baseline or candidate', () => {
-  it.each(['user=al:hunter2', '--user=al:hunter2', 'user=al password-env=OWN'])('accepts and redacts %s', (words) => {
-    const text = `127.0.0.1:1 insecure-skip-tls-verify ${words}`;
-    expect(parseSide(text, '--baseline', { OWN: 'hunter2', ETCDCTL_PASSWORD: 'other' })).toMatchObject({
-      connection: { user: { name: 'al', password: 'hunter2' }, tls: { insecureSkipVerify: true } },
-    });
-    const logged = JSON.stringify({ command: formatCommandLine(['gate', '--baseline', text, `--candidate=${text}`]) });
-    expect(logged).not.toContain('hunter2');
-    expect(withoutSecrets(logged)).toBe(logged);
-  });
+  it.each(['user=al:hunter2', '--user=al:hunter2', 'user=al password-env=OWN'])(
+    'accepts the credentials %s, and redacts the password',
+    (words) => {
+      const text = `127.0.0.1:1 insecure-skip-tls-verify ${words}`;
+      expect(parseSide(text, '--baseline', { OWN: 'hunter2', ETCDCTL_PASSWORD: 'other' })).toMatchObject({
+        connection: { user: { name: 'al', password: 'hunter2' }, tls: { insecureSkipVerify: true } },
+      });
+      const logged = JSON.stringify({
+        command: formatCommandLine(['gate', '--baseline', text, `--candidate=${text}`]),
+      });
+      expect(logged).not.toContain('hunter2');
+      expect(withoutSecrets(logged)).toBe(logged);
+    },
+  );
 
   it.each([
     '127.0.0.1:1 user=al:my hunter2',

@@ -67,10 +67,13 @@ it.each([
   ['0 ', { a: '1.0.0', b: '1.0.0' }],
   ['0 installed', { a: '1.0.1' }],
   ['0 installed', { b: '1.0.0' }],
-])('installs only if a package of the baseline is missing: "%s" with %o', async (outcome, versions) => {
-  lock(versions);
-  expect(await gate('HEAD')).toBe(outcome);
-});
+])(
+  'installs dependencies only if the baseline needs a missing package (outcome "%s" for %o)',
+  async (outcome, versions) => {
+    lock(versions);
+    expect(await gate('HEAD')).toBe(outcome);
+  },
+);
 
 it.each(['test/bench/hot-paths.mjs', 'dist/main.js'])(
   'fails on a regression in %s, although a second run would be inconclusive',
@@ -116,7 +119,7 @@ it('takes the baseline from the previous version throughout a release cycle', as
   expect(await baseline(), 'with fixtures of the new version').toBe(released);
 });
 
-it('compares with the previous release, and accepts only the regressions of later commits', async () => {
+it('compares with the previous release, and applies only accepted-regression entries for commits after it', async () => {
   save('.gitignore', 'node_modules');
   const slower = await commit();
   addFixtures(first);

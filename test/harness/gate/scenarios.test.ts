@@ -38,7 +38,7 @@ describe('the scenarios of a gate', () => {
     expect(() => planGate({ ...WISHES, ...wishes }, RUNNING)).toThrow(message);
   });
 
-  it('run the writers on an empty database, unless its size is given', () => {
+  it('run the write workloads on an empty database, unless a database size is given', () => {
     const onEmpty = (databaseBytes?: number): string[] =>
       planGate({ ...WISHES, databaseBytes }, STARTED)
         .scenarios.filter(({ isOnEmpty }) => isOnEmpty)
@@ -75,7 +75,7 @@ describe('the scenarios of a gate', () => {
     expect(names(added)).toEqual(['steady-state', ...names(planGate(WISHES, STARTED))]);
   });
 
-  it('count as covered only with a metric that can fail', () => {
+  it('are reported as covered only if one of their metrics can fail the gate', () => {
     const plan = planGate(WISHES, RUNNING);
     const scenarioOf = new Map([
       ['watchP50Ms', plan.scenarios[0]!],
@@ -92,7 +92,7 @@ describe('the scenarios of a gate', () => {
     expect(warnOnly).toMatch(/^Warn-only: [^;]*watch delivery[^;]*$/);
   });
 
-  it('pin both sides to one CPU to measure write cost, if the gate starts them and pinning is available', () => {
+  it('pin baseline and candidate to one CPU to measure write cost, if the gate starts them and can pin', () => {
     const launcher = ['taskset', '-c', '1'];
     const launchers = (wishes: object, sides = STARTED) =>
       planGate({ ...WISHES, ...naming('gate/many-writers'), ...wishes }, sides).scenarios.map((one) => one.launcher);
@@ -110,20 +110,34 @@ describe('the gate/cluster stage', () => {
     [['gate/cluster'], 720, 720, 6, 112],
     [['gate/cluster'], 1, 1, 1, 12],
     [['gate/cluster', 'gate/reads'], undefined, 480, 3, 52],
-  ])('for %j and a budget of %s s, plans %i s with %i rounds of %i s', (profile, budgetS, totalS, rounds, loadS) => {
-    const { stage, ...plan } = planGate({ ...WISHES, profile, budgetS }, STARTED);
-    expect([plan.budgetS, stage?.rounds, stage?.profile.phases[0]?.duration]).toEqual([totalS, rounds, 1_000 * loadS]);
-  });
+  ])(
+    'for the profiles %j and a time budget of %s s, plans %i s in total, with %i rounds of %i s',
+    (profile, budgetS, totalS, rounds, loadS) => {
+      const { stage, ...plan } = planGate({ ...WISHES, profile, budgetS }, STARTED);
+      expect([plan.budgetS, stage?.rounds, stage?.profile.phases[0]?.duration]).toEqual([
+        totalS,
+        rounds,
+        1_000 * loadS,
+      ]);
+    },
+  );
 
   it.each([
     [{ profile: ['gate/reads'] }, STARTED, 'add --profile gate/cluster'],
     [{ budgetS: 300 }, STARTED, '--time-budget 8m'],
     [{}, RUNNING, 'host:port'],
     [{}, sidesOf('etcd', 'etcd --listen-metrics-urls=http://127.0.0.1:2381'), 'cannot share --listen-metrics-urls)'],
-  ])('is skipped with a reason for %j, leaving a five-minute budget', (wishes, sides, reason) => {
-    const plan = planGate({ ...WISHES, ...wishes }, sides);
-    expect([plan.stage, plan.budgetS, plan.leftOut.at(-1)]).toEqual([undefined, 300, expect.stringContaining(reason)]);
-  });
+  ])(
+    'is skipped with a reason for the options %j, and the gate gets a five-minute time budget',
+    (wishes, sides, reason) => {
+      const plan = planGate({ ...WISHES, ...wishes }, sides);
+      expect([plan.stage, plan.budgetS, plan.leftOut.at(-1)]).toEqual([
+        undefined,
+        300,
+        expect.stringContaining(reason),
+      ]);
+    },
+  );
 
   it('combines the three Kubernetes workloads with a single health check', () => {
     const sources = loadProfile('gate/cluster').sources.map(({ name }) => name);
@@ -140,14 +154,20 @@ function operationsOf(profile: Profile): Operation[] {
 }
 
 describe('a profile condensed for the gate', () => {
-  it.each(['steady-state', 'ci-200-jobs'])('sends every source of %s to both sides in alternating slots', (name) => {
-    const profile = condenseProfile(loadProfile(name));
-    const [first, second] = [operationsOf(splitIntoTurns(profile, true)), operationsOf(splitIntoTurns(profile, false))];
-    expect(new Set(first.map(({ source }) => source)).size).toBe(profile.sources.length);
-    expect(second).toHaveLength(first.length);
-    expect(first.filter(({ atMs }) => atMs % 200 > 50 && atMs % 200 < 150)).toEqual([]);
-    expect(second.filter(({ atMs }) => atMs % 200 < 50 || atMs % 200 > 150)).toEqual([]);
-  });
+  it.each(['steady-state', 'ci-200-jobs'])(
+    'sends every request source of %s to the baseline and the candidate in alternating time slots',
+    (name) => {
+      const profile = condenseProfile(loadProfile(name));
+      const [first, second] = [
+        operationsOf(splitIntoTurns(profile, true)),
+        operationsOf(splitIntoTurns(profile, false)),
+      ];
+      expect(new Set(first.map(({ source }) => source)).size).toBe(profile.sources.length);
+      expect(second).toHaveLength(first.length);
+      expect(first.filter(({ atMs }) => atMs % 200 > 50 && atMs % 200 < 150)).toEqual([]);
+      expect(second.filter(({ atMs }) => atMs % 200 < 50 || atMs % 200 > 150)).toEqual([]);
+    },
+  );
 
   it('keeps the rate of frequent requests', () => {
     expect(condenseProfile(loadProfile('steady-state', { nodes: 5_000 })).sources[0]!.arrivals).toMatchObject({

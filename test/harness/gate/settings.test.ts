@@ -58,7 +58,7 @@ describe('a --baseline or --candidate value', () => {
     ['etcd disk-model=gp3', 'disk-model only works with the bundled server'],
     ['etcd data-root=/no/such/folder', 'is not an existing directory'],
     ['10.0.0.1:2379 --snapshot-count=100', 'is not supported for a running cluster'],
-  ])('refuses %j', (text, message) => {
+  ])('rejects the invalid value %j', (text, message) => {
     expect(() => side(text)).toThrow(message);
   });
 });
@@ -68,7 +68,7 @@ it.each([
   ['etcd data-root=/a', 'etcd data-root=/b tls', ['data-root', 'tls']],
   ['etcd', './etcd --snapshot-count=1', undefined],
   ['localhost:2379 user=a:b', 'localhost:2379', undefined],
-])('the sides %j and %j differ only in %j', (baseline, candidate, changes) => {
+])('lists the changed settings between baseline %j and candidate %j as %j', (baseline, candidate, changes) => {
   expect(changesBetween(baseline, candidate)).toEqual(changes);
 });
 
@@ -79,10 +79,13 @@ describe('the rules of a gate', () => {
     [{ smallestEffect: '3%', margin: '20%' }, 0.03, 0.2],
     [{ margin: '20%' }, 0.02, 0.2],
     [{ margin: '1%' }, 0.01, 0.01],
-  ])('turn %j into the threshold %d and the margin %d', (cpuMsPerWrite, smallestEffect, margin) => {
-    const rules = parseRules({ schemaVersion: 1, metrics: { cpuMsPerWrite } }, 'gate.yaml', ['cpuMsPerWrite']);
-    expect(rules).toMatchObject([{ smallestEffect, margin }]);
-  });
+  ])(
+    'turn %j into a regression threshold of %d, and a margin of %d that a pass must rule out',
+    (cpuMsPerWrite, smallestEffect, margin) => {
+      const rules = parseRules({ schemaVersion: 1, metrics: { cpuMsPerWrite } }, 'gate.yaml', ['cpuMsPerWrite']);
+      expect(rules).toMatchObject([{ smallestEffect, margin }]);
+    },
+  );
 
   it('override individual metrics, and keep the defaults for the rest', () => {
     const metrics = { cpuMsPerWrite: { smallestEffect: '5%', action: 'warn' }, writeP99Ms: { action: 'off' } };
@@ -100,7 +103,7 @@ describe('the rules of a gate', () => {
       'margin: must not be less than smallestEffect',
     ],
     ['text', 'gate.yaml: '],
-  ])('refuse %j', (data, message) => {
+  ])('are rejected if invalid: %j', (data, message) => {
     expect(() => parseRules(data, 'gate.yaml')).toThrow(message);
   });
 });
@@ -161,7 +164,7 @@ describe('accepted regressions', () => {
   });
 });
 
-it('raises default timing thresholds to 10% on a backup, but not count or custom thresholds', () => {
+it('raises default timing thresholds to 10% with --snapshot, but keeps count-based and custom thresholds', () => {
   const metrics = ['syncsPerWrite', 'cpuMsPerWrite', 'writeP50Ms'];
   const file = { schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: '3%' } } };
   expect(defaultRules(metrics, true).map((rule) => rule.smallestEffect)).toEqual([0.02, 0.1, 0.1]);

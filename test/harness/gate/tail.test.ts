@@ -14,6 +14,9 @@ it.each([
   ['a slow disk on both sides', latencies(20, 10, 24), latencies(20), 0],
   ['the faster side', latencies(1), latencies(1, 10, 16), 0],
   ['no requests on the other side', latencies(1), undefined, undefined],
-])('computes the share of slow requests relative to the other side: %s', (_, own, other, share) => {
-  expect(slowShare(own, other)).toBe(share);
-});
+])(
+  'computes the share of requests that are slow relative to the other etcd in the comparison: %s',
+  (_, own, other, share) => {
+    expect(slowShare(own, other)).toBe(share);
+  },
+);

@@ -12,6 +12,6 @@ it.each([
   ['a new host', '/var/lib/etcd', {}, {}],
   ['a member with --wal-dir', '/fast/wal', member, open],
   ['k3s, without root', '/var/lib/rancher/k3s/server/db/etcd', { '/var/lib/rancher/k3s/server': '' }, {}],
-])('the disk to probe on %s is that of %s', (_, expected, files, links) => {
+])('for %s, selects the directory %s to probe', (_, expected, files, links) => {
   expect(etcdDirectory(recordedTree({ files, links }))).toBe(expected);
 });

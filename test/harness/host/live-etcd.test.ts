@@ -86,16 +86,22 @@ describe('an etcd whose open files can be read', () => {
 describe('an etcd of another user', () => {
   const devices = { '/data': 1, '/data/etcd': 1, '/log': 2, '/other': 3 };
 
-  it.each(['--data-dir=/data/etcd', '--data-dir\0/data/etcd/', '-data-dir=/data/etcd'])('is found by %j', (flag) => {
-    const files = unreadable(`etcd\0${flag}\0--wal-dir=/log\0`);
-    expect(['/data', '/log', '/other'].map((path) => find(path, devices, files)?.pid)).toEqual([88, 88, undefined]);
-  });
+  it.each(['--data-dir=/data/etcd', '--data-dir\0/data/etcd/', '-data-dir=/data/etcd'])(
+    'is located on its disk from its command-line flag %j',
+    (flag) => {
+      const files = unreadable(`etcd\0${flag}\0--wal-dir=/log\0`);
+      expect(['/data', '/log', '/other'].map((path) => find(path, devices, files)?.pid)).toEqual([88, 88, undefined]);
+    },
+  );
 
-  it.each(['', '--data-dir=default.etcd', '--data-dir=/hidden/etcd'])('may be on any disk with %j', (flag) => {
-    const found = find('/other', devices, unreadable(`etcd\0${flag}\0`));
-    expect(found).toMatchObject({ pid: 88, needsRoot: true });
-    expect(found?.evidence).toMatch(/possibly on this disk$/);
-  });
+  it.each(['', '--data-dir=default.etcd', '--data-dir=/hidden/etcd'])(
+    'is assumed to be on any disk if the flag %j does not reveal its data directory',
+    (flag) => {
+      const found = find('/other', devices, unreadable(`etcd\0${flag}\0`));
+      expect(found).toMatchObject({ pid: 88, needsRoot: true });
+      expect(found?.evidence).toMatch(/possibly on this disk$/);
+    },
+  );
 
   it('is found in k3s, unless k3s uses another datastore', () => {
     const k3s = unreadable('k3s server', 'k3s-server');
@@ -104,7 +110,7 @@ describe('an etcd of another user', () => {
   });
 });
 
-it('assumes an etcd if the path contains or is inside the directory of a member', () => {
+it('assumes that etcd uses the disk if the path contains or is inside a member’s data directory', () => {
   const member = { '/v/member/wal': 1 };
   expect(find('/v', member, {})?.evidence).toContain('/v/member');
   expect(find('/v/member/wal', member, {})?.evidence).toContain('/v/member');

@@ -75,10 +75,16 @@ describe('the addresses of a running etcd’s metrics', () => {
     ['127.0.0.1', listenerLine(2379, { inode: 7 }), false],
     ['127.0.0.1', listenerLine(2379, { address: '0200007F' }), false],
     ['127.0.0.1', listenerLine(2379).replace(' 0A ', ' 01 '), false],
-  ])('include %s only if this process alone listens there (%#)', (host, listeners, isIncluded) => {
-    const files = { '/proc/9/cmdline': `etcd\0--listen-client-urls=http://${host}:2379`, '/proc/9/net/tcp': listeners };
-    expect(Array.isArray(urls(files))).toBe(isIncluded);
-  });
+  ])(
+    'include the host %s only if etcd is the only process that listens on that address (%#)',
+    (host, listeners, isIncluded) => {
+      const files = {
+        '/proc/9/cmdline': `etcd\0--listen-client-urls=http://${host}:2379`,
+        '/proc/9/net/tcp': listeners,
+      };
+      expect(Array.isArray(urls(files))).toBe(isIncluded);
+    },
+  );
 
   it.each([
     ['those that it was told, without the default', {}, ['http://127.0.0.1:2381']],

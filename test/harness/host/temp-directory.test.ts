@@ -45,7 +45,7 @@ describeOnLinux('a temporary directory', () => {
     remove();
   });
 
-  it('is kept without a lock until it is old', () => {
+  it('that could not be locked is removed as stale only once it is old', () => {
     const lock: Disk['lock'] = () => {
       removeStaleDirectories(root);
       throw new Error('no flock');

@@ -47,7 +47,7 @@ const EXPECTED: Readonly<Record<string, readonly [string, string, string, readon
   'firecracker-virtio': ['virtual-disk', 'virtual', 'ext4', ['vda']],
 };
 
-describe('volume facts', () => {
+describe('detected volume properties', () => {
   it.each(Object.entries(EXPECTED))('identify the storage of %s', (name, [volume, storage, filesystem, stack]) => {
     const found = facts(name);
     expect(found.class).toMatchObject({ name: volume, storage });
@@ -126,16 +126,19 @@ describe('volume facts', () => {
   });
 });
 
-describe('recording facts', () => {
-  it.each(Object.keys(EXPECTED))('keeps the same facts: %s', (name) => {
-    const tree = fixture(name);
-    const recorded = recordFacts(recordedTree(tree), tree.path);
-    expect(recorded.origin).toBe('recorded');
-    const before = volumeFacts(recordedTree(tree), tree.path);
-    const after = volumeFacts(recordedTree(recorded), tree.path);
-    const anonymous = (disks: typeof before.disks) => disks.map((disk) => ({ ...disk, serial: undefined }));
-    expect({ ...after, disks: anonymous(after.disks) }).toEqual({ ...before, disks: anonymous(before.disks) });
-  });
+describe('recording volume properties', () => {
+  it.each(Object.keys(EXPECTED))(
+    'gives the same volume properties from the recording as from the original: %s',
+    (name) => {
+      const tree = fixture(name);
+      const recorded = recordFacts(recordedTree(tree), tree.path);
+      expect(recorded.origin).toBe('recorded');
+      const before = volumeFacts(recordedTree(tree), tree.path);
+      const after = volumeFacts(recordedTree(recorded), tree.path);
+      const anonymous = (disks: typeof before.disks) => disks.map((disk) => ({ ...disk, serial: undefined }));
+      expect({ ...after, disks: anonymous(after.disks) }).toEqual({ ...before, disks: anonymous(before.disks) });
+    },
+  );
 
   it('omits a private asset tag', () => {
     const tree = recordedTree({ files: { '/sys/class/dmi/id/chassis_asset_tag': 'rack-7' }, links: {} });

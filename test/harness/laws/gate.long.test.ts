@@ -69,7 +69,7 @@ it('never passes if a stage did not run', () => {
   );
 });
 
-it('never gives a larger regression a better verdict, even if only some pairs have it', () => {
+it('never gives a larger regression a better verdict, even if only some paired runs show it', () => {
   const factors = fc.array(fc.constantFrom(1, 1.05, 2, 1_000), { minLength: 1 });
   fc.assert(
     fc.property(gates, factors, ({ stage, measured, metric }, some) => {

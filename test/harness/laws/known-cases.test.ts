@@ -61,13 +61,16 @@ it.each([
   [0, 'fail'],
   [0.03, 'fail'],
   [0.06, 'inconclusive'],
-])('rates 20 of 600 commits at 250 ms, with a CPU wait share of %d, as %s', (cpuWaitShare, verdict) => {
-  const observations = observed('sata-ssd', { cpuWaitShare });
-  expect(judged({ backendCommitMs: timed(600, 20, 250) }, { observations })).toMatchObject({
-    verdict,
-    decidedBy: 'backend-commit',
-  });
-});
+])(
+  'if 20 of 600 backend commits take 250 ms and the CPU wait share is %d, gives the verdict %s',
+  (cpuWaitShare, verdict) => {
+    const observations = observed('sata-ssd', { cpuWaitShare });
+    expect(judged({ backendCommitMs: timed(600, 20, 250) }, { observations })).toMatchObject({
+      verdict,
+      decidedBy: 'backend-commit',
+    });
+  },
+);
 
 const diagnosed = async (file: string) => (await runCli(['diagnose', '--offline', '--metrics', file])).exitCode;
 
@@ -79,7 +82,7 @@ it.each([
   ['90 in ten minutes', 90, 10_000, 600, 99],
   ['two in a month', 2, 20_000_000, 30 * 86_400, 0],
   ['two in a month, if the file does not tell that', 2, 20_000_000, undefined, 0],
-])('rates 400 ms fsyncs by their frequency: %s', async (_, slow, quick, upS, exitCode) => {
+])('fails 400 ms fsyncs only if they are frequent: %s', async (_, slow, quick, upS, exitCode) => {
   const counts = { 0.001: 0, 0.002: quick, 0.256: quick, 0.512: quick + slow, '+Inf': quick + slow };
   const lines = [
     ...Object.entries(counts).map(([le, count]) => `bucket{le="${le}"} ${count}`),

@@ -177,23 +177,26 @@ describe('the workload in a learned profile', () => {
     [15, 5000, { page: 500, lists: 1, small: 5 }],
     [2, 10_000, { page: 0, lists: 2, small: 0 }],
     [20, undefined, { page: 500, lists: 2, small: 0 }],
-  ])('infers lists of 5,000 events from %i requests for %s objects', (requests, objects, { page, lists, small }) => {
-    const read = {
-      name: 'events',
-      getsPerS: 0,
-      countsPerS: 0,
-      listsPerS: requests / 90,
-      listedObjectsPerS: objects && objects / 90,
-    };
-    const profile = profileOf(learner(), { observed: observed({ events: 5000 }), reads: [read] });
-    const times = (count: number): object => ({ arrivals: { rate: expect.closeTo(count / 90, 4) as number } });
-    expect(sourceOf(profile, 'list-events')).toMatchObject({ page, ...times(lists) });
-    expect(sourceOf(profile, 'small-list-events')).toEqual(
-      small === 0
-        ? undefined
-        : expect.objectContaining({ arrivals: { kind: 'constant', rate: expect.closeTo(small / 90, 4) as number } }),
-    );
-  });
+  ])(
+    'infers the list rate and page size for 5,000 events from %i requests that returned %s objects',
+    (requests, objects, { page, lists, small }) => {
+      const read = {
+        name: 'events',
+        getsPerS: 0,
+        countsPerS: 0,
+        listsPerS: requests / 90,
+        listedObjectsPerS: objects && objects / 90,
+      };
+      const profile = profileOf(learner(), { observed: observed({ events: 5000 }), reads: [read] });
+      const times = (count: number): object => ({ arrivals: { rate: expect.closeTo(count / 90, 4) as number } });
+      expect(sourceOf(profile, 'list-events')).toMatchObject({ page, ...times(lists) });
+      expect(sourceOf(profile, 'small-list-events')).toEqual(
+        small === 0
+          ? undefined
+          : expect.objectContaining({ arrivals: { kind: 'constant', rate: expect.closeTo(small / 90, 4) as number } }),
+      );
+    },
+  );
 
   it('keeps the real object count and size for planning, even if a run uses fewer and smaller objects', () => {
     const learned = learner();
@@ -205,7 +208,7 @@ describe('the workload in a learned profile', () => {
 });
 
 describe('learnProfile', () => {
-  it('stores no keys, names or values, and reports the watch bandwidth after a short trial', async () => {
+  it('stores no keys, names or values, and reports the bandwidth of a trial watch before the full watch', async () => {
     const clock = new ManualClock();
     const told: string[] = [];
     const value = Buffer.from(`password: ${SECRET}`);

@@ -24,7 +24,9 @@ it.each([
   `2025-03-04T10:00:00Z ${PODS} 3000`,
   `${PODS} 3000 # too many?`,
   '\x1b[01;31m\x1b[Kstored\x1b[m\x1b[K_objects{resource="pods"} 3000',
-])('reads %j', (line) => expect(newReader().read(line)).toMatchObject({ labels: { resource: 'pods' }, value: 3_000 }));
+])('parses the metric sample in the line %j', (line) =>
+  expect(newReader().read(line)).toMatchObject({ labels: { resource: 'pods' }, value: 3_000 }),
+);
 
 it.each([
   PODS,
@@ -60,7 +62,9 @@ it.each([
   'has_leader{job="etcd"} == 0',
   'histogram_quantile(0.99, rate(sync_bucket[5m]))',
   'We saw has_leader 0',
-])('ignores %j', (line) => expect(newReader().read(line)).toBeUndefined());
+])('ignores the line %j, which is not a sample of a requested metric', (line) =>
+  expect(newReader().read(line)).toBeUndefined(),
+);
 
 it('redacts secrets in a quoted malformed line', () => {
   expect(() => newReader().read('has_leader{endpoint="https://a:hunter2@b",token="hunter2"} x')).toThrow(
@@ -68,7 +72,7 @@ it('redacts secrets in a quoted malformed line', () => {
   );
 });
 
-describe('the last line', () => {
+describe('the last line of a metrics file', () => {
   it.each([
     [`${PODS} 30`, true],
     [`${PODS} 30\n`, false],
@@ -76,7 +80,7 @@ describe('the last line', () => {
     [`${PODS} 3e+07`, false],
     [`${PODS} 0`, false],
     ['has_leader 1', false],
-  ])('of %j may be truncated: %s', (text, isOpen) => {
+  ])('reports whether %j may be truncated: %s', (text, isOpen) => {
     const reader = newReader();
     for (const line of text.split('\n')) reader.read(line);
     expect(reader.openLine !== undefined).toBe(isOpen);
