@@ -94,7 +94,7 @@ function login(member: Member, call: UnaryCall, { name, password }: Message<'Aut
     if (member.auth.revision === revision) {
       respond(call, member, 'AuthenticateResponse', member.store.currentRevision, { token });
     } else {
-      // The password may have been changed in the meantime.
+      // The auth revision changed during the login, so the password may have changed too. Repeat the login.
       answering(call, () => login(member, call, { name, password }))(undefined);
     }
   };

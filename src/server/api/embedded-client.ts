@@ -42,7 +42,7 @@ export interface ClientServices {
 /** TTL of the lease that is created for a caller without one. Source: etcd client/v3/concurrency/session.go. */
 const OWN_LEASE_TTL_S = 60;
 
-/** Pieces of a large range to read per turn of the event loop. Together they take about 2 ms. */
+/** Read steps (see PIECE_LIMITS) per event loop turn for a large key range. Together they take about 2 ms. */
 const PIECES_PER_TURN = 4;
 
 type Next<Response> = (response: Response, revision: number) => void;
@@ -70,7 +70,7 @@ export class EmbeddedClient {
     this.#onError = onError;
   }
 
-  /** Runs a step. An ApiError that it throws ends the call. */
+  /** Runs the callback unless this client is closed. If the callback throws an ApiError, the gRPC call fails. */
   run(step: () => void): void {
     if (this.#isClosed) return;
     try {

@@ -176,7 +176,7 @@ function linearized(member: Member, call: Call, read: () => void): void {
       return;
     }
     if (call.cancelled) {
-      // The client does not see this, but it ends the call for the server.
+      // The client has canceled and will not see this status, but the server must still finish the call.
       call.fail(GrpcCode.CANCELLED, 'context canceled');
       return;
     }

@@ -165,7 +165,7 @@ function renewal(member: Member): PeerOperation<'LeaseKeepAliveRequest', 'LeaseK
       reply();
       return;
     }
-    // The next leader would use the old checkpoint. So the renewal only counts when the checkpoint is cleared.
+    // Clear the lease's TTL checkpoint before replying. Otherwise a new leader would restore the old remaining TTL.
     const request = codecs.LeaseCheckpointRequest.encode({ checkpoints: [{ id, remainingTtl: 0 }] });
     member.propose('leaseCheckpoint', request, { applied: reply, failed: done });
   };

@@ -150,7 +150,7 @@ function observe(call: StreamCall, services: ClientServices, monitor: LeaderMoni
   const { member } = services;
   let resume = (): void => undefined;
   const client = new EmbeddedClient(services, call, () => {
-    // etcd also ends the stream without an error.
+    // As in etcd, an error ends the Observe stream with status OK.
     stream.end();
     call.end();
   });

@@ -20,8 +20,8 @@ const SLICE_MS = 1;
 /** The largest message. Source: etcd server/etcdserver/api/v3rpc/grpc.go, maxSendBytes. */
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
 /**
- * A paced message that makes no progress between two checks stops delaying compactions. Two intervals fit into etcdctl's default
- * timeout of 5 s, so `compact --physical` still succeeds.
+ * The interval between checks for stalled clients. A response that makes no progress between two checks stops delaying
+ * compactions. Two intervals fit into etcdctl's default timeout of 5 s, so `compact --physical` still succeeds.
  */
 const STALL_CHECK_MS = 2000;
 
@@ -34,11 +34,11 @@ export interface LongResponse {
   readonly bytes: number;
   /** Reads and encodes the next piece. True if it was the last one. Errors end the call. */
   readNext(): boolean;
-  /** Hands over the complete message. */
+  /** Returns the parts of the encoded response. Call after `readNext` has returned true. */
   takeParts(): MessagePart[];
-  /** The ranges that yield the message's KeyValues, each with its revision. */
+  /** The range requests, each pinned to a revision, with which the response's KeyValues can be read again. */
   listRanges(): RangeRequest[];
-  /** The whole message has been passed to the call. */
+  /** Called when the whole response message has been queued on the gRPC call. */
   onSent(): void;
   /** Stops reading and discards the encoded bytes. */
   stop(): void;
@@ -56,7 +56,7 @@ interface Job {
 export class LongResponses {
   readonly budget: ResponseBudget;
   readonly #member: Member;
-  /** The current job of each call. A stream has no job between two messages. */
+  /** The response in progress for each call. Undefined for a stream that is between two messages. */
   readonly #jobs = new WeakMap<PacedCall, Job | undefined>();
   /** The jobs that are not blocked on their clients, in round-robin order. */
   #runnable: Job[] = [];
@@ -113,7 +113,7 @@ export class LongResponses {
     } while (clock.nowMs() < untilMs);
   }
 
-  /** Returns true if the job needs more time, as do `#encode` and `#pace`. */
+  /** Encodes or sends a response until `untilMs`. Like `#encode` and `#pace`, returns true if it needs more time. */
   #continue(job: Job, untilMs: number): boolean {
     const { clock } = this.#member.parts;
     try {

@@ -15,9 +15,9 @@ export class PacedMessage {
   readonly #ranges: readonly RangeRequest[];
   #store: Store;
   #replay: RangeReplay;
-  /** The unsent bytes and gap sizes, last one first. */
+  /** The unsent parts of the message in reverse order: buffered bytes, or the size of KeyValues to read again. */
   #rest: (Uint8Array | number)[] = [];
-  /** Encoded KeyValues that the replay has returned, and that are not used yet. */
+  /** Encoded KeyValues that have been read again from the store, but not sent yet. */
   #replayed: Uint8Array[] = [];
   /** The KeyValue bytes sent so far, and how many of them must still be skipped when the ranges are read again. */
   #sentKvBytes: number;
@@ -33,7 +33,7 @@ export class PacedMessage {
     this.#skipBytes = bufferedKvBytes;
   }
 
-  /** Sends the parts before the first gap. */
+  /** Starts the gRPC message, and sends everything before the first unbuffered KeyValue. */
   start(sizeBytes: number, parts: MessagePart[]): void {
     const rest = parts.splice(parts.findIndex(({ gapBytes }) => gapBytes !== undefined));
     this.#rest = rest.map(({ bytes, gapBytes }) => gapBytes ?? Buffer.from(bytes)).reverse();
@@ -48,7 +48,7 @@ export class PacedMessage {
     return this.#replay.revision < this.#store.compactRevision;
   }
 
-  /** Sends one frame, or reads one piece. `store` is the member's current store. */
+  /** Sends the next frame, or rereads the next batch of KeyValues. `store` is the member's current store. */
   advance(store: Store): void {
     if (store !== this.#store) this.#moveTo(store);
     const next = this.#rest.pop()!;
@@ -64,7 +64,7 @@ export class PacedMessage {
     this.#replay.close();
   }
 
-  /** Returns the number of bytes sent. */
+  /** Rereads and sends some of the KeyValues that were not buffered. Returns the number of bytes sent. */
   #fillGap(gapBytes: number): number {
     if (this.#replayed.length === 0) {
       const piece = this.#replay.pieces.next();

@@ -93,7 +93,7 @@ export class RangeStream {
     });
   }
 
-  /** Encodes one chunk, a piece per step. Returns the end of the range if the chunk is the last one. */
+  /** Encodes one RangeStream chunk incrementally. For the last chunk, returns the `more` and `count` fields. */
   *#readChunk(body: BlockWriter, share: BudgetShare): Generator<void, RangeEnd | undefined, void> {
     const { store } = this.#member;
     const rest = this.#rest;

@@ -64,7 +64,8 @@ export class RangeResponses {
     const first = pieces.next();
     const kvs = first.done === true ? [] : first.value;
     const read = [kvs];
-    // Most ranges have only one piece. Reading past it releases the revision, which a paced response still needs.
+    // Fast path: most ranges fit in one batch of KeyValues. Check the memory budget first, because finishing the read
+    // lets compaction remove the revision, and a response over the budget must read that revision again.
     if (budget.allows(rangeKvsSize(kvs))) {
       const next = first.done === true ? first : pieces.next();
       if (next.done === true) {
@@ -141,7 +142,7 @@ export class TxnResponses {
     this.#start(this.#member.store.openTxn(request), call);
   }
 
-  /** For transactions from the log. Must be called in the turn in which the store has applied them. */
+  /** Responds to a transaction from the Raft log. Call in the event loop turn in which the store applied it. */
   applied(response: Applied['response'], call: UnaryCall): void {
     if (!(response instanceof OpenedTxn)) {
       this.#send(response as TxnResponse<Uint8Array>, call);
@@ -167,7 +168,7 @@ export class TxnResponses {
     const share = new BudgetShare(budget);
     const parts = new TxnResponseParts(headerPrefix, headerRevision, term, (kv) => share.admit(kv));
     const pieces = opened.pieces(parts);
-    // The first piece must be read before the next write.
+    // The read must start before the next write changes the store's revision.
     const isRead = !mayBuffer && pieces.next().done === true;
     const response: LongResponse = {
       call,

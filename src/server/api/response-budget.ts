@@ -29,7 +29,10 @@ export class ResponseBudget {
   }
 }
 
-/** One message's share of the budget. The message buffers its first KeyValues, and leaves a gap for the rest. */
+/**
+ * One response's share of the memory budget. KeyValues are buffered while the budget allows. The rest are only measured
+ * (`gapBytes`), and are read again when they are sent.
+ */
 export class BudgetShare {
   readonly #budget: ResponseBudget;
   bufferedBytes = 0;

@@ -43,7 +43,7 @@ export function serveUnary<Q extends MessageName>(
       return;
     }
     call.keepRequest();
-    // If the linearizable read fails, the token is still checked, and is then rejected.
+    // Wait until this member has applied the login. If the wait fails, the token check rejects the call.
     member.linearize(() => answer(call));
   });
 }

@@ -183,10 +183,10 @@ const NO_BYTES = new Uint8Array(0);
 class EventWriter {
   readonly #member: Member;
   readonly #write: MessageWriter;
-  /** The last encoded list. Watchers of the same event get the same list. */
+  /** The most recently encoded event array, cached because all watchers of an event receive the same array. */
   #list: readonly Uint8Array[] = [];
   #encoded: Uint8Array = NO_BYTES;
-  /** The arguments of `#write`. */
+  /** Fields of the response being sent, stored here for the `#write` callback. */
   #revision = 0;
   #term = 0;
   #watchId = 0n;

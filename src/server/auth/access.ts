@@ -16,7 +16,7 @@ import type { SimpleTokens } from './simple-tokens.ts';
 export interface AuthSettings {
   /** How long a simple token lasts after its last use. */
   readonly tokenTtlMs: number;
-  /** Undefined for simple tokens. */
+  /** Signs and verifies JWTs. Undefined with `--auth-token simple`. */
   readonly jwt: JwtTokens | undefined;
   /** Whether a client without a token is authenticated by the common name in its certificate. */
   readonly trustsCommonNames: boolean;

@@ -71,7 +71,7 @@ export class AuthStore {
     return this.#isEnabled;
   }
 
-  /** Rises with every change of users, roles and permissions. */
+  /** The auth revision, which increases with every change to users, roles or permissions. */
   get revision(): number {
     return this.#revision;
   }

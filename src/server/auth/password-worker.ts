@@ -2,7 +2,7 @@
 import { parentPort } from 'node:worker_threads';
 import { compareSync, genSaltSync, hashSync } from 'bcryptjs';
 
-/** Compares the password with `hash`, or makes a hash with `cost`. */
+/** A bcrypt job: either verify the password against `hash`, or hash it with the cost factor `cost`. */
 export type PasswordJob =
   { readonly password: string; readonly hash: string } | { readonly password: string; readonly cost: number };
 

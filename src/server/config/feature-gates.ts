@@ -38,7 +38,7 @@ export interface Features {
   readonly gates: readonly FeatureState[];
 }
 
-/** `flags` are the older experimental flags. A gate overrides its flag. */
+/** Combines --feature-gates with `flags`, the older experimental flags. A gate overrides the equivalent flag. */
 export function readFeatures(
   gates: string,
   flags: Omit<Features, 'gates'> & { readonly leaseCheckpointPersist: boolean },

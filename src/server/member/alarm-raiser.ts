@@ -10,7 +10,7 @@ import type { Member } from './member.ts';
 
 export class AlarmRaiser {
   readonly #member: Member;
-  /** Called when the alarm is raised. Undefined if it is not being raised. */
+  /** Callbacks that wait for the NOSPACE alarm to be raised. Undefined if no alarm proposal is in flight. */
   #waiting: (() => void)[] | undefined;
 
   constructor(member: Member) {

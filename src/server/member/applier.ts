@@ -193,7 +193,8 @@ export function checkForwarded(type: EntryType, proposals: readonly Uint8Array[]
 }
 
 function decodeStoreRequest(kind: RaftRequestKind, data: Uint8Array, start: number, end: number): InternalRaftRequest {
-  // Puts and transactions are frequent. Objects of one shape keep the store's property access fast.
+  // Puts and transactions are frequent. Fixed object literals give them stable V8 hidden classes, which keeps property
+  // access fast.
   switch (kind) {
     case 'put':
       return { put: codecs.PutRequest.decode(data, start, end) } as InternalRaftRequest;

@@ -84,7 +84,7 @@ export const DEFAULT_BACKLOG_BYTES = 256 * 1024 * 1024;
 
 interface Commit {
   readonly index: number;
-  /** All bytes applied up to this commit. */
+  /** The cumulative size of all entries applied up to this backend commit. */
   readonly appliedBytes: number;
 }
 

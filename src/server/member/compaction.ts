@@ -203,7 +203,7 @@ export class CompactionDriver {
     this.#isRunning = false;
     this.#totalMs.observe(clock.nowMs() - this.#startedMs);
     this.#lastFinished.value = Math.floor(clock.wallMs() / 1000);
-    // The deletions are persisted soon, even if nothing else is written.
+    // Commit now, so that the compaction's deletions are persisted even if no other write follows.
     this.#member.commitBackend();
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -8,7 +8,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { crc32c } from '../../common/base/crc32c.ts';
 import type { HashKV } from '../mvcc/index.ts';
 
-/** A step ends when one of these limits is reached. Each takes about 2 ms. */
+/** Hashing yields to the event loop after this many revisions or bytes. Either limit is about 2 ms of work. */
 const REVISIONS_PER_STEP = 5000;
 const BYTES_PER_STEP = 1024 * 1024;
 

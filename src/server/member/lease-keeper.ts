@@ -93,8 +93,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Whether raft says that this member leads. Ask right before a proposal, and flush right after it: the proposal must not
-   * reach another leader, which may have renewed the lease.
+   * Whether this member is the Raft leader. Check right before proposing, and flush the proposal immediately: it must
+   * not be forwarded to a new leader, which may have renewed the lease.
    */
   #isLeader(): boolean {
     return this.#member.parts.raft.status().role === 'leader';

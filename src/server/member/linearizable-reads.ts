@@ -1,6 +1,7 @@
 /**
- * Linearizable reads by ReadIndex (Raft thesis 6.4). Reads that arrive in one turn of the event loop share a round. They
- * are answered after this member has applied the index that the leader confirmed.
+ * Linearizable reads by ReadIndex (Raft thesis 6.4). Reads that arrive in one turn of the event loop share one
+ * ReadIndex request, called a round. They are answered after this member has applied the index that the leader
+ * confirmed.
  */
 import { apiError, type ApiError } from '../../common/api/index.ts';
 import type { Clock, Timer } from '../../common/base/clock.ts';
@@ -19,7 +20,7 @@ interface Round {
   readonly waiters: ReadWaiter[];
   readonly startedMs: number;
   askedMs: number;
-  /** Set when the leader has answered. */
+  /** The read index that the leader confirmed. Undefined until the leader has answered. */
   index: number | undefined;
 }
 
@@ -68,8 +69,8 @@ export class LinearizableReads {
   }
 
   /**
-   * There is a new leader. As in etcd, the oldest round without an answer fails. Raft asks the new leader for the others.
-   * Source: server/etcdserver/v3_server.go, requestCurrentIndex.
+   * Handles a leader change. As in etcd, the oldest unanswered ReadIndex request fails. Raft resends the other requests
+   * to the new leader. Source: server/etcdserver/v3_server.go, requestCurrentIndex.
    */
   onLeaderChanged(): void {
     for (const [context, round] of this.#rounds.inOrder()) {
@@ -122,7 +123,7 @@ export class LinearizableReads {
   }
 
   #finish(context: number, round: Round, error: ApiError | undefined): void {
-    // An earlier waiter's callback may already have finished this round.
+    // The callback of an earlier read may already have completed this batch of reads.
     if (!this.#rounds.delete(context)) return;
     for (const waiter of round.waiters) waiter(error);
   }

@@ -177,7 +177,7 @@ export class Member {
    * request needs when it is applied.
    */
   propose(kind: RaftRequestKind, encoded: Uint8Array, waiter: ProposalWaiter<Applied>, caller = ANONYMOUS): void {
-    // As etcd, the limit is for the entry, which is a little larger than the client's request.
+    // As in etcd, the size limit applies to the log entry, which is a little larger than the client's request.
     const { username, revision } = caller;
     const bytes = raftRequestSize(Number.MAX_SAFE_INTEGER, username, revision, kind, encoded);
     if (bytes > this.parts.settings.maxRequestBytes) {
@@ -314,7 +314,7 @@ export class Member {
     // Send the messages that do not depend on persisted state, without waiting for the sync (Raft thesis 10.2.1).
     if (messages.length > 0) this.#send(messages);
 
-    // Install a snapshot from the leader, if there is one. The rest of the turn builds on it.
+    // Install the leader's snapshot first, if there is one, because the rest of this Ready depends on it.
     this.#install(snapshot, () => {
       // Write to the WAL. After the sync, `#onPersisted` sends the messages that depend on it and notifies raft.
       this.#persist(ready);

@@ -31,7 +31,10 @@ export class MembershipChanges {
   readonly #logCompactor: LogCompactor;
   readonly #leadership: Leadership;
   readonly #waiters = new Map<bigint, ConfChangeWaiter>();
-  /** Starts at random, so that a change from before a restart never answers a new request. */
+  /**
+   * The next ConfChange ID. Starts at a random value, so that a change from before a restart never matches a new
+   * request.
+   */
   #nextId: bigint;
 
   constructor(parts: MemberParts, logCompactor: LogCompactor, leadership: Leadership) {

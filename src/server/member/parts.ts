@@ -85,7 +85,7 @@ export interface LogWriter {
     },
     done: () => void,
   ): void;
-  /** The commit index has risen. It may be written later, or never. */
+  /** Records a new commit index, which may be written to the WAL later, or never. */
   noteCommit(hardState: HardState): void;
 }
 

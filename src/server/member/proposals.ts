@@ -44,7 +44,7 @@ const MAX_PENDING = 200_000;
 const MAX_GATHERED_BYTES = 512 * 1024 * 1024;
 /** How often pending proposals are checked against their timeout, which is 5 s plus two election timeouts. */
 const CHECK_INTERVAL_MS = 250;
-/** A request id is session × SEQUENCES + sequence, which stays below 2^53. */
+/** A request ID is a random prefix (below SESSIONS) × SEQUENCES + a counter, so it stays below 2^53. */
 const SESSIONS = 2 ** 21;
 const SEQUENCES = 2 ** 32;
 /**
@@ -82,7 +82,7 @@ export class Proposals<Result> {
   #gathered: Uint8Array[] = [];
   #gatheredBytes = 0;
   #isFlushScheduled = false;
-  /** `flush` was called during a call to raft. */
+  /** Set if `flush` was called reentrantly, while it was proposing a batch to Raft. */
   #isFlushedAgain = false;
   #check: Timer | undefined;
   #isStopped = false;

@@ -73,7 +73,7 @@ export class SnapshotExchange {
 
   receive(from: MemberId, term: number, snapshot: SnapshotMetadata): SnapshotSink {
     const { backend, id, raft, clock } = this.#parts;
-    // A received snapshot is installed in a later turn.
+    // A snapshot that has fully arrived also counts as busy, because it is installed asynchronously.
     const isBusy = this.#isReceiving || this.#received !== undefined;
     if (isBusy) throw new OperationError('another snapshot is being received');
     // Throws while the last snapshot is being installed. The leader sends this one again.

@@ -33,7 +33,7 @@ export class WatchDriver {
   constructor(member: Member) {
     this.#member = member;
     const { metrics, settings } = member.parts;
-    // A snapshot from the leader replaces the store, so each call looks it up.
+    // Read `member.store` on every access, because a snapshot from the leader replaces the store.
     const source = {
       get currentRevision() {
         return member.store.currentRevision;

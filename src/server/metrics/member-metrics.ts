@@ -219,7 +219,7 @@ class ApplyDurations {
   }
 }
 
-/** The part of a call that tells how many bytes wait for the socket. */
+/** A gRPC stream, reduced to the number of bytes in its send buffer. */
 interface Outlet {
   readonly bufferedBytes: number;
 }

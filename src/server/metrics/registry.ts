@@ -46,7 +46,8 @@ export class MetricsRegistry {
   }
 
   /**
-   * One gauge for each set of labels: 1 if the set is present when the metrics are scraped, 0 if it was present before.
+   * Registers a gauge per label set: 1 if `current` returns the set at scrape time, 0 if it only did at an earlier
+   * scrape.
    */
   present(name: string, help: string, current: () => Iterable<Labels>): void {
     const seen = new Set<string>();

@@ -21,9 +21,9 @@ const KEYS_PER_REVISION = 4;
 interface Task {
   readonly revision: number;
   readonly kept: KeptRevisions;
-  /** Where the walk over the index continues; undefined when it has ended. */
+  /** The key at which index compaction resumes. Undefined once the index is compacted. */
   nextKey: ByteString | undefined;
-  /** Where the walk over the backend continues. */
+  /** The revision at which backend compaction resumes. */
   nextMain: number;
   nextSub: number;
 }
@@ -51,7 +51,9 @@ export class Compactor {
     return this.task !== undefined || this.scheduled.length > 0;
   }
 
-  /** Whether the next step walks over the index. Meaningful only while the compactor is running. */
+  /**
+   * Whether the next `step` compacts the key index, not the backend. Meaningful only while the compactor is running.
+   */
   get isInIndex(): boolean {
     return this.task === undefined || this.task.nextKey !== undefined;
   }
@@ -113,7 +115,7 @@ export class Compactor {
     task.nextKey = resume;
   }
 
-  /** Cuts a key's chain after the revision that is kept and returns the number of freed rows. */
+  /** Removes one key's compacted revisions from the index, and returns how many were removed. */
   private shorten(task: Task, slot: number): number {
     const { index } = this.store;
     const { chains } = index;

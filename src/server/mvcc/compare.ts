@@ -29,7 +29,7 @@ function holdsAtOnce(store: RevisionStore, compare: Compare): boolean {
   return piece.value;
 }
 
-/** Charges each KeyValue that a comparison reads to the PieceBudget. */
+/** Counts each KeyValue that a Txn comparison reads against the work limit of the current read step. */
 class CountedKeyValues implements KeyValues {
   readonly index: KeyIndex;
   private readonly store: RevisionStore;
@@ -49,7 +49,8 @@ class CountedKeyValues implements KeyValues {
 }
 
 /**
- * Whether all conditions hold in the current state. Undefined if one of them covers a range or if the budget is spent.
+ * Whether all Txn comparisons hold at the current revision. Undefined if one of them covers a key range, or if the work
+ * budget runs out.
  */
 export function allKeysHold(
   store: RevisionStore,
@@ -66,7 +67,10 @@ export function allKeysHold(
   return true;
 }
 
-/** Whether all conditions hold at a revision that the caller keeps open. Yields whenever the budget is spent. */
+/**
+ * Whether all Txn comparisons hold at `revision`, which the caller must protect from compaction. Yields whenever the
+ * work budget runs out.
+ */
 export function* allHoldAt(
   store: RevisionStore,
   compares: readonly Compare[],
@@ -117,7 +121,10 @@ function holdsForKey(kvs: KeyValues, compare: Compare): boolean {
   return slot === undefined ? holdsFor(kvs, compare, NONE, NONE) : holdsFor(kvs, compare, kvs.index.head(slot), slot);
 }
 
-/** `row` is the row of the key's value, or NONE if it has none. */
+/**
+ * Evaluates a Txn comparison for one key. `row` locates its revision in the index, or is NONE if the key does not
+ * exist.
+ */
 function holdsFor(kvs: KeyValues, compare: Compare, row: number, slot: number): boolean {
   if (row === NONE && compare.target === CompareTarget.VALUE) return false;
   const order = orderOf(kvs, compare, row, slot);

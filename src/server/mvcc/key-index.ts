@@ -18,7 +18,10 @@ export function keyRange(key: ByteString, rangeEnd: ByteString): KeyRange {
   return { start: key, end: rangeEnd === '\0' ? undefined : rangeEnd };
 }
 
-/** Receives the row of a key's visible revision. Returning false ends the scan. */
+/**
+ * Receives a key, the ID of its visible revision in RevisionChains (`row`), and its position in the index's per-key
+ * arrays (`slot`). Returning false ends the scan.
+ */
 type RowVisitor = (key: ByteString, row: number, slot: number) => boolean | void;
 
 /**
@@ -44,12 +47,12 @@ export class KeyIndex {
     return this.live.size;
   }
 
-  /** The slot of a key that has a value now, otherwise undefined. */
+  /** The key's slot, which is its position in the per-key arrays. Undefined if the key does not currently exist. */
   find(key: ByteString): number | undefined {
     return this.live.get(key);
   }
 
-  /** The row of the newest revision of the key in this slot. */
+  /** The newest revision of the key at position `slot`, as a row number in RevisionChains. */
   head(slot: number): number {
     return this.heads.get(slot);
   }
@@ -68,7 +71,7 @@ export class KeyIndex {
     this.versions.set(slot, this.versions.get(slot) + 1);
   }
 
-  /** Starts a generation for a key that has no value. */
+  /** Records the creation of a key that is new or was deleted, at version 1. */
   create(key: ByteString, main: number, sub: number): number {
     return this.startGeneration(key, main, sub, main, 1);
   }
@@ -85,7 +88,7 @@ export class KeyIndex {
     }
   }
 
-  /** Ends the generation of a key that has a value. */
+  /** Records the deletion of an existing key by adding a tombstone revision. */
   tombstone(key: ByteString, main: number, sub: number): void {
     const slot = this.live.delete(key)!;
     this.heads.set(slot, this.chains.add(main, sub, true, this.heads.get(slot)));
@@ -165,7 +168,7 @@ export class KeyIndex {
     this.freeSlots.push(slot);
   }
 
-  /** Removes the whole chain of a deleted key. The caller releases the rows. */
+  /** Detaches a deleted key's list of revisions. The caller must free them in RevisionChains. */
   clearHead(slot: number): void {
     this.heads.set(slot, NONE);
   }
@@ -206,10 +209,10 @@ class RevisionChains {
   private readonly flaggedSubs = new Int32Column();
   private readonly olderRows = new Int32Column();
   private rows = 0;
-  /** The first freed row. Freed rows are chained through `olderRows`. */
+  /** The head of the free list of rows, which is linked through `olderRows`. */
   private free = NONE;
 
-  /** Adds a row in front of `older` and returns it. */
+  /** Prepends a revision to the linked list that starts at `older`, and returns its row number. */
   add(main: number, sub: number, tombstone: boolean, older: number): number {
     assert(sub <= MAX_SUB, `sub-revision ${sub} is above ${MAX_SUB}`);
     let row = this.free;
@@ -250,12 +253,12 @@ class RevisionChains {
     return this.olderRows.get(row);
   }
 
-  /** Ends the chain after `row`. */
+  /** Unlinks all revisions older than the one in `row`. */
   endAt(row: number): void {
     this.olderRows.set(row, NONE);
   }
 
-  /** The newest row of the chain at or below `revision`, or NONE. */
+  /** The row of the newest revision at or below `revision` in the linked list that starts at `head`, or NONE. */
   newestAt(head: number, revision: number): number {
     let row = head;
     while (row !== NONE && this.mains.get(row) > revision) row = this.olderRows.get(row);

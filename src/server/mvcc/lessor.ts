@@ -164,7 +164,8 @@ export class Lessor {
     const lease = this.leases.get(id);
     if (lease === undefined || lease.expiresAtMs <= nowMs) return { ttlS: 0, clearCheckpoint: false };
     this.startFor(lease, lease.ttlS, nowMs, 0);
-    // The checkpoint stays until the log clears it. Otherwise a second renewal would not wait for the first.
+    // Keep the TTL checkpoint until a log entry clears it. Otherwise a second renewal could be acknowledged before that
+    // entry is applied.
     return { ttlS: lease.ttlS, clearCheckpoint: lease.remainingTtlS > 0 || lease.isCheckpointed };
   }
 

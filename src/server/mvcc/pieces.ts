@@ -3,7 +3,7 @@ import type { ByteString } from '../../common/base/bytes.ts';
 import { type KeyRange, NONE } from './key-index.ts';
 import type { RevisionStore } from './revision-store.ts';
 
-/** A piece ends when one of these limits is reached. */
+/** Work limits for one piece (step) of an incremental read. The read yields when it reaches any of them. */
 export interface PieceLimits {
   readonly kvs: number;
   readonly bytes: number;
@@ -49,7 +49,10 @@ export class PieceBudget {
     this.bytes -= bytes;
   }
 
-  /** Uses up the budget, for work such as sorting that sizes its own steps. */
+  /**
+   * Exhausts the work budget of the current read step. For work such as sorting, which decides for itself when to
+   * yield.
+   */
   takeRest(): void {
     this.keys = 0;
   }

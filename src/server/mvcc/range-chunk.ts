@@ -10,7 +10,10 @@ import type { RevisionStore } from './revision-store.ts';
 /** Receives an encoded KeyValue, which is valid only during the call. */
 export type KvWriter = (kv: Uint8Array) => void;
 
-/** Each step reads one piece. Read all pieces, or end the generator with `return()`. Throws futureRevision or compacted. */
+/**
+ * An incremental read of one RangeStream chunk. Run the generator to completion, or end it with `return()`. Throws
+ * futureRevision or compacted.
+ */
 export type ChunkPieces = Generator<void, ChunkEnd, void>;
 
 export interface ChunkEnd {

@@ -15,7 +15,7 @@ import type { RevisionStore } from './revision-store.ts';
 export interface OpenedRange {
   /** The revision in the response header: that of the store when the range was opened. */
   readonly headerRevision: number;
-  /** Read the first piece before the next write. */
+  /** Yields the KeyValues in batches. Read the first batch before the next write to the store. */
   readonly pieces: RangePieces;
 }
 
@@ -80,12 +80,15 @@ export interface RangeEnd {
 }
 
 /**
- * Encoded KeyValues in the order of the answer. A piece may be empty. Read all pieces, or end the generator with
- * `return()`.
+ * Yields batches (pieces) of encoded KeyValues in response order. A batch may be empty. Run the generator to
+ * completion, or end it with `return()`.
  */
 type RangePieces = Generator<readonly Uint8Array[], RangeEnd, void>;
 
-/** `revision` must be readable now. */
+/**
+ * Reads a key range in batches, and protects `revision` from compaction meanwhile. The revision must not be compacted
+ * or in the future.
+ */
 function* rangePieces(store: RevisionStore, request: RangeRequest, revision: number, budget: PieceBudget): RangePieces {
   store.reads.open(revision);
   try {
@@ -96,8 +99,8 @@ function* rangePieces(store: RevisionStore, request: RangeRequest, revision: num
 }
 
 /**
- * Like `rangePieces`, for a caller that keeps `revision` open itself and shares the budget with other reads. A piece
- * may be smaller than the limits, but a spent budget always ends it.
+ * Like `rangePieces`, for a caller that protects `revision` from compaction itself and shares the work budget with
+ * other reads. A batch of KeyValues may be smaller than the limits, but always ends when the budget runs out.
  */
 export function* heldRangePieces(
   store: RevisionStore,

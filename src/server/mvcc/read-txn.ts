@@ -31,7 +31,8 @@ export interface TxnSink {
 }
 
 /**
- * Each step reads one piece. Read all pieces, or end the generator with `return()`. Throws futureRevision or compacted.
+ * An incremental read of a read-only transaction. Run the generator to completion, or end it with `return()`. Throws
+ * futureRevision or compacted.
  */
 export type TxnPieces = Generator<void, void, void>;
 
@@ -54,8 +55,9 @@ export class OpenedTxn {
   }
 
   /**
-   * Reads the first piece. Returns the answer if it is complete; otherwise undefined, and the caller must read the rest
-   * with `pieces` or end it. Throws futureRevision or compacted.
+   * Runs the transaction up to the work limit of one step, and returns the response if it is complete. Otherwise
+   * returns undefined, and the caller must finish or end the generator from `pieces`. Throws futureRevision or
+   * compacted.
    */
   readFirstPiece(): TxnResponse<Uint8Array> | undefined {
     const answer = readSingleKeys(this.store, this.request, new PieceBudget(this.limits));
@@ -69,8 +71,8 @@ export class OpenedTxn {
   }
 
   /**
-   * The remaining pieces. What has been read already is passed to the sink at once. Read the first piece before the
-   * next write.
+   * Returns a generator that reads the rest of the transaction into `sink`. Results that were already read are passed
+   * to `sink` immediately. Reading must start before the next write to the store.
    */
   pieces(sink: TxnSink): TxnPieces {
     const { started } = this;
@@ -112,11 +114,11 @@ function readSingleKeys(
 }
 
 class TxnReader {
-  /** Receives the next piece. */
+  /** Receives the transaction's results. May be replaced between two steps of the read. */
   sink: TxnSink;
   private readonly store: RevisionStore;
   private readonly budget: PieceBudget;
-  /** The revisions of the store when the reading began. */
+  /** The store's current and compacted revisions when the read began. */
   readonly currentRevision: number;
   readonly compactRevision: number;
 

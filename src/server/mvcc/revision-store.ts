@@ -16,7 +16,7 @@ export interface StoreEvent {
   readonly key: ByteString;
   /** The encoded KeyValue as the store keeps it. For a deletion it holds only the key and mod_revision. */
   readonly kv: Uint8Array;
-  /** Where the value before this revision is stored; 0 if there was none. */
+  /** The main and sub revision of the key's previous value. `prevMain` is 0 if there was none. */
   readonly prevMain: number;
   readonly prevSub: number;
 }
@@ -38,7 +38,7 @@ export class RevisionStore {
   readonly backend: Backend;
   readonly index = new KeyIndex();
   readonly reads = new OpenReads();
-  /** The revision of the last finished session. */
+  /** The revision of the last completed write transaction. */
   currentRevision = FIRST_REVISION;
   /** Reads below this revision fail. Reads at it succeed. */
   compactRevision = NEVER_COMPACTED;
@@ -49,7 +49,7 @@ export class RevisionStore {
     this.backend = backend;
   }
 
-  /** The revision that reads see. A session that has changed something sees the revision that it is creating. */
+  /** The revision that reads see. A write transaction that has changed a key sees the revision that it is creating. */
   get readRevision(): number {
     return this.changes.length === 0 ? this.currentRevision : this.currentRevision + 1;
   }
@@ -86,7 +86,7 @@ export class RevisionStore {
     const main = this.currentRevision + 1;
     const sub = this.changes.length;
     const before = index.chains.newestAt(index.head(slot), main - 1);
-    // If this request created the key, the newest row before it may be a tombstone.
+    // If this request created the key, its previous revision may be a tombstone, which is not a previous value.
     const row = before !== NONE && index.chains.isTombstone(before) ? NONE : before;
     const stored = this.encode({ key, createRevision: 0, modRevision: 0, version: 0, value: NO_BYTES, lease: 0n });
     this.backend.putRevision(main, sub, true, stored);
@@ -100,7 +100,7 @@ export class RevisionStore {
     });
   }
 
-  /** Ends the session and returns its changes, or undefined if there are none. */
+  /** Ends the write transaction and returns its events, or undefined if it changed nothing. */
   endSession(): RevisionEvents | undefined {
     if (this.changes.length === 0) return undefined;
     const events = this.changes;
@@ -110,12 +110,12 @@ export class RevisionStore {
     return { revision: this.currentRevision, events };
   }
 
-  /** The encoded KeyValue that the key in this slot has now. */
+  /** The current encoded KeyValue of a key. `slot` is the key's position in the index, from `KeyIndex.find`. */
   currentKeyValue(slot: number): Uint8Array {
     return this.keyValueAt(this.index.head(slot));
   }
 
-  /** The encoded KeyValue of a row of the index. */
+  /** Reads the encoded KeyValue of one revision from the backend. `row` identifies the revision in the key index. */
   keyValueAt(row: number): Uint8Array {
     const { chains } = this.index;
     const [main, sub] = [chains.main(row), chains.sub(row)];

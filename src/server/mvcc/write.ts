@@ -85,7 +85,8 @@ export function txn(target: WriteTarget, request: TxnRequest): TxnResponse<Uint8
 export type Outcomes = Iterator<boolean>;
 
 /**
- * Appends whether each transaction succeeds: first this one, then the nested ones of its chosen branch, depth first.
+ * Evaluates the comparisons and appends the result to `outcomes`: first for this transaction, then for the nested
+ * transactions of the chosen branch, depth first.
  */
 function evaluate(store: RevisionStore, request: TxnRequest, outcomes: boolean[]): void {
   const succeeded = allHold(store, request.compare);
@@ -108,7 +109,10 @@ function checkOp(target: WriteTarget, { requestPut, requestRange }: RequestOp): 
   else if (requestPut !== undefined) checkPutOp(target, requestPut);
 }
 
-/** With both key and lease missing, etcd reports the key inside a Txn and the lease for a lone Put. */
+/**
+ * Validates a Put in a Txn. If both the key and the lease are missing, etcd returns keyNotFound here, but leaseNotFound
+ * for a standalone Put.
+ */
 function checkPutOp({ store, lessor }: WriteTarget, request: PutRequest): void {
   if (needsKey(request) && store.index.find(request.key) === undefined) throw apiError('keyNotFound');
   if (request.lease !== 0n && !lessor.has(request.lease)) throw apiError('leaseNotFound');

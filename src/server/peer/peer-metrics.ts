@@ -21,7 +21,7 @@ export interface PeerMetrics {
   readonly snapshotReceive: TransferMetrics;
 }
 
-/** Snapshots in one direction. */
+/** Metrics for either sent or received snapshots. */
 interface TransferMetrics {
   readonly successes: Counter;
   readonly failures: Counter;

@@ -30,7 +30,7 @@ export interface PeerStreamOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: PeerMetrics;
-  /** Delays pings and everything received. `TcpTransport` delays the frames that are sent. */
+  /** Injects network delay into pings and incoming frames. `TcpTransport` delays the other outgoing frames. */
   readonly faultyLink?: FaultyLink | undefined;
   /** A frame has arrived that is not a pong. False if it cannot be read, which ends the stream. */
   readonly onFrame: (kind: number, payload: Buffer, answer: (frame: Buffer) => void) => boolean;

@@ -74,7 +74,7 @@ export async function receiveSnapshot(
     for await (const piece of request) {
       pieces.push(piece);
       gatheredBytes += piece.length;
-      // Join the pieces of a long chunk only once.
+      // Wait until the whole chunk has arrived, so that its buffers are concatenated only once.
       if (gatheredBytes < wantedBytes) continue;
       let pending = pieces.length === 1 ? piece : Buffer.concat(pieces);
       wantedBytes = LENGTH_BYTES;

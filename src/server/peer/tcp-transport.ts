@@ -129,7 +129,7 @@ export class TcpTransport implements PeerTransport {
   removePeer(id: MemberId): void {
     this.#peers.get(id)?.stream.close();
     this.#peers.delete(id);
-    // The peer connects again and is then told that it was removed.
+    // Close the peer's incoming streams. When it reconnects, it is told that it was removed from the cluster.
     this.#listener.disconnect(id);
   }
 

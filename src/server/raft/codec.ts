@@ -179,7 +179,7 @@ export function decodeMessage(bytes: Uint8Array): Message {
 
 type Envelope = Pick<Message, 'from' | 'to' | 'term'>;
 
-/** Reads the head, checks it with `checkSum` before using any of it, and then reads the block. */
+/** Decodes a message's header fields, verifies them with `checkSum` before using any, and then decodes its entries. */
 function readMessage(reader: FieldReader, type: MessageType, envelope: Envelope, checkSum: () => void): Message {
   switch (type) {
     case 'append': {

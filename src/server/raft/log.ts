@@ -265,7 +265,7 @@ export class RaftLog {
 
 interface Write {
   readonly readyNumber: number;
-  /** When this write is finished, the log is persisted up to here. `truncateFrom` lowers it. */
+  /** The last log index that is durable once this write completes. `truncateFrom` lowers it. */
   upTo: number;
   readonly hardState: HardState | undefined;
   /** False for a write of the commit index alone: it is not synced. */

@@ -19,7 +19,10 @@ export type ConfChangeType = typeof CONF_ADD_VOTER | typeof CONF_REMOVE | typeof
 export interface ConfChange {
   /** The proposer's request id. */
   readonly id: bigint;
-  /** Adding a learner as a voter promotes it. An update only carries the context. */
+  /**
+   * Adding a learner as a voter promotes it. An update leaves voters and learners unchanged, and only carries
+   * `context`.
+   */
   readonly type: ConfChangeType;
   /**
    * NOBODY if the server rejected the change when applying it. The change is then a no-op that unblocks the next one.

@@ -23,7 +23,9 @@ export interface AppendAnswerMessage extends Envelope {
   readonly rejected: boolean;
   /** Accepted: up to this index the log matches the leader's and is persisted. Rejected: the append's previousIndex. */
   readonly index: number;
-  /** Rejected only: the last index that may match, and the term of the entry there (5.3, fast backtracking). */
+  /**
+   * For a rejected append: the last index that may match the leader's log, and its term (paper 5.3, fast backtracking).
+   */
   readonly hintIndex: number;
   readonly hintTerm: number;
   /** The sender's commit index. */
@@ -68,7 +70,7 @@ export interface VoteAnswerMessage extends Envelope {
   readonly rejected: boolean;
 }
 
-/** InstallSnapshot (7), for a follower whose next entry is compacted. The member transfers the data itself. */
+/** InstallSnapshot (paper 7), for a follower whose next entry is compacted. The data is transferred outside of Raft. */
 export interface SnapshotMessage extends Envelope {
   readonly type: 'snapshot';
   readonly snapshot: SnapshotMetadata;

@@ -140,7 +140,7 @@ export class RaftNode {
     if (this.#state.role === 'leader') sendHeartbeat(this.#state, id);
   }
 
-  /** A message to `id` was lost, so appends to it may be missing. */
+  /** Call when a message to `id` was lost. Appends may be missing, so the leader probes that follower's log again. */
   reportUnreachable(id: MemberId): void {
     const progress = this.#state.progress.get(id);
     if (progress?.state === 'replicate') progress.becomeProbe();
@@ -152,7 +152,7 @@ export class RaftNode {
     if (progress?.state !== 'snapshot') return;
     if (!ok) progress.pendingSnapshot = 0;
     progress.becomeProbe();
-    // Wait for the next heartbeat's answer: the follower may still be installing the snapshot, or may be in trouble.
+    // Pause appends until the next heartbeat response: the follower may still be installing the snapshot, or be down.
     progress.probeSent = true;
   }
 

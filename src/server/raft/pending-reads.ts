@@ -9,7 +9,7 @@ import { assert } from '../../common/base/errors.ts';
 import type { ReadState } from './ready.ts';
 import type { MemberId } from './types.ts';
 
-/** A bundle of reads from another member. */
+/** A ReadIndex request from another member, which covers a batch of its reads. */
 export interface RemoteRead {
   readonly from: MemberId;
   readonly session: number;
@@ -19,7 +19,7 @@ export interface RemoteRead {
 interface Round {
   readonly number: number;
   readonly index: number;
-  /** This member's own reads. */
+  /** The IDs of this member's own linearizable reads. */
   readonly contexts: readonly number[];
   readonly remote: readonly RemoteRead[];
 }
@@ -32,12 +32,12 @@ export class PendingReads {
   #pending = 0;
   /** Local reads that have not been forwarded or added to a ReadIndex round yet. */
   #own: number[] = [];
-  /** Followers: request number → contexts. */
+  /** On a follower: the IDs of the reads in each forwarded ReadIndex request, by request number. */
   readonly #forwarded = new Map<number, readonly number[]>();
   #lastRequest = 0;
   /** Leaders: ReadIndex requests from other members that wait for the next round. */
   #remote: RemoteRead[] = [];
-  /** Leaders: rounds that no quorum has confirmed yet, oldest first. */
+  /** On a leader: the batches of reads (rounds) that a quorum has yet to confirm by heartbeat, oldest first. */
   #rounds: Round[] = [];
   #lastRound = 0;
   #answered: ReadState[] = [];
@@ -62,7 +62,7 @@ export class PendingReads {
     return this.#own.length > 0 || this.#remote.length > 0;
   }
 
-  /** Leaders: puts all waiting reads into a round that is answered with `index`. Returns the round's number. */
+  /** On a leader: batches all waiting reads into a ReadIndex round with the read index `index`. Returns its number. */
   startRound(index: number): number {
     this.#rounds.push({ number: ++this.#lastRound, index, contexts: this.#own, remote: this.#remote });
     this.#own = [];
@@ -70,12 +70,15 @@ export class PendingReads {
     return this.#lastRound;
   }
 
-  /** Leaders: the newest round that is not confirmed; 0 if there is none. */
+  /** On a leader: the number of the newest unconfirmed ReadIndex round, or 0 if there is none. */
   get newestRound(): number {
     return this.#rounds.at(-1)?.number ?? 0;
   }
 
-  /** Leaders: a quorum has confirmed this round, and with it all earlier ones. Returns the answers to other members. */
+  /**
+   * On a leader: completes all ReadIndex rounds up to `confirmed`, which a quorum has acknowledged. Returns the
+   * responses to send to other members.
+   */
   confirm(confirmed: number): (RemoteRead & { index: number })[] {
     const answers: (RemoteRead & { index: number })[] = [];
     let done = 0;
@@ -96,7 +99,7 @@ export class PendingReads {
     this.#remote = [];
   }
 
-  /** Reads that were sent to the old leader are now answered here. */
+  /** Requeues the reads that were forwarded to the old leader, so that this member answers them as the new leader. */
   startLeading(): void {
     for (const contexts of this.#forwarded.values()) this.#own.push(...contexts);
     this.#forwarded.clear();
@@ -106,14 +109,14 @@ export class PendingReads {
     return this.#own.length > 0 && this.#forwarded.size < MAX_FORWARDED_BUNDLES;
   }
 
-  /** Followers: bundles the waiting reads. Returns the request number. */
+  /** On a follower: batches the waiting reads into one ReadIndex request, and returns its number. */
   forward(): number {
     this.#forwarded.set(++this.#lastRequest, this.#own);
     this.#own = [];
     return this.#lastRequest;
   }
 
-  /** Followers: the requests without an answer. */
+  /** On a follower: the numbers of the ReadIndex requests that the leader has not answered. */
   get unanswered(): Iterable<number> {
     return this.#forwarded.keys();
   }

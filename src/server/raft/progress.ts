@@ -29,15 +29,15 @@ export class Progress {
   recentActive = false;
   /** In the probe state: whether an append is awaiting its response. */
   probeSent = false;
-  /** Replicate: an empty append is due, to find out whether an earlier one was lost. */
+  /** In the replicate state: whether to send an empty append, to find out if an earlier append was lost. */
   emptyAppendDue = false;
-  /** Snapshot: the index of the snapshot that is being sent. */
+  /** In the snapshot state: the index of the snapshot that is being sent. */
   pendingSnapshot = 0;
   /** The highest commit index sent together with the entries that it covers. */
   sentCommit = 0;
   /** The commit index in the member's last answers. */
   knownCommit = 0;
-  /** The newest round of linearizable reads that the member has answered. */
+  /** The newest ReadIndex round that the member has confirmed with a heartbeat response. */
   readRound = 0;
   readonly inflights: Inflights;
 
@@ -152,7 +152,7 @@ export function quorumSize(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** The highest number that a majority has reached. `reached` holds one number for each voter; 0 without voters. */
+/** The highest value, such as a log index, that a majority has reached, given one value per voter. 0 without voters. */
 export function majorityReached(reached: readonly number[]): number {
   if (reached.length === 0) return 0;
   const descending = [...reached].sort((a, b) => b - a);

@@ -26,7 +26,10 @@ export function readsDue(state: RaftState): boolean {
   return state.leader !== NOBODY && state.reads.canForward;
 }
 
-/** Takes the reads that arrived since the last Ready: a leader starts a round, a follower asks the leader. */
+/**
+ * Handles the linearizable reads since the last Ready. A leader starts confirming its leadership with a quorum, and a
+ * follower sends a ReadIndex request to the leader.
+ */
 export function sendReads(state: RaftState): void {
   if (!readsDue(state)) return;
   if (state.role !== 'leader') {
@@ -40,14 +43,14 @@ export function sendReads(state: RaftState): void {
   confirmReads(state);
 }
 
-/** Answers the rounds that a quorum has confirmed. */
+/** Answers the pending linearizable reads for which a quorum has confirmed this leader. */
 export function confirmReads(state: RaftState): void {
   if (state.reads.newestRound === 0) return;
   const confirmed = state.majority((progress) => progress.readRound);
   for (const { index, ...read } of state.reads.confirm(confirmed)) sendAnswer(state, read, index);
 }
 
-/** Asks the leader again: the request or its answer may be lost, or the leader may be new. */
+/** Resends unanswered ReadIndex requests, because a request or response may be lost, or the leader may have changed. */
 export function resendReads(state: RaftState): void {
   if (state.role === 'leader' || state.leader === NOBODY) return;
   for (const request of state.reads.unanswered) sendRequest(state, request);

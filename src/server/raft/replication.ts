@@ -65,7 +65,7 @@ function dropReason(state: RaftState, type: EntryType): DropReason | undefined {
 
 // The leader sends its entries.
 
-/** First index → entries, during one call of `sendAppends`. */
+/** Caches batches of log entries by their first index, during one call of `sendAppends`. */
 type Batches = Map<number, readonly Entry[]>;
 
 const NO_ENTRIES: readonly Entry[] = [];
@@ -192,7 +192,10 @@ export function handleAppend(state: RaftState, message: AppendMessage): void {
   }
 }
 
-/** The hint skips all entries that cannot match, because their term is later than the leader's at that index. */
+/**
+ * Rejects an append, with a hint of where the leader should retry. The hint skips all local entries that cannot match,
+ * because their term is later than the leader's at that index.
+ */
 function rejectAppend(state: RaftState, { from: to, previousIndex, previousTerm }: AppendMessage): void {
   const hint = state.log.findConflictByTerm(previousIndex, previousTerm);
   state.outbox.send({

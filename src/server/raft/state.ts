@@ -62,7 +62,8 @@ export class RaftState {
     this.config = config;
     this.id = config.id;
     this.log = new RaftLog(restored);
-    // A crash can keep entries and lose the term written after them. Then the lost vote was never sent to anybody.
+    // After a crash, the WAL may have entries but not the HardState written after them. Resetting the vote is then
+    // safe, because a vote that was not persisted was never sent.
     const { hardState } = restored;
     this.term = Math.max(hardState.term, this.log.lastTerm);
     this.vote = this.term === hardState.term ? hardState.vote : NOBODY;
@@ -85,7 +86,7 @@ export class RaftState {
     return this.log.termAt(this.log.commit) === this.term;
   }
 
-  /** The highest number that a majority of the voters has reached, as far as this leader knows. */
+  /** The highest value of `reached`, such as the match index, that this leader knows a majority of voters to have. */
   majority(reached: (progress: Progress) => number): number {
     return majorityReached(
       this.confState.voters.map((id) => {

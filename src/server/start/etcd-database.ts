@@ -149,7 +149,7 @@ interface StateInLog {
   readonly term: number;
   /** The members of a new cluster. They are not in the database. */
   readonly newMembers: readonly Member[];
-  /** The members in the database that belong to the cluster. */
+  /** The role of each member in the database that still belongs to the cluster. */
   readonly roles: ReadonlyMap<MemberId, Role>;
 }
 
@@ -204,7 +204,8 @@ function restoredMembers({ disk, walDirectory }: EtcdDatabaseOptions): Member[] 
   try {
     ({ entries } = readLog(disk, walDirectory));
   } catch (error) {
-    // The beginning of the log was removed, or the member joined later and never had it. Damage is found when the rest is read.
+    // Not a freshly restored log: its beginning was deleted, or the member joined later and never had it. Any
+    // corruption is reported when the rest of the log is read.
     if (error instanceof LogIncompleteError || error instanceof LogDamageError) return undefined;
     throw error;
   }

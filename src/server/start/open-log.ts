@@ -130,7 +130,7 @@ export async function openMemberLog(options: MemberLogOptions): Promise<OpenedLo
   return opened;
 }
 
-/** Rejects if the log cannot be opened or fails while it is opened. */
+/** `openLog` as a promise. Rejects if the WAL cannot be opened, or has a fatal error during opening. */
 export function whenOpened(options: OpenLogOptions): Promise<OpenedLog> {
   return new Promise((resolve, reject) => {
     const onFatal = (error: Error): void => {
@@ -246,7 +246,7 @@ function meteredSave(log: WriteAheadLog, metrics: MemberMetrics): LogWriter['sav
   let counted: SaveInfo | undefined;
   return (request, saved) =>
     log.save(request, (info) => {
-      // Saves that share one write get the same object. Count it once.
+      // Saves that were batched into one WAL write receive the same `info`. Record its metrics only once.
       if (info !== counted) {
         counted = info;
         for (const ms of info.syncMs) metrics.walFsyncSeconds.observe(ms / 1000);

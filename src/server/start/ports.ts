@@ -17,11 +17,11 @@ export interface PortsOptions {
   readonly services: MemberServices;
   readonly ownVersion: string;
   readonly connectionLimit: ConnectionLimit;
-  /** Routes in addition to /health, /metrics and the like. */
+  /** HTTP handlers in addition to the status endpoints, such as /health and /metrics. */
   readonly routes: readonly HttpRoute[];
 }
 
-/** Adds a step to `closing` for each port. Rejects if a URL cannot be listened on. */
+/** Opens the ports, and registers a shutdown action for each in `closing`. Rejects if a URL cannot be listened on. */
 export async function openPorts(options: PortsOptions, closing: ClosingSteps): Promise<void> {
   const { config, services, ownVersion, connectionLimit, routes } = options;
   const status = statusRoute(memberHealth(services.member, ownVersion));

@@ -46,7 +46,7 @@ export interface StartOptions {
   readonly diskModel?: DiskModel | undefined;
   /** The member cannot continue, so the process must exit with an error. */
   readonly onFatal: (error: Error) => void;
-  /** More routes for the client port. */
+  /** Creates additional HTTP handlers for the client port, such as the JSON gateway. */
   readonly routes: (services: MemberServices) => readonly HttpRoute[];
 }
 
@@ -54,11 +54,13 @@ export interface StartedMember {
   /** Resolves when the member can serve clients. */
   readonly ready: Promise<void>;
   stop(): Promise<void>;
-  /** The step of `stop` that is running. */
+  /** The name of the shutdown step in progress, if any. */
   readonly closingStep: string | undefined;
 }
 
-/** Less than Raft's default, because applying entries blocks the event loop. */
+/**
+ * Size limit for the committed entries in one Ready. Below Raft's default, because applying them blocks the event loop.
+ */
 const COMMITTED_BYTES_PER_READY = 512 * 1024;
 
 export async function startMember(options: StartOptions): Promise<StartedMember> {
@@ -71,7 +73,7 @@ export async function startMember(options: StartOptions): Promise<StartedMember>
   }
 }
 
-/** Adds a step to `closing` for everything it opens. */
+/** Opens the member's components in order, and registers their shutdown actions in `closing`. */
 async function open(options: StartOptions, closing: ClosingSteps): Promise<StartedMember> {
   const { disk, clock, random, log, diskModel, ownVersion } = options;
   const config = await withAutoTls(options.config, clock.wallMs(), log);
@@ -198,7 +200,7 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
     services.stop();
     services.member.commitBackend();
   });
-  // The log of a new member does not contain the others yet.
+  // Connect to the peers explicitly, because a joining member's log does not list the other members yet.
   for (const peer of first.peers) if (peer.id !== opened.id) transport.setPeer(peer.id, peer.peerUrls);
   if (config.features.initialCorruptCheck && isRestart) await compareWithPeers(services, peerTls);
   services.start();

@@ -13,7 +13,7 @@ export class ClosingSteps {
     return this.#steps.length;
   }
 
-  /** The step that is running. */
+  /** The name of the shutdown step in progress, if any. */
   get current(): string | undefined {
     return this.#current;
   }
@@ -23,7 +23,7 @@ export class ClosingSteps {
     this.#steps.push({ name, close });
   }
 
-  /** Runs all steps except the first `kept`. */
+  /** Runs the shutdown steps in reverse order, except for the first `kept` that were added. */
   async close(kept = 0): Promise<void> {
     while (this.#steps.length > kept) {
       const { name, close } = this.#steps.pop()!;
@@ -31,7 +31,7 @@ export class ClosingSteps {
     }
   }
 
-  /** Runs one more step now. */
+  /** Runs `act` immediately as a shutdown step, and reports `name` as `current` meanwhile. */
   async run(name: string, act: Close): Promise<void> {
     this.#current = name;
     await act();

@@ -48,7 +48,7 @@ export interface GatewayRequest extends Omit<GatewayCall, 'timeoutMs'> {
 export interface GatewayResponse {
   readonly status: number;
   readonly contentType: string;
-  /** A whole body, the pieces of a long one, or the lines of a stream. */
+  /** The whole response body, or an iterable over the chunks of a long body or the lines of a streamed response. */
   readonly body: string | AsyncIterable<string>;
 }
 
@@ -87,7 +87,10 @@ function timeoutOf({ timeout }: GatewayRequest): number | undefined {
   return timeoutMs;
 }
 
-/** A longer response is sent as its client reads it, so a later error can only close the connection. Assumed: one HTTP/2 window. */
+/**
+ * Responses above this size are streamed as the client reads them, so a later error can only close the connection. The
+ * value, one HTTP/2 flow-control window, is an assumption.
+ */
 const MAX_WHOLE_BODY_BYTES = 64 * 1024;
 const NOTHING = Buffer.alloc(0);
 const JSON_TYPE = 'application/json';
@@ -187,7 +190,10 @@ async function* requestsIn(
   if (rest !== undefined) yield encode(rest);
 }
 
-/** The first request and all others. As in etcd, an invalid request ends the requests, but not the responses. */
+/**
+ * Yields `first`, then the remaining requests. As in etcd, an invalid request ends the request stream, but the response
+ * stream stays open.
+ */
 async function* withRest(
   first: IteratorResult<Uint8Array, void>,
   rest: AsyncGenerator<Uint8Array, void>,

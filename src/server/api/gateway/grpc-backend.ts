@@ -70,13 +70,14 @@ function connectTo({ grpc, clock }: GatewayOptions): ClientPool {
   const pool: ClientPool = new ClientPool({
     endpoints: [{ host: 'localhost', port: 0 }],
     connections: 1,
-    // A stalled call holds one window here, outside the server's budget for responses.
+    // A stalled call buffers one HTTP/2 flow-control window here, outside the server's response memory budget.
     limits: { streamWindowBytes: DEFAULT_LIMITS.streamWindowBytes },
     clock,
     network: {
       connect: (_address, onConnected) => {
         const [near, far] = memoryPair(clock);
-        // The server is stopping. Without this, the pool would connect again and again, and the process would not exit.
+        // Close the connection pool if the server is stopping. Otherwise it would keep reconnecting, and the process
+        // would not exit.
         if (grpc.isGoingAway) clock.soon(() => pool.close());
         grpc.serve(far, { remoteAddress: 'gateway', encrypted: false });
         clock.soon(onConnected);
@@ -140,7 +141,7 @@ async function* streamCall(
   });
   try {
     yield* queue;
-    // An unreadable request is an error, even if the stream has ended without one.
+    // Rethrow any error from reading the request, even if the response stream ended successfully.
     if (method.streaming !== 'bidi') await sending;
   } finally {
     call.signal.removeEventListener('abort', cancel);

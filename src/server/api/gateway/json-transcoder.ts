@@ -3,7 +3,7 @@ import { DecodeError, SCHEMA, type FieldRow, type MessageName } from '../../../c
 import { protoNameOf, Reader, WIRE_BYTES } from '../../../common/api/protobuf.ts';
 import { jsonFromEncoded } from './json-messages.ts';
 
-/** A tag and a 64-bit varint. */
+/** The longest protobuf field header: a tag and a 64-bit varint. */
 const MAX_FIELD_HEAD_BYTES = 15;
 /** Base64 encodes groups of three bytes. */
 const BASE64_GROUP_BYTES = 3;
@@ -12,7 +12,7 @@ const BASE64_GROUP_BYTES = 3;
 interface OpenValue {
   /** Undefined for a byte string. */
   readonly message: MessageName | undefined;
-  /** The offset of its end in the whole message. */
+  /** The byte offset at which this value ends, from the start of the top-level message. */
   readonly endOffset: number;
   lastField?: Field;
 }

@@ -9,7 +9,7 @@ import { checkCounter } from '../../metrics/member-metrics.ts';
 import { ETCD_VERSION } from '../../config/version.ts';
 import { answerStatus, type MemberHealth } from './status-endpoints.ts';
 
-/** Answers a request, or returns false if it is for another route. */
+/** An HTTP handler. Answers the request, or returns false to leave it to the next handler. */
 export type HttpRoute = (request: IncomingMessage, response: ServerResponse) => boolean;
 
 export interface ClientPortOptions {

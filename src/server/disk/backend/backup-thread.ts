@@ -77,7 +77,7 @@ export class BackupThread implements BackendBackup {
       receive(error, undefined);
       return;
     }
-    // The thread makes the next block while this one is sent.
+    // Prefetch: the backup thread produces the next block while the current block is sent.
     this.#worker?.postMessage('next');
     // Clamp at 0, because the last block is the checksum, which the announced size excludes.
     this.#remainingBytes = Math.max(0, this.#remainingBytes - block.length);

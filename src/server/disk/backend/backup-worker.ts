@@ -21,7 +21,7 @@ export interface BackupData {
 export type BackupReply =
   /** The first reply. The size does not include the checksum. */
   | { readonly what: 'begun'; readonly sizeBytes: number }
-  /** The answer to each further message. Without a block the backup is complete. */
+  /** The reply to each request for the next block. An undefined block means that the backup is complete. */
   | { readonly what: 'block'; readonly block: Uint8Array | undefined }
   | { readonly what: 'failed'; readonly message: string };
 

@@ -10,7 +10,7 @@ import { REVISION_BUCKET } from '../../../common/bolt/revisions.ts';
 import type { BoltContent } from '../../../common/bolt/writer.ts';
 import { clusterVersionOf, DOWNGRADE_KEY, DOWNGRADED_VERSION, ETCD_CLUSTER_VERSION } from '../../config/version.ts';
 
-/** What a backup is made of. Every method gives the same content on every call. */
+/** The database content to back up. Every method returns the same data each time it is called. */
 export interface BackupSource {
   readonly consistentIndex: number;
   readonly consistentTerm: number;

@@ -74,7 +74,7 @@ class LmdbBackend implements Backend {
   /** Commits that have not reached the file yet, in order. */
   private commits: Commit[] = [];
   private commitNumber = 0;
-  /** Batches that wait for the next generation of the file; undefined while there is no copy in progress. */
+  /** Write batches held back until the new database file is in use. Undefined if no copy is in progress. */
   private heldBatches: BatchMessage[] | undefined;
   /** Whether a defragmentation or a snapshot restore is writing a new database file. */
   private isRewriting = false;
@@ -218,7 +218,7 @@ class LmdbBackend implements Backend {
         });
       },
       abort: () => {
-        // The writer handles requests in order, so the next rewrite begins after this one is dropped.
+        // No need to wait: the writer thread works in order, so it deletes the partial file before starting another.
         this.writer.ask({ what: 'drop next' }, () => undefined);
         this.isRewriting = false;
       },
@@ -233,7 +233,7 @@ class LmdbBackend implements Backend {
       return;
     }
     const sizeBeforeBytes = this.sizeBytes;
-    // The copy contains all batches that the writer has received so far. Later ones have to wait.
+    // The defragmented copy includes all batches sent to the writer thread so far. Hold back later batches.
     this.heldBatches = [];
     this.writer.ask({ what: 'copy to next' }, () => {
       this.writer.ask({ what: 'adopt next' }, (reply) => {
@@ -253,7 +253,7 @@ class LmdbBackend implements Backend {
       // LMDB cleans up when the thread ends, so the environment must stay open until then.
       this.writer.close(() => this.view.shared.retire(done));
     };
-    // Batches that wait for the next generation must be written first.
+    // If write batches are waiting for a new database file, defer closing until they are written.
     if (this.heldBatches === undefined || this.writer.hasFailed) this.closeWriter();
   }
 
@@ -285,7 +285,7 @@ class LmdbBackend implements Backend {
     this.isRewriting = true;
   }
 
-  /** Switches to the file that the writer has made the current one. `open` opens it. Returns how long that took. */
+  /** Switches reads to the new database file, which `open` opens. Returns the pause in milliseconds. */
   private useNextGeneration(reply: WriterReply, open: () => void): number {
     const startMs = this.options.nowMs();
     const old = this.view.shared;

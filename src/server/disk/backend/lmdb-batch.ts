@@ -30,7 +30,7 @@ export interface EntryWrite {
   readonly value: Uint8Array | undefined;
 }
 
-/** Values that follow each other in one slab, because they were allocated one after another. */
+/** A contiguous byte range in one buffer, holding values that were allocated consecutively. */
 interface Run {
   readonly buffer: ArrayBufferLike;
   readonly start: number;

@@ -32,7 +32,7 @@ export interface Environment {
   readonly entries: Database<Uint8Array, Uint8Array>;
 }
 
-/** A revision as a key. */
+/** An etcd revision (main and sub), used as an LMDB key. */
 export interface RevisionId {
   main: number;
   sub: number;

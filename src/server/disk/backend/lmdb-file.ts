@@ -154,7 +154,7 @@ export class LmdbFile {
     };
   }
 
-  /** `inByteOrder` is false if the keys are integers. */
+  /** Visits and validates the records of a B-tree. `inByteOrder` is false if its LMDB keys are integers. */
   private walk(
     tree: Tree,
     visit: (key: Uint8Array, data: Uint8Array, flags: number) => boolean | void,
@@ -180,7 +180,7 @@ export class LmdbFile {
     depth: number,
     visit: (key: Uint8Array, data: Uint8Array, flags: number) => boolean | void,
   ): boolean {
-    // The page is copied, because reading other pages overwrites the window while this one is still in use.
+    // Copy the page, because reading other pages overwrites the read buffer while this page is still in use.
     const page = this.page(number, 1).slice();
     const view = new DataView(page.buffer);
     const expected = depth === 1 ? LEAF : BRANCH;
@@ -241,7 +241,9 @@ export class LmdbFile {
     if (view.getUint16(18, true) !== flags) throw this.damagedPage(number, 'it has the wrong page type');
   }
 
-  /** Reads pages and records that they are in use. A page must not be used twice. */
+  /**
+   * Reads consecutive pages and marks them as visited. A page that is referenced twice means that the file is corrupt.
+   */
   private page(first: number, pages: number): Uint8Array {
     if (first < META_PAGES || first + pages > this.pageCount) throw this.damagedPage(first, 'the page does not exist');
     if (first + pages > this.storedPages) throw this.damagedPage(first, 'it is beyond the end of the file');

@@ -11,7 +11,7 @@ import { checkedEntry, checkedRevision, RECORD_OVERHEAD_BYTES } from './lmdb-rec
 import { emptyBuckets, RevisionTable } from './memory-tables.ts';
 import { SnapshotWriter } from './snapshot-stream.ts';
 
-/** Deletions that may not have reached the file yet, and the last commit that they belong to. */
+/** Deleted revisions that may still be in the LMDB file, and the number of the last commit that deletes any of them. */
 interface Deletions {
   commit: number;
   readonly names: Set<number | string>;
@@ -29,7 +29,7 @@ export class LmdbView {
   readonly buckets = emptyBuckets();
   /** A direct reader for the file, usable until the first write. Its full scans are faster than LMDB's. */
   private unwrittenFile: LmdbFile | undefined;
-  /** One set for each commit that has not reached the file yet. */
+  /** The revisions deleted by commits that have not reached the LMDB file yet. */
   private deletions: Deletions[] = [];
   private readonly copies = new Slab(VALUE_SLABS, (bytes) => new Uint8Array(bytes));
   private readonly reads: ReadCache;
@@ -46,7 +46,7 @@ export class LmdbView {
     }
   }
 
-  /** Call this before the file is written to or closed. */
+  /** Closes the direct file reader. Call before the LMDB file is written to or closed. */
   beforeWrite(): void {
     this.unwrittenFile?.close();
     this.unwrittenFile = undefined;
@@ -153,7 +153,7 @@ export class LmdbView {
     return all;
   }
 
-  /** The file now contains everything up to `commit`. */
+  /** Call when all commits up to `commit` are in the LMDB file. Trims the revisions and deletions kept in memory. */
   committed(commit: number, lastMain: number, recentBytes: number): void {
     this.environment.root.resetReadTxn();
     this.recent.dropOldest(recentBytes, lastMain);
@@ -195,8 +195,8 @@ interface Unwritten {
 }
 
 /**
- * A snapshot of what `view` shows now, which must be the state of the commit `at`. It reads the file in a read
- * transaction and keeps references to the revisions that have not reached the file yet.
+ * Streams a snapshot of the backend's current content, which must be the state at the Raft entry `at`. The snapshot
+ * reads the LMDB file in a read transaction, and keeps references to the revisions that have not reached the file yet.
  */
 export function openLmdbSnapshot(
   view: LmdbView,

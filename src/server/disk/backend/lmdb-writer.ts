@@ -17,13 +17,13 @@ export type WriterRequest =
   /** Writes to the file in use. */
   | { readonly what: 'write'; readonly batch: BatchMessage }
   /**
-   * Starts the next generation, either as a copy of the file in use without its free pages, or from the batches that
-   * follow.
+   * These three build a replacement database file, either by copying the current file without its free pages, or from
+   * the batches in `write next`.
    */
   | { readonly what: 'copy to next' }
   | { readonly what: 'begin next' }
   | { readonly what: 'write next'; readonly batch: BatchMessage }
-  /** Makes the next generation the file in use, or drops it. */
+  /** These two switch to the replacement database file, or delete it. */
   | { readonly what: 'adopt next' }
   | { readonly what: 'drop next' }
   | { readonly what: 'close' };

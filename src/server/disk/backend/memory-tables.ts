@@ -7,7 +7,7 @@ const COMPACT_ABOVE = 1024;
 
 export class RevisionTable {
   private mains: number[] = [];
-  /** sub × 2 + 1 for a tombstone, sub × 2 otherwise. */
+  /** Each entry's sub-revision and tombstone flag, packed as sub × 2, plus 1 for a tombstone. */
   private flaggedSubs: number[] = [];
   private kvs: (Uint8Array | undefined)[] = [];
   /** The index of the first entry. Entries before it have been dropped. */

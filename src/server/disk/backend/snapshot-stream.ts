@@ -30,7 +30,7 @@ export class SnapshotWriter {
   private readonly frameBytes: number;
   private bytes: Uint8Array;
   private view: DataView;
-  /** Where the current frame starts: after the magic in the first chunk, otherwise at 0. */
+  /** The current frame's offset in the buffer: after the magic bytes in the first chunk, otherwise 0. */
   private frameStart: number;
   private at: number;
   private records = 0;
@@ -45,7 +45,7 @@ export class SnapshotWriter {
     this.at = this.frameStart + FRAME_HEADER_BYTES;
   }
 
-  /** Whether `take` returns a full frame. */
+  /** Whether the current frame has reached its target size, so that the caller should `take` it. */
   get isFull(): boolean {
     return this.at - this.frameStart - FRAME_HEADER_BYTES >= this.frameBytes;
   }
@@ -162,7 +162,7 @@ export class SnapshotReader {
     this.pending = bytes.slice(at);
   }
 
-  /** The raft entry that the state belongs to. Throws if the stream is incomplete. */
+  /** Returns the Raft index and term of the snapshot's data. Throws if the stream is incomplete. */
   finish(): { readonly consistentIndex: number; readonly consistentTerm: number } {
     if (this.ending === undefined || this.pending.length > 0) throw damaged('it is incomplete');
     return this.ending;

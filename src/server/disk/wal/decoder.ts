@@ -7,7 +7,7 @@ import { expectTag, readNumber } from './messages.ts';
 /** A record with a correct CRC. crc records are not passed on. */
 export interface ReadRecord {
   readonly type: number;
-  /** Where its frame starts. */
+  /** The offset of the record's frame in the WAL segment. */
   readonly offset: number;
   readonly dataStart: number;
   readonly dataEnd: number;
@@ -74,7 +74,7 @@ export function readSegment(
     const frameEnd = end + paddingBytes(length);
     const head = readHead(bytes, start, length);
     if (head.length !== length) {
-      // A torn write explains the length mismatch only if the sector with these fields was never written.
+      // A torn write explains the length mismatch only if the sector with the record's header was never written.
       const trusted = head.end < bytes.length && !endsInEmptySector(bytes, start, head.end, frameEnd);
       const reason = head.length < 0 ? 'the record is malformed' : 'the record and its frame have different lengths';
       return bad(reason, frameEnd, trusted);
@@ -128,7 +128,7 @@ interface RecordHead {
   readonly crc: number;
   /** Undefined for a record without data. */
   readonly dataStart: number | undefined;
-  /** The end of the fields before the data, or of the readable part of them. */
+  /** The offset after the record's header fields, or after as much of them as could be decoded. */
   readonly end: number;
   /** The length of the whole record according to its fields, or −1 if they are invalid. */
   readonly length: number;
@@ -152,7 +152,7 @@ function readHead(bytes: Uint8Array, start: number, length: number): RecordHead 
     return { type, crc, dataStart: fields.pos, end: fields.pos, length: fields.pos + dataLength - start };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    // The reader is at the start of an incomplete number, which has up to ten bytes.
+    // Decoding stopped at the start of an incomplete varint, which can be up to ten bytes long.
     return { type, crc, dataStart: undefined, end: Math.min(fields.pos + 10, limit), length: -1 };
   }
 }

@@ -38,7 +38,7 @@ export class RecordEncoder {
     return this.out;
   }
 
-  /** Continues at the start of another buffer. */
+  /** Replaces the output buffer. The next record is encoded at the start of `buffer`. */
   swap(buffer: Uint8Array): void {
     this.out = buffer;
     this.end = 0;

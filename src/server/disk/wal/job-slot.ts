@@ -4,7 +4,7 @@
  */
 import type { WriteJob, WriteOutcome } from './segment-writer.ts';
 
-/** The most bytes that a small job writes. */
+/** The size limit for a small job, a WAL write that is passed through shared memory without postMessage. */
 export const SMALL_JOB_BYTES = 32 << 10;
 
 /** The size of the slot's header. The job's data follows it. */
@@ -12,7 +12,9 @@ const HEAD_BYTES = 64;
 
 export class JobSlot {
   readonly memory: SharedArrayBuffer;
-  /** The number of wake-ups so far, and whether there is a small job. */
+  /**
+   * Two shared integers: the number of `wake` calls so far, and a flag that is set while the slot holds a write job.
+   */
   private readonly signals: Int32Array;
   /** The job (segment sequence, first index, position, length), then its outcome (write ms, sync ms, bytes written). */
   private readonly numbers: Float64Array;
@@ -35,7 +37,7 @@ export class JobSlot {
     this.wake();
   }
 
-  /** Wakes the thread for a small job or for a message. */
+  /** Wakes the WAL thread, to handle either the write job in this slot or a posted message. */
   wake(): void {
     Atomics.add(this.signals, 0, 1);
     Atomics.notify(this.signals, 0);
@@ -48,7 +50,7 @@ export class JobSlot {
     this.wakeUps++;
   }
 
-  /** The small job, or undefined if the thread was woken for a message. */
+  /** Takes the write job from this slot. Undefined if the WAL thread was woken for a posted message instead. */
   take(): { readonly job: WriteJob; readonly buffer: Uint8Array } | undefined {
     if (this.signals[1] === 0) return undefined;
     this.signals[1] = 0;

@@ -23,7 +23,10 @@ export interface ModelledLogDisk {
   readonly seed: number;
 }
 
-/** A job with its buffer, or 'close'. The thread answers 'close' by ending. Small jobs come through the slot instead. */
+/**
+ * A message to the WAL thread: a write job with its buffer, or 'close', on which the thread exits. Small writes use
+ * shared memory (JobSlot) instead.
+ */
 export type ToLogWorker = { readonly job: WriteJob; readonly buffer: SharedArrayBuffer } | 'close';
 
 /** A reply from the WAL thread. 0 means that a small job is done and that its outcome is in the JobSlot. */

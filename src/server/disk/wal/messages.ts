@@ -196,7 +196,7 @@ export function expectEnd(fields: Reader, what: string): void {
   if (fields.pos < fields.end) throw new DecodeError(`${what} has unknown fields`);
 }
 
-/** Small, because one entry keeps its whole chunk in memory. */
+/** The size of each ByteArena buffer. Kept small, because a single live log entry keeps its whole buffer in memory. */
 const CHUNK_BYTES = 64 << 10;
 
 /**

@@ -100,7 +100,7 @@ export function recoverLog(
   return { ...recovered, tornSegment: copy };
 }
 
-/** Undefined if the log does not contain `start`. */
+/** Reads the WAL from the snapshot position `start`. Undefined if the WAL does not contain that position. */
 function readFrom(
   disk: Disk,
   directory: string,

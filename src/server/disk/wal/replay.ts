@@ -43,7 +43,7 @@ export class Replay {
     this.atHead = true;
   }
 
-  /** Whether the metadata of the current segment have been read. */
+  /** Whether the metadata record at the start of the current WAL segment has been read. */
   get hasHead(): boolean {
     return !this.atHead;
   }
@@ -86,7 +86,8 @@ export class Replay {
 
   private acceptEntry(entry: Entry): string | undefined {
     const { index, term } = entry;
-    // The CRC covers the data of a record but not its type. So a state with a damaged type must not pass as an entry.
+    // The CRC covers a record's data but not its type. These checks keep a HardState record with a corrupt type from
+    // being accepted as an entry.
     if (index === 0 || term === 0) return `an entry has index ${index} and term ${term}`;
     if (entry.type === ENTRY_CONF_CHANGE && entry.data.length === 0) return `membership change ${index} is empty`;
     if (index <= this.hardState.commit) return `entry ${index} follows a commit index of ${this.hardState.commit}`;

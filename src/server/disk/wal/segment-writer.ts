@@ -20,11 +20,11 @@ export interface WritePiece {
 
 export interface WriteJob {
   readonly pieces: readonly WritePiece[];
-  /** Whether the bytes must be durable before the answer. */
+  /** Whether the bytes must be synced to disk before the job is reported as done. */
   readonly sync: boolean;
   /** Whether another job was running when this one was created. */
   readonly wasQueued: boolean;
-  /** Segments to remove after the answer, the oldest first. */
+  /** WAL segments to delete after the job is reported as done, oldest first. */
   readonly remove: readonly SegmentName[];
 }
 
@@ -110,7 +110,7 @@ export class SegmentWriter {
     return { ...written, syncMs: this.durationsMs };
   }
 
-  /** Work that can wait until the job is answered: removes old segments and prepares the next one. */
+  /** Deletes old WAL segments and preallocates the next one. This can wait until the write is reported as done. */
   houseKeep(job: WriteJob): void {
     for (const segment of job.remove) this.disk.remove(this.pathOf(segment));
     if (job.remove.length > 0) this.disk.syncDirectory(this.directory);

@@ -158,7 +158,7 @@ const PROBE_EVERY = 16;
 const MAX_SLOW = HISTORY / 2;
 /** A sync that takes this many times the limit is a stall. */
 const STALL_FACTOR = 50;
-/** After a stall, or when jobs had to wait, this many jobs stay on the log's thread. */
+/** After a stalled sync, or when writes had to queue, this many writes run on the WAL thread instead of inline. */
 const PENALTY = 256;
 
 /** Whether a job is a single short append to the current segment, with no segments to create or remove. */

@@ -55,11 +55,13 @@ export class WriteAheadLog {
   private readonly maxSegments: number;
   private readonly segments: SegmentName[];
   private state: Uint8Array;
-  /** Whether `state` still has to be written. */
+  /** Whether the latest HardState, encoded in `state`, has yet to be written to the WAL. */
   private stateIsUnwritten = false;
   private lastIndex: number;
 
-  /** The offset in the last segment at which the encoded bytes from `pieceStart` on will be written. */
+  /**
+   * The file offset in the last WAL segment for the pending bytes, which begin at `pieceStart` in the encoder's buffer.
+   */
   private position: number;
   private pieceStart = 0;
   private pieces: WritePiece[] = [];
@@ -193,7 +195,7 @@ export class WriteAheadLog {
     this.host.submit(job, buffer, (outcome) => {
       this.spare = buffer.length > MAX_KEPT_BUFFER_BYTES ? this.host.allocate(BUFFER_BYTES) : buffer;
       this.running = false;
-      // Starts the next write before the answers go out, so that the disk does not wait.
+      // Start the next write before running the completion callbacks, so that the disk does not sit idle.
       if (this.waiting.length > 0 || this.removals.length > 0) this.submit(true);
       const info = { ...outcome, saves: waiting.length };
       for (const done of waiting) done(info);

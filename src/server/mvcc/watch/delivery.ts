@@ -6,7 +6,7 @@ import { varintSize, writeVarint } from '../../../common/api/protobuf.ts';
 /** The fields of etcdserverpb.WatchResponse. */
 export interface WatchDelivery {
   readonly watchId: bigint;
-  /** For the header; 0 if a compaction canceled the watch. */
+  /** The revision for the response header. 0 if a compaction canceled the watch. */
   readonly revision: number;
   readonly created: boolean;
   readonly canceled: boolean;
@@ -36,7 +36,7 @@ export function delivery(watchId: bigint, revision: number, rest: Partial<WatchD
   };
 }
 
-/** A delivery of events. Faster than `delivery`, because events are by far the most frequent. */
+/** Builds a watch response with events. A faster special case of `delivery`, for by far the most frequent response. */
 export function eventDelivery(watchId: bigint, revision: number, events: readonly Uint8Array[]): WatchDelivery {
   return {
     created: false,

@@ -27,7 +27,8 @@ export interface EventSource {
 
 export interface WatchHubOptions {
   /**
-   * A delivery to a watcher with `fragment` is split from this size on. In etcd this is max-request-bytes + 512 KiB.
+   * Watch responses of at least this size are split if the watcher set `fragment`. In etcd this is max-request-bytes +
+   * 512 KiB.
    */
   readonly fragmentBytes: number;
   /** The most watchers that one `pump` reads for. Source: etcd's maxWatchersPerSync. */
@@ -55,7 +56,10 @@ export class WatchHub implements StreamHub {
   /** The watchers that are catching up, in the order in which `pump` serves them. */
   private readonly unsynced = new Set<Watcher>();
   private blockedCount = 0;
-  /** No unsynced watcher needs a revision below this one. -1 if that must be checked. */
+  /**
+   * The compact revision that unsynced watchers were last checked against: none needs an older revision. -1 forces a
+   * new check.
+   */
   private checkedCompactRevision = -1;
 
   constructor(source: EventSource, options: WatchHubOptions = DEFAULT_WATCH_HUB_OPTIONS) {
@@ -111,7 +115,7 @@ export class WatchHub implements StreamHub {
     }
   }
 
-  /** The fast path for a revision with one event: its watchers share one list. */
+  /** Fast path for a revision with a single event, whose watchers can share the encoded event array. */
   private notifyOne(event: StoreEvent, revision: number): void {
     const encoded = new EncodedEvent(event, revision, this.source);
     // Collect the watchers first, because delivering to a full stream removes its watcher from `synced`.
@@ -240,7 +244,7 @@ class EncodedEvent {
     this.source = source;
   }
 
-  /** The event in a list. Watchers that want the same form of the event share the list. */
+  /** The encoded event as a one-element array, shared by all watchers with the same `prevKv` option. */
   listFor({ prevKv }: Watcher): readonly Uint8Array[] {
     if (!prevKv) return (this.plain ??= [encodeEvent(this.event, undefined)]);
     return (this.withPrevious ??= [encodeEvent(this.event, this.source.previousValue(this.event, this.revision))]);

@@ -27,7 +27,7 @@ export interface Watcher {
   state: WatcherState;
   /** The lowest revision that the watcher may still have to receive. */
   nextRevision: number;
-  /** Deliveries that the stream has not taken yet, in order. Empty unless the watcher is blocked. */
+  /** Watch responses that wait for room in the stream, in order. Empty unless the watcher is blocked. */
   pending: WatchDelivery[];
   /** Nothing was sent to the watcher since the last progress tick. */
   wasIdle: boolean;
@@ -45,13 +45,13 @@ export interface StreamHub {
   closed(stream: WatchStream): void;
 }
 
-/** Receives the deliveries of a stream. */
+/** Sends the responses of a watch stream to its client. */
 export interface WatchSink {
   /** Sends the response to a create or cancel request, regardless of backpressure. */
   send(answer: WatchDelivery): void;
   /**
-   * Sends events or progress. Returns false if it is full; the watcher then keeps the delivery until `resume` is
-   * called.
+   * Sends events or a progress notification. Returns false if the send buffer is full, in which case the watcher keeps
+   * the response until `resume` is called.
    */
   offer(delivery: WatchDelivery): boolean;
 }
@@ -156,7 +156,9 @@ export class WatchStream {
     this.hub.closed(this);
   }
 
-  /** Sends a delivery to a watcher that is not blocked. Returns false if the sink is full and the watcher keeps it. */
+  /**
+   * Sends a response to a watcher that is not blocked. If the stream is full, queues the response and returns false.
+   */
   deliver(watcher: Watcher, delivery: WatchDelivery): boolean {
     if (!this.sink.offer(delivery)) return this.deliverAll(watcher, [delivery]);
     watcher.wasIdle = false;
