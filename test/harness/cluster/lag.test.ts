@@ -6,7 +6,7 @@ it.each([
   ['at its start', 0, 2_000, 1_000],
   ['in its middle', 1_000, 1_000, 0],
   ['just before the response is read', 2_000, 50, 1_000],
-  ['that the response ends', 2_000, 0, 950],
+  ['that continues until the response is read', 2_000, 0, 950],
 ])(
   'counts a 1 s stall of etcdmark only if it can inflate the measured duration of a request: a stall %s',
   (_, beforeMs, afterMs, lagMs) => {

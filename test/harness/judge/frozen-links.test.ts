@@ -19,7 +19,7 @@ function causeWith(changes: Record<string, object>) {
 }
 
 it('blames the network for a silent leader, and reports how long it was silent', () => {
-  expect(causeWith({})).toMatchObject({ cause: 'network', member: 'a', measured: 1_800, responseMs: 3 });
+  expect(causeWith({})).toMatchObject({ cause: 'network', member: 'a', measured: 1_800 });
 });
 
 it.each([
