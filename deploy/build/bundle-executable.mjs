@@ -1,5 +1,6 @@
 /** Joins the code of the executable file in dist/executable/. The npm package has the result, so that it needs no bundler. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { rolldown } from 'rolldown';
@@ -13,27 +14,33 @@ const THREADS = [
   'harness/runner/worker/pacer-worker.js',
 ];
 
-rmSync(at('dist/executable'), { recursive: true, force: true });
-await bundle('harness/cli/executable-main.js', 'main.cjs', 'cjs');
-for (const thread of THREADS) await bundle(thread, thread, 'es');
-// These two are needed only to build an executable, and would take a tenth of an install.
-writeCompressed('dist/executable/main.cjs', 'main.cjs');
-rmSync(at('dist/executable/main.cjs'));
-writeCompressed('node_modules/postject/dist/api.js', 'postject.cjs');
-writeFileSync(at('dist/executable/postject.LICENSE'), readFileSync(at('node_modules/postject/LICENSE')));
+for (const thread of THREADS) write(thread, await bundle(thread, 'es'));
+// These two are needed only to build an executable. Uncompressed, they would take a tenth of an install.
+write('main.cjs.br', compress(await bundle('harness/cli/executable-main.js', 'cjs')));
+write('postject.cjs.br', compress(readFileSync(at('node_modules/postject/dist/api.js'))));
+write('postject.LICENSE', readFileSync(at('node_modules/postject/LICENSE')));
 
-function writeCompressed(path, name) {
-  // The default quality takes half a minute.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 6 };
-  writeFileSync(at(`dist/executable/${name}.br`), brotliCompressSync(readFileSync(at(path)), { params }));
+/** The default quality is many times slower. */
+function compress(content) {
+  return brotliCompressSync(content, { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } });
 }
 
-async function bundle(entry, file, format) {
+/** Replaces the file atomically, because several commands can build an executable at once. */
+function write(name, content) {
+  const file = at(`dist/executable/${name}`);
+  const unfinished = at(`dist/executable.${process.pid}`);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(unfinished, content);
+  renameSync(unfinished, file);
+}
+
+async function bundle(entry, format) {
   // Vega's version for Node waits for an optional package, which a CommonJS file cannot do. Charts are drawn without a canvas.
   const resolve = { alias: { 'vega-canvas': at('node_modules/vega-canvas/build/vega-canvas.browser.js') } };
   // yargs names import.meta.resolve, which CommonJS lacks, for a kind of configuration file that etcdmark does not use.
   const transform = { define: format === 'cjs' ? { 'import.meta.resolve': 'require.resolve' } : {} };
   const input = at(`dist/${entry}`);
   const build = await rolldown({ input, platform: 'node', resolve, transform, checks: { eval: false } });
-  await build.write({ file: at(`dist/executable/${file}`), format, codeSplitting: false, minify: true });
+  const { output } = await build.generate({ format, codeSplitting: false, minify: true });
+  return output[0].code;
 }

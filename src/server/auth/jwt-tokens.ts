@@ -87,7 +87,7 @@ export class JwtTokens {
    */
   readonly #created = new Map<string, string>();
 
-  /** Throws OperationError if the method is unknown or a key does not fit. */
+  /** Throws OperationError if the method is unknown or needs another type of key. */
   constructor({ signMethod, ttlMs, publicKey, privateKey }: JwtOptions) {
     this.#method = signMethod;
     this.#ttlMs = ttlMs;

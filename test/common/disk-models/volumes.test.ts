@@ -106,7 +106,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
   });
 });
 
-describe('the name of a volume', () => {
+describe('parsing a cloud volume specification', () => {
   it.each([
     ['gp3:3000iops:125MiB/s:100GiB', 'gp3', 3000, 125 * MIB],
     ['gp3:125MB/s', 'gp3', 3000, 125 * MIB],

@@ -1,7 +1,7 @@
 /** Whole commands on the machines that people have: with many CPUs, without root, and without the tools of Linux. */
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
@@ -62,10 +62,10 @@ it('assesses without root, flock and fallocate', async () => {
   expect(runs[0]!.disk!.method?.preallocation).toBe('none');
 });
 
+const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+
 function isNeeded(path: string): boolean {
-  return !/\/dist\/peers$|\.(map|d\.ts)$|node_modules\/(@?typescript|@typescript-eslint|prettier|eslint|knip)$/.test(
-    path,
-  );
+  return !packages[relative(ROOT, path)]?.dev && !/\/dist\/(peers|etcdmark)$|\.(map|ts)$/.test(path);
 }
 
 it('reports a low open file limit before the probe starts', async () => {

@@ -80,7 +80,7 @@ describe.skipIf(!hasGnuTar).each([
     `echo '2026-01-05 10:00:01.000000 I | mvcc: store.index: compact 5 2026-01-05 10:00:09.000000 W | wal: slow' > m2.log`,
     'echo "sync duration of 2.88s, expected less than 1s" > m2.txt',
     String.raw`printf 'LPKSHHRH\0\0_COMM=etcd\0' > m2.journal`,
-  ])('reports an unreadable file in logs prepared with the script: %s', async (script) => {
+  ])('reports an unreadable file after this shell command changes the logs: %s', async (script) => {
     expect(await diagnose(script)).toMatchObject(unread('m2'));
   });
 

@@ -36,7 +36,7 @@ describeWithPeers(['etcd'], 'a round of the gate/cluster stage', () => {
     expect(await render(result, 'html')).toMatch(/Max request latency over time[^]*Resident memory over time/);
   });
 
-  it('says that memory was not compared with a program that has no profiler', async () => {
+  it('reports that memory was not compared if one side has no pprof endpoint', async () => {
     const script = join(newFolder(), 'stand-in');
     const main = join(import.meta.dirname, '../../../dist/main.js');
     writeFileSync(script, `#!/bin/sh\nexec "${process.execPath}" "${main}" serve "$@"\n`, { mode: 0o755 });

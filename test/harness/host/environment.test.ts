@@ -35,7 +35,7 @@ describe('hostFacts', () => {
     expect(hostFacts(vendor('QEMU', 'Standard PC (i440FX + PIIX, 1996)'))).not.toHaveProperty('instanceType');
   });
 
-  it('include the labels', () => {
+  it('include the labels that the user passed', () => {
     const labels = LABEL_OPTION.read(['rack=3', 'note=a=b']);
     expect(collectEnvironment('0.1.0', labels).labels).toEqual({ rack: '3', note: 'a=b' });
     expect(() => LABEL_OPTION.read(['rack'])).toThrow("--label: 'rack' is not NAME=VALUE, such as rack=3");

@@ -23,7 +23,7 @@ describe('configuration snippets', () => {
     );
   });
 
-  it('have both timeouts if one changes, and none if one is unknown', () => {
+  it('set both heartbeat and election timeout if one changes, and neither if one is unknown', () => {
     expect(textFor('flags', 170)).toBe('--heartbeat-interval=100\n--election-timeout=1700\n');
     const { recommendations } = withAdvice(withSettings(remote, { heartbeatIntervalMs: 100 }), rtt(600));
     expect(pasteText(recommendations, 'flags')).not.toMatch(/^--/m);

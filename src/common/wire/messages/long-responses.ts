@@ -20,7 +20,7 @@ const MAX_OPENING_BYTES = 6;
 const MAX_MOVED_BYTES = 1024;
 const NO_BYTES = Buffer.alloc(0);
 
-/** A part of a message, or a placeholder for `gapBytes` of KeyValues that were not buffered. */
+/** A part of a message, or a placeholder for `gapBytes` of KeyValues that exceed the memory budget, and are read again when they are sent. */
 export interface MessagePart extends OutgoingPart {
   readonly gapBytes?: number;
 }

@@ -77,7 +77,7 @@ describe('the remedy and the cause', () => {
     ['a stall on a disk with few IOPS', 'find-stalls', 'stalls', [{ ...stalled, ...fewIops }]],
     ['a stall on a busy CPU', 'find-stalls', 'stalls', [stalled, busy]],
     ['slow commits', 'more-iops', 'low-iops', [fewIops]],
-  ])('match a probe with %s', (_, remedy, cause, measured) => {
+  ])('are named correctly for a probe with %s', (_, remedy, cause, measured) => {
     const { checks, causeCode } = judged(...measured);
     expect([checks!.find((check) => check.remedy)?.remedy, causeCode]).toEqual([remedy, cause]);
   });
