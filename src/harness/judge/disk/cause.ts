@@ -93,7 +93,8 @@ function findSlowTrait(
   if (explains(syncMs - (1000 * Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0)) / iops))
     return slowSync;
   // A sleeping disk delays every fsync after a rest. An idle vCPU that wakes up late delays only some.
-  if (explains(Math.min(idleMs - busyMs, (idleSyncMs.min ?? 0) - (busySyncMs.min ?? 0))))
+  // Keeping a disk awake helps only if it is then fast enough.
+  if (!explains(busyMs) && explains(Math.min(idleMs - busyMs, (idleSyncMs.min ?? 0) - (busySyncMs.min ?? 0))))
     return { id: 'wakes-up', measured: idleMs - busyMs, remedy: 'no-power-saving' };
 
   // Either limit slows both microbenchmarks down. The one that binds is the one that takes longer for the largest commit.

@@ -215,3 +215,10 @@ describe('a probe with several phases', () => {
     },
   );
 });
+
+it('does not blame power saving if the disk is also too slow while it is busy', () => {
+  // The fsync latencies are those of an unthrottled Ceph volume.
+  const { traits, ...rest } = traitsOf(3.1, 5.5, 100e6);
+  const measured = { ...probe, ...rest, traits: { ...traits, iops: 900, iopsSpread: 0.09 }, budgetMs: 2 };
+  expect(diskCause(measured, { id: 'wal-fsync', measured: 17.7, needed: 2 })?.id).toBe('slow-sync');
+});
