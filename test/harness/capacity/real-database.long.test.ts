@@ -2,8 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, it } from 'vitest';
+import { realClock } from '../../../src/common/platform/clock.ts';
 import { type ControlClient, withControl } from '../../../src/harness/cluster/control/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
+import { connectLoadClient } from '../../../src/harness/runner/client/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { versionOfBinary } from '../../support/peer-version.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
@@ -15,9 +17,21 @@ const save = fileSaver();
 
 async function withEtcd(flags: string[], use: (client: ControlClient, etcd: RealEtcd) => Promise<void>): Promise<void> {
   const etcd = await startRealEtcd(flags);
-  await withControl({ endpoints: [etcd.endpoint], timeoutMs: 200_000 }, (client) => use(client, etcd)).finally(() =>
-    etcd.stop(),
-  );
+  const options = { endpoints: [etcd.endpoint], timeoutMs: 200_000 };
+  const clock = realClock();
+  // The tests send 100,000 puts, for which the control client would need a minute of CPU time.
+  const writer = await connectLoadClient({ ...options, client: 'lean', connections: 1 }, clock);
+  const fastPut = (request) =>
+    new Promise<void>((resolve, reject) => {
+      const answered = (error) => (error ? reject(new Error(error.message)) : resolve());
+      writer.call({ method: 'put', request }, 0, clock.nowMs(), { answered });
+    });
+  try {
+    await withControl(options, (client) => use({ ...client, put: fastPut }, etcd));
+  } finally {
+    writer.close();
+    await etcd.stop();
+  }
 }
 
 interface Keys {

@@ -1,12 +1,14 @@
 /** Short versions of the benchmarks `stacks` and `host-noise`. */
 import { existsSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { worstStealShare } from '../../../src/harness/judge/disk/host.ts';
 import { etcdmarkOnHost } from '../../bench/support/noisy-host.mjs';
 import { withSlowVolume } from '../../bench/support/slow-volume.mjs';
 import { applyRemedy, etcdmarkOnStack, STACKS } from '../../bench/support/stacks.mjs';
 import { describeWithPeers } from '../../support/peers.ts';
 import { mountRefusal } from '../../support/small-volume.ts';
+
+vi.setConfig({ maxConcurrency: 2 });
 
 const itAsRoot = it.skipIf(mountRefusal() !== undefined);
 /** A short probe has few samples, so one hiccup of the host can change its result. */
@@ -21,8 +23,9 @@ async function probeOn(settings, skip, duration = '10s', ...flags) {
 }
 
 describeWithPeers(['qemu-storage-daemon', 'nbdkit', 'nbdfuse', 'ceph-osd'], 'a probe of a real volume', () => {
+  // Each stack has its own memory and daemons, and mostly waits for its limit, so two can run at once.
   // The changes make each fault clear within a short probe, on a fast host too.
-  itAsRoot.for([
+  itAsRoot.concurrent.for([
     ['qemu-500', { IOPS: 300 }],
     ['blkio-300', {}],
     ['qemu-6mib', {}],
