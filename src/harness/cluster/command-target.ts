@@ -11,10 +11,7 @@ interface Presets {
 }
 
 /** `settings` are those that the task connected with, from `connectionSettings` or `clusterSettings`. */
-export function commandTarget(
-  settings: ConnectionSettings,
-  { env, presetFlags = [] }: Presets,
-): CommandTarget {
+export function commandTarget(settings: ConnectionSettings, { env, presetFlags = [] }: Presets): CommandTarget {
   const { endpoints = [DEFAULT_ENDPOINT], caCert, cert, key, user, password } = settings;
   // A flag with only the name would override the variable or setting that also has the password.
   const isLoginPreset = password === undefined && (user === env['ETCDCTL_USER'] || presetFlags.includes('--user'));
