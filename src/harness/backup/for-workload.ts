@@ -1,5 +1,6 @@
 /** Validates a backup for `--snapshot`, and prepares the restored members for a workload. */
-import { execa } from 'execa';
+// Not execa: after its timeout, it still waits for any child of a wrapper script that holds stdout open.
+import { execFile } from 'node:child_process';
 import { ApiError, AlarmAction, AlarmType } from '../../common/api/index.ts';
 import { Reader } from '../../common/api/protobuf.ts';
 import { byteStringFrom } from '../../common/base/bytes.ts';
@@ -132,10 +133,11 @@ export async function assertRestorable(spec: StartedSpec, { version }: Backup): 
 const VERSION_TIMEOUT_MS = 10_000;
 
 /** Returns undefined if the binary, such as a wrapper script, prints no version. */
-async function readMinorVersion(binary: string): Promise<string | undefined> {
-  const options = { timeout: VERSION_TIMEOUT_MS, env: { PATH: process.env['PATH'] }, extendEnv: false, reject: false };
-  const { stdout } = await execa(binary, ['--version'], options);
-  return /etcd Version: (\d+\.\d+)/.exec(stdout)?.[1];
+function readMinorVersion(binary: string): Promise<string | undefined> {
+  const options = { timeout: VERSION_TIMEOUT_MS, env: { PATH: process.env['PATH'] } };
+  return new Promise((resolve) => {
+    execFile(binary, ['--version'], options, (_, stdout) => resolve(/etcd Version: (\d+\.\d+)/.exec(stdout)?.[1]));
+  });
 }
 
 /** Source: assumed; enough concurrency to batch fsyncs, so that thousands of leases take seconds. */

@@ -87,7 +87,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     work = makeTempDirectory(dir);
     const file = join(work.directory, 'archive.tar.gz');
     await writeFile(file, archive);
-    await execa('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name]);
+    await execa('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name], { cleanup: false });
     // Several gates can download concurrently, so move complete files into place, and etcd last.
     for (const program of [...RESTORE_TOOLS, 'etcd']) {
       const unpacked = join(work.directory, name, program);
