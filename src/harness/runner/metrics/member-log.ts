@@ -19,6 +19,8 @@ export class MemberLog {
   private readonly counters = new Map<string, ElectionCounter>();
   /** For each member, the elections that a new term confirmed, and the leader changes since its term was last read. */
   private readonly leaderChanges = new Map<string, Record<'confirmed' | 'unconfirmed', number>>();
+  /** The members whose first term was read after their last reading. */
+  private readonly withNewCounter = new Set<string>();
   private readonly startMs: number;
   private readonly processorsPerMember: number | undefined;
 
@@ -42,6 +44,8 @@ export class MemberLog {
     const { values, isRestarted } = changeBetween(before, reading);
     const { confirmed = 0, unconfirmed = 0 } = this.leaderChanges.get(reading.member) ?? {};
     this.leaderChanges.set(reading.member, { confirmed, unconfirmed: unconfirmed + (values.leaderChanges ?? 0) });
+    // That first term may already include this leader change, which it would then hide.
+    if (this.withNewCounter.delete(reading.member) && values.leaderChanges) this.counters.delete(reading.member);
     if (isRestarted) this.atRestart.add(before).add(reading);
     if (list.length > MAX_SERIES_POINTS + this.atRestart.size) this.dropOneReading(list);
   }
@@ -82,7 +86,10 @@ export class MemberLog {
   }
 
   addTerm(member: string, term: number): void {
-    if (!this.counters.has(member)) this.counters.set(member, new ElectionCounter());
+    if (!this.counters.has(member)) {
+      this.counters.set(member, new ElectionCounter());
+      this.withNewCounter.add(member);
+    }
     const { confirmed = 0, unconfirmed = 0 } = this.leaderChanges.get(member) ?? {};
     const elections = this.counters.get(member)!.next(unconfirmed, term);
     this.leaderChanges.set(member, { confirmed: confirmed + elections, unconfirmed: 0 });
