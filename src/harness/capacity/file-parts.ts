@@ -25,20 +25,23 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
   const restBytes = Math.max(0, Math.min(fileBytes - modeledBytes, inUseBytes - modeledBytes / overhead.file.value));
   const surplusBytes = isGiven ? 0 : Math.max(0, countedHistoryBytes(contents) - history(readValue));
   // If the objects were counted and nothing compacts them, the rest can only be history.
-  const bytes =
-    contents !== undefined && !isGiven && replacedCompaction?.mode === 'none'
-      ? 0
-      : Math.max(0, restBytes - surplusBytes);
+  const isUncompacted = contents !== undefined && !isGiven && replacedCompaction?.mode === 'none';
+  const bytes = isUncompacted ? 0 : Math.max(0, restBytes - surplusBytes);
   // If the object sizes were measured, the rest cannot belong to nodes or pods.
   const nodeBytes = hasSizes && !isGiven ? 0 : Math.max(0, bytes - NORMAL_FREE_BYTES);
   const likelyBytes = isFilling ? modeledBytes : Math.min(fileBytes, modeledBytes);
   const size = { ...measured('database file size', likelyBytes, 'the current database'), high: modeledBytes };
   const hint = cluster.present?.managed || contents ? '' : ' For a breakdown, use plan --snapshot FILE.';
-  const warning =
-    (fileBytes - bytes) * AGREEMENT_FACTOR <= fileBytes
-      ? `${formatPercent(bytes / fileBytes)} of the ${formatBytes(fileBytes)} database is unexplained: it may be live data, or space that can be reclaimed. The estimate applies --growth to it, but not --what-if.${hint}`
-      : likelyBytes * AGREEMENT_FACTOR < modeledBytes &&
-        `The database file (${formatBytes(fileBytes)}) is smaller than its objects and write rates suggest (${formatBytes(modeledBytes)}). A new or defragmented file grows back, so the range of the estimate includes the larger size.`;
+  const isLarge = (partBytes: number): boolean => (fileBytes - partBytes) * AGREEMENT_FACTOR <= fileBytes;
+  const warning = [
+    isLarge(bytes) &&
+      `${formatPercent(bytes / fileBytes)} of the ${formatBytes(fileBytes)} database is unexplained: it may be live data, or space that can be reclaimed. The estimate applies --growth to it, but not --what-if.${hint}`,
+    !isUncompacted &&
+      isLarge(restBytes) &&
+      `The backup has ${formatBytes(restBytes - bytes)} more history than its write rates explain. The estimate assumes that compaction frees it, so check that compaction is running.`,
+    likelyBytes * AGREEMENT_FACTOR < modeledBytes &&
+      `The database file (${formatBytes(fileBytes)}) is smaller than its objects and write rates suggest (${formatBytes(modeledBytes)}). A new or defragmented file grows back, so the range of the estimate includes the larger size.`,
+  ].find(Boolean);
   return {
     ...cluster,
     fileBytes: Math.max(fileBytes, cluster.fileBytes ?? 0),
