@@ -142,7 +142,7 @@ it('attributes old revisions in a Kubernetes backup to history, not to unexplain
     present: { fileBytes: 8.2e6, inUseBytes: 8.2e6 },
     contents,
   });
-  expect([Math.round(file!.historyBytes / 1e6), warnings]).toEqual([7, []]);
+  expect([Math.round(file!.historyBytes / 1e6), warnings]).toEqual([7, [expect.stringContaining('more history')]]);
 });
 
 it.each([3, 400])(
