@@ -5,6 +5,7 @@
 import { decodeFromCompressedBase64, encodeIntoCompressedBase64, Int32Histogram } from 'hdr-histogram-js';
 import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 import { OperationError, assert, errorMessage } from '../../common/base/errors.ts';
+import { bucketIndex, bucketLowerBoundUs } from './histogram-layout.ts';
 import { emptyLatency, isMeasured, type Latency } from './run/latency.ts';
 import { largest, smallest, sum } from './stats/index.ts';
 
@@ -14,19 +15,14 @@ export type { Histogram } from 'hdr-histogram-js';
 export const HIGHEST_TRACKABLE_US = 3_600_000_000;
 const SIGNIFICANT_DIGITS = 3;
 
-/** Three significant digits take 2^10 buckets for each power of two. */
-const SUB_BUCKET_BITS = 10;
-
 /** The library's histogram with the same buckets. Its own indexing takes a logarithm and two powers for each value. */
 class MicrosecondHistogram extends Int32Histogram {
   override countsArrayIndex(us: number): number {
-    const shift = Math.max(0, 31 - SUB_BUCKET_BITS - Math.clz32(us));
-    return (shift << SUB_BUCKET_BITS) + (us >>> shift);
+    return bucketIndex(us);
   }
 
   override valueFromIndex(index: number): number {
-    const shift = Math.max(0, (index >> SUB_BUCKET_BITS) - 1);
-    return (index - (shift << SUB_BUCKET_BITS)) * (1 << shift);
+    return bucketLowerBoundUs(index);
   }
 }
 

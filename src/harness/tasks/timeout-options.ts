@@ -8,7 +8,7 @@ import { resolveTimeouts, type PartialTimeouts } from '../judge/settings.ts';
 import { resolveConflicts } from './conflicts.ts';
 
 /** etcd does not start with fewer. Source: Validate in server/embed/config.go. */
-const MIN_HEARTBEATS_PER_ELECTION = 5;
+const MIN_HEARTBEATS_PER_ELECTION = DEFAULT_THRESHOLDS.electionPerHeartbeat.value;
 const MAX_ELECTION_MS = DEFAULT_THRESHOLDS.electionMax.value;
 
 /** A plain number is in milliseconds, as in etcd. */

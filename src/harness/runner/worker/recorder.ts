@@ -3,6 +3,7 @@
  * which it was due, so that an overload counts against the phase that caused it. It belongs to the second in which its
  * response arrived.
  */
+import { bucketIndex, bucketLowerBoundUs } from '../../results/histogram-layout.ts';
 import { type Profile, timedPhases } from '../../workload/index.ts';
 import type { LoadError } from '../client/index.ts';
 
@@ -251,12 +252,9 @@ export function phaseEndsMs(profile: Profile): number[] {
  * sample costs one index and one increment. `latencyFromCounts` (../collect.ts) makes whole histograms of the counts.
  */
 
-/** Values below twice this get one bucket each. Above that, each power of two has this many buckets. */
-const SUB_BUCKETS = 1024;
-const SUB_BUCKET_BITS = 10;
 /** 2^31 - 1 µs, about 35 minutes. Longer durations are clamped to this. */
 const MAX_US = 0x7fffffff;
-const BUCKETS = (32 - SUB_BUCKET_BITS) * SUB_BUCKETS;
+const BUCKETS = bucketIndex(MAX_US) + 1;
 
 export type Counts = Uint32Array;
 
@@ -267,8 +265,7 @@ export function newCounts(): Counts {
 /** The bucket of a duration. Count a sample with `counts[bucketOf(ms)]++`. */
 export function bucketOf(durationMs: number): number {
   const us = durationMs <= 0 ? 0 : durationMs * 1000 >= MAX_US ? MAX_US : (durationMs * 1000 + 0.5) | 0;
-  const shift = us < 2 * SUB_BUCKETS ? 0 : 32 - SUB_BUCKET_BITS - 1 - Math.clz32(us);
-  return (shift << SUB_BUCKET_BITS) + (us >>> shift);
+  return bucketIndex(us);
 }
 
 /** A compact histogram for sending and storing: (microseconds, count) pairs for all non-empty buckets. */
@@ -278,14 +275,7 @@ export function sparse(counts: Counts): SparseCounts {
   const pairs: number[] = [];
   for (let i = 0; i < counts.length; i++) {
     const n = counts[i]!;
-    if (n > 0) pairs.push(bucketLowerBound(i), n);
+    if (n > 0) pairs.push(bucketLowerBoundUs(i), n);
   }
   return Uint32Array.from(pairs);
-}
-
-/** The lowest value of a bucket. */
-function bucketLowerBound(index: number): number {
-  if (index < 2 * SUB_BUCKETS) return index;
-  const shift = (index >>> SUB_BUCKET_BITS) - 1;
-  return (index - (shift << SUB_BUCKET_BITS)) * 2 ** shift;
 }
