@@ -11,10 +11,10 @@ import {
 
 const SCALARS = ['key', 'bytes', 'string', 'bool', 'uint32', 'int64', 'uint64', 'bigInt64', 'bigUint64'];
 
-describe('the schema', () => {
+describe('the etcd API schema', () => {
   const messages = Object.entries(SCHEMA) as [string, Record<string, FieldRow>][];
 
-  it('uses only existing types', () => {
+  it('refers only to field types that are defined', () => {
     const known = new Set([...SCALARS, ...Object.keys(ENUMS), ...Object.keys(SCHEMA)]);
     for (const [message, fields] of messages) {
       for (const [field, [, type]] of Object.entries(fields)) {

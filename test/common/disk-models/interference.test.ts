@@ -42,7 +42,7 @@ it.each([
   ['a transfer rate of 1,000 MiB/s', 64, { bytesPerS: 1000 * MIB }],
   ['32 MiB/s', 2000, { limits: [flatLimit('bytes', 32 * MIB)] }],
   ['256 IOPS', 1000, { bytesPerS: 1000 * MIB, limits: [flatLimit('writes', 256)] }],
-])('a simulated container image pull stalls a disk with %s for %d ms', (_, layerMs, limits) => {
+])('a simulated container image pull stalls a disk limited to %s for %d ms', (_, layerMs, limits) => {
   const model = { ...unlimited, ...limits };
   expect(Math.max(...delaysMs(model))).toBeLessThan(10);
   expect(Math.abs(Math.max(...delaysMs(withNeighbour(model, 'image-pull'))) - layerMs)).toBeLessThan(20);

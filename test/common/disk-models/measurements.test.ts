@@ -52,7 +52,7 @@ describe('a disk model with published measurements', () => {
 });
 
 it.each(MODELS.filter(({ appends }) => appends.length === 0))(
-  'the unmeasured $name is no faster than gp3',
+  '$name, which has no published measurements of appending writes, is no faster than gp3',
   ({ p50Ms, p99Ms }) => {
     expect(p50Ms).toBeGreaterThanOrEqual(modelQuantileMs(findDiskModel('gp3'), 0.5));
     expect(p99Ms).toBeGreaterThanOrEqual(modelQuantileMs(findDiskModel('gp3'), 0.99));

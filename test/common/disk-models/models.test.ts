@@ -101,7 +101,7 @@ describe('the built-in disk models', () => {
     expect(Math.abs(nearestRank(delays, 0.99) / p99 - 1)).toBeLessThan(0.1);
   });
 
-  it('io2 never stalls for as long as an election timeout, an overloaded volume does', () => {
+  it('the io2 model never stalls for a 1 s election timeout, unlike the model of an overloaded volume', () => {
     const path = fileURLToPath(new URL('../../bench/models/flooded.json', import.meta.url));
     const flooded = readDiskModel(path, (file) => readFileSync(file, 'utf8'));
     const [still, stalling] = [findDiskModel('io2'), flooded].map((model) => {
@@ -119,7 +119,7 @@ describe('the built-in disk models', () => {
     expect(mean(closedLoop(findDiskModel('gp3:6000iops'), 60, 0.205)) / measured).toBeCloseTo(1, 2);
   });
 
-  it('gp2 of 300 GiB reaches 709 syncs/s until its credits are used up, then its baseline rate', () => {
+  it('a 300 GiB gp2 volume sustains 709 syncs/s until its burst credits run out, then drops to its baseline', () => {
     // The latency is that of the published gp2 run.
     const model = { ...findDiskModel('gp2:300GiB'), latency: lognormal(1300, 0.31, 0.001, 5, 10) };
     // 5.4 million credits last two and a half hours at this rate. The test has a tenth of the credits and of the time.

@@ -50,7 +50,7 @@ const ACCEPTS: Record<keyof typeof VOLUME_TYPES, Accepts> = {
 };
 const FIELDS = ['sizeGiB', 'iops', 'mibPerS'] as const;
 
-describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s', (product) => {
+describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a cloud volume of type %s', (product) => {
   const type = VOLUME_TYPES[product];
   const random = seededRandom(1);
   const upTo = (max: number): number => max ** random.float();
@@ -80,7 +80,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
     }
   });
 
-  it('resolves from its name to a disk model with the same IOPS and throughput limits, whose name resolves too', () => {
+  it('resolves to a disk model that has the same IOPS and throughput limits and can be looked up by name', () => {
     for (const { sizeGiB, iops, mibPerS } of needs.map((need) => sizedVolume(type, need))) {
       const model = findDiskModel(`${product}:${iops}iops:${sold(mibPerS)}${type.unit}:${sizeGiB}GiB`);
       expect(model.limits.map(({ baselinePerS }) => baselinePerS)).toEqual([iops, mibPerS * MIB]);

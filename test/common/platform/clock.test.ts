@@ -18,7 +18,7 @@ describe('the real clock', () => {
     expect(fractions).toBeGreaterThan(0);
   });
 
-  it('is the same clock in every process', () => {
+  it('returns timestamps that are comparable across processes', () => {
     const script = `
       import { realClock } from ${JSON.stringify(compiledEntry('common/platform/clock.js').href)};
       process.stdout.write(String(realClock().nowMs()));`;

@@ -50,9 +50,9 @@ it.each([
 });
 
 it.each([
-  ['with flock if the holder has no flock', WITH_FLOCK, ''],
-  ['without flock if the holder has flock', WITHOUT_FLOCK, '.flock'],
-])('denies a held directory lock to a process %s', (_, disk, ending) => {
+  ['only the caller has flock available', WITH_FLOCK, ''],
+  ['only the lock holder has flock available', WITHOUT_FLOCK, '.flock'],
+])('refuses to lock a directory that another process has locked, when %s', (_, disk, ending) => {
   markOf(process.ppid, ending);
   expect(() => lockDirectory(disk, directory)).toThrow(`process ${process.ppid} uses it`);
 });

@@ -54,13 +54,13 @@ function setUp() {
 const READS = Object.entries({
   'a range': range(ALL),
   'one large value': range(LARGE),
-  'a page': range({ ...ALL, limit: 700 }),
-  'keys only': range({ ...ALL, keysOnly: true }),
-  'an old revision': range({ ...ALL, revision: 20 }),
+  'a range with a limit': range({ ...ALL, limit: 700 }),
+  'a keys-only range': range({ ...ALL, keysOnly: true }),
+  'a range at an old revision': range({ ...ALL, revision: 20 }),
   'a sorted range': range({ ...ALL, sortTarget: 4, sortOrder: 2, limit: 900 }),
   'a filtered range': range({ ...ALL, minModRevision: 5, keysOnly: true }),
-  'a stream': stream(ALL),
-  'a stream with a limit and a sort target': stream({ ...ALL, limit: 7, sortTarget: 4 }),
+  'a RangeStream response': stream(ALL),
+  'a RangeStream response with a limit and a sort target': stream({ ...ALL, limit: 7, sortTarget: 4 }),
   'a single-chunk transaction': txn({ success: gets(LARGE) }),
   'a nested transaction': txn({
     success: [

@@ -12,7 +12,7 @@ function statusOf(answer: Buffer | undefined): number | undefined {
 }
 
 describe('the health service', () => {
-  it('reports the member as serving and named services as unknown', () => {
+  it('reports SERVING for an empty service name, and SERVICE_UNKNOWN for an unknown name', () => {
     const cluster = new MemoryCluster(1);
     const client = new MemberClient(cluster.elect(), cluster.clock);
     const whole = client.raw('healthWatch', NO_MESSAGE);

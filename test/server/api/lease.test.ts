@@ -42,7 +42,7 @@ describe('an old leader that does not know about the new one', () => {
   });
 
   it.each(['itself', 'through its follower'])(
-    'does not renew a lease past its revocation by the new leader (asked %s)',
+    'does not renew a lease past its revocation by the new leader when it receives the request %s',
     (way) => {
       const client = clientOf(way === 'itself' ? deposed : follower);
       // The new leader has extended every lease, but not by this much.
@@ -58,7 +58,7 @@ describe('an old leader that does not know about the new one', () => {
   );
 
   it.each(['itself', 'through its follower'])(
-    'does not report a lease granted by the new leader as missing (asked %s)',
+    'does not report a lease granted by the new leader as missing when it receives the request %s',
     (way) => {
       const client = clientOf(way === 'itself' ? deposed : follower);
       const granted = clientOf(successor).unary('leaseGrant', { id: NEW_LEASE, ttl: 60 });

@@ -128,7 +128,7 @@ describe('Lock', () => {
     expect(done(bob).key).toBe('l/b0b');
   });
 
-  it('returns errors with the status Unknown and their text', () => {
+  it("fails with gRPC status UNKNOWN and etcd's error message for a missing lease or key", () => {
     const { client, settle } = setUp();
     const refused = [client.unary('lock', { name: 'l', lease: 77n }), client.unary('unlock', {})];
     settle();

@@ -57,9 +57,9 @@ const serializable: Txn = {
 const logged: Txn = { success: [{ requestTxn: linearizable }] };
 
 const CASES: [what: string, request: Txn][] = [
-  ['from local state', serializable],
-  ['linearizable', linearizable],
-  ['through the log', logged],
+  ['with serializable reads', serializable],
+  ['with linearizable reads', linearizable],
+  ['applied through the raft log', logged],
 ];
 
 /** Makes every turn of the event loop and every look at the clock take a millisecond. */

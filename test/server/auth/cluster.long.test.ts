@@ -109,7 +109,7 @@ describe('a cluster with users', () => {
     expect(end(client.unary('range', { key: 'a1' }))).toBe('ok');
   });
 
-  it('revokes expired leases, whoever owns their keys', () => {
+  it('deletes the keys of a non-root user when their lease expires', () => {
     const { cluster, clientOf, done, login, root } = setUp();
     const alice = clientOf(0);
     login(alice, 'alice', 'a');

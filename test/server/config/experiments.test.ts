@@ -16,7 +16,7 @@ const read = (path: string): string => {
 const take = (...argv: string[]) => takeExperimentFlags(argv);
 const modelOf = (text: string) => readDiskModel(text, read);
 
-describe('experiment flags', () => {
+describe('the --experiment-* flags, which etcd does not have', () => {
   it('are separated from the flags of etcd', () => {
     const { rest, faults, diskModel } = take('--name=a', '--experiment-peer-delay=5ms', '--data-dir', '/d');
     expect(rest).toEqual(['--name=a', '--data-dir', '/d']);

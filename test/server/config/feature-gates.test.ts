@@ -27,7 +27,7 @@ describe('feature gates', () => {
     expect(() => features('', { leaseCheckpointPersist: true })).toThrow(alone);
   });
 
-  it('are listed with their state', () => {
+  it('are all listed as enabled or disabled', () => {
     const open = (gates: string): string[] =>
       features(gates)
         .gates.filter(({ isEnabled }) => isEnabled)

@@ -29,7 +29,7 @@ describeWithPeers(['etcd'], 'the flags of a real etcd', () => {
     expect(listed.filter((name) => findFlag(name) === undefined)).toEqual([]);
   });
 
-  it("have the same defaults as the bundled server's unsupported flags", () => {
+  it('have the default values that the bundled server assumes for the flags that it does not support', () => {
     const isNew = hasTheirDefaults(versionOfBinary(peerPath('etcd')));
     const wrong = [...listedFlags()].flatMap(([name, initial]) => {
       if (CHANGED_DEFAULTS.has(name) && !isNew) return [];

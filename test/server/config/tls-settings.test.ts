@@ -25,13 +25,13 @@ const GO_SUITES = [
   'TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305',
 ];
 
-describe('tlsLimits', () => {
-  it('returns no options for the defaults, and minVersion for TLS 1.3', () => {
+describe('the TLS version and cipher suite options', () => {
+  it('are empty by default, and set minVersion if TLS 1.3 is required', () => {
     expect(tlsLimits('', 'TLS1.2', '')).toEqual({});
     expect(tlsLimits('', 'TLS1.3', '')).toEqual({ minVersion: 'TLSv1.3' });
   });
 
-  it('translates all cipher suites of Go and keeps those of TLS 1.3', () => {
+  it('translate Go cipher suite names to OpenSSL names, and keep the TLS 1.3 suites enabled', () => {
     const { cipherSuites = [] } = tlsLimits(GO_SUITES.join(), 'TLS1.2', '');
     for (const suite of cipherSuites) expect(getCiphers()).toContain(suite.toLowerCase());
     expect(cipherSuites).toHaveLength(GO_SUITES.length + 3);
@@ -39,7 +39,7 @@ describe('tlsLimits', () => {
     expect(tlsLimits(GO_SUITES[0]!, 'TLS1.2', 'TLS1.2').cipherSuites).toEqual(['AES128-SHA']);
   });
 
-  it('rejects invalid cipher suites and TLS version ranges', () => {
+  it('reject invalid cipher suites and TLS version ranges', () => {
     for (const [suites, min, max] of [
       ['TLS_NO_SUCH_SUITE', 'TLS1.2', ''],
       ['AES128-SHA', 'TLS1.2', ''],
@@ -54,7 +54,7 @@ describe('tlsLimits', () => {
   });
 });
 
-describe('dialCertificate', () => {
+describe('the client certificate for outgoing peer connections', () => {
   it('needs both the certificate and its key', () => {
     expect(dialCertificate('', '')).toBeUndefined();
     expect(dialCertificate('a.crt', 'a.key')).toEqual({ certFile: 'a.crt', keyFile: 'a.key' });

@@ -51,7 +51,7 @@ describe.skipIf(refusal !== undefined)(`a full volume${refusal === undefined ? '
   // The first log file takes 64 MB. The rest is too small for a second one.
   it.each([
     ['backend', 68, (path: string) => ({ dataDir: join(path, 'data') })],
-    ['log', 66, (path: string) => ({ flags: [`--wal-dir=${join(path, 'wal')}`] })],
+    ['WAL', 66, (path: string) => ({ flags: [`--wal-dir=${join(path, 'wal')}`] })],
   ] as const)(
     'stops the member when the %s cannot grow, and loses no acknowledged write once space is freed',
     async (_what, megabytes, options) => {

@@ -92,7 +92,7 @@ describeWithNewEtcd('unusual calls, compared with a real etcd', () => {
     await bench.close();
   });
 
-  it('get the same status and message, apart from listed differences', async () => {
+  it('get the same gRPC status and error message, except for known differences', async () => {
     const told = ({ httpStatus, code, message }: RawAnswer): object => ({
       httpStatus,
       code,

@@ -156,7 +156,7 @@ describe('a member started with a wrong data directory or port', () => {
     }
   });
 
-  it('refuses to join a cluster that does not expect it', async () => {
+  it('refuses to join an existing cluster whose member list lacks its peer URL', async () => {
     const first = await bench.member();
     const [client, peer] = (await freePorts(2)) as [number, number];
     const cluster = `m1=${first.peerUrl},m2=http://127.0.0.1:${peer}`;
@@ -265,7 +265,7 @@ describe('member shutdown under adverse conditions', () => {
     expect(member.process.log).toMatch(/"msg":"the member cannot continue","error":".*no such file/);
   });
 
-  it('exits with an error after the grace period, and names the reason', async () => {
+  it('exits with code 1 if shutdown exceeds the grace period, and logs what blocked it', async () => {
     const path = join(bench.root, 'stuck.json');
     const outliers = { share: 0, fromMs: 0, toMs: 0 };
     const latency = { kind: 'lognormal', medianUs: 3_600_000_000, sigma: 0, outliers } as const;

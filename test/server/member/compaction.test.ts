@@ -6,7 +6,7 @@ import { ManualClock } from '../../support/manual-clock.ts';
 
 const MINUTE_MS = 60_000;
 
-describe('periodicSchedule', () => {
+describe('periodic auto-compaction', () => {
   it('compacts once per retention period, at the revision from one period earlier', () => {
     const schedule = periodicSchedule(10 * MINUTE_MS);
     expect(schedule.intervalMs).toBe(MINUTE_MS);
@@ -47,7 +47,7 @@ describe('periodicSchedule', () => {
   });
 });
 
-describe('revisionSchedule', () => {
+describe('revision-based auto-compaction', () => {
   it('retains the configured number of revisions', () => {
     const schedule = revisionSchedule(1000);
     expect(schedule.intervalMs).toBe(5 * MINUTE_MS);
@@ -105,7 +105,7 @@ describe('CompactionDriver', () => {
     expect([commits, finished]).toEqual([[steps.length], 1]);
   });
 
-  it('respects a small batch limit', () => {
+  it('compacts no more revisions at a time than a small batch limit allows', () => {
     const { clock, driver, steps } = setUp(10, 3);
     driver.wake();
     clock.advance(30);

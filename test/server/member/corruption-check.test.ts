@@ -79,7 +79,7 @@ describe('the hash at a revision', () => {
     expect(heldWhere(refuse)).toBeUndefined();
   });
 
-  it('propagates an assertion error', () => {
+  it('throws an assertion error from the store instead of returning undefined', () => {
     const fail = (): never => {
       throw new AssertionError('a row without a revision');
     };

@@ -24,7 +24,7 @@ function setUp() {
   return { clock, state, rounds, outcomes, assurance, ask, answer };
 }
 
-describe('LeaderAssurance', () => {
+describe('confirming that a member is still the leader', () => {
   it("caches a quorum's leadership confirmation for one election timeout from the request", () => {
     const { clock, rounds, outcomes, ask, answer } = setUp();
     ask();

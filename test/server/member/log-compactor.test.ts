@@ -104,7 +104,7 @@ describe('LogCompactor', () => {
     expect(compactedIndex).toBe(180);
   });
 
-  it('keeps no entries for followers if the log exceeds its limit', () => {
+  it('stops retaining entries for a lagging follower once the raft log exceeds its size limit', () => {
     compactor.hold(2n, 100);
     logBytes = MAX_HELD_BYTES;
     apply(200);

@@ -285,7 +285,7 @@ describe('the remaining member when one of two is removed', () => {
     return { cluster, stays: 1 - leaves, leaves };
   }
 
-  it('can lead alone as soon as the removal of the leader is answered', () => {
+  it('can accept writes alone once MemberRemove for the leader has returned, even after a crash', () => {
     for (let crashMs = 0; crashMs <= 200; crashMs += 5) {
       const cluster = new MemoryCluster(2, { strictReconfigCheck: false });
       const leader = cluster.elect();
@@ -362,12 +362,12 @@ describe('an invalid proposal received on the peer port', () => {
     ['invalid protobuf', request, Buffer.of(0xff, 0xff)],
     ['an empty entry', request, Buffer.alloc(0)],
     ['a request that is cut short', request, Buffer.of(0x22, 0x7f, 1)],
-    ['a put that cannot be read', request, Buffer.of(0x22, 2, 0x18, 0x80)],
+    ['a put that cannot be decoded', request, Buffer.of(0x22, 2, 0x18, 0x80)],
     ['a put without a key', request, Buffer.of(0x22, 0)],
     ['a transaction with an empty key', request, Buffer.concat([Buffer.of(0x32, txn.length), txn])],
     ['a malformed membership change', change, Buffer.of(0x28)],
-    ['a new member without a record', change, addition(7n, Buffer.alloc(0))],
-    ['a new member with the record of another one', change, addition(7n, context)],
+    ['a member addition without member metadata', change, addition(7n, Buffer.alloc(0))],
+    ['a member addition whose metadata has a different ID', change, addition(7n, context)],
   ])('is refused before it gets into the log: %s', (_name, entryType, data) => {
     const cluster = new MemoryCluster(3);
     const leader = cluster.elect();

@@ -30,7 +30,7 @@ function samples(name: string): string[] {
   );
 }
 
-describe('applied requests', () => {
+describe('in the metrics, applied requests', () => {
   const count = (op: string, success: string): string | undefined =>
     samples('etcd_server_apply_duration_seconds').find((sample) => sample.includes(`op="${op}",success="${success}"`));
 
@@ -48,7 +48,7 @@ describe('applied requests', () => {
     expect(count('DeleteRange', 'true')).toBeUndefined();
   });
 
-  it('count a compaction of an already compacted revision as a success', () => {
+  it('count as successful if they compact an already compacted revision', () => {
     ended(client.unary('put', { key: 'a' }));
     ended(client.unary('compact', { revision: 2 }));
     expect(ended(client.unary('compact', { revision: 2 })).failure).toBeDefined();

@@ -60,14 +60,14 @@ describe('request validation checks', () => {
   });
 
   it.each([
-    ['two puts', [put('a'), put('a')]],
-    ['a put and its deletion', [put('a'), del('a')]],
+    ['two puts of the same key', [put('a'), put('a')]],
+    ['a put and a deletion of the same key', [put('a'), del('a')]],
     ['a put within a deleted range', [del('a', 'c'), put('b')]],
     ['a put that a nested transaction repeats', [put('a'), nested([put('a')])]],
     ['a put that is deleted within a nested transaction', [nested([del('a')]), put('a')]],
     ['puts in two nested transactions', [nested([put('a')]), nested([], [put('a')])]],
     ['a nested put within a deleted range', [nested([put('b')]), del('a', 'c')]],
-    ['a nested deletion before another one’s put', [nested([del('a')]), nested([put('a')])]],
+    ['a nested deletion followed by a nested put of that key', [nested([del('a')]), nested([put('a')])]],
   ])('report a duplicate key for %s', (_what, ops) => {
     expect(() => checkTxnRequest(txnRequest({ success: ops }))).toThrow(DUPLICATE);
     expect(() => checkTxnRequest(txnRequest({ failure: ops }))).toThrow(DUPLICATE);
@@ -77,10 +77,10 @@ describe('request validation checks', () => {
     ['overlapping deletions', [del('a', 'd'), del('b')]],
     ['reads of a written key', [put('a'), get('a'), get('a')]],
     ['the same put in both branches of a nested transaction', [nested([put('a')], [put('a')])]],
-    ['a key at the end of a deleted range', [del('a', 'c'), put('c')]],
-    ['a nested deletion of what an earlier nested transaction puts', [nested([put('a')]), nested([del('a')])]],
+    ['a put at the exclusive end of a deleted range', [del('a', 'c'), put('c')]],
+    ['a nested put followed by a nested deletion of that key', [nested([put('a')]), nested([del('a')])]],
     ['puts within an open-ended deleted range, as etcd does', [del('a', '\0'), put('a'), nested([put('b')])]],
-    ['a range whose end is its start', [del('a', 'a'), put('a')]],
+    ['a put at the start of an empty deleted range', [del('a', 'a'), put('a')]],
   ])('accept a transaction with %s', (_what, ops) => {
     checkTxnRequest(txnRequest({ success: ops, failure: ops }));
   });

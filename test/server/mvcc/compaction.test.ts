@@ -15,7 +15,7 @@ describe('compaction', () => {
   it.each([
     [true, ['y', 'z']],
     [false, ['z']],
-  ])('keeps a tombstone at the compact revision only if configured to (%s)', (keeps, expectedKeys) => {
+  ])('keeps a tombstone at the compact revision only if configured to (option: %s)', (keeps, expectedKeys) => {
     testStore.reopen({ keepsTombstoneAtCompactRevision: keeps });
     testStore.put('x');
     testStore.put('y');

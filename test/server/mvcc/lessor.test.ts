@@ -151,7 +151,7 @@ describe('Lessor', () => {
     expect(forgetful.timesOf(1n, 0)).toEqual({ grantedTtlS: 1000, remainingS: 1000 });
   });
 
-  it("asks to clear a lease's TTL checkpoint, even an unapplied one, on every renewal until it is cleared", () => {
+  it("requests a reset of a lease's checkpointed TTL on every renewal until the reset is applied", () => {
     lessor.grant(1n, 1000, 0);
     lessor.promote(0, 0);
     const [checkpoint] = lessor.takeCheckpoints(300_000, 10);

@@ -110,11 +110,11 @@ describe('a read-only transaction in chunks', () => {
   });
 
   it.each([
-    ['values', { ...ALL }, KEYS],
-    ['keys alone', { ...ALL, keysOnly: true }, KEYS],
-    ['a descending order with a limit', { ...ALL, sortOrder: SortOrder.DESCEND, limit: 1 }, KEYS],
-    ['an order by value', { ...ALL, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE }, 2 * KEYS],
-    ['a revision filter', { ...ALL, minModRevision: 1000 }, KEYS],
+    ['with values', { ...ALL }, KEYS],
+    ['keys only', { ...ALL, keysOnly: true }, KEYS],
+    ['in descending order with a limit', { ...ALL, sortOrder: SortOrder.DESCEND, limit: 1 }, KEYS],
+    ['sorted by value', { ...ALL, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE }, 2 * KEYS],
+    ['with a revision filter', { ...ALL, minModRevision: 1000 }, KEYS],
     ['a count at an old revision', { ...ALL, revision: 2 + KEYS, countOnly: true }, KEYS / SMALL.keys],
   ])('splits a large range into chunks: %s', (_what, range, least) => {
     putMany('a');

@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 
 describe('Store', () => {
-  it('asserts that entries come in order', () => {
+  it('throws if a raft entry is not newer than the last applied entry', () => {
     on.put('a');
     expect(() => on.store.apply(raftRequest({ put: putRequest({ key: 'a' }) }), 1, 1, 0)).toThrow(
       'entry 1 applied after 1',

@@ -21,7 +21,7 @@ describe('peer frames', () => {
     expect(Buffer.concat(encodeFrameParts(1, pieces))).toEqual(encodeFrame(1, Buffer.from('abc')));
   });
 
-  it('refuse bytes that are not frames', () => {
+  it('are rejected if their length is invalid or the frame handler refuses them', () => {
     const reader = (): FrameReader => new FrameReader(() => true);
     const header = Buffer.alloc(5);
     header.writeUInt32LE(0);

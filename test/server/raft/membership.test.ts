@@ -56,7 +56,7 @@ describe('the entry data of a membership change', () => {
   });
 });
 
-describe('changedConfState', () => {
+describe('applying a ConfChange to a ConfState', () => {
   const state = { voters: [1n, 2n], learners: [3n] };
 
   it('adds, promotes and removes one member', () => {

@@ -5,12 +5,12 @@ import { rerun } from './scenario.ts';
 
 const FOLDER = new URL('../../golden/raft/', import.meta.url);
 
-describe('scenarios', () => {
+describe('scripted raft scenarios', () => {
   const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
 
   it('finds at least one recorded scenario', () => expect(files.length).toBeGreaterThan(0));
 
-  it.each(files)('replays %s with the recorded output', (name) => {
+  it.each(files)('runs %s and produces the recorded output', (name) => {
     const path = new URL(name, FOLDER);
     const recorded = readFileSync(path, 'utf8');
     const now = rerun(recorded);

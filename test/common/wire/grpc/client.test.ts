@@ -68,7 +68,7 @@ describe('handling of server responses', () => {
 
   it.each<[string, Buffer, Partial<{ code: number; message: string; unprocessed: boolean }>]>([
     [
-      'a status in trailers only',
+      'a trailers-only response with an error status',
       frame(1, 5, 1, headerBlock({ ':status': '200', 'grpc-status': '5', 'grpc-message': 'n%C3%B6' })),
       { code: GrpcCode.NOT_FOUND, message: 'nö' },
     ],
@@ -80,13 +80,17 @@ describe('handling of server responses', () => {
     ['HTTP 503 that is not gRPC', frame(1, 4, 1, headerBlock({ ':status': '503' })), { code: GrpcCode.UNAVAILABLE }],
     ['HTTP 404', frame(1, 5, 1, headerBlock({ ':status': '404' })), { code: GrpcCode.UNIMPLEMENTED }],
     [
-      'OK without a message',
+      'status OK without a response message',
       frame(1, 5, 1, headerBlock({ ':status': '200', 'grpc-status': '0' })),
       { code: GrpcCode.INTERNAL },
     ],
-    ['DATA that ends the stream', Buffer.concat([frame(1, 4, 1, HEAD), message(1, 'x')]), { code: GrpcCode.INTERNAL }],
     [
-      'two messages',
+      'a stream that ends without trailers',
+      Buffer.concat([frame(1, 4, 1, HEAD), message(1, 'x')]),
+      { code: GrpcCode.INTERNAL },
+    ],
+    [
+      'two response messages to a unary request',
       Buffer.concat([frame(1, 4, 1, HEAD), message(1, 'x', false), message(1, 'y', false)]),
       { code: GrpcCode.INTERNAL },
     ],
@@ -104,7 +108,7 @@ describe('handling of server responses', () => {
     ['ENHANCE_YOUR_CALM', numberFrame(3, 1, 11), { code: GrpcCode.RESOURCE_EXHAUSTED, unprocessed: false }],
     ['CANCEL', numberFrame(3, 1, 8), { code: GrpcCode.CANCELLED }],
     [
-      'GOAWAY before the call',
+      'a GOAWAY whose last stream ID excludes the call',
       goaway(0, 0, 'bye'),
       { code: GrpcCode.UNAVAILABLE, message: 'the server is going away: bye', unprocessed: true },
     ],

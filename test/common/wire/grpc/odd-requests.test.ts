@@ -76,7 +76,7 @@ describe('a compressed message', () => {
       GrpcCode.UNIMPLEMENTED,
       'grpc: Decompressor is not installed for grpc-encoding "deflate"',
     ],
-    ['with an unknown flag', 2, GZIP, GrpcCode.INTERNAL, 'grpc: received unexpected payload format 2'],
+    ['with an invalid compression flag', 2, GZIP, GrpcCode.INTERNAL, 'grpc: received unexpected payload format 2'],
   ])('is rejected if sent %s', async (_name, flag, headers, code, message) => {
     const ask = await asker();
     const { body, ...told } = await ask('/t.T/Echo', prefixed(Buffer.from('x'), flag), headers);

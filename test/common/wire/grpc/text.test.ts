@@ -41,7 +41,7 @@ describe('grpc-timeout', () => {
     expect(parseTimeout(text)).toBeUndefined();
   });
 
-  it('never makes a timeout shorter', () => {
+  it('never rounds a timeout down when formatting it', () => {
     fc.assert(
       fc.property(fc.double({ min: 0.001, max: 1e9, noNaN: true }), (ms) => parseTimeout(formatTimeout(ms))! >= ms),
     );

@@ -67,7 +67,7 @@ describe('unary calls', () => {
     expect(outcome.response?.toString()).toBe('abcabc');
   });
 
-  it('accept a response in several parts', () => {
+  it('deliver a response that the handler supplies as several buffers', () => {
     const { clock, pool, server } = grpcPair();
     const parts = [10, 0, 70_000, 3].map((size, i) => Buffer.alloc(size, i + 1));
     server.unary('/t.T/Other', (call) => {

@@ -47,7 +47,7 @@ describe('attacks', () => {
     expect(waiting).toHaveLength(1);
   });
 
-  it('made you reset (CVE-2025-8671): errors that make the server reset a stream count as resets', () => {
+  it('MadeYouReset (CVE-2025-8671): provoking too many server-side stream resets ends the connection', () => {
     const { peer } = rawServer();
     peer.say(repeat(10_000, (i) => Buffer.concat([request(2 * i + 1, '/t.T/Echo'), numberFrame(8, 2 * i + 1, 0)])));
     expect(peer.goodbye).toBe('EnhanceYourCalm: too many stream resets');
@@ -97,7 +97,7 @@ describe('attacks', () => {
     expect(peer.framesOf(6).length).toBeLessThan(10);
   });
 
-  it('PINGs between the frames of a long response are allowed, because grpc-go measures its window by them', () => {
+  it('PINGs during a long response are allowed, because grpc-go uses them to size its flow-control window', () => {
     const { peer, server } = rawServer();
     server.unary('/t.T/Long', (call) => call.respond(Buffer.alloc(1_000_000)));
     peer.say(request(1, '/t.T/Long'), message(1, 'x'));
@@ -129,7 +129,7 @@ describe('attacks', () => {
     expect(peer.goodbye).toBe('EnhanceYourCalm: too many frames without effect');
   });
 
-  it('reset flood (CVE-2019-9514): malformed requests count as resets', () => {
+  it('reset flood (CVE-2019-9514): malformed requests count toward the stream reset limit', () => {
     const { peer } = rawServer();
     const malformed = headerBlock({ ':method': 'POST', 'Upper-Case': 'x' });
     peer.say(repeat(10_000, (i) => frame(1, 5, 2 * i + 1, malformed)));
@@ -164,7 +164,7 @@ describe('attacks', () => {
     for (const id of [1, 99, 201]) expect(peer.dataOf(id).equals(grpcMessage(answer))).toBe(true);
   });
 
-  it('queued calls keep their messages, and cancelled calls free their stream slots', () => {
+  it('calls queued behind an unread response lose no messages, and cancelled calls free their stream slots', () => {
     const { peer, server, clock } = rawServer({ limits: { maxUnreadAnswerBytes: 1000, maxConcurrentStreams: 3 } });
     server.unary('/t.T/Large', (call) => call.respond(Buffer.alloc(100_000)));
     const events: string[] = [];

@@ -59,8 +59,8 @@ describe('HPACK decoder', () => {
     ['a string longer than its block', '000a6162'],
     ['a block that ends before the value', '000161'],
     ['invalid Huffman code', '0081ff0161'],
-    ['a size update above the limit', '3fe21f'],
-    ['a size update after a field', '8220'],
+    ['a table size update above the limit', '3fe21f'],
+    ['a table size update after a header field', '8220'],
   ])('ends the connection on %s', (_what, hex) => {
     expect(broken(hex)).toThrow(ConnectionError);
   });

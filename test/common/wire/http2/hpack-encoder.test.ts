@@ -54,7 +54,7 @@ describe('HPACK encoder', () => {
   });
 });
 
-describe('a prepared header block', () => {
+describe('a header block that caches its HPACK encoding', () => {
   const fields = [{ name: ':path', value: '/a.B/C', index: true }];
 
   it('is encoded again after the dynamic table or its size changes', () => {

@@ -18,7 +18,7 @@ describe('errors that end the connection', () => {
   it.each<[string, Buffer, string]>([
     ['DATA on stream 0', frame(0, 0, 0), 'ProtocolError'],
     ['HEADERS on stream 0', frame(1, 4, 0, requestBlock('/a')), 'ProtocolError'],
-    ['an even stream', request(2, '/a'), 'ProtocolError'],
+    ['a request with an even stream ID', request(2, '/a'), 'ProtocolError'],
     ['DATA on an idle stream', message(1, 'x'), 'ProtocolError'],
     ['RST_STREAM on an idle stream', numberFrame(3, 1, 8), 'ProtocolError'],
     ['RST_STREAM on stream 0', numberFrame(3, 0, 8), 'ProtocolError'],
@@ -37,16 +37,20 @@ describe('errors that end the connection', () => {
     ['GOAWAY on a stream', frame(7, 0, 1, Buffer.alloc(8)), 'ProtocolError'],
     ['PRIORITY of four bytes', frame(2, 0, 1, Buffer.alloc(4)), 'FrameSizeError'],
     ['PUSH_PROMISE', frame(5, 4, 1, Buffer.alloc(8)), 'ProtocolError'],
-    ['CONTINUATION alone', frame(9, 4, 1), 'ProtocolError'],
+    ['CONTINUATION without HEADERS', frame(9, 4, 1), 'ProtocolError'],
     [
-      'a frame inside a header block',
+      'a PING that interrupts a header block',
       Buffer.concat([frame(1, 0, 1), frame(6, 0, 0, Buffer.alloc(8))]),
       'ProtocolError',
     ],
     ['CONTINUATION of another stream', Buffer.concat([frame(1, 0, 1), frame(9, 4, 3)]), 'ProtocolError'],
     ['a frame of more than 16,384 bytes', frame(0, 0, 1, Buffer.alloc(16_385)), 'FrameSizeError'],
     ['padding longer than its frame', frame(1, 0x0c, 1, Buffer.from([9, 1, 2])), 'ProtocolError'],
-    ['a new request on an old stream', Buffer.concat([request(3, '/a'), request(1, '/a')]), 'ProtocolError'],
+    [
+      'a request with a lower stream ID than the previous request',
+      Buffer.concat([request(3, '/a'), request(1, '/a')]),
+      'ProtocolError',
+    ],
     ['an invalid header block', frame(1, 4, 1, Buffer.from([0x80])), 'CompressionError'],
   ])('closes the connection on %s', (_what, bytes, code) => {
     const { peer } = rawServer();
@@ -69,11 +73,11 @@ describe('errors that end the connection', () => {
 describe('errors that end a stream', () => {
   it.each<[string, Record<string, string>]>([
     ['no path', { ':method': 'POST', ':scheme': 'http', 'content-type': 'application/grpc' }],
-    ['an unknown pseudo-field', { ':method': 'POST', ':scheme': 'http', ':path': '/a', ':status': '200' }],
-    ['a pseudo-field after a field', { ':method': 'POST', ':scheme': 'http', a: 'b', ':path': '/a' }],
-    ['connection', { ':method': 'POST', ':scheme': 'http', ':path': '/a', connection: 'close' }],
-    ['te other than trailers', { ':method': 'POST', ':scheme': 'http', ':path': '/a', te: 'gzip' }],
-    ['an upper-case name', { ':method': 'POST', ':scheme': 'http', ':path': '/a', Name: 'x' }],
+    ['a :status pseudo-header', { ':method': 'POST', ':scheme': 'http', ':path': '/a', ':status': '200' }],
+    ['a pseudo-header after a regular header', { ':method': 'POST', ':scheme': 'http', a: 'b', ':path': '/a' }],
+    ['a Connection header', { ':method': 'POST', ':scheme': 'http', ':path': '/a', connection: 'close' }],
+    ['a TE header other than "trailers"', { ':method': 'POST', ':scheme': 'http', ':path': '/a', te: 'gzip' }],
+    ['an upper-case header name', { ':method': 'POST', ':scheme': 'http', ':path': '/a', Name: 'x' }],
     ['a newline in a value', { ':method': 'POST', ':scheme': 'http', ':path': '/a', name: 'x\ny' }],
   ])('resets the stream of a malformed request: %s', (_what, fields) => {
     const { peer } = rawServer();
@@ -91,7 +95,7 @@ describe('errors that end a stream', () => {
 
   it.each([
     ['without END_STREAM', frame(1, 4, 1, headerBlock({ trailer: 'x' }))],
-    ['with a pseudo-field', frame(1, 5, 1, headerBlock({ ':path': '/t.T/Echo' }))],
+    ['with a pseudo-header', frame(1, 5, 1, headerBlock({ ':path': '/t.T/Echo' }))],
   ])('resets the stream on trailers %s', (_what, trailers) => {
     const { peer } = rawServer();
     peer.say(request(1, '/t.T/Echo'), trailers);

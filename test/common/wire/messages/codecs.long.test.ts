@@ -58,7 +58,7 @@ describe('compared with protobufjs', () => {
 });
 
 describe('a hand-written codec', () => {
-  it.each(Object.keys(HAND_WRITTEN) as MessageName[])('%s gives the same result as the compiled codec', (name) => {
+  it.each(Object.keys(HAND_WRITTEN) as MessageName[])('for %s matches the generated codec', (name) => {
     const compiled = codecOf(
       name,
       compileCodec(name, (inner) => compileCodec(inner, never)),
@@ -102,7 +102,7 @@ describe('callers of a codec', () => {
     expect(codecs.MemberListResponse.decode(listed).header).toEqual(header);
   });
 
-  it('may pass a ByteSource instead of bytes', () => {
+  it('may pass a ByteSource, which generates its bytes on demand, instead of a buffer', () => {
     const bytes = Buffer.from('value');
     const source = { length: bytes.length, writeTo: (into: Uint8Array, offset: number) => into.set(bytes, offset) };
     const encode = (value: Uint8Array | ByteSource) => [
@@ -132,7 +132,7 @@ describe('callers of a codec', () => {
     expect(codecs.PutRequest.decode(into, 7, end)).toEqual(put);
   });
 
-  it('get values that are views of the decoded bytes', () => {
+  it('get decoded values that share memory with the input buffer', () => {
     const bytes = codecs.PutRequest.encode({ key: 'k', value: Buffer.from('old') });
     const { value } = codecs.PutRequest.decode(bytes);
     bytes.fill('x');

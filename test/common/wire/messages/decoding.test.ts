@@ -73,16 +73,16 @@ describe('unusual fields', () => {
 
 describe('invalid bytes', () => {
   it.each([
-    ['cut short in a tag', 'PutRequest', '80'],
-    ['cut short in a varint', 'PutRequest', '18ff'],
-    ['cut short in bytes', 'PutRequest', '0a0561'],
+    ['a truncated tag', 'PutRequest', '80'],
+    ['a truncated varint', 'PutRequest', '18ff'],
+    ['a truncated bytes field', 'PutRequest', '0a0561'],
     ['a length far beyond the end', 'PutRequest', '0affffffff0f'],
     ['a length over 32 bits', 'PutRequest', '0affffffffff01'],
     ['a varint of eleven bytes', 'PutRequest', '18ffffffffffffffffffff01'],
     ['a varint over 64 bits', 'PutRequest', '18ffffffffffffffffff02'],
-    ['an unknown varint cut short', 'PutRequest', 'a806ffff'],
-    ['an unknown varint of eleven bytes', 'PutRequest', 'a806ffffffffffffffffffff01'],
-    ['an unknown varint over 64 bits', 'PutRequest', 'a806ffffffffffffffffff02'],
+    ['a truncated varint in an unknown field', 'PutRequest', 'a806ffff'],
+    ['a varint of eleven bytes in an unknown field', 'PutRequest', 'a806ffffffffffffffffffff01'],
+    ['a varint over 64 bits in an unknown field', 'PutRequest', 'a806ffffffffffffffffff02'],
     ['field number 0', 'PutRequest', '0001'],
     ['field number 0 in two bytes', 'PutRequest', '808000'],
     ['a tag over 32 bits', 'PutRequest', '8280808010 00'],
@@ -96,7 +96,7 @@ describe('invalid bytes', () => {
     ['a fixed64 cut short', 'PutRequest', 'a90601020304050607'],
     ['a nested message longer than its parent', 'RequestOp', '12050a016b'],
     ['text that is not UTF-8', 'AuthenticateRequest', '0a02c328'],
-    ['an overlong encoding in text', 'AuthenticateRequest', '0a02c080'],
+    ['an overlong UTF-8 sequence', 'AuthenticateRequest', '0a02c080'],
   ] as const)('throws DecodeError for malformed protobuf: %s (%s)', (_what, name, bytes) => {
     expect(() => codecs[name].decode(hex(bytes))).toThrow(DecodeError);
   });

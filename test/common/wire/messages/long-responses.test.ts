@@ -23,7 +23,7 @@ function fieldOf(content: Buffer): Buffer {
   return Buffer.concat([Buffer.from([...head, length]), content]);
 }
 
-describe('BlockWriter', () => {
+describe('BlockWriter, which writes a message into fixed-size buffers', () => {
   it('outputs the expected bytes after any sequence of appends, protobuf field writes and insertions', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {

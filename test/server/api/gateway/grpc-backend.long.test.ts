@@ -162,7 +162,7 @@ describe('the gateway on the client port', () => {
     expect(grpc.queued.bytes).toBe(0);
   });
 
-  it('closes the connection if a long response fails after its start', async () => {
+  it('closes the connection if the gRPC call fails partway through a long HTTP response', async () => {
     const kvs = [{ key: 'a', value: Buffer.alloc(40_000_000) }];
     grpc.unary(METHODS.range.path, (call) => call.respond(codecs.RangeResponse.encode({ kvs })));
     const response = await post();

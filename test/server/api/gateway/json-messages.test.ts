@@ -109,7 +109,7 @@ describe('messages as JSON', () => {
     ['TxnRequest', { success: [null] }, 'success[0]'],
     ['MemberAddRequest', { peerURLs: [1] }, 'peerURLs[0]'],
     ['MoveLeaderRequest', { targetID: '-1' }, 'targetID'],
-  ] as const)('%s rejects %j and names the invalid field', (name, json, where) => {
+  ] as const)('parsing a %s from %j fails with an error that names the invalid field', (name, json, where) => {
     expect(() => messageFromJson(name, json)).toThrow(JsonError);
     expect(() => messageFromJson(name, json)).toThrow(where);
   });

@@ -150,7 +150,7 @@ describe('LmdbFile', () => {
     expect(refused).toBeGreaterThan(40);
   });
 
-  it('rejects a last page number beyond the map size', () => {
+  it('rejects a meta page whose last page number is beyond the LMDB map size', () => {
     const [first, second] = metaOffsets(TRANSACTION_OFFSET).map((at) => good.readBigUInt64LE(at));
     const at = metaOffsets(LAST_PAGE_OFFSET)[first > second ? 0 : 1];
     for (const byte of [4, 5]) expect(() => contents(damaged(at + byte, 1, 1))).toThrow(OperationError);

@@ -180,7 +180,7 @@ describe('the tail of the log', () => {
     expect(readFile(disk, `${FIRST}.broken`)).toEqual(bytes.subarray(0, end - 9));
   });
 
-  it('is not repaired by readLog', () => {
+  it('is reported as torn, but not repaired, when the WAL is only read', () => {
     const disk = diskWith(bytes.subarray(0, end - 9));
     expect(readLog(disk, DIRECTORY).tornSegment).toBe(FIRST);
     expect(disk.list(DIRECTORY)).toHaveLength(1);

@@ -167,7 +167,7 @@ describe('WAL syncs on the main thread instead of the worker thread', () => {
     return allowed;
   };
 
-  it('are used at startup, pause until enough syncs were fast, and then handle 15 of every 16 writes', () => {
+  it('are used for the first 15 writes, and for 15 of every 16 writes once the disk has proved fast', () => {
     const policy = new InlinePolicy(2);
     expect(allowedOf(policy, 15, 0.1)).toBe(15);
     expect(allowedOf(policy, 17, 0.1)).toBe(0);

@@ -152,7 +152,7 @@ describe('the write-ahead log', () => {
     ]);
   });
 
-  it('removes released segments, oldest first, but keeps at least maxSegments', () => {
+  it('removes old segments that a snapshot has made obsolete, but keeps at least maxSegments', () => {
     const disk = new SimulatedDisk();
     const log = openLog(disk, { maxSegments: 3 });
     for (let i = 1; i <= 40; i++) {

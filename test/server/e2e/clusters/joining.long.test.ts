@@ -9,7 +9,7 @@ let bench: Workbench;
 beforeEach(() => void (bench = new Workbench()));
 afterEach(() => bench.close());
 
-it('delays client requests until it has joined the cluster, as etcd does', async () => {
+it('a starting member delays client requests until it has joined the cluster, as etcd does', async () => {
   const metricsUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
   const flagsOf = (i: number): string[] => (i === 0 ? [`--listen-metrics-urls=${metricsUrl}`] : []);
   const [first, second] = (await bench.planCluster(2, { flagsOf })) as [BenchMember, BenchMember];
