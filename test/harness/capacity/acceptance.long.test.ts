@@ -26,13 +26,13 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const FILE = save('plan.json', JSON.stringify(PLAN));
 
 describe.each([
-  ['the minimum', {}, [], 'pass', 'ok'],
-  ['half the size', { sizeBytes: NEEDS.minimum.sizeBytes / 2 }, [], 'fail', 'size'],
-  ['half the IOPS', { iops: NEEDS.minimum.iops / 2 }, [], 'fail', 'iops'],
-  ['half the throughput', { mibPerS: NEEDS.minimum.mibPerS / 2 }, [], 'fail', 'throughput'],
-  ['nearly the IOPS', { iops: NEEDS.minimum.iops * 0.9 }, [], 'inconclusive', 'iops'],
+  ['the minimum size, IOPS and throughput', {}, [], 'pass', 'ok'],
+  ['half the minimum size', { sizeBytes: NEEDS.minimum.sizeBytes / 2 }, [], 'fail', 'size'],
+  ['half the minimum IOPS', { iops: NEEDS.minimum.iops / 2 }, [], 'fail', 'iops'],
+  ['half the minimum throughput', { mibPerS: NEEDS.minimum.mibPerS / 2 }, [], 'fail', 'throughput'],
+  ['slightly less than the minimum IOPS', { iops: NEEDS.minimum.iops * 0.9 }, [], 'inconclusive', 'iops'],
   ['nobarrier', {}, ['nobarrier'], 'fail', 'safety'],
-])('a volume probed against a plan, with %s', (_, has, options, verdict, reason) => {
+])('a disk probe that checks a volume with %s against a capacity plan', (_, has, options, verdict, reason) => {
   const probe = probed({ ...NEEDS.minimum, ...has }, options);
 
   it('gets the expected verdict, and a summary row for each requirement', async () => {
@@ -44,7 +44,7 @@ describe.each([
     expect(rows[0]).toMatch({ pass: '✓', fail: '✗', inconclusive: '?' }[verdict]!);
   });
 
-  it('gets the same verdict from plan, given its disk model or its probe result', async () => {
+  it('agrees with the verdict of plan --disk, given the probe result or a disk model saved from it', async () => {
     const model = save('disk.json', serializeModel(modelFromProbe(probe, 'disk.json')));
     expect((await planned('--nodes=300', '--disk', model)).verdict).toBe(verdict);
     expect((await planOf({ nodes: 300, disk: [probe] })).disks).toMatchObject([{ name: probe.path, verdict }]);
@@ -122,7 +122,7 @@ it.each([
   ['', true],
   ['etcd', true],
   ['not-mounted/etcd', false],
-])('treats "%s" under a mount point as a dedicated mount: %s', (below, isOwn) => {
+])('decides whether the subdirectory "%s" of a mount point is on a dedicated volume: %s', (below, isOwn) => {
   const mountinfo = `1 0 0:1 / / rw - ext4 root rw\n2 1 0:2 / ${folder} rw - xfs data rw\n`;
   const check = (text: string) => () =>
     assertOwnMount(recordedTree({ files: { '/proc/self/mountinfo': text }, links: {} }), join(folder, below));

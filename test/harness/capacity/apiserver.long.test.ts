@@ -63,7 +63,7 @@ it('does not extrapolate the small database of a new cluster to a large --what-i
   expect((await grown('2e7')) / (await grown('0'))).toBeCloseTo(1, 1);
 });
 
-it('warns if the apiserver is one of several', () => {
+it('warns if the scraped kube-apiserver handles only part of the cluster’s writes', () => {
   const metrics = parseMetrics(caseOf('apiserver-1.25.txt').replace('39600', '12000'));
   expect(observeMetrics(metrics, 1000 * HOUR_LATER_S).rateWarnings!.join()).toMatch(/only 33.3%/);
 });
@@ -77,7 +77,7 @@ apiserver_resource_objects{group="longhorn.io",resource="nodes"} 3`;
   expect(resourceFromPath('longhorn.io/nodes')).toBe('nodes.longhorn.io');
 });
 
-it('refuses more series than the limit', async () => {
+it('rejects a metrics file with more than 200,000 series', async () => {
   const file = save('m.txt', 'apiserver_storage_objects{resource="pods"} 1\n'.repeat(200_001));
   const { exitCode, stderr } = await runCli(['plan', '--apiserver', file]);
   expect(stderr).toMatch(/m\.txt exceeds the limit of 200,000 lines/);

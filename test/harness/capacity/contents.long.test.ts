@@ -54,8 +54,8 @@ it.each<[string, Uint8Array, string | undefined]>([
   ['JSON', json(['kubectl', 'operator']), 'operator'],
   ['protobuf', protobuf([['kubelet', 9], ['scheduler', 8]]), 'kubelet'], // prettier-ignore
   ['two writes in one second', protobuf([['kubelet', 9], ['scheduler', 9]]), undefined], // prettier-ignore
-  ['a cut protobuf', protobuf([['kubelet', 9]]).subarray(0, 30), undefined],
-  ['cut JSON', json(['operator']).subarray(0, 60), undefined],
+  ['truncated protobuf', protobuf([['kubelet', 9]]).subarray(0, 30), undefined],
+  ['truncated JSON', json(['operator']).subarray(0, 60), undefined],
   ['no managedFields', Buffer.from('{"metadata":{}}'), undefined],
   ['a name with control characters', json(['a\u001b[2J']), undefined],
   ['an encrypted value', Buffer.concat([Buffer.from('k8s:enc:aescbc:v1:key:'), json(['operator'])]), undefined],
@@ -72,7 +72,7 @@ it('keeps separate counters for 100,000 keys', () => {
   expect(keys.filter((key, i) => table.numbersOf(key)[0] !== i + 1)).toEqual([]);
 });
 
-describe('a backup', () => {
+describe('the content analysis of a backup', () => {
   const RUN = '/registry/tekton.dev/pipelineruns/ci/build';
   const WRITES: Write[] = [
     ['/registry/minions/a', json(['kubelet'])],
@@ -87,7 +87,7 @@ describe('a backup', () => {
     ...times(2, () => [`/vault/${SECRET}`, json(['vault'])]),
   ];
 
-  it('is broken down into objects, history and free pages, by resource type, namespace and field manager', async () => {
+  it('splits the size into objects, history and free pages, by resource type, namespace and field manager', async () => {
     const { contents, leftOut } = await planned('--snapshot', backupOf(WRITES, 40_960), '--disk=gp3');
     const { kinds, namespaces, rewritten, liveBytes, historyBytes, fileBytes } = contents!;
     const versionBytes = RUN.length + 100_000;
@@ -138,12 +138,15 @@ describe('a backup', () => {
   });
 
   it.each<[string, (i: number) => Write]>([
-    ['a token of OpenShift', () => [`/openshift.io/oauth/accesstokens/${SECRET}`, protobuf([['oauth', 1]])]],
+    ['an OpenShift access token', () => [`/openshift.io/oauth/accesstokens/${SECRET}`, protobuf([['oauth', 1]])]],
     ['a Secret', () => [`/registry/secrets/a/${SECRET}`, protobuf([['pinniped', 1]])]],
     ['a session below /registry', () => [`/registry/sessions/${SECRET}`, Buffer.from('{"user":1}')]],
-    ['a directory below /registry', (i) => [`/registry/${SECRET}/${i}`, Buffer.from('1')]],
-    ['a directory of another program', (i) => [`/sessions/${SECRET}${i}/user`, Buffer.from('1')]],
-    ['a foreign key among pods', (i) => [`/registry/pods/${i ? SECRET : 'a'}/b`, i ? Buffer.from('1') : json(['x'])]],
+    ['an unknown key prefix below /registry', (i) => [`/registry/${SECRET}/${i}`, Buffer.from('1')]],
+    ['a key prefix of another application', (i) => [`/sessions/${SECRET}${i}/user`, Buffer.from('1')]],
+    [
+      'a non-Kubernetes key below /registry/pods',
+      (i) => [`/registry/pods/${i ? SECRET : 'a'}/b`, i ? Buffer.from('1') : json(['x'])],
+    ],
   ])('does not leak the name of %s', async (_, write) => {
     const plan = await planned('--snapshot', backupOf(times(4, write)), '--disk=gp3');
     expect(JSON.stringify(plan)).not.toContain(SECRET);
@@ -174,7 +177,7 @@ describe('a backup', () => {
   });
 });
 
-describe('a running etcd', () => {
+describe('the content analysis of a running etcd', () => {
   const NAMESPACES = Array.from({ length: 300 }, (_, i) => `team-${i}`);
   const KEYS = [
     ...NAMESPACES.flatMap((name) => [`/registry/namespaces/${name}`, `/registry/configmaps/${name}/one`]),

@@ -26,7 +26,10 @@ it.each([
 
 it.each([
   ['curly quotes', WHOLE.replace(/"(.*?)"/g, '“$1”')],
-  ['a mail around it', `Hello,\n${WHOLE.replace(/^/gm, '> ')}\napiserver_storage_objects is what you asked for.`],
+  [
+    'being quoted in an email',
+    `Hello,\n${WHOLE.replace(/^/gm, '> ')}\napiserver_storage_objects is what you asked for.`,
+  ],
   ['damage in an unused series', `apiserver_request_total{code="2 3,000\n${WHOLE}go_threa`],
 ])('parses metrics despite %s', async (_, text) => expect(await observed(text)).toEqual(await observed(WHOLE)));
 

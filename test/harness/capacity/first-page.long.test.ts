@@ -64,7 +64,7 @@ describe('the cost', () => {
   });
 });
 
-it('marks the date on which the current quota must be raised, and draws that quota', async () => {
+it('shows the current quota in the growth chart, and the month by which it must be raised', async () => {
   const plan = await planned('--nodes=400', '--disk=gp3', '--quota=512MiB');
   const month = formatMonth(plan.presentQuotaLasts!.value!);
   expect(plan.text).toContain(`Raise the quota to 8 GiB by ${month},`);
@@ -87,7 +87,7 @@ describe('the disks in a plan', () => {
     expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);
   });
 
-  it('shows the IOPS that a disk needs if they exceed the general recommendation', async () => {
+  it('shows the IOPS that one disk type needs if that is more than the plan recommends overall', async () => {
     const plan = await planned('--nodes=23', '--disk=io1:120GiB:2000iops,gp3');
     expect(plan.order.iops).toBeLessThan(2000);
     expect(await summaryOf(plan)).toMatch(/io1:2000iops .* < 3,000 IOPS/);
@@ -129,7 +129,7 @@ describe('the disks in a plan', () => {
   });
 });
 
-describe('a database that is mostly one custom resource', () => {
+describe('a plan for a database that is mostly one custom resource', () => {
   const flags = ['--disk=gp3', '--months=0'];
 
   it('is inconclusive if the object size is assumed, and keeps every warning in the summary', async () => {

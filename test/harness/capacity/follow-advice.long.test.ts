@@ -129,7 +129,7 @@ async function plan(workload: Required<Workload>, ...options: string[]) {
   return { sizing, minimum: minimum!, flags: await recommendedFlags(['plan', ...args]) };
 }
 
-describeWithPeers(['etcd'], 'following the advice', () => {
+describeWithPeers(['etcd'], 'a real etcd, checked against the predictions and advice of its capacity plan', () => {
   let root: string;
   beforeAll(() => void (root = mkdtempSync(join(tmpdir(), 'etcdmark-advice-'))));
   afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -9,9 +9,9 @@ const save = fileSaver();
 const pathOf = (name: string): string => join(import.meta.dirname, 'cases', name);
 const caseOf = (name: string): string => readFileSync(pathOf(name), 'utf8');
 
-describe('a database that is larger than its objects account for', () => {
+describe('a plan for a database that is larger than its objects account for', () => {
   it.each(['14000000', '60000000'])(
-    'does not scale the excess space with --what-if for a database of %s bytes',
+    'does not scale the excess space of a %s-byte database up to a larger --what-if cluster',
     async (bytes) => {
       const file = save('m.txt', caseOf('apiserver-small-cluster.txt').replace('14000000', bytes));
       const { target } = await planned('--apiserver', file, '--what-if=nodes=500,pods=15000');

@@ -90,7 +90,7 @@ describe('the metrics of kube-apiserver', () => {
 
 const value = (bytes: number): Uint8Array => new Uint8Array(bytes);
 
-describe('a running etcd', () => {
+describe('collecting plan inputs from a running etcd', () => {
   /** Its pods were written often, but long ago. Its revision grows by `revisions` while it is watched. */
   async function observed(writes: readonly FakeWrites[], revisions: number): Promise<Record<string, object>> {
     const clock = new ManualClock();
@@ -131,7 +131,7 @@ describe('a running etcd', () => {
   });
 });
 
-describe('a backup', () => {
+describe('collecting plan inputs from a backup', () => {
   interface Revision {
     readonly main: number;
     readonly key: string;
@@ -173,7 +173,7 @@ describe('a backup', () => {
     ]);
   });
 
-  it('has assumed rates, with a warning, unless the age of its history is known', async () => {
+  it('assumes write rates, with a warning, unless the age of the MVCC history is known', async () => {
     const clusterOf = async (everyS?: number) =>
       observedCluster(await observeBackup(backupOf(OBJECTS), undefined, everyS), {
         members: 3,
@@ -226,7 +226,7 @@ describe('the compaction interval of a running etcd', () => {
   });
 });
 
-it('allows for real variation in a write rate sampled for 10 s, and for less in a longer sample', () => {
+it('gives a write rate sampled for 10 s a wide uncertainty range, and a longer sample a narrower range', () => {
   for (const sampledPerS of [58, 178])
     expect(Math.max(sampledPerS / 99, 99 / sampledPerS)).toBeLessThan(sampledRateSpread(10));
   expect(sampledRateSpread(300)).toBe(1.2);
@@ -247,8 +247,8 @@ describe('a backup that was never compacted', () => {
   });
 });
 
-describe('a workload profile', () => {
-  it('maps steady-state to typical cluster objects that scale with nodes and pods', () => {
+describe('collecting plan inputs from a workload profile', () => {
+  it('maps the objects of the steady-state profile to resource types that scale with nodes and pods', () => {
     const { kinds } = observedCluster(observeProfile(loadProfile('steady-state')), {
       members: 3,
       compaction: APISERVER_COMPACTION,

@@ -23,7 +23,7 @@ it('compares gp3 and io2 for 200 CI jobs, and recommends the cheaper gp3', async
   );
 });
 
-it('estimates the event count of event-flood as one hour of events', async () => {
+it('sizes the event-flood workload for one hour of retained Kubernetes Events', async () => {
   const { kinds, inputs } = await planned('--profile', 'event-flood');
   expect(kinds[0]!.count / 1e6).toBeCloseTo(1.2, 1);
   expect(inputs.filter(({ origin }) => origin === 'measured')).toEqual([]);
@@ -65,7 +65,7 @@ it.each([
   expect((await planned('--nodes=5', '--disk', file)).disks).toMatchObject([{ verdict }]);
 });
 
-it('gives each disk the same verdict as `disks`, and never passes or fails on an assumed latency', async () => {
+it('gives the same verdicts as the disks command, and never passes or fails a disk on an assumed latency', async () => {
   const listed = (JSON.parse((await runCli(['disks', '--json'])).stdout) as { disks: KnownDisk[] }).disks;
   const { disks } = await planned('--nodes=1', '--pods=1', '--months=0');
   expect(disks.map(({ name, verdict }) => [name, verdict])).toEqual(

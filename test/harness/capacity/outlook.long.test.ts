@@ -64,7 +64,7 @@ it('estimates the time until the quota is full, starting from --database-size', 
   expect(order.sizing.autoCompaction!.fillsInS! / DAY_S).toBeCloseTo(2.4, 1);
 });
 
-it('grows database space that objects do not account for only in the upper size estimate', async () => {
+it('applies growth to unexplained database space only in the upper bound of the size forecast', async () => {
   const { byMonth, file } = await planOf('--nodes 300 --database-size 2GiB');
   const { lowBytes, highBytes } = byMonth.at(-1)!;
   expect(file!.unexplainedBytes / GIB).toBeCloseTo(1.8, 1);

@@ -54,7 +54,7 @@ it('recommends more IOPS with --strict-commits', async () => {
   expect(order.iops).toBeGreaterThan(2 * RAISED.order.iops);
 });
 
-it('presents the minimum IOPS as an estimate, and marks "to order" in the chart only for provisioned IOPS', async () => {
+it('presents the minimum IOPS as an estimate, and charts the IOPS to order only if they can be provisioned', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme-plp'), 'html');
   expect(page).toContain('Below the minimum, the estimated workload fails');
   expect(page).toMatch(/commit latency by IOPS.*>minimum<.*>recommended</s);

@@ -12,7 +12,7 @@ const flagsOf = (set: string): string[] => [...set.split(' ').map((pair) => `--s
 const plan = (set: string, ...more: string[]): ReturnType<typeof planned> => planned(...flagsOf(set), ...more);
 const TEKTON = 'system=tekton run-size=20kB task-size=10kB pod-size=20kB';
 
-it('counts running and finished objects, and the full object size for each write', async () => {
+it('counts the objects of running and finished CI jobs, and adds a whole object to the history per write', async () => {
   const { kinds } = await plan(`${TEKTON} jobs=90 tasks=3 job-duration=15m keep-finished=30m`);
   const tasks = kinds.find(({ name }) => name === 'taskruns.tekton.dev')!;
   // A job ends every ten seconds. Its tasks of three steps have 10 writes and a deletion.
@@ -42,7 +42,7 @@ it.each([
 );
 
 // Tekton 1.15.0 on Kubernetes 1.34.3 and etcd 3.6.16. The model was built from these runs, so they guard it but do not validate it.
-describe('the measured Tekton workloads', () => {
+describe('a plan compared with measurements of real Tekton workloads', () => {
   const SETTINGS = ['--compaction-interval=1m', '--event-ttl=2m', '--members=1', '--months=0'];
   const RUNS = 'system=tekton tasks=10 keep-finished=1m';
   const SMALL = 'steps=3 run-size=6.9kB task-size=6.5kB pod-size=17.3kB';
@@ -57,9 +57,13 @@ describe('the measured Tekton workloads', () => {
   };
 
   it.each([
-    ['A as submitted', `${SMALL} jobs=30 job-duration=3m`, A],
-    ['A as it ran', `${SMALL} jobs=40 job-duration=268s`, { ...A, writesPerS: 74, walSyncsPerS: 60 }],
-    ['B', `${LARGE} jobs=9 job-duration=3m`, B],
+    ['A (small tasks, nominal job count and duration)', `${SMALL} jobs=30 job-duration=3m`, A],
+    [
+      'A (small tasks, observed job count and duration)',
+      `${SMALL} jobs=40 job-duration=268s`,
+      { ...A, writesPerS: 74, walSyncsPerS: 60 },
+    ],
+    ['B (large tasks)', `${LARGE} jobs=9 job-duration=3m`, B],
   ])('estimates workload %s within 30%%, with bounds that contain the measured values', async (_name, set, real) => {
     const result = await plan(`${RUNS} ${set}`, ...SETTINGS);
     for (const name of ['databaseBytes', 'walBytesPerS'] as const)

@@ -86,7 +86,7 @@ describe('makePlan', () => {
     expect(grown.quotaReached).toEqual(plan(5000, 150_000).quotaReached);
   });
 
-  it('has a growth curve that passes through the target cluster size', () => {
+  it('has a curve of database size by node count that agrees with the estimate for the target cluster', () => {
     const { curve, target } = plan(500, 20_000, { nodes: 5000, pods: 150_000 });
     const after = curve.findIndex(({ nodes }) => nodes > 5000);
     const [low, high] = [curve[after - 1]!, curve[after]!];
@@ -120,7 +120,7 @@ describe('estimateUsage', () => {
   });
 });
 
-describe('published figures', () => {
+describe('the capacity model compared with published figures', () => {
   const GB = 1e9;
   const fixed = (value: number) => () => value;
 
@@ -199,7 +199,7 @@ describe('the estimated range of the WAL fsync rate', () => {
     ['event flood', 600, 2.603, 296.2],
     ['only leases', 500, 2.263, 312],
     ['long history', 250, 3.676, 167.4],
-    ['a busy mix', 380, 2.808, 216.2],
+    ['a busy mixed workload', 380, 2.808, 216.2],
   ])('contains the measured fsync rate for %s: %d writes/s, %d ms fsyncs', (_name, writes, syncMs, syncs) => {
     const kind: ObjectKind = {
       name: 'leases',

@@ -92,7 +92,7 @@ it.each([
   [5000, 1e6, 2, 4],
   [7000, 2e9, 2, 8],
 ])(
-  'bursts of %i writes/s and lists of %i bytes need at least %i CPUs, with %i recommended',
+  'bursts of %i writes/s and list responses of %i bytes need at least %i CPUs, with %i recommended',
   (writesPerS, listBytes, minimum, recommended) => {
     expect(cpusFor(writesPerS, listBytes)).toEqual({ minimum, recommended });
   },

@@ -15,7 +15,7 @@ async function shortAnswer(flags: string): Promise<string> {
   return stdout.replaceAll(/\s+/g, ' ');
 }
 
-describe('data that a plan does not include', () => {
+describe('a plan that leaves out some of the cluster’s objects', () => {
   it.each([
     ['--set=jobs=280 --set=job-duration=15m', 'this workload’s objects only', /custom resources.*--set system=tekton/],
     ['--nodes=36 --pods=3000', 'custom resources not included', /Operators and their custom resources.*--snapshot/],
@@ -57,7 +57,7 @@ describe('data that a plan does not include', () => {
   });
 });
 
-describe('the growth limit of a volume', () => {
+describe('the largest cluster that a volume supports', () => {
   it.each([
     ['gp3', 'mibPerS'],
     ['gp3:20GiB:10000iops:1000MiB/s', 'sizeBytes'],
@@ -115,12 +115,12 @@ it.each([
 });
 
 describe('assumptions in a plan', () => {
-  it.each(['--nodes=30', '--nodes=50'])('asks for a probe if burst credits are assumed: %s', async (nodes) => {
+  it.each(['--nodes=30', '--nodes=50'])('asks for a disk probe if burst credits are assumed: %s', async (nodes) => {
     const { text, verdict, reason } = await plan(`${nodes} --disk=gp2:1000GiB`);
     expect([text, verdict, reason]).toEqual([expect.stringMatching(/^Probe gp2/), 'inconclusive', 'probe-first']);
   });
 
-  it('asks for a probe before passing a shared volume', async () => {
+  it('asks for a disk probe before passing a volume that etcd shares with other processes', async () => {
     expect((await plan('--nodes=50 --disk=gp3-busy')).text).toMatch(/^Probe gp3-busy first/);
   });
 
@@ -145,8 +145,8 @@ it('says that more IOPS do not reduce fsync latency if IOPS are not the bottlene
   expect(/IOPS vs. cost[^]*?Modeled for/.exec(busy)![0]).not.toMatch(/ [12]\sms/);
 });
 
-describe('a capacity limit that is reached far in the future', () => {
-  it('still reports the date ranges and the node count that fits the quota', async () => {
+describe('a plan whose capacity limits are reached far in the future', () => {
+  it('still reports date ranges for the quota alert and a full quota, and how many nodes fit the quota', async () => {
     const { quotaReached, alertReached, carries } = await plan('--set system=tekton --set jobs=50 --disk gp3');
     for (const { low, value, high } of [quotaReached, alertReached])
       expect([low! < value!, value! < high!]).toEqual([true, true]);

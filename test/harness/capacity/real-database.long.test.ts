@@ -179,7 +179,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     );
   });
 
-  it('stays within the memory limit during repeated pairs of full lists', ({ expect, annotate }) =>
+  it('stays within the planned memory limit while listing all keys twice in parallel', ({ expect, annotate }) =>
     withEtcd(['--unsafe-no-fsync'], async (client, { pid }) => {
       const keys = { count: 16_000, bytes: 24_000 };
       await put(client, keys, 2.5 * keys.count);

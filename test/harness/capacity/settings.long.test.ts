@@ -79,20 +79,23 @@ it.each([
   ['flags', 100, 4_100],
   ['k3s', 500, 5_000],
   ['kubespray', 250, 5_000],
-] as const)('rounds the election timeout for a 2.6 s fsync to whole %s heartbeats', (format, heartbeat, election) => {
-  const { heartbeatMs, electionMs } = plannedTimeouts(1, 2_600, {});
-  const text = pasteText(
-    [
-      { setting: 'heartbeat-interval', answer: 'change', recommended: heartbeatMs },
-      { setting: 'election-timeout', answer: 'change', recommended: electionMs },
-    ],
-    format,
-  );
-  expect(merged(text, format)).toMatchObject({
-    'heartbeat-interval': `${heartbeat}`,
-    'election-timeout': `${election}`,
-  });
-});
+] as const)(
+  'makes the election timeout for a 2.6 s fsync a multiple of the heartbeat (%s)',
+  (format, heartbeat, election) => {
+    const { heartbeatMs, electionMs } = plannedTimeouts(1, 2_600, {});
+    const text = pasteText(
+      [
+        { setting: 'heartbeat-interval', answer: 'change', recommended: heartbeatMs },
+        { setting: 'election-timeout', answer: 'change', recommended: electionMs },
+      ],
+      format,
+    );
+    expect(merged(text, format)).toMatchObject({
+      'heartbeat-interval': `${heartbeat}`,
+      'election-timeout': `${election}`,
+    });
+  },
+);
 
 async function diagnosed(flag: string, name: string): Promise<Diagnosis> {
   const { stdout } = await runCli(['diagnose', '--offline', flag, join(import.meta.dirname, 'cases', name), '--json']);

@@ -98,7 +98,7 @@ describe('a plan', () => {
   });
 });
 
-describe('a run', () => {
+describe('the sizing advice of a benchmark run', () => {
   const samples = [1, 11].map((t) => ({ t, member: 'm1', metrics: { dbInUseBytes: 20e6 + t * 400_000 } }));
   function runOf(profile: string, changes: Partial<Run> = {}, settings: Run['target']['settings'] = {}): Run {
     const run = {
@@ -146,7 +146,7 @@ describe('a run', () => {
     ['a retention of zero', false, () => runOf(APP, {}, { autoCompactionRetention: '0s' })],
     ['a compaction during the run', true, () => runOf(APP, { events: [compaction] })],
     [
-      'a compaction that may be our own',
+      'a compaction that etcdmark may have requested',
       false,
       () => runOf(APP, { events: [compaction], facts: { mayCompact: true } }),
     ],
@@ -170,7 +170,7 @@ describe('a run', () => {
   });
 });
 
-it('checks the free space of an assessment against the quota of its workloads', () => {
+it('warns if the probed volume is too small for the quota that the assessed workloads need', () => {
   const size = { id: 'size', verdict: 'pass', text: '', source: '' } as const;
   const database = { sizeBytes: GIB, isGiven: false, roomBytes: 9 * GIB };
   const probe = buildProbe({ changes: { verdict: 'pass', database, sizing: sizingOf(), checks: [size] } });

@@ -28,16 +28,22 @@ describe('an active alarm', () => {
     ['live data at the maximum quota', 'NOSPACE', 8, 8, 8, ['fewer-objects', 'compact']],
     ['a quota that was already raised', 'NOSPACE', 2, 2, 8, ['disarm']],
     ['corruption', 'CORRUPT', 2, 0.1, 2, ['repair']],
-  ])('fails a plan with %s', (_, alarm, fileGiB, liveGiB, quotaGiB, steps) => {
-    const present = {
-      fileBytes: fileGiB * GIB,
-      inUseBytes: liveGiB * GIB,
-      quotaBytes: quotaGiB && quotaGiB * GIB,
-      alarms: [alarm],
-    };
-    const plan = planObserved({ kinds: [kind('reports.example.io', Math.round((liveGiB * GIB) / 100_000))], present });
-    expect([plan.outlook.verdict, stepIds(plan)]).toEqual(['fail', steps]);
-  });
+  ])(
+    'fails the plan, and lists the recovery steps, for a database with %s',
+    (_, alarm, fileGiB, liveGiB, quotaGiB, steps) => {
+      const present = {
+        fileBytes: fileGiB * GIB,
+        inUseBytes: liveGiB * GIB,
+        quotaBytes: quotaGiB && quotaGiB * GIB,
+        alarms: [alarm],
+      };
+      const plan = planObserved({
+        kinds: [kind('reports.example.io', Math.round((liveGiB * GIB) / 100_000))],
+        present,
+      });
+      expect([plan.outlook.verdict, stepIds(plan)]).toEqual(['fail', steps]);
+    },
+  );
 
   it('assumes NOSPACE for a database at its quota, and omits prices from the report', async () => {
     const plan = await planOf(
@@ -98,7 +104,7 @@ it.each([
   ['7GiB --growth 5%', [expect.any(String)]],
   ['13GB', []],
   ['7.2GB --database-in-use 3GB', []],
-])('suggests a larger EKS tier at %s only if it helps, and says how long it lasts', async (flags, dates) => {
+])('suggests a larger EKS tier, and how long it lasts, only if it helps: --database-size %s', async (flags, dates) => {
   const { steps } = (await planOf(`--provider eks --database-size ${flags}`)).outlook;
   expect(steps.filter(({ id }) => id === 'larger-tier').map(({ lastsUntil }) => lastsUntil)).toEqual(dates);
 });
@@ -118,7 +124,7 @@ it('does not warn that objects fail to account for the database size if the obje
   expect((await planOf('--provider gke --database-size 2GiB --database-in-use 300MiB')).warnings).toEqual([]);
 });
 
-it('does not present the merged small resource types as one type', () => {
+it('does not advise deleting objects of the "small kinds" group as if it were a real resource type', () => {
   const { steps } = planObserved({
     kinds: mergeSmallKinds(Array.from({ length: 1000 }, (_, i) => kind(`r${i}.example.io`, 100))),
   }).outlook;
@@ -155,7 +161,7 @@ it.each([3, 400])(
   },
 );
 
-it('allows only as many jobs as the recommended hardware supports', async () => {
+it('limits the reported number of concurrent CI jobs to what the recommended hardware supports', async () => {
   const withJobs = (jobs: number) =>
     planOf(`--nodes 150 --set jobs=${Math.floor(jobs)} --set job-duration=8m --disk gp3`);
   const hardware = ({ order }: Plan) => [order.memoryLimitBytes, order.machine!.instance!.cpus, order.volume];

@@ -34,13 +34,13 @@ const APISIX = ['/apisix/routes/1', '/apisix/routes/2', '/apisix/upstreams/1'];
 const PATRONI = Array.from({ length: 40 }, (_, i) => `/service/pg${i}/leader`);
 
 it.each([
-  ['APISIX', APISIX, undefined, { routes: 2, upstreams: 1 }],
-  ['a part of APISIX', APISIX, '/apisix/routes/', { other: 2 }],
-  ['forty clusters of Patroni', PATRONI, undefined, { other: 40 }],
-  ['both', [...APISIX, ...PATRONI], undefined, { other: 43 }],
-  ['keys without directories', ['a', 'b'], undefined, { other: 2 }],
-  ['a key beside the directories', [...APISIX, '/apisix/plugins'], undefined, { other: 4 }],
-])('counts every key of %s', async (_, keys, prefix, counts) => {
+  ['APISIX keys', APISIX, undefined, { routes: 2, upstreams: 1 }],
+  ['a prefix that selects some APISIX keys', APISIX, '/apisix/routes/', { other: 2 }],
+  ['the keys of 40 Patroni clusters', PATRONI, undefined, { other: 40 }],
+  ['both APISIX and Patroni keys', [...APISIX, ...PATRONI], undefined, { other: 43 }],
+  ['keys without slashes', ['a', 'b'], undefined, { other: 2 }],
+  ['a key directly under the application’s prefix', [...APISIX, '/apisix/plugins'], undefined, { other: 4 }],
+])('counts every key of a non-Kubernetes etcd, given %s', async (_, keys, prefix, counts) => {
   const store = await findStore(etcd(keys), prefix);
   expect(store.isKubernetes).toBe(false);
   expect(Object.fromEntries(store.kinds.map(({ name, count }) => [name, count]))).toEqual(counts);

@@ -108,7 +108,7 @@ describe('a plan for several workloads', () => {
   });
 });
 
-describe('a plan for stored runs', () => {
+describe('a capacity plan derived from stored benchmark runs', () => {
   const disks = ['nvme', 'ssd', 'gp3', 'io2'];
   const runOf = (name: string, seed = 1, changes: Partial<Run> = {}): Run => {
     const profile = loadProfile(name, { nodes: 150 });
@@ -117,7 +117,7 @@ describe('a plan for stored runs', () => {
   };
   const plan = (runs: Run[]) => planForRuns(runs, disks.map(parseCandidateDisk));
 
-  it('agrees with the plan for their profiles', async () => {
+  it('agrees with the plan for their workload profiles', async () => {
     const { order } = await planned('--nodes=150', `--disk=${disks.join()}`, ...flagsFor(THREE));
     expect(plan(THREE.map((name) => runOf(name)))!.order).toEqual(order);
   });
@@ -133,12 +133,12 @@ describe('a plan for stored runs', () => {
     expect(fast).toBeGreaterThan(slow);
   });
 
-  it('is undefined if no run recorded its objects', () => {
+  it('is undefined if no run recorded the objects of its workload', () => {
     expect(plan([runOf('event-flood', 1, { facts: {} })])).toBeUndefined();
   });
 });
 
-describe('concurrent jobs', () => {
+describe('a plan for concurrent CI jobs', () => {
   it('plans for 200 concurrent jobs with ci-200-jobs', async () => {
     expect((await planned('--profile=ci-200-jobs', '--disk=gp3')).jobsFit).toMatchObject({
       atOnce: 200,

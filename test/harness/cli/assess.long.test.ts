@@ -61,8 +61,8 @@ it('starts as many members as the CPUs allow, warms them up, and exits with the 
 });
 
 it.each([
-  ['a size', ['--nodes=10']],
-  ['a database', ['--database-size=20MB']],
+  ['a node count', ['--nodes=10']],
+  ['a database size', ['--database-size=20MB']],
   ['a backup', ['--snapshot=backup.db']],
 ])('given %s, requires space for the recommended quota, and honors --strict-commits', async (_, flags) => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));

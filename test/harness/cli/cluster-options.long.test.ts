@@ -23,7 +23,7 @@ async function json<Result>(argv: readonly string[], env: Record<string, string>
 }
 
 it.each(['probe', 'fleet', 'assess', 'run', 'gate', 'plan'])(
-  '%s accepts every option of the "Your cluster" help group',
+  '%s accepts every option that describes the user’s cluster',
   (name) => {
     const { options } = COMMANDS.find((command) => command.name === name)!;
     const inGroup = Object.keys(options).filter((key) => options[key]!.group === 'Your cluster');
@@ -79,7 +79,7 @@ describe('a plan', () => {
     expect(rollout).toMatchObject({ deployments: 20, writes: { pods: 360 } });
   });
 
-  it('keeps the most write-heavy of several workloads in the profile field', async () => {
+  it('names the most write-heavy of several workloads in the "profile" field of its JSON', async () => {
     expect((await planned('--profile=event-flood', '--profile=ci-200-jobs')).profile).toBe('ci-200-jobs');
   });
 });

@@ -15,7 +15,7 @@ import { buildProbe, buildRun } from '../../support/run-builder.ts';
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe('profiles', () => {
+describe('the profiles command', () => {
   it('lists every shipped profile, and each of them is valid', async () => {
     const { stdout, exitCode } = await runCli(['profiles', '--json']);
     expect(exitCode).toBe(0);
@@ -62,7 +62,7 @@ describe('profiles', () => {
   });
 });
 
-describe('report', () => {
+describe('the report command', () => {
   const stored = join(folder, 'run.json');
   writeFileSync(stored, serializeRun(buildRun()));
 
@@ -112,7 +112,7 @@ describe('report', () => {
     expect((await runCli(['report', history, '--format', 'text'])).stdout).toContain('/kept');
   });
 
-  it('prints the Run as JSON', async () => {
+  it('prints a stored run as JSON with --json', async () => {
     const { stdout } = await runCli(['report', stored, '--json']);
     expect(parseRun(stdout, 'stdout')).toEqual({
       ...upgradeResult(buildRun()),
@@ -121,7 +121,7 @@ describe('report', () => {
     });
   });
 
-  it('never replaces a file and never follows a link', async () => {
+  it('refuses an --output path that is an existing file or a symlink', async () => {
     const taken = join(folder, 'taken.html');
     writeFileSync(taken, 'mine');
     const link = join(folder, 'link.html');
@@ -154,8 +154,8 @@ describe('report', () => {
   });
 });
 
-describe('advise', () => {
-  it('rejects a peer on this machine', async () => {
+describe('the advise command', () => {
+  it('rejects a --peer address on the local host', async () => {
     const stored = join(folder, 'peer.json');
     writeFileSync(stored, serializeRun(buildRun()));
     const server = createServer((request, response) => response.end(request.url)).listen(0, '127.0.0.1');
@@ -190,7 +190,7 @@ describe('advise', () => {
   });
 });
 
-describe('disks', () => {
+describe('the disks command', () => {
   it('lists every disk model with its latency, and whether etcd can use it', async () => {
     const { stdout, exitCode } = await runCli(['disks', '--json']);
     expect(exitCode).toBe(0);

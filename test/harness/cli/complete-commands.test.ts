@@ -30,7 +30,7 @@ describe('a suggested command for a cluster', () => {
     ]);
   });
 
-  it('ends its line, so that the source citation is not copied with it', () => {
+  it('is followed by a line break, so that the citation after it is not copied with it', () => {
     const command = etcdmarkCommand('runbook defragment', target);
     expect(toText([{ type: 'list', items: [{ text: `Run: ${command}`, aside: 'Source' }] }])).toContain(`${command}\n`);
   });
@@ -59,14 +59,14 @@ describe('a suggested command for a cluster', () => {
   });
 });
 
-describe('the command that verifies timeouts', () => {
+describe('the suggested command for verifying recommended timeouts', () => {
   it('includes the result path, and --peer-rtt-ms if the result has no RTT', () => {
     expect(verifyResultRow({ resultPath: 'my runs/1', peerRttMs: 250 })[1]).toMatch(
       /: etcdmark advise 'my runs\/1' --verify --peer-rtt-ms 250$/,
     );
   });
 
-  it('first saves a result that is not stored', () => {
+  it('starts by saving the result as JSON if no result file exists yet', () => {
     expect(verifyResultRow({}, 'etcdmark diagnose --log a.log --report a.html')[1]).toContain(
       ': etcdmark diagnose --log a.log --json > etcdmark-diagnose.json; etcdmark advise etcdmark-diagnose.json --verify',
     );

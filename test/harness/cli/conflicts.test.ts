@@ -26,7 +26,7 @@ it.each<[Rule, string, string]>([
   [{ requires: ['--c'] }, 'rejected', 'rejected'],
   [{ requires: ['--c', '--b'] }, 'kept', 'kept'],
 ])(
-  'under the conflict rule %j, an option is %s as a command-line flag and %s as a configured setting',
+  'if --a has the conflict rule %j, --b is %s as a command-line flag and %s as a configured setting',
   (rule, asFlag, asSetting) => {
     expect([outcome(rule, []), outcome(rule, ['--b'])]).toEqual([asFlag, asSetting]);
   },

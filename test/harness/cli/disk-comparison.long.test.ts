@@ -29,7 +29,7 @@ it('shows the same comparison table for a run on two disk models and for its sto
   expect(JSON.parse(await output(`report ${stored().join(' ')} --json`)).kind).toBe('runs');
 });
 
-it('assesses disk models without a probe, and reopens the result', async () => {
+it('assesses simulated disks without a disk probe, and stores a result that report reads back', async () => {
   const result = JSON.parse(await output(`assess --disk-model nvme,gp3 --profile event-flood ${LIGHT} --json`));
   expect(result.disks.map(({ model, run }) => [model, run.disk])).toEqual([
     ['nvme', undefined],

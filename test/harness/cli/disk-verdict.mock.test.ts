@@ -68,7 +68,7 @@ async function json<Result>(...argv: string[]): Promise<Result> {
 
 const checkOf = ({ checks }: Probe, wanted: string) => checks!.find(({ id }) => id === wanted);
 
-describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('the cluster %s', (...cluster) => {
+describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('a cluster described by %s', (...cluster) => {
   const needsOf = async () => plannedNeeds(await planned(...cluster, '--months=0', '--disk=gp3'));
 
   it('is probed with the burst rate and volume size of its plan, without an IOPS check', async () => {
@@ -78,7 +78,7 @@ describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('the clu
     expect([checkOf(probe, 'size')!.needed, checkOf(probe, 'iops')]).toEqual([minimum.sizeBytes, undefined]);
   });
 
-  it('gets the same probe from assess as from probe, followed by all three workloads', async () => {
+  it('gets the same disk probe from the assess and probe commands, and three workloads from assess', async () => {
     const { disk, runs } = await json<ResultOf<'assessment'>>('assess', ...cluster);
     const probe = await json<Probe>('probe', ...cluster);
     expect([disk!.load, disk!.database!.quotaBytes]).toEqual([probe.load, probe.database!.quotaBytes]);
@@ -107,8 +107,8 @@ describe.each(['probe', 'assess'])('the disk verdict of %s', (command) => {
   });
 });
 
-describe('the workloads of an assessment', () => {
-  it('fail a disk that passed its probe, if every sync takes 15 ms', async () => {
+describe('assess, which runs workloads after the disk probe', () => {
+  it('fails a disk that passed the probe if every WAL fsync of the workloads takes 15 ms', async () => {
     useMember({ ...HEALTHY_MEMBER, walMs: 15 });
     const { exitCode, text } = await said('assess');
     expect(exitCode).toBe(99);
@@ -117,14 +117,14 @@ describe('the workloads of an assessment', () => {
     );
   });
 
-  it('leave the verdict inconclusive if the probe is just over its limit', async () => {
+  it('is inconclusive if the fsync latency of the probe is just over the limit', async () => {
     let syncs = 0;
     useDisk({ wal: () => (++syncs % 95 === 0 ? 12 : 1) });
     const { exitCode, text } = await said('assess', '--probe-duration=60s');
     expect([exitCode, text]).toEqual([3, expect.stringMatching(/^\? .*probe for longer/)]);
   });
 
-  it('pass a disk whose probe is just within its limit, without asking for a longer probe', async () => {
+  it('passes a disk whose fsync latency is just within the limit, without asking for a longer probe', async () => {
     let syncs = 0;
     useDisk({ wal: () => (++syncs % 105 === 0 ? 12 : 1) });
     const { exitCode, text } = await said('assess', '--probe-duration=60s');
@@ -181,7 +181,7 @@ describe('a probe on a busy CPU', () => {
     expect((await said('probe', '--duration=1s', '--details')).text).toMatch(/9[5-8](\.\d)?% of the time/);
   });
 
-  it('saves a disk model that makes a plan inconclusive for the same reason', async () => {
+  it('saves a disk model that makes a plan inconclusive, citing the busy CPU', async () => {
     expect((await said('probe', '--save-model=mine.json')).text).toMatch(
       /^\? [^✗]*is inconclusive: (the host’s delays|the probe was waiting for CPU|CPU steal)[^✗]*$/,
     );

@@ -22,7 +22,7 @@ vi.mock('../../../src/harness/runner/warm-up.ts', async (original) => ({
 const root = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-it.each(['EROFS', 'EIO'])('names %s and the directory in the summary, and recommends no settings', (code) => {
+it.each(['EROFS', 'EIO'])('names a volume’s %s error and path in the summary, and recommends no settings', (code) => {
   writeFileSync.mockImplementationOnce(() => {
     throw Object.assign(new Error(code), { code });
   });

@@ -26,7 +26,7 @@ describe('help', () => {
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
   });
 
-  it('groups the commands into the three jobs, operations and utilities', async () => {
+  it('groups the commands under "Main jobs", "Operations" and "Utilities"', async () => {
     expect(outline((await runCli(['--help'])).stdout)).toEqual([
       'Main jobs:',
       'Qualify disks: probe assess run fleet',

@@ -255,7 +255,7 @@ describe.each(Object.entries(STOPS))('interrupting %s', (line, stops) => {
   }
 });
 
-it('stops a preload, and deletes its keys', async () => {
+it('stops preloading the database when interrupted, and deletes the keys written so far', async () => {
   const keys = 500_000;
   writeFileSync(join(words.OUTPUT, 'small.yaml'), profileText(keys));
   const interrupt = new AbortController();

@@ -79,7 +79,7 @@ describe('input limits', () => {
     ['500,000 watches', flood.replace('count: 3', 'count: 1000000000')],
     ['100,000 at once', flood.replace('burst: 4', 'burst: 1000000000')],
     ['7 days', flood.replace('duration: 20s', 'duration: 1000h')],
-  ])('rejects a profile over the limit of %s', async (limit, text) => {
+  ])('rejects a workload profile whose YAML or load exceeds the limit of %s', async (limit, text) => {
     expect(await refusal(['profiles', 'check', file('p.yaml', text)])).toMatch(
       new RegExp(`p.yaml.* limit of ${limit}`),
     );
@@ -106,7 +106,7 @@ describe('input limits', () => {
   });
 });
 
-it('refuses a namespace that would break the manifest', async () => {
+it('rejects a --namespace with a line break, which would corrupt the Kubernetes manifest', async () => {
   expect(await refusal(['fleet', 'probe', '--kubernetes', '--print-yaml', '--namespace', 'a\nb'])).toContain(
     'is not a valid namespace',
   );

@@ -11,9 +11,9 @@ const whole = buildProbe();
 const progress = noProgress;
 
 it.for([
-  { name: 'a short probe leaves no file', signal: 'SIGINT', isLong: false, expected: [] },
-  { name: 'a probe whose terminal has closed is stored', signal: 'SIGHUP', isLong: false, expected: [whole] },
-  { name: 'a long probe replaces its partial result', signal: 'SIGINT', isLong: true, expected: [whole] },
+  { name: 'saves no file for a short probe', signal: 'SIGINT', isLong: false, expected: [] },
+  { name: 'saves the result if the terminal closes', signal: 'SIGHUP', isLong: false, expected: [whole] },
+  { name: 'replaces a partial result with the final one', signal: 'SIGINT', isLong: true, expected: [whole] },
 ])('$name', async ({ signal, isLong, expected }, { onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-autosaver-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

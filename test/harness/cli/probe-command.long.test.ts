@@ -61,7 +61,7 @@ describe('probe', () => {
     expect(stdout, stderr).toMatch(/^(PASS|FAIL|INCONCLUSIVE) {2}.*WAL fsync p99.*\n$/);
   });
 
-  it('resolves a relative path with --record-facts', async () => {
+  it('writes the probed directory as an absolute path to the --record-facts file', async () => {
     const file = join(folder, 'facts.json');
     expect((await runCli(['probe', '.', '--record-facts', file])).exitCode).toBe(0);
     expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ origin: 'recorded', path: process.cwd() });

@@ -95,7 +95,7 @@ describe('member settings in etcdmark.yaml', () => {
   });
 });
 
-it('members get a larger quota only for a large preload', () => {
+it('raises the quota of the members it starts only if the workload preloads a large database', () => {
   const flagsFor = (nodes: number): readonly string[] | undefined =>
     specForProfile(
       loadProfile('steady-state', { nodes, pods: 30 * nodes }),

@@ -26,7 +26,7 @@ const PAIRS = Array.from({ length: 20 }, (_, i) => {
 });
 const FAILED = describeDecision(decide({ pairs: PAIRS }, RULES), PAIRS.length);
 
-it('passes with the suggested accepted-regression entries until they expire', () => {
+it('passes once the suggested entries are in the accepted-regressions file, until they expire', () => {
   const file = acceptedFile({ ...FAILED, startedAt: STARTED_AT, candidate: { target: './etcd --x="a: b" #1' } })!;
   const on = (day: string) =>
     describeDecision(
@@ -37,7 +37,7 @@ it('passes with the suggested accepted-regression entries until they expire', ()
   expect(fullThresholdText(on('2026-12-01').results[0]!)).toBe('+50% (accepted until 2027-03-31)');
 });
 
-it('shows each threshold with its direction and any absolute minimum', () => {
+it('formats each regression threshold with its sign and any absolute minimum', () => {
   expect(FAILED.results.map((one) => fullThresholdText(one))).toEqual(['+2%', '-4.8%', '+25%', '+100% and over 25 ms']);
 });
 
@@ -73,8 +73,8 @@ const PROFILE = encodeProfile([{ functions: ['main.run', 'time.Sleep'], cost: 5,
 it.each([
   ['too large', gzipSync(Buffer.concat(new Array<Buffer>(100_000).fill(gunzipSync(PROFILE)))), 'blocked', '2 MiB'],
   ['empty', gzipSync(''), 'blocked', 'has no "blocked"'],
-  ['of another kind', PROFILE, 'cpu', 'has no "cpu"'],
-  ['cut off', gzipSync(gunzipSync(PROFILE).subarray(0, 20)), 'blocked', '/debug/pprof'],
+  ['of the wrong sample type', PROFILE, 'cpu', 'has no "cpu"'],
+  ['truncated', gzipSync(gunzipSync(PROFILE).subarray(0, 20)), 'blocked', '/debug/pprof'],
 ])('rejects a pprof profile that is %s', (_, file, measured, reason) => {
   expect(() => decodeStacks(file, measured)).toThrow(reason);
 });

@@ -42,7 +42,7 @@ describe('a gate with a broken candidate', () => {
       /failed to start: .*exit code 4.*no luck/,
     ],
     [
-      'ends during the load',
+      'exits during the workload',
       () =>
         changedServer(
           'ends',
@@ -54,7 +54,7 @@ describe('a gate with a broken candidate', () => {
       /exited during the workload: .*exit code 5/,
     ],
     [
-      'forgets writes that it acknowledged',
+      'loses acknowledged writes',
       () =>
         changedServer(
           'forgets',

@@ -275,7 +275,7 @@ describe('the GitHub action', () => {
     expect(summary).toContain(' --rules upgrade ');
   });
 
-  it('runs a gate, and shows too little data as a warning', async () => {
+  it('runs a real gate, and only warns if there are too few measurements for a verdict', async () => {
     const github = await startMockGitHub();
     const result = await runAction(
       ROOT,
@@ -484,7 +484,7 @@ describe('the GitLab component', () => {
     expect(readFileSync(copy, 'utf8')).toContain('"cpu":2');
   });
 
-  it('keeps its released job name by default', () => {
+  it('keeps etcdmark-gate as the default job name', () => {
     expect(spec.inputs['job-name']?.default).toBe('etcdmark-gate');
   });
 

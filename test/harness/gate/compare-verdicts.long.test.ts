@@ -10,7 +10,7 @@ import { type Case, itKeepsBadEvidence } from './verdicts.ts';
 
 const FAULTS: Record<string, Change> = {
   'failed requests': errors(0.04),
-  'slow answers': total({ responseMs: { ...RUN.total.responseMs, p50: 9 } }),
+  'slow responses': total({ responseMs: { ...RUN.total.responseMs, p50: 9 } }),
   'slow lists': lists(3),
   'more CPU time': server({ cpuUsPerOp: 200 }),
   'a slow member': member(200),
@@ -20,18 +20,18 @@ const FAULTS: Record<string, Change> = {
   'a lost write': (run) => ({ ...run, audit: { ...CLEAN_AUDIT, lostWrites: 1 } }),
 };
 const GAPS: Record<string, Change> = {
-  'no CPU time': server({ cpuUsPerOp: null }),
+  'no CPU time metric': server({ cpuUsPerOp: null }),
   'no disk metrics': server({ members: [], walFsyncMs: emptyLatency(), backendCommitMs: emptyLatency() }),
-  'an unseen member': server({ unseenMembers: ['m9'] }),
+  'a member without metrics': server({ unseenMembers: ['m9'] }),
   'no response times': total({ responseMs: emptyLatency() }),
   'no watch events': (run) => ({ ...run, watch: { ...run.watch, deliveryMs: emptyLatency() } }),
-  'an early end': (run) => ({ ...run, partial: true }),
+  'a run that ended early': (run) => ({ ...run, partial: true }),
 };
 
 describe.each([
-  ['pairs', (i: number) => i % 2 === 1, (files: string[]) => files],
+  ['baseline/candidate pairs', (i: number) => i % 2 === 1, (files: string[]) => files],
   ['--history', (i: number) => i === 9, (files: string[]) => ['--history', dirname(files[0]!), files[9]!]],
-])('compare with %s', (_, isCandidate, argumentsOf) => {
+])('compare on stored runs with %s', (_, isCandidate, argumentsOf) => {
   const save = fileSaver();
   itKeepsBadEvidence(Object.keys(FAULTS), Object.keys(GAPS), ({ seed, faults, healthyMembers }: Case) => {
     const random = seededRandom(seed);

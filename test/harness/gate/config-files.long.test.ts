@@ -44,7 +44,7 @@ it.each([
   expect(stdout + stderr + outputs.map(([, path]) => readFileSync(path!, 'utf8')).join()).not.toContain('s3cret');
 });
 
-it('reports several candidates that need no measurement', async () => {
+it('writes a report for several candidate configs, none of which differs in a testable setting', async () => {
   const report = join(folder, 'several.html');
   const { exitCode } = await gate('bundled', [yaml(BASE), yaml(BASE), yaml({ 'wal-dir': '/mnt' })], '--report', report);
   expect([exitCode, readFileSync(report, 'utf8')]).toEqual([3, expect.stringContaining('wal-dir')]);

@@ -97,7 +97,7 @@ describe('several candidates', () => {
     return { ...result, exitCode, verdicts: result.documents.map(({ verdict }) => verdict) };
   }
 
-  it('are all measured after a regression, and each can be the best in one metric', async () => {
+  it('are all measured even if one regresses, and the best candidate is named for each metric', async () => {
     const { best, ...result } = await compare(['writeP50Ms', 'maxRatePerS']);
     expect(result).toMatchObject({ exitCode: 99, verdicts: ['fail', 'fail'], reason: 'writeP50Ms' });
     expect(best).toEqual({ writeP50Ms: 1, maxRatePerS: 0 });

@@ -38,7 +38,7 @@ function simulator(machine: Machine, column: number, budgetS?: number) {
   };
 }
 
-it('has recorded noise for every metric that one member of etcd 3.6 reports', () => {
+it('has recorded noise samples to simulate every gate metric that a single etcd 3.6 member reports', () => {
   const missing = RULES.map(({ metric }) => metric).filter((metric) => !RECORDED_METRICS.includes(metric));
   expect(missing).toEqual(['peerBytesPerWrite', 'streamedListP50Ms']);
 });
@@ -46,7 +46,7 @@ it('has recorded noise for every metric that one member of etcd 3.6 reports', ()
 describe.each([
   { name: 'idle', machine: IDLE, column: 0, minPassShare: 0.95 },
   { name: 'busy', machine: BUSY, column: 1, minPassShare: 0.9 },
-])('gates on the $name machine', ({ machine, column, minPassShare }) => {
+])('simulated regression gates on the $name machine', ({ machine, column, minPassShare }) => {
   const simulate = simulator(machine, column);
 
   it('fail at most 1% of unchanged candidates, and pass at least nine in ten', async () => {
@@ -64,7 +64,7 @@ describe.each([
   it.each([
     ['CPU per write at its margin', always('cpuMsPerWrite', 1.1)],
     ['Watch latency at its margin', always('watchP50Ms', 1.5)],
-  ])('pass at most 5%% of candidates with a regression that must be ruled out: %s', async (title, candidate) => {
+  ])('pass at most 5%% of candidates at the margin (the regression to rule out): %s', async (title, candidate) => {
     expect((await simulate(title, 20, candidate)).pass).toBeLessThanOrEqual(0.05);
   });
 
@@ -78,7 +78,7 @@ describe.each([
     }
   });
 
-  it('fail a candidate that is slow only after an earlier scenario', async () => {
+  it('fail a candidate whose reads are slow only after a write-heavy workload', async () => {
     expect((await simulate('Reads 4× slower only after heavy writes', 5, AFTER_WRITES)).fail).toBe(1);
   });
 });
@@ -87,7 +87,7 @@ describe.each([
   { minutes: 8, column: 0 },
   { minutes: 30, column: 1 },
   { minutes: 120, column: 2 },
-])('gates of up to $minutes minutes', ({ minutes, column }) => {
+])('simulated regression gates with a time budget of $minutes minutes', ({ minutes, column }) => {
   const simulate = simulator(BUSY, column, 60 * minutes);
   const LARGE = 'largeWriteP50Ms';
 
@@ -105,7 +105,7 @@ describe.each([
     ['Rounds: large writes at their margin', 100, always(LARGE, 2), defaultRules([LARGE]), 0.05, 1],
     ['Rounds: large writes at threshold = margin', 800, always(LARGE, 1.5), oneLimit(LARGE, 0.5), 0.17, 0.17],
   ])(
-    'stay within their false pass and false fail rates: %s',
+    'keep false passes and false failures within bounds for the documented case "%s"',
     async (title, gates, candidate, rules, maxPassShare, maxFailShare) => {
       const { pass, fail } = await simulate(title, gates, candidate, rules);
       expect(pass).toBeLessThanOrEqual(maxPassShare);

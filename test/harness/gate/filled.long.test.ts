@@ -26,7 +26,7 @@ async function gate(side: string, ...more: string[]): Promise<GateDocument> {
   return JSON.parse(stdout) as GateDocument;
 }
 
-describeWithPeers(['etcd'], 'a prefilled database', () => {
+describeWithPeers(['etcd'], 'a database that is filled with data before measuring', () => {
   it('lets the default gate cover reads, writes, watches, compaction and memory, and is then removed', async () => {
     const folder = newFolder();
     const { results, notes } = await gate(`${peerPath('etcd')} data-root=${folder}`);

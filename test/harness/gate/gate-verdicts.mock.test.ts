@@ -47,17 +47,17 @@ const FAULTS: Record<string, Fault> = {
   'a slow member': (pair) => (pair === 3 ? {} : { walMs: 70, syncs: 7 }),
   'slow commits': () => ({ commitMs: 200 }),
   'no syncs': () => ({ syncsPerWrite: 0 }),
-  'ten times slower answers in every fifth pair': (pair) => (pair % 5 === 0 || pair === 2 ? { ms: 10 } : {}),
+  '10× the latency in every fifth paired run': (pair) => (pair % 5 === 0 || pair === 2 ? { ms: 10 } : {}),
   'one stall': (pair) => (pair === 3 ? { walMs: 3_000, syncs: 1 } : {}),
   'one election': (pair) => (pair === 4 ? { leaderChanges: 1 } : {}),
   'a few errors': () => ({ failed: 20 }),
   'many errors': () => ({ failed: 400 }),
-  'one wrong answer': (pair) => (pair === 2 ? { violations: ['a key is lost'] } : {}),
+  'one consistency violation': (pair) => (pair === 2 ? { violations: ['a key is lost'] } : {}),
 };
 const GAPS: Record<string, Fault> = {
-  'no CPU time': () => ({ hasCpu: false }),
+  'no CPU time metric': () => ({ hasCpu: false }),
   'a member without metrics': () => ({ hasDisk: false }),
-  'a member that finishes no sync': () => ({ syncs: 0 }),
+  'a member that completes no fsync': () => ({ syncs: 0 }),
 };
 
 function sliceOf(state: typeof HEALTHY, healthyMembers: number, noise: number): Slice {
@@ -147,19 +147,19 @@ const outage = (): Fault => vi.fn<Fault>(() => ({})).mockReturnValueOnce({ faile
 
 it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
   [
-    'half the rate of a limited baseline',
+    'half the throughput of a baseline that saturates the load generator',
     () => [[limited], [FAULTS['half the throughput']!]],
     'fail',
     /Max write throughput regressed by 5/,
   ],
   [
-    'two limited sides',
+    'a baseline and a candidate that both saturate the load generator',
     () => [[limited], [limited]],
     'inconclusive',
     /bottleneck.*Not covered: .*max write throughput/s,
   ],
   ['a slow member', () => [[], [FAULTS['a slow member']!]], 'fail', /slowest member \(m1\)/],
-  ['a candidate without syncs', () => [[], [FAULTS['no syncs']!]], 'fail', /is unsafe: it acknowledged 10,000 writes/],
+  ['a candidate without fsync', () => [[], [FAULTS['no syncs']!]], 'fail', /is unsafe: it acknowledged 10,000 writes/],
   [
     'more allocations',
     () => [[], [() => ({ allocationsPerWrite: 154 })]],
@@ -167,24 +167,24 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
     /Allocations per write regressed by 10%/,
   ],
   [
-    'a side that counts no allocations',
+    'a candidate that reports no allocation count',
     () => [[], [() => ({ allocationsPerWrite: undefined })]],
     'pass',
     /Not covered: .*allocations/,
   ],
-  ['two sides without syncs', () => [[FAULTS['no syncs']!], [FAULTS['no syncs']!]], 'pass', /No regressions/],
+  ['two builds without fsync', () => [[FAULTS['no syncs']!], [FAULTS['no syncs']!]], 'pass', /No regressions/],
   ['an outage of the candidate', () => [[], [outage()]], 'inconclusive', /failed 5000 of 15000/],
   ['a candidate that is twice as fast', () => [[FAULTS['half the throughput']!], [limited]], 'pass', /No regressions/],
-  ['a late watch', () => [[], [() => ({ lateWatches: ['3 of 9'] })]], 'fail', /delayed watch events: 3 of 9/],
-  ['an outage of both', () => [[outage()], [outage()]], 'pass', /candidate 1, baseline 1/],
+  ['late watch events', () => [[], [() => ({ lateWatches: ['3 of 9'] })]], 'fail', /delayed watch events: 3 of 9/],
+  ['an outage of both baseline and candidate', () => [[outage()], [outage()]], 'pass', /candidate 1, baseline 1/],
   [
-    'a wrong answer during an outage of the baseline',
+    'a consistency violation of the candidate during an outage of the baseline',
     () => [[outage()], [vi.fn<Fault>(() => ({})).mockReturnValueOnce({ violations: ['lost'] })]],
     'fail',
     /consistency check/,
   ],
   [
-    'a member without metrics on both sides',
+    'a member without disk metrics in both baseline and candidate',
     () => [[() => ({ hasDisk: false })], [() => ({ hasDisk: false })]],
     'pass',
     /Not covered: .*the disk of m1/,
@@ -221,7 +221,7 @@ it('does not pass after Ctrl-C', async () => {
   ]);
 });
 
-it('keeps a regression if the profiler is interrupted', async () => {
+it('keeps the fail verdict if interrupted while profiling the regression', async () => {
   const interrupt = new AbortController();
   const stderr = new TextStream();
   vi.spyOn(stderr, 'write').mockImplementation((text) => {

@@ -30,7 +30,7 @@ describe('a directory of nightly runs', () => {
     [2, 3],
     [13, 0],
     [14, 99],
-  ])('compares run %i with its history, and exits with %i', async (i, code) => {
+  ])('compares run %i with the earlier runs, and exits with %i (a regression starts at run 14)', async (i, code) => {
     const { exitCode, stdout } = await runCli(['compare', '--history', nights, files[i]!]);
     expect(exitCode).toBe(code);
     expect(stdout).toMatch(/Skipped:\s+\S+cut.json/);

@@ -55,7 +55,7 @@ beforeEach(async () => {
 
 afterEach(() => rmSync(cwd, { recursive: true }));
 
-it('fails if the previous release is not in git, or the baseline is unknown or does not build', async () => {
+it('fails .ci/gate if the previous release is not in git, or the baseline is unknown or does not build', async () => {
   save('node_modules/@typescript/native/bin/tsc', 'process.exit(2)');
   addFixtures('0000000');
   expect(await gate()).toMatch(/^1 No commit of version 1\.1\.0/);
@@ -68,7 +68,7 @@ it.each([
   ['0 installed', { a: '1.0.1' }],
   ['0 installed', { b: '1.0.0' }],
 ])(
-  'installs dependencies only if the baseline needs a missing package (outcome "%s" for %o)',
+  'installs dependencies only if the baseline needs a missing package (exit code and stderr "%s" for %o)',
   async (outcome, versions) => {
     lock(versions);
     expect(await gate('HEAD')).toBe(outcome);
@@ -76,7 +76,7 @@ it.each([
 );
 
 it.each(['test/bench/hot-paths.mjs', 'dist/main.js'])(
-  'fails on a regression in %s, although a second run would be inconclusive',
+  'fails .ci/gate if %s reports a regression, even if a retry would be inconclusive',
   async (program) => {
     save(
       program,

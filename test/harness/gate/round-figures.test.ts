@@ -59,15 +59,15 @@ const round = (baseline: Faults, candidate: Faults) =>
 
 it.each<[string, Faults, Faults, number]>([
   ['no stall', {}, {}, 0],
-  ['two stalls of its own', {}, { slow: { 3: 30, 13: 30 } }, 1_200],
+  ['two stalls of the candidate alone', {}, { slow: { 3: 30, 13: 30 } }, 1_200],
   ['failed requests', {}, { failed: { 3: 30 } }, 600],
   ['a stall in the warm-up', {}, { slow: { [-1]: 30 } }, 0],
   ['a stall that ends after the load', {}, { slow: { 30: 30 } }, 600],
-  ['a stall of the machine', { slow: { 4: 20 } }, { slow: { 3: 30 } }, 0],
-  ['waits that are usual on a busy machine', { p99Ms: 210 }, { p99Ms: 210, slow: { 3: 30 } }, 0],
-  ['waits that are usual only for it', {}, { p99Ms: 400, slow: { 3: 30 } }, 600],
-  ['its own stall beside one of the machine', { slow: { 3: 90 } }, { slow: { 3: 90, 13: 30 } }, 600],
-])('computes the stall time of a candidate with %s', (_, baseline, candidate, msPerMin) => {
+  ['a host stall that also hits the baseline', { slow: { 4: 20 } }, { slow: { 3: 30 } }, 0],
+  ['a high p99 in both baseline and candidate', { p99Ms: 210 }, { p99Ms: 210, slow: { 3: 30 } }, 0],
+  ['a high p99 in the candidate alone', {}, { p99Ms: 400, slow: { 3: 30 } }, 600],
+  ['one candidate stall and one host stall', { slow: { 3: 90 } }, { slow: { 3: 90, 13: 30 } }, 600],
+])('counts only the stall time that the candidate causes, given %s', (_, baseline, candidate, msPerMin) => {
   expect(round(baseline, candidate).candidate['stalledMsPerMin']).toBe(msPerMin);
 });
 
@@ -85,7 +85,7 @@ it('reports follower lag in milliseconds, minus the scrape latency', () => {
   expect(round({}, { behind: 100, answerMs: 450 }).candidate['followerLagMs']).toBe(50);
 });
 
-it('reports retained heap per write across members, only if both sides provide it', () => {
+it('reports retained heap per write across members, only if both baseline and candidate provide it', () => {
   const { baseline, candidate } = round({}, { keptBytes: 1_512 });
   expect([baseline['keptBytesPerWrite'], candidate['keptBytesPerWrite']]).toEqual([3_000, 4_536]);
   expect(round({}, { keptBytes: 'unknown' }).baseline).not.toHaveProperty('keptBytesPerWrite');

@@ -17,7 +17,7 @@ const sidesOf = (...texts: string[]) => texts.map((text) => parseSide(text, '--b
 const [STARTED, RUNNING] = [sidesOf('etcd', 'etcd'), sidesOf('etcd', 'localhost:2379')];
 const names = ({ scenarios }: GatePlan): string[] => scenarios.map(({ profile }) => profile.name);
 
-describe('the scenarios of a gate', () => {
+describe('the benchmark scenarios that a regression gate selects', () => {
   it('neither fill nor compact a running cluster without permission', () => {
     const plan = planGate(WISHES, RUNNING);
     expect([plan.databaseBytes, names(plan)]).toEqual([
@@ -57,7 +57,7 @@ describe('the scenarios of a gate', () => {
     expect([onEmpty([]), onEmpty(['gate/one-writer'])]).toEqual([true, undefined]);
   });
 
-  it('use streamed lists only for the last gate/reads scenario and for user profiles', () => {
+  it('use streaming range requests only in the last gate/reads scenario and in the user’s workloads', () => {
     const { scenarios } = planGate({ ...WISHES, loads: [loadProfile('list-storm')] }, STARTED);
     expect(scenarios.filter(({ streaming }) => streaming).map(({ name, streaming }) => [name, streaming])).toEqual([
       ['list-storm', 'preferred'],
@@ -70,7 +70,7 @@ describe('the scenarios of a gate', () => {
     expect(names(planGate({ ...WISHES, ...naming('steady-state') }, STARTED))).toEqual(['steady-state', 'compaction']);
   });
 
-  it('add the workload of a described cluster to the default scenarios', () => {
+  it('include the workload of the user’s cluster in addition to the defaults', () => {
     const added = planGate({ ...WISHES, loads: [loadProfile('steady-state')] }, STARTED);
     expect(names(added)).toEqual(['steady-state', ...names(planGate(WISHES, STARTED))]);
   });
@@ -102,7 +102,7 @@ describe('the scenarios of a gate', () => {
   });
 });
 
-describe('the gate/cluster stage', () => {
+describe('the three-member benchmark of a gate (gate/cluster)', () => {
   it.each([
     [[], undefined, 480, 3, 52],
     [[], 1_800, 1_800, 5, 127],
@@ -139,7 +139,7 @@ describe('the gate/cluster stage', () => {
     },
   );
 
-  it('combines the three Kubernetes workloads with a single health check', () => {
+  it('combines the requests of three Kubernetes workloads, and includes their health check only once', () => {
     const sources = loadProfile('gate/cluster').sources.map(({ name }) => name);
     expect(sources).toEqual(expect.arrayContaining(['apply', 'events', 'jobs']));
     expect(sources.filter((name) => name === 'health')).toHaveLength(1);
@@ -153,9 +153,9 @@ function operationsOf(profile: Profile): Operation[] {
   return all;
 }
 
-describe('a profile condensed for the gate', () => {
+describe('a workload profile condensed into one short phase for the gate', () => {
   it.each(['steady-state', 'ci-200-jobs'])(
-    'sends every request source of %s to the baseline and the candidate in alternating time slots',
+    'sends every type of request in %s to the baseline and the candidate in alternating time slots',
     (name) => {
       const profile = condenseProfile(loadProfile(name));
       const [first, second] = [

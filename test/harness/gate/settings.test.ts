@@ -72,7 +72,7 @@ it.each([
   expect(changesBetween(baseline, candidate)).toEqual(changes);
 });
 
-describe('the rules of a gate', () => {
+describe('the regression threshold rules of a gate', () => {
   it.each([
     [{}, 0.02, 0.1],
     [{ smallestEffect: '3%' }, 0.03, 0.03],

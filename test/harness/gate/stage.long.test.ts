@@ -25,7 +25,7 @@ async function gate(baseline: string, candidate: string): Promise<GateDocument> 
   return parseResult(stdout, 'stdout') as GateDocument;
 }
 
-describeWithPeers(['etcd'], 'a round of the gate/cluster stage', () => {
+describeWithPeers(['etcd'], 'one round of the gate’s three-member benchmark (gate/cluster)', () => {
   it('measures the cluster metrics on three members, and is inconclusive after one round', async () => {
     const result = await gate(peerPath('etcd'), peerPath('etcd'));
     const { verdict, rounds } = result;
@@ -36,7 +36,7 @@ describeWithPeers(['etcd'], 'a round of the gate/cluster stage', () => {
     expect(await render(result, 'html')).toMatch(/Max request latency over time[^]*Resident memory over time/);
   });
 
-  it('reports that memory was not compared if one side has no pprof endpoint', async () => {
+  it('reports that memory was not compared if one of the two builds has no pprof endpoint', async () => {
     const script = join(newFolder(), 'stand-in');
     const main = join(import.meta.dirname, '../../../dist/main.js');
     writeFileSync(script, `#!/bin/sh\nexec "${process.execPath}" "${main}" serve "$@"\n`, { mode: 0o755 });

@@ -8,12 +8,12 @@ const latencies = (usualMs: number, slow = 0, slowMs = 0): Float64Array =>
 
 it.each([
   ['one in 40 is 15 ms slower', latencies(1, 10, 16), latencies(1), 9 / 400],
-  ['one long hiccup', latencies(1, 1, 900), latencies(1), 0],
+  ['a single very slow request', latencies(1, 1, 900), latencies(1), 0],
   ['delays of a scheduler time slice', latencies(1, 40, 4), latencies(1), 0],
-  ['a tail that both sides have', latencies(1, 10, 16), latencies(1, 10, 14), 0],
-  ['a slow disk on both sides', latencies(20, 10, 24), latencies(20), 0],
-  ['the faster side', latencies(1), latencies(1, 10, 16), 0],
-  ['no requests on the other side', latencies(1), undefined, undefined],
+  ['similar tail latency in both', latencies(1, 10, 16), latencies(1, 10, 14), 0],
+  ['a slow disk under both', latencies(20, 10, 24), latencies(20), 0],
+  ['only the other etcd has slow requests', latencies(1), latencies(1, 10, 16), 0],
+  ['the other etcd has no requests', latencies(1), undefined, undefined],
 ])(
   'computes the share of requests that are slow relative to the other etcd in the comparison: %s',
   (_, own, other, share) => {
