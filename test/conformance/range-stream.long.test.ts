@@ -122,13 +122,13 @@ describe.skipIf(etcd === undefined)('RangeStream compared with etcd 3.7 (skipped
   it.each<[string, Request]>([
     ['small values', SMALL],
     ['large values', LARGE],
-    ['values that shrink the chunks', HUGE],
+    ['values so large that chunks hold fewer keys', HUGE],
     ['keys only', { ...LARGE, keysOnly: true }],
-    ['a count', { ...SMALL, countOnly: true, limit: 3 }],
+    ['a count-only request', { ...SMALL, countOnly: true, limit: 3 }],
     ['one key', { key: 'small/0001' }],
     ['an empty range', { key: 'x', rangeEnd: 'y' }],
-    ['an open end', { key: 'small/0650', rangeEnd: '\0' }],
-    ['a range that ends with a chunk', { key: 'small/0670', rangeEnd: 'small0' }],
+    ['an open-ended range', { key: 'small/0650', rangeEnd: '\0' }],
+    ['a range that ends on a chunk boundary', { key: 'small/0670', rangeEnd: 'small0' }],
     ['an old revision', { ...SMALL, revision: 4 }],
     ['an old revision with a limit', { ...SMALL, revision: 4, limit: 50 }],
     ['a negative revision', { ...SMALL, revision: -1 }],
@@ -142,8 +142,12 @@ describe.skipIf(etcd === undefined)('RangeStream compared with etcd 3.7 (skipped
   it.each<[string, Request, number]>([
     ['an empty key', {}, GrpcCode.INVALID_ARGUMENT],
     ['a future revision', { ...SMALL, revision: 1e6 }, GrpcCode.OUT_OF_RANGE],
-    ['descending keys', { ...SMALL, sortOrder: SortOrder.DESCEND, minModRevision: 1 }, GrpcCode.UNIMPLEMENTED],
-    ['another order', { ...SMALL, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.MOD }, GrpcCode.UNIMPLEMENTED],
+    ['descending key order', { ...SMALL, sortOrder: SortOrder.DESCEND, minModRevision: 1 }, GrpcCode.UNIMPLEMENTED],
+    [
+      'sorting by mod revision',
+      { ...SMALL, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.MOD },
+      GrpcCode.UNIMPLEMENTED,
+    ],
     ['a revision filter', { ...SMALL, maxCreateRevision: 5 }, GrpcCode.UNIMPLEMENTED],
   ])('rejects %s with the same error', async (_, request, code) => {
     expect((await agreed((side) => read(side, request))).code).toBe(code);
@@ -159,7 +163,7 @@ describe.skipIf(etcd === undefined)('RangeStream compared with etcd 3.7 (skipped
   });
 
   it.each(['lean', 'grpc-js'] as const)(
-    'returns the same list result as etcd to the %s load generator client',
+    'returns the same list result as etcd when the load generator uses its %s gRPC client',
     async (kind) => {
       const reply = await agreed(async ({ target: { endpoints } }) => {
         const clock = realClock();

@@ -33,7 +33,7 @@ const WATCHED: (Case & Counted)[] = [
 ];
 
 it.each([...cases, ...WATCHED].map((one) => [nameOf(one), one] as const))(
-  'the workload profile for %s matches the write counts and duration of a real Kubernetes control plane',
+  'the workload profile matches the write counts and duration recorded on real Kubernetes for the scenario: %s',
   (_, real) => {
     const { profile: name, parameters } = loadOf(real);
     const profile = loadProfiles([name], { parameters })[0]!;

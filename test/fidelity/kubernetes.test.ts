@@ -19,7 +19,7 @@ interface WatchEvent {
 }
 
 describe.skipIf(KUBERNETES === '')('Kubernetes on the bundled cluster (needs KUBERNETES=folder)', () => {
-  it('accepts the manifests in deploy/, and load generators in a restricted namespace', async () => {
+  it('accepts the manifests in deploy/, and admits load generator pods under restricted Pod Security', async () => {
     const bench = new Workbench();
     onTestFinished(() => bench.close());
     const [member] = await bench.cluster(1);

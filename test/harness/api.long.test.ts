@@ -67,7 +67,7 @@ describe('docs/api.md', () => {
   });
 });
 
-it('prints nothing, stores nothing, and leaves signals and the exit code alone', async () => {
+it('the library prints nothing, stores nothing, and changes no signal handlers or exit code', async () => {
   const folder = newFolder();
   const etcd = join(project, 'etcd');
   writeFileSync(etcd, `#!/bin/sh\nexec '${process.execPath}' '${ROOT}/dist/main.js' serve "$@"\n`, { mode: 0o755 });
@@ -86,7 +86,7 @@ it('loads the package and its subpaths with require()', async () => {
   expect((await node(['-p', code])).stdout).toBe('probe,etcdmark,nearest');
 });
 
-it('returns the same plan as the CLI command recorded in the result', async () => {
+it('plan() returns the same capacity plan as the CLI command recorded in its result', async () => {
   const result = await api.plan({ nodes: 50, growth: '0%', disk: ['gp3', 'io2'], object: { secrets: '900:2kB' } });
   const { stdout } = await runCli([...result.command!.split(' ').slice(1), '--json']);
   expect({ ...(JSON.parse(stdout) as object), command: result.command }).toEqual(result);

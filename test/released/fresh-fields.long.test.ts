@@ -50,7 +50,7 @@ async function runCall(checkout: string, release: string, call: string): Promise
 const allRecordings = readdirSync(RELEASES).flatMap(listRecordings);
 
 it.for(Object.entries(SHARED_CALLS))(
-  '%s still prints every JSON field that earlier releases printed',
+  'the command in the test case %s still prints every JSON field that earlier releases printed',
   async ([name, command], { skip }) => {
     skip(command.startsWith('fleet') && !hasSshd, 'sshd is not installed');
     const call = `${command} --json --quiet`;
@@ -73,7 +73,7 @@ it.for(Object.entries(SHARED_CALLS))(
   },
 );
 
-it('covers every command that prints JSON', () => {
+it('checks the backward compatibility of every command that prints JSON', () => {
   const covered = Object.values(SHARED_CALLS).map((call) => call.split(' ')[0]);
   expect(COMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual(['completion', 'serve']);
 });
@@ -97,7 +97,7 @@ describe('missingFields', () => {
     expect(missingFields(['.recommendations[].settle string'], { recommendations: [quota] })).toEqual([]);
   });
 
-  it('reports a code value, such as a remedy ID, that was renamed', () => {
+  it('reports a renamed enum value, such as the ID of a recommended fix', () => {
     const before = keyedFieldsOf({ remedies: [{ id: 'smaller-objects' }] });
     expect(missingFields(before, { remedies: [{ id: 'fewer-objects' }] })).toEqual([
       '.remedies[].id = smaller-objects',

@@ -39,7 +39,7 @@ async function made<Result>(command: string, ...more: string[]): Promise<Result>
   return JSON.parse(stdout) as Result;
 }
 
-it('keeps every run, assessment and probe field that an earlier release stored', async () => {
+it('new results of the run, assess and probe commands have every field that an earlier release stored', async () => {
   const at = (name: string): string => join(RELEASES, '9c4d3be', name);
   const backup = join(scratch, 'snapshot.db');
   writeFileSync(backup, gunzipSync(readFileSync(at('snapshot.db.gz'))));

@@ -60,7 +60,7 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
   );
 
   it.each(['run', 'assess', 'history', ...present('recipes', 'gate.json', 'plan.json', 'diagnosis.json')])(
-    'upgrades the stored %s idempotently',
+    'migrates the stored %s result to the current format idempotently',
     async (name) => {
       const read = await readResult(at(name));
       expect(upgradeResult(read)).toEqual(read);

@@ -48,12 +48,12 @@ it('compiles a program that reads every field of the previously released library
   expect(await compile(releasedPaths())).toBe('');
 });
 
-it('reports a field that is gone or has another type', async () => {
+it('the type compatibility check reports a field that was removed or changed type', async () => {
   const errors = await compile(['PlanResult.nodes number', 'PlanResult.nodez number', 'PlanResult.nodes string']);
   expect(errors.match(/PlanResult[\w. ]+/g)).toEqual(['PlanResult.nodez number', 'PlanResult.nodes string']);
 });
 
-it('keeps the types of the released options', async () => {
+it('keeps the types of previously released library options', async () => {
   copyFileSync(join(import.meta.dirname, 'api-options.ts'), join(project, 'options.mts'));
   expect(await typeErrors([join(project, 'options.mts')])).toBe('');
 });

@@ -62,8 +62,8 @@ describe('the Raft safety checker', () => {
   });
 });
 
-describe('the reference store', () => {
-  it('knows the events of every revision and the history of every key', () => {
+describe('the reference model of the key-value store', () => {
+  it('records the events of every revision and the history of every key', () => {
     const agreed = agreedStore();
     expect(agreed.revision).toBe(6);
     expect(agreed.eventsAt(2).map(({ key }) => key)).toEqual(['a', 'b']);
@@ -73,7 +73,7 @@ describe('the reference store', () => {
     expect(agreed.state().map(({ key }) => key)).toEqual(['b']);
   });
 
-  it('does not change for a request that the store refuses', () => {
+  it('is unchanged by a put with an unknown lease or a compaction at a future revision', () => {
     const agreed = agreedStore();
     apply(agreed, 'put', codecs.PutRequest.encode({ key: 'd', value: Buffer.from('5'), lease: 9n }));
     apply(agreed, 'compaction', codecs.CompactionRequest.encode({ revision: 7 }));

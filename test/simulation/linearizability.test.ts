@@ -233,12 +233,12 @@ describe('the revision order check', () => {
   });
 
   it.each([
-    { name: 'two writes of one revision', history: [put(2, 0, 1), put(2, 2, 3)], why: 'have the same revision' },
+    { name: 'two writes at the same revision', history: [put(2, 0, 1), put(2, 2, 3)], why: 'have the same revision' },
     { name: 'a later write of a lower revision', history: [put(3, 0, 1), put(2, 2, 3)], why: 'came after' },
     { name: 'a read at an old revision', history: [put(2, 0, 1), put(3, 2, 3), get(2, 2, 4, 5)], why: 'came after' },
     { name: 'a read that missed a write', history: [put(2, 0, 1), put(3, 2, 3), get(2, 3, 4, 5)], why: 'missed' },
     {
-      name: 'a read of another value',
+      name: 'a read of a value that was not written at its revision',
       history: [put(2, 0, 1), { ...get(2, 2, 2, 3), value: 'other' }],
       why: 'did not write',
     },

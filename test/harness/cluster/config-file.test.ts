@@ -47,7 +47,7 @@ describe.each(Object.entries(CONFIG_FORMATS))('an etcd configuration file in the
 });
 
 it.each(SETTING_FORMATS.filter((format) => format !== 'kubespray' && format !== 'openshift'))(
-  'reads back the snippet that advise prints for %s',
+  'parses the %s configuration snippet that `etcdmark advise` prints',
   (format) => {
     const settings = {
       'heartbeat-interval': '600',
@@ -65,7 +65,7 @@ it.each(SETTING_FORMATS.filter((format) => format !== 'kubespray' && format !== 
   },
 );
 
-it('knows every etcd flag that the bundled server knows', () => {
+it('recognizes every etcd flag that the bundled server recognizes', () => {
   expect(Object.keys({ ...FLAGS, ...ALIASES }).filter((name) => !isSetting(name))).toEqual([]);
 });
 
@@ -86,7 +86,7 @@ socket-options: { reuse-port: true }`;
   ]);
 });
 
-it('lets flags override the file, and the file override distribution defaults', () => {
+it('lets flags override the file, and the file override the defaults of the Kubernetes distribution', () => {
   expect(apply('etcd-arg: [election-timeout=9000, max-wals=3]', '--max-wals=4').spec.flags).toEqual([
     '--election-timeout=9000',
     '--feature-gates=InitialCorruptCheck=true',
@@ -166,7 +166,7 @@ it.each([
   ['ETCD_NAME=a', 'ETCD_NAME=a\nDAEMON_ARGS="--max-wals 1"', { 'max-wals': 'tested' }],
   ['ExecStart=/opt/a/etcd', 'ExecStart=/opt/b/etcd', { 'startup command': 'relevant' }],
 ])(
-  'classifies each difference between the configs %j and %j as tested, untested but relevant, or harmless',
+  'classifies each difference between the configs %j and %j as benchmarked, not benchmarked but relevant, or harmless',
   (before, after, expected) => {
     const differences = listDifferences(apply(before), apply(after));
     const kinds = differences.map(({ name, isTested, affectsPerformance }) => [
@@ -178,7 +178,7 @@ it.each([
   },
 );
 
-it('labels candidates by their changed settings, or by file name if the label is too long', () => {
+it('labels each compared configuration by its changed settings, or by file name if that is too long', () => {
   const texts = ['max-wals: 2', 'name: a', 'backend-batch-limit: 5000\nsnapshot-count: 5000'];
   const documents = texts.map((text, i) => ({
     baseline: { target: 'etcd config=old' },
@@ -193,7 +193,7 @@ it('labels candidates by their changed settings, or by file name if the label is
   ]);
 });
 
-describe('a started member', () => {
+describe('filtering user settings for a member that etcdmark starts', () => {
   it('keeps tuning flags, a new log file and a loopback metrics address', () => {
     const flags = [
       '--max-wals=1',

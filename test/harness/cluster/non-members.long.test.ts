@@ -37,7 +37,7 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
     await cluster.stop();
   });
 
-  it('runs a workload through the proxy, but ignores the proxy’s metrics and never gives a pass', async () => {
+  it('can serve a workload, but its metrics are ignored and the verdict is never "pass"', async () => {
     const { target, server, verdict, reasons } = await run({ ...load, endpoints: proxy });
     expect([target.isBehindProxy, server.walFsyncMs.count]).toEqual([true, 0]);
     expect(verdict).not.toBe('pass');
@@ -49,14 +49,14 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
     expect([target.members, server.members!.length]).toEqual([3, 3]);
   });
 
-  it('is identified by diagnose, and rejected by runbook', async () => {
+  it('is identified as a proxy by `etcdmark diagnose`, and rejected by `etcdmark runbook`', async () => {
     const diagnosis = await runCli(['diagnose', '--endpoints', proxy, '--for', '2s']);
     expect([diagnosis.exitCode, diagnosis.stdout]).toEqual([3, expect.stringContaining('grpc-proxy')]);
     const runbook = await runCli(['runbook', 'defragment', '--endpoints', `${cluster.endpoints[0]},${proxy}`]);
     expect([runbook.exitCode, runbook.stderr]).toEqual([1, expect.stringContaining('grpc-proxy')]);
   });
 
-  it('does not let a cached proxy response bypass the Kubernetes data check', async () => {
+  it('does not hide Kubernetes keys from the pre-run safety check by serving a cached response', async () => {
     await withControl(cluster.connection, (control) => control.put({ key: '/registry/namespaces/default' }));
     await expect(run({ ...load, endpoints: proxy })).rejects.toThrow('holds 1 Kubernetes key');
   });

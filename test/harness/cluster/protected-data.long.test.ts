@@ -119,12 +119,12 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
     ...[run, assess, cluster].flatMap((command): [string, string[]][] => [
       [`${command.name} with flags`, command(...etcdFlags(flags(settings)))],
       [
-        `${command.name} with split flags`,
+        `${command.name} with space-separated flag values`,
         command(...etcdFlags(Object.entries(settings).flatMap(([name, value]) => [`-${name}`, value]))),
       ],
     ]),
     ['gate with flags', gate(...flags(settings))],
-    ['gate with variables', gate(...variables(settings).map((pair) => pair.join('=')))],
+    ['gate with environment variables', gate(...variables(settings).map((pair) => pair.join('=')))],
     ['gate with a profile', [...gate(), `--profile=${profile(settings)}`]],
     ['run with a profile', ['run', profile(settings), ...load]],
   ];
@@ -152,7 +152,7 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
       ['run', 'event-flood', ...shared, '--members=1', '--disk-model=gp3,io2', '--config-file', FILE],
     ],
     ...Object.entries(CONFIG_FORMATS).map(([name, format]) => [
-      `gate as ${name}`,
+      `gate in the ${name} format`,
       gate(`config=${write(name, format(ALL))}`),
     ]),
   ])('is untouched if its configuration file is passed to %s', (_, argv) => expectUntouched(argv));
@@ -164,7 +164,7 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
     gate(),
     ['advise', join(RELEASED, 'run'), '--verify', '--live-etcd-at-risk', `--etcd=${etcd}`],
     ['backup', 'check', write('backup.db', gunzipSync(readFileSync(join(RELEASED, 'snapshot.db.gz'))))],
-  ])('is untouched if %s inherits its environment variables', (...argv) => {
+  ])('is untouched if `etcdmark %s` inherits the member’s environment variables', (...argv) => {
     for (const [name, value] of variables({ ...ALL, 'config-file': FILE })) vi.stubEnv(name, value);
     return expectUntouched(argv);
   });

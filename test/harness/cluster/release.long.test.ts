@@ -50,7 +50,7 @@ function get(version: string, downloads: string[] = [], login = '') {
 }
 
 describe('an etcd release', () => {
-  it('is downloaded once, even by two gates at the same time', async () => {
+  it('is cached as a single copy after concurrent requests, and is not downloaded again', async () => {
     const downloads: string[] = [];
     const [binary, same] = await Promise.all([get('9.9.9', downloads), get('9.9.9', downloads)]);
     expect(same).toBe(binary);

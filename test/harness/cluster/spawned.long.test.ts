@@ -78,7 +78,7 @@ describeWithPeers(['etcd'], 'a real etcd cluster started by etcdmark', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  it('can be used as an external target by its endpoints, and keeps running when that target is stopped', async () => {
+  it('can be attached to as an external cluster, and keeps running after detaching', async () => {
     const { endpoints: all, members, version } = await start(3);
     const endpoints = all.slice(0, 1);
     const same = await startTarget({ kind: 'endpoints', connection: { endpoints } }, { clock });
@@ -98,11 +98,11 @@ describeWithPeers(['etcd'], 'a real etcd cluster started by etcdmark', () => {
   });
 });
 
-describe('a disk model', () => {
+describe('a simulated disk (disk model)', () => {
   const start = (diskModel: string): Promise<Target> =>
     startTarget({ kind: 'bundled', members: 1, diskModel, dataRoot: root }, { clock });
 
-  it('slows the members down, and the target reports its name', async () => {
+  it('slows down WAL fsyncs, and is named in the cluster’s metadata', async () => {
     target = await start('hdd');
     expect(target.diskModel).toBe('hdd');
     const { body } = await httpGet(`${target.members[0]!.metricsUrl}/metrics`, 20_000, {});
@@ -119,7 +119,7 @@ describe('a disk model', () => {
   });
 });
 
-describe('endpoints', () => {
+describe('connecting to an existing cluster', () => {
   const use = (endpoint: string, readyTimeoutMs = 20_000) =>
     startTarget({ kind: 'endpoints', connection: { endpoints: [endpoint] } }, { clock, readyTimeoutMs });
 

@@ -8,7 +8,7 @@ import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { runCli } from '../../support/cli.ts';
 import { itOnLinux } from '../../support/linux.ts';
 
-itOnLinux('fleet clean waits for SIGTERM, then removes its directory and exits', async () => {
+itOnLinux('fleet clean waits for SIGTERM, then removes the given disk test directory and exits', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'etcdmark-clean-'));
   const folder = join(parent, 'probe');
   mkdirSync(join(folder, '.etcdmark-probe-0123456789abcdef/load-0'), { recursive: true });

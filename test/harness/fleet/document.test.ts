@@ -16,8 +16,8 @@ const host = (name: string, medianMs: number, verdict?: Verdict) => {
 const fleetOf = (hosts: FleetMeasurement['hosts'], limits = LIMITS, roundTrips: FleetMeasurement['roundTrips'] = []) =>
   buildFleetResult({ hosts, roundTrips, sharedStorage: undefined }, limits);
 
-describe('the fleet verdict', () => {
-  it('is that of the worst member, which is ranked last', () => {
+describe('the overall result of a disk test on several hosts', () => {
+  it('takes the verdict of the worst host, which is ranked last', () => {
     const fleet = fleetOf([host('slow', 80), host('good', 0.8), host('best', 0.3)]);
     expect(fleet.verdict).toBe('fail');
     expect(fleet.hosts.map((one) => one.host)).toEqual(['best', 'good', 'slow']);
@@ -32,7 +32,7 @@ describe('the fleet verdict', () => {
     expect(fleetOf([host('a', 80), missing]).verdict).toBe('fail');
   });
 
-  it('is marked as accepted by --accept only if a disk failed', () => {
+  it('is marked as an accepted failure by --accept only if a disk failed', () => {
     expect(fleetOf([host('a', 80)], { ...LIMITS, accepted: true })).toMatchObject({ verdict: 'fail', accepted: true });
     expect(fleetOf([host('a', 1)], { ...LIMITS, accepted: true })).not.toHaveProperty('accepted');
   });
@@ -49,7 +49,7 @@ describe('the fleet verdict', () => {
     expect(a!.warning).toContain('warning limit 10 ms');
   });
 
-  it('includes timeouts for the longest round trip', () => {
+  it('recommends a heartbeat interval and election timeout based on the highest peer RTT', () => {
     const trip = (from: string, to: string, ms: number) => ({
       from,
       to,
@@ -68,7 +68,7 @@ describe('the fleet verdict', () => {
   });
 });
 
-describe('the fleet report', () => {
+describe('the report of a disk test on several hosts', () => {
   it('reports failed peer connections, and omits write latency for a leader that cannot reach a quorum', () => {
     const failedLinks = ['a', 'b'].map((to) => ({ from: 'c', to, error: 'refused' }));
     const hosts = ['a', 'b', 'c'].map((name) => host(name, 1));
@@ -78,7 +78,7 @@ describe('the fleet report', () => {
     expect(fleetOf(hosts)).not.toHaveProperty('failedLinks');
   });
 
-  it('notes that a probe stopped early', () => {
+  it('notes that the test of a disk stopped early', () => {
     const text = renderText(fleetOf([{ host: 'a', probe: buildProbe({ changes: { partial: true } }) }]));
     expect(text).toMatch(/Tested for .* · stopped early/);
   });
@@ -105,7 +105,7 @@ describe('the fleet report', () => {
   });
 });
 
-describe('the caveats in a fleet report', () => {
+describe('the caveats in the report of a disk test on several hosts', () => {
   const hosts = [host('a', 1), host('b', 2)];
   const textOf = (changes: Partial<FleetMeasurement>) =>
     renderText(buildFleetResult({ hosts, roundTrips: [], sharedStorage: undefined, ...changes }, LIMITS)).replace(
@@ -118,7 +118,7 @@ describe('the caveats in a fleet report', () => {
     expect(textOf({})).not.toContain(' down');
   });
 
-  it('mention a shared storage check that found nothing', () => {
+  it('mention the check for storage shared between hosts only if it ran and found none', () => {
     const results = [[], undefined, [['a', 'b']]] as const;
     expect(results.map((sharedStorage) => textOf({ sharedStorage }).includes('storage check'))).toEqual([
       true,

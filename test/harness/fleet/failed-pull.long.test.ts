@@ -67,9 +67,12 @@ it.each([
   },
 );
 
-it.each(['probe', 'watch'])('deploy/%s.yaml never pulls, and creates no directory before the image check', (name) => {
-  const text = readFileSync(`deploy/${name}.yaml`, 'utf8');
-  expect(text).not.toContain('DirectoryOrCreate');
-  expect(text).toContain('- name: image-check');
-  expect(text.match(/image: etcdmark\s+imagePullPolicy: Never/g)).toHaveLength(text.match(/ image: /g)!.length);
-});
+it.each(['probe', 'watch'])(
+  'deploy/%s.yaml never pulls an image, and creates no host directory before it checks the image',
+  (name) => {
+    const text = readFileSync(`deploy/${name}.yaml`, 'utf8');
+    expect(text).not.toContain('DirectoryOrCreate');
+    expect(text).toContain('- name: image-check');
+    expect(text.match(/image: etcdmark\s+imagePullPolicy: Never/g)).toHaveLength(text.match(/ image: /g)!.length);
+  },
+);

@@ -11,7 +11,7 @@ const node = (changes: object = {}) => ({
   ...changes,
 });
 
-describe('a node', () => {
+describe('a Kubernetes node', () => {
   it.each([
     ['v1.31.4+k3s1', {}, 'k3s'],
     ['v1.31.4+rke2r1', {}, 'rke2'],
@@ -38,7 +38,7 @@ describe('a node', () => {
   });
 });
 
-describe('a pod', () => {
+describe('a disk test pod', () => {
   const pod = (phase: string, state: object): KubernetesPod => ({
     metadata: { name: 'p' },
     spec: { nodeName: 'node-1' },
@@ -58,15 +58,15 @@ describe('a pod', () => {
     expect(podState(pod('Running', { running: {} }), 'i')).toEqual({ kind: 'running' });
   });
 
-  it('has failed if its container terminated before the probe', () => {
+  it('has failed if its container terminated before the disk test', () => {
     const state = podState(pod('Failed', { terminated: { exitCode: 137, reason: 'OOMKilled' } }), 'i');
     expect(state).toMatchObject({ kind: 'failed', why: expect.stringContaining('OOMKilled') as string });
   });
 });
 
-describe('the Job', () => {
+describe('the Kubernetes Job that tests node disks', () => {
   const jobs = {
-    'with agents': probeJob({
+    'created by fleet probe': probeJob({
       name: 'etcdmark-1',
       completions: 2,
       image: 'etcdmark',
@@ -107,7 +107,7 @@ describe('the Job', () => {
     },
   );
 
-  it('runs standalone pods in parallel on separate nodes, probing one at a time', () => {
+  it('runs pods in parallel on separate nodes if applied manually, but tests one disk at a time', () => {
     expect(jobs['to apply yourself']).toMatchObject({ spec: { completions: 3, parallelism: 3 } });
     expect(JSON.stringify(jobs['to apply yourself'])).toContain(
       '"--turn=$(JOB_COMPLETION_INDEX)","--label=node=$(NODE_NAME)"',
@@ -133,7 +133,7 @@ describe('the Job', () => {
     expect(JSON.stringify(job).match(/"hostPath":\{"path":"[^"]*"\}/g)).toHaveLength(2);
   });
 
-  it('includes the given budget, duration, node selector and tolerations with --print-yaml', async () => {
+  it('includes the given latency budget, duration, node selector and tolerations with --print-yaml', async () => {
     const flags = ['--budget=degraded', '--duration=1h', '--node-selector=disk=x', '--tolerate=on'];
     const { stdout } = await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', ...flags]);
     expect(stdout).toMatch(/- --budget=degraded\s+- --duration=3600s/);

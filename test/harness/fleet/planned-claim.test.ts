@@ -37,6 +37,6 @@ it.each([
   [['--nodes=5', '--disk=gp3:1GiB,gp3:40GiB'], '40Gi'],
   // No disk is chosen, so the data alone gives the size.
   [['--nodes=5', '--disk=hdd'], '20Gi'],
-])('sizes the PVC from the plan for %j', async (flags, size) => {
+])('sizes the PVC according to the capacity plan for the flags %j', async (flags, size) => {
   expect(await claimed(await planned(...flags))).toBe(size);
 });

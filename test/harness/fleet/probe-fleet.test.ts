@@ -21,7 +21,7 @@ function hosts(hasEtcd: boolean): Agent[] {
   });
 }
 
-describe('probeFleet', () => {
+describe('testing the disks of several hosts (probeFleet)', () => {
   const errorsOf = async (agents: readonly Agent[]): Promise<(string | undefined)[]> => {
     const plan = { probe: { path: '/disk', budget: WAL_BUDGETS.etcd }, allAtOnce: false, peerPort: 2380 };
     const environment = { progress: noProgress, clock: realClock(), signal: new AbortController().signal };

@@ -22,7 +22,7 @@ function rounds(groups: readonly string[], factor: number, noise: number, seed: 
   }));
 }
 
-describe('shared storage', () => {
+describe('storage shared between hosts', () => {
   it('is found for all hosts that slow each other down, and for no others', () => {
     for (let seed = 1; seed <= 200; seed++) {
       expect(sharedStorage(HOSTS, rounds(['ab'], 3, 0.4, seed))).toEqual([['a', 'b']]);

@@ -49,7 +49,7 @@ const agents = (): string[] =>
     }
   });
 
-describe.skipIf(!hasSshd)('over ssh', () => {
+describe.skipIf(!hasSshd)('running on remote hosts over SSH', () => {
   beforeAll(async () => {
     hosts = await startSshHosts(['node-1', 'node-2', 'node-3'], ['node-4']);
     data = join(hosts.folder, 'data');
@@ -68,7 +68,7 @@ describe.skipIf(!hasSshd)('over ssh', () => {
     await expect.poll(() => [...agents(), ...readdirSync(programs), ...readdirSync(data)]).toEqual([]);
   };
 
-  it('probes with the burst rate and volume size planned for --nodes, and forwards --strict-commits', async () => {
+  it('tests the disk against the burst write rate and volume size planned for --nodes, and forwards --strict-commits', async () => {
     const { stdout, stderr } = await outputOf(
       fleet('--hosts=node-1', '--nodes=40', '--strict-commits', '--duration=1s', '--json'),
     );

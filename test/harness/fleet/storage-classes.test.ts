@@ -30,7 +30,7 @@ const EXTERNAL = event(
   'Normal',
 );
 
-describe('the Job for a StorageClass', () => {
+describe('the Kubernetes Job that tests a StorageClass', () => {
   const textOf = (isOpenShift: boolean, args: string[] = []): string =>
     JSON.stringify(
       classJob({ ...CLAIMS, name: 'a', storageClass: 'b', args, stdin: true, deadlineS: 1, keptS: 1, isOpenShift }),
@@ -55,7 +55,7 @@ describe('the Job for a StorageClass', () => {
     expect(textOf(true)).not.toMatch(/runAsUser|runAsGroup|fsGroup/);
   });
 
-  it('keeps Kubernetes from expanding its arguments', () => {
+  it('escapes $(VAR) in container arguments so that Kubernetes does not expand it', () => {
     expect(textOf(false, ['a=$(HOME)'])).toContain('a=$$(HOME)');
   });
 
@@ -80,7 +80,7 @@ describe('fleet probe --print-yaml', () => {
     [['--nodes=40'], '8Gi'],
     [['--database-size=2GB'], '10Gi'],
     [['--nodes=300', '--database-size=4GB'], '19Gi'],
-  ])('with %j, requests a %s PVC that meets the space requirement of the probe', async (flags, size) => {
+  ])('with %j, requests a %s PVC, which is large enough for the disk test', async (flags, size) => {
     expect((await runCli([...PRINT, '--storage-class=a', ...flags])).stdout).toContain(`storage: ${size}\n`);
   });
 
@@ -88,7 +88,7 @@ describe('fleet probe --print-yaml', () => {
     expect((await runCli([...PRINT, ...flags, '--strict-commits'])).stdout).toContain('- --strict-commits\n');
   });
 
-  it('prints a Job with the full probe for each class', async () => {
+  it('prints one Job per StorageClass, and passes on the disk test options', async () => {
     const options = [
       '--storage-class',
       `no,${'a.'.repeat(60)}b`,
@@ -183,7 +183,7 @@ it('suggests deleting a retained volume only if it was dynamically provisioned',
   expect(commandOf({ 'pv.kubernetes.io/provisioned-by': 'x' })).toContain('"Delete"');
 });
 
-describe('probing StorageClasses', () => {
+describe('benchmarking StorageClasses', () => {
   interface Cluster {
     readonly policy?: string;
     readonly isLimited?: boolean;
@@ -236,7 +236,7 @@ describe('probing StorageClasses', () => {
     return { steps, fleet: buildStorageClassResult(measured, 8 * GIB, { warnAboveMs: 10, accepted: false }) };
   }
 
-  it('deletes each PVC before the next, continues after a Pending PVC, and recommends a class', async () => {
+  it('deletes each PVC before creating the next, continues after a Pending PVC, and recommends a class', async () => {
     const classes = ['nope', 'slow', 'csi', 'fast'];
     const { steps, fleet } = await measure(classes);
     expect(steps).toEqual(classes.flatMap((name) => [`create ${name}`, `delete ${name}`]));

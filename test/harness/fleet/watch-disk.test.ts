@@ -9,7 +9,7 @@ import { fsyncHistogram, watchDisk } from '../../../src/harness/fleet/watch-disk
 
 const NAME = 'etcdmark_disk_fsync_duration_seconds';
 
-describe('watching a disk', () => {
+describe('continuous disk monitoring', () => {
   it('counts fsyncs in cumulative histogram buckets', () => {
     const histogram = fsyncHistogram();
     [0.5, 1, 3, 20_000].forEach(histogram.add);

@@ -26,7 +26,7 @@ function learner(): Learner {
   return new Learner(seededRandom(1));
 }
 
-describe('a learned profile', () => {
+describe('a workload profile learned from a cluster’s traffic', () => {
   it('reproduces the object size percentiles of the cluster, even with only 200 objects', () => {
     const random = seededRandom(2);
     const lengths = Array.from({ length: 4000 }, () => {
@@ -49,7 +49,7 @@ describe('a learned profile', () => {
     }
   });
 
-  it('can come from eight hours of steady writes', () => {
+  it('can be built from eight hours of steady writes', () => {
     const learned = learner();
     const durationS = 8 * 3_600;
     for (let atMs = 0; atMs < durationS * 1_000; atMs += 100) learned.add('leases', 'update', 500, false, atMs);
@@ -111,7 +111,7 @@ describe('a learned profile', () => {
   });
 });
 
-describe('the workload in a learned profile', () => {
+describe('the workload inferred from a cluster’s traffic', () => {
   function profileOf(learned: Learner, more: Partial<LearnerInput>): Profile {
     const data = learned.profile({
       name: 'a',
@@ -135,7 +135,7 @@ describe('the workload in a learned profile', () => {
     return learned;
   }
 
-  it('does not mistake event expiry for a write burst', () => {
+  it('does not mistake the expiry of Kubernetes Events for a write burst', () => {
     expect(sourceOf(profileOf(events(), {}), 'create-events')).toMatchObject({
       arrivals: { kind: 'poisson', rate: 30 },
     });
@@ -146,7 +146,7 @@ describe('the workload in a learned profile', () => {
     [94, 90],
     [1260, 1200],
     [10_860, 10_800],
-  ])('plans events whose lease lasts %i s with a TTL of %i s', (grantedS, ttlS) => {
+  ])('converts an observed lease TTL of %i s to a Kubernetes Event TTL of %i s', (grantedS, ttlS) => {
     const { kinds, inputs } = observeProfile(profileOf(events(), { grantedTtlsS: new Map([['events', grantedS]]) }));
     expect(kinds[0]!.count / kinds[0]!.createsPerS!).toBeCloseTo(ttlS);
     expect(inputs).toMatchObject([{ origin: 'measured' }]);
@@ -208,7 +208,7 @@ describe('the workload in a learned profile', () => {
 });
 
 describe('learnProfile', () => {
-  it('stores no keys, names or values, and reports the bandwidth of a trial watch before the full watch', async () => {
+  it('stores no keys, names or values, and reports the bandwidth of a short sample watch before the main watch', async () => {
     const clock = new ManualClock();
     const told: string[] = [];
     const value = Buffer.from(`password: ${SECRET}`);

@@ -44,7 +44,7 @@ function rateOf({ sources, objects }: Profile, model: string, resource?: string)
   return chosen.reduce((sum, { arrivals }) => sum + ('rate' in arrivals ? arrivals.rate! : 0), 0);
 }
 
-describe('parameters', () => {
+describe('workload profile parameters', () => {
   it('can have a default that depends on another parameter', () => {
     const text = OWN.replace('default: 100,', 'default: 100, defaultWith: { writes=5/s: 7 },');
     const sets = [{ writes: '5/s' }, { writes: '6/s' }, { writes: '5/s', keys: '3' }];
@@ -68,7 +68,7 @@ describe('parameters', () => {
     expect(JSON.parse(JSON.stringify(profiles))).toEqual(profiles);
   });
 
-  it('identify the built-in profiles that define them', () => {
+  it('can be used to look up the built-in profiles that define them', () => {
     expect(findProfilesForParameters(['controller-qps', 'deployments'])).toEqual(['kubectl-apply-storm']);
     expect(findProfilesForParameters(['controller-qps'])).toEqual(['ci-200-jobs', 'kubectl-apply-storm']);
     expect(findProfilesForParameters(['jobs', 'events-per-second'])).toEqual(['ci-200-jobs', 'event-flood']);
@@ -101,7 +101,7 @@ describe('parameters', () => {
     ['count: $keys', 'count: 5', 6, 'parameters.keys: unused parameter'],
     ['default: 20/s', 'default: fast', 12, '"fast" is not a rate'],
     [', description: Keys', '', 6, 'parameters.keys.description: missing'],
-  ])('report an error with its line number if "%s" becomes "%s"', (from, to, line, text) => {
+  ])('report an error with its line number if "%s" is replaced with "%s" in the YAML', (from, to, line, text) => {
     expect(listProfileErrors(saved(OWN.replace(from, to)))).toEqual([
       { line, text: expect.stringContaining(text) as string },
     ]);
@@ -111,11 +111,14 @@ describe('parameters', () => {
     ['podObject: app-pod', 'podObject: pod', 'object: manifest\n      replicaSetObject', 'unknown object "pod"'],
     ['growth: 21B', 'count: 21', 'replica-set:', 'computes count and preload for object "replica-set"'],
     ['name: controllers\n    object: manifest', 'name: controllers\n    object: x', 'object: x', 'unknown object "x"'],
-  ])('report an error in the whenSet section if "%s" becomes "%s"', (from, to, place, message) => {
-    const text = profileText('kubectl-apply-storm').replace(from, to);
-    const line = text.slice(0, text.indexOf(place)).split('\n').length;
-    expect(() => loadWhenSet(saved(text))).toThrow(new RegExp(`own.yaml:${line}: .*${message}`));
-  });
+  ])(
+    'report an error with its line number if "%s" is replaced with "%s" in the YAML’s whenSet section',
+    (from, to, place, message) => {
+      const text = profileText('kubectl-apply-storm').replace(from, to);
+      const line = text.slice(0, text.indexOf(place)).split('\n').length;
+      expect(() => loadWhenSet(saved(text))).toThrow(new RegExp(`own.yaml:${line}: .*${message}`));
+    },
+  );
 });
 
 describe('--nodes and --pods', () => {

@@ -51,23 +51,29 @@ it.each([
   [{ kind: 'recorded', offsets: ['1s'] }, true],
   [{ kind: 'constant', rate: '6/min' }, false],
   [{ kind: 'closed', clients: 1 }, false],
-])('warns if the arrivals %j send nothing after the warm-up: %s', (arrivals, isSilent) => {
-  const profile = profileWith({ warmup: '2s', sources: [{ name: 'rare', model: 'health', arrivals }] });
-  expect(idleSourcesWarning({ profile, seed: 1 })).toEqual(
-    isSilent ? expect.stringMatching(/"rare" in the 13 s/) : undefined,
-  );
-});
+])(
+  'warns only if a request schedule sends nothing after the warm-up (schedule %j, warns: %s)',
+  (arrivals, isSilent) => {
+    const profile = profileWith({ warmup: '2s', sources: [{ name: 'rare', model: 'health', arrivals }] });
+    expect(idleSourcesWarning({ profile, seed: 1 })).toEqual(
+      isSilent ? expect.stringMatching(/"rare" in the 13 s/) : undefined,
+    );
+  },
+);
 
-it.each(['p95<20ms', 'p(99.9) < 1s', 'errors<1%', 'errors<=20%'])('reads the threshold %s as --slo does', (text) => {
-  const limits = ({ thresholds }: Profile) => thresholds.map((threshold) => ({ ...threshold, source: '' }));
-  expect(limits(profileWith({ thresholds: [text] }))).toEqual(limits(withSlo(profileWith({}), parseSlo(text))));
-});
+it.each(['p95<20ms', 'p(99.9) < 1s', 'errors<1%', 'errors<=20%'])(
+  'parses the threshold %s in a profile the same way as in --slo',
+  (text) => {
+    const limits = ({ thresholds }: Profile) => thresholds.map((threshold) => ({ ...threshold, source: '' }));
+    expect(limits(profileWith({ thresholds: [text] }))).toEqual(limits(withSlo(profileWith({}), parseSlo(text))));
+  },
+);
 
-it.each(['p95<20', 'fast', 5, null])('rejects the threshold %j with an example', (written) => {
+it.each(['p95<20', 'fast', 5, null])('rejects the invalid threshold %j, and shows a valid example', (written) => {
   expect(() => profileWith({ thresholds: [written] })).toThrow(/thresholds.0: .*p99<50ms/);
 });
 
-it('lists every error of a threshold', () => {
+it('reports all validation errors in a threshold definition', () => {
   const errors = validateProfile({ thresholds: [{ metric: 'speed', comparison: '!', value: 1 }] });
   expect(errors.filter(({ path }) => path[0] === 'thresholds').map(({ path }) => path[2])).toEqual([
     'metric',
@@ -93,7 +99,7 @@ it.each([
   [{ kind: 'hold', level: '20/s' }, 200],
   [{ kind: 'burst', level: '400/s' }, 4_000],
   [{ kind: 'ramp', from: 1, to: '3' }, 800],
-])('splits the rate of the phase %j among all sources except steady ones', (phase, total) => {
+])('splits the rate of the load phase %j among all request sources except those with a fixed rate', (phase, total) => {
   const profile = withPhase(phase, [source('put'), source('get', {}, '30/s'), source('count', { pace: 'steady' })]);
   expect(dryRun({ profile, seed: 1 }).sources.map(({ requests }) => requests)).toEqual([
     total / 4,
@@ -110,7 +116,9 @@ it.each([
   [{ kind: 'burst', level: '0/s' }, undefined, /greater than 0/],
   [{ kind: 'hold', level: '5/s' }, CLOSED, /"put" has none/],
   [{ kind: 'hold', level: '5/s' }, [source('put', { pace: 'steady' })], /no source follows/],
-])('rejects the phase %j', (phase, sources, error) => expect(() => withPhase(phase, sources)).toThrow(error));
+])('rejects the load phase %j, which is invalid or does not fit the workload', (phase, sources, error) =>
+  expect(() => withPhase(phase, sources)).toThrow(error),
+);
 
 it.each([
   [20, undefined, []],
@@ -119,29 +127,29 @@ it.each([
   [300, [source('put', {}, '1/s')], []],
   [1, CLOSED, []],
   [10, CLOSED, ['implausible-level']],
-])('warns about a ramp to the load level %s only if that level is implausibly high', (to, sources, codes) => {
+])('warns about a load ramp up to %s only if that is an implausibly high load multiplier', (to, sources, codes) => {
   const profile = withPhase({ kind: 'ramp', from: 0, to }, sources);
   expect(profileWarnings({ profile }).map(({ code }) => code)).toEqual(codes);
 });
 
 it.each([
-  ['reads without a preload', 3, 0, [source('get'), source('list'), source('mixed', { reads: 1 })]],
-  ['reads with a preload', 0, 100, [source('get'), source('list')]],
-  ['reads and deletes beside puts', 0, 0, [source('get'), source('count'), source('delete'), source('put')]],
-  ['gets beside a writer that never runs', 1, 0, [source('get'), source('put', {}, '0/s')]],
-  ['gets beside a writer of new keys', 1, 0, [source('get'), source('create')]],
-  ['lists of a resource that another object fills', 0, 0, [source('list'), source('create', { object: 'other' })]],
+  ['reads and no initial keys', 3, 0, [source('get'), source('list'), source('mixed', { reads: 1 })]],
+  ['reads of initial keys', 0, 100, [source('get'), source('list')]],
+  ['reads, deletes and puts', 0, 0, [source('get'), source('count'), source('delete'), source('put')]],
+  ['gets and a writer that never runs', 1, 0, [source('get'), source('put', {}, '0/s')]],
+  ['gets and a writer of new keys only', 1, 0, [source('get'), source('create')]],
+  ['lists and creates of the same resource type', 0, 0, [source('list'), source('create', { object: 'other' })]],
   ['gets of new keys', 1, 100, [source('mixed', { reads: 0.5, pick: 'sequential' })]],
   ['gets of padded keys', 1, 100, [source('mixed', { reads: 1, keyBytes: 200 })]],
-  ['deletes without a preload', 1, 0, [source('delete')]],
+  ['deletes and no initial keys', 1, 0, [source('delete')]],
   ['130 deletes of 64 keys', 1, 64, [source('delete')]],
   ['130 deletes of 65 keys', 0, 65, [source('delete')]],
-])('for %s, gives %i warnings about missing objects', (_, count, preload, sources) => {
+])('for a workload with %s, gives %i warnings about requests for nonexistent objects', (_, count, preload, sources) => {
   const profile = profileWith({ objects: { key: { ...KEY, preload }, other: KEY }, sources });
   expect(profileWarnings({ profile }).map(({ code }) => code)).toEqual(new Array(count).fill('missing-objects'));
 });
 
-it('does not warn about lists that read a backup', () => {
+it('does not warn that lists will be empty if the run starts from a backup', () => {
   const profile = withPhase({ kind: 'hold' }, [source('list')]);
   expect([undefined, 'backup.db'].map((snapshot) => dryRun({ profile, seed: 1, snapshot }).warnings?.length)).toEqual([
     1,

@@ -85,7 +85,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       expect(await voters(operator)).toEqual(['member-1', 'member-2', 'member-3']);
     }));
 
-  it('clears a CORRUPT alarm only together with the damaged member', ({ expect }) =>
+  it('clears a CORRUPT alarm only when it replaces the corrupt member', ({ expect }) =>
     withOperator(3, [], async (operator) => {
       const { control, print, paste, shell, root } = operator;
       const printedBefore = /^.*alarm disarm$/m.exec(await print('recover-space'))![0];

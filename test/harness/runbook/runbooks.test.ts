@@ -75,7 +75,7 @@ describe('a runbook', () => {
     expect(textOf('replace-member', { member: 'etcd-1' })).toContain('move-leader a2');
   });
 
-  it('for growing requires the current cluster size and the names of the new members', () => {
+  it('requires the current cluster size and the new members’ names to grow a cluster', () => {
     const add = [4, 5].map((i) => ({ name: `etcd-${i}`, peerUrl: `https://10.0.0.${i}:2380` }));
     const text = textOf('grow', { to: '3-to-5', add });
     expect(text.match(/ --learner &&/g)).toHaveLength(2);
@@ -110,7 +110,7 @@ describe('a runbook', () => {
     expect(stdout).toMatch(/snapshot restore \S+backup\.db --name=\S+ --initial-cluster=\S+=http/);
   });
 
-  it('is refused for a lost quorum while a majority answers', () => {
+  it('refuses quorum recovery while a majority of members responds', () => {
     expect(() => textOf('lost-quorum')).toThrow('replace-member');
     expect(textOf('lost-quorum', {}, cluster(member(1), silent(2), silent(3)))).toContain('--force-new-cluster');
   });
@@ -124,12 +124,15 @@ describe('a runbook', () => {
     expect(() => textOf('upgrade', { to: '3.5.21' })).toThrow('already run etcd 3.5.21');
   });
 
-  it.each([1, 2, 3])('warns of an outage during an upgrade only below three members: %d', (size) => {
-    const text = textOf('upgrade', {}, cluster(...cluster().members.slice(0, size)));
-    expect([text.includes('outage'), text.includes('stays available')]).toEqual([size < 3, size === 3]);
-  });
+  it.each([1, 2, 3])(
+    'warns of an outage during an upgrade only with fewer than three members (members: %d)',
+    (size) => {
+      const text = textOf('upgrade', {}, cluster(...cluster().members.slice(0, size)));
+      expect([text.includes('outage'), text.includes('stays available')]).toEqual([size < 3, size === 3]);
+    },
+  );
 
-  it('does not count a revision bump as lost changes, and warns if the current revision is unknown', () => {
+  it('does not count an earlier revision bump as changes lost by a restore, and warns if the revision is unknown', () => {
     const snapshot = { path: 'b.db', revision: 2 };
     const restored = cluster(member(1, { status: { ...member(1).status!, revision: 1_000_000_053 } }));
     expect(textOf('restore', { snapshot }, restored)).toMatch(
@@ -245,7 +248,7 @@ describe('a runbook', () => {
     );
   });
 
-  it('changes no members with --run where the distribution manages them', () => {
+  it('refuses to change membership with --run if the Kubernetes distribution manages it', () => {
     const k3s = { ...cluster(member(1), member(2), silent(3)), distribution: 'k3s' } as const;
     expect(() => runbookToRun('replace-member', k3s, DETAILS)).toThrow('k3s manages etcd membership itself');
   });

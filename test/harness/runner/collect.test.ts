@@ -24,8 +24,8 @@ const classRecord = (phase: number, completed: number): ClassRecord => ({
   service: new Uint32Array(0),
 });
 
-describe('collectClasses', () => {
-  it('adds the time after the planned end to the last phase', () => {
+describe('aggregating request statistics (collectClasses)', () => {
+  it('counts the time by which a run overruns toward its last load phase', () => {
     // Fifteen seconds were planned, and the last operations took another fifteen.
     const { total, phases } = collectClasses([classRecord(0, 1_000), classRecord(1, 500)], profile, 30);
     expect(total.ratePerS).toBe(50);
@@ -40,7 +40,7 @@ describe('collectClasses', () => {
     ['1/s', true, 900],
     ['1/h', false, 900],
   ])(
-    'excludes a list at %s (atLeastOnce: %s) from total latency only if it ran just because of atLeastOnce',
+    'excludes a list from overall latency only if it is so rare that it had to be forced (rate %s, atLeastOnce: %s)',
     (rate, atLeastOnce, maxMs) => {
       const check = profileOf({
         objects: { pod: PODS },

@@ -16,7 +16,7 @@ it('downsamples three days of per-second points without gaps or loss', () => {
   expect(series.points.filter((point) => point.n !== spanEndS(point) - point.t)).toEqual([]);
 });
 
-it('counts a second that one generator reports late', () => {
+it('includes per-second statistics that a load generator reports late', () => {
   const series = new RunSeries(0);
   const response = Uint32Array.of(500, 1);
   for (const second of [1, 9, 1])
@@ -54,7 +54,7 @@ describe('keys whose lease has expired', () => {
     return ledger.report();
   }
 
-  it('are dropped from the write ledger and may still exist, while unexpired keys must exist', () => {
+  it('are no longer tracked by the lost-write check and may still exist, while unexpired keys must exist', () => {
     const ledger = ledgerAt(1_500);
     expect([...ledger.shelves[0]!.pages.keys()]).toEqual([1, 2]);
     const audit = new KeyAudit([ledger], String);
@@ -62,7 +62,7 @@ describe('keys whose lease has expired', () => {
     expect(audit.finish(1_500)).toMatchObject({ acknowledgedWrites: 3_072, doubledWrites: 0, lostWrites: 2_048 });
   });
 
-  it.each([0, 5])('cause no false watch violations, and do not hide %i missing events', (gaps) => {
+  it.each([0, 5])('cause no false watch consistency errors, and do not hide missing events (%i missing)', (gaps) => {
     const watch = {
       name: 'w',
       key: '/p/events/',

@@ -9,7 +9,7 @@ it.each([
   [100, 100],
   [0, 5],
 ])(
-  'a defragmentation of 300 ms that blocks writes for %i ms has a stall of %i ms',
+  'for a 300 ms defragmentation that blocks writes for %i ms, measures a write stall of %i ms',
   async (blockedMs, defragStallMs) => {
     const clock = new ManualClock();
     const unblocked = pause(clock, blockedMs);

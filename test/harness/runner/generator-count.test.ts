@@ -15,7 +15,7 @@ const reads = (arrivals: object, phases?: object[]) =>
 const HEAVY = reads({ kind: 'constant', rate: '75000/s' });
 
 it.each(['kubectl-apply-storm', 'event-flood', 'ci-200-jobs', 'steady-state', 'gate/one-writer'])(
-  '%s needs one generator',
+  'the %s workload needs only one load generator process',
   (name) => expect(chooseGeneratorCount([loadProfile(name)], LARGE)).toBe(1),
 );
 
@@ -26,11 +26,11 @@ it.each<[string, Partial<HostResources>, number]>([
   ['a cgroup of 4 CPUs', { cpuLimit: 4 }, 2],
   ['a cgroup of half a CPU', { cpuLimit: 0.5 }, 1],
   ['a cgroup of 1 GiB', { memoryLimitBytes: GIB }, 2],
-])('limits the generators for a heavy load on a host with %s', (_, machine, count) => {
+])('limits the number of load generators for a heavy load on a host with %s', (_, machine, count) => {
   expect(chooseGeneratorCount([loadProfile('event-flood'), HEAVY], { ...LARGE, ...machine })).toBe(count);
 });
 
-it('chooses the generator count from the burst rate, not the mean', () => {
+it('chooses the number of load generators from the burst rate, not the mean', () => {
   const phases = [
     { name: 'quiet', kind: 'hold', duration: '19s' },
     { name: 'burst', kind: 'burst', duration: '1s', level: 25 },
@@ -43,11 +43,11 @@ it.each([
   [{ clients: 10_000 }, 2],
   [{ clients: 10_000, rate: '100/s' }, 1],
   [{ clients: 10_000, rate: '45000/s' }, 5],
-])('gives a closed loop of %o a generator count of %i', (loop, count) => {
+])('for the closed-loop load %o, sets the number of load generators to %i', (loop, count) => {
   expect(chooseGeneratorCount([reads({ kind: 'closed', ...loop })], LARGE)).toBe(count);
 });
 
-it('adds generators for a high watch event rate', () => {
+it('adds load generators for a high watch event rate', () => {
   const profile = loadProfile('watch-fanout');
   const withWatches = (count: number) => ({ ...profile, watches: [{ ...profile.watches[0]!, count }] });
   expect([100, 4_000, 400_000].map((count) => chooseGeneratorCount([withWatches(count)], LARGE))).toEqual([1, 10, 32]);

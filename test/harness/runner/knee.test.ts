@@ -40,21 +40,24 @@ function steady() {
 
 describe('the search for the maximum rate (findKnee)', () => {
   it.each([
-    ['the lowest rate', (scale: number) => Math.max(0.25, scale), 0, [1, 0.5, 0.25, 0.25]],
-    ['whole clients', Math.round, 150, [1, 2, 2, 1]],
-  ])('repeats a load level only to confirm it, when limited by %s', async (_, load, capacityPerS, expected) => {
-    const loads: number[] = [];
-    const trial = (scale: number) => {
-      loads.push(load(scale));
-      return server(capacityPerS)(load(scale));
-    };
-    const loadShare = (low: number, high: number) => load(low) / load(high);
-    const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), loadShare, trial });
-    expect(loads).toEqual(expected);
-    expect(knee.isUnfinished).toBeUndefined();
-  });
+    ['a minimum rate', (scale: number) => Math.max(0.25, scale), 0, [1, 0.5, 0.25, 0.25]],
+    ['an integer client count', Math.round, 150, [1, 2, 2, 1]],
+  ])(
+    'retests the same load only to confirm a result, if the load is constrained by %s',
+    async (_, load, capacityPerS, expected) => {
+      const loads: number[] = [];
+      const trial = (scale: number) => {
+        loads.push(load(scale));
+        return server(capacityPerS)(load(scale));
+      };
+      const loadShare = (low: number, high: number) => load(low) / load(high);
+      const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), loadShare, trial });
+      expect(loads).toEqual(expected);
+      expect(knee.isUnfinished).toBeUndefined();
+    },
+  );
 
-  it('predicts when a smaller scale factor no longer lowers the request rate of a short trial', () => {
+  it('predicts when scaling a short workload down further no longer lowers its request rate', () => {
     const share = plannedLoadShare(fitProfile(loadProfile('steady-state'), { durationS: 2 }), 1);
     expect(share(1 / 2, 1)).toBeLessThan(0.9);
     expect(share(1 / 256, 1 / 128)).toBeGreaterThan(0.9);
@@ -74,7 +77,7 @@ describe('the search for the maximum rate (findKnee)', () => {
     expect(knee).toMatchObject({ isUnfinished: true, headroom: { factor: 16, isLowerBound: true } });
   });
 
-  it('finds the highest rate that meets the objective, within a tenth', async () => {
+  it('finds the highest rate that meets the SLO, within 10%', async () => {
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(1_500) });
     // 1,000 / (1,500 - rate) < 50 up to 1,480.
     expect(knee.maxRatePerS).toBeGreaterThan(1_480 * 0.9);
@@ -134,7 +137,7 @@ describe('the search for the maximum rate (findKnee)', () => {
   });
 });
 
-describe('the progress of the search', () => {
+describe('the progress output of the search for the maximum rate', () => {
   it('reports each trial, the next rate and the time left', async () => {
     const lines: string[] = [];
     let left = Infinity;
@@ -169,7 +172,7 @@ describe('parseSlo', () => {
     expect(parseSlo(text).quantile).toBe(quantile);
   });
 
-  it.each(['p0<5ms', 'p101.5<5ms', 'p99>5ms', 'p99<5', '', 'p99<ms'])('refuses "%s"', (text) => {
+  it.each(['p0<5ms', 'p101.5<5ms', 'p99>5ms', 'p99<5', '', 'p99<ms'])('rejects the invalid SLO "%s"', (text) => {
     expect(() => parseSlo(text)).toThrow(UsageError);
   });
 });

@@ -46,7 +46,7 @@ describe('live statistics', () => {
     expect(live.report(4)).toMatchObject({ phase: 'load', totalS: 11, ratePerS: 100, p50Ms: 1, p99Ms: 2, errors: 2 });
   });
 
-  it('show a stall as a rate of zero without a latency, while the planned requests go on', () => {
+  it('show zero throughput and no latency during a stall, but still count the scheduled requests', () => {
     const live = windowFor();
     live.add(second(1, 100, 1));
     live.report(2);

@@ -19,7 +19,7 @@ function textAfter(writeMs: number, changes: Partial<Run> = {}, facts: Facts = {
   );
 }
 
-it('names the bottleneck of a rollout based on write latency', () => {
+it('names the bottleneck of a Deployment rollout based on write latency', () => {
   expect(textAfter(3)).toMatch(
     /^Rolling out 40 new Deployments \(3 replicas each\) takes about 1\d s.* bottleneck is the controller rate limit \(20 requests\/s\), not etcd \(mean write latency 3 ms\)/,
   );
@@ -34,7 +34,7 @@ it.each([{ partial: true }, { total: { ...total, errors: 1 } }, { operations: {}
   },
 );
 
-it('says what fraction of a rollout a short run covers, and how often a long run repeats it', () => {
+it('reports what fraction of a Deployment rollout a short run covers, and how often a long run repeats it', () => {
   const texts = [undefined, 4, 60].map((durationS) => coverageText(computePace(fitProfile(storm!, { durationS }))));
   expect(texts).toEqual([
     '',
@@ -43,7 +43,7 @@ it('says what fraction of a rollout a short run covers, and how often a long run
   ]);
 });
 
-it('warns of a load that is too short for one job to start', () => {
+it('warns if a run is too short for any CI job to start', () => {
   expect(warnIfTooShortForJobs(fitProfile(jobs!, { durationS: 10 }))[0]?.text).toContain('Use --duration 360s or more');
   expect(warnIfTooShortForJobs(fitProfile(jobs!, { durationS: 360 }))).toEqual([]);
 });

@@ -8,15 +8,15 @@ import type { Run } from '../../../src/harness/results/run/index.ts';
 import { dryRun, profileJsonSchema } from '../../../src/harness/workload/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
-describe('the shipped profiles', () => {
-  it.each(profileNames())('%s is valid, named after its file, and can be planned', (name) => {
+describe('the built-in workload profiles', () => {
+  it.each(profileNames())('%s is valid, is named after its file, and yields a request schedule', (name) => {
     const profile = loadProfile(name);
     expect(profile.name).toBe(name);
     const { sources } = dryRun({ profile, seed: 1, durationS: 5 });
     expect(sources.some(({ requestsPerS, clients }) => (requestsPerS ?? 0) > 0 || (clients ?? 0) > 0)).toBe(true);
   });
 
-  it.each(profileNames())('%s gives a source for every number', (name) => {
+  it.each(profileNames())('%s cites a source for every number', (name) => {
     const bare = profileText(name)
       .split('\n')
       // Names of objects and sources, and prose, may hold digits; numbers are what follows a colon, brace or bracket.
@@ -39,7 +39,7 @@ describe('the shipped profiles', () => {
     return { ...run, total: whole, operations, profile: { ...run.profile, name, thresholds } };
   };
 
-  it.each(profileNames())('%s has thresholds only for what is measured', (name) => {
+  it.each(profileNames())('%s has thresholds only on metrics that a run measures', (name) => {
     expect(judgeRun(measured(name)).filter((one) => one.id === 'limit' && one.measured === undefined)).toEqual([]);
   });
 

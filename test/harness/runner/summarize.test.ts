@@ -6,7 +6,7 @@ import { simulatedRun } from '../../support/simulated-run.ts';
 import { PODS, constant, profileOf } from '../workload/profiles.ts';
 import { saturation } from '../../../src/harness/judge/saturation.ts';
 
-describe('saturation', () => {
+describe('load generator saturation', () => {
   const judgeGenerator = (lagMs: number, responseMs: number, cpuShare = 0.1) =>
     saturation(latencyFromDurations([lagMs]), emptyLatency(), cpuShare, latencyFromDurations([responseMs]));
 
@@ -48,8 +48,8 @@ const series = (msAt: (second: number) => number): SeriesPoint[] =>
     };
   });
 
-describe('the steady state', () => {
-  it('excludes the seconds before it and the phases after it', () => {
+describe('the steady state of a run', () => {
+  it('excludes the initial slow seconds and a later burst from its statistics', () => {
     // Slow for twenty seconds, then steady; the burst is slow again.
     const ripple = (t: number): number => 4 + 0.1 * (t % 3);
     const judged = judgeSteadyState(
@@ -70,7 +70,7 @@ describe('the steady state', () => {
     expect(judged.text).toContain('10');
   });
 
-  it('is not reached while response times keep growing, and then has no total', () => {
+  it('is not reached while response times keep growing, and then has no statistics', () => {
     const judged = judgeSteadyState(
       series((t) => 1.1 ** t),
       profile,

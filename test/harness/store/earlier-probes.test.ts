@@ -20,21 +20,27 @@ const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {
     });
 });
 
-it.each(probes)('$name renders with its stored verdict, and with a next step if inconclusive', async ({ probe }) => {
-  const sign = { pass: '✓', fail: '✗', inconclusive: '?' }[probe.verdict];
-  const summary = await render(probe, 'text', { summary: true, width: 200 });
-  expect([summary[0], /^Disk {2}(\S) /m.exec(summary)![1]], summary).toEqual([sign, sign]);
-  expect(summary + (await render(probe, 'text'))).not.toMatch(/undefined|NaN/);
-  if (probe.verdict !== 'inconclusive' || probe.partial) return;
-  expect(summary.replaceAll(/\s+/g, ' ')).toMatch(
-    /^[^✗]*: (there are too few samples[^✗]*--duration 5m|the CPU was busy[^✗]*Stop other work|the probe was waiting for CPU[^✗]*Stop other processes)/,
-  );
-});
+it.each(probes)(
+  'the stored disk test $name renders with its original verdict, and with advice if inconclusive',
+  async ({ probe }) => {
+    const sign = { pass: '✓', fail: '✗', inconclusive: '?' }[probe.verdict];
+    const summary = await render(probe, 'text', { summary: true, width: 200 });
+    expect([summary[0], /^Disk {2}(\S) /m.exec(summary)![1]], summary).toEqual([sign, sign]);
+    expect(summary + (await render(probe, 'text'))).not.toMatch(/undefined|NaN/);
+    if (probe.verdict !== 'inconclusive' || probe.partial) return;
+    expect(summary.replaceAll(/\s+/g, ' ')).toMatch(
+      /^[^✗]*: (there are too few samples[^✗]*--duration 5m|the CPU was busy[^✗]*Stop other work|the probe was waiting for CPU[^✗]*Stop other processes)/,
+    );
+  },
+);
 
 it.each([
   ['ladder', /p99 +10\.8 ms +limit 10 ms/],
   ['backend', /Backend commit p99 +29\.6 ms +limit 25 ms/],
-])('shows the deciding metric and its limit for a stored probe with the %s recipe', async (recipe, row) => {
-  const { probe } = probes.find((one) => one.name.startsWith('e1e1bbc') && one.probe.recipe === recipe)!;
-  expect(await render(probe, 'text', { summary: true })).toMatch(row);
-});
+])(
+  'shows the metric that decided the verdict, and its limit, for a stored disk test of type %s',
+  async (recipe, row) => {
+    const { probe } = probes.find((one) => one.name.startsWith('e1e1bbc') && one.probe.recipe === recipe)!;
+    expect(await render(probe, 'text', { summary: true })).toMatch(row);
+  },
+);

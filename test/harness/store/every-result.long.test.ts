@@ -77,7 +77,7 @@ describe('etcdmark report', () => {
     await expectToOpen(stdout);
   });
 
-  it('opens the JSON output of cluster', () => expectToOpen(JSON.stringify(cluster)));
+  it('opens the JSON output of `etcdmark cluster`', () => expectToOpen(JSON.stringify(cluster)));
 
   it('is tested with every command that prints a result', () => {
     const others = COMMANDS.map(({ name }) => name).filter(
@@ -134,7 +134,7 @@ it('opens one line of diagnose --watch output, but rejects a file with several',
   await expect(readResult(saved(line + line))).rejects.toThrow('one result on each line');
 });
 
-it('refuses an assessment that has lost a run.json', async () => {
+it('rejects an `etcdmark assess` result directory in which a run.json is missing', async () => {
   const runs = ['a', 'b'].map((name) => runResult(buildRun({ name, durationS: 3 })));
   const directory = dirname(await writeAssessmentDirectory(bundleAssessment(runs), folder));
   expect(await readResult(directory)).toMatchObject(bundleAssessment(runs));

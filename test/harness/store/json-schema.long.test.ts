@@ -18,14 +18,17 @@ const printed = JSON.parse(
 ) as object[];
 const results = [...stored, ...printed] as { kind?: string; verdict?: string }[];
 
-it.each(SCHEMA_KINDS)('the schema of %s accepts the results of releases, but not an empty one', async (kind) => {
-  const { stdout } = await runCli(['report', '--schema', kind]);
-  const schema = z.fromJSONSchema(JSON.parse(stdout) as z.core.JSONSchema.JSONSchema);
-  expect(schema.safeParse({ schemaVersion: 1, kind }).success).toBe(false);
-  for (const result of results.filter((one) => one.kind === kind)) {
-    const withAnswer = withHeadline(parseResult(JSON.stringify(result), kind)) as { text?: string; reason?: string };
-    expect([schema.safeParse(result).error, schema.safeParse(withAnswer).error]).toEqual([undefined, undefined]);
-    expect(withAnswer.text).toMatch(/\w/);
-    expect(withAnswer.reason === 'ok').toBe((result.verdict ?? 'pass') === 'pass');
-  }
-});
+it.each(SCHEMA_KINDS)(
+  'the JSON Schema for %s accepts results from earlier releases, but not an empty result',
+  async (kind) => {
+    const { stdout } = await runCli(['report', '--schema', kind]);
+    const schema = z.fromJSONSchema(JSON.parse(stdout) as z.core.JSONSchema.JSONSchema);
+    expect(schema.safeParse({ schemaVersion: 1, kind }).success).toBe(false);
+    for (const result of results.filter((one) => one.kind === kind)) {
+      const withAnswer = withHeadline(parseResult(JSON.stringify(result), kind)) as { text?: string; reason?: string };
+      expect([schema.safeParse(result).error, schema.safeParse(withAnswer).error]).toEqual([undefined, undefined]);
+      expect(withAnswer.text).toMatch(/\w/);
+      expect(withAnswer.reason === 'ok').toBe((result.verdict ?? 'pass') === 'pass');
+    }
+  },
+);

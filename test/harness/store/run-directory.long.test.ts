@@ -24,7 +24,7 @@ const run = runResult(buildRun({ durationS: 3 }));
 const NAME = '2026-03-14T09-26-53Z-kubectl-apply-storm';
 
 describe('writeRunDirectory', () => {
-  it('stores the Run with all its reports', async () => {
+  it('stores the run result with all its reports', async () => {
     const paths = await writeRunDirectory(run, { root });
     expect(paths.directory).toBe(join(root, NAME));
     const files = ['junit.xml', 'latency.hlog', 'metrics.prom', 'report.html', 'run.json', 'summary.md'];
@@ -33,7 +33,7 @@ describe('writeRunDirectory', () => {
     expect(await loadRun(paths.run)).toEqual(withHeadline(run));
   });
 
-  it('gives the same page when it is read again', async () => {
+  it('stores a result that renders the same HTML report when read back', async () => {
     const paths = await writeRunDirectory(run, { root });
     expect(await render(await loadRun(paths.directory), 'html')).toBe(readFileSync(paths.report, 'utf8'));
   });
@@ -92,14 +92,14 @@ describe('loadRun', () => {
     );
   });
 
-  it('reads the only run in a directory, and lists several', async () => {
+  it('reads the only run in a directory, and fails with a list of runs if there are several', async () => {
     const { directory } = await writeRunDirectory(run, { root });
     expect(await loadRun(root)).toEqual(withHeadline(run));
     await writeRunDirectory(run, { root });
     await expect(loadRun(root)).rejects.toThrow(`contains several runs: use one of ${directory}`);
   });
 
-  it('reports a truncated Run', async () => {
+  it('reports a truncated result file', async () => {
     const paths = await writeRunDirectory(run, { root });
     const cut = join(root, 'cut.json');
     writeFileSync(cut, readFileSync(paths.run, 'utf8').slice(0, 5000));

@@ -80,7 +80,7 @@ function play(steps: readonly StepOf[]): { server: Server; ledger: Ledger } {
   return { server, ledger };
 }
 
-describe('the audit of keys', () => {
+describe('the check of stored keys against acknowledged writes', () => {
   const certain = fc.array(
     step.map((each) => ({ ...each, fate: 'acknowledged' as const })),
     { minLength: 1, maxLength: 30 },
@@ -122,7 +122,7 @@ describe('the audit of keys', () => {
   it.each([
     ['that is then written again', []],
     ['that is then written again twice', [{ object: 0, wish: 'write', fate: 'acknowledged' }]],
-  ] as const)('expects a new version after an unanswered deletion of a key %s', (_name, after) => {
+  ] as const)('accepts a version reset after an unacknowledged deletion of a key %s', (_name, after) => {
     const { server, ledger } = play([
       { object: 0, wish: 'write', fate: 'acknowledged' },
       { object: 0, wish: 'write', fate: 'acknowledged' },
@@ -202,7 +202,7 @@ describe('the audit of keys', () => {
     expect(audit(ledger, found, 0).lostWrites).toBe(0);
   });
 
-  it('drops deleted objects from the write ledger unless they will be rewritten, but still counts their writes', () => {
+  it('stops tracking deleted objects unless they will be rewritten, but still counts their writes', () => {
     const ledger = newLedger([1_500]);
     let revision = 1;
     const writes = 100_000;

@@ -46,12 +46,12 @@ describe('composeProfile', () => {
       'top includes itself: top > top',
     ],
     [
-      'the same source name in an included profile',
+      'a request source name that an included profile also uses',
       parse('top', { include: [{ profile: 'base' }], sources: base.sources.map(asWritten) }),
       'top: the included profile "base" also has "get" under sources',
     ],
     [
-      'two sources with the same name',
+      'two request sources with the same name',
       parse('top', { objects: { pod: PODS }, sources: [base.sources[0]!, base.sources[0]!].map(asWritten) }),
       'top: the name "get" is used twice under sources',
     ],
@@ -61,12 +61,12 @@ describe('composeProfile', () => {
       'top: the name "hold" is used twice under phases',
     ],
     [
-      'an action after the load',
+      'an action scheduled after the load ends',
       parse('top', { include: [{ profile: 'base' }], actions: [{ at: '10s', do: 'defragment' }] }),
       'top: action "defragment" at 10 s must start before the phases end at 10 s',
     ],
     [
-      'a profile without sources',
+      'a profile without request sources',
       parse('top', {}),
       'top has no sources: add sources, or include a profile that has them',
     ],
@@ -76,7 +76,7 @@ describe('composeProfile', () => {
       'top: source "a" uses the unknown object "nod": add it to objects',
     ],
     [
-      'a source that has no objects to choose from',
+      'a request source that has no objects to choose from',
       parse('top', {
         objects: { pod: { resource: 'pods', size: '1KiB' } },
         sources: [{ name: 'a', model: 'get', object: 'pod', arrivals: constant('1/s') }],
@@ -84,7 +84,7 @@ describe('composeProfile', () => {
       'top: source "a" needs a count above 0 for object "pod"',
     ],
     [
-      'a watch that starts before the preload',
+      'a watch that starts at a revision before the initial keys were written',
       parse('top', {
         objects: { pod: { resource: 'pods', size: '1KiB', count: 10, preload: 10 } },
         sources: [{ name: 'a', model: 'get', object: 'pod', arrivals: constant('1/s') }],
@@ -101,7 +101,7 @@ function asWritten(source: Profile['sources'][number]): Record<string, unknown> 
   return { ...source, arrivals: constant('1/s') };
 }
 
-describe('fitting a profile', () => {
+describe('adjusting the duration and rate of a workload profile', () => {
   const profile = profileOf({
     warmup: '4s',
     phases: [
@@ -113,18 +113,18 @@ describe('fitting a profile', () => {
     actions: [{ at: '10s', do: 'defragment' }],
   });
 
-  it('shortens phases and warm-up to a duration', () => {
+  it('shortens the load phases and warm-up proportionally to fit a shorter duration', () => {
     const short = stretchProfile(profile, 5_000);
     expect(measuredMs(short)).toBe(5_000);
     expect(short.warmup).toBe(1_000);
     expect(short.actions[0]?.at).toBe(2_500);
   });
 
-  it('does not stretch the warm-up', () => {
+  it('does not lengthen the warm-up for a longer duration', () => {
     expect(stretchProfile(profile, 200_000).warmup).toBe(4_000);
   });
 
-  it('multiplies rates but not objects', () => {
+  it('scales request rates but not object counts', () => {
     const twice = scaleRates(profile, 2);
     expect(twice.sources[0]?.arrivals).toEqual({ kind: 'constant', rate: 200 });
     expect(twice.objects).toEqual(profile.objects);

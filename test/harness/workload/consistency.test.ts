@@ -68,20 +68,20 @@ describe('WatchChecker', () => {
     expect(checker.violations).toEqual(['w: event out of order: a at revision 15 after revision 20']);
   });
 
-  it('finds an event at the start revision', () => {
+  it('reports an event as out of order if it is not newer than the revision at which the watch began', () => {
     const checker = new WatchChecker('w', 10, true);
     checker.event({ kind: 'put', key: 'a', modRevision: 10, version: 1, prevModRevision: 0 });
     expect(checker.disorders).toBe(1);
   });
 
-  it('finds progress that goes backwards', () => {
+  it('reports a progress notification whose revision goes backwards', () => {
     const checker = new WatchChecker('w', 10, false);
     checker.progress(20);
     checker.progress(19);
     expect(checker.disorders).toBe(1);
   });
 
-  it('accepts several events at one revision, as an expired lease causes them', () => {
+  it('accepts several events at one revision, such as those from a lease expiry', () => {
     const checker = new WatchChecker('w', 10, true);
     for (const key of ['a', 'b'])
       checker.event({ kind: 'delete', key, modRevision: 11, version: 0, prevModRevision: 5 });

@@ -15,12 +15,12 @@ function pods(namespaces: number, keyBytes?: number): ObjectSpace {
   return buildKeyspace(profile, '/p/registry', 1).of('pod', keyBytes);
 }
 
-describe('keys', () => {
+describe('generated etcd keys', () => {
   it.each([
     ['in namespaces', 3, undefined, (n: number) => `^/p/registry/pods/namespace-[0-2]/pod-${n}-[0-9a-z]{7}$`],
     ['without namespaces', 0, undefined, (n: number) => `^/p/registry/pods/pod-${n}-[0-9a-z]{7}$`],
-    ['padded', 0, 256, (n: number) => `^/p/registry/pods/pod-${String(n).padStart(235, '0')}$`],
-    ['padded to less than their length', 0, 1, (n: number) => `^/p/registry/pods/pod-${n}$`],
+    ['with padding', 0, 256, (n: number) => `^/p/registry/pods/pod-${String(n).padStart(235, '0')}$`],
+    ['that exceed the padding length', 0, 1, (n: number) => `^/p/registry/pods/pod-${n}$`],
   ])('%s have equal string and byte forms, and map back to their object', (_, namespaces, keyBytes, form) => {
     const space = pods(namespaces, keyBytes);
     const key = space.newKey();

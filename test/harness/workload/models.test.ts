@@ -55,7 +55,7 @@ function setUp(source: Record<string, unknown>) {
 /** A compare of ModRevision for equality. */
 const MOD = { result: 0, target: 2 };
 
-describe('models that write send the requests of kube-apiserver', () => {
+describe('simulated kube-apiserver writes', () => {
   it('apply: reads the key and creates a missing object', () => {
     const { run, key } = setUp({ model: 'apply', object: 'pod' });
     const calls = run().calls;
@@ -141,7 +141,7 @@ describe('models that write send the requests of kube-apiserver', () => {
     expect(classes).toEqual(['grant lease', 'create events', 'create events', 'grant lease', 'create events']);
   });
 
-  it('create with a lease: waits while another operation is granted the lease', () => {
+  it('create with a lease: waits for another operation’s pending grant of the shared lease', () => {
     const profile = profileOf({
       objects: OBJECTS,
       sources: [{ name: 's', arrivals, model: 'create', object: 'event', lease: LEASE }],
@@ -190,7 +190,7 @@ describe('models that write send the requests of kube-apiserver', () => {
     });
   });
 
-  it('masterlease: renews the entry with a new lease, then reads the published endpoints', () => {
+  it('masterlease: renews the API server’s key with a new lease, then reads the published endpoints', () => {
     const { run, store } = setUp({ model: 'masterlease', object: 'masterlease' });
     const { calls } = run({ object: 1 });
     expect(calls.map((call) => call.class)).toEqual([
@@ -201,7 +201,7 @@ describe('models that write send the requests of kube-apiserver', () => {
     expect([...store.keys.values()].map(({ lease, version }) => [lease, version])).toEqual([[1001n, 2]]);
   });
 
-  it('create with a lease: reads and updates a repeated event', () => {
+  it('create with a lease: reads and updates a recurring Kubernetes Event', () => {
     const { run } = setUp({ model: 'create', object: 'event', lease: { ...LEASE, reuseObjects: 1000 }, repeats: 0.5 });
     run({ object: 3 });
     expect(run({ object: 3 }).calls.map((call) => call.class)).toEqual(['get events', 'update events']);
@@ -218,7 +218,7 @@ describe('models that write send the requests of kube-apiserver', () => {
     expect(write!.write).toMatchObject({ space: padded.number, object: 4 });
   });
 
-  it('mixed: encodes a Put correctly again after other Puts', () => {
+  it('mixed: keeps the key and value of a pending Put intact while other Puts are encoded', () => {
     const { context, space } = setUp({ model: 'mixed', object: 'pod', reads: 0 });
     const model = startModel({ model: 'mixed', object: 'pod', reads: 0, name: 's' } as unknown as Source, context);
     const operation = { atMs: 0, source: 3, chance: 0.5 };
@@ -257,7 +257,7 @@ describe('models that write send the requests of kube-apiserver', () => {
   });
 });
 
-describe('models that read send the requests of kube-apiserver', () => {
+describe('simulated kube-apiserver reads', () => {
   it('get: sends a Range of one key', () => {
     const { run } = setUp({ model: 'get', object: 'pod' });
     expect(run().calls.map(shape)).toEqual([{ method: 'range', key: expect.any(String) as string, limit: 1 }]);
@@ -276,7 +276,7 @@ describe('models that read send the requests of kube-apiserver', () => {
     expect(requests.slice(1).map(({ key }) => key)).toEqual([`${keys[1]!}\0`, `${keys[3]!}\0`]);
   });
 
-  it('list: reads the revision first if the list is exact', () => {
+  it('list: with the exact option, fetches the current revision first and reads every page at it', () => {
     const { run, store, space } = setUp({ model: 'list', object: 'pod', page: 2, exact: true });
     for (let i = 0; i < 3; i++) store.put(space.keyOf(i), bytesFrom('x'));
     const { calls } = run({}, () => store.revision++);
@@ -285,7 +285,7 @@ describe('models that read send the requests of kube-apiserver', () => {
     expect(requests.slice(1).map(({ revision }) => revision)).toEqual([5, 5]);
   });
 
-  it('cached-list: reads only the revision, with the name of the resource', () => {
+  it('cached-list: fetches only the current revision, with a single-key Range on the resource path', () => {
     const { run, store, space } = setUp({ model: 'cached-list', object: 'pod' });
     store.put(space.keyOf(0), bytesFrom('x'));
     expect(run().calls.map(shape)).toEqual([{ method: 'range', key: '/p/registry/pods', limit: 1 }]);
@@ -299,7 +299,7 @@ describe('models that read send the requests of kube-apiserver', () => {
   });
 });
 
-describe('models of kube-apiserver’s background requests', () => {
+describe('simulated kube-apiserver background requests', () => {
   it('compact: claims compact_rev_key with a Txn, then compacts to the revision of the previous round', () => {
     const { run, store } = setUp({ model: 'compact' });
     const first = run().calls;
@@ -324,7 +324,7 @@ describe('models of kube-apiserver’s background requests', () => {
 });
 
 it.each(['get', 'list', 'list-keys', 'count'])(
-  '%s can be serializable, and is then reported as a separate request class',
+  'a %s request can be serializable, and is then reported separately from linearizable ones',
   (model) => {
     const sent: Call[] = [];
     setUp({ model, object: 'pod', serializable: true }).run({}, (call) => sent.push(call));

@@ -14,7 +14,7 @@ it.each([
   // Argo writes a Workflow of 100 s ten times for its tasks.
   ['argo', 'argoproj.io/workflows', 12, 'argoproj.io/workflowtaskresults', 2, 12],
 ])(
-  '%s reaches its steady-state write rates in the first minute',
+  'the %s pipeline workload reaches its steady-state write rates in the first minute',
   (system, runs, runUpdates, tasks, taskUpdates, podUpdates) => {
     // Two jobs a second, with ten tasks each.
     const profile = fitProfile(ci({ system, jobs: '200', 'job-duration': '100s', 'keep-finished': '1m' }), {
@@ -73,12 +73,12 @@ it('preloads finished Tekton PipelineRuns and TaskRuns, but at most Kubernetesâ€
   expect(preloadOf(ci({ system: 'tekton', 'keep-finished': '0s' }), resources[0]!)).toBe(200);
 });
 
-it('runs longer for pipelines than for plain jobs, unless job-duration is set', () => {
+it('uses a longer run for CI pipelines than for plain Jobs, unless job-duration is set', () => {
   const sets = [{ system: 'pods' }, { system: 'argo' }, { system: 'argo', 'job-duration': '20s' }];
   expect(sets.map((set) => measuredMs(ci(set)))).toEqual([20_000, 900_000, 20_000]);
 });
 
-it('has watches on the custom resources', () => {
+it('a CI pipeline workload watches its custom resources', () => {
   const { watches, objects } = ci({ system: 'tekton' });
   expect(watches.map(({ object }) => objects[object]!.resource)).toContain('tekton.dev/taskruns');
 });

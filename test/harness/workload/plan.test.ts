@@ -27,7 +27,7 @@ function all(plan: OperationPlan): Operation[] {
   return operations;
 }
 
-describe('planOperations', () => {
+describe('the request schedule (planOperations)', () => {
   it('is the same for the same seed and differs for another', () => {
     const first = all(planOperations(profile, 7));
     expect(all(planOperations(profile, 7))).toEqual(first);
@@ -37,7 +37,7 @@ describe('planOperations', () => {
   it.each([
     ['1s', [5_250, 5_750]],
     ['1000s', [105_000, 305_000, 505_000, 705_000, 905_000]],
-  ])('spreads lists with atLeastOnce over a run of %s, after the warm-up', (duration, timesMs) => {
+  ])('spreads rare but mandatory (atLeastOnce) lists over a run of %s, after the warm-up', (duration, timesMs) => {
     const check = { model: 'list', object: 'pod', atLeastOnce: true, arrivals: constant('9/h') };
     const checks = profileOf({
       warmup: '5s',
@@ -60,7 +60,7 @@ describe('planOperations', () => {
     expect(beats(all(planOperations(without, 7)), 1)).toEqual(beats(all(planOperations(profile, 7)), 2));
   });
 
-  it('updates objects in turn, and repeats only objects that are old enough', () => {
+  it('updates objects round-robin, and rewrites a newly created object only after a minimum delay', () => {
     const operations = all(planOperations(profile, 7));
     expect(operations.filter(({ source }) => source === 1).map(({ object }) => object)).toEqual(
       Array.from({ length: 200 }, (_, i) => i % 100),
@@ -76,8 +76,8 @@ describe('planOperations', () => {
   });
 });
 
-describe('selectShard', () => {
-  it('gives every operation to one shard, and all writes of an object to the same', () => {
+describe('splitting a workload among load generators (selectShard)', () => {
+  it('assigns each operation to exactly one shard, and all writes of an object to the same shard', () => {
     const whole = all(planOperations(profile, 7));
     const shards = [0, 1, 2].map((shard) => all(selectShard(planOperations(profile, 7), profile, shard, 3)));
     const order = (a: Operation, b: Operation) => a.source - b.source || a.sequence - b.sequence;
@@ -110,13 +110,16 @@ describe('selectShard', () => {
   it.each([
     { count: 2, clients: 5, divided: [3, 2] },
     { count: 100, clients: 2, divided: [1, 1] },
-  ])('keeps the rate of $clients clients on $count objects', ({ count, clients, divided }) => {
-    const source = { model: 'update', object: 'pod', arrivals: { kind: 'closed', clients, rate: '10/s' } };
-    const loops = shardsOf(source, count).flatMap(({ closed }) => closed);
-    expect(loops.map((loop) => loop.clients)).toEqual(divided);
-    expect(loops.map((loop) => loop.next(0).object)).toEqual([0, 1]);
-    expect([...loops, ...loops].map(({ limit }) => limit!())).toEqual([50, 150, 250, 350]);
-  });
+  ])(
+    'preserves the total request rate when splitting $clients clients that update $count objects',
+    ({ count, clients, divided }) => {
+      const source = { model: 'update', object: 'pod', arrivals: { kind: 'closed', clients, rate: '10/s' } };
+      const loops = shardsOf(source, count).flatMap(({ closed }) => closed);
+      expect(loops.map((loop) => loop.clients)).toEqual(divided);
+      expect(loops.map((loop) => loop.next(0).object)).toEqual([0, 1]);
+      expect([...loops, ...loops].map(({ limit }) => limit!())).toEqual([50, 150, 250, 350]);
+    },
+  );
 
   it('splits the clients and the rate limit of a closed loop', () => {
     const closed = profileOf({
@@ -155,7 +158,7 @@ function loadAt([first, ...rest]: readonly Phase[], ms: number): number {
   return ((from + reached) / 2) * into + loadAt(rest, ms - into);
 }
 
-describe('the load levels of phases', () => {
+describe('load curves built from workload phases', () => {
   it('map a cumulative load back to the time at which it is reached', () => {
     fc.assert(
       fc.property(
@@ -175,12 +178,12 @@ describe('the load levels of phases', () => {
     );
   });
 
-  it('never give a time after the last phase, even for a subnormal load', () => {
+  it('never map a cumulative load to a time after the last phase, even with subnormal floats', () => {
     const phases: Phase[] = [{ kind: 'ramp', name: 'r', duration: 2, from: 5e-324, to: 1e-323 }];
     expect(buildLevels(0, phases).timeOf(0.6250000000000001 * loadAt(phases, 2))).toBeLessThanOrEqual(2);
   });
 
-  it('map an underflowing load to the start of a ramp from 0', () => {
+  it('map a cumulative load so small that it underflows to the start of a ramp from 0', () => {
     expect(buildLevels(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(5e-324)).toBe(0);
   });
 
@@ -196,7 +199,7 @@ describe('the load levels of phases', () => {
   });
 });
 
-describe('arrivals', () => {
+describe('request arrival times', () => {
   it('constant: evenly spaced, starting after half a gap', () => {
     expect(timesOf({ kind: 'constant', rate: 0.5 })).toEqual([1_000, 3_000, 5_000, 7_000, 9_000]);
   });
@@ -240,7 +243,7 @@ describe('arrivals', () => {
     ]);
   });
 
-  it('are in order and end with the phases', () => {
+  it('are ascending, and never later than the end of the last load phase', () => {
     const open: fc.Arbitrary<Arrivals> = fc.oneof(
       fc.record({
         kind: fc.constantFrom('constant' as const, 'poisson' as const),

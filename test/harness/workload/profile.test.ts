@@ -41,17 +41,17 @@ describe('parseProfile', () => {
       'x.yaml: phases.0: unknown key "levl"; allowed: kind, name, duration, level',
     ],
     [
-      'a misspelt key at the top, instead of the key that is then missing',
+      'a misspelt top-level key, reported as unknown rather than missing',
       () => parse({ phases: undefined, fases: [] }),
       'x.yaml: unknown key "fases"; allowed: schemaVersion, name, description, leavesOut, learned, parameters, include, cluster, warmup, phases, objects, sources, watches, actions, thresholds, memberFlags, whenSet',
     ],
     [
-      'a key of another model',
+      'an option that belongs to another request type',
       () => source({ page: 500 }),
       'x.yaml: sources.0: unknown key "page"; allowed: model, name, arrivals, object, pace, per, serializable',
     ],
     [
-      'an unknown model',
+      'an unknown request type',
       () => source({ model: 'gett' }),
       `x.yaml: sources.0.model: unknown value "gett"; allowed: ${MODELS.map(({ name }) => name).join(', ')}`,
     ],
@@ -67,12 +67,12 @@ describe('parseProfile', () => {
       'x.yaml: phases.0.duration: the phase duration must be greater than 0',
     ],
     [
-      'a threshold for an unknown figure',
+      'a threshold on an unknown metric',
       () => parse({ thresholds: [{ metric: 'total.responseMs.median', comparison: '<', value: 1 }] }),
       'x.yaml: thresholds.0.metric: unknown metric: use total.STAT or operations.CLASS.STAT (such as total.responseMs.p95), server.dbSizeBytes, server.dbInUseBytes or server.walSizeBytes',
     ],
     [
-      'a newer version',
+      'a newer schema version',
       () => parse({ schemaVersion: 2 }),
       'x.yaml: schemaVersion 2 is newer than 1, the latest that this version of etcdmark supports',
     ],
@@ -82,7 +82,7 @@ describe('parseProfile', () => {
       'x.yaml: objects.pod.size: size must satisfy p50 <= p99 <= max',
     ],
     [
-      'a value that is smaller than its stamp',
+      'a value size too small for the header that identifies each write',
       () => parse({ objects: { pod: { resource: 'pods', size: '10B' } } }),
       'x.yaml: objects.pod.size: the value size must be between 24 B and 1571840 B',
     ],

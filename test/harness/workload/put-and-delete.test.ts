@@ -25,7 +25,7 @@ const profileFor = (rates: Record<string, string>) =>
     })),
   });
 
-it('counts puts and deletes in dry runs, probes and plans', () => {
+it('counts puts and deletes in dry runs, disk tests and capacity plans', () => {
   const profile = profileFor({ put: '30/s', delete: '10/s' });
   expect(dryRun({ profile, seed: 1 })).toMatchObject({
     classes: ['delete', 'put'],
@@ -84,14 +84,14 @@ function race(profile: ReturnType<typeof profileFor>, seed: number, lostShare: n
   return { store, audit };
 }
 
-it('finds no violation if puts and deletes race and time out', () => {
+it('finds no consistency violation if puts and deletes race and time out', () => {
   const profile = profileFor({ put: '1/s', delete: '1/s' });
   for (let seed = 0; seed < 300; seed++)
     expect(race(profile, seed, 0.2).audit().violations, `seed ${seed}`).toEqual([]);
 });
 
 it.each(['put', 'update', 'apply', 'replace'])(
-  'detects exactly the lost writes if deletes race with puts and %s',
+  'detects lost writes without false positives if deletes race with puts and "%s" operations',
   (model) => {
     const profile = profileFor({ put: '1/s', delete: '1/s', [model]: '1/s' });
     for (let seed = 0; seed < 200; seed++) {

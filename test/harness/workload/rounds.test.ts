@@ -61,7 +61,7 @@ describe('500 concurrent CI jobs of 8 minutes each', () => {
   const PER_S = 500 / 480;
 
   it.each([10, 60])(
-    'are preloaded for a %d s run, start and finish at a steady rate, and stop on time',
+    'already exist when a %d s run begins, start and finish at a steady rate, and stop on time',
     (durationS) => {
       const profile = fitProfile(long, { durationS });
       expect([profile.objects['job-pod']!.preload, profile.objects['job']!.preload]).toEqual([500, 500]);
@@ -74,13 +74,13 @@ describe('500 concurrent CI jobs of 8 minutes each', () => {
     },
   );
 
-  it('have the same write rate in a 10 s disk probe as in a run', () => {
+  it('have the same write rate in a 10 s disk test as in a run against etcd', () => {
     // 22 writes for each job, and the heartbeats of 50 nodes.
     const writes = writeChains(long, 10_000, 1).flatMap(({ bytes }) => bytes).length;
     expect(writes / (10 * (22 * PER_S + 5))).toBeCloseTo(1, 1);
   });
 
-  it('are both created and deleted within a gate’s condensed workload', () => {
+  it('are both created and deleted within the shortened workload of a regression test', () => {
     const slice = condenseProfile(long);
     const counts = countsOf(slice);
     expect(counts['delete pods']).toBe(counts['create pods']);
@@ -88,7 +88,7 @@ describe('500 concurrent CI jobs of 8 minutes each', () => {
     expect(lastMs(slice)).toBeLessThanOrEqual(measuredMs(slice));
   });
 
-  it('count as 500 pods in a plan, combined with the cluster’s own pods', () => {
+  it('count as 500 pods in a capacity plan, in addition to the cluster’s own pods', () => {
     const pods = deriveObjects(long, {}).kinds.find(({ name }) => name === 'pods')!;
     expect([pods.count, pods.createsPerS]).toEqual([500, expect.closeTo(PER_S)]);
     const [beside] = loadProfiles(['ci-200-jobs'], { nodes: 10, parameters: long.set! });
@@ -97,7 +97,7 @@ describe('500 concurrent CI jobs of 8 minutes each', () => {
   });
 });
 
-describe('jobs', () => {
+describe('simulated CI jobs', () => {
   it('keep a constant concurrency as they are replaced, also at a scaled rate', () => {
     const profile = fitProfile(jobs({ jobs: '15', 'job-duration': '10s' }), { durationS: 30, rateScale: 2 });
     const counts = countsOf(profile);
@@ -105,13 +105,13 @@ describe('jobs', () => {
     expect(strayWrites(profile)).toEqual([]);
   });
 
-  it('wait for the Job controller only if its limit is set', () => {
+  it('are throttled by the Job controller only if controller-qps is set', () => {
     expect(computePace(jobs({ jobs: '200' })).jobs).toMatchObject({ perS: 10, lifeS: 20, neededQps: 70 });
     expect(computePace(jobs({ jobs: '200', 'controller-qps': '20' })).jobs).toMatchObject({ jobS: 20, lifeS: 70 });
   });
 });
 
-describe('a rollout', () => {
+describe('a simulated Deployment rollout', () => {
   const image = storm({ deployments: '15', change: 'image' });
   const wholeS = measuredMs(image) / 1_000;
 
@@ -167,11 +167,11 @@ describe('a rollout', () => {
     );
   });
 
-  it('is twice as fast at twice the rate', () => {
+  it('creates twice as many pods in a run if the request rate is doubled', () => {
     expect(countsOf(fitProfile(image, { rateScale: 2 }))['create pods']).toBe(90);
   });
 
-  it('has the same mean write rates in a probe, a gate and a plan', () => {
+  it('has the same mean write rates in a disk test, a regression test and a capacity plan', () => {
     const { writes } = computePace(image).rollout!;
     const perS = Object.values(writes).reduce((sum, count) => sum + count) / wholeS;
     const probed = writeChains(image, 60_000, 1).flatMap(({ bytes }) => bytes).length / 60;
@@ -197,12 +197,15 @@ describe('a rollout', () => {
     ['etcd', { deployments: '50' }, 500],
     ['etcd', { deployments: '50', 'controller-qps': '500' }, 40],
     ['neither', { deployments: '1' }, 5],
-  ])('has the bottleneck "%s" with %j and writes of %d ms', (decidedBy, parameters, writeMs) => {
-    const [least, measured] = [
-      computePace(storm(parameters)).rollout!,
-      computePace(storm(parameters), writeMs).rollout!,
-    ];
-    expect([least.decidedBy, measured.decidedBy]).toEqual([undefined, decidedBy]);
-    expect(measured.readyS > 1.3 * least.readyS).toBe(decidedBy === 'etcd');
-  });
+  ])(
+    'reports the bottleneck "%s" with the parameters %j and a write latency of %d ms',
+    (decidedBy, parameters, writeMs) => {
+      const [least, measured] = [
+        computePace(storm(parameters)).rollout!,
+        computePace(storm(parameters), writeMs).rollout!,
+      ];
+      expect([least.decidedBy, measured.decidedBy]).toEqual([undefined, decidedBy]);
+      expect(measured.readyS > 1.3 * least.readyS).toBe(decidedBy === 'etcd');
+    },
+  );
 });

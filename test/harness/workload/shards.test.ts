@@ -76,7 +76,7 @@ it.each([open, closed])('sends the same operations with any number of generators
   );
 });
 
-it('lets the generator that preloads an object send all its writes', () => {
+it('sends all writes of an object from the load generator that initially created it', () => {
   fc.assert(
     fc.property(load, (given) => {
       const { parts, writers } = divided(given);

@@ -18,17 +18,20 @@ function jobsIn(durationS: number): { atOnce: number; lastEndS: number } {
   };
 }
 
-it.each([10, 12, 20, 45])('ci-200-jobs has 200 jobs at a time in %d s', (durationS) => {
+it.each([10, 12, 20, 45])('the ci-200-jobs workload reaches 200 concurrent jobs in a run of %d s', (durationS) => {
   expect(minJobsDurationS(full)).toBeLessThan(durationS);
   expect(jobsIn(durationS).atOnce).toBeGreaterThanOrEqual(200);
 });
 
-it.each([1, 5, 12, 45])('ci-200-jobs ends within %d s, at the rates of the profile', (durationS) => {
-  const short = fitProfile(full, { durationS });
-  expect(measuredMs(short)).toBeCloseTo(durationS * 1_000);
-  expect(jobsIn(durationS).lastEndS).toBeLessThanOrEqual(durationS);
-  expect(short.sources.map(({ arrivals }) => arrivals)).toEqual(full.sources.map(({ arrivals }) => arrivals));
-});
+it.each([1, 5, 12, 45])(
+  'the ci-200-jobs workload, shortened to %d s, ends on time and keeps its request rates',
+  (durationS) => {
+    const short = fitProfile(full, { durationS });
+    expect(measuredMs(short)).toBeCloseTo(durationS * 1_000);
+    expect(jobsIn(durationS).lastEndS).toBeLessThanOrEqual(durationS);
+    expect(short.sources.map(({ arrivals }) => arrivals)).toEqual(full.sources.map(({ arrivals }) => arrivals));
+  },
+);
 
 it('computes the minimum duration needed to reach full job concurrency', () => {
   expect(jobsIn(8).atOnce).toBeLessThan(200);

@@ -26,7 +26,7 @@ function written(values: Values, stamp: Stamp): Uint8Array {
 
 const stamp = { intendedMs: 123_456.789, object: 5, sequence: 77, source: 2, step: 3, writes: 1 };
 
-describe('values', () => {
+describe('generated etcd values', () => {
   it('start with a header that identifies the write', () => {
     const value = written(createValues(KIND, 1), stamp);
     expect(readStamp(value)).toEqual(stamp);

@@ -6,7 +6,7 @@ import { connectControl, EndpointError, type ControlClient } from '../../../../s
 import { describeWithPeers } from '../../../support/peers.ts';
 import { freePort, startRealEtcd, type RealEtcd } from '../../../support/real-etcd.ts';
 
-describeWithPeers(['etcd'], 'the control client and a real etcd', () => {
+describeWithPeers(['etcd'], 'etcdmark’s administrative client against a real etcd', () => {
   let etcd: RealEtcd;
   let client: ControlClient;
   beforeAll(async () => {

@@ -61,7 +61,7 @@ describe('ETCDCTL_* variables', () => {
   });
 });
 
-describe('settings', () => {
+describe('etcd connection settings', () => {
   let directory: string;
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), 'etcdmark-settings-'));
@@ -84,7 +84,7 @@ describe('settings', () => {
     expect(() => controlOptions({ caCert: join(directory, 'not.pem') })).toThrow('is not a PEM file');
   });
 
-  it('need a key for a certificate, and a password for a user', () => {
+  it('require a private key with a client certificate, and a password with a user name', () => {
     expect(() => controlOptions({ cert: '/c' })).toThrow('--cert requires --key');
     expect(() => controlOptions({ key: '/k' })).toThrow('--key requires --cert');
     expect(() => controlOptions({ user: 'root' })).toThrow('name:password');

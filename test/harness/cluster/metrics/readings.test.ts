@@ -19,12 +19,12 @@ function reading(startedAtS: number, cpuSeconds: number, count: number): Reading
 }
 
 it.each([
-  ['a member that goes on', reading(100, 6, 12), false, 2],
-  ['a clock that was set', reading(160, 6, 12), false, 2],
-  ['a restart, after which it has counted more than before', reading(160, 1, 12), true, 12],
-  ['a restart, after which it has used more CPU time than before', reading(160, 9, 3), true, 3],
+  ['a member that keeps running', reading(100, 6, 12), false, 2],
+  ['a system clock change', reading(160, 6, 12), false, 2],
+  ['a restarted member whose counters exceed their old values', reading(160, 1, 12), true, 12],
+  ['a restarted member whose CPU time exceeds its old value', reading(160, 9, 3), true, 3],
   ['a restart within a second', reading(101, 1, 3), true, 3],
-])('computes the same counter deltas in run and diagnose for %s', (_, after, isRestarted, count) => {
+])('`etcdmark run` and `etcdmark diagnose` compute the same counter deltas for %s', (_, after, isRestarted, count) => {
   const before = reading(100, 5, 10);
   const leaderChanges = isRestarted ? count - 1 : count;
   expect(serverStats([[before, after]], 1)).toMatchObject({ leaderChanges, walFsyncs: count });

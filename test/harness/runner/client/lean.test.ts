@@ -71,8 +71,8 @@ function cluster() {
   };
 }
 
-describe('the load client', () => {
-  it('keeps calls on their connection while it is up', () => {
+describe('the load generator’s gRPC client', () => {
+  it('sends each call on its assigned connection while that connection is up', () => {
     const { call, clock } = cluster();
     clock.settle();
     expect([0, 1, 2, 3].map((connection) => call(connection).revision)).toEqual([10, 11, 10, 11]);

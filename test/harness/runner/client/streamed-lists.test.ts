@@ -27,8 +27,8 @@ function target(streamCode: number) {
   return { clock, send, methods: () => [...client.listMethods!] };
 }
 
-describe('lists', () => {
-  it('use RangeStream, unlike other ranges and serializable lists', () => {
+describe('Kubernetes-style list requests', () => {
+  it('use RangeStream, while serializable lists and other reads use Range', () => {
     const { send, methods } = target(GrpcCode.OK);
     expect(send()).toEqual(['RangeStream', 'OK']);
     expect(send({ method: 'range', request: LIST.request })).toEqual(['Range', 'OK']);
@@ -36,7 +36,7 @@ describe('lists', () => {
     expect(send({ ...LIST, request: { ...LIST.request, serializable: true } })).toEqual(['Range', 'OK']);
   });
 
-  it('fall back to Range without an error, and try a stream again after ten minutes', () => {
+  it('fall back to Range if RangeStream is unimplemented, and try it again after ten minutes', () => {
     const { send, methods, clock } = target(GrpcCode.UNIMPLEMENTED);
     expect(send()).toEqual(['RangeStream', 'Range', 'OK']);
     clock.advance(599_000);
@@ -46,7 +46,7 @@ describe('lists', () => {
     expect(methods()).toEqual(['Range']);
   });
 
-  it('report any other error of a stream', () => {
+  it('report any other RangeStream error without falling back to Range', () => {
     expect(target(GrpcCode.OUT_OF_RANGE).send()).toEqual(['RangeStream', 'OUT_OF_RANGE']);
   });
 });

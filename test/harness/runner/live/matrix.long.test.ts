@@ -6,8 +6,8 @@ import { describeWithPeers } from '../../../support/peers.ts';
 
 const MATRIX = fileURLToPath(new URL('../../../bench/matrix.mjs', import.meta.url));
 
-describeWithPeers(['etcd'], 'one profile on both the bundled server and etcd', () => {
-  it('sends the same requests, writes the same keys, and passes every audit', async () => {
+describeWithPeers(['etcd'], 'the same workload on the bundled server and on etcd', () => {
+  it('sends the same requests, writes the same keys, and passes every consistency check', async () => {
     const args = [MATRIX, '2', '0.5', 'ci-200-jobs', 'bundled:3,etcd:1'];
     const { stdout, exitCode } = await execa(process.execPath, args, { reject: false });
     const [, bundled, etcd, verdict] = stdout.split('\n');

@@ -35,7 +35,7 @@ function fewPods(more: object): Profile {
   return composeProfile(parseProfile({ ...written, ...more }, 'few-pods'), () => undefined);
 }
 
-describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
+describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)', () => {
   let root: string;
   let target: Target;
   let control: ControlClient;
@@ -95,7 +95,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
     expect((await control.range({ key: 'none' })).header!.revision).toBe(header!.revision);
   });
 
-  it('runs kubectl-apply-storm, audits it, and deletes its keys', async () => {
+  it('runs the kubectl-apply-storm workload, checks consistency, and deletes its keys', async () => {
     const parts = await run('kubectl-apply-storm');
     const { total, operations, audit, watch } = parts;
     expect(total).toMatchObject({ errors: 0, skipped: 0 });
@@ -122,12 +122,12 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
     expect(() => RunSchema.partial().parse(parts)).not.toThrow();
   });
 
-  it('finds no fault when three generators write the same few objects', async () => {
+  it('finds no consistency violation when three load generators write the same few objects', async () => {
     const { audit } = await run('steady-state', { profile: fewPods({}), workers: 3 });
     expect(audit).toEqual({ ...CLEAN_AUDIT, acknowledgedWrites: audit!.acknowledgedWrites });
   });
 
-  it('says that it could not audit a watch whose history was compacted', async () => {
+  it('reports that it could not verify a watch whose history was compacted', async () => {
     const profile = fewPods({ watches: [{ name: 'late', object: 'pod', behind: 3 }] });
     const start = vi.spyOn(Generators.prototype, 'run').mockImplementation(async function (this: Generators, startMs) {
       start.mockRestore();
@@ -140,7 +140,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
     expect((await run('steady-state', { profile })).warnings).toEqual([]);
   });
 
-  it('sends the same requests and writes the same keys with both clients', async () => {
+  it('sends the same requests and writes the same keys with both gRPC client implementations', async () => {
     const counts = async (client: 'lean' | 'grpc-js') => {
       const parts = await run('ci-200-jobs', { profile: shortJobs(), client, leaveKeys: true, durationS: 2 });
       const keys = await control.range({ key: PREFIX, rangeEnd: PREFIX_END, keysOnly: true });
@@ -258,7 +258,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
       await control.deleteRange({ key: '/registry/pods/default/x' });
     });
 
-    it('refuses profiles with actions on the members', async () => {
+    it('refuses a workload that acts on members, such as by killing the leader', async () => {
       await expect(run('leader-loss', { target: await others() })).rejects.toThrow(
         /kill-leader.*allowed only on members that etcdmark starts \(the bundled cluster or --etcd\)/,
       );

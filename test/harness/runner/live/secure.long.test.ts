@@ -57,7 +57,7 @@ describeWithPeers(['etcd', 'openssl'], 'runProfile on an etcd with TLS and users
     rmSync(root, { recursive: true });
   });
 
-  it.each(['lean', 'grpc-js'] as const)('completes without errors using the %s client', async (client) => {
+  it.each(['lean', 'grpc-js'] as const)('completes without errors using the %s gRPC client', async (client) => {
     const target = await startTarget({ kind: 'endpoints', connection }, { clock });
     const profile = loadProfile('kubectl-apply-storm');
     const parts = await runProfile({ profile, target, seed: 7, client, clock, durationS: 1 });

@@ -24,7 +24,7 @@ function jobs(): Profile {
   return { ...profile, sources, warmup: 0 };
 }
 
-describe('ci-200-jobs on a modelled disk', () => {
+describe('a cluster that runs the ci-200-jobs workload on a simulated disk', () => {
   let root: string;
   let target: Target;
 

@@ -96,7 +96,7 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
   });
 
   it.concurrent(
-    'leaves a partial result with the leader change if a stall keeps the preload from finishing',
+    'a run that stalls while writing its initial keys returns a partial result that records the leader change',
     async ({ expect }) => {
       const result = await withCluster(1_000, async (cluster) => {
         const running = run(cluster, 1_000);

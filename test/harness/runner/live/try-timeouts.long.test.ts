@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { tryTimeouts } from '../../../../src/harness/runner/try-timeouts.ts';
 
-it('counts the elections after a pause, and times the failover after a kill', async () => {
+it('counts the elections after pausing the leader, and times the failover after killing it', async () => {
   const spec = { kind: 'bundled', members: 3, linkRttMs: 20 } as const;
   const tried = await tryTimeouts(
     { heartbeatMs: 100, electionMs: 1_000 },

@@ -78,7 +78,7 @@ describe('histogram buckets', () => {
     expect(quantileMs(bucketsBetween(undefined, reading([1, 0, 0, 9])), 0.99)).toBe(4);
   });
 
-  it('convert to a valid Latency of a Run', () => {
+  it('convert to a latency summary that matches the result schema', () => {
     const latency = latencyFromBuckets(bucketsBetween(undefined, reading([0, 3, 6, 1])));
     expect(LatencySchema.parse(latency)).toMatchObject({ count: 10, min: 1, hdr: null });
     expect(LatencySchema.parse(latencyFromBuckets(bucketsBetween(undefined, reading([0, 0, 0, 0])))).count).toBe(0);

@@ -6,7 +6,7 @@ import { realClock } from '../../../../src/common/platform/clock.ts';
 import type { ControlClient } from '../../../../src/harness/cluster/control/index.ts';
 import { startSampler } from '../../../../src/harness/runner/metrics/sampler.ts';
 
-it('notes once that a member is down, and reads it again on a new connection', async () => {
+it('records a single member-down event, and resumes scraping the member on a new connection', async () => {
   let requests = 0;
   const server = createServer((request, response) => {
     const isDown = request.url === '/never/metrics' || [2, 3].includes(++requests);

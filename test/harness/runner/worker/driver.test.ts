@@ -7,7 +7,7 @@ import { iterateEntries } from '../../../../src/harness/workload/index.ts';
 import { constant, PODS, profileOf } from '../../workload/profiles.ts';
 import { ManualTime, drive, getsAt, server } from './driven.ts';
 
-describe('the driver with an open loop', () => {
+describe('an open-loop load generator', () => {
   it('sends on schedule even if no answers arrive', async () => {
     const time = new ManualTime();
     const client = server(time, { serviceMs: 1e6 });
@@ -16,7 +16,7 @@ describe('the driver with an open loop', () => {
     expect(client.sent).toHaveLength(500);
   });
 
-  it('uses one connection for requests that are due together, and another for the next', async () => {
+  it('sends requests that are due together on one connection, and the next batch on another', async () => {
     const time = new ManualTime();
     const client = server(time, { serviceMs: 1 });
     drive(getsAt({ kind: 'recorded', offsets: ['10ms', '10ms', '10ms', '20ms', '20ms'] }), time, client);
@@ -26,7 +26,7 @@ describe('the driver with an open loop', () => {
     expect(second).not.toBe(first);
   });
 
-  it('sends overdue requests when an answer arrives, even if the pacer does not wake it', async () => {
+  it('sends overdue requests when a response arrives, even without a timer wake-up', async () => {
     const time = new ManualTime();
     const client = server(time, { serviceMs: 15 });
     const { driver, isDone } = drive(getsAt({ kind: 'recorded', offsets: ['10ms', '20ms'] }), time, client, 1e9, false);
@@ -67,7 +67,7 @@ describe('the driver with an open loop', () => {
     expect(responseMs.max).toBeGreaterThan(990);
   });
 
-  it('skips and counts arrivals while too many operations are in flight', async () => {
+  it('skips and counts scheduled operations while too many are in flight', async () => {
     const time = new ManualTime();
     const client = server(time, { serviceMs: 1, stall: { fromMs: 0, toMs: 1_000 } });
     const { figures, isDone } = drive(getsAt(constant('100/s')), time, client, 30);
@@ -76,7 +76,7 @@ describe('the driver with an open loop', () => {
     expect(figures().total).toMatchObject({ scheduled: 1_000, completed: 930, skipped: 70, errors: 0 });
   });
 
-  it('does not count operations that wait for their next step as in flight', async () => {
+  it('does not count a multi-request operation as in flight while it waits between requests', async () => {
     const time = new ManualTime();
     const lease = { model: 'lease', object: 'pod', ttl: '1m', keepAlives: 1, keepAliveEvery: '5s' };
     const profile = profileOf({
@@ -135,7 +135,7 @@ describe('the driver with an open loop', () => {
     expect(operations['create events']?.responseMs.max).toBeGreaterThan(190);
   });
 
-  it('waits between the steps of an operation and measures each step from its own intended time', async () => {
+  it('waits between the requests of an operation, and measures each from its own scheduled time', async () => {
     const time = new ManualTime();
     const profile = profileOf({
       objects: { pod: PODS },
@@ -206,7 +206,7 @@ describe('the driver with an open loop', () => {
   });
 });
 
-describe('the driver with a closed loop', () => {
+describe('a closed-loop load generator', () => {
   it('lets each client wait for its answer', async () => {
     const time = new ManualTime();
     const { figures, isDone } = drive(getsAt({ kind: 'closed', clients: 10 }), time, server(time, { serviceMs: 100 }));
@@ -224,7 +224,7 @@ describe('the driver with a closed loop', () => {
     expect(client.connections).toEqual(Array.from({ length: 30 }, (_, i) => i % 3));
   });
 
-  it('sends rate-limited requests that are due together on one connection, and rotates among those of its clients', async () => {
+  it('sends rate-limited requests that are due together on one connection, and rotates connections between batches', async () => {
     const time = new ManualTime();
     const client = server(time, { serviceMs: 1 });
     const { driver } = drive(getsAt({ kind: 'closed', clients: 4, rate: '100/s' }), time, client, 1e9, false);
@@ -260,7 +260,7 @@ describe('the driver with a closed loop', () => {
     expect(lag().max).toBeLessThan(1);
   });
 
-  it('shows a stall in the response time only, because each client sends one request during the stall', async () => {
+  it('shows a stall in response time but not service time, as each client sends one request during the stall', async () => {
     const time = new ManualTime();
     const stall = { fromMs: 4_000, toMs: 5_000 };
     // Twenty clients with 1 ms per request reach 20,000/s, twenty times the limit.
@@ -276,7 +276,7 @@ describe('the driver with a closed loop', () => {
     expect(lag().max).toBeLessThan(1);
   });
 
-  it('scales the number of active clients with the load level of the phase', async () => {
+  it('scales the number of active clients with the load multiplier of the current phase', async () => {
     const time = new ManualTime();
     const profile = profileOf({
       phases: [

@@ -21,7 +21,7 @@ function task(preload: number): LoadTaskConfig {
   };
 }
 
-it('can prepare another workload after a failed preload', async () => {
+it('can prepare another workload after failing to write the initial keys', async () => {
   await expect(generator.prepare(task(1))).rejects.toThrow(/preload failed/);
   await generator.prepare(task(0));
 });

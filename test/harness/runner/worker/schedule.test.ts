@@ -17,7 +17,7 @@ const shipped = (name: string): Profile => ({
   warmup: 0,
 });
 
-it('keeps the planned end time of jobs independent of server latency', async () => {
+it('keeps the scheduled end time of the CI job workload independent of server latency', async () => {
   const quick = await driven(shipped('ci-200-jobs'), { serviceMs: 1 });
   const slow = await driven(shipped('ci-200-jobs'), { serviceMs: 1_000 });
   expect(slow.recorder.plannedEndMs).toBe(quick.recorder.plannedEndMs);

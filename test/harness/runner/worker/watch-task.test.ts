@@ -33,7 +33,7 @@ function watchTask(
   return new WatchTask({ kind: 'watch', connect, watches: [key], warmupMs: 0 }, clock, client);
 }
 
-describe('a watch that lags', () => {
+describe('a deliberately slow watcher', () => {
   const event = { kind: 'put', key: '/p/pods/a', version: 1, prevModRevision: 0, value: new Uint8Array() } as const;
 
   it('opens during the load, and reads slowly until the load has ended', async () => {
