@@ -41,7 +41,7 @@ it.each<[NonNullable<Changes['target']>, string]>([
   expect(timeouts({ run: loaded({ target }), facts: {} })[0]!.because[0]).toEqual({ id: why });
 });
 
-describe('a stored run', () => {
+describe('a saved run result', () => {
   const run = runResult(loaded({ server: { dbSizeBytes: 5000 } }));
 
   it.each<[string, string, number, number | null, boolean]>([
@@ -60,7 +60,7 @@ describe('a stored run', () => {
     },
   );
 
-  it('gets findings and advice on a format upgrade only if it has none', () => {
+  it('gets findings and advice when upgraded from an older format only if it has none', () => {
     const { reasons: _reasons, ...early } = run;
     expect(upgradeResult({ ...early, findings: [], recommendations: [] }).findings).toEqual(run.findings);
     const own = { findings: run.findings.slice(0, 1), recommendations: run.recommendations.slice(0, 1) };

@@ -145,8 +145,8 @@ it.each([1, 130, 400])(
   },
 );
 
-describe('a stored run', () => {
-  it('is not judged again', async () => {
+describe('a saved run result', () => {
+  it('keeps its stored verdict instead of being judged again', async () => {
     const reasons = [{ metric: 'total.errors', verdict: 'fail', text: 'An older limit was missed' } as const];
     const run = parseRun(serializeRun({ ...runResult(remote), verdict: 'fail', reasons }), 'run.json');
     expect(assessmentDecision([run]).verdict).toBe('fail');

@@ -14,7 +14,7 @@ const slowDisk = buildProbe({ samples: 100, medianMs: 60 });
 const run = (changes: Changes = {}): Run => runResult(loaded(changes));
 const syncsOf = (ms: number): Changes => ({ server: { walFsyncMs: bucketed({ [ms]: 1000 }) } });
 
-describe('an assessment whose probe passed', () => {
+describe('a disk assessment (disk probe plus etcd workloads) whose probe passed', () => {
   const slowedByCpu = { server: { walFsyncMs: bucketed({ 1: 980, 32: 20 }) } };
   const short = (changes: Changes): Run => runResult(crowded({ ...slowedByCpu, ...changes }));
 
@@ -27,7 +27,7 @@ describe('an assessment whose probe passed', () => {
 
   it.each<[string, string | undefined, Changes]>([
     ['whose fsync p99 shares a histogram bucket with the limit', 'bucket', syncsOf(16)],
-    ['near the limit', 'near-limit', { server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } }],
+    ['whose fsync p99 is near the limit', 'near-limit', { server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } }],
     ['of three members on one disk', 'shared', { ...syncsOf(64), target: { members: 3 } }],
     ['without metrics of a member', undefined, { server: { unseenMembers: ['m2'] } }],
   ])('stays inconclusive with a workload %s', (_, doubt, changes) => {
@@ -37,7 +37,7 @@ describe('an assessment whose probe passed', () => {
 
   it.each([
     ['on a quiet machine', []],
-    ['that waited for a CPU far less than that', cpuSamples('m1', [40, 30])],
+    ['whose CPU waits are too short to explain that', cpuSamples('m1', [40, 30])],
   ])('fails if every fsync takes 15 ms on members %s', (_, samples) => {
     const server = { walFsyncMs: latencyFromBuckets(bucketsOf(15, 1000)) };
     expect(assessmentDecision([run({ disk }), run({ disk, server, samples })])).toMatchObject({
@@ -61,13 +61,13 @@ describe('an assessment whose probe passed', () => {
   });
 });
 
-describe('an assessment with healthy members', () => {
+describe('a disk assessment with healthy etcd members', () => {
   const near = { walFsyncMs: timed(1000, 10, 12) };
   const on = (name: string, changes = {}) => ({ observations: observed(name, changes) });
 
   it.each<[string, string, Probe]>([
-    ['near a limit', 'pass', judged(near)],
-    ['just over a limit', 'inconclusive', judged({ walFsyncMs: timed(1000, 11, 12) })],
+    ['near the fsync limit', 'pass', judged(near)],
+    ['just over the fsync limit', 'inconclusive', judged({ walFsyncMs: timed(1000, 11, 12) })],
     ['with few samples', 'pass', judged({ walFsyncMs: timed(50, 0, 0) })],
     [
       'on a busy CPU',
@@ -75,11 +75,11 @@ describe('an assessment with healthy members', () => {
       judged({ walFsyncMs: timed(1000, 100, 30) }, on('sata-ssd', { cpuWaitShare: 0.5 })),
     ],
     ['that failed', 'fail', judged({ walFsyncMs: timed(1000, 100, 30) })],
-    ['near a limit and unsafe', 'fail', judged(near, on('nvme-luks-lvm'))],
-    ['near a limit and in memory', 'inconclusive', judged(near, on('tmpfs'))],
-    ['near a limit and cut short', 'inconclusive', judged({ ...near, partial: true })],
-    ['that had not ended', 'inconclusive', judged({}, on('sata-ssd', { unfinishedStep: 'a' }))],
-  ])('and a probe %s gets the overall verdict %s', (_, verdict, probe) => {
+    ['near the limit on a nobarrier mount', 'fail', judged(near, on('nvme-luks-lvm'))],
+    ['near the limit on tmpfs', 'inconclusive', judged(near, on('tmpfs'))],
+    ['near the limit and interrupted', 'inconclusive', judged({ ...near, partial: true })],
+    ['that did not finish', 'inconclusive', judged({}, on('sata-ssd', { unfinishedStep: 'a' }))],
+  ])('and a disk probe %s gets the overall verdict %s', (_, verdict, probe) => {
     expect(probe.verdict).not.toBe('pass');
     expect(assessmentDecision([run({ disk: probe }), run({ disk: probe })]).verdict).toBe(verdict);
   });
@@ -87,13 +87,13 @@ describe('an assessment with healthy members', () => {
   it.each<[string, Changes]>([
     ['hardly wrote', { server: { walFsyncMs: bucketed({ 1: 20 }) } }],
     ['were on another disk', { target: { volume: { ...disk.volume, device: 'sdb' } } }],
-    ['were cut short', { partial: true }],
+    ['ran only part of the workload', { partial: true }],
   ])('stays inconclusive after a borderline probe if the members %s', (_, changes) => {
     expect(assessmentDecision([run({ disk: judged(near), ...changes })]).verdict).toBe('inconclusive');
   });
 });
 
-describe('an assessment without a probe', () => {
+describe('a disk assessment from etcd workloads alone, without a disk probe', () => {
   it.each([
     [1, 8],
     [8, 1],
@@ -107,7 +107,7 @@ describe('an assessment without a probe', () => {
 
   it.each([
     ['only reads after its preload', 'get pods', {}, 'pass'],
-    ['writes without a sync', 'update pods', {}, 'inconclusive'],
+    ['writes without an fsync', 'update pods', {}, 'inconclusive'],
     ['reads from a member without metrics', 'list pods', { unseenMembers: ['m2'] }, 'inconclusive'],
   ])('is inconclusive for a workload that %s', (_, name, unseen, verdict) => {
     const idle = { walFsyncMs: bucketed({}), backendCommitMs: bucketed({}) };
@@ -126,9 +126,9 @@ describe('an assessment without a probe', () => {
 it.each<[string, string, Changes, Partial<Run>]>([
   ['on a disk that failed its probe', 'pass', { disk: slowDisk }, {}],
   ['that was stored as failed', 'fail', {}, { verdict: 'fail' }],
-  ['that was stored as failed beside a good probe', 'fail', { disk }, { verdict: 'fail' }],
+  ['that was stored as failed, although its disk probe passed,', 'fail', { disk }, { verdict: 'fail' }],
   ['that was stored as passed, but lost a write', 'fail', {}, { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }],
-  ['with a clean audit', 'pass', { audit: CLEAN_AUDIT }, {}],
+  ['that passed the consistency check', 'pass', { audit: CLEAN_AUDIT }, {}],
 ])('gives a workload %s the verdict %s', (_, verdict, measured, stored) => {
   expect(workloadVerdict({ ...run(measured), ...stored })).toBe(verdict);
 });

@@ -13,8 +13,8 @@ it.each<[string, string, BackupEvidence, BackupEvidence[]]>([
   ['that is damaged', 'fail', unread(true), []],
   ['that is encrypted', 'inconclusive', unread(false), []],
   ['that is empty', 'fail', { ...withKeys(0), restored: undefined }, []],
-  ['that restores other keys', 'fail', { ...good, restored: { ...restored, difference: 'a key' } }, []],
-  ['that needs a user', 'inconclusive', { ...good, restored: { ...restored, isLocked: true } }, []],
+  ['whose keys differ after a restore', 'fail', { ...good, restored: { ...restored, difference: 'a key' } }, []],
+  ['that requires authentication', 'inconclusive', { ...good, restored: { ...restored, isLocked: true } }, []],
 ])('gives a backup %s the verdict %s', (_, verdict, backup, previous) => {
   expect(judgeBackup(backup, { previous, beside: [] }, 0.5).verdict).toBe(verdict);
 });

@@ -41,7 +41,7 @@ it.each([
   expect(setting(run, 'quota-backend-bytes', { plannedQuotaBytes: planned && planned * GIB }).answer).toBe(answer);
 });
 
-it('never keeps a quota that the tested load fills', () => {
+it('recommends a larger quota if the workload’s expected database size exceeds the current one', () => {
   const run = server({ dbSizeStartBytes: 0, dbSizeBytes: GIB })(remote);
   expect(setting(run, 'quota-backend-bytes', { expectedDbBytes: 2.1 * GIB })).toMatchObject({
     answer: 'change',

@@ -20,22 +20,22 @@ it.each<[string, Process, string?, number?]>([
   ['throttling also counted as run queue time', { throttledS: 0.8, waitedS: 0.8 }, 'cpu-limit', 0.8],
   ['SIGSTOP for 1% of the time', { stoppedS: 0.01 }],
   ['SIGSTOP for over 1%', { stoppedS: 0.011 }, 'stopped', 0.011],
-  ['steal time of 1 %', { stolenS: 0.01 }],
-  ['more steal time', { stolenS: 0.011 }, 'steal-time', 0.011],
+  ['steal time of 1%', { stolenS: 0.01 }],
+  ['steal time of over 1%', { stolenS: 0.011 }, 'steal-time', 0.011],
   ['both steal time and throttling', { stolenS: 0.2, throttledS: 0.1 }, 'steal-time', 0.3],
   ['waits that add up to over 100%', { stolenS: 0.5, throttledS: 0.9 }, 'cpu-limit', 1],
-  ['short waits beside a free CPU', { ...HAND_OVERS, idleS: 0.25, otherProgramsS: 1 }],
-  ['short waits and no free CPU', { ...HAND_OVERS, idleS: 0.24 }, 'crowded', 0.4],
+  ['short run queue waits and a free CPU', { ...HAND_OVERS, idleS: 0.25, otherProgramsS: 1 }],
+  ['short run queue waits and no free CPU', { ...HAND_OVERS, idleS: 0.24 }, 'crowded', 0.4],
   ['waits of just under a time slice', { waitedS: 0.375, waits: 501, idleS: 60 }],
   ['waits of a time slice', { waitedS: 0.375, waits: 500, idleS: 60 }, 'crowded', 0.375],
-  ['waits of an unknown kind for 29 %', { waitedS: 0.29 }],
-  ['waits of an unknown kind for 30 %', { waitedS: 0.3 }, 'crowded', 0.3],
+  ['29% run queue time and no wait count', { waitedS: 0.29 }],
+  ['30% run queue time and no wait count', { waitedS: 0.3 }, 'crowded', 0.3],
   ['equally busy other processes', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.3 }, 'crowded', 0.4],
   ['busier other processes', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.31 }, 'other-programs', 0.4],
   ['four threads that wait at once', { ranS: 1, waitedS: 3, idleS: 0 }, 'crowded', 0.75],
   ['threads that run all the time', { ranS: 2 }],
   ['one saturated thread', { ranS: 1, isSaturated: true }, 'saturated', 1],
-])('classifies the CPU shortage, if any, of a member with %s', (_, process, id, share) => {
+])('reports whether and why a member was starved of CPU, given %s', (_, process, id, share) => {
   const shortage = cpuShortage(waits(process));
   expect(shortage?.id).toBe(id);
   expect(shortage?.share ?? 0).toBeCloseTo(share ?? 0, 4);
@@ -45,7 +45,7 @@ it('reports no CPU waits for a remote member', () => {
   expect(cpuWaits([{ member: 'm1', t: 1, seconds: 1, answerMs: 1 }])).toEqual([]);
 });
 
-it('names the member that waited most, and weighs its samples by their time', () => {
+it('names the member that waited most for CPU, weighting its samples by their duration', () => {
   const all = [
     waits({ stolenS: 0.3 }),
     waits({ stolenS: 1 }, 1, 1, 'm2'),
@@ -56,15 +56,15 @@ it('names the member that waited most, and weighs its samples by their time', ()
 
 it.each<[string, number, CpuWait[][]]>([
   [
-    'the longest second of a member that catches up',
+    'the wait in the worst second if the member catches up',
     300,
     [waits({ ranS: 0.59, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)],
   ],
-  ['both seconds of a backlogged member', 500, [waits({ ranS: 0.61, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)]],
-  ['all the time of a saturated member', 2000, [1, 2].map((t) => waits({ isSaturated: true }, t))],
+  ['the sum of a backlogged member’s waits', 500, [waits({ ranS: 0.61, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)]],
+  ['the whole time that a member is saturated', 2000, [1, 2].map((t) => waits({ isSaturated: true }, t))],
   ['zero for a member that never waits', 0, [1, 2].map((t) => waits({ ranS: 1 }, t))],
-  ['one second of a long sample', 200, [waits({ stolenS: 2 }, 10, 10)]],
-  ['the whole of a long sample that is behind', 9000, [waits({ stolenS: 9 }, 10, 10)]],
+  ['the wait per second in a 10 s sample', 200, [waits({ stolenS: 2 }, 10, 10)]],
+  ['the total wait in a 10 s sample if the member is backlogged', 9000, [waits({ stolenS: 9 }, 10, 10)]],
 ])('estimates the longest CPU wait of a request as %s', (_, ms, all) => {
   expect(longestWaitMs(all.flat())).toBeCloseTo(ms);
 });

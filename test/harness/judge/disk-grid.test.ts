@@ -30,7 +30,7 @@ const compare = (names, makeRun, workloads = WORKLOADS) =>
   );
 const summary = (result) => renderText(result, { summary: true });
 
-describe('a grid of simulated disks', () => {
+describe('a comparison table of simulated disks and workloads', () => {
   it('recommends the cheapest sufficient disk, with its settings', async () => {
     const result = compare(MODELS, simulated);
     expect(result).toMatchObject({ verdict: 'pass', recommended: ['gp3'] });
@@ -86,7 +86,7 @@ describe('a grid of simulated disks', () => {
     },
   );
 
-  it('shows the finished cells after an interrupt, and recommends nothing', () => {
+  it('shows the completed runs after an interrupt, and recommends no disk', () => {
     const result = diskComparison({ disks: [diskResult('io2', simulated('io2', 'ci-200-jobs'))] }, ['io2', 'gp3']);
     expect(result).toMatchObject({ verdict: 'inconclusive', recommended: [], notMeasured: ['gp3'] });
     expect(summary(result)).toMatch(/✓ io2 +✓ < 1 ms\n +\? gp3 +–/);
@@ -102,11 +102,11 @@ describe('choosing among measured disks', () => {
   const LONG_TAIL = timed(2000, 100, 6);
 
   it.each([
-    ['calls similar disks equal', [steady(1.2)], [steady(1)], ['/a', '/b']],
-    ['prefers a clearly lower median', [steady(3)], [steady(1)], ['/b']],
-    ['ignores a long tail that only the probe had', [LONG_TAIL], [steady(1)], ['/a', '/b']],
+    ['recommends both disks if their latency is similar', [steady(1.2)], [steady(1)], ['/a', '/b']],
+    ['prefers the disk with a clearly lower median latency', [steady(3)], [steady(1)], ['/b']],
+    ['ignores high tail latency that only the disk probe saw', [LONG_TAIL], [steady(1)], ['/a', '/b']],
     [
-      'counts a long tail that the workloads repeat',
+      'rejects a disk whose high tail latency also appears under the workloads',
       [LONG_TAIL, { server: { walFsyncMs: bucketed({ 1: 950, 8: 50 }) } }],
       [steady(1)],
       ['/b'],
@@ -125,7 +125,7 @@ describe('choosing among measured disks', () => {
     expect(summary(result)).toContain('/b: no space left');
   });
 
-  it('shortens long paths so that the grid does not wrap', () => {
+  it('shortens long paths so that the comparison table does not wrap', () => {
     const text = summary(
       measured({ '/var/lib/candidates/first/etcd': [steady(1)], '/var/lib/candidates/second/etcd': [steady(1)] }),
     );
@@ -142,7 +142,7 @@ describe('stored runs', () => {
   const gp3 = simulated('gp3', 'ci-200-jobs');
   const show = (...runs) => asDiskGrid({ schemaVersion: 1, kind: 'runs', runs });
 
-  it('become a grid if only their disks differ, even if one stopped early', () => {
+  it('are shown as a disk comparison if only their disks differ, even if one stopped early', () => {
     expect(show(stoppedRun(gp3, 'no leader'), simulated('io2', 'ci-200-jobs'))).toMatchObject({
       kind: 'disk-comparison',
       recommended: ['gp3'],
@@ -150,12 +150,12 @@ describe('stored runs', () => {
   });
 
   it.each([
-    ['repeat one cell', gp3],
-    ['have one disk', simulated('gp3', 'event-flood')],
+    ['have the same disk and workload', gp3],
+    ['all use the same disk', simulated('gp3', 'event-flood')],
     ['share no workload', simulated('io2', 'event-flood')],
-    ['differ in their neighbor', simulated('io2', 'ci-200-jobs', { target: { neighbour: 'image-pull' } })],
-    ['differ in their cluster', simulated('io2', 'ci-200-jobs', { cluster: { nodes: 500 } })],
-  ])('do not become a grid if they %s', (_, other) => {
+    ['differ in their competing I/O', simulated('io2', 'ci-200-jobs', { target: { neighbour: 'image-pull' } })],
+    ['differ in cluster size', simulated('io2', 'ci-200-jobs', { cluster: { nodes: 500 } })],
+  ])('are not shown as a disk comparison if they %s', (_, other) => {
     expect(show(gp3, other).kind).toBe('runs');
   });
 });

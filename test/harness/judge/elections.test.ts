@@ -6,11 +6,11 @@ import { isNetworkDelay } from '../../../src/harness/judge/peer-rtt.ts';
 import { bucketsOf } from './gate/runs.ts';
 
 it.each([
-  ['a leader that is found again', [1, 1], [2, 3], [0, 1]],
+  ['a leader that is rediscovered in the same term', [1, 1], [2, 3], [0, 1]],
   ['a failed vote', [1], [4], [1]],
   ['two elections between samples', [2], [4], [2]],
-  ['a term that is read late', [1, 0], [undefined, 3], [0, 1]],
-  ['a term that is read early', [0, 1], [3, 3], [1, 0]],
+  ['a Raft term that is read after the leader change is counted', [1, 0], [undefined, 3], [0, 1]],
+  ['a Raft term that is read before the leader change is counted', [0, 1], [3, 3], [1, 0]],
 ])('counts each election once with %s', (_, changes, terms, expected) => {
   const counter = new ElectionCounter();
   counter.next(0, 2);
@@ -55,6 +55,9 @@ it.each([
   ['a distant client', [200, 201, 203, 202, 200], true],
   ['a busy host', [5, 80, 120, 300, 150], false],
   ['too few reads', [2, 3], false],
-])('trusts a high peer RTT from timed reads only if member-local calls are consistent: %s', (_, localMs, expected) => {
-  expect(isNetworkDelay(290, [localMs])).toBe(expected);
-});
+])(
+  'attributes slow reads to the peer network only if member-local calls have a steady latency: %s',
+  (_, localMs, expected) => {
+    expect(isNetworkDelay(290, [localMs])).toBe(expected);
+  },
+);

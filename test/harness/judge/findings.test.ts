@@ -8,7 +8,7 @@ import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts'
 import { advise, GIB, bundled, finding, remote, slowDisk, waitingSamples } from './advised.ts';
 import { timed } from './loaded.ts';
 
-describe('findings', () => {
+describe('the findings in a run report', () => {
   it('come in the order of their severity', () => {
     const order = ['critical', 'warning', 'unknown', 'info', 'good'];
     const severities = advise({ ...bundled, disk: slowDisk }).findings.map((one) => order.indexOf(one.severity));
@@ -25,7 +25,7 @@ describe('findings', () => {
     expect(classifyBand(p99)).toBe(band);
   });
 
-  it('say that the bundled cluster is not etcd', () => {
+  it('say that the bundled etcd-compatible server is not a real etcd', () => {
     expect(finding(bundled, 'bundled-target')?.severity).toBe('info');
     expect(finding(remote, 'bundled-target')).toBeUndefined();
   });

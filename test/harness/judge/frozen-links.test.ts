@@ -18,7 +18,7 @@ function causeWith(changes: Record<string, object>) {
   return frozenLinks(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS));
 }
 
-it('blames the network for a silent leader, and reports how long it was silent', () => {
+it('blames the network if a responsive leader loses contact with its peers, and reports for how long', () => {
   expect(causeWith({})).toMatchObject({ cause: 'network', member: 'a', measured: 1_800 });
 });
 
@@ -26,8 +26,8 @@ it.each([
   ['a paused leader', { a: { answerMs: 800 } }],
   ['a stalled disk', { a: { syncs: bucketsOf(1_800, 1) } }],
   ['a follower that did not respond', { b: { answerMs: null } }],
-  ['a silence that a pause between two samples explains', { a: { leaderSilentMs: 1_000 } }],
-  ['a handover', { a: { handovers: 1 } }],
-])('does not blame the network for %s', (_, changes) => {
+  ['a loss of contact short enough to be a pause between samples', { a: { leaderSilentMs: 1_000 } }],
+  ['a leadership transfer', { a: { handovers: 1 } }],
+])('does not blame the network for a leader change with %s', (_, changes) => {
   expect(causeWith(changes)).toBeUndefined();
 });

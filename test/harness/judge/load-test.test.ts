@@ -33,7 +33,7 @@ it.each([
   ['p99.5', 100],
   ['p995', 100],
   ['p5', 5],
-])('finds %s in the histogram', (name, ms) => {
+])('computes the percentile %s from the latency histogram', (name, ms) => {
   expect(metricAt(oneToHundredMs(RUN), `total.responseMs.${name}`)).toBeCloseTo(ms, 0);
 });
 
@@ -103,7 +103,7 @@ describe('a search for the maximum rate', () => {
     plan({ run: save(`${headroom.factor}.json`, serializeRun(runResult(searched(headroom)))), disk: 'gp3' });
 
   it.each([
-    ['nothing', limited(oneToHundredMs(alone), 96), undefined],
+    ['no missed threshold', limited(oneToHundredMs(alone), 96), undefined],
     ['a slow disk', member(40)(alone), { limit: 'disk', isLowerBound: false }],
     [
       'a disk that members share',
@@ -111,13 +111,13 @@ describe('a search for the maximum rate', () => {
       { limit: 'machine', isLowerBound: true },
     ],
     ['a busy CPU', limited(busy(oneToHundredMs(alone)), 90), { limit: 'machine', isLowerBound: true }],
-    ['an empty trial', total({ scheduled: 0, completed: 0 })(alone), { limit: 'inconclusive', isLowerBound: true }],
+    ['no requests', total({ scheduled: 0, completed: 0 })(alone), { limit: 'inconclusive', isLowerBound: true }],
     [
       'a member without metrics',
       { ...alone, server: { ...alone.server, unseenMembers: ['m1'] } },
       { limit: 'inconclusive', isLowerBound: true },
     ],
-  ])('identifies the bottleneck of a trial limited by %s', (_, run, miss) => {
+  ])('identifies the bottleneck, if any, of a trial run with %s', (_, run, miss) => {
     const found = whyMissed(runResult(run));
     expect(found && { limit: found.limit, isLowerBound: found.isLowerBound }).toEqual(miss);
   });
@@ -130,12 +130,12 @@ describe('a search for the maximum rate', () => {
     ],
     [byDisk(0.25), 'The target sustains only 0.25× the request rate. The bottleneck is the disk.'],
     [{ ...byGenerator, factor: 0 }, 'The headroom is unknown, because the trial at the lowest rate was inconclusive.'],
-  ])('states the headroom %j in the headline', async (headroom, text) => {
+  ])('states in the headline how many times the request rate the cluster sustains: %j', async (headroom, text) => {
     const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };
     expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);
   });
 
-  it('keeps a plan from passing unless the headroom covers its growth', async () => {
+  it('keeps a capacity plan from passing unless the measured throughput headroom covers the planned growth', async () => {
     const plans = await Promise.all([0.25, 1.2, 2].map((factor) => planOf(byDisk(factor))));
     expect(plans.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
   });
@@ -147,7 +147,7 @@ describe('a search for the maximum rate', () => {
   });
 });
 
-describe('the backend commits of a workload in an assessment', () => {
+describe('the backend commits of a workload in a disk assessment', () => {
   const commits = (slow: number) => latencyFromBuckets(addBuckets([bucketsOf(3, 98 - slow), bucketsOf(133, slow)]));
   const assessed = (slow: number, earlier: number[] = []): Run => {
     const members = member(1)(RUN).server.members!.map((one) => ({ ...one, backendCommitMs: commits(slow) }));

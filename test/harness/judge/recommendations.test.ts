@@ -53,9 +53,9 @@ describe('every recommendation', () => {
 
 describe('the recommended heartbeat interval and election timeout', () => {
   it.each([
-    ['the bundled cluster', bundled],
+    ['the bundled etcd-compatible server', bundled],
     ['etcd on this machine', buildRun({ durationS: 3, kind: 'etcd' })],
-    ['endpoints without the metric', remote],
+    ['endpoints without a peer RTT metric', remote],
     ['one member', { ...remote, target: { ...remote.target, members: 1 } }],
   ])('cannot be determined from %s', (_name, run) => {
     for (const name of ['heartbeat-interval', 'election-timeout']) {
@@ -184,12 +184,12 @@ describe('auto-compaction-retention', () => {
     expect(grounds(run, 'auto-compaction-retention')).toEqual(['apiserver-compacts']);
   });
 
-  it('keeps a retention by revisions', () => {
+  it('is kept if compaction is by revision', () => {
     const run = withSettings(remote, { autoCompactionMode: 'revision', autoCompactionRetention: '1000' });
     expect(setting(run, 'auto-compaction-retention')).toMatchObject({ answer: 'keep', unit: 'revisions' });
   });
 
-  it('is the same for every load', () => {
+  it('is the same for every workload', () => {
     const growing = (bytes: number) => ({ ...remote, durationS: 60, server: { ...remote.server, dbSizeBytes: bytes } });
     expect(setting(growing(60_000_000), 'auto-compaction-retention')).toEqual(
       setting(growing(1_000_000_000), 'auto-compaction-retention'),
@@ -197,8 +197,8 @@ describe('auto-compaction-retention', () => {
   });
 });
 
-describe('the advice for several loads', () => {
-  it('has one recommendation for each setting, which fits all loads', () => {
+describe('the advice for several workloads', () => {
+  it('has one recommendation for each setting, which fits all workloads', () => {
     const grown = (bytes: number) => ({ ...remote, durationS: 60, server: { ...remote.server, dbSizeBytes: bytes } });
     const perRun = [grown(60_000_000), grown(2 * GIB), grown(1000)].map((run) => advise(run).recommendations);
     const together = strictestRecommendations(perRun);

@@ -30,10 +30,18 @@ it.each<[string, string, Changes]>([
   ['899 of 1,000 requests completed', 'fail', { total: { completed: 899 } }],
   ['10 errors', 'pass', { total: { errors: 10 } }],
   ['11 errors', 'fail', { total: { errors: 11 } }],
-  ['an election for each fault', 'pass', { server: { leaderChanges: 1 }, events: [fault(1)] }],
-  ['more elections than faults', 'fail', { server: { leaderChanges: 2 }, events: [fault(1)] }],
-  ['an allowed election', 'pass', { server: { leaderChanges: 1 }, ...limit('server.leaderChanges', '<=', 1) }],
-  ['an election and another limit', 'fail', { server: { leaderChanges: 1 }, ...limit('total.errors', '=', 0) }],
+  ['one election per injected fault', 'pass', { server: { leaderChanges: 1 }, events: [fault(1)] }],
+  ['more elections than injected faults', 'fail', { server: { leaderChanges: 2 }, events: [fault(1)] }],
+  [
+    'an election within its threshold',
+    'pass',
+    { server: { leaderChanges: 1 }, ...limit('server.leaderChanges', '<=', 1) },
+  ],
+  [
+    'an election and an unrelated threshold',
+    'fail',
+    { server: { leaderChanges: 1 }, ...limit('total.errors', '=', 0) },
+  ],
   ['writes without disk metrics', 'inconclusive', { server: { walFsyncMs: none }, audit: CLEAN_AUDIT }],
   ['a member without syncs', 'inconclusive', { server: { members: [member('m1'), member('m2', none)] } }],
   [
@@ -62,10 +70,13 @@ it.each([
   ['=', ['fail', 'pass', 'fail']],
   ['>=', ['pass', 'pass', 'fail']],
   ['>', ['pass', 'fail', 'fail']],
-] as const)('judges a rate of 1,000 against the thresholds %s 999, 1,000 and 1,001: %j', (comparison, verdicts) => {
-  const runs = [999, 1000, 1001].map((value) => loaded(limit('total.ratePerS', comparison, value)));
-  expect(runs.map((run) => judge(run).verdict)).toEqual(verdicts);
-});
+] as const)(
+  'gives a rate of 1,000 with the thresholds %s 999, 1,000 and 1,001 the verdicts %j',
+  (comparison, verdicts) => {
+    const runs = [999, 1000, 1001].map((value) => loaded(limit('total.ratePerS', comparison, value)));
+    expect(runs.map((run) => judge(run).verdict)).toEqual(verdicts);
+  },
+);
 
 describe('a missed threshold', () => {
   const answeredIn = (ms: number, name = 'responseMs'): Changes => ({
@@ -99,22 +110,22 @@ describe('a missed threshold', () => {
   const lacking = { total: { completed: 500, errors: 500 } };
   const shared = { ...lacking, disk, target: { members: 3 } };
   it.each([
-    ['excused by a saturated generator', 'inconclusive', loaded({ ...lacking, generator: { saturated: true } })],
-    ['excused by long CPU waits', 'inconclusive', loaded({ ...lacking, samples: throttled(45) })],
-    ['not excused by short CPU waits', 'fail', loaded({ ...lacking, samples: throttled(44) })],
+    ['inconclusive with a saturated generator', 'inconclusive', loaded({ ...lacking, generator: { saturated: true } })],
+    ['inconclusive with long CPU waits', 'inconclusive', loaded({ ...lacking, samples: throttled(45) })],
+    ['a failure with short CPU waits', 'fail', loaded({ ...lacking, samples: throttled(44) })],
     [
-      'not excused by the CPU waits of an external cluster',
+      'a failure with CPU waits on an external cluster',
       'fail',
       loaded({ ...lacking, samples: throttled(45), target: { kind: 'endpoints' } }),
     ],
     [
-      'not excused by CPU waits on a slow disk',
+      'a failure with CPU waits on a slow disk',
       'fail',
       loaded({ ...lacking, samples: throttled(45), server: { walFsyncMs: slow } }),
     ],
-    ['excused by a slow shared disk', 'inconclusive', loaded({ ...shared, server: { walFsyncMs: slow } })],
-    ['not excused by a fast shared disk', 'fail', loaded(shared)],
-    ['not excused by a stall', 'fail', loaded({ ...shared, server: { walFsyncMs: bucketed({ 64: 999, 2048: 1 }) } })],
+    ['inconclusive on a slow shared disk', 'inconclusive', loaded({ ...shared, server: { walFsyncMs: slow } })],
+    ['a failure on a fast shared disk', 'fail', loaded(shared)],
+    ['a failure with a stall', 'fail', loaded({ ...shared, server: { walFsyncMs: bucketed({ 64: 999, 2048: 1 }) } })],
   ])('for the share of completed requests is %s, while a missed error threshold always fails', (_, verdict, run) => {
     expect([verdictOf(run, 'total.completedShare'), verdictOf(run, 'total.errorShare')]).toEqual([verdict, 'fail']);
   });
@@ -134,7 +145,7 @@ it.each<[string, string, Changes]>([
 it.each([
   ['m1', 'inconclusive'],
   ['m2', 'fail'],
-])('judges slow fsyncs of member m1 while %s is short of CPU: %s', (waiting, verdict) => {
+])('gives slow fsyncs of member m1, while %s is short of CPU, the verdict %s', (waiting, verdict) => {
   const members = [member('m1', bucketed({ 1: 980, 32: 20 }), bucketed({ 1: 100 })), member('m2')];
   expect(judge(loaded({ server: { members }, samples: cpuSamples(waiting, [40, 30]) })).verdict).toBe(verdict);
 });
@@ -154,11 +165,11 @@ it.each([
     { 1: 989, 16: 10, 32: 1 },
     { doubt: 'near-limit', slowShare: 0.011, bound: 'up to' },
   ],
-])('says why syncs of %j are undecided', (counts, check) => {
+])('says why the fsync histogram %j is inconclusive', (counts, check) => {
   expect(judge(loaded({ server: { walFsyncMs: bucketed(counts) } }))).toMatchObject({ verdict: 'inconclusive', check });
 });
 
-describe('the stall check of a run', () => {
+describe('the disk stall check of a run', () => {
   const stall = (durationMs: number, { events = [], ...changes }: Changes = {}) =>
     memberChecks(
       loaded({
@@ -175,16 +186,21 @@ describe('the stall check of a run', () => {
     [899, 'alone', 'pass', {}],
     [900, 'alone', 'inconclusive', {}],
     [2000, 'alone', 'fail', {}],
-    [2000, 'with waits that leave it over the limit', 'fail', waited(12)],
-    [2000, 'with waits that may make up the rest', 'inconclusive', waited(13)],
-    [2000, 'after a pause', 'fail', { events: [fault(1.9)] }],
-    [2000, 'with a pause at its earliest start', 'pass', { events: [fault(2)] }],
-    [2000, 'with a pause at its latest end', 'pass', { events: [fault(5)] }],
-    [2000, 'before a pause', 'fail', { events: [fault(5.1)] }],
-    [899, 'beside a long one of m2', 'pass', { events: [{ ...fault(5, 'm2'), kind: 'slow-fsync', durationMs: 950 }] }],
-    [899, 'beside a long compaction', 'pass', { events: [{ ...fault(5), kind: 'compaction', durationMs: 950 }] }],
-    [2000, 'with a pause of m2', 'fail', { events: [fault(4, 'm2')] }],
-  ])('judges an fsync of %i ms %s: %s', (ms, _, verdict, changes) => {
+    [2000, 'with CPU waits too short to explain it', 'fail', waited(12)],
+    [2000, 'with CPU waits that may explain it', 'inconclusive', waited(13)],
+    [2000, 'after an injected pause', 'fail', { events: [fault(1.9)] }],
+    [2000, 'with a pause injected at its earliest possible start', 'pass', { events: [fault(2)] }],
+    [2000, 'with a pause injected at its latest possible end', 'pass', { events: [fault(5)] }],
+    [2000, 'before an injected pause', 'fail', { events: [fault(5.1)] }],
+    [
+      899,
+      'during a longer fsync on another member',
+      'pass',
+      { events: [{ ...fault(5, 'm2'), kind: 'slow-fsync', durationMs: 950 }] },
+    ],
+    [899, 'during a long compaction', 'pass', { events: [{ ...fault(5), kind: 'compaction', durationMs: 950 }] }],
+    [2000, 'while another member is paused', 'fail', { events: [fault(4, 'm2')] }],
+  ])('gives an fsync of %i ms %s the verdict %s', (ms, _, verdict, changes) => {
     expect(stall(ms, changes)?.verdict).toBe(verdict);
   });
 
@@ -209,7 +225,7 @@ it.each([
   ['mine', 'fail'],
   ['other', 'inconclusive'],
 ])(
-  'fails a run on a disk model only if the model’s probe failed with the same workload (%s: %s)',
+  'fails a run on a simulated disk only if the original disk failed its probe with the same workload (%s: %s)',
   (profile, verdict) => {
     const target = { diskModel: 'm', diskModelFault: { profile, text: 'it stalled' } };
     expect(judge(loaded({ target, profile: { name: 'mine' } })).verdict).toBe(verdict);

@@ -28,19 +28,24 @@ const idle: Run = { ...withoutDisk, total: emptyOperationStats(), operations: {}
 describe('judgeRun', () => {
   it.each<[string, Run, string, object]>([
     ['a healthy run', run, 'pass', { id: 'probe' }],
-    ['a load without a probe', withoutDisk, 'pass', { id: 'limit' }],
-    ['a probe without a load', { ...idle, disk: run.disk }, 'pass', { id: 'probe' }],
-    ['nothing', idle, 'inconclusive', { id: 'nothing-measured' }],
+    ['a workload without a disk probe', withoutDisk, 'pass', { id: 'limit' }],
+    ['a disk probe without a workload', { ...idle, disk: run.disk }, 'pass', { id: 'probe' }],
+    ['a run that measured nothing', idle, 'inconclusive', { id: 'nothing-measured' }],
     ['a slow disk', { ...run, disk: slowDisk }, 'fail', { id: 'probe', metric: 'disk.walFsyncMs.p99' }],
-    ['an undecided disk', { ...run, disk: { ...run.disk!, verdict: 'inconclusive' } }, 'inconclusive', { id: 'probe' }],
+    [
+      'an inconclusive disk probe',
+      { ...run, disk: { ...run.disk!, verdict: 'inconclusive' } },
+      'inconclusive',
+      { id: 'probe' },
+    ],
     [
       'a lost write',
       { ...run, audit: { ...CLEAN_AUDIT, lostWrites: 1, violations: ['key k lost'] } },
       'fail',
       { id: 'audit' },
     ],
-    ['a doubled write', { ...run, audit: { ...CLEAN_AUDIT, doubledWrites: 2 } }, 'fail', { id: 'audit' }],
-    ['a clean audit', { ...run, audit: CLEAN_AUDIT }, 'pass', {}],
+    ['a duplicated write', { ...run, audit: { ...CLEAN_AUDIT, doubledWrites: 2 } }, 'fail', { id: 'audit' }],
+    ['a passed consistency check', { ...run, audit: CLEAN_AUDIT }, 'pass', {}],
     ['a threshold that is met', { ...run, profile: threshold(10_000) }, 'pass', {}],
     [
       'a threshold that is missed',
@@ -55,15 +60,15 @@ describe('judgeRun', () => {
       { metric: 'total.errorShare', measured: 1 },
     ],
     [
-      'too few completed',
+      'too few completed requests',
       { ...run, total: { ...run.total, completed: 1 } },
       'fail',
       { metric: 'total.completedShare' },
     ],
     ['a run that was cut short', { ...run, partial: true }, 'inconclusive', { id: 'cut-short' }],
-    ['a met limit beside a saturated load generator', { ...run, generator: saturated }, 'pass', {}],
+    ['thresholds met despite a saturated load generator', { ...run, generator: saturated }, 'pass', {}],
     [
-      'slow syncs of the members',
+      'slow member fsyncs',
       {
         ...withoutDisk,
         server: {
@@ -78,7 +83,7 @@ describe('judgeRun', () => {
       { check: { id: 'wal-fsync', needed: 10, remedy: 'faster-disk' } },
     ],
     [
-      'syncs of the members with a p99 below the limit, in the bucket that contains the limit',
+      'a member fsync p99 below the limit, but in the same histogram bucket',
       {
         ...run,
         server: {
@@ -93,7 +98,7 @@ describe('judgeRun', () => {
       { check: { slowShare: 0.011, bound: 'up to' } },
     ],
     [
-      'syncs of the members whose histogram cannot tell',
+      'a member fsync histogram that is too coarse to decide',
       {
         ...withoutDisk,
         server: {
@@ -109,7 +114,7 @@ describe('judgeRun', () => {
       { check: { id: 'wal-fsync', doubt: 'bucket' } },
     ],
     [
-      'slow syncs of members that waited for a processor',
+      'slow fsyncs of members that waited for CPU',
       {
         ...run,
         samples: waitingSamples(40, 60),
@@ -208,7 +213,7 @@ describe('judgeRun', () => {
     });
   });
 
-  it('fails errors, however busy the load generator was', () => {
+  it('fails a run with request errors, however busy the load generator was', () => {
     const limit = { metric: 'total.errors', comparison: '=', value: 0 } as const;
     const total = { ...run.total, errors: 1 };
     const profile = { ...run.profile, thresholds: [limit] };
@@ -220,7 +225,7 @@ describe('judgeRun', () => {
     expect(judge({ ...run, generator: saturated, audit: { ...CLEAN_AUDIT, lostWrites: 1 } }).verdict).toBe('fail');
   });
 
-  it('is inconclusive about a threshold for a figure that was not measured', () => {
+  it('is inconclusive about a threshold on a metric that was not measured', () => {
     const profile = {
       ...run.profile,
       thresholds: [{ metric: 'knee.maxRatePerS', comparison: '>', value: 1 } as const],

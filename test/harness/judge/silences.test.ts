@@ -10,7 +10,7 @@ const silencesOf = (lengthsMs: number[], electionMs = 1_000) => lengthsMs.map((m
 const sampledSilencesMs = (samples: object[], changes: number[], handovers: number[]) =>
   sampledSilences(samples, changes, defaults, handovers).map(({ ms }) => ms);
 
-describe('leader silences derived from metric samples', () => {
+describe('leader silences (time out of contact around an election) derived from metrics', () => {
   const leader = { t: 1, isLeader: true };
   it.each([
     [
@@ -22,13 +22,13 @@ describe('leader silences derived from metric samples', () => {
       [1_700],
     ],
     [
-      'a silence that ends later',
+      'a silence that continues after the election',
       [leader, { t: 2, isLeader: false, leaderSilentMs: 900 }, { t: 4, leaderSilentMs: 2_500 }],
       [2_500],
     ],
     ['a leader that is elected again', [leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1_700]],
     [
-      'a handover',
+      'a leadership transfer',
       [
         { ...leader, leaderSilentMs: 2 },
         { t: 2, isLeader: false, leaderSilentMs: 40 },
@@ -36,14 +36,18 @@ describe('leader silences derived from metric samples', () => {
       [],
     ],
     [
-      'a requested handover on a slow host',
+      'a requested leadership transfer on a slow host',
       [leader, { t: 2, isLeader: false, leaderSilentMs: 1_150, handovers: 1 }],
       [],
     ],
-    ['a requested handover in Prometheus', [leader, { t: 31, isLeader: false, handovers: 1 }], []],
-    ['a leader that was not watched', [leader, { t: 31, isLeader: false }], [0]],
+    ['a requested leadership transfer seen in Prometheus', [leader, { t: 31, isLeader: false, handovers: 1 }], []],
+    ['a leader whose silence was not timed', [leader, { t: 31, isLeader: false }], [0]],
     ['a leader that restarted', [leader, { t: 31, isLeader: false, isRestarted: true }], []],
-    ['a delay of etcdmark itself', [leader, { t: 3, isLeader: false, leaderSilentMs: 8_500, lagMs: 6_000 }], [2_500]],
+    [
+      'a wait that etcdmark’s own lag prolonged',
+      [leader, { t: 3, isLeader: false, leaderSilentMs: 8_500, lagMs: 6_000 }],
+      [2_500],
+    ],
     [
       'a wait that etcdmark caused entirely',
       [leader, { t: 3, isLeader: false, leaderSilentMs: 6_100, lagMs: 6_000 }],
@@ -64,7 +68,11 @@ describe('leader silences derived from metric samples', () => {
       [leader, { t: 3, isLeader: false, isRestarted: true, leaderSilentMs: 1_770 }],
       [],
     ],
-    ['a delay of etcdmark before an exit', [leader, { t: 2, isLeader: true, leaderSilentMs: 900, lagMs: 800 }], []],
+    [
+      'etcdmark’s own lag before the leader exits',
+      [leader, { t: 2, isLeader: true, leaderSilentMs: 900, lagMs: 800 }],
+      [],
+    ],
     ['a leader that never returned', [leader], []],
     [
       'a follower',
@@ -91,7 +99,7 @@ describe('leader silences derived from metric samples', () => {
   });
 });
 
-describe('leader silences derived from logs', () => {
+describe('leader silences (time out of contact around an election) derived from logs', () => {
   const members = ['a', 'b', 'c'].map((name) => ({ name, endpoint: '', loggedFromT: 0 }));
   const event = (kind: MemberEvent['kind'], t: number, ms?: number) => ({
     kind,
@@ -121,7 +129,7 @@ it.each([
   [[1_200, 1_900], 1_000, 3_000, 'election'],
   [[11_000], 1_000, 1_000, 'outage'],
 ])(
-  'leader silences of %j ms with an election timeout of %s ms call for %i ms (%s)',
+  'for a leader unresponsive for %j ms and an election timeout of %s ms, recommends %i ms (%s)',
   (silencesMs, electionTimeoutMs, neededMs, id) => {
     const settings = electionTimeoutMs ? { electionTimeoutMs } : {};
     const silences = silencesOf(silencesMs, electionTimeoutMs);
@@ -130,7 +138,7 @@ it.each([
   },
 );
 
-it('applies the margin to the heartbeat interval as well as the silence', () => {
+it('bases the election timeout on the leader’s unresponsive time plus one heartbeat, with a safety margin on both', () => {
   const settings = { heartbeatIntervalMs: 500, electionTimeoutMs: 2_500 };
   expect(plannedTimeouts(1, 0, settings, silencesOf([4_000], 2_500)).electionMs).toBe(7_000);
 });
@@ -138,15 +146,15 @@ it('applies the margin to the heartbeat interval as well as the silence', () => 
 it.each([
   [10_000, 15_200],
   [10_001, 1_000],
-])('an fsync of %i ms needs a timeout of %i ms', (syncMs, electionMs) => {
+])('for an fsync of %i ms, recommends an election timeout of %i ms', (syncMs, electionMs) => {
   expect(plannedTimeouts(1, syncMs, {}).electionMs).toBe(electionMs);
 });
 
-it('treats an election in spite of a 10 s timeout as an outage', () => {
+it('does not raise a 10 s election timeout further after an election', () => {
   expect(plannedTimeouts(1, 0, { electionTimeoutMs: 10_000 }, silencesOf([0], 10_000)).electionMs).toBe(10_000);
 });
 
-it('keeps a timeout that was raised after the election', () => {
+it('keeps an election timeout that was already raised after the observed election', () => {
   expect(plannedTimeouts(1, 0, { electionTimeoutMs: 2_000 }, silencesOf([0])).electionMs).toBe(2_000);
 });
 
@@ -158,9 +166,12 @@ describe('replaying leader pauses to verify timeouts', () => {
     [0, [0], [1_500]],
     [0, [11_000], []],
     [25_000, [], []],
-  ])('turns an fsync of %i ms and leader silences of %j ms into pauses of %j ms', (syncMs, silencesMs, expected) => {
-    expect(silencesToReplayMs({ syncMs, silences: silencesOf(silencesMs) })).toEqual(expected);
-  });
+  ])(
+    'replays an fsync of %i ms and a leader unresponsive for %j ms as pauses of %j ms',
+    (syncMs, silencesMs, expected) => {
+      expect(silencesToReplayMs({ syncMs, silences: silencesOf(silencesMs) })).toEqual(expected);
+    },
+  );
 
   it('never tries less than the current timeout', () => {
     expect(alternativeTimeouts(current, current)).toEqual([{ heartbeatMs: 100, electionMs: 1_500 }]);

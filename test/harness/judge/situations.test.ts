@@ -64,7 +64,7 @@ describe('a database of 7.9 GB that refuses writes', () => {
   const total = { ...production.total, errors: 100, errorsByCode: { RESOURCE_EXHAUSTED: 100 } };
   const run: Run = { ...production, server, total };
 
-  it('has its quota as the cause', () => {
+  it('is diagnosed as having reached its quota', () => {
     expect(advise(run).findings[0]).toMatchObject({ code: 'quota-reached', severity: 'critical' });
     expect(explainMiss(run, judgeRun(run))?.causes[0]?.id).toBe('no-space');
   });
@@ -117,11 +117,11 @@ describe('burst credits that run out', () => {
   });
 
   it.each([
-    ['a short disturbance', sampled((t) => (t >= 400 && t < 420 ? 25 : 1))],
-    ['a change within etcd’s limit', sampled((t) => (t < 400 ? 0.5 : 1.5))],
+    ['a brief rise in fsync latency', sampled((t) => (t >= 400 && t < 420 ? 25 : 1))],
+    ['a latency rise within etcd’s limit', sampled((t) => (t < 400 ? 0.5 : 1.5))],
     ['a disk that becomes faster', sampled((t) => (t < 400 ? 25 : 1))],
     [
-      'a load that grows',
+      'latency that rises with the load',
       sampled(
         (t) => (t < 400 ? 1 : 25),
         (t) => (t < 400 ? 300 : 900),

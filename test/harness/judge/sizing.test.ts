@@ -24,7 +24,7 @@ describe('the recommended backend quota', () => {
   });
 });
 
-describe('the WAL', () => {
+describe('WAL sizing', () => {
   it.each<[string | undefined, number, number, number, number]>([
     // Version, bytes per entry, writes/s, then the snapshot count and the segments on disk.
     ['3.5.35', 1_000, 1, 100_000, 7],
@@ -38,7 +38,7 @@ describe('the WAL', () => {
     ['3.6.16', 300_000, 300, 5_000, 72],
     ['3.5.35', 4_000, 20_000, 100_000, 47],
   ])(
-    'gets the expected size and snapshot count for etcd %s with entries of %d bytes at %d/s',
+    'gives the expected size and snapshot count for etcd %s with entries of %d bytes at %d/s',
     (version, entryBytes, writesPerS, snapshotCount, segments) => {
       const sizing = sizingOf({ version, writesPerS, walBytesPerS: writesPerS * entryBytes });
       expect([sizing.snapshotCount, Math.round(sizing.walBytes / 64e6)]).toEqual([snapshotCount, segments]);
@@ -52,7 +52,7 @@ describe('the WAL', () => {
     expect(replacedSnapshotCount!.walBytes).toBeGreaterThan(1.2e9);
   });
 
-  it('is never given a higher snapshot count than the current one', () => {
+  it('never recommends a higher snapshot count than the current one', () => {
     expect(sizingOf({ snapshotCount: 50 })).toMatchObject({ snapshotCount: 50 });
   });
 });

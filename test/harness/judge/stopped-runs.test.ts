@@ -22,7 +22,7 @@ it('names a graceful restart of the leader, and blames nothing for the requests 
   expect(reasons[0].text).toContain('shut down gracefully');
 });
 
-it('counts the election if reads waited for it after the leader stopped', () => {
+it('counts a leader change in a rolling restart as a problem if it delayed reads', () => {
   const measured = recorded('rolling-restart');
   for (const { metrics } of measured.samples) metrics.readMs &&= 900;
   const { reasons } = runResult(measured);

@@ -55,12 +55,12 @@ const gates = fc.constantFrom<Stage>('pairs', 'rounds').chain((stage) =>
 );
 const verdictOf = (stage: Stage, measured: Pair[], rules = RULES) => decide({ [stage]: measured }, rules).verdict;
 
-it('generates test cases with all three verdicts in both gate stages', () => {
+it('generates test cases with all three verdicts for both measurement stages of the regression gate', () => {
   const seen = fc.sample(gates, { numRuns: 60 }).map(({ stage, measured }) => stage + verdictOf(stage, measured));
   expect(new Set(seen).size).toBe(6);
 });
 
-it('never passes if a stage did not run', () => {
+it('never passes a candidate if one of the two measurement stages did not run', () => {
   fc.assert(
     fc.property(gates, ({ stage, measured }) => {
       const expected = verdictOf(stage, measured) === 'fail' ? 'fail' : 'inconclusive';

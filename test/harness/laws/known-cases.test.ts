@@ -81,7 +81,7 @@ it.each(['90-long-syncs.txt', 'slow-commits.txt'])('the saved metrics %s are inc
 it.each([
   ['90 in ten minutes', 90, 10_000, 600, 99],
   ['two in a month', 2, 20_000_000, 30 * 86_400, 0],
-  ['two in a month, if the file does not tell that', 2, 20_000_000, undefined, 0],
+  ['two in a month, with no uptime in the metrics', 2, 20_000_000, undefined, 0],
 ])('fails 400 ms fsyncs only if they are frequent: %s', async (_, slow, quick, upS, exitCode) => {
   const counts = { 0.001: 0, 0.002: quick, 0.256: quick, 0.512: quick + slow, '+Inf': quick + slow };
   const lines = [

@@ -121,7 +121,7 @@ async function checkedPlan(state: State): Promise<Plan> {
   return plan;
 }
 
-it('recommends no further remedies after those of a plan are applied', async () => {
+it('recommends no further changes once a capacity plan’s recommendations are applied', async () => {
   const examples: [State][] = [
     [{ nodes: 100, fileBytes: 3 * GIB, flags: { quota: 8 * GIB, growth: '10%', disk: 'gp3' } }],
     [{ nodes: 400, fileBytes: 6.5 * GIB, flags: { growth: '0', disk: 'gp3' } }],

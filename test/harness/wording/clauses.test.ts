@@ -15,7 +15,7 @@ it.each([
   expect(fitText(judgeModel(findDiskModel(name)))).toContain(text);
 });
 
-it('says why a rate was not sustained', () => {
+it('says why a request rate was not sustained', () => {
   const reason = { metric: 'audit', verdict: 'fail', text: '' } as const;
   expect(missText({ reason, limit: 'generator', isLowerBound: true })).toBe('the load generator was saturated');
   expect(missText({ reason, limit: 'etcd', isLowerBound: false })).toBe('the consistency check failed');

@@ -19,7 +19,7 @@ const target =
   (fields: Partial<Run['target']>): Change =>
   (run) => ({ ...run, target: { ...run.target, ...fields } });
 
-it('reports the change in each metric, and the error rates for the number of pairs', () => {
+it('reports the change in each metric, and the false positive and false negative rates for the number of pairs', () => {
   const { responseMs } = RUN.total;
   const slower = inPairs(same, total({ responseMs: { ...responseMs, p99: 1.5 * responseMs.p99! } }));
   expect(texts(slower)).toContain('Latency p99 regressed by more than 10%: +50% (confidence interval +50% to +50%).');
@@ -30,7 +30,7 @@ it('reports the change in each metric, and the error rates for the number of pai
   expect(slower).not.toHaveProperty('notes');
 });
 
-it('says that at least five pairs are needed', () => {
+it('says that at least five pairs of baseline and candidate runs are needed', () => {
   expect(texts(inPairs(same, same, 1))).toContain('at least five pairs');
   expect(texts(inPairs(same, same, 4))).toContain('measured in 4 pairs; at least 5 pairs are needed');
 });
@@ -59,7 +59,7 @@ it('names the slow member, even if it was also slow in the baseline', () => {
   expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^Not counted as a regression: .*of m2/);
 });
 
-it('says which earlier runs counted, and by how much the newest differs', () => {
+it('says which earlier runs formed the baseline, and by how much the newest run differs', () => {
   const history = [...NIGHTS.map((_, i) => night(i + 1, 100)), night(21, 100, { partial: true })];
   const { baseline, notes, reasons } = historyComparison(compareWithHistory(history, night(22, 150)));
   expect(baseline).toMatch(/^20 earlier runs since 1 March 2026/);

@@ -12,7 +12,7 @@ const peer = (address: string, connectMs: number, requestMs?: number) => ({
   requestMs: requestMs === undefined ? emptyLatency() : around(requestMs),
 });
 
-describe('timeouts from probed peers', () => {
+describe('the Raft timeouts that a probe recommends from peer RTTs', () => {
   it('are based on the farthest peer, and cite its RTT', () => {
     const probe = buildProbe({ changes: { peers: [peer('10.0.0.2:2380', 3, 4), peer('10.0.0.3:2380', 190, 200)] } });
     const [heartbeat, election] = probeTimeouts(probe);

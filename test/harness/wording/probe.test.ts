@@ -36,15 +36,15 @@ it.each<[Window, string]>([
 });
 
 it.each<[string, RegExp, Partial<Probe>]>([
-  ['a pass', /^To catch rare stalls, probe for longer: --duration 30m$/, fast],
+  ['a passing verdict', /^To catch rare stalls, probe for longer: --duration 30m$/, fast],
   [
-    'a pass without commits',
+    'a passing verdict but no backend commits',
     /^Backend commits .* not tested\. To test them, run: etcdmark probe \/var\/lib\/etcd$/,
     {},
   ],
   ['slow syncs', /^Use storage that completes a small fsync in under 2 ms/, { ...slow(100), ...traitsOf(6) }],
-  ['a minute near the limit', /^For a conclusive result, probe for longer: --duration 5m$/, slow(11)],
-  ['5 min near the limit', /^The disk has no headroom .* Use a faster disk/, { ...slow(11), durationS: 300 }],
+  ['a borderline p99 after 1 min', /^For a conclusive result, probe for longer: --duration 5m$/, slow(11)],
+  ['a borderline p99 after 5 min', /^The disk has no headroom .* Use a faster disk/, { ...slow(11), durationS: 300 }],
   ['slow commits', /^For faster commits, provision at least [\d,]+ IOPS/, fewIops],
   [
     'slow commits on a small volume',
@@ -55,7 +55,7 @@ it.each<[string, RegExp, Partial<Probe>]>([
       database: { sizeBytes: 1e8, quotaBytes: 2e9, roomBytes: 1e9, isGiven: false },
     },
   ],
-])('names the next step after %s', (_, next, changes) => {
+])('suggests what to do next after a disk probe with %s', (_, next, changes) => {
   expect(judged(changes).next).toMatch(next);
 });
 

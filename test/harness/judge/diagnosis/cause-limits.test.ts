@@ -41,8 +41,8 @@ describe('thresholds for blaming the disk', () => {
 
   it.each<Row>([
     ['other processes’ MiB/s', 'disk', 4, 'disk-neighbour', 5, (mib) => shared(mib)],
-    ['other MiB/s with etcd at 10', 'disk', 9, 'disk-neighbour', 10, (mib) => shared(mib, 10)],
-    ['syncs of 768 ms that make writes wait', 'unknown', 1, 'disk', 2, (count) => longSyncs(count, 1024)],
+    ['other processes’ MiB/s while etcd writes 10', 'disk', 9, 'disk-neighbour', 10, (mib) => shared(mib, 10)],
+    ['the number of 768 ms fsyncs', 'unknown', 1, 'disk', 2, (count) => longSyncs(count, 1024)],
     [
       'late heartbeats during one 768 ms fsync',
       'unknown',
@@ -51,8 +51,8 @@ describe('thresholds for blaming the disk', () => {
       1,
       (late) => longSyncs(1, 1024, { lateHeartbeats: late }),
     ],
-    ['the bucket of commits', 'none', 64, 'unknown', 128, commits],
-    ['the bucket of commits', 'unknown', 128, 'disk', 256, commits],
+    ['backend commit latency', 'none', 64, 'unknown', 128, commits],
+    ['backend commit latency', 'unknown', 128, 'disk', 256, commits],
   ])(TURNS, turns);
 
   it('names the process that writes most only if it writes over twice the traffic of the other disks', () => {
@@ -75,17 +75,17 @@ describe('thresholds for blaming the CPU', () => {
     watch(() => ({ readMs, answerMs: readMs }), { members: local(), machine: () => ({ pressure: { cpu } }) });
 
   it.each<Row>([
-    ['a throttled share', 'none', 0.29, 'cpu', 0.31, (throttledS) => starved({ throttledS })],
+    ['the fraction of time throttled', 'none', 0.29, 'cpu', 0.31, (throttledS) => starved({ throttledS })],
     ['the number of waits totaling 375 ms', 'none', 125, 'cpu', 124, (waits) => starved({ waitedS: 0.375, waits })],
-    ['answers of a throttled member', 'none', 100, 'cpu', 101, (answerMs) => starved(limited, { answerMs })],
+    ['a throttled member’s latency', 'none', 100, 'cpu', 101, (answerMs) => starved(limited, { answerMs })],
     ['fsync latency when throttled', 'none', 8, 'cpu', 16, (ms) => starved(limited, { syncs: durations(100, ms) })],
     ['elections when throttled', 'none', 0, 'cpu', 1, (leaderChanges) => starved(limited, { leaderChanges })],
-    ['answers of a remote member', 'unknown', 100, 'cpu', 101, (ms) => afar(ms)],
+    ['a remote member’s latency', 'unknown', 100, 'cpu', 101, (ms) => afar(ms)],
     ['remote latency with peers at 40 ms', 'unknown', 200, 'cpu', 201, (ms) => afar(ms, 40)],
     ['late heartbeats of a slow member', 'none', 5, 'cpu', 6, (late) => crawling(late)],
     ['late heartbeats with 3 long fsyncs', 'unknown', 6, 'cpu', 7, (late) => crawling(late, durations(3, 256))],
-    ['pressure', 'none', 0.49, 'cpu', 0.5, (share) => busy(share, 100)],
-    ['reads under pressure', 'none', 99, 'cpu', 100, (ms) => busy(0.5, ms)],
+    ['host CPU pressure', 'none', 0.49, 'cpu', 0.5, (share) => busy(share, 100)],
+    ['read latency under CPU pressure', 'none', 99, 'cpu', 100, (ms) => busy(0.5, ms)],
   ])(TURNS, turns);
 });
 
@@ -95,7 +95,7 @@ describe('thresholds for blaming the network', () => {
   const unreachable = (count: number): Timeline => logs(event('peer-unreachable', 1, { peer: 'a1', count }));
 
   it.each<Row>([
-    ['reads beside answers of 3 ms', 'none', 53, 'network', 54, (readMs) => watch(() => ({ readMs }))],
+    ['read latency with 3 ms local calls', 'none', 53, 'network', 54, (readMs) => watch(() => ({ readMs }))],
     [
       'the number of slow reads',
       'unknown',
@@ -105,15 +105,15 @@ describe('thresholds for blaming the network', () => {
       (n) => watch((t) => ({ readMs: t <= n ? 80 : undefined })),
     ],
     [
-      'the quickest of reads of 200 ms',
+      'the fastest read when all others take 200 ms',
       'none',
       100,
       'network',
       101,
       (ms) => watch((t) => ({ readMs: t > 1 ? 200 : ms })),
     ],
-    ['etcd’s round trips beside slow reads', 'none', 8, 'network', 16, (ms) => trips(ms, { readMs: 80 })],
-    ['stored round trips', 'none', 64, 'network', 128, (ms) => trips(ms, { source: 'prometheus' })],
+    ['etcd’s peer RTT during slow reads', 'none', 8, 'network', 16, (ms) => trips(ms, { readMs: 80 })],
+    ['the peer RTT from Prometheus', 'none', 64, 'network', 128, (ms) => trips(ms, { source: 'prometheus' })],
     ['timeouts of a peer', 'unknown', 1, 'network', 2, unreachable],
     ['rejections by a peer', 'none', 0, 'network', 1, (n) => logs(...repeated(n, () => event('peer-rejected', 1)))],
   ])(TURNS, turns);
@@ -139,7 +139,7 @@ describe('thresholds for diagnosing a pause', () => {
     logs(event('defragment', 10, { ms }), event('slow-request', requestT, { ms: requestMs }));
 
   it.each<Row>([
-    ['one late answer', 'none', 999, 'pause', 1000, (answerMs) => watch(at(6, { answerMs }))],
+    ['the latency of one response', 'none', 999, 'pause', 1000, (answerMs) => watch(at(6, { answerMs }))],
     ['etcdmark’s own lag', 'none', 1001, 'pause', 1000, (lagMs) => watch(at(6, late), { machine: at(6, { lagMs }) })],
     [
       'the CPU wait of a slow member',
@@ -150,27 +150,34 @@ describe('thresholds for diagnosing a pause', () => {
       (waitedS) => watch(at(6, { ...late, ...process({ waitedS, waits: 1e4 }) })),
     ],
     [
-      'pressure on this machine',
+      'host CPU pressure',
       'none',
       0.5,
       'pause',
       0.49,
       (cpu) => watch(at(6, late), { machine: () => ({ pressure: { cpu } }) }),
     ],
-    ['answers of the others meanwhile', 'none', 1000, 'pause', 999, beside],
-    ['an election after a late status', 'unknown', 12, 'pause', 7, status],
-    ['seconds of silence', 'unknown', 4, 'pause', 5, (seconds) => silent(seconds)],
-    ['bytes that others get meanwhile', 'unknown', 1, 'pause', 0, (a0) => silent(6, () => ({ heardBytes: { a0 } }))],
-    ['an outage that is over', 'unknown', 299, 'pause', 300, (seconds) => down(seconds, true)],
-    ['an ongoing outage', 'unknown', 3, 'pause', 4, (seconds) => down(seconds, false)],
-    ['the end of refusals since 10 s', 'unknown', 13, 'pause', 14, (endT) => refused(endT)],
+    ['the other members’ latency during a slow response', 'none', 1000, 'pause', 999, beside],
+    ['the time of an election after a slow Status call', 'unknown', 12, 'pause', 7, status],
+    ['seconds without a response', 'unknown', 4, 'pause', 5, (seconds) => silent(seconds)],
+    [
+      'the bytes that peers receive from an unresponsive member',
+      'unknown',
+      1,
+      'pause',
+      0,
+      (a0) => silent(6, () => ({ heardBytes: { a0 } })),
+    ],
+    ['the length of a past outage', 'unknown', 299, 'pause', 300, (seconds) => down(seconds, true)],
+    ['the length of an ongoing outage', 'unknown', 3, 'pause', 4, (seconds) => down(seconds, false)],
+    ['the end of a peer outage that began at 10 s', 'unknown', 13, 'pause', 14, (endT) => refused(endT)],
     ['the time at which a down peer returns', 'unknown', 309, 'pause', 310, (backT) => refused(20, backT)],
-    ['restarts without a reason', 'unknown', 1, 'pause', 2, (n) => logs(...repeated(n, (i) => event('restart', i)))],
-    ['a defragmentation', 'unknown', 999, 'pause', 1000, (ms) => defragmented(ms)],
+    ['unexplained restarts', 'unknown', 1, 'pause', 2, (n) => logs(...repeated(n, (i) => event('restart', i)))],
+    ['the duration of a defrag', 'unknown', 999, 'pause', 1000, (ms) => defragmented(ms)],
     ['request latency during a defrag', 'unknown', 999, 'pause', 1000, (ms) => defragmented(2000, ms)],
     ['the end of a request after a defrag', 'unknown', 12, 'pause', 11.9, (t) => defragmented(2000, 2000, t)],
     ['the end of a request before a defrag', 'unknown', 8, 'pause', 8.1, (t) => defragmented(2000, 2000, t)],
-    ['a logged heartbeat', 'unknown', 999, 'pause', 1000, (ms) => logs(event('late-heartbeat', 10, { ms }))],
+    ['a logged heartbeat delay', 'unknown', 999, 'pause', 1000, (ms) => logs(event('late-heartbeat', 10, { ms }))],
     [
       'the time of a second late heartbeat',
       'unknown',
@@ -205,10 +212,10 @@ describe('thresholds for blaming timeouts, clients and the quota', () => {
     ['elections with an unknown timeout', 'unknown', 1, 'timeouts', 2, (count) => elected(undefined, count)],
     ['latency during elections', 'unknown', 500, 'timeouts', 499, (ms) => elected(undefined, 2, ms)],
     ['MiB/s to clients', 'none', 20, 'clients', 21, (mib) => watch(() => ({ sentBytes: mib * MIB }))],
-    ['pending events', 'none', 10_000, 'clients', 10_001, (count) => behind(12, count)],
-    ['seconds of twelve with a slow watcher', 'none', 6, 'clients', 7, (seconds) => behind(seconds, 20_000)],
-    ['large reads', 'unknown', 2, 'clients', 3, (count) => lists(count, 200)],
-    ['one large read', 'unknown', 999, 'clients', 1000, (ms) => lists(1, ms)],
+    ['pending watch events', 'none', 10_000, 'clients', 10_001, (count) => behind(12, count)],
+    ['seconds (out of 12) with a slow watcher', 'none', 6, 'clients', 7, (seconds) => behind(seconds, 20_000)],
+    ['the number of large reads', 'unknown', 2, 'clients', 3, (count) => lists(count, 200)],
+    ['the duration of one large read', 'unknown', 999, 'clients', 1000, (ms) => lists(1, ms)],
     [
       'the percentage of the quota in use',
       'none',
@@ -237,10 +244,10 @@ describe('thresholds for reporting a problem of unknown cause', () => {
       121,
       (slowRequests) => watch(at(6, { slowRequests, seconds: 7189 })),
     ],
-    ['reads of a second', 'none', 2, 'unknown', 3, (count) => watch(until(count, { readMs: 1000 }))],
+    ['the number of 1 s reads', 'none', 2, 'unknown', 3, (count) => watch(until(count, { readMs: 1000 }))],
     ['seconds without a leader', 'none', 0, 'unknown', 1, (count) => watch(until(count, { hasLeader: false }))],
     [
-      'leaders since a start an hour ago',
+      'leaders seen in one hour of uptime',
       'none',
       4,
       'unknown',
@@ -248,7 +255,7 @@ describe('thresholds for reporting a problem of unknown cause', () => {
       (leadersSeen) => watch(() => ({ leadersSeen, startedAtS: -3588 })),
     ],
     [
-      'leaders since a start two hours ago',
+      'leaders seen in two hours of uptime',
       'none',
       7,
       'unknown',
@@ -256,7 +263,7 @@ describe('thresholds for reporting a problem of unknown cause', () => {
       (leadersSeen) => watch(() => ({ leadersSeen, startedAtS: -7188 })),
     ],
     [
-      'own lag beside a late heartbeat',
+      'etcdmark’s own lag around a late heartbeat',
       'none',
       999,
       'unknown',
@@ -264,20 +271,27 @@ describe('thresholds for reporting a problem of unknown cause', () => {
       (lagMs) => watch(at(6, { lateHeartbeats: 1 }), { machine: at(7, { lagMs }) }),
     ],
     [
-      'the median of few reads',
+      'the median latency of a few reads',
       'none',
       50,
       'unknown',
       51,
       (readMs) => watch((t) => ({ readMs: t < 5 ? readMs : undefined })),
     ],
-    ['logged requests in a minute', 'none', 5, 'unknown', 6, (count) => requests(count, 1)],
+    ['slow requests logged in a minute', 'none', 5, 'unknown', 6, (count) => requests(count, 1)],
     ['seconds between six slow requests', 'none', 12, 'unknown', 11, (everyS) => requests(6, everyS)],
     ['the duration of a slow request', 'none', 499, 'unknown', 500, (ms) => requests(1, 1, ms)],
-    ['log lines for five slow requests', 'none', 20, 'unknown', 19, (logLines) => ({ ...requests(5, 1), logLines })],
-    ['traces in a minute', 'none', 20, 'unknown', 21, (count) => logs(event('slow-trace', 1, { count, ms: 200 }))],
     [
-      'seconds without a histogram of syncs',
+      'the line count of a log with five slow requests',
+      'none',
+      20,
+      'unknown',
+      19,
+      (logLines) => ({ ...requests(5, 1), logLines }),
+    ],
+    ['slow traces per minute', 'none', 20, 'unknown', 21, (count) => logs(event('slow-trace', 1, { count, ms: 200 }))],
+    [
+      'seconds without an fsync histogram',
       'none',
       11,
       'unknown',

@@ -15,7 +15,7 @@ describe('the diagnosed cause', () => {
       ? { syncs: durations(20, 1_024), ...(t === 30 ? { leaderChanges: 1 } : {}) }
       : {};
 
-  it('is the disk whose syncs are slow', () => {
+  it('is the disk of the member with slow fsyncs', () => {
     const answer = findCause(timeline({ sample: slowSyncs }));
     expect(answer).toMatchObject({ cause: 'disk', member: 'etcd-1' });
     expect(answer).toMatchObject({ isDisk: true, changesAfterStalls: 1, disk: { verdict: 'fail' } });
@@ -118,7 +118,7 @@ describe('the diagnosed cause', () => {
   const silent = (names: readonly string[], fromS: number) => (member: string, t: number) =>
     names.includes(member) && t > fromS ? { answerMs: null, error: 'refused' } : {};
 
-  it('is the lost majority if two of three members do not answer', () => {
+  it('is a lost quorum if two of three members do not respond', () => {
     expect(findCause(timeline({ sample: silent(['etcd-2', 'etcd-3'], 0) }))).toMatchObject({
       id: 'lost-majority',
       cause: 'pause',
@@ -133,7 +133,7 @@ describe('the diagnosed cause', () => {
     );
   });
 
-  it('is unknown while a member has been silent for a moment only', () => {
+  it('is unknown if a member has been unresponsive only briefly', () => {
     expect(findCause(timeline({ sample: silent(['etcd-2'], 58) }))).toMatchObject({
       cause: 'unknown',
       id: 'silent-at-the-end',

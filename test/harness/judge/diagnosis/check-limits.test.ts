@@ -107,9 +107,12 @@ it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
     last({ syncs: undefined }),
     last({ syncs: undefined }, { syncs: durations(100, 64) }),
   ],
-])('the check "%s" gives %s on one side of its threshold and %s on the other (%#)', (name, before, after, ...sides) => {
-  expect(sides.map((timeline) => verdictOf(name, timeline))).toEqual([before, after]);
-});
+])(
+  'the health check "%s" gives %s on one side of its threshold and %s on the other (%#)',
+  (name, before, after, ...sides) => {
+    expect(sides.map((timeline) => verdictOf(name, timeline))).toEqual([before, after]);
+  },
+);
 
 const endpoints = (...all: Partial<EndpointFacts>[]): Partial<ClusterFacts> => ({
   endpoints: all.map((one, i) => ({ member: `m${i + 1}`, usesTls: true, isLoopback: false, ...one })),

@@ -53,12 +53,12 @@ describe('the cluster health checks', () => {
       { id: 'encrypted connections', exposed: ['etcd-2'] },
     ],
     [
-      'an open port',
+      'a client port that requires no certificate',
       { endpoints: [{ member: 'etcd-2', ...secure, acceptsAnybody: true }] },
       { id: 'closed client port', exposed: ['etcd-2'] },
     ],
     [
-      'clocks',
+      'clock skew between members',
       {
         endpoints: [
           { member: 'a', ...secure },
@@ -69,9 +69,9 @@ describe('the cluster health checks', () => {
     ],
     ['Secrets in plain text', { secretsAreEncrypted: false }, { id: 'encryption at rest' }],
     ['swap', { host: { ...FACTS.host!, swapBytes: MIB } }, { id: 'no swap' }],
-    ['huge pages', { host: { ...FACTS.host!, hugePages: 'always' } }, { id: 'huge pages' }],
+    ['transparent huge pages', { host: { ...FACTS.host!, hugePages: 'always' } }, { id: 'huge pages' }],
     [
-      'a scheduler',
+      'the bfq I/O scheduler on an SSD',
       { host: { ...FACTS.host!, schedulers: [{ disk: 'sda', scheduler: 'bfq', isRotational: false }] } },
       { id: 'I/O scheduler', disks: [{ disk: 'sda', scheduler: 'bfq' }] },
     ],
@@ -136,7 +136,7 @@ it('does not say that the clocks agree if one was not read', () => {
 });
 
 it.each(['one version', 'followers keep up', 'room in the database', 'certificates', 'closed client port'])(
-  'does not pass "%s" for a member that never answered',
+  'does not pass the health check "%s" for a member that never responded',
   (check) => {
     const plain = timeline();
     const whole = {

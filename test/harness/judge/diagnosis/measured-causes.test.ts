@@ -113,7 +113,7 @@ it.each([
   },
 );
 
-describe('a write flood', () => {
+describe('the cause of a missed latency SLO in a write-heavy run', () => {
   const requests = (completed: number) => ({
     ...loaded().total,
     completed,

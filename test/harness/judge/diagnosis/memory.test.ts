@@ -6,13 +6,13 @@ const faults = (majorFaults: number) => ({ process: { isStopped: false, majorFau
 const resident = (mib: number) => ({ residentBytes: mib * MIB, inUseBytes: 600 * MIB });
 
 it.each<[string, Partial<MemberSample>, string]>([
-  ['slow requests while etcd waits for pages', { ...faults(1000), slowRequests: 2 }, 'memory'],
+  ['slow requests with many page faults', { ...faults(1000), slowRequests: 2 }, 'memory'],
   ['slow requests with few page faults', { ...faults(999), ...resident(100), slowRequests: 2 }, 'none'],
-  ['page faults that slow nothing', faults(50_000), 'none'],
-  ['slow requests from afar, with little resident', { ...resident(299), slowRequests: 2 }, 'memory'],
-  ['slow requests from afar, with half resident', { ...resident(300), slowRequests: 2 }, 'none'],
-  ['little resident that slows nothing', resident(100), 'none'],
-])('given %s, diagnoses the cause "%s"', (_, sample, cause) => {
+  ['page faults without slow requests', faults(50_000), 'none'],
+  ['slow requests, RSS under half the data size', { ...resident(299), slowRequests: 2 }, 'memory'],
+  ['slow requests, RSS at half the data size', { ...resident(300), slowRequests: 2 }, 'none'],
+  ['a low RSS without slow requests', resident(100), 'none'],
+])('blames memory only if slow requests coincide with signs of paging: %s (%s)', (_, sample, cause) => {
   const watched = timeline({ sample: (member, t) => (member === 'etcd-2' && t === 30 ? sample : {}) });
   expect(findCause(watched).cause).toBe(cause);
 });

@@ -14,19 +14,19 @@ const ofM2 = { member: 'm2', peer: 'a0' };
 const kinds = (...events: MemberEvent[]): EventKind[] => withoutPlanned(logs(...events)).map(({ kind }) => kind);
 
 it.each<[string, EventKind, number, number, MemberEvent[], Partial<MemberEvent>]>([
-  ['a stop', 'slow-request', 999, 1021, stop, {}],
-  ['a stop', 'no-leader', 999, 1007, stop, ofM2],
-  ['a stop', 'peer-down', 1000, 1010, stop, ofM2],
+  ['a graceful stop', 'slow-request', 999, 1021, stop, {}],
+  ['a graceful stop', 'no-leader', 999, 1007, stop, ofM2],
+  ['a graceful stop', 'peer-down', 1000, 1010, stop, ofM2],
   ['a restart', 'slow-request', 999, 1005, restart, {}],
   ['a restart', 'down', 1000, 1065, restart, {}],
-  ['a start', 'slow-request', 999, 1004, start, {}],
-  ['a start', 'no-leader', 999, 1007, start, {}],
-  ['a start', 'peer-lost', 1000, 1013, start, { peer: 'a1' }],
-  ['a start', 'peer-down', 400, 1013, start, ofM2],
-  ['a transfer', 'slow-request', 999, 1001, transfer, {}],
-  ['a transfer', 'peer-down', 1000, 1010, transfer, ofM2],
-  ['a transfer by a member that returns', 'peer-down', 1000, 1110, returned, ofM2],
-])('after %s at 1,000 s, ignores %s events from %i to %i s', (_, kind, fromT, toT, planned, rest) => {
+  ['a member start', 'slow-request', 999, 1004, start, {}],
+  ['a member start', 'no-leader', 999, 1007, start, {}],
+  ['a member start', 'peer-lost', 1000, 1013, start, { peer: 'a1' }],
+  ['a member start', 'peer-down', 400, 1013, start, ofM2],
+  ['a leadership transfer', 'slow-request', 999, 1001, transfer, {}],
+  ['a leadership transfer', 'peer-down', 1000, 1010, transfer, ofM2],
+  ['a leadership transfer by a member that later reconnects', 'peer-down', 1000, 1110, returned, ofM2],
+])('treats events around %s at 1,000 s as expected: %s from %i to %i s', (_, kind, fromT, toT, planned, rest) => {
   const isExcused = (t: number): boolean => !kinds(...planned, event(kind, t, rest)).includes(kind);
   expect([fromT - 0.1, fromT, toT, toT + 0.1].map(isExcused)).toEqual([false, true, true, false]);
 });
@@ -57,20 +57,20 @@ const hangsUp = (t: number, backT: number, rest: Partial<MemberEvent> = {}) => [
 ];
 
 it.each([
-  ['7 s after a stop', [...stop, elected(1007)], [...stop, elected(1007.1)]],
+  ['up to 7 s after a graceful stop', [...stop, elected(1007)], [...stop, elected(1007.1)]],
   ['just before a stop is logged', [...stop, elected(999.1)], [...stop, elected(999)]],
-  ['once for each stop', [...stop, elected(1001)], [...stop, elected(1001), elected(1002, 3)]],
+  ['only once per graceful stop', [...stop, elected(1001)], [...stop, elected(1001), elected(1002, 3)]],
   ['if the old leader then disconnects', hangsUp(100, 200), hangsUp(99.9, 200)],
   ['if the old leader disconnects within 1.5 s', hangsUp(101.5, 200), hangsUp(101.6, 200)],
   ['if the old leader is back within ten minutes', hangsUp(101, 699), hangsUp(101, 700)],
   ['if the old leader was away for over a second', hangsUp(101, 102.1), hangsUp(101, 102)],
   ['if the old leader did not time out', hangsUp(101, 200), hangsUp(101, 200, { text: 'i/o timeout' })],
-  ['if it is not the new leader that hangs up', hangsUp(101, 200), hangsUp(101, 200, { peer: 'a1' })],
+  ['unless the new leader is the one that disconnects', hangsUp(101, 200), hangsUp(101, 200, { peer: 'a1' })],
 ])('treats an election as planned %s', (_, ...sides) => {
   expect(sides.map((events) => kinds(...events).includes('election'))).toEqual([false, true]);
 });
 
-it('splits a timeline of over ten minutes into five-minute episodes that overlap by half', () => {
+it('splits a timeline of over ten minutes into five-minute windows that overlap by half', () => {
   const events = [0, 150, 299, 300].map((t) => event('warning', t));
   const timesIn = (durationS: number) =>
     splitIntoEpisodes({ ...logs(...events), durationS }).map(({ timeline }) => timeline.events?.map(({ t }) => t));

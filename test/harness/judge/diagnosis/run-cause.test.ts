@@ -50,7 +50,7 @@ it.each([
   expect(ms[place]).toBe(Math.max(...Object.values(ms).map((one = 0) => one)));
 });
 
-it('with follower-disks, writes wait longer for the WAL than for the network, reads or the generator', () => {
+it('with slow follower disks, writes wait longer for the WAL than for the network, reads or the load generator', () => {
   const {
     wal,
     network = 0,

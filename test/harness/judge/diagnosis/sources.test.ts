@@ -21,7 +21,7 @@ const always = (figures: Partial<MemberSample>, ...events: MemberEvent[]): Timel
 });
 const causesOf = (timeline: Timeline) => findCause(timeline).causes.map(({ cause, member }) => `${cause} ${member}`);
 
-describe('merged sources', () => {
+describe('logs and metrics merged into one timeline', () => {
   const later = { ...once({}, event('warning', 2, { endT: 3 })), startedAt: '1970-01-01T00:01:40.000Z' };
 
   it('are aligned to the start of the earliest source', () => {
@@ -113,7 +113,7 @@ describe('high peer RTTs from Prometheus', () => {
   });
 });
 
-describe('the list of causes', () => {
+describe('the list of diagnosed causes', () => {
   const slow = { syncs: durations(100, 64) };
   const throttled = { process: { isStopped: false, throttledS: 0.5 } };
   const beats = (count: number) => Array.from({ length: count }, (_, i) => event('late-heartbeat', i, { ms: 200 }));
@@ -122,14 +122,14 @@ describe('the list of causes', () => {
   const corrupt = (rest: Partial<MemberEvent>) => logs(event('corrupt', 1, rest));
 
   it.each<[string, string[], Timeline]>([
-    ['an alarm about m2', ['corrupt m2'], once({ alarms: ['CORRUPT'], alarmedIds: { CORRUPT: 'a1' } })],
+    ['a CORRUPT alarm for m2', ['corrupt m2'], once({ alarms: ['CORRUPT'], alarmedIds: { CORRUPT: 'a1' } })],
     ['an alarm without a member ID', ['corrupt undefined'], once({ alarms: ['CORRUPT'] })],
     ['a logged hash mismatch of m3', ['corrupt m3'], corrupt({ peer: 'a2', text: 'hash mismatch' })],
     ['a hash mismatch without a member ID', ['corrupt undefined'], corrupt({ text: 'hash mismatch' })],
     ['a damaged file', ['corrupt m1'], corrupt({ text: 'crc mismatch' })],
     ['an I/O error', ['disk m1'], logs(event('disk-error', 1))],
     ['a logged quota error', ['quota m1'], logs(event('no-space', 1))],
-    ['a quota alarm that is over', [], once({ alarms: ['NOSPACE'] })],
+    ['a quota alarm that has cleared', [], once({ alarms: ['NOSPACE'] })],
     ['a restart', ['pause m1'], once({ isRestarted: true })],
     ['a restart that Prometheus saw', [], once({ isRestarted: true, source: 'prometheus' })],
     ['slow syncs of a throttled member', ['cpu m1', 'disk m1'], always({ ...slow, ...throttled })],
@@ -138,7 +138,11 @@ describe('the list of causes', () => {
       ['disk m2', 'cpu m1'],
       watch(() => ({ ...throttled, answerMs: 200 }), { others: () => slow }),
     ],
-    ['a pause beside a slow p99', ['disk m1', 'pause m1'], watch((t) => ({ ...slow, answerMs: t === 6 ? 2000 : 3 }))],
+    [
+      'a pause and a high fsync p99',
+      ['disk m1', 'pause m1'],
+      watch((t) => ({ ...slow, answerMs: t === 6 ? 2000 : 3 })),
+    ],
     ['two slow fsyncs of a generally slow member', [], logs(...beats(4), sync(2), lost)],
     ['three slow fsyncs of a generally slow member', ['disk m1'], logs(...beats(4), sync(3), lost)],
     ['two slow fsyncs with few late heartbeats', ['disk m1'], logs(...beats(3), sync(2), lost)],
@@ -162,7 +166,7 @@ describe('the list of causes', () => {
   it.each([
     ['leader changes', event('election', 5000)],
     ['warnings', event('warning', 5000, { count: 9 })],
-  ])('starts with the time window of a long log that had the most %s', (_, more) => {
+  ])('starts with the cause from the part of a long log that had the most %s', (_, more) => {
     const events = [event('crash', 100), event('large-read', 5000, { ms: 2000 }), event('warning', 100), more];
     const early = [event('slow-sync', 100, { ms: 1500, member: 'm2' })];
     expect(causesOf({ ...logs(...early, ...events), durationS: 9000 })[0]).toBe('clients m1');

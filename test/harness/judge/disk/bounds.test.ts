@@ -9,7 +9,7 @@ it.each([
   ['rounded to above the upper bound', 1.5 + 1e-15, [30, 30]],
   ['below its buckets', 0.49, [10, 30]],
   ['above its buckets', 1.51, [10, 30]],
-  ['that is missing', null, [10, 30]],
+  ['missing', null, [10, 30]],
 ])('bounds the sum of a histogram’s samples if its mean is %s', (_, mean, bounds) => {
   expect(totalMs({ ...bucketed({ 1: 10, 2: 10 }), mean })).toEqual(bounds);
 });

@@ -23,14 +23,14 @@ function failing(
 }
 
 it.each([
-  ['an IOPS limit with an allowance', 'low-iops', ['iops'], { busyMs: 6, idleMs: 3, iops: 500, iopsSpread: 0.2 }],
-  ['an IOPS limit without one', 'low-iops', ['iops'], { busyMs: 7, iops: 500 }],
+  ['an IOPS limit with bursting', 'low-iops', ['iops'], { busyMs: 6, idleMs: 3, iops: 500, iopsSpread: 0.2 }],
+  ['an IOPS limit without bursting', 'low-iops', ['iops'], { busyMs: 7, iops: 500 }],
   ['an IOPS limit that also slows large writes', 'low-iops', ['iops'], { mibPerS: 12, iops: 75 }],
   ['a throughput limit', 'low-throughput', ['mibPerS'], { mibPerS: 4, iops: 1024 }],
-  ['both limits', 'low-iops', ['iops', 'mibPerS'], { mibPerS: 10, iops: 200 }],
+  ['IOPS and throughput limits', 'low-iops', ['iops', 'mibPerS'], { mibPerS: 10, iops: 200 }],
   ['a delay for each write', 'slow-sync', [], { busyMs: 3, iops: 2000, iopsSpread: 0.15 }],
   ['ample IOPS and throughput', undefined, [], {}],
-])('a volume with %s has the cause %s, and needs more %j', (_, code, resources, disk) => {
+])('diagnoses a failing volume with %s as %s, and recommends more of %j', (_, code, resources, disk) => {
   const { causeCode, provision = {} } = failing(disk).checks[0];
   expect([causeCode, Object.keys(provision)]).toEqual([code, resources]);
   for (const key of resources) expect(provision[key]).toBeGreaterThanOrEqual(2 * disk[key]);

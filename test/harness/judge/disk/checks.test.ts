@@ -20,7 +20,7 @@ function ofEtcd(...args: Parameters<typeof times>) {
   return latencyFromBuckets({ bounds, count: all.length, sumS: all.reduce((a, b) => a + b, 0) / 1000 });
 }
 
-describe('the verdict on a p99', () => {
+describe('the verdict on whether a p99 latency is within its limit', () => {
   it.each([
     [10, 1000, 'pass', false],
     [3, 1000, 'pass', true],
@@ -54,11 +54,11 @@ describe('the verdict on a p99', () => {
   });
 
   it.each([
-    ['every sync at 15 ms, which the sum proves', ofEtcd(1000, 1000, 15), 'fail'],
-    ['every sync at 9 ms', ofEtcd(1000, 1000, 9), 'inconclusive'],
-    ['3 % at 15 ms', ofEtcd(30, 1000, 15, 1.5), 'inconclusive'],
-    ['3 % at 17 ms', ofEtcd(30, 1000, 17), 'fail'],
-    ['every sync at 8 ms', ofEtcd(1000, 1000, 8), 'pass'],
+    ['every fsync at 15 ms, as the histogram’s sum shows', ofEtcd(1000, 1000, 15), 'fail'],
+    ['every fsync at 9 ms', ofEtcd(1000, 1000, 9), 'inconclusive'],
+    ['3% of fsyncs at 15 ms', ofEtcd(30, 1000, 15, 1.5), 'inconclusive'],
+    ['3% of fsyncs at 17 ms', ofEtcd(30, 1000, 17), 'fail'],
+    ['every fsync at 8 ms', ofEtcd(1000, 1000, 8), 'pass'],
   ])('is derived from an etcd histogram with %s', (_, latency, verdict) => {
     expect(judgeP99(latency, 10).verdict).toBe(verdict);
   });
@@ -160,7 +160,7 @@ describe('backend commits', () => {
   });
 });
 
-describe('a stall', () => {
+describe('a disk stall', () => {
   it.each([
     [timed(1, 1000, 899), 'pass'],
     [timed(1, 1000, 900), 'fail'],
@@ -214,7 +214,7 @@ it('takes the verdict from the worst time window of the worst member, and names 
   });
 });
 
-it('makes only the failed checks that CPU contention affects inconclusive', () => {
+it('turns a failed check into inconclusive only if CPU contention affects that check', () => {
   const doubts: Doubt[] = [{ code: 'cpu', checks: ['wal-fsync'], rulesOut: ['fail'] }];
   const verdicts = (slowMs: number) =>
     Object.fromEntries(

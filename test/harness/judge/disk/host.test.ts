@@ -73,7 +73,7 @@ describe('a host pause that would trigger an election', async () => {
     expect(hostDelayChart(probe).timeline).toBe(probeLatencyChart(probe, 10).timeline);
   });
 
-  it('stays out of the saved disk model', () => {
+  it('is excluded from the disk model that is saved from the probe', () => {
     const { objection, stalls } = modelFromProbe(probe, 'mine');
     expect([objection, stalls]).toEqual([undefined, undefined]);
   });
@@ -167,7 +167,7 @@ it('does not warn about a host that is paused for 1% of the time', async () => {
 it.each([
   [20, 'fail'],
   [400, 'inconclusive'],
-])('judges a 905 ms stall with a host pause of %i ms in it: %s', async (pauseMs, verdict) => {
+])('gives a 905 ms fsync that includes a host pause of %i ms the stall verdict %s', async (pauseMs, verdict) => {
   const probe = await probeOf(
     { wal: (atMs) => (atMs === 30_000 ? 905 : 3), host: freezing(pauseMs, 30_500) },
     { durationS: 40 },

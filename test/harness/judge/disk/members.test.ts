@@ -20,7 +20,7 @@ const on = (run: Run, target: Partial<Run['target']>): Run =>
   runResult({ ...run, target: { ...run.target, ...target } });
 const codes = (run: Run): string[] => runResult(run).findings.map(({ code }) => code);
 
-describe('waiting for a CPU', () => {
+describe('time that etcd members spent waiting for CPU', () => {
   it.each([
     ['wal-fsync', slow],
     ['stall', stalls],
@@ -49,7 +49,7 @@ describe('waiting for a CPU', () => {
     expect(codes(busy)).toContain('busy-machine');
   });
 
-  it('does not excuse answers that took longer than the members waited', () => {
+  it('does not prevent a failure if the request latency exceeds that time', () => {
     const total = { ...busy.total, responseMs: { ...busy.total.responseMs, p99: 20_000 } };
     expect(runResult({ ...busy, total }).verdict).toBe('fail');
   });
@@ -58,11 +58,14 @@ describe('waiting for a CPU', () => {
 describe('elections on a stalling disk', () => {
   const looping = { ...stalls, server: { ...stalls.server, leaderChanges: 6 } };
 
-  it.each([{}, { diskModel: 'mine' }])('call for a better disk, and a longer timeout until then: %j', (target) => {
-    const { cause, recommendations } = on(looping, { members: 3, ...target });
-    expect(cause).toMatchObject({ cause: 'disk', code: 'slow-disk' });
-    expect(pasteText(recommendations, 'flags')).toContain('--election-timeout=3300\n');
-  });
+  it.each([{}, { diskModel: 'mine' }])(
+    'lead to the advice to use a better disk, and a longer election timeout until then: %j',
+    (target) => {
+      const { cause, recommendations } = on(looping, { members: 3, ...target });
+      expect(cause).toMatchObject({ cause: 'disk', code: 'slow-disk' });
+      expect(pasteText(recommendations, 'flags')).toContain('--election-timeout=3300\n');
+    },
+  );
 
   it.each([4_000, 9_000])('leave a sufficient election timeout of %d ms unchanged', (electionTimeoutMs) => {
     const { findings, recommendations } = on(looping, { settings: { electionTimeoutMs } });
@@ -70,7 +73,7 @@ describe('elections on a stalling disk', () => {
   });
 });
 
-describe('an assessment whose probe passed', () => {
+describe('a disk assessment (disk probe plus etcd workloads) whose probe passed', () => {
   const disk = buildProbe({});
   const buckets = [
     { leMs: 8, count: 950 },
@@ -83,8 +86,8 @@ describe('an assessment whose probe passed', () => {
     ['three members overload the disk', 'inconclusive', slow, { members: 3 }],
     ['one member overloads the disk', 'fail', slow, {}],
     ['the disk stalls under three members', 'fail', stalls, { members: 3 }],
-    ['members that waited for a CPU are in the bucket of the limit', 'inconclusive', borderline, { members: 3 }],
-    ['the effect of a neighbour is undecided', 'inconclusive', borderline, { neighbour: 'image-pull' }],
+    ['CPU-starved members have a borderline fsync p99', 'inconclusive', borderline, { members: 3 }],
+    ['the fsync p99 is borderline under competing I/O', 'inconclusive', borderline, { neighbour: 'image-pull' }],
   ])('if %s, gets the verdict %s', (_, verdict, run, target) => {
     expect(assessmentDecision([on({ ...run, disk }, target)]).verdict).toBe(verdict);
   });
@@ -108,7 +111,7 @@ describe('an assessment whose probe passed', () => {
       { durationS: 60, server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } },
       { hasNoReserve: true },
     ],
-    ['in the bucket of the limit', { server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { hasNoReserve: true }],
+    ['in the limit’s histogram bucket', { server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { hasNoReserve: true }],
   ])('suggests a longer run only if it could settle the verdict: fsyncs %s', (_, changes, check) => {
     expect(memberChecks(loaded({ disk, ...changes }))[0]).toMatchObject(check);
   });

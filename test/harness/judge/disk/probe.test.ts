@@ -16,16 +16,16 @@ const live = (verdict: Verdict): Partial<Probe> => ({ liveEtcd: { evidence: 'an 
 /** So many of 1,000 syncs take 30 ms. */
 const slow = (count: number): Partial<Probe> => ({ walFsyncMs: timed(1000, count, 30) });
 
-describe('a probe', () => {
+describe('a disk probe', () => {
   it.each<[string, Verdict, string | undefined, Parameters<typeof judged>]>([
     ['with fast syncs on a busy CPU', 'pass', undefined, [{}, busy]],
     ['with slow syncs on a busy CPU', 'inconclusive', 'cpu-wait', [slow(100), busy]],
     ['with a stall on a busy CPU', 'fail', undefined, [stalled, busy]],
-    ['with a stall that fio would not count', 'pass', undefined, [stalled, { isLikeFio: true }]],
-    ['just below the budget on a busy CPU', 'inconclusive', 'near-limit', [slow(9), busy]],
-    ['just over the budget on a busy CPU', 'inconclusive', 'cpu-wait', [slow(11), busy]],
-    ['just below the budget beside an etcd that passes', 'pass', undefined, [{ ...slow(9), ...live('pass') }]],
-    ['over the budget beside a good etcd', 'inconclusive', 'near-limit', [{ ...slow(11), ...live('pass') }]],
+    ['that imitates fio and has a stall', 'pass', undefined, [stalled, { isLikeFio: true }]],
+    ['just below the fsync limit on a busy CPU', 'inconclusive', 'near-limit', [slow(9), busy]],
+    ['just over the fsync limit on a busy CPU', 'inconclusive', 'cpu-wait', [slow(11), busy]],
+    ['just below the limit, next to a healthy live etcd,', 'pass', undefined, [{ ...slow(9), ...live('pass') }]],
+    ['over the limit, next to a healthy etcd,', 'inconclusive', 'near-limit', [{ ...slow(11), ...live('pass') }]],
   ])('%s gets the verdict %s (reason for doubt: %s)', (_, verdict, doubt, measured) => {
     const result = judged(...measured);
     expect([result.verdict, result.checks![0]!.doubt]).toEqual([verdict, doubt]);
@@ -62,17 +62,17 @@ describe('a probe', () => {
   });
 });
 
-describe('the remedy and the cause', () => {
+describe('the remedy and the cause that a disk probe reports', () => {
   const commits = { backendCommitMs: timed(600, 100, 40) };
   const fewIops = { ...commits, ...traitsOf(1, 1, 1e8, 3000) };
 
   it.each<[string, string | undefined, string | undefined, Parameters<typeof judged>]>([
-    ['a pass', undefined, undefined, [traitsOf(6)]],
+    ['a passing verdict', undefined, undefined, [traitsOf(6)]],
     ['slow syncs', 'faster-syncs', 'slow-sync', [{ ...slow(100), ...traitsOf(6) }]],
     ['slow syncs on a busy CPU', 'cpu-wait', 'host-quota', [{ ...slow(100), ...fewIops }, busy]],
-    ['a minute near the limit', 'probe-longer', undefined, [slow(11)]],
-    ['five minutes near the limit', 'faster-disk', undefined, [{ ...slow(11), durationS: 300 }]],
-    ['five minutes of few syncs', 'higher-rate', undefined, [{ walFsyncMs: timed(300, 0, 0), durationS: 300 }]],
+    ['a borderline p99 after one minute', 'probe-longer', undefined, [slow(11)]],
+    ['a borderline p99 after five minutes', 'faster-disk', undefined, [{ ...slow(11), durationS: 300 }]],
+    ['too few fsyncs in 5 min', 'higher-rate', undefined, [{ walFsyncMs: timed(300, 0, 0), durationS: 300 }]],
     ['a stall on a disk with slowish syncs', 'find-stalls', 'stalls', [{ ...stalled, ...traitsOf(6) }]],
     ['a stall on a disk with few IOPS', 'find-stalls', 'stalls', [{ ...stalled, ...fewIops }]],
     ['a stall on a busy CPU', 'find-stalls', 'stalls', [stalled, busy]],
@@ -129,14 +129,14 @@ describe('the remedy and the cause', () => {
 it.each<[string, string | undefined, Parameters<typeof judged>]>([
   ['passed', undefined, []],
   ['stalled', 'fail', [stalled]],
-  ['stalled before its end', 'fail', [stalled, { observations: observed('sata-ssd', { unfinishedStep: 'a' }) }]],
-  ['stalled in a recipe of fio', 'fail', [stalled, { isLikeFio: true }]],
-  ['was in memory', 'inconclusive', [{}, { observations: observed('tmpfs') }]],
-  ['was undecided at 10 ms', 'inconclusive', [slow(11)]],
-  ['was undecided at a stricter budget', undefined, [{ walFsyncMs: timed(1000, 11, 6), budgetMs: 5 }]],
-  ['passed a looser budget', 'fail', [{ ...slow(100), budgetMs: 50 }]],
+  ['stalled and did not finish', 'fail', [stalled, { observations: observed('sata-ssd', { unfinishedStep: 'a' }) }]],
+  ['stalled while imitating fio', 'fail', [stalled, { isLikeFio: true }]],
+  ['ran on tmpfs', 'inconclusive', [{}, { observations: observed('tmpfs') }]],
+  ['was inconclusive at the 10 ms limit', 'inconclusive', [slow(11)]],
+  ['was inconclusive at a stricter limit', undefined, [{ walFsyncMs: timed(1000, 11, 6), budgetMs: 5 }]],
+  ['passed only a looser limit', 'fail', [{ ...slow(100), budgetMs: 50 }]],
   [
-    'passed a looser budget with five slow minutes',
+    'passed a looser limit with five slow minutes',
     'fail',
     [{ budgetMs: 50, slowestPeriod: { fromS: 0, toS: 300, latencyMs: timed(1000, 100, 30) } }],
   ],
@@ -175,7 +175,7 @@ it.each([
   },
 );
 
-describe('a probe at increasing rates', () => {
+describe('a disk probe at increasing fsync rates', () => {
   const rung = (ratePerS: number, verdict: Verdict, withinBudget = true) =>
     ({ ratePerS, verdict, withinBudget }) as NonNullable<Probe['ladder']>[number];
 
@@ -194,7 +194,7 @@ describe('a probe at increasing rates', () => {
   });
 });
 
-describe('a probe with several phases', () => {
+describe('a disk probe with several load phases', () => {
   const phase = (others: number, ms: number, verdict: Verdict = 'pass') => {
     const beside: readonly string[] = ['commits', 'neighbour'].slice(0, others);
     const timings = { walFsyncMs: exactly(ms), backendCommitMs: exactly(10 * ms) };
@@ -205,8 +205,8 @@ describe('a probe with several phases', () => {
     ['the worst phase', [phase(0, 20, 'fail'), phase(1, 2)], false, 20, 200],
     ['the phase with more background work', [phase(0, 3), phase(1, 2)], false, 2, 30],
     ['the slowest phase', [phase(1, 2), phase(1, 3), phase(1, 1)], false, 3, 30],
-    ['the phase without a neighbor', [phase(1, 2), phase(2, 20, 'fail')], false, 2, 20],
-    ['a neighbour that was asked for', [phase(1, 2), phase(2, 20, 'fail')], true, 20, 200],
+    ['the phase without competing I/O', [phase(1, 2), phase(2, 20, 'fail')], false, 2, 20],
+    ['the phase with competing I/O if requested', [phase(1, 2), phase(2, 20, 'fail')], true, 20, 200],
   ])(
     'takes its fsync latency from %s, and its commit latency from the slowest commits',
     (_, phases, withNeighbours, walMs, commitMs) => {

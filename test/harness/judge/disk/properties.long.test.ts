@@ -58,7 +58,7 @@ it('reports which five-minute window failed', async () => {
   expect(Math.abs(slowestPeriod!.fromS - 400)).toBeLessThanOrEqual(10);
 });
 
-it('gives the same next step in one line, in the summary, on the page and in JUnit', async () => {
+it('suggests the same next step in the brief, summary, Markdown, HTML and JUnit output', async () => {
   const steps = new Set<string>();
   const run = buildRun({ durationS: 1 });
   const property = fc.asyncProperty(smallFault, fc.constantFrom(3, 30, 300), async (one, durationS) => {

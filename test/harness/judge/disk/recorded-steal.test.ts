@@ -25,11 +25,14 @@ it.each([
   ['qemu, 150 IOPS after a burst', 13, 'fail', ['low-iops']],
   ['Ceph', 33, 'fail', ['slow-sync', 'host-steal']],
   ['qemu, with tar', 37, 'fail', ['stalls', 'host-steal']],
-])('judges the recording "%s" at %i percent steal time: %s', (name, stealPercent, verdict, causes) => {
-  const { hostDelays } = recordings[name];
-  const { diskVerdict, checks } = judged(recordings[name], {
-    windows: [{ ...recordings[name], hostSplit: hostDelays.split }],
-  });
-  expect(Math.abs(100 * worstStealShare(hostDelays) - stealPercent)).toBeLessThan(1);
-  expect([diskVerdict, [...new Set(checks.flatMap(({ causeCode }) => causeCode ?? []))]]).toEqual([verdict, causes]);
-});
+])(
+  'gives the recorded disk probe "%s" with %i percent steal time the verdict %s',
+  (name, stealPercent, verdict, causes) => {
+    const { hostDelays } = recordings[name];
+    const { diskVerdict, checks } = judged(recordings[name], {
+      windows: [{ ...recordings[name], hostSplit: hostDelays.split }],
+    });
+    expect(Math.abs(100 * worstStealShare(hostDelays) - stealPercent)).toBeLessThan(1);
+    expect([diskVerdict, [...new Set(checks.flatMap(({ causeCode }) => causeCode ?? []))]]).toEqual([verdict, causes]);
+  },
+);

@@ -52,9 +52,12 @@ it.each(volumes.filter(({ etcd }) => etcd === 'misses'))(
   },
 );
 
-it.each(volumes.filter(({ etcd }) => etcd === 'healthy'))('passes where etcd was healthy: $name', ({ verdict }) => {
-  expect(verdict).toBe('pass');
-});
+it.each(volumes.filter(({ etcd }) => etcd === 'healthy'))(
+  'passes a volume on which etcd was healthy: $name',
+  ({ verdict }) => {
+    expect(verdict).toBe('pass');
+  },
+);
 
 it('matches the verdict counts in docs/validation.md', () => {
   const counts: Record<string, number> = {};

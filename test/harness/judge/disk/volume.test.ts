@@ -80,6 +80,6 @@ it.each([
 it.each([
   [null, [{ id: 'safety', verdict: 'pass' }]],
   [undefined, []],
-])('passes durability only if it was examined: %s', (unsafe, checks) => {
+])('passes the durability check only if durability was examined (unsafe: %s)', (unsafe, checks) => {
   expect(judgeDisk([{ unsafe }])).toMatchObject(checks);
 });

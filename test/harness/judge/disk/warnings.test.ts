@@ -10,7 +10,7 @@ const passes = (name: string, changes?: Partial<Observations>) =>
 const ofSlowDisk = (observations: Observations) =>
   judged({ walFsyncMs: timed(1000, 100, 30) }, { observations }).verdict;
 
-describe('the warnings of a probe', () => {
+describe('the warnings of a disk probe', () => {
   it('are empty for a normal disk', () => {
     expect(codes('aws-nitro-ebs')).toEqual([]);
     expect(codes('sata-ssd')).toEqual([]);

@@ -15,19 +15,28 @@ it.each(Object.keys(CHECKS))('a probe supplies the measurement for the check %s'
   expect(probe.checks.find((check) => check.id === id)?.verdict).toBe('pass');
 });
 
-it.each(checksAffectedIn('percentile'))('a probe records %s per window, with and without host delays', (id) => {
-  const { quiet, net } = probe.hostDelays.split;
-  for (const view of [probe, quiet, net]) expect(view[timingOf(id)].count).toBeGreaterThan(0);
-  expect(probe.checks.find((check) => check.id === id).fromS).toBeDefined();
-  expect(CHECKS[id].jitter).toBeDefined();
-});
+it.each(checksAffectedIn('percentile'))(
+  'a probe records the latency for the check %s per time window, with and without host delays',
+  (id) => {
+    const { quiet, net } = probe.hostDelays.split;
+    for (const view of [probe, quiet, net]) expect(view[timingOf(id)].count).toBeGreaterThan(0);
+    expect(probe.checks.find((check) => check.id === id).fromS).toBeDefined();
+    expect(CHECKS[id].jitter).toBeDefined();
+  },
+);
 
-it.each(checksAffectedIn('percentile'))('a saved model is checked for %s against etcd’s limit', (id) => {
-  const lenient = { ...probe, hostDelays: undefined, budgetMs: 500, [timingOf(id)]: timed(6000, 3000, 400) };
-  expect(findBlockingCheck(lenient).id).toBe(id);
-});
+it.each(checksAffectedIn('percentile'))(
+  'a saved disk model is held to etcd’s limit for the check %s, even if its probe used a looser one',
+  (id) => {
+    const lenient = { ...probe, hostDelays: undefined, budgetMs: 500, [timingOf(id)]: timed(6000, 3000, 400) };
+    expect(findBlockingCheck(lenient).id).toBe(id);
+  },
+);
 
-it.each(checksAffectedIn('percentile', 'maximum'))('a run takes the input of %s from etcd’s metrics', (id) => {
-  expect(memberChecks(run).map((check) => check.id)).toContain(id);
-  expect(DISK_METRICS).toHaveProperty([id]);
-});
+it.each(checksAffectedIn('percentile', 'maximum'))(
+  'a run takes the measurement for the check %s from etcd’s metrics',
+  (id) => {
+    expect(memberChecks(run).map((check) => check.id)).toContain(id);
+    expect(DISK_METRICS).toHaveProperty([id]);
+  },
+);

@@ -17,11 +17,14 @@ it.each([
   ['maxRatePerS', [1, 0.5, 2], 2],
   ['writeP50Ms', [1, 1, 2], undefined],
   ['readP50Ms', [1, 0.9], undefined],
-])('for %s with candidate ratios %j, picks the best at index %s', (metric, factors, index) => {
-  expect(bestCandidates(gatesOf(metric, factors))[metric]).toBe(index);
-});
+])(
+  'for %s with candidate-to-baseline ratios %j, picks the candidate at index %s as the best',
+  (metric, factors, index) => {
+    expect(bestCandidates(gatesOf(metric, factors))[metric]).toBe(index);
+  },
+);
 
-it('picks no best candidate after too few pairs', () => {
+it('picks no best candidate after too few paired runs', () => {
   expect(bestCandidates(gatesOf('writeP50Ms', [1, 0.5], { length: 5 }))).toEqual({});
 });
 
@@ -31,7 +34,7 @@ it('does not pick a candidate that failed because of a fault', () => {
   expect(bestCandidates([{ results }, ...others])).toEqual({ writeP50Ms: 2 });
 });
 
-it('picks a winner between two equal, noisy candidates in at most 1% of gates', () => {
+it('picks a winner between two equal, noisy candidates in at most 1% of comparisons', () => {
   const named = Array.from({ length: 1_000 }, (_, seed) =>
     bestCandidates(gatesOf('writeP50Ms', [1, 1], { noise: 1, seed })),
   );

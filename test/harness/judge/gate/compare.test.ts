@@ -23,7 +23,7 @@ const compare = (...runs: Run[]) => compareStored(runs);
 const pairs = (factor: number, count = 8): Run[] =>
   Array.from({ length: 2 * count }, (_, i) => slower(i % 2 === 0 ? 1 : factor, i));
 
-describe('compare', () => {
+describe('comparing pairs of baseline and candidate runs', () => {
   it('shows the changes between two runs, but is inconclusive with a single pair', () => {
     const comparison = compare(base, slower(1.5, 1));
     expect(comparison.verdict).toBe('inconclusive');
@@ -32,7 +32,7 @@ describe('compare', () => {
     expect(comparison.reasons).toMatchObject([{ id: 'one-pair' }]);
   });
 
-  it('decides from several pairs', () => {
+  it('fails a 50% regression and passes an unchanged candidate, given several pairs', () => {
     expect(compare(...pairs(1.5)).verdict).toBe('fail');
     expect(compare(...pairs(1)).verdict).toBe('pass');
   });
@@ -41,21 +41,24 @@ describe('compare', () => {
     [5, 3 / 32],
     [6, 3 / 64],
     [9, 0.01],
-  ])('reaches a verdict from %i pairs, and reports its error rates', (count, falseAlarms) => {
-    const { verdict, reasons } = compare(...pairs(1.2, count));
-    expect(verdict).toBe('fail');
-    const p99 = { name: 'Latency p99', smallestEffect: 0.1 };
-    expect(reasons[1]).toMatchObject({
-      id: 'ratio',
-      verdict: 'fail',
-      metric: p99,
-      ratio: expect.closeTo(1.2, 1) as number,
-    });
-    expect(reasons.at(-1)).toMatchObject({ id: 'error-rates', pairs: count, falseAlarms, missed: 0.05 });
-    expect(compare(...pairs(1, count)).verdict).toBe('pass');
-  });
+  ])(
+    'reaches a verdict from %i pairs, and reports its false positive and false negative rates',
+    (count, falseAlarms) => {
+      const { verdict, reasons } = compare(...pairs(1.2, count));
+      expect(verdict).toBe('fail');
+      const p99 = { name: 'Latency p99', smallestEffect: 0.1 };
+      expect(reasons[1]).toMatchObject({
+        id: 'ratio',
+        verdict: 'fail',
+        metric: p99,
+        ratio: expect.closeTo(1.2, 1) as number,
+      });
+      expect(reasons.at(-1)).toMatchObject({ id: 'error-rates', pairs: count, falseAlarms, missed: 0.05 });
+      expect(compare(...pairs(1, count)).verdict).toBe('pass');
+    },
+  );
 
-  it.each([0.5, 2])('is undecided with four pairs, at %d times the baseline', (factor) => {
+  it.each([0.5, 2])('is inconclusive with only four pairs, at %d times the baseline', (factor) => {
     const { verdict, reasons } = compare(...pairs(factor, 4));
     expect(verdict).toBe('inconclusive');
     expect(reasons[0]).toMatchObject({ id: 'few-pairs', measured: 4, needed: 5 });

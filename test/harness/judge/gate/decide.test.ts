@@ -47,7 +47,7 @@ function resultOf(results: readonly MetricRuling[], metric: string): MetricRulin
   return results.find((result) => result.metric === metric)!;
 }
 
-describe('decide', () => {
+describe('the regression gate, given pairs of baseline and candidate runs,', () => {
   it('passes an unchanged candidate, and reports the minimum detectable effect', () => {
     const { verdict, results, disk } = decide(pairsOf(100));
     expect(verdict).toBe('pass');
@@ -93,7 +93,7 @@ describe('decide', () => {
     expect(decide(pairsOf(100, { disk: 3 })).verdict).toBe('pass');
   });
 
-  it('shows a metric that only warns, but does not fail for it', () => {
+  it('reports a regression in a warn-only metric without failing', () => {
     const rules = defaultRules().map((rule): Rule =>
       rule.metric === 'cpuMsPerWrite' ? { ...rule, action: 'warn' } : rule,
     );
@@ -103,7 +103,7 @@ describe('decide', () => {
   });
 });
 
-describe('the limits of a gate', () => {
+describe('the regression gate at its decision boundaries', () => {
   const steady = (baseline: Pair['baseline'], candidate: Pair['candidate'], count = 20) =>
     decide(new Array<Pair>(count).fill({ baseline, candidate }));
 
@@ -155,7 +155,7 @@ describe('the limits of a gate', () => {
     [2, 10, 'fail'],
     [1.1, 9, 'inconclusive'],
     [1.1, 10, 'fail'],
-  ])('judges %d times the baseline latency in %i pairs: %s', (writeP50Ms, count, verdict) => {
+  ])('gives %d times the baseline latency in %i paired runs the verdict %s', (writeP50Ms, count, verdict) => {
     expect(steady({ writeP50Ms: 1 }, { writeP50Ms }, count).verdict).toBe(verdict);
   });
 
@@ -167,14 +167,17 @@ describe('the limits of a gate', () => {
     [6, 0, 'inconclusive'],
     [7, 0, 'fail'],
     [7, 1, 'inconclusive'],
-  ])('judges 60 pairs with %i slow candidate outliers and %i baseline outliers: %s', (own, others, verdict) => {
-    const pairs = Array.from({ length: 60 }, (_, i) => ({
-      baseline: { readP50Ms: i >= 60 - others ? 3 : 1 },
-      candidate: { readP50Ms: i < own ? 3 : 1 },
-    }));
-    const [result] = decide(pairs).results;
-    expect([result!.verdict, result!.worseIn]).toEqual([verdict, own > 2 * others ? own : undefined]);
-  });
+  ])(
+    'gives 60 paired runs with %i slow candidate outliers and %i baseline outliers the verdict %s',
+    (own, others, verdict) => {
+      const pairs = Array.from({ length: 60 }, (_, i) => ({
+        baseline: { readP50Ms: i >= 60 - others ? 3 : 1 },
+        candidate: { readP50Ms: i < own ? 3 : 1 },
+      }));
+      const [result] = decide(pairs).results;
+      expect([result!.verdict, result!.worseIn]).toEqual([verdict, own > 2 * others ? own : undefined]);
+    },
+  );
 
   it.each([
     ['slowWriteShare', 0, 0, 'pass'],
@@ -193,10 +196,13 @@ describe('the limits of a gate', () => {
     ['writeP50Ms', 1.25, 'fail'],
     ['maxRatePerS', 0.8, 'fail'],
     ['dbInUseBytes', 1.25, 'fail'],
-  ])('the upgrade preset judges %s × %d: %s', (metric, factor, verdict) => {
-    const pair = { baseline: { readP50Ms: 1, [metric]: 1 }, candidate: { readP50Ms: 1, [metric]: factor } };
-    expect(decide(new Array<Pair>(10).fill(pair), upgradeRules()).verdict).toBe(verdict);
-  });
+  ])(
+    'with the thresholds for etcd upgrades, gives %s at %d times the baseline the verdict %s',
+    (metric, factor, verdict) => {
+      const pair = { baseline: { readP50Ms: 1, [metric]: 1 }, candidate: { readP50Ms: 1, [metric]: factor } };
+      expect(decide(new Array<Pair>(10).fill(pair), upgradeRules()).verdict).toBe(verdict);
+    },
+  );
 
   it.each([
     [1.01, 'pass', 0.02],
@@ -221,7 +227,7 @@ describe('the limits of a gate', () => {
     [10, 1.21, 'cpuMsPerWrite', 'pass', 'noisy'],
     [9, 2, 'writeP50Ms', 'pass', 'few-probes'],
   ])(
-    'judges disk noise from %i probes that vary %d-fold while %s is undecided: %s',
+    'checks disk noise from %i probes that vary %d-fold while %s is inconclusive, with the verdict %s',
     (length, factor, metric, verdict, id) => {
       const pairs = Array.from({ length }, (_, i) => ({
         baseline: { [metric]: 2 },
@@ -237,9 +243,12 @@ describe('the limits of a gate', () => {
     [0, 0, false, 'inconclusive'],
     [1, 0, true, 'inconclusive'],
     [9, 1, true, 'fail'],
-  ])('judges a self-test with %i passes and %i failures (interrupted: %s) as %s', (pass, fail, isCutShort, verdict) => {
-    expect(selfTestVerdict({ pass, fail, inconclusive: 1 }, isCutShort)).toBe(verdict);
-  });
+  ])(
+    'judges a self-test (baseline vs. itself) with %i passes and %i failures (interrupted: %s) as %s',
+    (pass, fail, isCutShort, verdict) => {
+      expect(selfTestVerdict({ pass, fail, inconclusive: 1 }, isCutShort)).toBe(verdict);
+    },
+  );
 });
 
 it.each<[Partial<MetricResult>, object[]]>([
@@ -277,7 +286,7 @@ it.each([
 });
 
 it.each(['pairs', 'rounds'])(
-  'reports baseline and candidate values that match the reported ratio, when measured in %s',
+  'reports baseline and candidate values that match the reported ratio in its "%s" stage',
   (stage) => {
     const metric = stage === 'pairs' ? 'writeP99Ms' : 'largeWriteP50Ms';
     const measured = [
@@ -295,10 +304,10 @@ it.each(['pairs', 'rounds'])(
 );
 
 it.each([
-  ['equal sides', {}, false, 'inconclusive', ['not-run']],
-  ['a regression', { syncsPerWrite: 2 }, false, 'fail', []],
+  ['finding no change', {}, false, 'inconclusive', ['not-run']],
+  ['finding a regression', { syncsPerWrite: 2 }, false, 'fail', []],
   ['an interrupt', {}, true, 'inconclusive', ['cut-short']],
-])('does not pass a gate whose planned workload rounds never ran, after %s', (_, figures, isCutShort, verdict, ids) => {
+])('does not pass if its workload stage never ran, after %s', (_, figures, isCutShort, verdict, ids) => {
   const decision = decideGate({ pairs: pairsOf(100, { figures }), rounds: [], isCutShort }, defaultRules());
   expect([decision.verdict, decision.faults.map(({ id }) => id)]).toEqual([verdict, ids]);
 });

@@ -50,7 +50,7 @@ it.each([
   [8, 0, 'inconclusive'],
   [9, 0, 'fail'],
   [9, 1, 'inconclusive'],
-])('judges %i candidate faults against %i baseline faults: %s', (own, others, verdict) => {
+])('gives %i faults in candidate runs and %i in baseline runs the verdict %s', (own, others, verdict) => {
   expect(judgeFaults([...times(own, 'candidate'), ...times(others, 'baseline')])).toMatchObject([{ verdict }]);
 });
 

@@ -20,27 +20,27 @@ const SLOW = { total: { ...RUN.total, responseMs: { ...RUN.total.responseMs, p50
 const SLOW_TAIL = { total: { ...RUN.total, responseMs: { ...RUN.total.responseMs, p99: 500 } } };
 const ELSEWHERE = { environment: { ...RUN.environment, cpu: 'Graviton' } };
 
-describe('the newest run against a history', () => {
+describe('comparing the newest run with earlier runs', () => {
   it.each<[string, Run, string]>([
-    ['an equal run', night(21), 'pass'],
-    ['a better run', night(21, 50), 'pass'],
-    ['20 % more CPU', night(21, 120), 'fail'],
+    ['an unchanged run', night(21), 'pass'],
+    ['half the CPU time', night(21, 50), 'pass'],
+    ['20% more CPU time', night(21, 120), 'fail'],
     ['failed requests', night(21, 100, { total: { ...RUN.total, errors: 50 } }), 'fail'],
-    ['no CPU figure', night(21, 0), 'inconclusive'],
+    ['a missing CPU measurement', night(21, 0), 'inconclusive'],
     ['a run cut short', night(21, 100, { partial: true }), 'inconclusive'],
     ['an overloaded generator', night(21, 100, { ...OVERLOADED, verdict: 'inconclusive' }), 'inconclusive'],
-    ['slow answers', night(21, 100, SLOW), 'fail'],
+    ['a high median latency', night(21, 100, SLOW), 'fail'],
     ['a high p99 alone', night(21, 100, SLOW_TAIL), 'inconclusive'],
     ['a high p99 that misses a limit', night(21, 100, { ...SLOW_TAIL, verdict: 'fail' }), 'fail'],
-    ['slow answers and a late generator', night(21, 100, { ...OVERLOADED, ...SLOW }), 'inconclusive'],
-    ['usual answers despite a late generator', night(21, 100, OVERLOADED), 'pass'],
-    ['another rate', night(21, 100, { total: { ...RUN.total, scheduled: 9 } }), 'inconclusive'],
-    ['a run with four before it', night(5), 'inconclusive'],
-    ['a run with five before it', night(6), 'pass'],
+    ['high latency with a saturated load generator', night(21, 100, { ...OVERLOADED, ...SLOW }), 'inconclusive'],
+    ['normal latency with a saturated load generator', night(21, 100, OVERLOADED), 'pass'],
+    ['a different request rate', night(21, 100, { total: { ...RUN.total, scheduled: 9 } }), 'inconclusive'],
+    ['a run with only four earlier runs', night(5), 'inconclusive'],
+    ['a run with five earlier runs', night(6), 'pass'],
     ['another kind of target', night(21, 100, { target: { ...RUN.target, kind: 'bundled' } }), 'inconclusive'],
-    ['more CPU and a late generator', night(21, 130, OVERLOADED), 'fail'],
+    ['more CPU time with a saturated load generator', night(21, 130, OVERLOADED), 'fail'],
     [
-      'a closed loop with a late generator',
+      'a closed-loop run with a saturated load generator',
       night(21, 100, { ...OVERLOADED, profile: { ...RUN.profile, loop: 'closed' } }),
       'inconclusive',
     ],
@@ -57,7 +57,7 @@ describe('the newest run against a history', () => {
     expect(compareWithHistory([...NIGHTS, night(21, 100, SLOW_TAIL)], night(22)).verdict).toBe('pass');
   });
 
-  it('fails if an improvement is lost again', () => {
+  it('fails a run that falls back to the level before an earlier improvement', () => {
     const improved = NIGHTS.map((run, i) => (i < 12 ? run : night(i + 1, 60 + Math.sin(i))));
     expect(compareWithHistory(improved, night(21)).verdict).toBe('fail');
   });
@@ -131,7 +131,7 @@ describe('the earlier runs used as a baseline', () => {
     ).toBe(verdict);
   });
 
-  it('still count if a release stored them without their disk', () => {
+  it('still count if they were stored without disk details', () => {
     expect(compareWithHistory(NIGHTS, on(night(21))).verdict).toBe('pass');
   });
 
@@ -169,7 +169,7 @@ describe('judging a metric against the variance of its history', () => {
     [0.174, 'inconclusive'],
     [0.408, 'inconclusive'],
     [0.413, 'fail'],
-  ])('judges a log ratio of %d: %s', (log, verdict) => {
+  ])('gives a value whose log ratio to the historical mean is %d the verdict %s', (log, verdict) => {
     expect(judgeAgainstHistory([metric(log)])).toEqual([verdict]);
     expect(judgeAgainstHistory([{ ...metric(-log), better: 'higher' }])).toEqual([verdict]);
   });
@@ -189,7 +189,7 @@ describe('judging a metric against the variance of its history', () => {
   });
 });
 
-describe('a trend', () => {
+describe('a metric’s trend across stored results', () => {
   it.each([
     [108, []],
     [113, [{ index: 10 }]],
@@ -208,7 +208,7 @@ describe('a trend', () => {
     },
   );
 
-  it('includes the baseline and candidate values of gates', () => {
+  it('includes the baseline and candidate values from regression gate results', () => {
     const gate = JSON.parse(
       readFileSync(join(import.meta.dirname, '../../../golden/released/087bb78/gate.json'), 'utf8'),
     ) as GateDocument;

@@ -18,32 +18,32 @@ const ALL = [...CPU, 'readP50Ms'];
 
 it.each([
   ['first measures every metric', pairsOf(1, [1.3]), 0.1, ALL],
-  ['measures only the suspect metric after screening', pairsOf(2, [1.3]), 0.1, CPU],
-  ['does not count screening pairs toward a failure', pairsOf(9, [1.3], 2), 0.1, CPU],
+  ['then measures only the metric that seems to have regressed', pairsOf(2, [1.3]), 0.1, CPU],
+  ['does not count the initial screening runs toward a failure', pairsOf(9, [1.3], 2), 0.1, CPU],
   ['stops at a confirmed regression', pairsOf(10, [1.3], 2), 0.1, undefined],
-  ['stops focusing on a metric that new pairs clear', pairsOf(3, [1.03, 1.03, 0.97], 2), 0.1, ALL],
+  ['returns to all metrics if a suspected regression disappears', pairsOf(3, [1.03, 1.03, 0.97], 2), 0.1, ALL],
   ['does not let one suspect metric starve the others', pairsOf(18, [1.08, 0.99], 2), 0.1, ALL],
-  ['keeps measuring a suspect metric within its margin', pairsOf(18, [1.08, 0.99]), 0.9, CPU],
+  ['keeps measuring a suspected regression, even a small one', pairsOf(18, [1.08, 0.99]), 0.9, CPU],
   ['stops when all regressions are ruled out', pairsOf(6, [1]), 0.1, undefined],
-  ['aims for the tight threshold in the first half of its time', pairsOf(6, [1.05, 0.95]), 0.5, CPU],
-  ['accepts the wider margin in the second half of its time', pairsOf(6, [1.05, 0.95]), 0.51, undefined],
+  ['tries to rule out small regressions in the first half of its time', pairsOf(6, [1.05, 0.95]), 0.5, CPU],
+  ['settles for a looser bound in the second half of its time', pairsOf(6, [1.05, 0.95]), 0.51, undefined],
   ['uses its whole time budget on a noisy host', pairsOf(6, [1.2, 0.8]), 1, CPU],
   ['ends when the time is up', pairsOf(6, [1.2, 0.8]), 1.01, undefined],
-])('when scheduling its next pair of runs, a gate %s', (_, pairs, timeShare, metrics) => {
+])('when scheduling its next baseline and candidate runs, the regression gate %s', (_, pairs, timeShare, metrics) => {
   expect(nextPair(metricStatuses(pairs, defaultRules()), pairs.length, timeShare)?.metrics).toEqual(metrics);
 });
 
 it.each([
   ['confirms the clearest regression first', 2, false, CPU],
   ['stops once the first is confirmed', 10, false, undefined],
-  ['screens everything for longer if it is exhaustive', 5, true, ALL],
-  ['confirms both after screening if it is exhaustive', 6, true, ALL],
-])('a gate with two regressions %s', (_, length, isExhaustive, metrics) => {
+  ['screens all metrics for longer in exhaustive mode', 5, true, ALL],
+  ['goes on to confirm both in exhaustive mode', 6, true, ALL],
+])('a regression gate that suspects two regressions %s', (_, length, isExhaustive, metrics) => {
   const pairs = pairsOf(length, [1.3]).map((one) => ({ ...one, candidate: { ...one.candidate, readP50Ms: 2 } }));
   expect(nextPair(metricStatuses(pairs, defaultRules()), length, 0.1, isExhaustive)?.metrics).toEqual(metrics);
 });
 
-it('an exhaustive gate continues with the other metrics after a failure', () => {
+it('in exhaustive mode, keeps measuring the other metrics after one has failed', () => {
   const statuses = metricStatuses(pairsOf(10, [1.3], 2), defaultRules());
   expect(nextPair(statuses, 10, 0.9, true)?.metrics).toEqual(['readP50Ms']);
 });

@@ -28,7 +28,7 @@ function slices(seed: number, count: number, ratio: number, noise = 0.03): Paire
   });
 }
 
-describe('a paired comparison', () => {
+describe('a paired comparison of baseline and candidate runs', () => {
   it('finds the ratio although the speed of the machine varies', () => {
     const result = ratioOf(slices(1, 12, 1.3));
     expect(result.ratio).toBeGreaterThan(1.25);
@@ -46,7 +46,7 @@ describe('a paired comparison', () => {
     expect(verdictsOf(metric(slices(7, 12, ratio), better))).toEqual([verdict]);
   });
 
-  it('is inconclusive at the minimum effect and with few pairs', () => {
+  it('is inconclusive if the change equals the threshold, or if there are too few pairs', () => {
     expect(verdictsOf(metric(slices(3, 10, 1.05, 0.1)))).toEqual(['inconclusive']);
     expect(verdictsOf(metric(slices(3, 4, 5)))).toEqual(['inconclusive']);
   });
@@ -60,7 +60,7 @@ describe('a paired comparison', () => {
     expect(covered).toBeGreaterThanOrEqual(279);
   });
 
-  it('gives the inverse ratio for swapped sides', () => {
+  it('gives the inverse ratio if baseline and candidate are swapped', () => {
     const forth = slices(4, 10, 1.2);
     const back = forth.map(({ candidate, baseline }) => ({ candidate: baseline, baseline: candidate }));
     const a = ratioOf(forth);
@@ -69,7 +69,7 @@ describe('a paired comparison', () => {
     expect(a.interval[0] * b.interval[1]).toBeCloseTo(1, 9);
   });
 
-  it('gives ratio 1 and no noise for identical slices', () => {
+  it('gives a ratio of 1 and no noise for identical measurements', () => {
     const same = Array.from({ length: 6 }, () => ({ candidate: 3, baseline: 3 }));
     expect(ratioOf(same)).toEqual({ ratio: 1, interval: [1, 1], noise: 0 });
     expect(verdictsOf(metric(same))).toEqual(['pass']);
@@ -107,14 +107,14 @@ describe('edge cases of a paired comparison', () => {
     [5, 104, 'pass'],
     [6, 106, 'inconclusive'],
     [7, 106, 'fail'],
-  ])('judges %i pairs with baseline 100 and candidate %i: %s', (count, candidate, verdict) => {
+  ])('gives %i pairs with baseline 100 and candidate %i the verdict %s', (count, candidate, verdict) => {
     expect(verdictsOf(metric(times(count, candidate)))).toEqual([verdict]);
   });
 
   it.each([
     [1, 'pass'],
     [10, 'inconclusive'],
-  ])('judges 45 equal pairs plus %i without a candidate value: %s', (count, verdict) => {
+  ])('gives 45 equal pairs plus %i without a candidate value the verdict %s', (count, verdict) => {
     expect(verdictsOf(metric([...times(45, 100), ...times(count, undefined)]))).toEqual([verdict]);
   });
 
@@ -125,12 +125,15 @@ describe('edge cases of a paired comparison', () => {
     [50, 5, 0, 'inconclusive'],
     [50, 9, 0, 'fail'],
     [200, 1, 0, 'pass'],
-  ])('judges %i pairs, %i of them ten times slower and %i ten times faster: %s', (count, slower, faster, verdict) => {
-    const pairs = [...times(count - slower - faster, 100), ...times(slower, 1_000), ...times(faster, 10)];
-    expect(verdictsOf(metric(pairs))).toEqual([verdict]);
-    const own = { worseIn: slower, worstRatio: expect.closeTo(10) as number };
-    expect(judgeOutliers(metric(pairs)).intermittent).toEqual(slower > 2 * faster ? own : undefined);
-  });
+  ])(
+    'gives %i pairs, %i of them ten times slower and %i ten times faster, the verdict %s',
+    (count, slower, faster, verdict) => {
+      const pairs = [...times(count - slower - faster, 100), ...times(slower, 1_000), ...times(faster, 10)];
+      expect(verdictsOf(metric(pairs))).toEqual([verdict]);
+      const own = { worseIn: slower, worstRatio: expect.closeTo(10) as number };
+      expect(judgeOutliers(metric(pairs)).intermittent).toEqual(slower > 2 * faster ? own : undefined);
+    },
+  );
 
   it('fails a throughput that collapses in some pairs', () => {
     expect(verdictsOf(metric([...times(41, 100), ...times(9, 10)], 'higher'))).toEqual(['fail']);

@@ -37,11 +37,14 @@ it.each([
   [12, 7, 0, 'fail'],
   [12, 5, 4, 'inconclusive'],
   [12, 2, 2, 'pass'],
-])('judges %i rounds, with the candidate worse in %i and better in %i: %s', (count, worse, better, verdict) => {
-  expect(verdictOf(rounds(count, worse, better))).toBe(verdict);
-});
+])(
+  'gives %i paired workload runs, with the candidate worse in %i and better in %i, the verdict %s',
+  (count, worse, better, verdict) => {
+    expect(verdictOf(rounds(count, worse, better))).toBe(verdict);
+  },
+);
 
-it('does not pass a metric whose mean regression exceeds the threshold, even if each round is tolerable', () => {
+it('does not pass a metric whose mean regression exceeds the threshold, even if each paired run is tolerable', () => {
   const writes = (...ratios: number[]): Pair[] =>
     ratios.map((ratio) => ({ baseline: { replicatedWriteP50Ms: 1 }, candidate: { replicatedWriteP50Ms: ratio } }));
   expect([verdictOf(writes(1.2, 1.5, 1.5)), verdictOf(writes(1.1, 1.1, 1.5))]).toEqual(['inconclusive', 'pass']);
@@ -51,7 +54,7 @@ it('allows stalls of up to twice the noise floor if the baseline has none', () =
   expect([149, 151].map((stalledMs) => verdictOf(rounds(3, 3, 0, stalledMs)))).toEqual(['pass', 'fail']);
 });
 
-it('does not pass a metric that the candidate lacks in some or all rounds', () => {
+it('does not pass a metric that the candidate lacks in some or all workload runs', () => {
   const without = (count: number): Pair[] =>
     rounds(3, 0).map((one, i) =>
       i < count ? { ...one, candidate: { ...one.candidate, expiryWaitMs: undefined } } : one,
@@ -62,7 +65,7 @@ it('does not pass a metric that the candidate lacks in some or all rounds', () =
 it.each([
   [0, 1_000_000, 'fail'],
   [1, 1.1, 'pass'],
-])('judges retained memory that goes from %d to %d bytes per write: %s', (before, after, verdict) => {
+])('gives retained memory that goes from %d to %d bytes per write the verdict %s', (before, after, verdict) => {
   const round = { baseline: { keptBytesPerWrite: before }, candidate: { keptBytesPerWrite: after } };
   expect(verdictOf([round, round, round])).toBe(verdict);
 });
@@ -73,11 +76,14 @@ it.each([
   [2, 0, 1, 26],
   [1, 1, 0, 52],
   [2, 1, 0, 52],
-])('after %i rounds, of which %i are worse and %i better, the next takes %i s', (count, worse, better, loadS) => {
-  expect(nextRoundLoadS(52, decide({ rounds: rounds(count, worse, better) }, RULES).results)).toBe(loadS);
-});
+])(
+  'after %i paired workload runs (candidate worse in %i, better in %i), runs the next for %i s',
+  (count, worse, better, loadS) => {
+    expect(nextRoundLoadS(52, decide({ rounds: rounds(count, worse, better) }, RULES).results)).toBe(loadS);
+  },
+);
 
-describe('the recorded rounds of real etcds', () => {
+describe('recorded baseline and candidate workload runs on real etcd', () => {
   const file = new URL('../../../golden/gate/rounds.json', import.meta.url);
   const { equal, planted } = JSON.parse(readFileSync(file, 'utf8')) as {
     equal: Pair[][];
@@ -93,7 +99,7 @@ describe('the recorded rounds of real etcds', () => {
   });
 
   it.each(planted)(
-    'fail $metric first for $fault, and do not fail with the sides swapped',
+    'fail $metric first for $fault, and do not fail with baseline and candidate swapped',
     ({ metric, rounds: recorded }) => {
       expect(failedMetrics(decide({ rounds: recorded }, RULES).results)[0]?.metric).toBe(metric);
       expect(verdictOf(swapped(recorded))).not.toBe('fail');

@@ -32,44 +32,47 @@ const strict = fields({
 });
 
 it.each<[string, string, Change, Change]>([
-  ['equal sides', 'pass', same, same],
-  ['4 % errors', 'fail', same, errors(0.04)],
-  ['the first errors', 'fail', same, errors(0.002)],
+  ['no change', 'pass', same, same],
+  ['4% errors', 'fail', same, errors(0.04)],
+  ['errors where the baseline had none', 'fail', same, errors(0.002)],
   ['errors in a run that was cut short', 'fail', same, (run) => ({ ...errors(0.04)(rate(0.5)(run)), partial: true })],
-  ['as many errors as ever', 'pass', errors(0.04), errors(0.04)],
-  ['as many errors as once before', 'pass', first(1, errors(0.003)), errors(0.003)],
-  ['more errors than ever', 'inconclusive', first(1, errors(0.003)), errors(0.005)],
+  ['the baseline’s error rate', 'pass', errors(0.04), errors(0.04)],
+  ['as many errors as the worst baseline run', 'pass', first(1, errors(0.003)), errors(0.003)],
+  ['more errors than any baseline run', 'inconclusive', first(1, errors(0.003)), errors(0.005)],
   ['errors over the limit for the first time', 'fail', first(1, errors(0.003)), errors(0.04)],
-  ['fewer errors than in one outage', 'inconclusive', first(1, errors(0.5), errors(0.015)), errors(0.04)],
+  ['more errors than all baseline runs but one', 'inconclusive', first(1, errors(0.5), errors(0.015)), errors(0.04)],
   ['elections', 'fail', same, election],
-  ['elections as once before', 'inconclusive', first(1, election), election],
-  ['elections as in half of the baseline', 'pass', first(3, election), election],
+  ['elections that one baseline run also had', 'inconclusive', first(1, election), election],
+  ['elections that half the baseline runs also had', 'pass', first(3, election), election],
   ['a slower member within the limit', 'pass', member(1), member(7)],
   ['a slow member', 'fail', member(1), member(70)],
   ['slow commits', 'fail', member(1), member(1, 200)],
-  ['a member that was near the limit', 'inconclusive', member(9), member(20)],
-  ['a member that is near the limit', 'inconclusive', member(7), member(9)],
-  ['equally slow members', 'pass', member(70), member(70)],
+  ['a slow member that was near the fsync limit in the baseline', 'inconclusive', member(9), member(20)],
+  ['a member near the fsync limit', 'inconclusive', member(7), member(9)],
+  ['a slow member that was equally slow in the baseline', 'pass', member(70), member(70)],
   ['a far slower member', 'fail', member(20), (run) => ({ ...member(200)(run), verdict: 'fail' })],
-  ['a limit that both sides would miss', 'pass', same, strict],
+  ['a missed threshold that the baseline would miss too', 'pass', same, strict],
   ['lists that take 45 % longer', 'pass', same, lists(1.45)],
   ['lists that take 55 % longer', 'fail', lists(1, 10), lists(1.55)],
   ['too few lists for a median', 'pass', lists(1, 9), lists(1.55)],
   ['slow watches', 'fail', same, fields({ watch: { ...RUN.watch, deliveryMs: { ...RUN.watch.deliveryMs, p50: 50 } } })],
   ['more CPU time', 'fail', same, server({ cpuUsPerOp: 121 })],
   ['more memory', 'fail', server({ rssBytes: 100 }), server({ rssBytes: 151 })],
-  ['no CPU time', 'inconclusive', same, server({ cpuUsPerOp: null })],
-  ['no commits', 'inconclusive', same, server({ backendCommitMs: emptyLatency() })],
-  ['no audit', 'inconclusive', fields({ audit: CLEAN_AUDIT }), same],
-  ['no probe', 'pass', fields({ disk: buildProbe({ samples: 100 }) }), same],
+  ['no CPU measurement', 'inconclusive', same, server({ cpuUsPerOp: null })],
+  ['no backend commit measurement', 'inconclusive', same, server({ backendCommitMs: emptyLatency() })],
+  ['no consistency check', 'inconclusive', fields({ audit: CLEAN_AUDIT }), same],
+  ['no disk probe', 'pass', fields({ disk: buildProbe({ samples: 100 }) }), same],
   ['8 % fewer requests', 'pass', same, rate(0.92)],
   ['12 % fewer requests', 'inconclusive', same, rate(0.88)],
-  ['more requests of a closed loop', 'pass', closed, (run) => closed(rate(2)(run))],
-  ['another duration', 'inconclusive', same, fields({ durationS: 4 })],
+  ['more requests in a closed-loop workload', 'pass', closed, (run) => closed(rate(2)(run))],
+  ['a different duration', 'inconclusive', same, fields({ durationS: 4 })],
   ['fewer clients', 'inconclusive', same, fields({ profile: { ...RUN.profile, clients: 1 } })],
-])('gives %s the verdict %s, both in paired runs and against a history', (_, verdict, before, after) => {
-  expect([inPairs(before, after).verdict, inHistory(before, after).verdict]).toEqual([verdict, verdict]);
-});
+])(
+  'gives a candidate with %s the verdict %s, both in paired runs and against earlier runs',
+  (_, verdict, before, after) => {
+    expect([inPairs(before, after).verdict, inHistory(before, after).verdict]).toEqual([verdict, verdict]);
+  },
+);
 
 it.each<[string, string, Change, Change]>([
   ['errors in one', 'inconclusive', same, first(1, errors(0.002))],
@@ -78,7 +81,7 @@ it.each<[string, string, Change, Change]>([
   ['elections in three', 'inconclusive', same, first(3, election)],
   ['elections in four', 'fail', same, first(4, election)],
   ['a slow member in one', 'inconclusive', same, first(1, member(70))],
-  ['an unseen member in one', 'inconclusive', same, first(1, server({ unseenMembers: ['m3'] }))],
+  ['missing member metrics in one', 'inconclusive', same, first(1, server({ unseenMembers: ['m3'] }))],
   ['a member near the limit in three', 'pass', member(7), first(3, member(9), member(7))],
   ['19 % more CPU time in all', 'pass', same, server({ cpuUsPerOp: 119 })],
 ])('with %s of six candidate runs, gives the verdict %s', (_, verdict, before, after) => {

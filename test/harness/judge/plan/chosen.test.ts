@@ -4,7 +4,7 @@ import { downgradePass, planDiskVerdict } from '../../../../src/harness/judge/pl
 it.each([
   [['fail', 'fail'], 'fail'],
   [['fail', 'inconclusive'], 'inconclusive'],
-])('judges a plan that recommends none of the disks %j: %s', (verdicts, verdict) => {
+])('gives a capacity plan with no recommended disk and the disk verdicts %j the verdict %s', (verdicts, verdict) => {
   const disks = verdicts.map((own, i) => ({ name: `disk-${i}`, verdict: own }));
   expect(planDiskVerdict({ disks, order: {} })).toBe(verdict);
 });

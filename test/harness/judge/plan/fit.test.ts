@@ -131,7 +131,7 @@ it.each([
   [20, limited(200, 80), undefined, 'fail'],
   [40, limited(200, 80), undefined, 'inconclusive'],
 ])(
-  'fails a disk model for measured fsyncs of %i ms only if the model can be that slow (%#)',
+  'blames a simulated disk for fsyncs of %i ms only if its model can be that slow (%#)',
   (ms, model, neighbour, verdict) => {
     const run = { ...member(ms)(RUN), target: { ...RUN.target, neighbour } };
     expect(judgeRunOnModel({ ...run, verdict: 'fail' }, model).verdict).toBe(verdict);

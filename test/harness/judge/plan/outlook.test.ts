@@ -45,7 +45,10 @@ it.each<[Partial<OutlookInput>, string, string, string?]>([
   [{ ...DUE, ...WIDE }, 'outgrows', 'inconclusive', 'pod size'],
   [{ ...DUE, ...WIDE, isMeasured: true }, 'outgrows', 'inconclusive'],
   [{ ...DUE, restsOnSizes: true, isMeasured: true }, 'outgrows', 'inconclusive', 'pod size'],
-])('classifies the quota outlook for %j as %s, with the verdict %s', (changes, state, verdict, assumption) => {
-  const outlook = decideOutlook({ ...FITTING, ...changes });
-  expect([outlook.state, outlook.verdict, outlook.assumption]).toEqual([state, verdict, assumption]);
-});
+])(
+  'forecasts whether the database fits its quota: %j gives %s, with the verdict %s',
+  (changes, state, verdict, assumption) => {
+    const outlook = decideOutlook({ ...FITTING, ...changes });
+    expect([outlook.state, outlook.verdict, outlook.assumption]).toEqual([state, verdict, assumption]);
+  },
+);

@@ -44,7 +44,7 @@ describe('parseRun', () => {
     [changed({ schemaVersion: '1' }), /schemaVersion must be a positive whole number/],
     [changed({ seed: 'x' }), /seed: write a (whole )?number/],
     [changed({ total: {}, seed: -1 }), /and \d+ more/],
-  ])('refuses %.40s with an error of one line', (bad, message) => {
+  ])('rejects the input %.40s with a one-line error', (bad, message) => {
     expect(() => parseRun(bad, 'run.json')).toThrow(UsageError);
     try {
       parseRun(bad, 'run.json');
@@ -64,7 +64,7 @@ describe('parseRun', () => {
   });
 });
 
-describe('a Latency', () => {
+describe('a latency summary in a run result', () => {
   const withTotal = (responseMs: object): string => {
     const run = JSON.parse(text) as { total: object };
     return changed({ total: { ...run.total, responseMs } });
@@ -101,7 +101,7 @@ describe('parseProbe', () => {
     expect(JSON.parse(serializeProbe(invalid))).toEqual(JSON.parse(JSON.stringify(invalid)));
   });
 
-  it('refuses a Run', () => {
+  it('rejects a run result', () => {
     expect(() => parseProbe(text, 'run.json')).toThrow(/not a probe document but a run document/);
   });
 });
