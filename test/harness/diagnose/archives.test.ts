@@ -53,7 +53,7 @@ it.each<[string, Buffer]>([
 const MEMBERS = { 'm1.log': HEALTHY, 'm2.log': SLOW };
 const ARCHIVERS = Object.entries({ tar: tarOf, 'tar.gz': (files: Files) => gzipSync(tarOf(files)), zip: zipOf });
 
-it.each(ARCHIVERS)('reads a %s archive of a dot directory', async (extension, pack) => {
+it.each(ARCHIVERS)('reads logs from a hidden directory in a %s archive', async (extension, pack) => {
   const files = { 'm1.log': HEALTHY, '.minikube/logs/m2.log': SLOW, '.minikube/logs/._m3.log': SLOW };
   const log = join(folderOf({ [`logs.${extension}`]: pack(files) }), `logs.${extension}`);
   const { cause, member, members } = await offline({ log });
@@ -70,7 +70,7 @@ it.each(ARCHIVERS)('reads a %s archive from a named pipe', async (_, pack) => {
 it.each([
   ['a tar.gz archive', gzipSync(tarOf(MEMBERS)), 99],
   ['a truncated tar archive', tarOf({ 'm1.log': HEALTHY.repeat(20) }).subarray(0, 2_500), 3],
-])('reads %s from standard input, and leaves no copy', async (_, input, expected) => {
+])('reads %s from standard input, and leaves no temporary copy', async (_, input, expected) => {
   const main = join(import.meta.dirname, '../../../dist/main.js');
   const env = { TMPDIR: folderOf({}) };
   const { exitCode } = await execa({
@@ -81,7 +81,7 @@ it.each([
   expect([exitCode, readdirSync(env.TMPDIR)]).toEqual([expected, []]);
 });
 
-it('reads each log of a tar.gz as its own member', async () => {
+it('attributes each log in a tar.gz archive to a separate member', async () => {
   const folder = folderOf({ 'logs.tar.gz': gzipSync(tarOf({ 'm1.log': HEALTHY, 'm2.log': SLOW })) });
   const { members } = await offline({ log: join(folder, 'logs.tar.gz') });
   expect(members.map(({ name }) => name).sort()).toEqual(['m1', 'm2']);

@@ -22,7 +22,7 @@ function readingAt(t: number, kernel: Partial<KernelCounters>, more: Partial<Rea
   };
 }
 
-it('separates the time that a member was suspended from steal time, and its CPU time from that of others', () => {
+it('reports a member’s CPU, suspended and steal time separately from the CPU time of other processes', () => {
   const reading = readingAt(1, { cpuMs: 5_250, waitedS: 1.5, stoppedS: 0.375, stolenS: 7.125, otherProgramsS: 91 });
   expect(createSampleConverter('', AT_START)(reading, 1).process).toEqual({
     isStopped: false,

@@ -28,9 +28,9 @@ describe.each([
 
   it.each<[string, fc.Arbitrary<Uint8Array>]>([
     ['random bytes', fc.uint8Array({ maxLength: 300, size: 'max' })],
-    ['a file that is cut', fc.tuple(file, fc.nat()).map(cut)],
+    ['a truncated file', fc.tuple(file, fc.nat()).map(cut)],
     [
-      'a gzip that is cut',
+      'a truncated gzip file',
       fc
         .tuple(
           file.map((bytes) => gzipSync(bytes)),

@@ -4,7 +4,7 @@ import { caseText, fromFiles, histogram } from './support.ts';
 const STALLS = caseText('metrics-rare-stalls.txt');
 const HEALTHY = histogram({ 1: 100_000 });
 
-it('refuses a bucket with a decimal comma', () =>
+it('rejects metrics in which a histogram bucket has a decimal comma', () =>
   expect(fromFiles('metrics', STALLS.replaceAll('le="0.', 'le="0,'))).rejects.toThrow('{le="0,001"} 340252'));
 
 it('ignores prose about metrics, and malformed lines of unused metrics', async () => {

@@ -112,7 +112,7 @@ describe.skipIf(!hasGnuTar)('a tar archive', () => {
     'tar -c m1.log; cp m2.log m1.log; tar -c m1.log',
     'tar -cz m1.log m2.log; head -c 200000 /dev/zero',
     'gzip m2.log; tar --format=v7 -c .',
-  ])('is read completely: %s', async (script) => {
+  ])('is read completely if created with: %s', async (script) => {
     const { cause, member, members } = await diagnose(script);
     expect([cause, members.find(({ name }) => name === member)?.id]).toEqual(['disk', B]);
   });
@@ -131,13 +131,13 @@ describe.skipIf(!hasGnuTar)('a tar archive', () => {
 it.each([
   [5 * 2 ** 30, 1],
   [0, 50_001],
-])('refuses a tar archive with %d bytes in %d files', async (size, count) => {
+])('rejects a tar archive over the size or file count limit: %d bytes in %d files', async (size, count) => {
   const block = Buffer.alloc(512);
   new Header({ path: 'a.log', type: 'File', size }).encode(block);
   await expect(fromFiles('log', Buffer.alloc(512 * count, block))).rejects.toThrow(UsageError);
 });
 
-it('reads a gzip log with trailing data, but does not pass it', async () => {
+it('reads a gzip log with trailing data, but does not report the cluster as healthy', async () => {
   const padded = (log: string) => Buffer.concat([gzipSync(log), Buffer.alloc(100), gzipSync(HEALTHY)]);
   expect(await fromFiles('log', padded(HEALTHY.repeat(9)))).toMatchObject(unread('m1.log'));
   expect((await fromFiles('log', padded(SLOW + HEALTHY.repeat(9)))).cause).toBe('disk');

@@ -34,7 +34,7 @@ describe.each([
 ])('diagnosing the log %s', (name, cause, text) => {
   const expected = { cause, verdict: 'fail', text: expect.stringMatching(text) as unknown };
 
-  it(`reports the cause "${cause}"`, async () =>
+  it(`reports the cause code "${cause}"`, async () =>
     expect(await offline({ log: casePath(name) })).toMatchObject(expected));
 
   it('gives the same diagnosis if the live cluster is now healthy', async () => {
@@ -60,7 +60,7 @@ it.each([
   ['cpu', 'unknown'],
   ['host-pause', 'pause'],
   ['timeouts', 'timeouts'],
-])('diagnoses the logs of three real members in %s as cause %s', async (name, cause) => {
+])('diagnoses the three-member log fixture "%s" with the cause code "%s"', async (name, cause) => {
   expect(await offline({ log: casePath(name) })).toMatchObject({ cause, members: { length: 3 } });
 });
 
@@ -90,14 +90,14 @@ describe.each([
     ['alone', line],
     ['in the journal', `-- No entries --\nMar  4 11:00:00 node-1 k3s[7]: ${line}`],
     ["in the journal's JSON", JSON.stringify({ MESSAGE: line, __REALTIME_TIMESTAMP: `${START_MS}000` })],
-    ['as bytes of the journal', JSON.stringify({ MESSAGE: [...Buffer.from(line)] })],
+    ['as a byte array in the journal’s JSON', JSON.stringify({ MESSAGE: [...Buffer.from(line)] })],
     ['split by CRI', `${TIME} stderr P ${line.slice(0, 50)}\n${TIME} stderr F ${line.slice(50)}`],
     ['in Docker', JSON.stringify({ log: `${line}\n`, time: TIME })],
     ['in Compose', `\u001b[36metcd-1  |\u001b[0m ${line}`],
     ['with no-break spaces', line.replaceAll(' ', '\u00a0')],
     ['in talosctl', `192.0.2.11: ${line}`],
     ['with BOM and CRLF', `\ufeff${line}\r\n`],
-    ['as packed UTF-16', gzipSync(Buffer.from(`\ufeff${line}\r\n`, 'utf16le'))],
+    ['as gzipped UTF-16', gzipSync(Buffer.from(`\ufeff${line}\r\n`, 'utf16le'))],
   ])('is parsed when it appears %s', async (_, content) => {
     expect((await fromFiles('log', content)).log).toMatchObject({
       lines: 1,
@@ -120,19 +120,19 @@ it.each([
       zap(112, 'peer became active', { 'peer-id': B }),
   ],
   [
-    'a leader that hangs up after the election',
+    'a leader that disconnects after an election',
     'none',
     elected(99.5, 3) + probed('EOF', 'c3') + zap(112, 'peer became active', { 'peer-id': 'c3' }),
   ],
   [
-    'a leader that hangs up before the election',
+    'a leader that disconnects before an election',
     'unknown',
     probed('EOF', 'c3') + elected(101.5, 3) + zap(112, 'peer became active', { 'peer-id': 'c3' }),
   ],
-  ['a slow write that left only a trace', 'unknown', zap(50, 'trace[1] put', { duration: '2s' })],
-  ['a start without a stop', 'pause', started(60, 3)],
+  ['a slow put trace and no warning', 'unknown', zap(50, 'trace[1] put', { duration: '2s' })],
+  ['a restart without a clean shutdown', 'pause', started(60, 3)],
   ['a peer that stays down', 'pause', probed(REFUSED)],
-  ['elections without a trace', 'unknown', elected(30, 3) + elected(60, 4)],
+  ['unexplained elections', 'unknown', elected(30, 3) + elected(60, 4)],
   [
     'an election loop before a restart',
     'pause',
@@ -140,15 +140,15 @@ it.each([
       zap(150, 'received signal; shutting down') +
       started(160, 7),
   ],
-  ['a heartbeat that waited for a sync', 'disk', warn(50, 'slow fdatasync', { took: '2s' }) + late(50, '1.9s')],
-  ['heartbeats that a sync too short for the log can explain', 'unknown', late(50, '600ms')],
-  ['a leader that is always late', 'unknown', [50, 52, 54, 56].map((t) => late(t, '1.8s')).join('')],
-  ['a warning that nobody knows', 'unknown', warn(50, 'the moon is full')],
-  ['clocks that differ', 'unknown', warn(50, 'prober found high clock drift', { 'clock-drift': '9s' })],
+  ['a heartbeat delayed by an fsync', 'disk', warn(50, 'slow fdatasync', { took: '2s' }) + late(50, '1.9s')],
+  ['a late heartbeat that an unlogged, sub-second fsync could explain', 'unknown', late(50, '600ms')],
+  ['continually late heartbeats', 'unknown', [50, 52, 54, 56].map((t) => late(t, '1.8s')).join('')],
+  ['an unrecognized warning', 'unknown', warn(50, 'the moon is full')],
+  ['clock drift', 'unknown', warn(50, 'prober found high clock drift', { 'clock-drift': '9s' })],
   ['an expired peer certificate', 'network', probed('x509: certificate has expired')],
   ['a full disk', 'disk', zap(50, 'failed to save', { level: 'fatal', error: 'no space left on device' })],
   ['a CORRUPT alarm', 'corrupt', warn(50, 'alarm raised', { alarm: 'CORRUPT', from: B })],
-  ['a broken database', 'corrupt', 'panic: freepages: failed to get all reachable pages\n'],
+  ['a corrupt database', 'corrupt', 'panic: freepages: failed to get all reachable pages\n'],
   [
     'a defragmentation',
     'pause',
@@ -156,11 +156,11 @@ it.each([
       warn(50, 'apply request took too long', { took: '8s' }),
   ],
   [
-    'an outage, and a slow sync a day later',
+    'a network outage, and a slow fsync a day later',
     'network',
     probed('no route to host') + elected(101, 3) + warn(86_400, 'slow fdatasync', { took: '1.1s' }),
   ],
-])('diagnoses %s as cause %s', async (_, cause, lines) => {
+])('diagnoses a log that shows %s with the cause code "%s"', async (_, cause, lines) => {
   expect((await fromFiles('log', started(0, 2) + lines)).cause).toBe(cause);
 });
 

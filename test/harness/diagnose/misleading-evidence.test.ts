@@ -55,19 +55,22 @@ describe('large lists in a log', () => {
 
   it.each([
     ['cache checks', lists(RANDOM_S, CHECK), 'none'],
-    ['those of three apiservers', lists([0, 20, 150, 310, 460, 470], CHECK), 'none'],
-    ['those of a custom resource', lists(RANDOM_S, CHECK.replaceAll('pods', 'tekton.dev/taskruns')), 'none'],
+    ['cache checks by three apiservers', lists([0, 20, 150, 310, 460, 470], CHECK), 'none'],
+    ['cache checks of a custom resource', lists(RANDOM_S, CHECK.replaceAll('pods', 'tekton.dev/taskruns')), 'none'],
     [
-      'those with several pages',
+      'paginated cache checks',
       lists(RANDOM_S, CHECK) + lists([0.1, 1, 2, 3, 372], CHECK.replace('pods/', String.raw`pods/ns/a\x00`)),
       'none',
     ],
-    ['the same request more often', lists([0, 60, 120, 180], CHECK), 'clients'],
+    ['lists too frequent to be cache checks', lists([0, 60, 120, 180], CHECK), 'clients'],
     ['lists without a revision', lists(RANDOM_S, `${PODS}limit:10000 `), 'clients'],
     ['lists of a namespace', lists(RANDOM_S, CHECK.replaceAll('pods', 'pods/ci')), 'clients'],
-  ])('distinguishes apiserver cache checks from client lists: %s', async (_, log, cause) => {
-    expect((await fromFiles('log', log)).cause).toBe(cause);
-  });
+  ])(
+    'does not blame clients for apiserver cache consistency checks, only for other lists: %s',
+    async (_, log, cause) => {
+      expect((await fromFiles('log', log)).cause).toBe(cause);
+    },
+  );
 
   it('reports slow apiserver cache checks without blaming a client', async () => {
     const { text, steps } = await fromFiles('log', lists(RANDOM_S, CHECK, '2.5s'));
@@ -78,7 +81,7 @@ describe('large lists in a log', () => {
   it.each([
     ['3.6.16', false],
     ['3.7.3', true],
-  ])('notes that the log of etcd %s may omit streamed lists: %s', async (version, isMissing) => {
+  ])('notes that RangeStream lists may be unlogged only for etcd 3.7 (version %s: %s)', async (version, isMissing) => {
     const log =
       zap(0, 'starting an etcd server', { 'etcd-version': version }) + zap(1, 'ready to serve client requests');
     expect((await fromFiles('log', log)).evidence.join().includes('RangeStream')).toBe(isMissing);

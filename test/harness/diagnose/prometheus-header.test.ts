@@ -17,12 +17,15 @@ await once(server, 'listening');
 afterAll(() => void server.close());
 const prometheus = `127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-it.each([['diagnose', '--offline'], ['plan']])('%s sends each header, and redacts its value', async (...command) => {
-  const headers = ['--prometheus-header', 'X-Scope-OrgID: hunter2', '--prometheus-header=X-Key=a=b:c'];
-  const { stdout, stderr } = await runCli([...command, '--prometheus', prometheus, ...headers]);
-  expect(stderr).toContain('HIDDEN has a key of 5 characters');
-  expect(stdout + stderr).not.toContain('hunter2');
-});
+it.each([['diagnose', '--offline'], ['plan']])(
+  'the %s command sends each custom header to Prometheus, and redacts its value',
+  async (...command) => {
+    const headers = ['--prometheus-header', 'X-Scope-OrgID: hunter2', '--prometheus-header=X-Key=a=b:c'];
+    const { stdout, stderr } = await runCli([...command, '--prometheus', prometheus, ...headers]);
+    expect(stderr).toContain('HIDDEN has a key of 5 characters');
+    expect(stdout + stderr).not.toContain('hunter2');
+  },
+);
 
 it.each([
   [{}, /requires a tenant: add --prometheus-header X-Scope-OrgID=TENANT/],

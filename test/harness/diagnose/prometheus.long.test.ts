@@ -99,7 +99,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
   it.each([
     ['full', 'fail', ['NOSPACE']],
     ['disarmed', 'pass', []],
-  ])('plans with the active alarms of the %s cluster', async (name, verdict, alarms) => {
+  ])('fails a capacity plan only while a NOSPACE alarm is active (cluster "%s")', async (name, verdict, alarms) => {
     const result = await plan({ ...access, since: '2h', selector: `cluster=${name}`, disk: 'gp3' });
     expect([result.verdict, result.current!.alarms.value]).toEqual([verdict, alarms]);
   });
@@ -112,7 +112,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
     ['down', 'pause', /did not respond .* from 2025-03-04 20:00/],
     ['forgotten', 'unknown', /no data for m1 in the last 2 h/],
     ['elections', 'unknown', /leader changed 4 times/],
-  ])('diagnoses the %s cluster as cause %s', async (name, cause, text) => {
+  ])('diagnoses the metrics of the test cluster "%s" with the cause code "%s"', async (name, cause, text) => {
     const diagnosis = await offline({ ...access, selector: `cluster=${name}` });
     expect([diagnosis.cause, diagnosis.text], diagnosis.text).toEqual([cause, expect.stringMatching(text)]);
     expect(JSON.stringify(diagnosis)).not.toContain('hunter2');

@@ -14,27 +14,30 @@ it.each([
   ['quoted in a mail', `Hello,\r\n${STALLS.replace(/^/gm, '>  ').replaceAll('\n', '\r\n')}`],
   ['without sum and count', STALLS.replace(/.*_(sum|count) .*\n/g, '')],
   ['as UTF-16', Buffer.from(`\ufeff${STALLS}`, 'utf16le')],
-])('says that the disk may be too slow for rare stalls over an unknown uptime: %s', async (_, content) => {
-  const { cause, text, evidence } = await fromFiles('metrics', content);
-  expect(cause).toBe('unknown');
-  expect(text).toContain('may be too slow');
-  expect(evidence.join()).toContain('48 WAL fsyncs on m1.log took over 512 ms');
-  expect(evidence.join()).toContain('WAL fsync p99 under 4 ms');
-});
+])(
+  'says that the disk may be too slow if fsyncs rarely stall and uptime is unknown (metrics %s)',
+  async (_, content) => {
+    const { cause, text, evidence } = await fromFiles('metrics', content);
+    expect(cause).toBe('unknown');
+    expect(text).toContain('may be too slow');
+    expect(evidence.join()).toContain('48 WAL fsyncs on m1.log took over 512 ms');
+    expect(evidence.join()).toContain('WAL fsync p99 under 4 ms');
+  },
+);
 
 it.each([
-  ['quick syncs', 'none', HEALTHY],
-  ['one sync of two seconds', 'disk', histogram({ 1: 100_000, 2_000: 1 })],
-  ['one sync near the election timeout', 'unknown', histogram({ 1: 100_000, 1_000: 1 })],
-  ['a p99 over 16 ms', 'disk', histogram({ 1: 9_000, 30: 1_000 })],
-  ['a p99 between 8 and 16 ms', 'unknown', histogram({ 1: 9_000, 12: 1_000 })],
+  ['fast fsyncs', 'none', HEALTHY],
+  ['one fsync of two seconds', 'disk', histogram({ 1: 100_000, 2_000: 1 })],
+  ['one fsync near the election timeout', 'unknown', histogram({ 1: 100_000, 1_000: 1 })],
+  ['an fsync p99 over 16 ms', 'disk', histogram({ 1: 9_000, 30: 1_000 })],
+  ['an fsync p99 between 8 and 16 ms', 'unknown', histogram({ 1: 9_000, 12: 1_000 })],
   ['slow commits', 'disk', histogram({ 1: 9_000, 200: 1_000 }, 'etcd_disk_backend_commit_duration_seconds')],
   ['no histogram', 'unknown', 'etcd_server_has_leader 1'],
   ['no leader', 'unknown', `${HEALTHY}etcd_server_has_leader 0`],
-  ['many leaders', 'unknown', `${HEALTHY}etcd_server_leader_changes_seen_total 40`],
+  ['many leader changes', 'unknown', `${HEALTHY}etcd_server_leader_changes_seen_total 40`],
   ['a full database', 'quota', 'etcd_mvcc_db_total_size_in_bytes 2.1e+09\netcd_server_quota_backend_bytes 2.147e+09'],
-  ['a slow member after a quick one', 'disk', HEALTHY + histogram({ 30: 200 })],
-])('diagnoses saved metrics with %s as cause %s', async (_, cause, content) =>
+  ['a fast and a slow member', 'disk', HEALTHY + histogram({ 30: 200 })],
+])('diagnoses saved metrics that show %s with the cause code "%s"', async (_, cause, content) =>
   expect((await fromFiles('metrics', content)).cause).toBe(cause),
 );
 

@@ -34,7 +34,7 @@ it.each([
   ['Snapshot', 'server_stream', { 9_000: 500 }, 'none'],
   ['Defragment', 'unary', { 9_000: 500 }, 'none'],
   ['Lock', 'unary', { 9_000: 500 }, 'none'],
-])('diagnoses %s (%s) calls with latency histogram %j as cause %s', async (method, type, counts, cause) => {
+])('diagnoses %s (%s) calls with counts by latency in ms %j as cause "%s"', async (method, type, counts, cause) => {
   const text = histogram({ 1: 1_000 }) + calls('Range', 'unary', { 1: 1e6 }) + calls(method, type, counts);
   expect((await fromFiles('metrics', text)).cause).toBe(cause);
 });

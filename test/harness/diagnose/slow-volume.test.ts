@@ -14,10 +14,13 @@ it.each([
   ['3.5-1100ms', 5, 8, 1, 6],
   ['3.6-1100ms', 5, 9, 1, 8],
   ['3.7-1100ms', 5, 8, 1, 6],
-])('%s has %d slow traces, %d slow fsyncs, %d slow requests and %d slow responses', async (name, ...expected) => {
-  const log = casePath(`slow-volume/${name}.log.gz`);
-  expect(await countEvents(log, ['slow-trace', 'slow-sync', 'slow-request', 'slow-answer'])).toEqual(expected);
-});
+])(
+  'parses the log %s into %d slow traces, %d slow fsyncs, %d slow requests and %d slow responses',
+  async (name, ...expected) => {
+    const log = casePath(`slow-volume/${name}.log.gz`);
+    expect(await countEvents(log, ['slow-trace', 'slow-sync', 'slow-request', 'slow-answer'])).toEqual(expected);
+  },
+);
 
 it.each(['3.4', '3.4-zap', '3.5', '3.6', '3.7'])('blames the disk of etcd %s for flushes of 1,100 ms', async (name) => {
   expect(await offline({ log: casePath(`slow-volume/${name}-1100ms.log.gz`) })).toMatchObject({

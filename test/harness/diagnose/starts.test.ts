@@ -34,12 +34,15 @@ describe.each(['3.4', '3.5', '3.7'])('etcd %s', (version) => {
     ['db', 'corrupt', 'The data on m1', 'invalid database'],
     ['dbcut', 'corrupt', 'The data on m1', 'SIGBUS'],
     ['wiped', 'corrupt', 'The data on m3', 'out of range'],
-  ])('diagnoses the startup failure "%s" as cause %s: %s', async (name, cause, words, quote) => {
-    const { causes, evidence, steps } = await fromFiles('log', sections[sections.indexOf(name) + 1]!);
-    expect(causes).toMatchObject([{ cause, text: expect.stringContaining(words) as string }]);
-    expect(evidence[0]).toContain(quote);
-    expect(steps.join()).not.toMatch(/metrics|what stopped/);
-  });
+  ])(
+    'diagnoses the failed-startup log "%s" with the cause code "%s" and the text "%s"',
+    async (name, cause, words, quote) => {
+      const { causes, evidence, steps } = await fromFiles('log', sections[sections.indexOf(name) + 1]!);
+      expect(causes).toMatchObject([{ cause, text: expect.stringContaining(words) as string }]);
+      expect(evidence[0]).toContain(quote);
+      expect(steps.join()).not.toMatch(/metrics|what stopped/);
+    },
+  );
 });
 
 const K3S_DATA = '/var/lib/rancher/k3s/server/db/etcd';
@@ -52,7 +55,7 @@ it.each([
   ['k3s-redial', 'none', '^No problems found'],
   // Half of its lines are slow requests, as in an excerpt of a worse log.
   ['few-slow-requests', 'unknown', '3 slow requests'],
-])('diagnoses log-%s.log as cause %s', async (name, wanted, words) => {
+])('diagnoses the fixture log-%s.log with the cause code "%s"', async (name, wanted, words) => {
   const { cause, text, evidence, steps } = await fromFiles('log', caseText(`log-${name}.log`));
   expect(cause).toBe(wanted);
   expect([text, evidence[0], ...steps].join(' ')).toMatch(new RegExp(words));
@@ -85,27 +88,27 @@ const k3sFatal = (text: string): string => line(5, 'k3s', `time="2025-03-04T10:0
 
 it.each([
   ['a log that ends during a start', start(0), /incomplete startup.* Add the rest of this log[^|]*$/],
-  ['a join after one peer was silent', start(0) + unanswered + elected(2), /^No problems found/],
+  ['a successful join after one peer did not respond', start(0) + unanswered + elected(2), /^No problems found/],
   [
-    'another error after a silent peer',
+    'a bootstrap error after a peer did not respond',
     start(0) + unanswered + warned(1, 'bootstrap failed', 'member count is unequal'),
     /does not match the cluster/,
   ],
-  ['an unknown error of a start', start(0) + warned(1, 'failed to start etcd', 'odd'), /^m1 fails to start\. .*odd/],
+  ['an unrecognized startup error', start(0) + warned(1, 'failed to start etcd', 'odd'), /^m1 fails to start\. .*odd/],
   [
-    'an etcd that closes without a leader',
+    'a shutdown before any leader was elected',
     start(0) + warned(1, 'failed to mount', 'odd') + zap(1, 'closing etcd server'),
     /^m1 fails to start\. .*odd/,
   ],
   [
-    'a removed member that is back',
+    'a removed member that later starts again',
     caseText('log-member-removed.log').replaceAll('2026', '2024').replace('gateway-etcd-2', 'm1') +
       start(0) +
       elected(1),
     /^m1 failed to start.*\| Add the log since that start, or check that m1 is running now[^|]*$/,
   ],
   [
-    'a missing program',
+    'a binary that systemd cannot execute',
     line(0, 'systemd', 'etcd.service: Main process exited, code=exited, status=203/EXEC'),
     /systemd cannot run the unit/,
   ],
@@ -115,12 +118,12 @@ it.each([
     /^m1 exited with an error\. .*:6443/,
   ],
   [
-    'a failed join in the second of its start',
+    'a join that fails in the same second as the startup',
     line(5, 'k3s', start(5.4)) + k3sFatal('ETCD join failed: etcdserver: unhealthy cluster'),
     /^m1 fails to start\. The member cannot join/,
   ],
   [
-    'a removed server of k3s',
+    'a k3s server that was removed from the cluster',
     line(5, 'k3s', 'level=info msg="This node has been removed from the cluster - please restart k3s"'),
     /was removed.*restart k3s/,
   ],
@@ -133,12 +136,12 @@ it.each([
     /^No problems found/,
   ],
   [
-    'the flags of another container',
+    'a flag error from another container',
     `etcd-1 | ${start(0)}etcd-1 | ${elected(1)}web-1 | flag provided but not defined: -x\n`,
     /^No problems found/,
   ],
   [
-    'a missing certificate while it runs',
+    'an unreadable certificate on a running member',
     line(0, 'etcd', 'rejected connection from "10.0.0.2:4711" (error "open /etc/a.pem: permission denied")'),
     /^Inconclusive/,
   ],

@@ -20,13 +20,19 @@ it.each([
   ['a stop of under ten minutes', 'none', restarts(599, 100)],
   ['a stop of ten minutes', 'pause', restarts(600, 100)],
   ['two stops of five minutes', 'pause', restarts(300, 100, 500)],
-])('diagnoses %s as cause %s', async (_, cause, log) => expect((await fromFiles('log', log)).cause).toBe(cause));
+])('reports only frequent restarts or long downtime: %s gives the cause code "%s"', async (_, cause, log) =>
+  expect((await fromFiles('log', log)).cause).toBe(cause),
+);
 
 it.each([
   ['nothing', '', /^No problems found in 100 s. The log of m1 ends with a shutdown at 2025-03-04 10:01:40 UTC/],
-  ['a later tail', zap(9_000, 'compact tree index'), /^No problems found in [^.]+\. All leader elections were planned/],
-  ['the tail of a start', tailOfStart(130), /^No problems found in [^.]+\. All leader elections were planned/],
-  ['the tail of a late start', tailOfStart(1_300), /^m1 was stopped at .* Downtime was 20 min\.$/],
+  [
+    'much later lines without a startup',
+    zap(9_000, 'compact tree index'),
+    /^No problems found in [^.]+\. All leader elections were planned/,
+  ],
+  ['the end of a prompt startup', tailOfStart(130), /^No problems found in [^.]+\. All leader elections were planned/],
+  ['the end of a startup 20 min later', tailOfStart(1_300), /^m1 was stopped at .* Downtime was 20 min\.$/],
 ])('reports downtime only for a late restart: a shutdown, then %s in the next container log', async (_, next, text) => {
   const log = `==> etcd [b] <==\n${next}==> etcd [a] <==\n${started(0)}${stopped(100)}`;
   expect((await fromFiles('log', log)).text).toMatch(text);
@@ -49,18 +55,18 @@ describe('in the journal of k3s', () => {
 
   it.each([
     ['two restarts, each with a temporary etcd', 'none', stop(900) + boot(905) + stop(1_900) + boot(1_905)],
-    ['a stop after which the journal goes on', 'pause', stop(900) + journal(9_000, 'cron', 'session opened')],
-    ['an alarm', 'quota', k3s(9, 'warning', 'Alarm on etcd member 963: NOSPACE')],
+    ['a shutdown with no restart for hours', 'pause', stop(900) + journal(9_000, 'cron', 'session opened')],
+    ['a NOSPACE alarm', 'quota', k3s(9, 'warning', 'Alarm on etcd member 963: NOSPACE')],
     [
-      'an error in the status',
+      'a CORRUPT alarm in the cluster status',
       'corrupt',
       k3s(9, 'warning', 'Errors present on etcd cluster: memberID:9 alarm:CORRUPT '),
     ],
-    ['its own end', 'unknown', k3s(90, 'fatal', 'leaderelection lost')],
-    ['a warning about something else', 'none', k3s(90, 'error', 'Failed to pull an image')],
-    ['a kill', 'pause', journal(90, 'kernel', 'Out of memory: Killed process 7 (k3s-server) total-vm:1kB')],
+    ['a k3s exit on "leaderelection lost"', 'unknown', k3s(90, 'fatal', 'leaderelection lost')],
+    ['an error unrelated to etcd', 'none', k3s(90, 'error', 'Failed to pull an image')],
+    ['an OOM kill', 'pause', journal(90, 'kernel', 'Out of memory: Killed process 7 (k3s-server) total-vm:1kB')],
     [
-      'a back-off of the kubelet',
+      'a restart back-off of the etcd container',
       'pause',
       journal(
         90,
@@ -68,7 +74,7 @@ describe('in the journal of k3s', () => {
         'E0304 11:01:30.000000 7 a.go:1] "back-off 5m0s restarting failed container=etcd pod=etcd-1"',
       ),
     ],
-  ])('diagnoses %s as cause %s', async (_, cause, lines) => {
+  ])('diagnoses %s with the cause code "%s"', async (_, cause, lines) => {
     expect(await fromFiles('log', boot(0) + lines)).toMatchObject({ cause, members: { length: 1 } });
   });
 
@@ -82,6 +88,6 @@ it.each([
   ['corrupt', 'failed to open WAL', 'wal: file not found'],
   ['corrupt', 'failed to open database', 'invalid database'],
   ['pause', 'failed to open WAL', 'open /var/lib/etcd/member/wal: permission denied'],
-])('diagnoses cause %s from the fatal error %s: %s', async (cause, message, error) => {
+])('reports the cause code "%s" for the fatal error "%s: %s"', async (cause, message, error) => {
   expect((await fromFiles('log', zap(0, message, { level: 'fatal', error }))).cause).toBe(cause);
 });

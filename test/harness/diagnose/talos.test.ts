@@ -22,10 +22,10 @@ function dmesg(node: string, atS: number) {
 
 describe('a support bundle', () => {
   it.each([
-    ['as a folder', () => offline({ log: casePath('talos-bundle') })],
+    ['as a directory', () => offline({ log: casePath('talos-bundle') })],
     ['as a zip', () => fromFiles('log', zipOf(BUNDLE))],
     [
-      'zipped with its folder',
+      'as a zip with a top-level directory',
       () => fromFiles('log', zipOf(BUNDLE.map((one) => ({ ...one, name: `./support/${one.name}` })))),
     ],
   ])(
@@ -53,11 +53,15 @@ describe('a support bundle', () => {
   const withFlippedByte = Buffer.from(whole).fill(whole[80]! ^ 1, 80, 81);
   const huge = ['a', 'b'].map((name) => ({ name, text: 'x', sizeBytes: 3 * 2 ** 30 }));
   it.each([
-    ['is cut off', whole.subarray(0, -30), /is a truncated or corrupt zip archive/],
+    ['is truncated', whole.subarray(0, -30), /is a truncated or corrupt zip archive/],
     ['has a flipped byte', withFlippedByte, /cannot be read/],
-    ['unpacks to more than it says', zipOf([{ ...BUNDLE[0]!, sizeBytes: 10 }]), /cannot be read: too many bytes/],
+    [
+      'unpacks to more than its declared size',
+      zipOf([{ ...BUNDLE[0]!, sizeBytes: 10 }]),
+      /cannot be read: too many bytes/,
+    ],
     ['is too large', zipOf(huge), /over the limit of 4 GiB/],
-    ['has no etcd', zipOf([{ name: 'a.txt', text: 'hello' }]), /has no etcd log in its 1 file/],
+    ['has no etcd log', zipOf([{ name: 'a.txt', text: 'hello' }]), /has no etcd log in its 1 file/],
   ])('is refused if it %s', async (_, zip, message) => {
     await expect(fromFiles('log', zip)).rejects.toThrow(message);
   });

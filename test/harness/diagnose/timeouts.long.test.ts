@@ -8,7 +8,7 @@ const LOG = `2026-03-03 10:14:02.118201 W | etcdserver: failed to send out heart
 2026-03-03 10:15:11.402113 W | wal: sync duration of 1.2525s, expected less than 1s
 `;
 
-it('shows the election timeout and failover time for an old log, without the etcd 3.7 caveat', async () => {
+it('derives an election timeout and failover time from an old etcd log, without mentioning etcd 3.7', async () => {
   const args = ['diagnose', '--offline', '--log', save('old.log', LOG)];
   const { timeouts, evidence } = JSON.parse((await runCli([...args, '--json'])).stdout) as Diagnosis;
   expect(timeouts!.recommended).toEqual({ heartbeatMs: 100, electionMs: 2_100 });
@@ -36,12 +36,12 @@ const LATE = {
 it.each([
   ['the defaults of k3s', 'Aug 11 14:02:30 node-a k3s[812]: ', [slowSync('2.103s')], 500, 5_000],
   ['a logged heartbeat interval', '', [slowSync('1.15s'), LATE], 250, 2_250],
-  ['the defaults after an outage', '', [slowSync('25s')], 100, 1_000],
+  ['the etcd defaults if an fsync stalled for 25 s', '', [slowSync('25s')], 100, 1_000],
 ])('bases the recommended timeouts on %s', async (_, prefix, entries, heartbeatMs, electionMs) => {
   const { cause, timeouts } = await diagnoseLines(prefix, ...entries);
   expect([cause, timeouts!.recommended]).toEqual(['disk', { heartbeatMs, electionMs }]);
 });
 
-it('omits the caveat about etcd 3.7 for a log that predates it', async () => {
+it('does not mention etcd 3.7 when it explains a late heartbeat in a log that predates 3.7', async () => {
   expect((await diagnoseLines('', LATE)).evidence.join()).not.toContain('3.7');
 });

@@ -25,16 +25,19 @@ describe('a k3s or RKE2 server whose address changed', () => {
   const log = caseText('log-k3s-new-address.log');
 
   it.each([
-    ['as it is', log],
+    ['as recorded', log],
     [
-      'in newer words',
+      'with the wording of newer releases',
       log.replaceAll('data store connection: this server is a not', 'etcd connection: this server is not'),
     ],
-    ['without lines of etcd', log.replace(/^.*"caller".*\n/gm, '')],
-    ['without the journal', log.replace(/^.*?\[702\]: /gm, '')],
-    ['newest first', log.trim().split('\n').reverse().join('\n')],
+    ['without etcd’s own lines', log.replace(/^.*"caller".*\n/gm, '')],
+    ['without journal prefixes', log.replace(/^.*?\[702\]: /gm, '')],
+    ['in reverse order', log.trim().split('\n').reverse().join('\n')],
     ['of RKE2', log.replace(/^.*"caller".*\n/gm, '').replaceAll('k3s', 'rke2')],
-    ['among other members', log.replaceAll('Found [', `Found [${'edge-z-1a2b3c4d=https://192.0.2.9:2380 '.repeat(4)}`)],
+    [
+      'that also lists other members',
+      log.replaceAll('Found [', `Found [${'edge-z-1a2b3c4d=https://192.0.2.9:2380 '.repeat(4)}`),
+    ],
   ])('diagnoses the failed start from the log %s', async (_, text) => {
     const found = await fromFiles('log', text);
     expect(found).toMatchObject({ cause: 'pause', text: expect.stringContaining('another address') as string });
@@ -55,7 +58,7 @@ it.each([
   ['k3s-defragments-for-ever', 'pause', /Defragmenting the database/],
   ['k3s-healthy-start', 'none', /^No problems found/],
   ['talos-etcd-waits', 'unknown', /Talos has been waiting for 39 s.*Waiting for etcd spec.*talosctl service etcd/],
-])('diagnoses log-%s.log as cause %s', async (name, wanted, words) => {
+])('diagnoses the fixture log-%s.log with the cause code "%s"', async (name, wanted, words) => {
   const { cause, text, evidence, steps } = await fromFiles('log', caseText(`log-${name}.log`));
   expect(cause).toBe(wanted);
   expect([text, evidence[0], ...steps].join(' ')).toMatch(words);
@@ -75,18 +78,18 @@ describe.each([
   ['Waiting for container runtime to become ready before joining etcd cluster', 'k3s is up and running'],
   ['Pod for etcd not synced (pod sandbox not found), retrying', 'Pod for etcd is synced'],
   ['Waiting for etcd to do what no release does yet', READY],
-])('the startup message "%s"', (wait, success) => {
+])('a k3s or RKE2 startup that waits with the message "%s"', (wait, success) => {
   const waits = (untilS: number): string => ETCD + repeated(untilS, (atS) => said(atS, wait));
 
   it.each([
     ['for ten minutes', 'pause', waits(600)],
-    ['for a little less', 'unknown', waits(595)],
+    ['for just under ten minutes', 'unknown', waits(595)],
     ['until the log ends after seconds', 'unknown', waits(5)],
-    ['and then succeeds', 'none', waits(120) + said(125, success)],
-    ['and succeeds after ten minutes', 'pause', waits(600) + said(605, success)],
+    ['for two minutes before startup succeeds', 'none', waits(120) + said(125, success)],
+    ['for ten minutes before startup succeeds', 'pause', waits(600) + said(605, success)],
     ['after an earlier success', 'unknown', said(-60, success) + waits(30)],
-    ['while another server succeeds', 'pause', waits(600) + said(605, success, 'm2 k3s')],
-  ])('if it repeats %s, diagnoses cause %s', async (_, cause, log) => {
+    ['for ten minutes and only another server starts', 'pause', waits(600) + said(605, success, 'm2 k3s')],
+  ])('if the message repeats %s, reports the cause code "%s"', async (_, cause, log) => {
     expect(await causeOf(log)).toBe(cause);
   });
 });
@@ -99,21 +102,21 @@ const RESTARTED =
   '(Waiting): Error running Containerd(etcd), going to restart forever: task "etcd" failed: exit code 1';
 
 it.each([
-  ['an API server that never comes', 'unknown', started + repeated(900, (atS) => said(atS + 2, API))],
+  ['an API server that never becomes ready', 'unknown', started + repeated(900, (atS) => said(atS + 2, API))],
   [
-    'an API server that comes',
+    'an API server that becomes ready',
     'none',
     started + repeated(60, (atS) => said(atS + 2, API)) + said(70, 'k3s is up and running'),
   ],
   [
-    'what a running k3s waits for',
+    'a running k3s waiting for a CRD',
     'none',
     started +
       said(3, 'k3s is up and running') +
       repeated(60, (atS) => said(atS + 4, 'Waiting for CRD etcdsnapshotfiles.k3s.cattle.io')),
   ],
   [
-    'a second start that waits for something else',
+    'a restarted k3s waiting for the API server',
     'unknown',
     started +
       said(3, 'k3s is up and running') +
@@ -121,18 +124,18 @@ it.each([
       repeated(60, (atS) => said(atS + 10, API)),
   ],
   [
-    'an agent that waits',
+    'a k3s agent waiting for its configuration',
     'none',
     started + repeated(60, (atS) => said(atS, 'Waiting to retrieve agent configuration', 'w1 k3s')),
   ],
-  ['the wait of another program', 'none', started + repeated(60, (atS) => said(atS, 'Waiting for etcd', 'm1 cilium'))],
+  ['Cilium waiting for etcd', 'none', started + repeated(60, (atS) => said(atS, 'Waiting for etcd', 'm1 cilium'))],
   [
     'a pod that runs while its etcd does not answer',
     'pause',
     repeated(600, (atS) => said(atS, TIMED_OUT, 'm1 rke2') + said(atS, 'Pod for etcd is synced', 'm1 rke2')),
   ],
   [
-    'complaints during a start that succeeds',
+    'transient errors before etcd is ready',
     'none',
     ETCD +
       said(30, TIMED_OUT) +
@@ -140,30 +143,46 @@ it.each([
       said(35, READY),
   ],
   [
-    'two servers that succeed in the same second',
+    'two servers that become ready in the same second',
     'none',
     ETCD + ['m1 k3s', 'm2 k3s'].map((who) => said(1, TIMED_OUT, who) + said(6, READY, who)).join(''),
   ],
   [
-    'a machine that was off between two checks',
+    'a host that was off between two etcd connection tests',
     'none',
     said(-3_600, TIMED_OUT) + ETCD + said(1, TIMED_OUT) + said(6, READY),
   ],
-  ['waits without times', 'unknown', `${ETCD_LINES.join('')}INFO[0002] ${READY}\nINFO[0009] ${TIMED_OUT}\n`],
-  ['Talos in one state for ten minutes', 'pause', state(0, '(Preparing): Running pre state') + talos(600, 'other')],
-  ['Talos that gives up', 'pause', state(0, '(Failed): Failed to run pre stage: failed to pull image')],
   [
-    'Talos that restarts etcd',
+    'a connection timeout without a timestamp',
+    'unknown',
+    `${ETCD_LINES.join('')}INFO[0002] ${READY}\nINFO[0009] ${TIMED_OUT}\n`,
+  ],
+  [
+    'the Talos etcd service stuck in Preparing for ten minutes',
+    'pause',
+    state(0, '(Preparing): Running pre state') + talos(600, 'other'),
+  ],
+  [
+    'Talos failing to pull the etcd image',
+    'pause',
+    state(0, '(Failed): Failed to run pre stage: failed to pull image'),
+  ],
+  [
+    'Talos restarting etcd repeatedly',
     'pause',
     repeated(10, (atS) => state(atS, RESTARTED) + state(atS + 4, '(Running): Started task etcd')),
   ],
   [
-    'the console of Talos',
+    'etcd waiting to join on the Talos console',
     'unknown',
     '[   21.5] [talos] etcd is waiting to join the cluster, if this node is the first\n',
   ],
-  ['Talos just after its bootstrap', 'unknown', state(0, '(Failed): Failed to run pre stage: context canceled')],
-])('diagnoses %s as cause %s', async (_, cause, log) => {
+  [
+    'an etcd start canceled by a Talos bootstrap',
+    'unknown',
+    state(0, '(Failed): Failed to run pre stage: context canceled'),
+  ],
+])('diagnoses a startup log that shows %s with the cause code "%s"', async (_, cause, log) => {
   expect(await causeOf(log)).toBe(cause);
 });
 
@@ -177,7 +196,7 @@ it.each([
     state(-9, '(Failed): Failed to run pre stage: odd') + state(0, '(Starting): Starting service') + state(9, HEALTHY),
   ],
   ['unknown', state(9, HEALTHY) + state(300, '(Running): Health check failed: no leader') + state(320, HEALTHY)],
-])('diagnoses a Talos kernel log combined with a healthy etcd log as cause %s', async (cause, log) => {
+])('ignores Talos service failures only before etcd first becomes healthy (cause code "%s")', async (cause, log) => {
   expect(await causeOf(log, ETCD_LINES.join(''))).toBe(cause);
 });
 

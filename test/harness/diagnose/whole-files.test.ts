@@ -24,7 +24,7 @@ const CASES: [name: string, cause: string, text: RegExp][] = [
   ['log-renamed-fields.log', 'network', /m-0 failed to reach/],
 ];
 
-it.each(CASES)('diagnoses %s as cause %s', async (name, cause, text) => {
+it.each(CASES)('diagnoses the fixture %s with the cause code "%s"', async (name, cause, text) => {
   expect(await offline({ log: casePath(name) })).toMatchObject({ cause, text: expect.stringMatching(text) as unknown });
 });
 
@@ -123,8 +123,8 @@ describe('a log directory', () => {
 describe('duplicate log lines', () => {
   it.each<[string, (string | Uint8Array)[]]>([
     ['pasted twice', [SYNCS + SYNCS]],
-    ['in a packed copy', [SYNCS, gzipSync(SYNCS)]],
-    ['in a part of the log', [sync(0), SYNCS]],
+    ['repeated in a gzipped copy', [SYNCS, gzipSync(SYNCS)]],
+    ['repeated in an excerpt of the log', [sync(0), SYNCS]],
     ['in the journal and in a file', [SYNCS, SYNCS.replace(/^\{/gm, 'Mar  4 11:00:00 node-1 etcd[7]: {')]],
   ])('are counted once when %s', async (_, files) => {
     expect(await fromFiles('log', ...files)).toMatchObject({
@@ -163,7 +163,7 @@ it.each([
   ],
   ['logfmt', `ts=${TIME} level=warn caller=wal/wal.go:805 msg="slow fdatasync" took=2.5s`],
   [
-    'renamed fields',
+    'JSON with renamed fields',
     JSON.stringify({ ...FIELDS, '@timestamp': START_MS, 'log.level': 'WARN', message: 'slow fdatasync' }),
   ],
   [
@@ -174,9 +174,9 @@ it.each([
       2,
     ),
   ],
-  ['a string in a list', JSON.stringify(['1', LINE])],
+  ['a string in a JSON array', JSON.stringify(['1', LINE])],
   ['kubectl logs --prefix --timestamps', `[pod/etcd-0/etcd] ${TIME} ${LINE}`],
-  ['an old minikube', `* ==> etcd [0a1b] <==\n* ${LINE}`],
+  ['the output of an old minikube', `* ==> etcd [0a1b] <==\n* ${LINE}`],
   ['kubectl cluster-info dump', `==== START logs for container etcd of pod kube-system/etcd-0 ====\n${LINE}`],
 ])('finds a slow fsync in a log exported as %s', async (_, content) => {
   const { log, evidence } = await fromFiles('log', content);
@@ -215,7 +215,7 @@ it.each([
   ['/registry/secrets/web/hunter2', '/registry/secrets/…'],
   ['/sessions/hunter2/user', '/sessions/…'],
   ['hunter2', '…'],
-])('shows the key %s of a slow request as %s', async (key, shown) => {
+])('redacts only potentially sensitive etcd keys in slow requests: shows %s as %s', async (key, shown) => {
   const slow = zap(1, 'apply request took too long', { level: 'warn', took: '2s', request: `key:"${key}" limit:1` });
   const diagnosis = await fromFiles('log', slow);
   expect(diagnosis.log!.slowRequests.longest).toBe(`key:"${shown}" limit:1`);

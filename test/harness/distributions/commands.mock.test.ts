@@ -82,7 +82,7 @@ describeWithNewEtcd('a real etcd configured like each distribution', () => {
   });
 
   // These commands mostly wait.
-  it.concurrent.for(SHAPES)('$name is read by plan and learn', async ({ name }, { expect }) => {
+  it.concurrent.for(SHAPES)('the plan and learn commands find the pods on $name', async ({ name }, { expect }) => {
     const { root, access } = of(name);
     // A plan computes in this process, which would keep `learn` from reading the metrics in time.
     const learned = await onNode(name, 'learn', '--for', '1s', '--json', '--output', `${root}/learned.yaml`);
@@ -102,7 +102,7 @@ describeWithNewEtcd('a real etcd configured like each distribution', () => {
       expect(run.target.settings).toMatchObject({ heartbeatIntervalMs: 250, electionTimeoutMs: 2500 });
     });
 
-    it('is diagnosed with its metrics, settings, objects and certificate', async () => {
+    it('diagnose reports the election timeout, Secret encryption and certificate expiry', async () => {
       const text = output(await onNode(name, 'diagnose', '--for', '2s', '--json'));
       expect(text).not.toMatch(/lost quorum|--metrics-endpoints/);
       expect(text).toMatch(/"electionMs": ?2500/);

@@ -21,7 +21,7 @@ describe('disk counters', () => {
     });
   });
 
-  it('count a multipath NVMe disk once, through its own paths', () => {
+  it('count a multipath NVMe disk once, and sum the flushes of its paths', () => {
     const row = (name: string, writes: number, flushes: number) =>
       `259 0 ${name} 0 0 0 0 ${writes} 0 0 0 0 0 0 0 0 0 0 ${flushes} 0`;
     const rows = [
@@ -46,7 +46,7 @@ describe('disk counters', () => {
   });
 });
 
-describe('other writers', () => {
+describe('other processes that write to disk', () => {
   const io = (bytes: number) => `rchar: 1\nwchar: 2\nread_bytes: 3\nwrite_bytes: ${bytes}\n`;
 
   it('are sorted by bytes written, excluding the probe and very small writers', () => {

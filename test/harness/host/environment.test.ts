@@ -10,7 +10,7 @@ const GIB = 2 ** 30;
 const files = (tree: Record<string, string>) => recordedTree({ files: tree, links: {} });
 
 describe('hostFacts', () => {
-  it('are valid in a Run document', () => {
+  it('match the schema of a benchmark result', () => {
     expect(() => EnvironmentSchema.parse({ etcdmark: '0.1.0', ...hostFacts() })).not.toThrow();
   });
 

@@ -21,10 +21,10 @@ const unreadable = (commandLine: string, program = 'etcd'): Entries => ({
   '/proc/88/cmdline': commandLine,
 });
 
-describe('an etcd whose open files can be read', () => {
+describe('a running etcd whose open files are visible in /proc', () => {
   const openWal = { '/proc/77/fd/9': `/data/etcd/member/wal/${WAL}`, '/proc/77/fd/1': '/dev/null' };
 
-  it('is found by the device of its WAL, whatever its name and its path', () => {
+  it('is found by the device of its WAL, regardless of process name and path', () => {
     const devices = { '/data': 1, '/other': 2, '/proc/77/fd/9': 2 };
     const at = (path: string): LiveEtcd | undefined =>
       find(path, devices, { '/proc/77/comm': 'k3s-server\n' }, openWal);
@@ -39,11 +39,16 @@ describe('an etcd whose open files can be read', () => {
   });
 
   it.each([
-    ['another subvolume', '0:40 /@b /data rw - btrfs /dev/sdb rw', '0:40 /@a /new rw - btrfs /dev/sdb rw', ' on this'],
-    ['another dataset', '0:40 / /data rw - zfs tank/a rw', '0:41 / /new rw - zfs tank/b rw', ' on this'],
-    ['another pool', '0:40 / /data rw - zfs tank/a rw', '0:41 / /new rw - zfs fast/b rw', undefined],
     [
-      'our container',
+      'another btrfs subvolume',
+      '0:40 /@b /data rw - btrfs /dev/sdb rw',
+      '0:40 /@a /new rw - btrfs /dev/sdb rw',
+      ' on this',
+    ],
+    ['another ZFS dataset', '0:40 / /data rw - zfs tank/a rw', '0:41 / /new rw - zfs tank/b rw', ' on this'],
+    ['another ZFS pool', '0:40 / /data rw - zfs tank/a rw', '0:41 / /new rw - zfs fast/b rw', undefined],
+    [
+      'the overlay filesystem of etcdmarkâ€™s container',
       '8:1 / /data rw - ext4 /dev/sda1 rw',
       '0:41 / / rw - overlay o upperdir=/x',
       ', possibly on this',
@@ -117,7 +122,7 @@ it('assumes that etcd uses the disk if the path contains or is inside a memberâ€
   expect(find('/w', member, {})).toBeUndefined();
 });
 
-describe('without root', () => {
+describe('detecting a running etcd without root', () => {
   it.each([
     ['etcd-v3.4.23', './etcd-v3.4.23\0--data-dir=/data', 88],
     ['kvstore', 'kvstore\0--data-dir=/data\0--listen-client-urls\0http://[::]:2379', 88],
@@ -125,7 +130,7 @@ describe('without root', () => {
     ['etcdmark', 'etcdmark\0--data-dir=/data', undefined],
     ['consul', 'consul\0--data-dir=/data', undefined],
     ['docker', 'docker\0run\0etcd\0--initial-cluster=a=http://a:2380', undefined],
-  ])('tells whether %s is an etcd', (program, commandLine, pid) => {
+  ])('determines whether a process named %s is an etcd server', (program, commandLine, pid) => {
     expect(find('/data', { '/data': 1 }, unreadable(commandLine, program))?.pid).toBe(pid);
   });
 

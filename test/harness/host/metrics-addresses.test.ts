@@ -87,19 +87,19 @@ describe('the addresses of a running etcd’s metrics', () => {
   );
 
   it.each([
-    ['those that it was told, without the default', {}, ['http://127.0.0.1:2381']],
+    ['the URLs in its flags, but not the default', {}, ['http://127.0.0.1:2381']],
     ['none without a flag', { '/proc/9/cmdline': 'etcd\0' }, 'finding the etcd listen address requires root'],
     [
-      'none of a third user',
+      'none if the listener belongs to a third user',
       { '/proc/9/status': 'Uid:\t7\t7\t7\t7\n' },
       'finding the etcd listen address requires root',
     ],
     [
-      'none in a pod',
+      'none in another network namespace',
       { '/proc/self/net/tcp': listenerLine(2381, { inode: 7 }) },
       'etcd runs in another network namespace',
     ],
-    ['none after its end', { '/proc/9/cmdline': '' }, 'the etcd process has exited'],
+    ['none after etcd has exited', { '/proc/9/cmdline': '' }, 'the etcd process has exited'],
   ])('are limited to verifiable listeners if another user runs etcd: %s', (_, changed, expected) => {
     const tree = recordedTree({ files: { ...UNREADABLE_ETCD.files, ...changed }, links: {} });
     expect(urlsOrReason(metricsAddresses(tree, process9))).toEqual(expected);

@@ -55,7 +55,7 @@ describe('detected volume properties', () => {
     expect(found.stack).toEqual(stack);
   });
 
-  it('include every fixture, and each fixture names its origin', () => {
+  it('are tested for every fixture, and each fixture names its origin', () => {
     const names = readdirSync(FIXTURES).map((file) => file.replace(/\.json$/, ''));
     expect(names.sort()).toEqual(Object.keys(EXPECTED).sort());
     for (const name of names) expect(fixture(name).origin, name).toMatch(/^(recorded$|built from )/);
@@ -85,7 +85,7 @@ describe('detected volume properties', () => {
     });
   });
 
-  it('are about the innermost mount, also if its name contains a space', () => {
+  it('describe the innermost mount, even if its name contains a space', () => {
     expect(facts('sata-ssd').mount?.mountPoint).toBe('/srv/with space');
     expect(facts('docker-volume').mount?.mountPoint).toBe('/var/lib/etcd');
   });

@@ -42,8 +42,8 @@ it('simulates compaction with large commits for recent revisions and small commi
   expect(writes).toBe(5 + Math.ceil(Math.sqrt(60)));
 });
 
-describe('a compaction during a probe', () => {
-  it('is weighted by its share of a five-minute cycle, and reported separately', async () => {
+describe('a simulated etcd compaction during a disk probe', () => {
+  it('is weighted in the commit latency as if it ran every five minutes, and also reported separately', async () => {
     const result = await probe(QUICK, { enduranceBytes: 600e12 });
     const { count, durationS, share, backendCommitMs } = result.compaction!;
     expect([result.verdict, Math.round(result.durationS!), count, schemaWarning(result)]).toEqual([
@@ -73,7 +73,7 @@ describe('a compaction during a probe', () => {
     [{ iops: 3000 }, 'warning', 'fail'],
     [{ iops: 3000, burstWrites: 100_000 }, 'pass', 'pass'],
     [{ iops: 16_000 }, 'pass', 'pass'],
-  ])('gives the disk %o a %s, and in strict mode a %s', async (disk, ...verdicts) => {
+  ])('on the disk %o, rates commit latency as "%s", or as "%s" in strict mode', async (disk, ...verdicts) => {
     expect([await commitsOf(disk), await commitsOf(disk, { isStrict: true })]).toEqual(verdicts);
   });
 
@@ -89,14 +89,14 @@ describe('a compaction during a probe', () => {
   });
 });
 
-describe('stalls of 100 to 400 ms', () => {
+describe('disk stalls of 100 to 400 ms', () => {
   const atRandom = (perMinute: number, seed: number) => {
     const random = seededRandom(seed);
     const length = 5 * perMinute;
     return Array.from({ length }, () => ({ atMs: 300_000 * random.float(), ms: 100 + 300 * random.float() }));
   };
 
-  it.each([1, 2, 3, 4, 5, 6])('pass at three a minute, with a warning if they recur (%d)', async (seed) => {
+  it.each([1, 2, 3, 4, 5, 6])('pass at 3 per minute, and warn if 3 or more occur (seed %d)', async (seed) => {
     const { verdict, checks, stalls } = await probe({ ...QUICK, hiccups: atRandom(3, seed) });
     const { isWarning = false } = checks!.find(({ id }) => id === 'stall')!;
     expect([verdict, isWarning]).toEqual(['pass', stalls!.count >= 3]);
@@ -106,7 +106,7 @@ describe('stalls of 100 to 400 ms', () => {
     expect((await probe({ ...QUICK, hiccups: atRandom(12, 1) })).verdict).toBe('fail');
   });
 
-  it('extend a borderline probe with a notice, unless a duration was given', async () => {
+  it('extend a probe whose result is borderline, with a notice, unless a duration was given', async () => {
     // A write waits over 150 ms for 1.2 % of the time.
     const disk = { ...QUICK, hiccups: Array.from({ length: 15 }, (_, i) => ({ atMs: 1000 + i * 20_000, ms: 390 })) };
     const notices: string[] = [];
@@ -133,7 +133,7 @@ describe('the size of the volume', () => {
   });
 
   it.each(RECIPES.filter(({ name }) => name === 'wal' || name.startsWith('fio')))(
-    'is also checked by the recipe $name',
+    'is also checked by probe --recipe $name',
     async ({ name }) => {
       expect(await judged(600e6, { database, recipe: name })).toEqual(['fail', 600e6]);
     },

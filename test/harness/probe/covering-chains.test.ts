@@ -11,7 +11,7 @@ const CYCLE_MS = 60_000;
 const steady = (perS: number, bytes: number, endsWithRevocation = false) =>
   Array.from({ length: 60 * perS }, (_, i) => ({ atMs: (1000 * i) / perS, bytes: [bytes], endsWithRevocation }));
 
-it('merging write schedules returns the heaviest unchanged if it covers all the others', () => {
+it('merging workloads’ write schedules returns the heaviest unchanged if no other exceeds any of its rates', () => {
   expect(coveringChains([steady(2, 500), steady(10, 900)], CYCLE_MS)).toEqual(steady(10, 900));
 });
 

@@ -53,7 +53,7 @@ it('names the writer on this disk, not its parent shell or a writer on another d
   ).toEqual([400, 'tar']);
 });
 
-it('detects an invisible writer from the disk’s counters', () => {
+it('detects writes by a process that is not visible, using the disk’s I/O counters', () => {
   expect(activityOf(115, [['probe', 5]])).toEqual([100, undefined]);
 });
 

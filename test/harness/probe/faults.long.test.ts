@@ -28,7 +28,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const environment = () => ({ clock: realClock(), random: seededRandom(1), tree: NOTHING, watchBeforeMs: 0 });
 
-describe('a load that fails during the probe', () => {
+describe('a write workload that fails during a disk probe', () => {
   it.each<[string, DiskOperation, RegExp]>([
     ['ENOSPC', 'write', /the volume filled up during the probe \(ENOSPC in write\): free \d+ MiB/],
     ['EDQUOT', 'write', /exceeded the disk quota \(EDQUOT in write\): raise this user’s quota by \d+ MiB/],
@@ -127,7 +127,7 @@ function start(path: string, ...flags: string[]) {
   return { child, ended, there };
 }
 
-describe('the command', () => {
+describe('the probe command', () => {
   it('prints a partial result on SIGINT, exits with 130, and leaves no files', async () => {
     const { child, ended, there } = start(directory, '--recipe', 'fio-2300', '--rate', '200');
     await there();
@@ -148,7 +148,7 @@ describe('the command', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('reports in one line that its path was removed', async () => {
+  it('prints a one-line error if the probed directory is removed', async () => {
     const path = join(directory, 'volume');
     mkdirSync(path);
     const { ended, there } = start(path, '--duration', '4s', '--recipe', 'fio-8000');

@@ -44,20 +44,24 @@ it.each([
     'pass',
   ],
   [
-    'another reader',
+    'disk reads by another process',
     json(first).replace('"read_ios" : 0', '"read_ios" : 1000').replace('"read_ticks" : 0', '"read_ticks" : 100'),
     'pass',
   ],
   [
-    'only the reads of a second pass',
+    'disk reads only in the second pass over the file',
     json(second)
       .replace('"4m"', '"2m"')
       .replace('"read_ios" : 902', '"read_ios" : 451')
       .replace('"read_ticks" : 18', '"read_ticks" : 9'),
     'pass',
   ],
-  ['reads in both passes', json(second).replace('"4m"', '"2m"'), REUSED],
-  ['whole pages, which need no reads', text(second).replaceAll('2300B', '4096B').replace('ios=902', 'ios=0'), REUSED],
+  ['disk reads in both passes over the file', json(second).replace('"4m"', '"2m"'), REUSED],
+  [
+    'whole-page writes, which need no reads',
+    text(second).replaceAll('2300B', '4096B').replace('ios=902', 'ios=0'),
+    REUSED,
+  ],
   [
     'writes that waited for slow reads',
     text(second).replaceAll(/(lat(?: percentiles)?) \(usec\):/g, '$1 (msec):'),

@@ -37,15 +37,18 @@ describe.each([
   ['text', (both: string) => both.replace(JSON_PART, '')],
   ['JSON', (both: string) => JSON_PART.exec(both)![0]],
 ])('real fio output as %s', (_, part) => {
-  it.each(['buffered', 'sync', 'dsync', 'aio', 'lat', 'list'])('passes the %s job under a generous limit', (name) => {
-    expect(judged(part(read(`real-${name}.txt`)), 400).verdict).toBe('pass');
-  });
+  it.each(['buffered', 'sync', 'dsync', 'aio', 'lat', 'list'])(
+    'passes real-%s.txt with a 400 ms latency limit',
+    (name) => {
+      expect(judged(part(read(`real-${name}.txt`)), 400).verdict).toBe('pass');
+    },
+  );
 
-  it.each(['healthy', 'healthy-direct'])('passes the %s job under etcd’s limit', (name) => {
+  it.each(['healthy', 'healthy-direct'])('passes the fixture "%s" with etcd’s fsync latency limit', (name) => {
     expect(judged(part(read(`real-${name}.txt`))).verdict).toBe('pass');
   });
 
-  it.each(['sync', 'dsync', 'aio', 'lat'])('does not pass the %s job once write latency is counted', (name) => {
+  it.each(['sync', 'dsync', 'aio', 'lat'])('does not pass real-%s.txt once write latency is counted', (name) => {
     expect(judged(part(read(`real-${name}.txt`))).verdict).not.toBe('pass');
   });
 });
@@ -57,7 +60,7 @@ describe('blocking writes in fio output', () => {
     text.replace(/(?<=\[ *|(?:min|max|avg|stdev)=)[\d.]+/g, (us) => `${Math.round(Number(us) * factor)}`);
 
   it.each([
-    ['on a quick disk', scaled(writes, 0.2) + syncs, ['pass', 'fio-writes-wait']],
+    ['briefly on a fast disk', scaled(writes, 0.2) + syncs, ['pass', 'fio-writes-wait']],
     ['before near-instant fsyncs', scaled(writes, 0.2) + scaled(syncs, 0.02), ['pass', 'fio-writes-wait']],
     [
       'only for a large copy in memory',
@@ -65,12 +68,20 @@ describe('blocking writes in fio output', () => {
       ['inconclusive', 'fio-in-memory', 'fio-writes-wait'],
     ],
     [
-      'within the limit, but not with their syncs',
+      'for less than the latency limit, but exceed it with their fsyncs',
       scaled(writes, 0.4) + scaled(syncs, 8),
       ['inconclusive', 'fio-slow-writes', 'fio-writes-wait'],
     ],
-    ['without their percentiles', writes.replace(/ +clat perc[^]*/, '') + syncs, ['inconclusive', 'fio-slow-writes']],
-    ['in a part that was left out', `$ fio --sync=dsync --fdatasync=1\n${syncs}`, ['inconclusive', 'fio-slow-writes']],
+    [
+      'but have no percentiles in the output',
+      writes.replace(/ +clat perc[^]*/, '') + syncs,
+      ['inconclusive', 'fio-slow-writes'],
+    ],
+    [
+      'because of --sync=dsync, but are missing from the excerpt',
+      `$ fio --sync=dsync --fdatasync=1\n${syncs}`,
+      ['inconclusive', 'fio-slow-writes'],
+    ],
     ['once for a second', scaled(writes, 0.01).replace(/max=\d+/g, 'max=1000.2k') + syncs, ['fail', 'fio-stall']],
   ])('gives the expected verdict and warnings for writes that block %s', (_, text, expected) =>
     expect(outcome(text)).toEqual(expected),
@@ -88,7 +99,7 @@ describe('blocking writes in fio output', () => {
   });
 });
 
-describe('a shortened output', () => {
+describe('an excerpt of fio output', () => {
   it('reports only the percentiles that the excerpt contains', () => {
     const { walFsyncMs, fio } = judged(read('shortened.txt'));
     expect(walFsyncMs).toMatchObject({ p50: null, p90: null, p99: 6.259, max: 14.21, isCountUnknown: true });
@@ -103,7 +114,7 @@ describe('a shortened output', () => {
   });
 });
 
-it('refuses more jobs than the limit', () => {
+it('rejects fio output with too many jobs', () => {
   expect(() => parseFioOutput(read('shortened.txt').repeat(1_001), 'f')).toThrow('f is over the limit of 1,000 jobs');
 });
 

@@ -49,7 +49,7 @@ describe('results of fio', () => {
     [FAST, 'pass'],
     [NEAR, 'inconclusive'],
     [SLOW, 'fail'],
-  ] as const)('get a verdict with an interval: case %#', (percentiles, verdict) => {
+  ] as const)('get a verdict and a confidence interval that contains the p99 (case %#)', (percentiles, verdict) => {
     const probe = judged(fio(10_029, percentiles));
     expect(probe.verdict).toBe(verdict);
     expect(probe.p99IntervalMs![0]).toBeLessThanOrEqual(probe.walFsyncMs.p99!);
@@ -110,7 +110,7 @@ describeWithPeers(['fio'], 'the real fio binary', () => {
     }
   });
 
-  it('runs a recipe and leaves no files', async () => {
+  it('runs a built-in fio job and leaves no files', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'etcdmark-test-fio-'));
     try {
       const figures = await runFio(directory, findRecipe('fio-2300')!.fioFlags!);

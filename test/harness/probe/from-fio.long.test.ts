@@ -46,7 +46,7 @@ it.each([
   [9.99, 'inconclusive'],
   [10.01, 'fail'],
   [500, 'fail'],
-])('judges an excerpt with only a p99 of %d ms as %s', (ms, verdict) => {
+])('gives a fio excerpt with only a p99 of %d ms the verdict "%s"', (ms, verdict) => {
   const [us, ns] = [Math.round(ms * 1e3), Math.round(ms * 1e6)];
   const table = `sync percentiles (usec):\n | 99.00th=[${us}]`;
   const excerpts = [
@@ -97,7 +97,7 @@ it.each([
   ['random writes', 'rw=write', 'rw=randwrite', 'rw=randwrite'],
   ['a deep queue', /IO depths +: 1=[\d.]+%/, 'IO depths    : 1=0.1%', 'I/O depth'],
   ['many writers', 'jobs=1)', 'jobs=8)', '8 parallel writers'],
-])('does not fail a disk on text with %s', (_, from, to, reason) => {
+])('is inconclusive on a slow disk if fio’s text output shows a job unlike etcd’s WAL: %s', (_, from, to, reason) => {
   expect(verdicts(read('text-msec.txt'))).toEqual(['fail']);
   const [probe] = judged(read('text-msec.txt').replace(from, to));
   expect(probe!.verdict).toBe('inconclusive');
@@ -108,7 +108,7 @@ it.each([
   ['random writes', '"rw" : "write"', '"rw" : "randwrite"'],
   ['many writers', '"rw" : "write"', '"numjobs" : "8"'],
   ['large writes', /"io_bytes" : [1-9]\d*/g, '"io_bytes" : 10737418240'],
-])('neither passes nor fails a disk on JSON with %s', (_, from, to) => {
+])('is inconclusive if fio’s JSON shows a job unlike etcd’s WAL: %s', (_, from, to) => {
   expect(verdicts(read('two-jobs.json').replace(from, to))).toEqual(['inconclusive', 'inconclusive']);
 });
 
@@ -123,14 +123,14 @@ it('reads standard input', async () => {
   expect(stdout).toContain('standard input passes the fio test');
 });
 
-it('reads the same from the text and the JSON of one job', () => {
+it('parses the same results from the text and JSON output of a fio job', () => {
   const both = read('text-and-json.txt');
   expect(judged(both)).toHaveLength(1);
   const [ofJson, ofText] = [both, both.replace(/^\{[^]*^\}/m, '')].map((text) => judged(text)[0]!.walFsyncMs);
   for (const name of ['count', 'p50', 'p99', 'max'] as const) expect(ofText![name]).toBeCloseTo(ofJson![name]!, 2);
 });
 
-it('judges every run in a log', () => {
+it('gives a verdict for every fio run in a log', () => {
   const log = ['{"level":"info"}', read('3.7.json'), 'next: {disk}', read('in-memory.json'), read('text-msec.txt')];
   expect(verdicts(log.join('\n'))).toEqual(['pass', 'inconclusive', 'fail']);
 });

@@ -3,7 +3,7 @@ import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 
-it('the history of a volume is in order of time and marks changes of the latency', () => {
+it('lists past probes of a volume chronologically, and marks latency changes', () => {
   const series = Array.from({ length: 12 }, (_, day) => {
     const walFsyncMs = latencyFromDurations(new Array<number>(1000).fill((day < 7 ? 1 : 5) + day / 100));
     const startedAt = `2026-01-${String(day + 1).padStart(2, '0')}T00:00:00.000Z`;

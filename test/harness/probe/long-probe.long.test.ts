@@ -51,7 +51,7 @@ it('saves an inconclusive partial result every minute, and replaces it with the 
   expect(await readResult(path)).toMatchObject({ partial: false });
 });
 
-it.each(['backend', 'ladder', 'together'])('can show an unfinished probe of the recipe %s', async (recipe) => {
+it.each(['backend', 'ladder', 'together'])('renders an interim result of probe --recipe %s', async (recipe) => {
   let stored: Probe | undefined;
   await probe(
     { recipe, durationS: 900, minDurationS: 65 },

@@ -33,7 +33,7 @@ function withP99(p99Ms: number, seed = 1) {
   return simulatedRunner(() => values[next++ % values.length]!);
 }
 
-describe('a measurement', () => {
+describe('an fsync latency measurement', () => {
   it('stops once the verdict is certain, but not before its minimum time', async () => {
     const result = await run(withP99(1));
     expect(result.verdict).toBe('pass');
@@ -50,7 +50,7 @@ describe('a measurement', () => {
     expect(result.durationS).toBeLessThan(15);
   });
 
-  it('runs for its full duration near the limit, and reaches a verdict with enough samples', async () => {
+  it('runs for its full duration if the p99 is near the limit, and reaches a verdict with enough samples', async () => {
     expect((await run(withP99(9.4, 7), { maxDurationS: 6 })).verdict).toBe('inconclusive');
     const long = await run(withP99(9.4, 7), { maxDurationS: 300 });
     expect([long.verdict, long.durationS]).toEqual(['pass', expect.closeTo(300, 0)]);
@@ -71,7 +71,7 @@ describe('a measurement', () => {
     expect(result.verdict).toBe('inconclusive');
   });
 
-  it('counts the response time from the scheduled time', async () => {
+  it('measures response time from each write’s scheduled start, so that it includes queueing', async () => {
     // 5 ms a sync at 250/s: every second adds a delay of 250 ms.
     const runner = (): LoadRunner => simulatedRunner(() => 5);
     const slow = { spec: { ...spec, ratePerS: 250 }, maxDurationS: 10, minDurationS: 10 };
@@ -79,7 +79,7 @@ describe('a measurement', () => {
     expect((await run(runner(), { ...slow, judged: 'response' })).judgedMs.max).toBeGreaterThan(2000);
   });
 
-  it('has one entry in its series for each second', async () => {
+  it('records one time series entry per second', async () => {
     const { seconds, samples } = await run(
       simulatedRunner(() => 1),
       { maxDurationS: 7, minDurationS: 7 },
@@ -102,14 +102,14 @@ describe('a measurement', () => {
     expect(result.samples).toBeLessThan(4000);
   });
 
-  it('rejects with the error of the load', async () => {
+  it('rejects with the error that the write workload throws', async () => {
     const runner = simulatedRunner(() => {
       throw new Error('no space left on the device');
     });
     await expect(run(runner)).rejects.toThrow('no space left');
   });
 
-  it('runs for its full duration even if the load starts late', async () => {
+  it('runs for its full duration even if the write workload starts late', async () => {
     const clock = new ManualClock();
     let start = (): void => {};
     const late: LoadRunner = {
@@ -143,7 +143,7 @@ describe('a measurement', () => {
 });
 
 describe('the sample store', () => {
-  it('keeps every second, fourth, … sample when it is full', () => {
+  it('downsamples to every second, then every fourth sample, and so on, as it fills up', () => {
     const store = sampleStore(2048);
     for (let i = 0; i < 100_000; i++) store.add(i, i);
     const { values } = store;

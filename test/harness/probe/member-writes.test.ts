@@ -66,7 +66,7 @@ it.each([4, 64])('commits whole pages of %d KiB, as the kernel reports them', (s
   expect(writes).toEqual(Array(6).fill([1024 * sizeKiB, 0]));
 });
 
-it('schedules a profile’s initial write burst, then its steady write rate until the end', () => {
+it('schedules a workload’s initial write burst, then its steady write rate until the end', () => {
   const chains = writeChains(loadProfile('ci-200-jobs'), 60_000, 1);
   const writesPerS = (fromS: number, toS: number): number =>
     chains.filter(({ atMs }) => atMs >= fromS * 1000 && atMs < toS * 1000).flatMap(({ bytes }) => bytes).length /
@@ -76,7 +76,7 @@ it('schedules a profile’s initial write burst, then its steady write rate unti
   expect(writesPerS(4, 7)).toBeGreaterThan(600);
 });
 
-it('refuses a profile without a rate', () => {
+it('rejects a workload profile without a write rate', () => {
   expect(() => writeChains(loadProfile('mixed-read-write'), 1000, 1)).toThrow(/has no rate for 'mix'/);
 });
 

@@ -48,7 +48,7 @@ function probe(
   );
 }
 
-describe('the default probe', () => {
+describe('the default disk probe', () => {
   it('runs for a full minute before passing, and reports the workload and the longest stall', async () => {
     const result = await probe(disk(stalling(100, 40)));
     expect(schemaWarning(result)).toBeUndefined();
@@ -82,7 +82,7 @@ describe('the default probe', () => {
       ),
       /Backend commit p99: 110 ms/,
     ],
-  ])('fails %s, although the p99 is healthy', async (_, runner, headline) => {
+  ])('fails a disk with %s, although the WAL fsync p99 is healthy', async (_, runner, headline) => {
     const result = await probe(runner);
     expect(result).toMatchObject({ verdict: 'fail', band: 'healthy' });
     expect(probeText(result)).toMatch(headline);
@@ -101,7 +101,7 @@ describe('the default probe', () => {
     expect(readdirSync(path)).toEqual([]);
   });
 
-  it('writes only 30 records a second beside a running etcd', async () => {
+  it('limits itself to 30 WAL records/s on the disk of a running etcd', async () => {
     const runner = simulatedRunner(() => 1);
     const result = await probe(runner, {}, { liveEtcd: { evidence: 'an etcd runs here' } });
     expect(runner.specs).toHaveLength(1);
@@ -109,7 +109,7 @@ describe('the default probe', () => {
   });
 });
 
-it('a fio recipe reports a stall but does not fail on it', async () => {
+it('a probe that emulates a fio job reports a stall but does not fail on it', async () => {
   const line = probeVerdictLine(await probe(disk(stalling(2500, 15)), { recipe: 'fio-8000' }));
   expect(line).toMatch(/^PASS.* Longest stall: 2\.5 s .* The fio recipes report stalls but do not fail on them/);
 });

@@ -24,7 +24,7 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
 
   it.each([
     ['a mounted volume', fstab('UUID=1 $S/a ext4 defaults 0 2\\n'), 'a/etcd', undefined],
-    ['a volume in a comment', fstab('#UUID=1 $S/a/etcd ext4 defaults\\n'), 'a/etcd', undefined],
+    ['a volume that is commented out in fstab', fstab('#UUID=1 $S/a/etcd ext4 defaults\\n'), 'a/etcd', undefined],
     [
       'an unmounted volume',
       fstab('UUID=1\\t$S/a/etcd/\\text4 nofail\\r\\n'),
@@ -39,8 +39,8 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
       'in /etc/fstab but not mounted',
     ],
     ['a volume on /mnt', 'mount --bind a /mnt', '/mnt', undefined],
-    ['a folder in /mnt', 'mount --bind a /mnt', '/mnt/etcd', 'is on /mnt, not on a dedicated mount'],
-    ['a missing folder in /mnt', 'mount --bind a /mnt', '/mnt/new', 'is on /mnt, not on a dedicated mount'],
+    ['a directory in /mnt', 'mount --bind a /mnt', '/mnt/etcd', 'is on /mnt, not on a dedicated mount'],
+    ['a missing directory in /mnt', 'mount --bind a /mnt', '/mnt/new', 'is on /mnt, not on a dedicated mount'],
     ['a volume below /mnt', 'mount --bind a /mnt; mount --bind b /mnt/etcd', '/mnt/etcd', undefined],
   ])('accepts only a dedicated mount on a host: %s', async (_, setUp, path, expected) => {
     expect(await refusal(setUp, path)).toEqual(expected && expect.stringContaining(expected));
@@ -64,9 +64,9 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
   it.each([
     ['a whole volume, as a PersistentVolume or with docker run -v', 'a', '/disk', undefined],
     ['a new directory in a volume', 'a', '/disk/new', undefined],
-    ['a plain folder of the host', 'plain', '/disk', 'not on a whole volume'],
+    ['a plain directory of the host', 'plain', '/disk', 'not on a whole volume'],
     ['the root disk of the host', 'b', '/disk', 'is on the root filesystem of the host'],
-    ['a folder of the container', 'a', '/opt', 'not on a dedicated mount'],
+    ['a directory of the container', 'a', '/opt', 'not on a dedicated mount'],
   ])('accepts only a dedicated mount in a container: %s', async (_, given, path, expected) => {
     const found = await refusal(`${CONTAINER}; mount --bind ${given} root/disk`, path, 'chroot root');
     expect(found).toEqual(expected && expect.stringContaining(expected));

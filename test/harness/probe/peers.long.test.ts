@@ -19,7 +19,7 @@ async function listening(server: Server): Promise<string> {
 const quick = { connects: 3, requests: 5, everyMs: 0, timeoutMs: 20_000 };
 
 describe('round trips to a peer', () => {
-  it('are measured by connects and by requests', async () => {
+  it('are measured with TCP connects and HTTP requests', async () => {
     let requests = 0;
     const address = await listening(
       createHttp((request, response) => {
@@ -43,7 +43,7 @@ describe('round trips to a peer', () => {
     }
   });
 
-  it('fail with the address if no server listens there', async () => {
+  it('fail with an error that names the address if no server listens there', async () => {
     const server = createServer();
     const address = await listening(server);
     servers.pop();

@@ -59,7 +59,7 @@ describe('a probe of the real disk', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('ends with one clear line if its path is removed', async () => {
+  it('ends with a one-line error if the probed directory is removed', async () => {
     const child = spawn(process.execPath, [CHILD, directory, 'wal', '3'], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });

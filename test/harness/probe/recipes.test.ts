@@ -5,7 +5,7 @@ import { parseBudget, parseRecordSizes, RECIPES } from '../../../src/harness/pro
 import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../../../src/harness/probe/load/record-sizes.ts';
 import { recipeText } from '../../../src/harness/report/describe/probe-recipes.ts';
 
-describe('probe recipes', () => {
+describe('the I/O patterns that probe --recipe selects', () => {
   it('each have a unique name, a description and a free space requirement', () => {
     expect(new Set(RECIPES.map(({ name }) => name)).size).toBe(RECIPES.length);
     for (const { name, neededBytes, durationS } of RECIPES) {
@@ -16,7 +16,7 @@ describe('probe recipes', () => {
   });
 });
 
-describe('fsync latency budgets', () => {
+describe('fsync latency limits', () => {
   it('are parsed from a preset name or a positive duration, and rejected otherwise', () => {
     expect(parseBudget('openshift-heavy')).toMatchObject({ p99Ms: 2 });
     expect(parseBudget('7.5ms')).toMatchObject({ name: 'custom', p99Ms: 7.5 });
@@ -26,7 +26,7 @@ describe('fsync latency budgets', () => {
 });
 
 describe('WAL record sizes', () => {
-  it('are drawn by weight and never above the largest', () => {
+  it('are sampled from a weighted distribution, and never exceed its largest size', () => {
     const next = sizeSampler(KUBERNETES_RECORD_SIZES, seededRandom(1));
     const drawn = Array.from({ length: 20_000 }, next);
     const mean = drawn.reduce((sum, bytes) => sum + bytes, 0) / drawn.length;

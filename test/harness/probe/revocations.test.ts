@@ -44,7 +44,7 @@ it('makes one backend commit per lease revocation', () => {
   expect(countRevocations(writeChains(loadProfile('event-flood'), cycleMs, 1))).toBe(0);
 });
 
-it('records a compaction as one period, although revocations interrupt it', () => {
+it('records a compaction as one period, although lease revocations interrupt it', () => {
   const { commits, compaction } = simulate(1);
   const log = commitLog(compaction, () => {});
   log.add(commits);
@@ -54,13 +54,13 @@ it('records a compaction as one period, although revocations interrupt it', () =
 it.each([
   [2, false],
   [6, true],
-])('with fsyncs of %d ms, queued revocations exceed the write latency limit: %s', (syncMs, isSlow) => {
+])('queued lease revocations push write p99 over 150 ms only on a slow disk (%d ms fsyncs: %s)', (syncMs, isSlow) => {
   const log = stallLog(() => {});
   for (const { atMs, applyWaitMs } of simulate(syncMs).syncs) log.add(atMs, syncMs, false, applyWaitMs);
   expect(log.writeWaitMs(1).p99! > 150).toBe(isSlow);
 });
 
-it('includes lease revocations in a plan’s requirements and in the probe workload derived from it', async () => {
+it('includes lease revocations in a capacity plan’s requirements and in the disk probe derived from it', async () => {
   const { stdout } = await runCli(['plan', '--profile', 'lease-churn', '--disk', 'gp3', '--growth', '0%', '--json']);
   const needs = plannedNeeds(JSON.parse(stdout));
   expect(needs).toMatchObject({ revocationsPerS: 100, burstRevocationsPerS: 300 });

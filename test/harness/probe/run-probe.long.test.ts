@@ -43,8 +43,8 @@ const probe = (options: Partial<ProbeOptions> = {}, changes: Partial<JudgedEnvir
 
 const disk = (changes: Partial<Disk>): Disk => ({ ...nodeDisk(), ...changes });
 
-describe('a probe', () => {
-  it('gives a valid document with verdict, interval, budget and source, and leaves no files', async () => {
+describe('a disk probe', () => {
+  it('returns a valid result with verdict, p99 confidence interval and cited limit, and leaves no files', async () => {
     const result = await probe();
     expect(schemaWarning(result)).toBeUndefined();
     expect(result).toMatchObject({ kind: 'probe', path: directory, verdict: 'pass', band: 'healthy', partial: false });
@@ -63,7 +63,7 @@ describe('a probe', () => {
     expect(await probe({}, { runner: simulatedRunner(() => ms) })).toMatchObject({ verdict, band });
   });
 
-  it('uses the given budget', async () => {
+  it('fails a healthy disk that exceeds a custom p99 limit', async () => {
     const budget = { name: 'custom', p99Ms: 0.5, source: 'given by the caller' };
     expect(await probe({ budget })).toMatchObject({ verdict: 'fail', band: 'healthy', budgetMs: 0.5 });
   });
@@ -87,7 +87,7 @@ describe('a probe', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('does not ask for more time after an abort before the first fsync', async () => {
+  it('does not suggest a longer duration after an abort before the first fsync', async () => {
     await expect(probe({}, { signal: AbortSignal.abort() })).rejects.toThrow('interrupted before the first fsync');
   });
 
@@ -124,20 +124,20 @@ describe('simulated volumes', () => {
   it.each([
     [9, 'pass'],
     [11, 'fail'],
-  ])('judges a p99 of %d ms against a 10 ms limit: %s', async (p99Ms, verdict) => {
+  ])('an fsync p99 of %d ms against a 10 ms limit gets the verdict "%s"', async (p99Ms, verdict) => {
     const result = await probe({ durationS: 240 }, { runner: modelRunner(planted(p99Ms), seededRandom(2)) });
     expect(result.verdict).toBe(verdict);
     expect(result.p99IntervalMs![0]).toBeLessThan(p99Ms);
     expect(result.p99IntervalMs![1]).toBeGreaterThan(p99Ms);
   });
 
-  it('a p99 at the budget is inconclusive', async () => {
+  it('an fsync p99 right at the limit is inconclusive', async () => {
     const result = await probe({ durationS: 30 }, { runner: modelRunner(planted(10), seededRandom(3)) });
     expect(result.verdict).toBe('inconclusive');
     expect(result.secondsToDecide === null || result.secondsToDecide! > 30).toBe(true);
   });
 
-  it('the sustained recipe detects when burst credits run out, and projects that for another rate', async () => {
+  it('a sustained-load probe detects burst credit exhaustion, and predicts its time at another rate', async () => {
     // The limit of a 300 GiB gp2 with a hundredth of its bucket, on a disk that is fast enough to reach it.
     const gp2 = findDiskModel('gp2:300GiB');
     const model = { ...planted(3), limits: [{ ...gp2.limits[0]!, credits: 54_000 }] };
@@ -150,7 +150,7 @@ describe('simulated volumes', () => {
     expect(Math.abs(sustained!.exhaustion!.afterS! / (54_000 / (600 * 2.13 - 900)) - 1)).toBeLessThan(0.05);
   });
 
-  it('the ladder recipe finds the rate at which a volume reaches its IOPS limit', async () => {
+  it('a probe at stepped fsync rates finds the rate at which a volume reaches its IOPS limit', async () => {
     const model = {
       ...planted(2),
       limits: [{ unit: 'writes', baselinePerS: 852, burstPerS: 852, credits: 0 }],
@@ -165,8 +165,8 @@ describe('simulated volumes', () => {
   });
 });
 
-describe('the highest rate within the budget', () => {
-  it('is found in one step on a fast disk, and reported as a lower bound', async () => {
+describe('the highest fsync rate that meets the latency limit', () => {
+  it('is found by testing a single rate on a fast disk, and reported as a lower bound', async () => {
     const result = await probe({ recipe: 'ladder' }, { runner: simulatedRunner(() => 0.2) });
     expect(result.ladder).toHaveLength(1);
     expect(result.maxRateWithinBudgetPerS).toBeGreaterThan(4000);
@@ -175,7 +175,7 @@ describe('the highest rate within the budget', () => {
     );
   });
 
-  it('is not taken from a rate without a verdict', async () => {
+  it('is never a rate whose result was inconclusive', async () => {
     // About 1 % of the syncs take 20 ms at every rate.
     const random = seededRandom(6);
     const runner = simulatedRunner(() => (random.float() < 0.01 ? 20 : 1));
@@ -186,7 +186,7 @@ describe('the highest rate within the budget', () => {
     expect(probeText(result)).not.toMatch(/The disk sustains/);
   });
 
-  it('is unknown after too few samples, and the probe says how long all steps must take', async () => {
+  it('is unknown after too few samples, and the probe reports the total duration needed', async () => {
     const result = await probe({ recipe: 'ladder', durationS: 2 }, { runner: simulatedRunner(() => 1) });
     expect(result).toMatchObject({ verdict: 'inconclusive', maxRateWithinBudgetPerS: null });
     expect(probeText(result)).toContain(
@@ -203,8 +203,8 @@ describe('the highest rate within the budget', () => {
   });
 });
 
-describe('the time of a probe', () => {
-  it.each(['wal', 'together', 'ladder', 'sustained'])('is at most --duration for all steps of %s', async (recipe) => {
+describe('the total run time of a disk probe', () => {
+  it.each(['wal', 'together', 'ladder', 'sustained'])('is at most --duration with --recipe %s', async (recipe) => {
     const steps: { phase: string; leftS: number }[] = [];
     const elapsed = new Map<string, number>();
     const onProgress: JudgedEnvironment['onProgress'] = ({ phase, leftS, elapsedS }) => {
@@ -296,10 +296,10 @@ describe('a probe refuses', () => {
   });
 });
 
-describe('on the volume of a running etcd', () => {
+describe('a disk probe on the volume of a running etcd', () => {
   const live = recordedTree(UNREADABLE_ETCD);
 
-  it('only the wal recipe runs, at a low rate', async () => {
+  it('limits WAL writes to 30/s, and refuses to search for the maximum rate', async () => {
     const runner = simulatedRunner(() => 1);
     const result = await probe({}, { tree: live, runner });
     expect(runner.specs[0]?.ratePerS).toBe(30);
@@ -342,7 +342,7 @@ describe('on the volume of a running etcd', () => {
     expect(probeText(result)).toMatch(/1% of samples exceeded the limit.* WAL fsync p99: 7 ms/);
   });
 
-  it('etcd’s own fsync metrics decide if the probe is too close to the limit', async () => {
+  it('etcd’s own fsync metrics decide the verdict when the probe’s p99 is too close to the limit', async () => {
     let syncs = 0;
     const runner = simulatedRunner(() => (++syncs % 125 === 0 ? 12 : 9.9));
     const result = await probe({}, { tree: live, runner, readMetrics: metrics(1e6, 100) });
@@ -351,13 +351,13 @@ describe('on the volume of a running etcd', () => {
     expect(probeVerdictLine(result)).toMatch(/^PASS .* WAL fsync p99 9\.9 ms /);
   });
 
-  it('etcd’s metrics do not decide with few fsyncs, and unreadable metrics are reported', async () => {
+  it('etcd’s metrics do not decide the verdict with few fsyncs, and unreadable metrics are reported', async () => {
     const few = await probe({}, { tree: live, readMetrics: metrics(300, 0) });
     expect(few).toMatchObject({ verdict: 'pass', liveEtcd: { verdict: 'inconclusive' } });
     expect((await probe({}, { tree: live })).liveEtcd?.unreadable).toContain('no metrics');
   });
 
-  it('all recipes run if the user accepts the risk', async () => {
+  it('allows heavy I/O patterns if the user accepts the risk', async () => {
     const runner = simulatedRunner(() => 1);
     await probe({ recipe: 'fio-8000', liveEtcdAtRisk: true }, { tree: live, runner });
     expect(runner.specs[0]?.ratePerS).toBeUndefined();
@@ -392,7 +392,7 @@ describe('the directory of a killed probe', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('is never confused with a symbolic link, a file or another name', async () => {
+  it('is never confused with a symlink, a file or a similarly named directory during cleanup', async () => {
     const kept = mkdtempSync(join(tmpdir(), 'etcdmark-test-kept-'));
     writeFileSync(join(kept, 'precious'), 'x');
     symlinkSync(kept, join(directory, stale));

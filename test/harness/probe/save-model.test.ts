@@ -40,7 +40,7 @@ const deviceUse = (writesPerSync: number): NonNullable<Probe['deviceUse']> => ({
   otherWriters: [],
 });
 
-describe('a disk model from a probe', () => {
+describe('a simulated disk built from a probe’s measurements', () => {
   it('has the p50 and p99 of the probe', () => {
     const random = seededRandom(6);
     const measured = Array.from({ length: 20_000 }, () => 0.2 * Math.exp(random.float() * 3));
@@ -70,7 +70,7 @@ describe('a disk model from a probe', () => {
     expect(modelQuantileMs(model, 1)).toBeCloseTo(1, 1);
   });
 
-  it('has the latencies before the credits ran out in a sustained probe', () => {
+  it('uses the latencies measured before the burst credits ran out', () => {
     const before = latencyFromDurations(new Array<number>(100).fill(0.5));
     const burst = { endedAtS: 600, ratePerS: 1000, baselineRatePerS: 100, walFsyncMs: before };
     const values = [...new Array<number>(100).fill(0.5), ...new Array<number>(100).fill(10)];
@@ -111,14 +111,14 @@ describe('a disk model from a probe', () => {
     return delay;
   }
 
-  it('takes per-rate latencies from the ladder recipe, excluding queueing time', () => {
+  it('takes per-rate latencies from a probe at stepped fsync rates, excluding queueing time', () => {
     const ladder = [rung(50, 1, true), rung(100, 4, true), rung(200, 50, false)];
     expect(delayAt(ladder, 10)).toBeCloseTo(1, 1);
     expect(delayAt(ladder, 90)).toBeCloseTo(4, 1);
     expect(delayAt(ladder, 1000)).toBeCloseTo(4, 1);
   });
 
-  it('takes its IOPS limit from the highest rate that the ladder recipe achieved', () => {
+  it('takes its IOPS limit from the highest throughput of a probe at stepped fsync rates', () => {
     const ladder = [rung(100, 1, true), rung(400, 1, false, 210), rung(200, 1, true)];
     const model = modelFromProbe(probe([1], { ladder, deviceUse: deviceUse(3) }), 'l');
     expect(model.limits).toEqual([{ unit: 'writes', baselinePerS: 630, burstPerS: 630, credits: 0 }]);
@@ -135,7 +135,7 @@ describe('a disk model from a probe', () => {
   });
 });
 
-describe('the verdict of a probe in its model', () => {
+describe('a disk model saved from a probe', () => {
   const all = (ms: number) => new Array<number>(600).fill(ms);
   const load = { name: 'ci-200-jobs', writesPerS: 300, bytesPerS: 2e6, writesPerChain: 1 };
   const saved = (more: Partial<Probe>) =>
@@ -147,29 +147,29 @@ describe('the verdict of a probe in its model', () => {
     ['a good disk', {}, 'pass', /as probed/],
     ['slow commits', slowCommits, 'fail', /Backend commit p99: 140 ms .* with the ci-200-jobs workload/],
     ['commits that only warn', { backendCommitMs: latencyFromDurations(all(40)) }, 'pass', /as probed/],
-    ['slow commits within a looser budget', { ...slowCommits, budgetMs: 50 }, 'fail', /must be below 100 ms/],
-    ['a miss of a stricter budget', { verdict: 'fail', budgetMs: 1 }, 'pass', /as probed/],
+    ['slow commits within a looser custom limit', { ...slowCommits, budgetMs: 50 }, 'fail', /must be below 100 ms/],
+    ['a failure of a stricter custom limit', { verdict: 'fail', budgetMs: 1 }, 'pass', /as probed/],
     [
-      'waiting writes',
+      'long write queueing',
       { writeWaitMs: latencyFromDurations(all(300)) },
       'fail',
       /Write latency p99 \(with queueing\): 300 ms/,
     ],
     [
-      'slow syncs without a CPU',
+      'slow fsyncs during CPU starvation',
       { walFsyncMs: latencyFromDurations(all(82)), verdict: 'inconclusive', band: 'critical', warnings: [busy] },
       'inconclusive',
       /^inconclusive when probed, because the probe was waiting for CPU$/,
     ],
-    ['a folder in memory', { warnings: [{ code: 'memory', text: '' }] }, 'inconclusive', /in-memory filesystem/],
-    ['too few syncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /inconclusive when probed/],
-  ])('carries over to a plan: %s', (_, more, verdict, text) => {
+    ['an in-memory filesystem', { warnings: [{ code: 'memory', text: '' }] }, 'inconclusive', /in-memory filesystem/],
+    ['too few fsyncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /inconclusive when probed/],
+  ])('is rated in a capacity plan by the probe’s results and the default limits: %s', (_, more, verdict, text) => {
     const judged = judgeModel(saved(more));
     expect(judged.verdict).toBe(verdict);
     expect(fitText(judged)).toMatch(text);
   });
 
-  it('prevents a run on the model from passing if the probe failed', () => {
+  it('prevents a benchmark on the simulated disk from passing if the probe failed', () => {
     const run = buildRun();
     const probedUnder = (profile: string) =>
       runResult({ ...run, target: { ...run.target, diskModelFault: { text: 'slow commits', profile } } }).verdict;

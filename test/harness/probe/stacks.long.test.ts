@@ -33,7 +33,7 @@ describeWithPeers(['qemu-storage-daemon', 'nbdkit', 'nbdfuse', 'ceph-osd'], 'a p
     ['qemu-tar', { MIB_PER_S: 60, BURST_MIB_PER_S: 60, NEIGHBOR_MIB: 200, NEIGHBOR_PAUSE_S: 5 }, '25s'],
     ['nbdkit-1ms', { DELAY_MS: 4 }],
   ])(
-    'finds the cause on %s, and its remedy removes the failure',
+    'finds why the storage setup %s fails, and no longer fails it once the suggested fix is applied',
     RETRY,
     async ([name, changes, duration], { skip }) => {
       const settings = { ...STACKS[name].settings, ...changes };

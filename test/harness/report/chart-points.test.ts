@@ -39,7 +39,7 @@ describe('the throughput chart', () => {
   });
 });
 
-it('draws a rate of zero during a stall, for which a probe stores no seconds', () => {
+it('plots a rate of zero during a disk stall, for which the probe has no per-second data', () => {
   const curve = rateCurve([{ t: 0 }, { t: 3 }], 4, () => 9);
   expect(curve.map(({ t, perS }) => `${t}:${perS}`).join(' ')).toBe('0:9 0.5:9 1:0 3:0 3.5:9 4:9');
 });
@@ -57,7 +57,7 @@ it('shows each phase and event in the tooltips of the seconds that it covers', (
   expect(['ramp', 'storm', 'm2'].map((note) => secondsWith(chart, note))).toEqual([[0, 1], [2, 3, 4, 5], [3]]);
 });
 
-it('shows a member’s sample in the second that it mostly covers', () => {
+it('plots a member’s metrics sample at the second that overlaps most with its scrape interval', () => {
   const samples = [2.01, 3.99].map((t) => ({ t, member: 'm1', metrics: { walFsyncP99Ms: 5 } }));
   const points = walFsyncChart({ ...run, samples })!.points('wide');
   expect(points.map(({ x }) => x[0])).toEqual([1, 3]);

@@ -11,7 +11,7 @@ import { buildRun } from '../../support/run-builder.ts';
 
 const positive = fc.double({ min: 0.001, max: 3_600_000, noNaN: true });
 
-describe('scales', () => {
+describe('chart axis scales', () => {
   it('have round bounds that include every value', () => {
     fc.assert(
       fc.property(fc.array(positive, { minLength: 1, maxLength: 20 }), (values) => {
@@ -61,7 +61,7 @@ describe('countPerBin', () => {
   });
 });
 
-describe('createSlicer', () => {
+describe('splitting a run into time slices (createSlicer)', () => {
   it('includes all requests for any number of slices', () => {
     const run = buildRun({ durationS: 61, ratePerS: 20 });
     for (const most of [1, 7, 30, 61, 500]) {
@@ -72,7 +72,7 @@ describe('createSlicer', () => {
     }
   });
 
-  it('returns none for a run without a series', () => {
+  it('returns no slices for a run without a time series', () => {
     expect(createSlicer({ ...buildRun({ durationS: 1 }), series: [] })(10)).toEqual([]);
   });
 });
@@ -93,14 +93,14 @@ describe('charts', () => {
     expect(rows['Max']).toBe('500 ms');
   });
 
-  it('count every sync in the table, within and over the budget', () => {
+  it('count every fsync in the data table, both within and over the latency limit', () => {
     const chart = fsyncChart(latencyFromDurations([1, 2, 9, 11, 30]), 10);
     const rows = chart!.table.rows.map(([range, count]) => [String(range), Number(count)] as const);
     expect(rows.reduce((sum, [, count]) => sum + count, 0)).toBe(5);
     expect(rows.filter(([range]) => range.startsWith('10 ms')).map(([, count]) => count)).toEqual([1]);
   });
 
-  it('show the rates that did not meet the objective', async () => {
+  it('show the request rates that did not meet the SLO', async () => {
     const point = { achievedPerS: 900, p50Ms: 2, p99Ms: 9 };
     const knee = {
       slo: 'p99 < 50 ms',

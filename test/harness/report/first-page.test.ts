@@ -67,7 +67,7 @@ const summaryOf = (result: Result, width = 80): Promise<string> => render(result
 const captures = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map(([, ...parts]) => parts.join(' '));
 
-describe('the check groups of a report', () => {
+describe('the headings that group a report’s checks', () => {
   it.each([
     [['Disk'], judged()],
     [['Disk', 'Host'], probeOf()],
@@ -78,7 +78,7 @@ describe('the check groups of a report', () => {
     expect(captures(await pageOf(result), /"rowgroup"[^>]*>(\w+)/g)).toEqual(labels);
   });
 
-  it('do not change the deciding check', async () => {
+  it('do not change which check is cited as the reason for the verdict', async () => {
     const failed: Probe = {
       ...judged(),
       verdict: 'fail',
@@ -91,7 +91,7 @@ describe('the check groups of a report', () => {
 });
 
 describe('a summary at 80 columns', () => {
-  it.each(Object.entries(DISKS))('has one line per row and fits the screen: %s', async (_, changes) => {
+  it.each(Object.entries(DISKS))('wraps no row and fits the screen for the disk case "%s"', async (_, changes) => {
     for (const probe of [probeOf(changes), probeOf(changes, PERIOD)])
       for (const result of [probe, ...WORKLOADS.map((runs) => assessmentOf(probe, runs))]) {
         const text = (await summaryOf(result)).split('\nRequest latency')[0]!.trimEnd();
@@ -102,7 +102,7 @@ describe('a summary at 80 columns', () => {
       }
   });
 
-  it('has one line per row of a run', async () => {
+  it('wraps no row in the results table of a benchmark run', async () => {
     for (const [run] of WORKLOADS)
       expect((await summaryOf(runResult(run!))).split('\n\n')[2]).toMatch(/^( {2}[✓✗?!•] .{1,76}(\n|$))+$/);
   });
@@ -133,7 +133,7 @@ describe('the recommended settings in the HTML header', () => {
   const panelOf = async (result: Result): Promise<string | undefined> =>
     /class="panel">([^]*?)<\/div>/.exec(await pageOf(result))?.[1]!.replaceAll(/(<[^>]*>|\s)+/g, ' ');
 
-  it('state the assumed RTT in an assessment and a run', async () => {
+  it('state the assumed peer RTT in the assess and run reports', async () => {
     for (const result of [assessmentOf(probeOf()), runResult(HEALTHY[0]!)])
       expect(await panelOf(result)).toMatch(
         /Heartbeat interval 100 ms .*Election timeout 1 s .*Quota 8 GiB .*Assumes a peer RTT of up to 15 ms/,

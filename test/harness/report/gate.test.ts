@@ -43,7 +43,7 @@ function documentOf(pairs: readonly Pair[], changes: Partial<GateDocument> = {})
 
 const PLAIN = { color: false, width: 100 };
 
-it('shows several candidates in one table, with their trade-offs', async () => {
+it('shows several regression gate candidates in one table, with their trade-offs', async () => {
   const documents = [
     [1, 1],
     [1.5, 0.5],
@@ -66,7 +66,7 @@ it('shows several candidates in one table, with their trade-offs', async () => {
   expect([page.includes('<svg'), page.includes('=<b>')]).toEqual([true, false]);
 });
 
-describe('the result of a gate', () => {
+describe('the report of a performance regression gate', () => {
   it('shows the verdict, then one row per metric, then the next steps', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
     expect(markdown).toMatch(/^## ✗ Fail: CPU time per write regressed by 20%\.\n/);
@@ -102,12 +102,12 @@ describe('the result of a gate', () => {
     expect(await markdownOf(documentOf(pairsOf(40, 1.2), { explanation }))).toContain(text);
   });
 
-  it('fails in JUnit only what fails the gate', () => {
+  it('reports a JUnit failure only for metrics that fail the gate', () => {
     const xml = renderJUnit(documentOf(pairsOf(40, 1.2)));
     expect(xml).toContain('tests="3" failures="1" skipped="1"');
   });
 
-  it('asks for more time if nothing can be decided', async () => {
+  it('suggests a longer run if the comparison is inconclusive', async () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
     expect(text).toMatch(/^\? INCONCLUSIVE {2}Too few pairs/);
     expect(text).toContain('--time-budget 8m');
@@ -153,7 +153,7 @@ describe('the result of a gate', () => {
     expect(await render(gate, 'text', PLAIN)).not.toContain('! ');
   });
 
-  it('says in how many pairs an intermittent regression occurred', async () => {
+  it('says in how many baseline/candidate run pairs an intermittent regression occurred', async () => {
     const text = await render(documentOf([...pairsOf(41, 1), ...pairsOf(9, 10)]), 'text', PLAIN);
     expect(text.replaceAll(/\s+/g, ' ')).toMatch(/FAIL .*CPU time per write.* up to 10\.1× worse in 9 of 50 pairs/);
   });
@@ -171,14 +171,14 @@ describe('the result of a gate', () => {
     expect(renderJUnit(document)).toContain('message="The candidate ended."');
   });
 
-  it('shows the labels of the job', async () => {
+  it('shows user-defined labels, such as runner=large', async () => {
     const { environment } = buildRun({ durationS: 1 });
     const labelled = documentOf(pairsOf(40, 1), { environment: { ...environment, labels: { runner: 'large' } } });
     expect(await render(labelled, 'text', PLAIN)).toContain('Labels: runner=large');
     expect(await markdownOf(labelled)).toContain('- Labels: runner=large');
   });
 
-  it('is stored as one history line, without the individual pairs', () => {
+  it('is stored as one line of the history file, without the individual paired runs', () => {
     const line = historyLine(documentOf(pairsOf(40, 1)));
     expect(line.match(/\n/g)).toHaveLength(1);
     expect(JSON.parse(line)).toMatchObject({ verdict: 'pass', pairCount: 40 });
@@ -220,7 +220,7 @@ describe('the flame graph', () => {
   });
 });
 
-describe('the summary of a gate', () => {
+describe('the summary of a performance regression gate', () => {
   const USUAL = {
     writeP50Ms: 1,
     writeP99Ms: 4,
@@ -245,7 +245,7 @@ describe('the summary of a gate', () => {
     expect(text).toMatch(/^✓ PASS No regressions beyond the margins, 1 warning\..* ! CPU time per write .* \+3\.5%/);
   });
 
-  it('reports an outlier on a pass', async () => {
+  it('mentions an outlier among the paired runs even if the gate passes', async () => {
     const text = await summaryOf(documentOf(pairsWith(30, (i) => ({ readP50Ms: i === 3 ? 5 : 0.5 }))));
     expect(text).toMatch(/^✓ PASS.* ! Read latency p50 was up to 10× worse in 1 of 30 pairs\./);
   });
@@ -273,13 +273,16 @@ describe('the summary of a gate', () => {
     ['3.7.3', undefined, true],
     ['3.7.3', 'upgrade', false],
     ['3.6.16', undefined, false],
-  ])('for 3.6.15 and %s with the preset %s suggests --rules upgrade: %s', async (version, preset, isSuggested) => {
-    const gate = documentOf(pairsOf(6, 1), { candidate: { target: './new', version }, preset });
-    expect((await summaryOf(gate)).includes('--rules upgrade')).toBe(isSuggested);
-  });
+  ])(
+    'suggests --rules upgrade across minor versions unless set (3.6.15 to %s, rules %s: %s)',
+    async (version, preset, isSuggested) => {
+      const gate = documentOf(pairsOf(6, 1), { candidate: { target: './new', version }, preset });
+      expect((await summaryOf(gate)).includes('--rules upgrade')).toBe(isSuggested);
+    },
+  );
 });
 
-describe('the result of a gate whose candidate stalls now and then', () => {
+describe('the report of a regression gate whose candidate build stalls intermittently', () => {
   const series = { longestMs: [9, 400, 9], rssBytes: [5e7, 6e7, null], expiries: [2] };
   const rounds = [1_200, 1_300, 900].map((stalledMsPerMin) => ({
     baseline: { stalledMsPerMin: 0, clusterP99Ms: 12 },
@@ -288,7 +291,7 @@ describe('the result of a gate whose candidate stalls now and then', () => {
   }));
   const gate = documentOf([], { ...describeDecision(decide({ rounds }, defaultRules()), 0), rounds });
 
-  it('reports the stall time, rounds and limit, also when read back from the history', async () => {
+  it('shows the stall time, its limit and how many test rounds stalled, also from the history file', async () => {
     const line = JSON.parse(historyLine(gate)) as GateDocument;
     expect(line).not.toHaveProperty('rounds');
     for (const one of [gate, line]) {
@@ -321,18 +324,18 @@ it.each([
 it.each([
   ['successive builds', [['./1/etcd'], ['./2/etcd'], ['./3/etcd']], { Gates: 3 }],
   ['different flags', [['etcd --a=1'], ['etcd --a=2']], { 'Gates of etcd --a=1': 1, 'Gates of etcd --a=2': 1 }],
-  ['different files', [['config=a'], ['config=b']], { 'Gates of config=a': 1, 'Gates of config=b': 1 }],
-  ['programs in one command', [['./a', './b']], { 'Gates of ./a': 1, 'Gates of ./b': 1 }],
-  ['alternating programs', [['./a'], ['./b'], ['./a']], { 'Gates of ./a': 2, 'Gates of ./b': 1 }],
+  ['different config files', [['config=a'], ['config=b']], { 'Gates of config=a': 1, 'Gates of config=b': 1 }],
+  ['two binaries in one command', [['./a', './b']], { 'Gates of ./a': 1, 'Gates of ./b': 1 }],
+  ['alternating binaries', [['./a'], ['./b'], ['./a']], { 'Gates of ./a': 2, 'Gates of ./b': 1 }],
   [
-    'flags of successive builds',
+    'the same two flags on successive builds',
     [
       ['./1 --a', './1 --b'],
       ['./2 --b', './2 --a'],
     ],
     { 'Gates of ./2 --a': 2, 'Gates of ./2 --b': 2 },
   ],
-])('gives each candidate its own trend in a history of %s', (_, commands, lengths) => {
+])('groups past regression gate results into one trend per candidate, given %s', (_, commands, lengths) => {
   const gates = commands.flatMap((targets) => {
     const command = `etcdmark gate ${targets.map((target) => `--candidate '${target}'`).join(' ')}`;
     return targets.map((target) => documentOf(pairsOf(2, 1), { candidate: { target }, command }));

@@ -35,7 +35,7 @@ function withoutStyle(page: string): string {
 
 const STORED = { resultPath: 'runs/slow' };
 
-describe('the reports of a Run', () => {
+describe('the reports of a benchmark run', () => {
   it.each([
     ['healthy', healthy],
     ['slow', slow],
@@ -49,7 +49,7 @@ describe('the reports of a Run', () => {
     expectGolden(`report/${name}.hlog`, renderIntervalLog(run).replaceAll(/,HISTFAA\S+$/gm, ',HISTOGRAM'));
   });
 
-  it('match the golden files for an assessment', async () => {
+  it('match the golden files for the assess command', async () => {
     const runs = [healthy, slow];
     const assessment = { schemaVersion: 1, kind: 'assessment', verdict: 'fail', runs } as const;
     expectGolden('report/assessment.md', await render(assessment, 'markdown', STORED));
@@ -69,7 +69,7 @@ describe('the reports of a Run', () => {
   });
 });
 
-describe('the interval log', () => {
+describe('the HdrHistogram interval log', () => {
   it('can be read by hdr-histogram-js, with one interval per second', () => {
     const reader = new HistogramLogReader(renderIntervalLog(healthy));
     let intervals = 0;

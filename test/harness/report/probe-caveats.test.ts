@@ -15,11 +15,11 @@ const SLOW = { walFsyncMs: timed(1000, 100, 30) };
 const summary = (result: Parameters<typeof renderText>[0]): string =>
   renderText(result, { summary: true }).replaceAll(/\s+/g, ' ');
 
-describe('an interruption', () => {
+describe('interrupting a disk test', () => {
   it.each([
     ['during the probe', judged({ partial: true })],
-    ['before the next step', markInterrupted(withHeadline(judged()), ['/mnt/b'])],
-  ])('%s is inconclusive in every output', async (_, probe) => {
+    ['before the next disk is probed', markInterrupted(withHeadline(judged()), ['/mnt/b'])],
+  ])('%s makes the result inconclusive in every output format', async (_, probe) => {
     expect(withHeadline(probe)).toMatchObject({ verdict: 'inconclusive', partial: true });
     expect(withHeadline(probe).reason).not.toBe('ok');
     for (const text of [withHeadline(probe).text, summary(probe), await render(probe, 'markdown')])
@@ -34,13 +34,13 @@ describe('an interruption', () => {
     expect(text).toMatch(/^\? 1 of 2 disks passed.*Not measured: \/c\./);
   });
 
-  it('before the next disk is probed keeps a failure, and otherwise makes only the fsync check inconclusive', () => {
+  it('between disks preserves a failed verdict, and otherwise makes only the fsync check inconclusive', () => {
     expect(markInterrupted(judged(SLOW), ['/b'])).toMatchObject({ verdict: 'fail', partial: true });
     const open = markInterrupted(judged(), ['/b']).checks!.filter(({ verdict }) => verdict !== 'pass');
     expect(open).toMatchObject([{ id: 'wal-fsync', doubt: 'interrupted' }]);
   });
 
-  it('leaves a failed probe failed in a fleet result, even with --accept', () => {
+  it('does not let --accept override a failed probe in a multi-host result', () => {
     const probe = judged({ ...SLOW, partial: true });
     const fleet = buildFleetResult(
       { hosts: [{ host: 'a', probe }], roundTrips: [], sharedStorage: undefined },
@@ -54,7 +54,7 @@ describe('an interruption', () => {
     expect(volumeHistory([stored]).map(({ verdict }) => verdict)).toEqual(['inconclusive']);
   });
 
-  it('between two disk models is inconclusive', () => {
+  it('between two simulated disks makes their comparison inconclusive', () => {
     const disks = [
       { model: 'gp3', run: buildRun({ durationS: 2, changes: { disk: undefined } }), verdict: 'pass' as const },
     ];

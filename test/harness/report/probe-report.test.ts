@@ -36,7 +36,7 @@ function probe(path: string, ms: number, changes: Partial<Probe> = {}): Probe {
 const figureIds = (page: string): string[] =>
   [...page.matchAll(/<figure class="chart" id="([^"]+)"/g)].map((m) => m[1]!);
 
-describe('the HTML report of a probe', () => {
+describe('the HTML report of a disk probe', () => {
   it.each([
     ['wal', wal, ['fsync', 'series', 'disk-percentiles'], ['WAL segment switch', 'The wal recipe appends records']],
     [
@@ -52,7 +52,7 @@ describe('the HTML report of a probe', () => {
       ['fsync', 'series', 'rate'],
       ['burst credits ran out', 'Burst credits ran out after 3 min'],
     ],
-  ] as const)('has the charts of the recipe %s', async (_, probe, ids, texts) => {
+  ] as const)('has the charts specific to --recipe %s', async (_, probe, ids, texts) => {
     const page = await pageOf(probe);
     for (const id of ids) expect(figureIds(page)).toContain(id);
     for (const text of texts) expect(page).toContain(text);
@@ -62,7 +62,7 @@ describe('the HTML report of a probe', () => {
     expect(page.match(/<summary>Data table: /g)).toHaveLength(figureIds(page).length);
   });
 
-  it('shows the table of a recipe without its chart if there is too little for a chart', async () => {
+  it('shows latency by fsync rate as a table without a chart if only one rate was tested', async () => {
     const page = await pageOf(probesOf([{ ...ladder, ladder: ladder.ladder!.slice(0, 1) }]));
     expect(figureIds(page)).not.toContain('ladder');
     expect(page).toContain('<h4>Write latency by fsync rate</h4>');
@@ -112,17 +112,17 @@ describe('the HTML report of a probe', () => {
   });
 });
 
-describe('the text about a probe', () => {
+describe('the text report of a disk probe', () => {
   const text = (probe: Probe) => render(probe, 'text');
 
-  it('has the recipe, the latencies and the warnings', async () => {
+  it('shows the I/O pattern, the latencies and the warnings', async () => {
     const shown = await text({ ...wal, warnings: [{ code: 'swap', text: 'Swap is on.' }] });
     expect(shown).toContain('The wal recipe appends records');
     expect(shown).toMatch(/WAL fsync +[\d,]+/);
     expect(shown).toContain('! Swap is on.');
   });
 
-  it('has the results that only some recipes have', async () => {
+  it('shows the results of the stepped-rate, competing-I/O and burst credit tests', async () => {
     expect(await text(ladder)).toMatch(/400\/s +400\/s .* no\n/);
     expect((await text(ladder)).split('\n')[0]).toContain('write latency (at 100/s)');
     expect(await text(together)).toMatch(/with image-pull .* fail\n/);
@@ -138,7 +138,7 @@ describe('the headline of a probe', () => {
   it.each([
     [60, '/a meets etcd’s disk requirements'],
     [5, '/a meets etcd’s disk requirements (provisional: probed for only 5 s)'],
-  ])('after %i s is: %s', (durationS, headline) => {
+  ])('after probing for %i s reads "%s"', (durationS, headline) => {
     expect(probeSentence(probe('/a', 1, { durationS }))).toBe(headline);
   });
 
@@ -148,7 +148,7 @@ describe('the headline of a probe', () => {
   });
 });
 
-describe('the reasons of a sustained probe', () => {
+describe('the findings of a sustained-load disk probe', () => {
   const textsOf = (found: Probe['sustained']): string[] =>
     probeReasons({ ...sustained, durationS: 60, sustained: found }).map(({ text }) => text);
 
@@ -180,7 +180,7 @@ describe('the conclusion of a probe with competing I/O', () => {
 });
 
 describe('downsampleSeconds', () => {
-  it('keeps all samples, all segment switches and the worst p99', () => {
+  it('preserves the sample count, the number of WAL segment switches and the worst p99', () => {
     const seconds = Array.from({ length: 1000 }, (_, t) => ({ ...second(t, 1 + (t % 7)), switches: 1 }));
     const stretches = downsampleSeconds(seconds, 30);
     expect(stretches.length).toBeLessThanOrEqual(30);
@@ -245,8 +245,11 @@ describe('the ranking of several disks', () => {
 it.each([
   [5, true],
   [400, false],
-])('with %i slow syncs of 5,000, says why the chart may cross the limit: %s', (slow, isExplained) => {
-  const series = [0, 1].map((t) => ({ t, count: 2500, p50: 1, p99: 12, max: 12 }));
-  const { caption } = probeLatencyChart({ ...judged({ walFsyncMs: timed(5000, slow, 12) }), series }, 10)!;
-  expect(caption.includes('Individual seconds may exceed it')).toBe(isExplained);
-});
+])(
+  'explains chart spikes over the limit only if the overall p99 meets it (%i of 5,000 fsyncs slow: %s)',
+  (slow, isExplained) => {
+    const series = [0, 1].map((t) => ({ t, count: 2500, p50: 1, p99: 12, max: 12 }));
+    const { caption } = probeLatencyChart({ ...judged({ walFsyncMs: timed(5000, slow, 12) }), series }, 10)!;
+    expect(caption.includes('Individual seconds may exceed it')).toBe(isExplained);
+  },
+);

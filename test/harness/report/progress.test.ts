@@ -85,7 +85,7 @@ describe('progress on a terminal', () => {
     expect(written.every((text) => text.startsWith(CLEAR) && !text.includes('\n'))).toBe(true);
   });
 
-  it('prints notes above the bar, and does not redraw the bar once hidden', () => {
+  it('prints messages above the bar, and does not redraw the bar once hidden', () => {
     const { progress, written, wait } = setUp();
     progress.begin(PROBE);
     progress.note('leader changed');
@@ -136,7 +136,7 @@ describe('progress on a terminal', () => {
     expect(line()).toMatch(/^█{5}░{5} reading/);
   });
 
-  it('counts a repeated job as one step each time', () => {
+  it('shows the second of three repetitions as "step 2 of 3", regardless of its substeps', () => {
     const { progress, line } = setUp();
     const second = asRepetition(progress, 'gate', 1, 3);
     second.plan([{ ...PROBE, mayEndEarly: true }, LOAD]);
@@ -146,7 +146,7 @@ describe('progress on a terminal', () => {
 });
 
 describe('progress in a log', () => {
-  it('has a line for each step, and one after half a minute', () => {
+  it('prints a line when each step starts, and another 30 s into a step', () => {
     const { progress, written, wait } = setUp({ isTerminal: false, color: true });
     progress.begin(PROBE);
     for (let second = 0; second < 50; second++) {

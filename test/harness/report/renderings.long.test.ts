@@ -22,20 +22,20 @@ describe('html', () => {
   });
 });
 
-describe('every report of a Run', () => {
+describe('every report format of a benchmark run', () => {
   const texts = async (given: Run): Promise<string[]> => [
     await pageOf(given),
     await markdownOf(given),
     await render(given, 'text', { color: false, width: 1000 }),
   ];
 
-  it('says that the bundled cluster is not etcd', async () => {
+  it('says so if the target was etcdmark’s bundled server instead of real etcd', async () => {
     for (const text of await texts(run)) expect(text).toMatch(/bundled cluster \(not etcd\)/);
     for (const text of await texts(upgradeResult(buildRun({ durationS: 2, kind: 'etcd' }))))
       expect(text).not.toMatch(/not etcd/);
   });
 
-  it('shows the result of --find-knee', async () => {
+  it('shows the highest rate that met the SLO (--find-knee)', async () => {
     const knee = { slo: 'p99<50ms', maxRatePerS: 1_000, intervalPerS: [1_000, 1_200] as [number, number], points: [] };
     for (const text of await texts({ ...run, knee })) {
       expect(text).toContain('1,000/s');
@@ -43,7 +43,7 @@ describe('every report of a Run', () => {
     }
   });
 
-  it('shows the warnings of the Run', async () => {
+  it('shows the warnings of the run', async () => {
     const warned = { ...run, warnings: [{ code: 'no-audit', text: 'the final audit was not answered' }] };
     for (const text of await texts(warned)) expect(text).toContain('the final audit was not answered');
   });
@@ -81,7 +81,7 @@ describe('the HTML report of runs', () => {
     await expect(pageOf(runsOf([]))).rejects.toThrow(/at least one run/);
   });
 
-  it('shows ratios only for runs of the same profile', async () => {
+  it('shows ratios between runs only if they used the same workload profile', async () => {
     const other = buildRun({ durationS: 2, seed: 3, name: 'event-flood' });
     expect(await pageOf(runsOf([run, buildRun({ durationS: 2, seed: 3 })]))).toMatch(/\(× [\d.]+\)/);
     const mixed = await pageOf(runsOf([run, other]));
@@ -95,7 +95,7 @@ describe('the HTML report of runs', () => {
     expect(await pageOf(runsOf([run, slow]))).toMatch(/<h1>1 of 2 runs failed\.<\/h1>.*The disk at .* is too slow/s);
   });
 
-  it('shows a run without load', async () => {
+  it('shows the disk verdict but no throughput chart for a run without requests', async () => {
     const { scheduled: _scheduled, ...rest } = run.total;
     const page = await pageOf(
       upgradeResult({ ...stored, operations: {}, series: [], total: { ...rest, scheduled: 0 } }),
@@ -125,7 +125,7 @@ describe('terminal output', () => {
   });
 });
 
-describe('a gate', () => {
+describe('the result of a performance regression gate', () => {
   const judgement = {
     kind: 'gate',
     verdict: 'fail',
@@ -137,7 +137,7 @@ describe('a gate', () => {
     ],
   } as unknown as Parameters<typeof renderJUnit>[0];
 
-  it('is a JUnit test suite with a case for each metric', () => {
+  it('renders as a JUnit test suite with a case for each metric', () => {
     const xml = renderJUnit(judgement);
     expect(xml).toContain('tests="3" failures="1" skipped="1" errors="0" time="95.500"');
     expect(xml).toContain(

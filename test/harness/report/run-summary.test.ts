@@ -51,7 +51,7 @@ it('marks a backend commit p99 above 25 ms as informational if it neither warns 
   expect([marks(24), marks(63)]).toEqual([['pass'], ['info']]);
 });
 
-it('suggests an SLO only if the latency was not judged', async () => {
+it('suggests --slo only if the run had no latency threshold', async () => {
   expect(await summary(judged([]))).toContain('--slo');
   expect(await summary(judged(['p99<1s']))).not.toContain('--slo');
 });
@@ -95,8 +95,8 @@ describe('--slo', () => {
   );
 });
 
-describe('a generic benchmark', () => {
-  it('includes every built-in profile that does not model Kubernetes', () => {
+describe('generic benchmark workloads, which model no real application', () => {
+  it('include every built-in profile that does not model Kubernetes', () => {
     const names = readdirSync('profiles').flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []);
     const sized = names.filter((name) => !isGenericBenchmark({ ...RUN, profile: { name } }));
     expect(sized).toContain('ci-200-jobs');
@@ -107,7 +107,7 @@ describe('a generic benchmark', () => {
     [{ name: 'mixed-read-write' }, true],
     [{ name: 'mine', loop: 'closed' }, true],
     [{ name: 'mine', loop: 'open' }, false],
-  ])('gets only conditional quota advice (profile %j, generic: %s)', async (profile, isGeneric) => {
+  ])('get quota advice only in HTML, with a caveat (profile %j, generic: %s)', async (profile, isGeneric) => {
     const run = runResult({ ...RUN, profile });
     const hasQuota = (settings) => settings.some(({ setting }) => setting === 'quota-backend-bytes');
     expect(hasQuota(run.recommendations)).toBe(true);
@@ -117,7 +117,7 @@ describe('a generic benchmark', () => {
   });
 });
 
-it('mentions the bundled server, and workloads that ran below their planned load, in an assessment summary', async () => {
+it('says in the assess summary if the server was not real etcd, or a workload ran below its planned load', async () => {
   const run = runResult({
     ...RUN,
     target: { ...RUN.target, kind: 'bundled' },

@@ -46,7 +46,7 @@ describe('configuration snippets', () => {
   it.each([
     [8, /^# No changes needed/],
     [10, /^# The quota must be 10 GiB/],
-  ])('for OpenShift compare %d GiB with its 8 GiB quota: %s', (size, text) => {
+  ])('for OpenShift ask for a larger quota only above 8 GiB (%d GiB needed: %s)', (size, text) => {
     const quota = { setting: 'quota-backend-bytes', answer: 'change', recommended: size * GIB } as const;
     expect(pasteText([quota], 'openshift')).toMatch(text);
   });

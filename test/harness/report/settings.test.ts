@@ -65,7 +65,7 @@ it.each<[Settings, Facts, RegExp]>([
   expect(inShort(runWith(settings, facts))).toMatch(text);
 });
 
-it('assumes one region and leaves room for custom resources if neither was measured', () => {
+it('assumes same-region peer RTT, and leaves quota for custom resources, if neither was measured', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
     /Keep the defaults .* up to 15 ms\. .* add --peer .* Quota 8 GiB. This leaves room for custom resources/,
   );
@@ -77,7 +77,7 @@ it('advises the same for a measured round trip as for an assumed one', async () 
 });
 
 it.each([{}, { ...apart(300), plannedQuotaBytes: 4 * GIB }])(
-  'does not present the settings of test members as the user’s current ones, given %j',
+  'does not present the settings of members that etcdmark started as the user’s current ones, given %j',
   async (facts) => {
     const text = await render(started(facts), 'text');
     expect(text).not.toMatch(/\(now|Keep (the current|\d)|Raise from/);
@@ -136,7 +136,7 @@ it('includes timeouts in a snippet only if the distribution’s defaults are too
   expect(lines['OpenShift']).toContain('"controlPlaneHardwareSpeed": "Slower"');
 });
 
-it('has Kubernetes snippets only for Kubernetes', async () => {
+it('offers Kubernetes configuration snippets only for Kubernetes', async () => {
   const autoCompaction = { retentionS: 600, fillsInS: 2160 };
   const page = await render(started({ sizing: sizingOf({ isKubernetes: false, autoCompaction }) }), 'html');
   expect(page).not.toMatch(/kubeadm|k3s|Talos|OpenShift/);

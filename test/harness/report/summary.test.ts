@@ -76,7 +76,7 @@ it('advises stopping other processes if a busy CPU made the probe inconclusive',
 });
 
 it.each([1, 40])(
-  'fits an assessment with fsyncs of %i ms on one screen, including its settings',
+  'fits the assess summary for %i ms fsyncs on one screen, including the etcd settings',
   async (fsyncMedianMs) => {
     const runs = ['a', 'b', 'c'].map((name) => upgradeResult(buildRun({ durationS: 2, name, fsyncMedianMs })));
     const text = await summaryOf(bundleAssessment(runs));
@@ -118,14 +118,14 @@ it.each([
   expect(text.match(/[✓✗?] (Errors|Completed requests|Failed requests)/g)).toEqual(rows);
 });
 
-it('breaks the table of a plan on a narrow terminal, and loses no column', async () => {
+it('splits the table of a capacity plan on a narrow terminal, and loses no column', async () => {
   const text = await render(await planned('--nodes=400', '--disk=gp3'), 'text', { summary: true, width: 46 });
   expect(text.split('\n').filter((line) => line.length > 46 && !line.startsWith('  etcdmark '))).toEqual([]);
   expect(text).toMatch(/Minimum[^]*gp3 default\n +Volume +–/);
   expect(text.replaceAll(/\s+/g, ' ')).toContain('Keep the defaults (100 ms heartbeat, 1 s election timeout)');
 });
 
-it('puts the failure of a gate first, with the figures that were measured', async () => {
+it('lists the failed metric of a regression gate first, with its measured values', async () => {
   const [template] = GATE.results;
   const passing = Array.from({ length: 30 }, (_, i) => ({ ...template!, metric: `m${i}`, verdict: 'pass' as const }));
   const failing = {
@@ -147,7 +147,7 @@ it('puts the failure of a gate first, with the figures that were measured', asyn
 it.each([
   '--nodes=300 --database-size=4GB --peer-rtt-ms=40 --provider=azure --growth=20%',
   '--profile=ci-200-jobs --nodes=300 --provider=metal',
-])('fits the plan for %s on one screen', async (flags) => {
+])('fits the capacity plan for %s on one screen', async (flags) => {
   const { stdout } = await runCli(['plan', ...flags.split(' ')]);
   expectOneScreen(stdout.replace(/\nSteps\n[^]*(?=\n +Per member)/, ''));
 });

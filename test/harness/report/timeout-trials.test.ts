@@ -8,7 +8,7 @@ const trial = (electionMs: number, falseElections: number, failoverMs: number) =
   failoverMs,
 });
 
-it('reports the failover time of the shortest safe election timeout, and labels an assumed leader pause', () => {
+it('reports the failover time of the shortest safe election timeout, and says if the leader stall is assumed', () => {
   const replay = {
     server: 'etcd',
     rounds: 10,

@@ -129,7 +129,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(await tooltips().count()).toBe(0);
   });
 
-  it('charts each workload of an assessment on its own timeline', async () => {
+  it('charts each workload of an assess report on its own timeline', async () => {
     await open('assessment');
     for (const [i, { series }] of results.assessment.runs.entries()) {
       const chart = page.locator('#workloads [data-timeline] .plot:visible').nth(i);
@@ -143,7 +143,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     ['gate', 'changes', /^. (.*): /],
     ['failed-gate', 'flame', /^(mvcc\..*\w)$/],
     ['failed-run', 'time-spent', /^(.*) · /],
-  ])('%s: the tooltip of %s belongs to the label under the pointer', async (name, id, pattern) => {
+  ])('in the %s report, the tooltip of the "%s" chart matches the hovered label', async (name, id, pattern) => {
     await open(name);
     const label = plot(id).locator('text', { hasText: pattern }).last();
     await label.hover();
@@ -164,7 +164,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(label!.y - curve!.y).toBeGreaterThan(45);
   });
 
-  it('shows hostile labels as text', async () => {
+  it('shows labels that contain markup as plain text', async () => {
     await open('hostile');
     await plot('wal-fsync').press('End');
     expect(await plot('wal-fsync').locator('.reading').textContent()).toBe(`${HOSTILE}7 ms`);

@@ -141,20 +141,23 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
 
   const probePages = ['wal', 'ladder', 'together', 'sustained', 'volumes', 'kept'].map((name) => `probe-${name}`);
 
-  it.each(probePages)('%s: fits the width, has readable labels and contrast, and unique ids', async (name) => {
-    for (const width of WIDTHS) {
-      await withPage(name, { width }, async (page) => {
-        expect(await page.evaluate(contentWidth)).toBeLessThanOrEqual(width);
-        expect(await page.evaluate(labelFaults)).toEqual([]);
-        expect(await page.evaluate(brokenIds)).toEqual([]);
-      });
-    }
-    for (const dark of [false, true]) {
-      await withPage(name, { width: 1440, dark }, async (page) => {
-        expect(await page.evaluate(lowContrast, LEAST_CONTRAST)).toEqual([]);
-      });
-    }
-  });
+  it.each(probePages)(
+    'the "%s" page fits the width, and has readable labels, enough contrast and unique ids',
+    async (name) => {
+      for (const width of WIDTHS) {
+        await withPage(name, { width }, async (page) => {
+          expect(await page.evaluate(contentWidth)).toBeLessThanOrEqual(width);
+          expect(await page.evaluate(labelFaults)).toEqual([]);
+          expect(await page.evaluate(brokenIds)).toEqual([]);
+        });
+      }
+      for (const dark of [false, true]) {
+        await withPage(name, { width: 1440, dark }, async (page) => {
+          expect(await page.evaluate(lowContrast, LEAST_CONTRAST)).toEqual([]);
+        });
+      }
+    },
+  );
 
   const cases = ['healthy', 'awkward', 'comparison', 'assessment'].flatMap((name) =>
     WIDTHS.map((width) => [name, width] as const),
@@ -224,7 +227,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
   });
 
   it.each([390, 1440])(
-    'an assessment has its checks and three settings on the first screen at %d px',
+    'the assess report shows its checks and three etcd settings without scrolling at %d px',
     async (width) => {
       await withPage('assessment', { width, folded: true }, async (page) => {
         expect(await page.locator('.panel .label').allTextContents()).toEqual([
@@ -265,7 +268,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     });
   });
 
-  it('an assessment opens with its verdict, and is at most four screens long', async () => {
+  it('the assess report opens with its verdict, and is at most four screens long', async () => {
     await withPage('assessment', { width: 1440, folded: true }, async (page) => {
       expect(await page.locator('h1').innerText()).toMatch(/ meets etcd’s disk requirements$/);
       expect((await page.locator('html').boundingBox())!.height).toBeLessThan(4 * 900);
@@ -276,7 +279,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
   it.each([
     ['healthy', ['p50', 'p99', 'Errors']],
     ['awkward', ['p50', 'p99', 'Errors']],
-  ])('%s: the columns %j are visible on a phone', async (name, columns) => {
+  ])('the "%s" report shows the columns %j on a phone', async (name, columns) => {
     await withPage(name, { width: 400, folded: true }, async (page) => {
       const edges = await page.evaluate(columnEdges, columns);
       expect(edges).toHaveLength(columns.length);
