@@ -11,6 +11,8 @@ import type { DiskModel } from '../../common/disk-models/index.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import {
   CONF_REMOVE,
+  confChangeIn,
+  ENTRY_CONF_CHANGE,
   type ConfState,
   type Entry,
   type MemberId,
@@ -299,12 +301,16 @@ function forceRemovals(recovered: RecoveredLog, backend: Backend, own: MemberId)
   const commit = Math.max(hardState.commit, backend.consistentIndex);
   const kept = recovered.entries.filter((entry) => entry.index <= commit);
   const term = Math.max(hardState.term, 1);
-  const others = Membership.from(backend)
+  const stored = Membership.from(backend)
     .list()
-    .filter((member) => member.id !== own);
-  const extra = others.map((member, i) =>
-    confChangeEntry(term, snapshot.index + kept.length + 1 + i, CONF_REMOVE, member.id, ''),
-  );
+    .map(({ id }) => id);
+  // After a crash, the backend can lack the latest membership changes. Removing a member that is absent has no effect.
+  const unapplied = kept
+    .filter(({ type, index }) => type === ENTRY_CONF_CHANGE && index > backend.consistentIndex)
+    .map(({ data }) => confChangeIn(data).member);
+  const extra = [...new Set([...stored, ...unapplied])]
+    .filter((id) => id !== own)
+    .map((id, i) => confChangeEntry(term, snapshot.index + kept.length + 1 + i, CONF_REMOVE, id, ''));
   return { kept, extra };
 }
 

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { SnapshotMetadata } from '../../../src/server/raft/index.ts';
+import { CONF_ADD_VOTER, CONF_REMOVE, confChangeIn, type SnapshotMetadata } from '../../../src/server/raft/index.ts';
+import { confChangeEntry } from '../../../src/server/start/first-start.ts';
 import { openLog, whenOpened, type OpenedLog, type SnapshotStore } from '../../../src/server/start/open-log.ts';
 import { memberMetrics } from '../../../src/server/metrics/member-metrics.ts';
 import { MemoryBackend, memoryMedia } from '../../support/memory-backend.ts';
@@ -74,6 +75,32 @@ describe('a snapshot that is saved in the background', () => {
     clock.settle();
     expect(fatal).toEqual([]);
   });
+});
+
+it('with --force-new-cluster, removes members whose addition is committed in the WAL but not yet in the database', async () => {
+  const disk = new SimulatedDisk();
+  disk.makeDirectory(DATA_DIRECTORY);
+  const entries = [1n, 2n, 3n, 4n].map((id, i) => confChangeEntry(1, i + 1, CONF_ADD_VOTER, id, ''));
+  const options = inThreadLog({
+    disk,
+    backend: new MemoryBackend(memoryMedia(), { clock, flushDelayMs: () => 1 }),
+    snapshots: { list: () => [], save: () => undefined },
+    metrics: memberMetrics(),
+    firstStart: () => ({ id: 1n, clusterId: 2n, entries, hardState: { term: 1, vote: 0n, commit: 3 } }),
+    segmentBytes: SEGMENT_BYTES,
+    nowMs: () => clock.nowMs(),
+    later: queueMicrotask,
+    onFatal: (error) => fatal.push(error),
+  });
+  const first = await whenOpened(options);
+  await new Promise<void>((resolve) => first.close(resolve));
+
+  const { restored } = await whenOpened({ ...options, forceNewCluster: true });
+  expect(restored.entries.slice(3).map(({ data }) => confChangeIn(data))).toMatchObject([
+    { type: CONF_REMOVE, member: 2n },
+    { type: CONF_REMOVE, member: 3n },
+  ]);
+  expect(restored.hardState.commit).toBe(5);
 });
 
 it('fails to open the WAL if its first write fails', async () => {
