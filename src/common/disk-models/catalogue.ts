@@ -1,6 +1,7 @@
 /** The disk models that ship with etcdmark: cloud volumes, local disks and network storage. */
 import { definedOf } from '../base/defined.ts';
 import { UsageError } from '../base/errors.ts';
+import { DEVICE_WRITES_PER_SYNC, MAX_WRITE_BYTES } from './commit-writes.ts';
 import { citeEvidence } from './measurements.ts';
 import { flatLimit, lognormal, type DiskModel, type LimitModel } from './model.ts';
 import { assertCreatable, DISK_ALIASES, parseVolumeName, resolveDiskAlias, volumeName } from './volume-names.ts';
@@ -30,7 +31,6 @@ const SOURCES_ACCESSED = '2026-12';
 const MIB = 1 << 20;
 const GP2_MAX_GIB = 16_384;
 const GP2_CREDITS = 5_400_000;
-const GP2_WRITE_BYTES = 256 * 1024;
 const UNMEASURED_NOTE = 'No published measurement of appends was found. Probe the disk to verify its latency.';
 const ONE_MEASUREMENT_NOTE = 'Based on a single published measurement.';
 const SAME_AS_GP3_NOTE = 'Modeled with the latency of gp3, for which there are more measurements.';
@@ -39,9 +39,6 @@ const SAME_AS_GP3_NOTE = 'Modeled with the latency of gp3, for which there are m
 function productClassCaveat(spread = 'performance varies by product'): Pick<DiskModel, 'objection'> {
   return { objection: { verdict: 'inconclusive', text: `${spread}, so probe the actual drive` } };
 }
-
-/** Device writes per fdatasync of a growing file, counted in the published measurement of gp2. */
-const WRITES_PER_SYNC = 2.13;
 
 /**
  * gp2 has a baseline of 3 IOPS per GiB, and at least 100. Volumes below 1,000 GiB burst to 3,000 IOPS until their 5.4 million credits run
@@ -55,13 +52,13 @@ function gp2(sizeGiB: number): DiskModel {
       : { unit: 'writes', baselinePerS: baseline, burstPerS: 3000, credits: GP2_CREDITS };
   const throughput = sizeGiB <= 170 ? 128 : 250;
   const bytes: LimitModel =
-    baseline * GP2_WRITE_BYTES >= throughput * MIB
+    baseline * MAX_WRITE_BYTES >= throughput * MIB
       ? flatLimit('bytes', throughput * MIB)
       : {
           unit: 'bytes',
-          baselinePerS: baseline * GP2_WRITE_BYTES,
+          baselinePerS: baseline * MAX_WRITE_BYTES,
           burstPerS: throughput * MIB,
-          credits: GP2_CREDITS * GP2_WRITE_BYTES,
+          credits: GP2_CREDITS * MAX_WRITE_BYTES,
         };
   return {
     name: `gp2:${sizeGiB}GiB`,
@@ -69,7 +66,7 @@ function gp2(sizeGiB: number): DiskModel {
     asOf: SOURCES_ACCESSED,
     ...citeEvidence('gp2', EC2_GUIDE),
     note: SAME_AS_GP3_NOTE,
-    writesPerSync: WRITES_PER_SYNC,
+    writesPerSync: DEVICE_WRITES_PER_SYNC,
     bytesPerS: throughput * MIB,
     latency: CLOUD_SSD_LATENCY,
     limits: [writes, bytes],
@@ -92,7 +89,7 @@ function gp3(speed: Speed = volumeWithDefaults(VOLUME_TYPES.gp3)): DiskModel {
     asOf: SOURCES_ACCESSED,
     ...citeEvidence('gp3', EC2_GUIDE, BURST_BENCHMARK_SOURCE),
     note: 'Assumes a dedicated volume.',
-    writesPerSync: WRITES_PER_SYNC,
+    writesPerSync: DEVICE_WRITES_PER_SYNC,
     latency: CLOUD_SSD_LATENCY,
     ...buildSpeedLimits(speed),
     savedS: EBS_BURST_ALLOWANCE_S,
@@ -120,7 +117,7 @@ function provisionedIopsModel(kind: 'io1' | 'io2', speed: Speed = volumeWithDefa
     asOf: SOURCES_ACCESSED,
     ...citeEvidence(kind, VOLUME_TYPES[kind].source, ...(blockExpress ? [BURST_BENCHMARK_SOURCE] : [])),
     note: blockExpress ? SAME_AS_GP3_NOTE : UNMEASURED_NOTE,
-    writesPerSync: WRITES_PER_SYNC,
+    writesPerSync: DEVICE_WRITES_PER_SYNC,
     latency: CLOUD_SSD_LATENCY,
     ...buildSpeedLimits(speed),
     ...(blockExpress && { savedS: EBS_BURST_ALLOWANCE_S }),
@@ -134,7 +131,7 @@ const INSTANCE_STORE: DiskModel = {
   asOf: SOURCES_ACCESSED,
   ...citeEvidence('instance-nvme'),
   note: 'Data is lost when the instance stops. Use only if members are replaced rather than restarted.',
-  writesPerSync: WRITES_PER_SYNC,
+  writesPerSync: DEVICE_WRITES_PER_SYNC,
   bytesPerS: 500e6,
   latency: DATA_CENTER_NVME_LATENCY,
   limits: [],
@@ -157,7 +154,7 @@ const AZURE_DOCS = 'https://github.com/MicrosoftDocs/azure-docs/blob';
 const AZURE_PREMIUM = `Microsoft, 2019-10: ${AZURE_DOCS}/0782c5b39bdb/includes/disk-storage-premium-ssd-sizes.md`;
 const AZURE_STANDARD = `Microsoft, 2019-03: ${AZURE_DOCS}/132b418f5627/includes/disk-storage-standard-ssd-sizes.md`;
 
-const cloud = { confidence: 'low', note: UNMEASURED_NOTE, writesPerSync: WRITES_PER_SYNC } as const;
+const cloud = { confidence: 'low', note: UNMEASURED_NOTE, writesPerSync: DEVICE_WRITES_PER_SYNC } as const;
 
 function persistentDisk(name: string, title: string, writesPerS: number, bytesPerS: number): DiskModel {
   return {
@@ -253,7 +250,7 @@ const AZURE_MODELS: readonly DiskModel[] = [
 
 // Physical drives and network storage
 
-const local = { asOf: SOURCES_ACCESSED, writesPerSync: WRITES_PER_SYNC, limits: [] } as const;
+const local = { asOf: SOURCES_ACCESSED, writesPerSync: DEVICE_WRITES_PER_SYNC, limits: [] } as const;
 
 const LOCAL_MODELS: readonly DiskModel[] = [
   {

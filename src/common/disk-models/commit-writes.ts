@@ -3,12 +3,13 @@
 /** The usual page size. bbolt uses that of the host, which is 16 or 64 KiB on some arm64 kernels. */
 export const PAGE_BYTES = 4096;
 export const BACKEND_COMMITS_PER_S = 10;
-/** Each fsync writes the data and the filesystem journal. Source: counted on EBS; see the disk model catalog. */
+/** Each fsync writes the data and the filesystem journal. Source: counted in the published measurement of gp2. */
 export const DEVICE_WRITES_PER_SYNC = 2.13;
 /** Write amplification, because a commit also rewrites the last leaf page. */
 const LEAF_BYTES_PER_BYTE = 1.4;
-/** Larger writes count as several I/Os. Source: AWS, "Amazon EBS I/O characteristics": 256 KiB. */
-export const MAX_WRITE_PAGES = 64;
+/** Larger writes count as several I/Os. Source: AWS, "Amazon EBS I/O characteristics". */
+export const MAX_WRITE_BYTES = 256 * 1024;
+export const MAX_WRITE_PAGES = MAX_WRITE_BYTES / PAGE_BYTES;
 /** The size in pages of each write of a B+tree branch page. Every commit rewrites the branches above the last leaf. */
 const REWRITTEN_PAGES = [1, 1, 1, 1];
 

@@ -1,7 +1,13 @@
 /** Computes the delay of each sync on a modelled volume, from the model's limits, credits and latencies. */
 import { normalQuantile } from '../base/normal-quantile.ts';
 import type { Random } from '../base/random.ts';
-import { BACKEND_COMMITS_PER_S, commitSize, DEVICE_WRITES_PER_SYNC, PAGE_BYTES } from './commit-writes.ts';
+import {
+  BACKEND_COMMITS_PER_S,
+  commitSize,
+  DEVICE_WRITES_PER_SYNC,
+  MAX_WRITE_BYTES,
+  PAGE_BYTES,
+} from './commit-writes.ts';
 import { flatLimit, lognormal } from './model.ts';
 import type { DiskModel, LatencyModel, LimitModel, LognormalLatency, QuantilePoint } from './model.ts';
 
@@ -107,8 +113,6 @@ function createStallDelay({ stalls }: DiskModel): StartDelay {
   };
 }
 
-/** The largest request that counts as one I/O on an SSD volume. Source: Amazon EBS user guide, "I/O characteristics". */
-const LARGEST_IO_BYTES = 256 * 1024;
 /** The delay before competing I/O begins, which lets the members start. Assumed to be shorter than the warm-up. */
 const NEIGHBOUR_AFTER_MS = 3000;
 
@@ -125,7 +129,7 @@ function createNeighbourDelay({ neighbour, bytesPerS }: DiskModel, admit: Admit)
   return (nowMs, random) => {
     nextMs ??= nowMs + NEIGHBOUR_AFTER_MS + random.float() * periodMs;
     while (nextMs <= nowMs) {
-      const admittedMs = admit(nextMs, { writes: Math.ceil(bytes / LARGEST_IO_BYTES), bytes });
+      const admittedMs = admit(nextMs, { writes: Math.ceil(bytes / MAX_WRITE_BYTES), bytes });
       endMs = admit(Math.max(admittedMs, nextMs + (1000 * bytes) / bytesPerS), { writes: 0, bytes: 0 });
       nextMs = Math.max(nextMs + periodMs, endMs);
     }
