@@ -49,7 +49,12 @@ function lockByPid(directory: string, hasFlock: boolean): DiskLock {
     const isGone = (hasFlock && hadFlock !== undefined) || Number(pid) === process.pid;
     if (!isGone && isRunning(Number(pid)) && isOfThisBoot(file)) {
       release();
-      throw new DiskError('lock', directory, 'EBUSY', `process ${pid} uses it; if that is no member, remove ${file}`);
+      throw new DiskError(
+        'lock',
+        directory,
+        'EBUSY',
+        `process ${pid} uses it; if that process is not an etcd member, remove ${file}`,
+      );
     }
     rmSync(file, { force: true });
   }
