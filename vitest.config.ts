@@ -42,8 +42,18 @@ const WORKERS: Record<string, number> = {
   install: 1,
 };
 
+/** Workers collect garbage rarely, and on one thread, because the other CPUs are busy with tests. */
+const WORKER_FLAGS = [
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=1024',
+  '--no-parallel-scavenge',
+  '--no-flush-bytecode',
+];
+
 /** Files that take several minutes. Without its cache, Vitest orders by file size, so one of them could run last and alone. */
-const SLOWEST = /\/(real-database|error-rates|interrupts|machines|new-results|fresh-fields)\.long\.test\.ts$/;
+const SLOWEST =
+  /\/(real-database|error-rates|interrupts|machines|new-results|fresh-fields)\.long\.test\.ts$|\.mock\.test\.ts$/;
 
 class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -88,8 +98,7 @@ export default defineConfig(({ mode }) => ({
         // Node.js would read these certificates at each of a thousand starts. Only an installation needs them, for the registry.
         env: ['short', 'long'].includes(mode) ? { NODE_EXTRA_CA_CERTS: '' } : {},
         pool: 'forks',
-        // With a worker on each CPU, threads that help to collect garbage only take turns with the tests.
-        execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64', '--no-parallel-scavenge'],
+        execArgv: WORKER_FLAGS,
       },
     })),
   },

@@ -62,7 +62,8 @@ function build(name, modules, programs) {
       cwd: work,
       stdio: ['ignore', 'ignore', 'pipe'],
       encoding: 'utf8',
-      env: { ...process.env, GOFLAGS: '-mod=mod' },
+      // The build is faster without debug information, and with less garbage collection in the compiler.
+      env: { ...process.env, GOFLAGS: '-mod=mod -ldflags=-w', GOGC: '400' },
     });
   try {
     copyFileSync(MAIN, join(work, 'main.go'));
