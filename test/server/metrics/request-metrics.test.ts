@@ -1,4 +1,4 @@
-/** What a member's metrics tell of the requests that it was sent. */
+/** A member's metrics about the requests that it has served. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { MemberServices } from '../../../src/server/start/services.ts';
 import { MemoryCluster } from '../../support/memory-cluster.ts';
