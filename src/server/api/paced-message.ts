@@ -15,7 +15,10 @@ export class PacedMessage {
   readonly #ranges: readonly RangeRequest[];
   #store: Store;
   #replay: RangeReplay;
-  /** The unsent parts of the message in reverse order: buffered bytes, or the size of KeyValues to read again. */
+  /**
+   * The unsent parts of the message, with the next part last. A Uint8Array is ready to send. A number is the length in
+   * bytes of KeyValues that were not buffered, to save memory, and must be read from the store again.
+   */
   #rest: (Uint8Array | number)[] = [];
   /** Encoded KeyValues that have been read again from the store, but not sent yet. */
   #replayed: Uint8Array[] = [];

@@ -216,7 +216,8 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
   return {
     ready,
     stop: async () => {
-      // Close the client ports first, because a leader accepts no writes while it transfers the leadership.
+      // Close the client ports first, because a leader accepts no writes during a leadership transfer. Everything that
+      // was opened before the ports (`stepsBeforePorts`) stays open until the transfer ends.
       await closing.close(stepsBeforePorts);
       await closing.run('leadership transfer', () => transferLeadership(services, clock, settings.electionMs));
       await closing.close();

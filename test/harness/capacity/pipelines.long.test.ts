@@ -134,7 +134,7 @@ it.each([
   [`${TEKTON} jobs=300 job-duration=15m tasks=10`, 'ok'],
   ['system=argo jobs=500 run-size=300kB pod-size=10kB', 'beyond-limits'],
 ])(
-  'passes the plan for %s only if the verdict does not depend on an assumed size (reason: %s)',
+  'passes a plan for CI jobs only if the database fits the quota even if the assumed object sizes are too low (%s: %s)',
   async (set, reason) => {
     expect((await plan(set)).reason).toBe(reason);
     const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);

@@ -83,7 +83,7 @@ function planFor({ count, bytes }: Keys, perS: number, flags: string[]) {
 }
 
 describeWithPeers(['etcd'], 'a real etcd', () => {
-  describe.concurrent('with MVCC history', () => {
+  describe.concurrent('with a database to plan for', () => {
     it('shrinks to the predicted size after the recommended compaction step', ({ expect, annotate }) =>
       withEtcd([`--quota-backend-bytes=${64 * MIB}`], async (client, { endpoint }) => {
         const keys = { count: 1_000, bytes: 3_000 };

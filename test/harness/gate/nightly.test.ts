@@ -56,12 +56,12 @@ describe('a directory of nightly runs', () => {
   });
 });
 
-describe('the history of a gate', () => {
+describe('saved regression gate results', () => {
   const gate = JSON.parse(
     readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/gate.json'), 'utf8'),
   ) as GateDocument;
 
-  it('skips a truncated line, and appends after it', async () => {
+  it('are appended after a truncated line in the history file, and that line is skipped', async () => {
     const file = saved('gates.jsonl', JSON.stringify(gate).slice(0, 60));
     expect(await checkGateHistory(file)).toHaveLength(1);
     for (const day of [1, 2]) await addToGateHistory(file, { ...gate, startedAt: dateOf(day) });
@@ -74,12 +74,23 @@ describe('the history of a gate', () => {
   it.each([
     ['metrics: {}\n', /is not a history: .*, line 1/],
     [Buffer.from(`\uFEFF${JSON.stringify(gate)}\n`, 'utf16le'), /is UTF-16/],
-  ])('is rejected up front if appending would corrupt the file (%#)', async (content, message) => {
-    const argv = ['gate', '--baseline', './missing', '--candidate', './missing', '--history', saved('other', content)];
-    expect(await runCli(argv)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) as string });
-  });
+  ])(
+    'need a valid history file: the gate refuses to start if appending would corrupt it (%#)',
+    async (content, message) => {
+      const argv = [
+        'gate',
+        '--baseline',
+        './missing',
+        '--candidate',
+        './missing',
+        '--history',
+        saved('other', content),
+      ];
+      expect(await runCli(argv)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) as string });
+    },
+  );
 
-  it('charts the change of each metric in the HTML report', async () => {
+  it('show each metric’s change from baseline to candidate as a chart in the HTML report of a single gate run', async () => {
     const figures = { baseline: 1, candidate: 1.3, ratio: 1.3, interval: [1.2, 1.4], couldHaveSeen: 0.1 } as const;
     const result = {
       metric: 'cpuMsPerWrite',

@@ -232,7 +232,7 @@ it.each([
   },
 );
 
-it('does not pass a probe without samples, and reports a failed probe check', () => {
+it('marks a run inconclusive if its disk probe has no fsync samples, and failed if the probe’s writes were too slow', () => {
   expect(judge(loaded({ disk: judged({ walFsyncMs: none }) })).verdict).toBe('inconclusive');
   const failed = loaded({ disk: judged({ writeWaitMs: timed(6000, 3000, 400) }) });
   expect(judge(failed)).toMatchObject({ id: 'probe', metric: 'disk.checks', verdict: 'fail' });

@@ -44,7 +44,7 @@ it('makes one backend commit per lease revocation', () => {
   expect(countRevocations(writeChains(loadProfile('event-flood'), cycleMs, 1))).toBe(0);
 });
 
-it('records a compaction as one period, although lease revocations interrupt it', () => {
+it('counts a simulated compaction once, even if commits for lease revocations fall between its batches', () => {
   const { commits, compaction } = simulate(1);
   const log = commitLog(compaction, () => {});
   log.add(commits);

@@ -264,7 +264,7 @@ describe('a directory that does not exist yet', () => {
     },
   );
 
-  it('is found through a symbolic link to it', async () => {
+  it('is probed in its own parent, not the link’s parent, if the given path is a symbolic link to it', async () => {
     const disk = mkdtempSync(join(tmpdir(), 'etcdmark-test-disk-'));
     symlinkSync(join(disk, 'etcd'), join(directory, 'link'));
     expect((await probe({ path: join(directory, 'link') })).path).toBe(disk);

@@ -65,7 +65,7 @@ it.each<[Settings, Facts, RegExp]>([
   expect(inShort(runWith(settings, facts))).toMatch(text);
 });
 
-it('assumes same-region peer RTT, and leaves quota for custom resources, if neither was measured', () => {
+it('recommends default timeouts if the peer RTT is unknown, and an 8 GiB quota to fit unmeasured custom resources', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
     /Keep the defaults .* up to 15 ms\. .* add --peer .* Quota 8 GiB. This leaves room for custom resources/,
   );

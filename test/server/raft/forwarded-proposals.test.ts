@@ -15,7 +15,7 @@ it('rejects duplicate and out-of-order forwarded proposals', () => {
   expect(proposals.take(1n, 10, 1)).toBe(true);
 });
 
-it('accepts forwarded proposals from at most 64 incarnations of a follower that keeps restarting', () => {
+it('accepts forwarded proposals from a follower’s first 64 process starts in a term, and drops those from later ones', () => {
   const proposals = new ForwardedProposals();
   const taken = Array.from({ length: 1000 }, (_, session) => proposals.take(1n, session, 1)).filter(Boolean);
   expect(taken.length).toBe(64);
