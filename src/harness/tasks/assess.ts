@@ -39,6 +39,8 @@ const MIN_CPUS_FOR_THREE_MEMBERS = DEFAULT_MEMBERS + 1;
 const usesPlannedWorkloads: Rule['when'] = ({ profile }, presetFlags) =>
   (profile as readonly string[]).length === 0 || presetFlags.includes('--profile');
 
+const PROBE_FLAGS = ['--probe-duration', '--endurance', '--strict-host'];
+
 export const ASSESS_OPTIONS = {
   path: option(
     'path',
@@ -59,16 +61,13 @@ export const ASSESS_OPTIONS = {
   enduranceBytes: ENDURANCE_OPTION,
   strictHost: STRICT_HOST_OPTION,
   ...LOAD_OPTIONS,
-  endpoints: withRules(LOAD_OPTIONS.endpoints, {
-    ignores: ['--probe-duration', '--endurance', '--strict-host'],
-    without: ['path'],
-  }),
+  endpoints: withRules(LOAD_OPTIONS.endpoints, { ignores: PROBE_FLAGS, without: ['path'] }),
   members: {
     ...LOAD_OPTIONS.members,
     help: `Number of members to start (default: 3, or 1 with several disks or fewer than ${MIN_CPUS_FOR_THREE_MEMBERS} CPUs)`,
   },
   diskModel: {
-    ...LOAD_OPTIONS.diskModel,
+    ...withRules(LOAD_OPTIONS.diskModel, { ignores: [...PROBE_FLAGS, '--require-mount'], withSeveral: true }),
     help: 'Simulate a disk, or compare several: nvme,ssd,gp3,io2 (see etcdmark disks), or files from probe --save-model',
   },
   dataRoot: {

@@ -1,5 +1,6 @@
 /** Applies the rules that options declare. A task rejects conflicts, and the command line warns about unused options. */
 import { UsageError } from '../../common/base/errors.ts';
+import { splitList } from '../../common/base/units.ts';
 import type { TaskContext } from './context.ts';
 import { givenFlags, isPositional, type Option, type OptionTable, type Rule } from './options.ts';
 
@@ -22,6 +23,7 @@ function offendingFlags(owner: string, rule: Rule, given: Given): string[] {
     return given.has(flag) && (value === undefined || String(given.get(flag)).toLowerCase() === value);
   };
   if (!isMet(rule.with ?? owner) || exemptions(rule).some(isMet)) return [];
+  if (rule.withSeveral && splitList(String(given.get(owner))).length < 2) return [];
   const { ignoresAllBut } = rule;
   if (ignoresAllBut) return [...given.keys()].filter((flag) => flag !== owner && !ignoresAllBut.includes(flag));
   return (rule.ignores ?? rule.overrides ?? rule.excludes ?? [owner]).filter((flag) => given.has(flag));
@@ -75,7 +77,7 @@ export function unusedOptionWarnings(
     const ignoring = broken.find((rule) => rule.ignores ?? rule.ignoresAllBut);
     const usedWith = broken.find((rule) => rule.usedWith)?.usedWith;
     if (ignoring === undefined) return usedWith && `without ${formatConditions(usedWith)}`;
-    const reason = `with ${formatConditions([ignoring.with ?? ignoring.owner])}`;
+    const reason = `with ${ignoring.withSeveral ? 'more than one ' : ''}${formatConditions([ignoring.with ?? ignoring.owner])}`;
     return ignoring.without ? `${reason} and without ${formatConditions(ignoring.without)}` : reason;
   };
   const unused = new Map<string, string[]>();

@@ -41,6 +41,8 @@ export interface Rule {
   readonly with?: string;
   /** Restricts the rule to calls that meet none of these conditions. */
   readonly without?: readonly string[];
+  /** Restricts the rule to calls in which the option is a comma-separated list of several values. */
+  readonly withSeveral?: boolean;
   /** Restricts an error to certain values. */
   readonly when?: (args: ParsedValues, presetFlags: readonly string[]) => boolean;
   /** Replaces the default message for the rejected flag. */

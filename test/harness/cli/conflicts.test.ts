@@ -3,6 +3,7 @@ import { UsageError } from '../../../src/common/base/errors.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
 import { resolveConflicts } from '../../../src/harness/tasks/conflicts.ts';
 import { toggle, withRules, type Option, type Rule } from '../../../src/harness/tasks/options.ts';
+import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 
 function outcome(rule: Rule, presetFlags: string[]): string {
@@ -40,4 +41,16 @@ it('has no option conflict rule that names an unknown flag', () => {
   );
   expect(named).toContain('--endpoints');
   expect(named.filter((name) => typeof name === 'string' && !flags.includes(name.split(' ')[0]!))).toEqual([]);
+});
+
+it.each([
+  ['gp3', []],
+  [
+    'gp3,io2',
+    ['--require-mount, --probe-duration, --endurance, --strict-host are not used with more than one --disk-model'],
+  ],
+])('assess --disk-model %s warns about probe options only if it skips the probe', async (models, warnings) => {
+  const flags = ['--require-mount', '--probe-duration=1s', '--endurance=600TB', '--strict-host'];
+  const { stderr } = await runCli(['assess', '--disk-model', models, ...flags], { signal: AbortSignal.abort() });
+  expect(stderr.match(/--.* not used .*--disk-model/g) ?? []).toEqual(warnings);
 });
