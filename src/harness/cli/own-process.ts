@@ -34,7 +34,9 @@ export async function runAsProcess(commands: CommandLoaders = COMMAND_LOADERS): 
     // The reader has gone away. Stop printing, but let the command finish.
     if (errorCode(error) === 'EPIPE' || process.stdout.isTTY) return;
     process.stderr.write(`etcdmark: cannot write to stdout: ${describeFileError(error)}\n`);
-    process.once('exit', () => (process.exitCode = EXIT.operationError));
+    process.once('exit', (code) => {
+      if (code !== EXIT.interrupted) process.exitCode = EXIT.operationError;
+    });
   });
   process.exitCode = await runProgram(context.argv, { ...context, stdout, signal }, withV8Tuning(commands));
 }

@@ -38,6 +38,14 @@ describeWithPeers(['bash'], 'the etcdmark process', () => {
     expect(exitCode).toBe(1);
   });
 
+  it.runIf(isLinux)('exits with 130 after an interrupt, even if writing stdout fails', async () => {
+    const child = shell(`exec ${ETCDMARK} probe --rate 20 --duration 1h --verbose >/dev/full`);
+    let log = '';
+    child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    await vi.waitUntil(() => log.includes('"p99Ms"'), PATIENT).finally(() => child.kill('SIGINT'));
+    expect(await child).toMatchObject({ exitCode: 130, stderr: expect.stringContaining('cannot write to stdout') });
+  });
+
   it.runIf(hasScript).each(['', '3<&0 </dev/null >log 2>&1'])(
     'exits on the second Ctrl-C while its main thread is blocked %s',
     async (redirections) => {
