@@ -52,12 +52,13 @@ const WORKER_FLAGS = [
 ];
 
 /** Files that take several minutes. Without its cache, Vitest orders by file size, so one of them could run last and alone. */
-const SLOWEST =
-  /\/(real-database|error-rates|interrupts|machines|new-results|fresh-fields)\.long\.test\.ts$|\.mock\.test\.ts$/;
+const SLOWEST = /\/(real-database|error-rates|interrupts|machines|new-results|fresh-fields)\.long\.test\.ts$/;
 
 class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (SLOWEST.test(moduleId) ? 0 : 1);
+    // Some mock tests are slow too. They come first, because switching to them discards a worker's loaded modules.
+    const rank = ({ moduleId, project }: TestSpecification): number =>
+      project.name === 'mock' ? 0 : SLOWEST.test(moduleId) ? 1 : 2;
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
