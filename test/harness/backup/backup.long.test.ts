@@ -126,7 +126,7 @@ describe('a compressed backup', () => {
     ]);
   });
 
-  it.each(STORED)('stops unpacking at the size limit (%#)', async (path) => {
+  it.each(STORED)('rejects an archive that unpacks to more than the size limit (%#)', async (path) => {
     const limit = { what: 'a backup', max: 8192, unit: 'bytes' };
     await expect(withUnpacked(path, String, { signal, dataRoot, limit })).rejects.toThrow('exceeds the limit of 8 KiB');
     expect(readdirSync(dataRoot)).toEqual([]);

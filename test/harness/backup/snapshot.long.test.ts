@@ -72,7 +72,7 @@ async function saveBackup(): Promise<void> {
   writeFileSync(PACKED, gzipSync(readFileSync(BACKUP)));
 }
 
-describeWithPeers(['etcd', 'etcdctl'], 'members restored from a backup', () => {
+describeWithPeers(['etcd', 'etcdctl'], 'using a backup as the initial database (--snapshot)', () => {
   beforeAll(saveBackup);
 
   it.each(['etcd', 'bundled'] as const)('protects restored data with mTLS and file modes: %s', async (kind) => {

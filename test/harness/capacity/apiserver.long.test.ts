@@ -84,7 +84,7 @@ it('rejects a metrics file with more than 200,000 series', async () => {
   expect(exitCode).toBe(2);
 });
 
-it('refuses a context that does not exist', async () => {
+it('rejects a kubeconfig whose current context does not exist', async () => {
   const { exitCode, stderr } = await runCli(['plan', '--apiserver', kubeconfig]);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('context staging-old does not exist')]);
 });

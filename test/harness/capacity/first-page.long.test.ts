@@ -14,7 +14,7 @@ const words = (text: string): string => text.replaceAll(/\s+/g, ' ');
 const summaryOf = (plan: Plan): Promise<string> => render(plan, 'text', { summary: true });
 const pageText = async (plan: Plan): Promise<string> => words((await render(plan, 'html')).replaceAll(/<[^>]*>/g, ''));
 
-describe('the plan summary', () => {
+describe('the plan summary and its options', () => {
   it('shows the cluster name, current and future node counts, and a cost that includes instances', async () => {
     const plan = await planned('--nodes=400', '--disk=gp3', '--label=prod-eu');
     const summary = await summaryOf(plan);

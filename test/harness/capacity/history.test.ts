@@ -26,7 +26,7 @@ function historyOf(days: number): History {
   };
 }
 
-it('measures growth and the peak write rate despite a spike and a restart', () => {
+it('measures database growth and the peak write rate despite a spike and a restart', () => {
   const trend = computeTrend(historyOf(30));
   expect(trend.growthPerMonth).toBeCloseTo(0.1, 3);
   const cluster = observedCluster(withTrend(undefined, trend), { members: 3, compaction: APISERVER_COMPACTION });

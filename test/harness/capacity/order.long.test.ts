@@ -81,7 +81,7 @@ it('cites a source URL for every disk model, and has the baseline IOPS and throu
   expect(diskSpeed(findDiskModel('pd-ssd'))).toEqual({ iops: 9000, mibPerS: 288 });
 });
 
-it('accepts nvme and ssd in a price file', async () => {
+it('accepts the disk aliases nvme and ssd in a price file', async () => {
   const prices = save('aliases.yaml', 'disks:\n  NVMe: { perVolume: 5 }\n  ssd: { perVolume: 2 }\n');
   const plan = await planned('--nodes=5', '--disk=nvme-plp,ssd', '--prices', prices);
   expect([plan.order.disk, ...plan.disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['sata-ssd', 15, 6]);
@@ -96,7 +96,7 @@ it('replaces all list prices with the --prices file, and rejects an unknown fiel
   expect([wrong.exitCode, wrong.stderr]).toEqual([2, expect.stringContaining('perGB')]);
 });
 
-it('plans more memory for etcd 3.5, which keeps its log until a snapshot', async () => {
+it('plans more memory for etcd 3.5, which keeps its Raft log until a snapshot', async () => {
   const memoryOf = async (version: string): Promise<number> =>
     (await planned('--nodes=500', '--pods=20000', '--etcd-version', version)).memoryBytes.value;
   expect((await memoryOf('3.5')) / (await memoryOf('3.6'))).toBeGreaterThan(1.8);

@@ -49,7 +49,7 @@ it('does not add a Kubernetes rollout burst to a non-Kubernetes application', as
   expect(order.burstWritesPerS).toBeCloseTo(3 * writesPerS.value);
 });
 
-it('sizes a backup that is mostly history by its size after compaction', async () => {
+it('plans for the database size after compaction if a backup is mostly history', async () => {
   const plan = await planned('--snapshot', at('only-history.db.gz'), '--quota=32MB');
   expect(stepsOf(plan)).toEqual(['compact', 'auto-compact']);
   expect(plan.file).toMatchObject({ unexplainedBytes: 0 });
@@ -75,7 +75,7 @@ it('names the assumptions that could fill the quota', async () => {
   expect((await planOf(TEKTON)).outlook.assumption).toMatch(/job duration.*number of tasks/);
 });
 
-it('plans a managed cluster from its size metric alone', async () => {
+it('plans a managed cluster from its database size metric alone', async () => {
   const plan = await planned('--apiserver', at('apiserver-size-only.txt'), '--provider=eks');
   expect([plan.verdict, plan.databaseBytes.value]).toEqual(['fail', 7_210_830_848]);
 });

@@ -9,7 +9,7 @@ const OWN = '--disk=gp3:3000iops:500MiB/s:100GiB';
 const GROWING = ['--nodes=1000', '--churn=10/s', '--growth=5%'];
 const RAISED = await planned(...GROWING, OWN);
 
-it('reports the month through which a volume is sufficient', async () => {
+it('reports a sufficient volume with the last month of the planning period', async () => {
   const { text, order, disks, horizon } = await planned('--nodes=400', '--disk=gp3');
   expect(text).toBe(`gp3 is sufficient through ${formatMonth(horizon.until)} (estimated, not measured).`);
   expect([order.disk, disks.length, disks[0]!.iops, disks[0]!.mibPerS]).toEqual(['gp3', 1, 3000, 125]);

@@ -83,7 +83,7 @@ describe('a plan compared with measurements of real Tekton workloads', () => {
 });
 
 it.each(['keep-finished=12h', 'tasks=25', 'job-duration=6m', 'job-duration=50m', 'steps=8'])(
-  'gives size and WAL bounds for the default job parameters that contain the estimates for %s',
+  'gives database size and WAL rate bounds for the default job parameters that contain the estimates for %s',
   async (set) => {
     const [usual, other] = [await plan(`${TEKTON} jobs=20`), await plan(`${TEKTON} jobs=20 ${set}`)];
     for (const name of ['databaseBytes', 'walBytesPerS'] as const) {

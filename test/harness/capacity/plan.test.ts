@@ -63,7 +63,7 @@ describe('makePlan', () => {
     expect(disks[2]!.text).toMatch(/120 IOPS is below the minimum/);
   });
 
-  it('fails a high-latency disk regardless of its throughput', () => {
+  it('fails a throughput-limited HDD for 5,000 nodes, and reports no room for growth', () => {
     const slow = {
       ...findDiskModel('hdd'),
       limits: [{ unit: 'bytes', baselinePerS: 4e6, burstPerS: 4e6, credits: 0 } as const],
@@ -95,7 +95,7 @@ describe('makePlan', () => {
     expect(high.bytes).toBeGreaterThan(target!.databaseBytes.value);
   });
 
-  it('plans for a larger cluster, and names the largest resource type', () => {
+  it('scales the database size to a larger target cluster, and names the largest resource type', () => {
     const { target, largest, carries, databaseBytes } = plan(500, 15_000, { nodes: 5000, pods: 150_000 });
     expect(target!.databaseBytes.value / databaseBytes.value).toBeCloseTo(10, 0);
     expect(largest.name).toBe('pods');

@@ -33,7 +33,7 @@ it.each([
   expect(chooseInstance(provider, { ...SMALL, iops }, deployment).types).toEqual([type]);
 });
 
-it('finds the price of a volume whose name has units', () => {
+it('normalizes the case of disk names and their units in a price file', () => {
   const path = save('volumes.yaml', 'disks: { "GP3:250mib/s": { perVolume: 1 }, "gp2:100GiB": { perVolume: 2 } }');
   expect(Object.keys(readPrices(path).disks)).toEqual(['gp3:250MiB/s', 'gp2:100GiB']);
 });

@@ -57,7 +57,7 @@ it.each(['aws', 'gcp', 'azure', 'metal'])('scales disk needs smoothly with each 
   }
 });
 
-it('recommends memory that grows with the cluster, fits the database twice, and is within etcd’s guide', async () => {
+it('recommends memory that grows with the cluster, covers etcd plus its database, and is within etcd’s guide', async () => {
   const plans = await Promise.all(
     [1, 50, 250, 1000, 3000].map((nodes) => today(`--nodes=${nodes}`, '--etcd-version=3.6', '--disk=gp3')),
   );

@@ -15,7 +15,7 @@ async function shortAnswer(flags: string): Promise<string> {
   return stdout.replaceAll(/\s+/g, ' ');
 }
 
-describe('a plan that leaves out some of the cluster’s objects', () => {
+describe('the objects and writes that a plan includes or leaves out', () => {
   it.each([
     ['--set=jobs=280 --set=job-duration=15m', 'this workload’s objects only', /custom resources.*--set system=tekton/],
     ['--nodes=36 --pods=3000', 'custom resources not included', /Operators and their custom resources.*--snapshot/],
@@ -128,7 +128,7 @@ describe('assumptions in a plan', () => {
     expect((await plan(`--nodes=700 --disk=${disks}`)).text).toContain('probably too slow');
   });
 
-  it('also gives the lower memory for etcd 3.6 if etcd 3.5 is assumed', async () => {
+  it('also gives the lower memory requirement of etcd 3.6 if etcd 3.5 is assumed', async () => {
     const flags = '--nodes=25 --disk=gp3';
     const [unknown, newer] = [await plan(flags), await plan(`${flags} --etcd-version=3.6`)];
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);

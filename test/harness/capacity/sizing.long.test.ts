@@ -44,7 +44,7 @@ describe('a plan', () => {
     );
   });
 
-  it('says that a small database fits a small quota', async () => {
+  it('says that a small database fits a small quota, but still recommends an 8 GiB quota', async () => {
     expect(await printed('plan', '--nodes=16', '--quota=400MB', '--disk=gp3')).toMatch(
       /^✓.* 15.7 MiB now.* stays below 80% of the 381 MiB quota.* Raise from 381 MiB to 8 GiB/,
     );

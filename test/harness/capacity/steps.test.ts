@@ -19,7 +19,7 @@ function planObserved(seen: Pick<Observed, 'kinds' | 'present' | 'contents'>): P
   return makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
 }
 
-describe('an active alarm', () => {
+describe('an active or assumed etcd alarm', () => {
   it.each([
     ['free pages', 'NOSPACE', 2, 0.1, 2, ['compact']],
     ['free pages and an unknown quota', 'NOSPACE', 0.5, 0.1, undefined, ['compact']],
@@ -109,7 +109,7 @@ it.each([
   expect(steps.filter(({ id }) => id === 'larger-tier').map(({ lastsUntil }) => lastsUntil)).toEqual(dates);
 });
 
-it('recommends reclaiming even a small amount of free space if the database needs it', async () => {
+it('recommends reclaiming even a little free space if a managed database is close to its quota', async () => {
   expect(stepIds(await planOf('--provider aks --database-size 6GiB --database-in-use 5.8GiB --months 1'))).toEqual([
     'ask-provider',
   ]);

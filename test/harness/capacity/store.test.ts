@@ -81,7 +81,7 @@ it.each([
   ['/app/v1/a/#/lock', '/app/v1/large/#/body'],
   ['/apisix/routes/v1/a/#', '/apisix/routes/v1/large/#'],
   ['/registry/pods/a/#', '/registry/pods/large/#'],
-])('finds the mean size of 30 small keys %s and 1,000 large keys %s', async (small, large) => {
+])('finds the mean size of 30 small values at %s and 1,000 large values at %s', async (small, large) => {
   const numbered = (key: string, length: number) => Array.from({ length }, (_, i) => key.replace('#', `${i}`));
   const clock = new ManualClock();
   const observing = observeEtcd(etcd([...numbered(small, 30), ...numbered(large, 1000)], 0, clock), clock);

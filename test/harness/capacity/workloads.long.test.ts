@@ -93,7 +93,7 @@ describe('a plan for several workloads', () => {
     }
   });
 
-  it('warns about a workload without a fixed rate, and plans for the others', async () => {
+  it('skips a workload without a fixed rate with a warning, and plans for the others', async () => {
     const plan = await planned('--disk=gp3', ...flagsFor([unpaced, 'event-flood']));
     expect(plan.profiles).toEqual(['event-flood']);
     expect(plan.warnings).toContainEqual(expect.stringContaining(unpaced));

@@ -44,7 +44,7 @@ it.each([
   );
 });
 
-it('starts as many members as the CPUs allow, warms them up, and exits with the code of the verdict that it prints', async () => {
+it('starts and warms up three members (one with fewer than four CPUs), and exits with its verdict’s code', async () => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));
   try {
     const short = ['--profile', 'event-flood', '--duration', '1s', '--probe-duration', '1s'];

@@ -101,7 +101,7 @@ describe('a probe', () => {
   });
 });
 
-describe('the quota and minimum volume size', () => {
+describe('the quota and minimum volume size derived from the cluster options', () => {
   it.each([
     ['--nodes=1000', { nodes: 1000 }],
     ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }],

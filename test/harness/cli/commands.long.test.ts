@@ -56,13 +56,13 @@ describe('the profiles command', () => {
     expect(unknown.stderr).toContain("unknown request class 'create evnts'; use count events, create events,");
   });
 
-  it('prints a JSON Schema', async () => {
+  it('prints the JSON Schema of a profile', async () => {
     const schema = JSON.parse((await runCli(['profiles', 'schema'])).stdout) as { properties: object };
     expect(Object.keys(schema.properties)).toEqual(expect.arrayContaining(['phases', 'sources']));
   });
 });
 
-describe('the report command', () => {
+describe('the report and compare commands', () => {
   const stored = join(folder, 'run.json');
   writeFileSync(stored, serializeRun(buildRun()));
 
@@ -85,7 +85,7 @@ describe('the report command', () => {
     expect(markdown.stdout).toMatch(/\| Latency p99 \| \S+\sms \| \S+\sms \(×\s1\) \|/);
   });
 
-  it('does not count one run twice in a comparison', async () => {
+  it('rejects a comparison that lists the same run twice', async () => {
     const { exitCode, stderr } = await runCli(['compare', stored, stored]);
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/is listed twice: pass each run only once/)]);
   });
@@ -135,7 +135,7 @@ describe('the report command', () => {
     expect(existsSync(join(folder, 'elsewhere.html'))).toBe(false);
   });
 
-  it('renders one or several probes', async () => {
+  it('renders several probes in one report, and rejects a mix of a probe and a run', async () => {
     const [a, b] = ['a', 'b'].map((name) => {
       const file = join(folder, `${name}.json`);
       writeFileSync(file, serializeProbe(buildProbe({ changes: { path: `/${name}` } })));
@@ -177,7 +177,7 @@ describe('the advise command', () => {
     expect(recommendations.filter(({ setting }) => setting === 'heartbeat-interval')).toHaveLength(1);
   });
 
-  it('recommends a heartbeat interval only if the round trip is known', async () => {
+  it('recommends a heartbeat interval only if the peer RTT is known', async () => {
     const stored = join(folder, 'advise.json');
     writeFileSync(stored, serializeRun(buildRun()));
     type Advice = { recommendations: { setting: string; recommended: unknown }[] };

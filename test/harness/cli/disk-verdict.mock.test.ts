@@ -91,12 +91,15 @@ describe.each(['probe', 'assess'])('the disk verdict of %s', (command) => {
     [[], 'disk requirements: fsync latency is too high (default workload: 200 parallel CI jobs)'],
     [['--nodes=40'], 'disk requirements: fsync latency is too high (40 nodes)'],
     [['--profile=event-flood'], 'disk requirements: fsync latency is too high Disk ✗'],
-  ])('with %j, names the workload under which the disk fails', async (flags, words) => {
-    useDisk({ wal: () => 15 });
-    expect(await said(command, ...flags)).toEqual({ exitCode: 99, text: expect.stringContaining(words) as string });
-  });
+  ])(
+    'with %j, fails a slow disk, and names the workload in the headline unless --profile is given',
+    async (flags, words) => {
+      useDisk({ wal: () => 15 });
+      expect(await said(command, ...flags)).toEqual({ exitCode: 99, text: expect.stringContaining(words) as string });
+    },
+  );
 
-  it('warns of commits of 40 ms, and fails them with --strict-commits', async () => {
+  it('warns about 40 ms backend commits, and fails the disk with --strict-commits', async () => {
     useDisk({ commit: () => 40 });
     const [usual, strict] = [await said(command), await said(command, '--strict-commits')];
     expect([usual.exitCode, strict.exitCode]).toEqual([0, 99]);
@@ -124,7 +127,7 @@ describe('assess, which runs workloads after the disk probe', () => {
     expect([exitCode, text]).toEqual([3, expect.stringMatching(/^\? .*probe for longer/)]);
   });
 
-  it('passes a disk whose fsync latency is just within the limit, without asking for a longer probe', async () => {
+  it('passes a disk just within the fsync limit if all workloads pass, without asking for a longer probe', async () => {
     let syncs = 0;
     useDisk({ wal: () => (++syncs % 105 === 0 ? 12 : 1) });
     const { exitCode, text } = await said('assess', '--probe-duration=60s');

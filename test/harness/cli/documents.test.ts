@@ -67,7 +67,7 @@ it.each(pages.map((page) => relative(ROOT, page)))('has only links that resolve 
   expect(broken.map(([link]) => link)).toEqual([]);
 });
 
-it('has valid example profiles in docs/profiles.md, which generate requests of every supported type', () => {
+it('has valid example profiles in docs/profiles.md, which generate requests with every source model', () => {
   const [app, mine, more] = [...textOf(join(ROOT, 'docs/profiles.md')).matchAll(/```yaml\n([^]*?)```/g)].map(
     ([, yaml]) => parse(yaml!) as { objects: object; sources: { model: string }[] },
   );

@@ -10,7 +10,7 @@ function outline(help: string): string[] {
   return words.join('').trim().split('\n');
 }
 
-describe('help', () => {
+describe('the help and version output', () => {
   it('names every command', async () => {
     const { stdout, exitCode } = await runCli(['--help']);
     expect(exitCode).toBe(0);
@@ -20,7 +20,7 @@ describe('help', () => {
     expect((await runCli(['help'])).stdout).toBe(stdout);
   });
 
-  it('says what etcdmark is, and fits in 80 columns', async () => {
+  it('says what etcdmark is in the top-level help, which fits in 80 columns', async () => {
     const lines = (await runCli(['--help'])).stdout.split('\n');
     expect(lines[0]).toBe('etcdmark is a benchmark and disk-qualification harness for etcd.');
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
@@ -65,7 +65,7 @@ describe('help', () => {
     expect((await runCli(['help', ...name.split(' ')])).stdout).toBe(stdout);
   });
 
-  it('stays within 100 columns', async () => {
+  it('keeps the help of each command within 100 columns, up to its examples', async () => {
     for (const { name } of new Set([...COMMANDS, ...called])) {
       const { stdout } = await runCli([...name.split(' '), '--help']);
       const options = stdout.slice(0, stdout.indexOf('Examples:')).split('\n');

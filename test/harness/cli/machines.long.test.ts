@@ -68,7 +68,7 @@ function isNeeded(path: string): boolean {
   return !packages[relative(ROOT, path)]?.dev && !/\/dist\/(peers|etcdmark)$|\.(map|ts)$/.test(path);
 }
 
-it('reports a low open file limit before the probe starts', async () => {
+it('exits with an error before the probe starts if the open file limit is too low', async () => {
   const script = 'ulimit -n 64; exec "$@"';
   const options = { cwd: folder, reject: false };
   const { exitCode, stderr } = await execa(

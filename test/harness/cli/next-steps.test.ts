@@ -144,7 +144,7 @@ it.each([
 const CLUSTER_COMMAND =
   /etcdmark (runbook |learn\b|diagnose(?! --offline)|plan --endpoints)|etcdctl (alarm|compact|defrag|del|endpoint|get|member|move-leader|put)\b/;
 
-it('hard-codes no suggested commands that connect to a cluster in the messages of src/harness', () => {
+it('hard-codes no commands that connect to a cluster in src/harness messages, except in an allowlist', () => {
   const files = readdirSync(join(SOURCE, 'harness'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
     .filter((name) => CLUSTER_COMMAND.test(readFileSync(join(SOURCE, 'harness', name), 'utf8')));

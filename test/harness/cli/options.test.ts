@@ -74,7 +74,7 @@ describe('parseOptions', () => {
     expect(values).toMatchObject({ endpoints: 'a:1 http://b:2/', profile: 'storm' });
   });
 
-  it('treats everything after -- as arguments', () => {
+  it('treats everything after -- as positional arguments', () => {
     expect(parse('storm', '--', '--dry-run')).toMatchObject({ more: ['--dry-run'], dryRun: false });
   });
 
@@ -112,7 +112,7 @@ describe('formatCommandLine', () => {
     expect(formatCommandLine(['run', 'my load', "it's"])).toBe("etcdmark run 'my load' 'it'\\''s'");
   });
 
-  it('leaves out passwords', () => {
+  it('replaces passwords with a placeholder', () => {
     const text = 'etcdmark run storm --user root:PASSWORD --json';
     expect(formatCommandLine(['run', 'storm', '--user', 'root:se:cret', '--json'])).toBe(text);
     expect(formatCommandLine(['run', '--user=root:secret'])).toBe('etcdmark run --user=root:PASSWORD');

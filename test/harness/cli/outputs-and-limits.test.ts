@@ -49,7 +49,7 @@ describe('outputs', () => {
       'probe --history /proc',
       'gate --baseline a --candidate b --markdown /proc/x',
       'gate --baseline a --candidate b --history /proc/x',
-    ])('are checked before measuring: %s', async (line) => {
+    ])('are rejected before measuring if their directory is not writable: %s', async (line) => {
     expect(await refusal(line.split(' '), 1)).toContain('cannot write to the directory /proc');
   });
 

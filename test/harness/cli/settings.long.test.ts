@@ -77,7 +77,7 @@ run:
     expect(words('run', { fileText: 'generators: 2\nrate-scale: 3', argv })).toEqual([]);
   });
 
-  it('joins a list of endpoints, and keeps an ambiguous number as written', () => {
+  it('joins a list of endpoints with commas, and keeps the ambiguous pod count 20.000 as written', () => {
     const fileText = 'endpoints: [a:1, b:2]\npods: 20.000';
     expect(words('plan', { fileText })).toEqual(['--pods=20.000', '--endpoints=a:1,b:2']);
   });

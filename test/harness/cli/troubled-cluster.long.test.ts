@@ -31,7 +31,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'an unhealthy cluster', () => {
       await write();
     }));
 
-  it('is reached through the other endpoints if the first is paused', ({ expect }) =>
+  it('is reached through the other endpoints if the first member is paused', ({ expect }) =>
     withOperator(3, [], async ({ target, control, root }) => {
       await control.put({ key: '/app/a', value: Buffer.from('b') });
       const { leader } = await control.status({});

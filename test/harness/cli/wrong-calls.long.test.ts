@@ -17,7 +17,7 @@ function file(name: string, text: string): string {
 
 const storm = profileText('kubectl-apply-storm');
 
-describe('an invalid command line', () => {
+describe('command-line error reporting', () => {
   it.each<[string[], number, RegExp]>([
     [['porbe'], 2, /unknown command 'porbe': did you mean probe\?/],
     [['benchmark'], 2, /unknown command 'benchmark': use assess, probe, fleet, run, .* or serve/],

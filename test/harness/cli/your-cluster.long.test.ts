@@ -41,7 +41,7 @@ it('uses the quota and volume size of the plan in probe --plan and assess --plan
   await expectAsPlanned(plan, ['--plan', path]);
 });
 
-it('derives the same quota and volume size from the environment in plan, probe, assess and run', async () => {
+it('agrees with plan on the volume size (probe, assess) and quota (assess, run), given ETCDMARK_ variables', async () => {
   const env = { ETCDMARK_NODES: '20', ETCDMARK_PROFILE: 'event-flood' };
   const plan = await json<Plan>(['plan', '--disk=gp3'], env);
   expect(plan.quotaBytes.value).toBeGreaterThan(2 * 2 ** 30);

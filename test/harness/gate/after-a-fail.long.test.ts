@@ -64,7 +64,7 @@ it.each([
   [[...UNBUILT, '--bisect', '--typo'], {}, 128],
   [[...UNBUILT, '--typo'], { ETCDMARK_BISECT: '1' }, 128],
   [[...NO_BASELINE, '--bisect'], {}, 128],
-])('on an error with arguments %j and environment %j, exits with %i', async (words, env, code) => {
+])('uses git bisect exit codes for errors only in bisect mode (%j, environment %j: %i)', async (words, env, code) => {
   expect((await runCli(['gate', '--live-etcd-at-risk', ...words], { env })).exitCode).toBe(code);
 });
 

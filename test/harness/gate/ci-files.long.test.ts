@@ -335,7 +335,7 @@ describe('the pull request comment', () => {
     expect(github.bodies()).toEqual([expect.stringContaining('./fixed')]);
   });
 
-  it('does not keep showing a pass after the gate ends with an error', async () => {
+  it('replaces a pass with "did not complete" if a later gate ends with an error', async () => {
     const github = await startMockGitHub();
     await runGate(github, PASS, { comment: 'always' });
     expect(github.bodies()).toEqual([expect.stringContaining('./first')]);

@@ -58,7 +58,7 @@ async function runGate(metric: string, worseSide: 'baseline' | 'candidate') {
 const WARNINGS = ['writeP99Ms', 'compactionMs', 'event-flood.p99Ms'];
 
 describe.each([...METRIC_NAMES, ...CUSTOM_METRICS])('a gate on the metric %s', (metric) => {
-  it('fails if the candidate is worse', async () => {
+  it('fails that metric if the candidate is worse, and fails the gate unless the metric is warn-only', async () => {
     expect(await runGate(metric, 'candidate')).toEqual({
       verdict: WARNINGS.includes(metric) ? 'pass' : 'fail',
       failed: [metric],

@@ -68,7 +68,7 @@ describe.each([
     expect((await simulate(title, 20, candidate)).pass).toBeLessThanOrEqual(0.05);
   });
 
-  it('never pass a candidate that is slow in two paired runs, and report it if it is slow in one', async () => {
+  it('never pass a candidate that is slow in two paired runs, and report a single slow run with a pass', async () => {
     const { decisions, fail } = await simulate('Reads 10× slower in one start of five', 15, SLOW_STARTS);
     expect(fail).toBeGreaterThan(0);
     for (const { pairs, results } of decisions.filter(({ verdict }) => verdict === 'pass')) {

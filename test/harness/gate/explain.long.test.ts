@@ -31,7 +31,7 @@ function explained(metric: string, profile: string, sides: readonly string[], mo
   return explainPairs(metric, plan.scenarios[0]!, meter, options).finally(() => meter.close());
 }
 
-describeWithPeers(['etcd'], 'profiling a regression with pprof', () => {
+describeWithPeers(['etcd'], 'pprof profiling and authentication of a gate’s etcd members', () => {
   const etcd = peerPath('etcd');
 
   it('ranks a backend function first if the candidate commits after every write', async () => {

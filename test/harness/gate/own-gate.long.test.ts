@@ -68,7 +68,7 @@ it.each([
   ['0 installed', { a: '1.0.1' }],
   ['0 installed', { b: '1.0.0' }],
 ])(
-  'installs dependencies only if the baseline needs a missing package (exit code and stderr "%s" for %o)',
+  'installs dependencies only if the baseline needs a missing package version (exit code and stderr "%s" for %o)',
   async (outcome, versions) => {
     lock(versions);
     expect(await gate('HEAD')).toBe(outcome);

@@ -49,7 +49,7 @@ describe('the benchmark scenarios that a regression gate selects', () => {
     ]);
   });
 
-  it('run the write scenarios on a restored backup only if selected with --profile', () => {
+  it('run the write workloads on an empty database instead of the backup, unless selected with --profile', () => {
     const onEmpty = (profile: string[]): boolean | undefined =>
       planGate({ ...WISHES, profile, databaseBytes: 1, backup: {} as Backup }, STARTED).scenarios.find(
         ({ name }) => name === 'gate/one-writer',
@@ -66,7 +66,7 @@ describe('the benchmark scenarios that a regression gate selects', () => {
     expect(scenarios.findLast(({ name }) => name === 'gate/reads')!.streaming).toBe('required');
   });
 
-  it('include a compaction if a profile compacts', () => {
+  it('include a separate compaction scenario if a profile compacts', () => {
     expect(names(planGate({ ...WISHES, ...naming('steady-state') }, STARTED))).toEqual(['steady-state', 'compaction']);
   });
 

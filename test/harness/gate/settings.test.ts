@@ -149,7 +149,7 @@ describe('accepted regressions', () => {
     ]);
   });
 
-  it('require a valid reason, commit and expiry date', () => {
+  it('are rejected if the reason, commit or expiry date is invalid', () => {
     const [entry] = accepted('2026-12-31').accepted;
     const parse = (change: object) =>
       acceptRegressions(

@@ -36,7 +36,7 @@ describeWithPeers(['etcd'], 'one round of the gate’s three-member benchmark (g
     expect(await render(result, 'html')).toMatch(/Max request latency over time[^]*Resident memory over time/);
   });
 
-  it('reports that memory was not compared if one of the two builds has no pprof endpoint', async () => {
+  it('reports that retained heap was not compared if one of the two builds has no pprof endpoint', async () => {
     const script = join(newFolder(), 'stand-in');
     const main = join(import.meta.dirname, '../../../dist/main.js');
     writeFileSync(script, `#!/bin/sh\nexec "${process.execPath}" "${main}" serve "$@"\n`, { mode: 0o755 });
