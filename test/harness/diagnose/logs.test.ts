@@ -196,7 +196,7 @@ it.each([
   ['{"level":"info","ts":1,"caller":"app/main.go:1","msg":"ready"}', /m2.log is not an etcd log/],
   [caseText('metrics-rare-stalls.txt'), /use --metrics/],
   ['', /m2.log is empty/],
-])('rejects a file that is not an etcd log, even with a valid log (%#)', async (content, message) => {
+])('rejects a file that is not an etcd log, even if another file is a valid log (%#)', async (content, message) => {
   await expect(fromFiles('log', started(0, 2), content)).rejects.toThrow(message);
 });
 

@@ -39,7 +39,7 @@ describe('the peer round trip histogram', () => {
   });
 });
 
-describe('large lists in a log', () => {
+describe('diagnosing list requests from a log', () => {
   const PODS = 'key:"/registry/pods/" range_end:"/registry/pods0" ';
   const CHECK = `${PODS}limit:10000 revision:4711 `;
   const list = (atS: number, request: string, took = '181ms'): string =>

@@ -35,7 +35,7 @@ it.each([
   [{ prometheusHeader: ['a=1', 'A=2'] }, /twice/],
   [{ prometheusHeader: 'Authorization=x', prometheusUser: 'a:b' }, /cannot be combined/],
   [{ prometheusHeader: 'a=1', prometheus: undefined }, /--prometheus-header needs --prometheus URL/],
-])('rejects the missing or invalid Prometheus header in %j with a specific error', (options, message) =>
+])('explains a missing or invalid Prometheus header, or a rejected query, given %j', (options, message) =>
   expect(offline({ prometheus, ...options })).rejects.toThrow(message),
 );
 

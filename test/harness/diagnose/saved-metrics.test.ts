@@ -15,7 +15,7 @@ it.each([
   ['without sum and count', STALLS.replace(/.*_(sum|count) .*\n/g, '')],
   ['as UTF-16', Buffer.from(`\ufeff${STALLS}`, 'utf16le')],
 ])(
-  'says that the disk may be too slow if fsyncs rarely stall and uptime is unknown (metrics %s)',
+  'says that the disk may be too slow if a few fsyncs stalled and uptime is unknown (metrics %s)',
   async (_, content) => {
     const { cause, text, evidence } = await fromFiles('metrics', content);
     expect(cause).toBe('unknown');
@@ -41,7 +41,7 @@ it.each([
   expect((await fromFiles('metrics', content)).cause).toBe(cause),
 );
 
-it('evaluates the interval between two scrapes of a member separately', async () => {
+it('detects a slow disk between two scrapes of a member, although its cumulative totals look healthy', async () => {
   const id = `etcd_server_id{server_id="${A}"} 1\n`;
   const later = id + histogram({ 1: 100_000, 50: 300 });
   expect((await fromFiles('metrics', later)).cause).toBe('none');

@@ -153,7 +153,7 @@ it.each([
 it.each([
   [{ 'data-dir': '/data/etcd', 'wal-dir': '/fast/my wal' }, "probe '/fast/my wal'"],
   [{ 'data-dir': '/data/$(reboot)' }, 'probe /var/lib/etcd'],
-])('suggests a shell-safe probe command for the logged directories %j', async (fields, command) => {
+])('suggests probing the logged directory if shell-safe, or else the default: %j', async (fields, command) => {
   const log = zap(0, 'starting an etcd server', fields) + zap(9, 'slow fdatasync', { level: 'warn', took: '2s' });
   expect((await fromFiles('log', log)).steps[0]).toContain(command);
 });

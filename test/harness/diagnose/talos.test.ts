@@ -67,7 +67,7 @@ describe('a support bundle', () => {
   });
 });
 
-it('reports a successful start, but is inconclusive about the disk', async () => {
+it('reports a successful etcd start from a Talos kernel log alone, but stays inconclusive', async () => {
   const { cause, text } = await fromFiles('log', caseText('log-talos-good-start.log'));
   expect(cause).toBe('unknown');
   expect(text).toContain('etcd on 192.0.2.11 became ready after 8 s');
@@ -89,7 +89,7 @@ describe('a passing diagnosis', () => {
     expect(spanOf(await fromFiles('log', zipOf(apart)))).toBe('20 min');
   });
 
-  it('excludes a node without an etcd log', async () => {
+  it('does not cover a node whose etcd log is empty, and asks for that log', async () => {
     const files = [etcdLog('cp-1', quiet(0, 600)), dmesg('cp-2', 0), etcdLog('cp-2', '')];
     const { text, evidence } = await fromFiles('log', zipOf(files));
     expect(text).toMatch(/^No problems found on cp-1 in 10 min/);

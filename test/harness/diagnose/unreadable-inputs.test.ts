@@ -143,7 +143,7 @@ it('reads a gzip log with trailing data, but does not report the cluster as heal
   expect((await fromFiles('log', padded(SLOW + HEALTHY.repeat(9)))).cause).toBe('disk');
 });
 
-it('does not count the links in a tar archive as files', async () => {
+it('does not count symlinks toward the file count limit of a tar archive', async () => {
   const [file, link] = [Buffer.alloc(1024), Buffer.alloc(512)];
   new Header({ path: 'a.log', type: 'File', size: HEALTHY.length }).encode(file);
   file.write(HEALTHY, 512);

@@ -203,7 +203,7 @@ it.each([
 it.each([
   ['cp-1', 'cp-1.example.org-1a2b3c4d'],
   ['cp-2', 'cp-2'],
-])('attributes RKE2 startup timeouts on %s to the member on that host', async (host, member) => {
+])('attributes RKE2 startup timeouts on %s to a matching member, or else to the host', async (host, member) => {
   const pod = ETCD_LINES.join('').replace('"m1"', '"cp-1.example.org-1a2b3c4d"');
   const waits = repeated(600, (atS) => said(atS, TIMED_OUT, `${host} rke2`));
   expect(await fromFiles('log', waits, pod)).toMatchObject({ cause: 'pause', member });

@@ -181,7 +181,7 @@ describeWithNewEtcd('a real etcd configured like each distribution', () => {
     expect(await etcdctl(name, 'get', '--prefix', '', '--print-value-only')).toBe('k8s\nk8s\nk8s');
   });
 
-  it('requires --allow-kubernetes on Talos if the user lacks permission to check for Kubernetes data', async () => {
+  it('requires --allow-kubernetes on Talos if the etcd user is not allowed to check for Kubernetes data', async () => {
     const commands = [
       'user add root:r',
       'user grant-role root root',

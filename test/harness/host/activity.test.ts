@@ -37,7 +37,7 @@ describe('disk counters', () => {
     expect(diskCounters(host, ['nvme0c0n1'])).toBeUndefined();
   });
 
-  it('have no flushes on an old kernel, and are undefined for a missing disk', () => {
+  it('omit the flush count on an old kernel, and are undefined for a missing disk', () => {
     const old = tree({ '/proc/diskstats': ' 8 0 sda 10 1 800 5 20 2 1600 7 0 30 12\n' });
     const counters = diskCounters(old, ['sda'])!;
     expect(counters.flushes).toBeUndefined();

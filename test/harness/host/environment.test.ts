@@ -43,7 +43,7 @@ describe('hostFacts', () => {
 });
 
 describe('cgroup limits', () => {
-  it('are the smallest of all parent groups', () => {
+  it('are the lowest CPU and memory limits of the cgroup and its ancestors', () => {
     const read = files({
       '/proc/self/cgroup': '0::/kubepods/pod1/c1\n',
       '/sys/fs/cgroup/kubepods/pod1/c1/cpu.max': 'max 100000\n',

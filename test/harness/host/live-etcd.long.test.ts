@@ -44,7 +44,7 @@ async function expectAllowed(command: string): Promise<void> {
   expect((await sandbox.run(`${command} --snapshot missing.db`)).stderr, command).toContain('missing.db');
 }
 
-describe.runIf(HAS_SANDBOX)('as root', () => {
+describe.runIf(HAS_SANDBOX)('etcd detection in real Linux namespaces', () => {
   beforeEach(async () => void (sandbox = await openSandbox()));
   afterEach(() => sandbox.close());
 

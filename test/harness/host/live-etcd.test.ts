@@ -32,7 +32,7 @@ describe('a running etcd whose open files are visible in /proc', () => {
     expect(at('/data')).toBeUndefined();
   });
 
-  it('is found on both disks if it has --wal-dir', () => {
+  it('is found on both its data disk and its WAL disk if it has --wal-dir', () => {
     const links = { '/proc/9/fd/3': `/b/log/${WAL}`, '/proc/9/fd/4': '/a/etcd/member/snap/db' };
     const devices = { '/a': 1, '/b': 2, '/c': 3, '/proc/9/fd/3': 2, '/proc/9/fd/4': 1 };
     expect(['/a', '/b', '/c'].map((path) => find(path, devices, {}, links)?.pid)).toEqual([9, 9, undefined]);

@@ -31,7 +31,7 @@ describe('the addresses of a running etcd’s metrics', () => {
     expect(urls({ '/proc/9/cmdline': args.join('\0') })).toEqual(['http://127.0.0.1:2381', 'https://127.0.0.1:2379']);
   });
 
-  it('come from its environment, which etcd ignores if it has a configuration file', () => {
+  it('come from its configuration file if it has one, and otherwise from its environment', () => {
     const files = {
       '/proc/9/cmdline': 'etcd\0--config-file=/etc/etcd.yaml\0',
       '/proc/9/environ': 'PATH=/bin\0ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:12379\0',
@@ -42,7 +42,7 @@ describe('the addresses of a running etcd’s metrics', () => {
     expect(urls({ ...files, '/proc/9/cmdline': 'etcd' })).toEqual(['http://127.0.0.1:12379']);
   });
 
-  it('come from a configuration file in the directory of the process', () => {
+  it('come from a configuration file whose path is relative to etcd’s working directory', () => {
     const files = {
       '/proc/9/cmdline': 'etcd\0--config-file\0etcd.yaml\0',
       '/proc/9/cwd/etcd.yaml': 'listen-client-urls: http://127.0.0.1:2382\n',
@@ -50,7 +50,7 @@ describe('the addresses of a running etcd’s metrics', () => {
     expect(urls(files)).toEqual(['http://127.0.0.1:2382']);
   });
 
-  it('come from the data directory of k3s', () => {
+  it('come from the configuration file in the etcd data directory of k3s', () => {
     const live = { ...process9, dataDirectory: '/var/lib/k3s/etcd' };
     const files = { '/var/lib/k3s/etcd/config': 'listen-metrics-urls: http://127.0.0.1:2382\n' };
     expect(urls(files, live)[0]).toBe('http://127.0.0.1:2382');

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { serveMetrics } from '../../../src/harness/host/metrics-server.ts';
 
 it.for(['', 'GET /metr'])(
-  'closes the oldest idle connections that sent %j, and keeps serving',
+  'closes the oldest idle connections that sent %j if too many are open, and keeps serving',
   async (sent, { onTestFinished }) => {
     const server = await serveMetrics({ host: '127.0.0.1', port: 0 }, () => 'up 1\n');
     onTestFinished(server.close);

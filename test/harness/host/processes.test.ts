@@ -29,7 +29,7 @@ it('returns the mean steal time across CPUs, or 0 if the kernel does not report 
   expect(stealSeconds({ ...tree, text: () => undefined })).toBe(0);
 });
 
-it('reports no CPU wait time for a process that does not exist', () => {
+it('returns undefined as the CPU wait time of a process that does not exist', () => {
   expect(isStopped(tree, 2 ** 22 + 1)).toBe(false);
   expect(processCounters(tree, 2 ** 22 + 1, 'all threads').waitedS).toBeUndefined();
   expect(processCounters(tree, 2 ** 22 + 1, 'main thread').waitedS).toBeUndefined();

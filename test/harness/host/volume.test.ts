@@ -90,7 +90,7 @@ describe('detected volume properties', () => {
     expect(facts('docker-volume').mount?.mountPoint).toBe('/var/lib/etcd');
   });
 
-  it('include the limits of cgroups, version 1 and 2', () => {
+  it('include the write throughput and IOPS limits of cgroup v1 and v2', () => {
     expect(facts('azure-scsi').limits).toEqual([
       { cgroup: '/kubepods', device: '8:32', writeBytesPerS: 2097152, writesPerS: 120 },
     ]);
@@ -99,7 +99,7 @@ describe('detected volume properties', () => {
     ]);
   });
 
-  it('include a cgroup limit on a logical volume', () => {
+  it('include a cgroup IOPS limit on a logical volume', () => {
     const { limits } = facts('azure-scsi', { '/sys/fs/cgroup/kubepods/io.max': '253:0 wbps=max wiops=100\n' });
     expect(limits).toEqual([{ cgroup: '/kubepods', device: '253:0', writesPerS: 100 }]);
   });
@@ -119,7 +119,7 @@ describe('detected volume properties', () => {
     expect(found.class.name).toBe('unknown');
   });
 
-  it('handle a cycle in the device stack', () => {
+  it('list each device once if the device stack has a cycle', () => {
     const tree = fixture('azure-scsi');
     const links = { ...tree.links, '/sys/class/block/sdc/slaves/dm-0': '../../dm-0' };
     expect(volumeFacts(recordedTree({ ...tree, links }), tree.path).stack.length).toBe(2);

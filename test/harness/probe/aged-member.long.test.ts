@@ -84,7 +84,7 @@ describe('a simulated etcd compaction during a disk probe', () => {
     expect(Math.abs(slowOf(cut) / slowOf(whole) - 1)).toBeLessThan(0.1);
   });
 
-  it('does not slow a 3,000 IOPS disk under a light load', async () => {
+  it('passes the commit latency check on a 3,000 IOPS disk under a light load', async () => {
     expect(await commitsOf({ iops: 3000 }, { ratePerS: 31 })).toBe('pass');
   });
 });
@@ -96,7 +96,7 @@ describe('disk stalls of 100 to 400 ms', () => {
     return Array.from({ length }, () => ({ atMs: 300_000 * random.float(), ms: 100 + 300 * random.float() }));
   };
 
-  it.each([1, 2, 3, 4, 5, 6])('pass at 3 per minute, and warn if 3 or more occur (seed %d)', async (seed) => {
+  it.each([1, 2, 3, 4, 5, 6])('pass at 3 per minute, and warn if the probe sees 3 or more (seed %d)', async (seed) => {
     const { verdict, checks, stalls } = await probe({ ...QUICK, hiccups: atRandom(3, seed) });
     const { isWarning = false } = checks!.find(({ id }) => id === 'stall')!;
     expect([verdict, isWarning]).toEqual(['pass', stalls!.count >= 3]);
@@ -126,7 +126,7 @@ describe('the size of the volume', () => {
     return [isWarning ? 'warning' : verdict, measured];
   };
 
-  it('must be at least twice the given quota plus the WAL', async () => {
+  it('fails the check below twice the given quota plus the WAL, and warns at that minimum', async () => {
     expect(await judged(16.384e9, { database })).toEqual(['warning', 16.384e9]);
     expect(await judged(17.7e9, { database })).toEqual(['pass', 17.7e9]);
     expect(await judged(16.383e9, { database })).toEqual(['fail', 16.383e9]);
@@ -139,7 +139,7 @@ describe('the size of the volume', () => {
     },
   );
 
-  it('only causes a warning if no database size was given', async () => {
+  it('causes a warning, not a failure, if it is too small but no database size was given', async () => {
     expect(await judged(600e6, {})).toEqual(['warning', 600e6]);
   });
 

@@ -106,7 +106,7 @@ describe('an excerpt of fio output', () => {
     expect(fio).toBeUndefined();
   });
 
-  it('can be judged from a single row of percentiles', () => {
+  it('with a single row of percentiles fails a slow disk, and is inconclusive for a fast disk', () => {
     const row = (ms: number): string =>
       `sync percentiles (msec):\n[...]\n| 95.00th=[${ms - 1}], 99.00th=[${ms}], 99.90th=[70], 99.95th=[80]`;
     expect(judged(row(4))).toMatchObject({ verdict: 'inconclusive', walFsyncMs: { p99: 4, max: null } });

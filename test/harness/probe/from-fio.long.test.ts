@@ -117,7 +117,7 @@ it('stays inconclusive on a file without a WAL-like job, even if another file pa
   expect(verdicts(`==> a <==\n${read('with-a-sentence.txt')}\n==> b <==\n${random}`)).toEqual(['pass', 'inconclusive']);
 });
 
-it('reads standard input', async () => {
+it('reads fio output from standard input', async () => {
   const argv = [fileURLToPath(compiledEntry('main.js')), 'probe', '--from-fio', '-'];
   const { stdout } = await execa(process.execPath, argv, { input: read('3.7.json') });
   expect(stdout).toContain('standard input passes the fio test');

@@ -64,7 +64,7 @@ describe('an fsync latency measurement', () => {
     expect(result).toMatchObject({ samples: 1, verdict: 'fail' });
   });
 
-  it('has no p99 confidence interval with few samples', async () => {
+  it('is inconclusive, without a p99 confidence interval, if there are few samples', async () => {
     const result = await run(withP99(1), { spec: { ...spec, ratePerS: 10 }, maxDurationS: 10 });
     expect(result.samples).toBeLessThanOrEqual(101);
     expect(result.p99IntervalMs).toBeNull();
@@ -132,7 +132,7 @@ describe('an fsync latency measurement', () => {
     expect((await running).durationS).toBeCloseTo(2, 1);
   });
 
-  it('rejects if the volume does not answer', async () => {
+  it('rejects if the volume does not respond for 60 s', async () => {
     const clock = new ManualClock();
     const silent: LoadRunner = { start: () => ({ stop: () => {}, ended: new Promise(() => {}) }) };
     const running = measure(options, { runner: silent, clock, signal: undefined, onSecond: () => {} });

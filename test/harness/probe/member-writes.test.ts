@@ -33,7 +33,7 @@ it('batches due writes into one fsync, delays dependent writes during a commit, 
   expect(queue.dueMs(22)).toBe(105);
 });
 
-it('commits about as many bytes as etcd, with two fsyncs each, and nothing while the WAL is idle', () => {
+it('commits about as many bytes as etcd, with two fsyncs per commit, and nothing while the WAL is idle', () => {
   // strace of etcd 3.6.16 under ci-200-jobs: about 72 MB of writes became 100 MB of pages in 440 commits.
   // The probe writes a tenth more: also the pages above the last leaf, as the etcd of a Kubernetes cluster does.
   let [bytes, syncs] = [0, 0];
@@ -55,7 +55,7 @@ it('commits about as many bytes as etcd, with two fsyncs each, and nothing while
   expect(load.dueMs!(100)).toBe(200);
 });
 
-it.each([4, 64])('commits whole pages of %d KiB, as the kernel reports them', (sizeKiB) => {
+it.each([4, 64])('writes whole, aligned pages in a commit if the kernel’s page size is %d KiB', (sizeKiB) => {
   const smaps = `Size: 128 kB\nKernelPageSize:  ${sizeKiB} kB\n`;
   const pageBytes = readPageBytes(recordedTree({ files: { '/proc/self/smaps': smaps }, links: {} }));
   const writes: number[][] = [];

@@ -56,7 +56,7 @@ describe('the default disk probe', () => {
     expect(probeText(result)).toMatch(/^meets .* Tested for 60 s with ci-200-jobs /);
   });
 
-  it('passes provisionally with a shorter duration and another workload profile', async () => {
+  it('passes only provisionally after a 5 s run, and names the chosen workload profile', async () => {
     const result = await probe(
       disk(() => 2),
       { durationS: 5, profile: loadProfile('steady-state') },

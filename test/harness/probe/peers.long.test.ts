@@ -54,7 +54,7 @@ describe('round trips to a peer', () => {
     );
   });
 
-  it('need a valid address', () => {
+  it('need a HOST:PORT address, and other forms are rejected', () => {
     expect(parseAddress('[::1]:2380')).toEqual({ host: '::1', port: 2380 });
     for (const address of ['host', 'host:', ':1', 'host:0', 'host:70000', 'http://h:1', '::1:2380']) {
       expect(() => parseAddress(address)).toThrow(/is not HOST:PORT/);

@@ -222,7 +222,7 @@ describe('the total run time of a disk probe', () => {
 });
 
 describe('competing I/O loads', () => {
-  it('that slow the WAL cause a warning, and fail the probe only if explicitly requested', async () => {
+  it('that slow the WAL cause a warning, and fail the probe only if the user selected those loads', async () => {
     let noisy = false;
     const quiet = simulatedRunner(() => (noisy ? 40 : 1));
     const runner = {
@@ -351,7 +351,7 @@ describe('a disk probe on the volume of a running etcd', () => {
     expect(probeVerdictLine(result)).toMatch(/^PASS .* WAL fsync p99 9\.9 ms /);
   });
 
-  it('etcd’s metrics do not decide the verdict with few fsyncs, and unreadable metrics are reported', async () => {
+  it('etcd’s metrics do not decide the verdict if they cover few fsyncs; unreadable metrics are reported', async () => {
     const few = await probe({}, { tree: live, readMetrics: metrics(300, 0) });
     expect(few).toMatchObject({ verdict: 'pass', liveEtcd: { verdict: 'inconclusive' } });
     expect((await probe({}, { tree: live })).liveEtcd?.unreadable).toContain('no metrics');

@@ -128,7 +128,7 @@ describe('a simulated disk built from a probe’s measurements', () => {
     expect(1_000_000 / nowMs).toBeCloseTo(210, -1);
   });
 
-  it('needs WAL fsync measurements', () => {
+  it('cannot be built without WAL fsync measurements', () => {
     expect(() => modelFromProbe(probe([1], { walFsyncMs: emptyLatency() }), 'x')).toThrow(
       /needs WAL fsync measurements/,
     );

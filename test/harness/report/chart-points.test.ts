@@ -34,7 +34,7 @@ describe('the throughput chart', () => {
     },
   );
 
-  it('shows an outage in a whole last second', () => {
+  it('shows a throughput drop in the last second of a run if that second is complete', () => {
     expect(lowestRate(chartOf(7))).toBe(2);
   });
 });

@@ -90,7 +90,7 @@ describe('the headings that group a report’s checks', () => {
   });
 });
 
-describe('a summary at 80 columns', () => {
+describe('terminal output at 80 columns', () => {
   it.each(Object.entries(DISKS))('wraps no row and fits the screen for the disk case "%s"', async (_, changes) => {
     for (const probe of [probeOf(changes), probeOf(changes, PERIOD)])
       for (const result of [probe, ...WORKLOADS.map((runs) => assessmentOf(probe, runs))]) {
@@ -115,7 +115,7 @@ describe('a summary at 80 columns', () => {
     );
   });
 
-  it('prints the limit of a check below the table if its row is too long', async () => {
+  it('prints a check’s value and limit below the table if its row is too long', async () => {
     const text = await summaryOf(assessmentOf(probeOf(), WORKLOADS[4]!.slice(0, 1)));
     expect(text).toMatch(/✗ kubectl-apply-storm latency p99 \(create\): .*\(must be below\s+123 µs\)/);
   });

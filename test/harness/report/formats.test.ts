@@ -35,7 +35,7 @@ describe('rendering blocks as text, Markdown and HTML', () => {
     expect(html).toContain('<p class="second">More.</p>');
   });
 
-  it('omits collapsed details on a terminal, and omits empty sections', async () => {
+  it('omits collapsed details only on a terminal, and empty sections in every format', async () => {
     const { text, markdown, html } = await rendered([
       blocks.line('Yes.'),
       blocks.section('Why', blocks.collapsed('More', blocks.paragraph('Because.'))),

@@ -66,7 +66,7 @@ it('shows several regression gate candidates in one table, with their trade-offs
   expect([page.includes('<svg'), page.includes('=<b>')]).toEqual([true, false]);
 });
 
-describe('the report of a performance regression gate', () => {
+describe('the output of a performance regression gate', () => {
   it('shows the verdict, then one row per metric, then the next steps', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
     expect(markdown).toMatch(/^## ✗ Fail: CPU time per write regressed by 20%\.\n/);
@@ -240,7 +240,7 @@ describe('the summary of a performance regression gate', () => {
     expect(text).toMatch(/Write latency p50 .* Write latency p99 .* Max write throughput .* Read latency p50/);
   });
 
-  it('shows a warning instead of a check mark for a change over its threshold', async () => {
+  it('passes with a warning if a metric’s change is over its threshold but within its margin', async () => {
     const text = await summaryOf(documentOf(pairsWith(6, (i) => ({ cpuMsPerWrite: i % 2 ? 1.01 : 1.06 }))));
     expect(text).toMatch(/^✓ PASS No regressions beyond the margins, 1 warning\..* ! CPU time per write .* \+3\.5%/);
   });
@@ -282,7 +282,7 @@ describe('the summary of a performance regression gate', () => {
   );
 });
 
-describe('the report of a regression gate whose candidate build stalls intermittently', () => {
+describe('a regression gate whose candidate build stalls intermittently', () => {
   const series = { longestMs: [9, 400, 9], rssBytes: [5e7, 6e7, null], expiries: [2] };
   const rounds = [1_200, 1_300, 900].map((stalledMsPerMin) => ({
     baseline: { stalledMsPerMin: 0, clusterP99Ms: 12 },

@@ -35,7 +35,7 @@ function withoutStyle(page: string): string {
 
 const STORED = { resultPath: 'runs/slow' };
 
-describe('the reports of a benchmark run', () => {
+describe('benchmark reports', () => {
   it.each([
     ['healthy', healthy],
     ['slow', slow],
@@ -57,7 +57,7 @@ describe('the reports of a benchmark run', () => {
     expectGolden('report/assessment.txt', await render(assessment, 'text', STORED));
   });
 
-  it('match the golden file for two runs', async () => {
+  it('match the golden file for a comparison of two runs', async () => {
     const page = await render(runsOf([healthy, slow]), 'html');
     expectGolden('report/comparison.html', page.slice(page.indexOf('<body'), page.indexOf('<details class="more"')));
   });

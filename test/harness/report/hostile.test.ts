@@ -42,7 +42,7 @@ describe('untrusted strings', () => {
     expect(await pageOf(odd)).toContain('hasOwnProperty');
   });
 
-  it('cannot break a table or add HTML in the summary', async () => {
+  it('cannot break a table or add HTML in the Markdown summary', async () => {
     const summary = await markdownOf(run);
     const outsideCode = summary.split('```sh')[0] ?? '';
     expect(outsideCode).not.toMatch(/<script|<img/);
@@ -69,8 +69,8 @@ describe('untrusted strings', () => {
   });
 });
 
-describe('a summary', () => {
-  it('stays below the size limit of a GitHub Actions step summary', async () => {
+describe('a very long Markdown summary', () => {
+  it('is truncated to fit a GitHub Actions step summary, and refers to the full report', async () => {
     const violations = Array.from({ length: 20_000 }, (_, i) => `violation ${i} `.repeat(10));
     const long = { ...run, audit: { ...run.audit!, violations }, findings: [], disk: buildProbe({ samples: 10 }) };
     const warnings = violations.map((text) => ({ code: 'x', text }));

@@ -76,7 +76,7 @@ describe('a saturated host', () => {
     [0.26, 0.1, false],
     [0, 1.1, false],
   ])(
-    'is reported only if other processes used the CPUs (%d idle, %d used by the probe: %s)',
+    'is reported only if other processes left almost no CPU idle (%d CPUs idle, %d used by the probe: %s)',
     (idleCpus, ownCpus, isNamed) => {
       const probe = judged(SLOW, on(idleCpus, ownCpus));
       expect([probe.verdict, summary(probe).includes('The host’s CPUs were saturated')]).toEqual(['fail', isNamed]);

@@ -9,7 +9,7 @@ import { buildProbe, buildRun } from '../../support/run-builder.ts';
 const stored = buildRun({ durationS: 2 });
 const run = upgradeResult(stored);
 
-describe('html', () => {
+describe('the html template tag', () => {
   it('escapes interpolated values only', () => {
     const item = (text: string): Html => html`<i title="${text}">${text}</i>`;
     expect(html`<b>${['a&b', '"<'].map(item)}</b>`.markup).toBe(
@@ -52,7 +52,7 @@ describe('every report format of a benchmark run', () => {
     for (const text of await texts(run)) expect(text).toContain('--peer HOST:2380');
   });
 
-  it('shows the stored verdict and advice', async () => {
+  it('shows the stored verdict and advice instead of recomputing them', async () => {
     const kept = upgradeResult<Run>({
       ...stored,
       verdict: 'inconclusive',

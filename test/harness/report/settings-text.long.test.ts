@@ -35,7 +35,7 @@ describe('configuration snippets', () => {
     [250, true, false],
     [260, true, true],
   ])(
-    'for OpenShift at an RTT of %d ms select the Slower profile (%s) and call it insufficient (%s)',
+    'for OpenShift depend on the RTT (%d ms; selects the Slower profile: %s; calls it insufficient: %s)',
     (rttMs, ...expected) => {
       const text = textFor('openshift', rttMs);
       expect([/^oc patch .*"Slower"/m.test(text), text.includes('not sufficient')]).toEqual(expected);

@@ -71,7 +71,7 @@ it('recommends default timeouts if the peer RTT is unknown, and an 8 GiB quota t
   );
 });
 
-it('advises the same for a measured round trip as for an assumed one', async () => {
+it('recommends the same timeouts for a given 130 ms peer RTT as in the table of typical RTTs', async () => {
   expect(inShort(started(apart(130)))).toContain('130 ms heartbeat, 1.3 s election timeout');
   expect(words(await render(started(), 'markdown'))).toContain('multi-region (130 ms) | 130 ms | 1.3 s |');
 });

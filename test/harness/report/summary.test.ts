@@ -111,7 +111,7 @@ it.each([
   [500, 0, ['✗ Errors']],
   [0, 500, ['✓ Errors', '✗ Completed requests']],
   [5, 500, ['✗ Errors', '✗ Completed requests']],
-])('has one row for %i errors, and one more for %i requests that were never sent', async (errors, skipped, rows) => {
+])('has an Errors row (%i errors), and a second row only for unsent requests (%i)', async (errors, skipped, rows) => {
   const run = buildRun({ durationS: 2, changes: limits(['total.errors', '=', 0]) });
   const total = { ...run.total, scheduled: 1000, completed: 1000 - errors - skipped, errors, skipped };
   const text = await summaryOf(runResult({ ...run, total }));

@@ -157,7 +157,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(bar!.x + bar!.width).toBeGreaterThan(mark!.x + mark!.width);
   });
 
-  it('scales the chart so that the curve of a small database is clear of the axis', async () => {
+  it('scales a plan’s growth chart so that the curve of a small database stays above the axis', async () => {
     await open('plan');
     const curve = await plot('months-chart').locator('path[stroke="var(--series-1)"]').boundingBox();
     const label = await plot('months-chart').locator('text').first().boundingBox();

@@ -39,7 +39,7 @@ const FLAGS = [
   '--disable-sync',
 ];
 
-describeWithPeers(['chromium'], 'the report in a browser without scripts', () => {
+describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-report-'));
   const pages = new Map<string, string>();
   let browser: Browser;
@@ -287,7 +287,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     });
   });
 
-  it('shows the last column of a table with long names', async () => {
+  it('fits a table with long request names at 1200 px without horizontal scrolling', async () => {
     await withPage('kinds', { width: 1200, folded: true }, async (page) => {
       const table = page.getByRole('region', { name: 'By request type' });
       const [frame, content] = [await table.boundingBox(), await table.locator('table').boundingBox()];
