@@ -196,7 +196,7 @@ describe.skipIf(etcd === undefined)('RangeStream compared with etcd 3.7 (skipped
     expect(chunks.at(-1)!.count).toBe(1_000);
   });
 
-  it('fails after a compaction in mid-stream', async () => {
+  it('fails with OUT_OF_RANGE if its revision is compacted in mid-stream', async () => {
     const ending = await agreed(async (side) => {
       const meanwhile = async (): Promise<unknown> => {
         const { header } = await side.control.put({ key: 'other' });

@@ -73,7 +73,7 @@ it.for(Object.entries(SHARED_CALLS))(
   },
 );
 
-it('checks the backward compatibility of every command that prints JSON', () => {
+it('has a compatibility test case for every command that prints JSON', () => {
   const covered = Object.values(SHARED_CALLS).map((call) => call.split(' ')[0]);
   expect(COMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual(['completion', 'serve']);
 });

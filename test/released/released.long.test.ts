@@ -92,7 +92,7 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
       await outputOf('profiles', 'check', profile);
   });
 
-  it.each(present('snapshot.db.gz'))('still restores the stored backup', async (name) => {
+  it.each(present('snapshot.db.gz'))('still passes the stored backup in `etcdmark backup check`', async (name) => {
     const file = join(scratch, `${release}.db`);
     writeFileSync(file, gunzipSync(readFileSync(at(name))));
     await outputOf('backup', 'check', file);

@@ -63,7 +63,7 @@ function isLinearizable(left: readonly Operation[], state: string | undefined): 
   });
 }
 
-describe('the linearizability check of one key', () => {
+describe('the per-key linearizability check', () => {
   it.each<{ name: string; history: readonly Short[]; verdict: string }>([
     { name: 'an empty history', history: [], verdict: 'ok' },
     {
@@ -92,7 +92,7 @@ describe('the linearizability check of one key', () => {
       verdict: 'illegal',
     },
     {
-      name: 'a read during a write, of either value',
+      name: 'a read of the old value during a write',
       history: [
         ['put', 'a', 0, 3],
         ['get', undefined, 1, 2],

@@ -40,7 +40,7 @@ describe('the peer latency proxy', () => {
     expect(await buffer(connect(await link(false), '127.0.0.1'))).toHaveLength(0);
   });
 
-  it('reports a port that is taken', async () => {
+  it('fails to start if its port is taken', async () => {
     const from = await link();
     await expect(startLinks({ rttMs: 1, routes: [{ from, to: from }] })).rejects.toThrow(
       /peer latency proxy failed: .*EADDRINUSE/,

@@ -44,7 +44,7 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
     expect(reasons!.map(({ text }) => text).join()).toContain('grpc-proxy');
   });
 
-  it('evaluates all members if the endpoints also include a member', async () => {
+  it('does not keep a run from measuring all members if the endpoints also include a member', async () => {
     const { target, server } = await run({ ...load, endpoints: `${proxy},${cluster.endpoints[0]}` });
     expect([target.members, server.members!.length]).toEqual([3, 3]);
   });

@@ -30,7 +30,7 @@ it('never returns a port that is in use or already allocated, even by another pr
   expect(elsewhere(1)).toBe(`no free port found between ${from.first} and ${from.last} after 200 attempts`);
 });
 
-it('returns the requested consecutive ports, and reports a port that is in use', async () => {
+it('returns a requested port if it is free, and throws if it is in use', async () => {
   const [first] = (await freePorts(1, { first: 9_000, last: 9_900 })) as [number];
   expect(await consecutivePorts(first, 1)).toEqual([first]);
   const server = createServer();

@@ -134,7 +134,7 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
   };
 
   for (const [name, path] of Object.entries(DIRECTORIES)) {
-    it.each(routes({ [name]: path }))(`keeps its ${name} untouched when that path is passed through %s`, (_, argv) =>
+    it.each(routes({ [name]: path }))(`keeps its ${name} untouched, because that path is rejected by %s`, (_, argv) =>
       expectUntouched(argv, /holds the data of an etcd member/),
     );
   }

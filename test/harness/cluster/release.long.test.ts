@@ -71,7 +71,7 @@ describe('an etcd release', () => {
     expect(stderr).toContain(join(cache, 'etcdmark/etcd/9.9.9/etcd'));
   });
 
-  it.each(['9.9.0-alpha.0', 'v9.9.0-beta.1', '9.9.0-rc.10'])('can be the pre-release %s', async (version) => {
+  it.each(['9.9.0-alpha.0', 'v9.9.0-beta.1', '9.9.0-rc.10'])('is requested for pre-release %s', async (version) => {
     const releases = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const args = ['gate', '--baseline', 'bundled', '--candidate', version, '--releases', releases];
     const { stderr } = await runCli(args, { env: { XDG_CACHE_HOME: work } });
@@ -116,7 +116,7 @@ describe('an etcd release', () => {
     ],
     ['https', 407, /\(https_proxy is set\): the proxy returned HTTP 407 \(the proxy URL/],
     ['https', 403, /the proxy returned HTTP 403: pass the path/],
-  ])('reports an error from the %s proxy with status %i', async (scheme, status, words) => {
+  ])('fails to download, without printing the password, if the %s proxy returns %i', async (scheme, status, words) => {
     const proxy = createServer((_, response) => response.writeHead(status).end());
     proxy.on('connect', (_, socket) => socket.end(`HTTP/1.1 ${status} Refused\r\n\r\n`));
     await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));

@@ -33,7 +33,7 @@ const KEYS = [
   '/other',
 ];
 
-describe('countObjectsByType', () => {
+describe('counting and sizing Kubernetes objects', () => {
   it('counts the objects of each resource type, largest count first', async () => {
     const kinds = await countObjectsByType(store(KEYS).control, '/registry/');
     expect(kinds.slice(0, 2)).toEqual([

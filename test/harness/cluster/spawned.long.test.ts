@@ -60,7 +60,7 @@ describeWithPeers(['etcd'], 'a real etcd cluster started by etcdmark', () => {
     expect((await httpGet(`${member!.clientUrl}/health`, 20_000, {})).status).toBe(200);
   });
 
-  it('reports the log of a member that does not start, and leaves nothing behind', async () => {
+  it('fails with the log of a member that does not start, and leaves nothing behind', async () => {
     await expect(start(1, ['--no-such-flag'])).rejects.toThrow(
       /member-1 .*exited unexpectedly: exit code \d+; .*no-such-flag/,
     );
@@ -88,7 +88,7 @@ describeWithPeers(['etcd'], 'a real etcd cluster started by etcdmark', () => {
     expect(isAlive(members[0]!.pid!)).toBe(true);
   });
 
-  it('reports an endpoint that does not accept TLS', async () => {
+  it('cannot be attached to over https://, and the error says that it does not accept TLS', async () => {
     const { endpoints } = await start(1);
     const starting = startTarget(
       { kind: 'endpoints', connection: { endpoints: [`https://${endpoints[0]}`] } },

@@ -29,7 +29,7 @@ itOnLinux('fleet clean waits for SIGTERM, then removes the given disk test direc
   rmSync(parent, { recursive: true });
 });
 
-it('fleet clean never deletes the data of etcd', async () => {
+it('fleet clean rejects a directory that contains etcd data, and keeps the data', async () => {
   const data = mkdtempSync(join(tmpdir(), 'etcdmark-clean-'));
   mkdirSync(join(data, 'member'));
   const { exitCode, stderr } = await runCli(['fleet', 'clean', data], { signal: AbortSignal.abort() });

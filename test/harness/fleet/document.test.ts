@@ -100,7 +100,7 @@ describe('the report of a disk test on several hosts', () => {
     expect(text.match(/Tested for/g)).toHaveLength(2);
   });
 
-  it('shows a shared write rate once, even if one probe took longer', () => {
+  it('shows the write rate once if it is the same on all hosts, even if one probe took longer', () => {
     expect(textOf(probed('node1', 273), probed('node2', 273, { durationS: 90 })).match(/Tested for/g)).toHaveLength(1);
   });
 });

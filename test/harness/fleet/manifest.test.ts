@@ -118,7 +118,7 @@ describe('the Kubernetes Job that tests node disks', () => {
     ['k3s', ['node-role.kubernetes.io/etcd', '/var/lib/rancher/k3s/server/db/etcd/etcdmark-probe']],
     ['rke2', ['node-role.kubernetes.io/etcd', '/var/lib/rancher/rke2/server/db/etcd/etcdmark-probe']],
     ['openshift', ['node-role.kubernetes.io/master', 'type: spc_t', 'add-scc-to-user privileged']],
-  ])('matches the %s kustomization in deploy/', async (distribution, parts) => {
+  ])('has the same distribution-specific settings as the %s kustomization in deploy/', async (distribution, parts) => {
     const { stdout } = await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', '--distribution', distribution]);
     expect(/matchExpressions:\s+- key: (\S+)/.exec(stdout)?.[1]).toBe(parts[0]);
     for (const part of parts) {

@@ -84,7 +84,7 @@ describe('testing the disks of several hosts (probeFleet)', () => {
     ]);
   });
 
-  it('stops probing a live cluster if a member becomes unreachable', async () => {
+  it('skips the remaining hosts of a live cluster if a member becomes unreachable', async () => {
     expect(await errorsOf(hosts(true))).toEqual([
       undefined,
       'No route to host',

@@ -137,7 +137,7 @@ describe('fleet probe --print-yaml', () => {
   });
 });
 
-describe('a PVC that stays Pending', () => {
+describe('a disk test pod or PVC that stays Pending', () => {
   const quota = event(
     'FailedBinding',
     'ephemeral volume disk: persistentvolumeclaims "c" is forbidden: exceeded quota: q',

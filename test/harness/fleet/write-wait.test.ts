@@ -25,7 +25,7 @@ describe('the estimated write latency', () => {
     });
   });
 
-  it('requires a quorum of all members, including unmeasured members', () => {
+  it('is omitted unless the measured members form a quorum of the whole cluster', () => {
     expect(writeWaits([constant('a', 1)], 3, noRtt)).toEqual([]);
     expect(p99(writeWaits([constant('a', 1), constant('b', 9)], 3, noRtt))['a']).toBeCloseTo(9, 1);
     expect(p99(writeWaits([constant('a', 7)], 1, noRtt))['a']).toBeCloseTo(7, 1);

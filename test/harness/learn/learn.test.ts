@@ -163,7 +163,7 @@ describe('the workload inferred from a cluster’s traffic', () => {
     [135, 115, []],
     [1350, 400, [expect.stringContaining('creates more pods than it deletes')]],
     [135, 0, [expect.stringContaining('never deletes the pods')]],
-  ])('distinguishes steady state from growth with %i creates and %i deletes', (creations, deletions, warnings) => {
+  ])('warns of growth only if the %i creates far exceed the %i deletes', (creations, deletions, warnings) => {
     const learned = learner();
     for (let i = 0; i < creations; i++) learned.add('pods', 'create', 1000, false, (90_000 * i) / creations);
     for (let i = 0; i < deletions; i++) learned.add('pods', 'delete', 0, false, (90_000 * i) / deletions);
@@ -265,7 +265,7 @@ describe('learnProfile', () => {
   });
 });
 
-it('counts the streamed and keys-only lists of recent Kubernetes versions', () => {
+it('computes separate rates for the streamed and keys-only lists of recent Kubernetes versions', () => {
   const counted = (lists: number) =>
     new Map([
       [

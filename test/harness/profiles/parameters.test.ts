@@ -124,7 +124,7 @@ describe('workload profile parameters', () => {
 describe('--nodes and --pods', () => {
   const podsOf = ({ objects }: Profile): number | undefined => objects['running-pod']?.preload;
 
-  it('keep the proportion of pods to nodes, unless both are given', () => {
+  it('scale the pod count with the node count, unless --pods is given', () => {
     const sizes = [{ nodes: 300 }, { nodes: 300, pods: 50 }, { pods: 50 }];
     for (const name of ['steady-state', 'event-flood']) {
       expect(sizes.map((size) => podsOf(loadProfile(name, size)))).toEqual([9_000, 50, 50]);

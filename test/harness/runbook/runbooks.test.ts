@@ -75,7 +75,7 @@ describe('a runbook', () => {
     expect(textOf('replace-member', { member: 'etcd-1' })).toContain('move-leader a2');
   });
 
-  it('requires the current cluster size and the new members’ names to grow a cluster', () => {
+  it('grows a cluster with learners, and rejects a wrong current size or a missing --add', () => {
     const add = [4, 5].map((i) => ({ name: `etcd-${i}`, peerUrl: `https://10.0.0.${i}:2380` }));
     const text = textOf('grow', { to: '3-to-5', add });
     expect(text.match(/ --learner &&/g)).toHaveLength(2);
@@ -98,7 +98,7 @@ describe('a runbook', () => {
     );
   });
 
-  it('restores an unreachable cluster using the member list in the backup', async () => {
+  it('prints restore commands for an unreachable cluster from the member list in the backup', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'etcdmark-restore-'));
     const file = join(folder, 'backup.db');
     writeFileSync(file, gunzipSync(readFileSync(join(import.meta.dirname, '../../common/bolt/etcd-3.6.db.gz'))));
@@ -115,7 +115,7 @@ describe('a runbook', () => {
     expect(textOf('lost-quorum', {}, cluster(member(1), silent(2), silent(3)))).toContain('--force-new-cluster');
   });
 
-  it('upgrades one minor version at a time', () => {
+  it('upgrades to the next minor version, and rejects a larger step or the current version', () => {
     expect(textOf('upgrade', { to: '3.6.16' })).toContain('from 3.5.21 to 3.6.16');
     expect(textOf('upgrade', { to: '3.6.16' })).toMatch(
       /Transfer leadership to etcd-2\n.*move-leader a2\n\n.*On etcd-1: stop/,
@@ -196,7 +196,7 @@ describe('a runbook', () => {
     expect(text.match(/(?<=member )(remove|add) \S+/g)).toEqual(['remove a4', 'remove a5', 'add etcd-4', 'add etcd-5']);
   });
 
-  it('replaces no healthy member while another is lost', () => {
+  it('refuses to replace a healthy member while another is unreachable', () => {
     expect(() => textOf('replace-member', { member: 'etcd-2' }, cluster(member(1), member(2), silent(3)))).toThrow(
       'etcd-3 is unreachable: repair or replace it first',
     );
@@ -210,7 +210,7 @@ describe('a runbook', () => {
     );
   });
 
-  it('does not treat members as lost if only this host cannot reach them', () => {
+  it('refuses quorum recovery if the cluster has quorum but this host cannot reach most members', () => {
     const state = { ...cluster(member(1), silent(2), silent(3)), hasQuorum: true };
     expect(() => textOf('lost-quorum', {}, state)).toThrow('the cluster has quorum');
   });
@@ -237,7 +237,7 @@ describe('a runbook', () => {
     expect(textOf('grow', { to: '3-to-4', add: [{ name, peerUrl: `https://${address}` }] })).toContain(flag);
   });
 
-  it('checks the prerequisites for upgrading to etcd 3.7', () => {
+  it('refuses an upgrade to etcd 3.7 from before 3.6.11, and otherwise lists the experimental flags in use', () => {
     const running = (version: string): ClusterState => ({
       ...cluster(member(1, { status: { ...member(1).status!, version } })),
       experimentalFlags: ['--experimental-initial-corrupt-check'],

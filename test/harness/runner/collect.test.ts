@@ -25,7 +25,7 @@ const classRecord = (phase: number, completed: number): ClassRecord => ({
 });
 
 describe('aggregating request statistics (collectClasses)', () => {
-  it('counts the time by which a run overruns toward its last load phase', () => {
+  it('adds the time by which a run overruns to its last phase', () => {
     // Fifteen seconds were planned, and the last operations took another fifteen.
     const { total, phases } = collectClasses([classRecord(0, 1_000), classRecord(1, 500)], profile, 30);
     expect(total.ratePerS).toBe(50);

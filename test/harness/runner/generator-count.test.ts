@@ -26,7 +26,7 @@ it.each<[string, Partial<HostResources>, number]>([
   ['a cgroup of 4 CPUs', { cpuLimit: 4 }, 2],
   ['a cgroup of half a CPU', { cpuLimit: 0.5 }, 1],
   ['a cgroup of 1 GiB', { memoryLimitBytes: GIB }, 2],
-])('limits the number of load generators for a heavy load on a host with %s', (_, machine, count) => {
+])('uses as many generators as a heavy load needs, up to the capacity of a host with %s', (_, machine, count) => {
   expect(chooseGeneratorCount([loadProfile('event-flood'), HEAVY], { ...LARGE, ...machine })).toBe(count);
 });
 

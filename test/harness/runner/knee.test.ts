@@ -63,7 +63,7 @@ describe('the search for the maximum rate (findKnee)', () => {
     expect(share(1 / 256, 1 / 128)).toBeGreaterThan(0.9);
   });
 
-  it('finishes within the announced time, even if trials get slower', async () => {
+  it('stops with a lower bound rather than exceed the announced time if trials get slower', async () => {
     let nowS = 0;
     const limitsS: number[] = [];
     const knee = await findKnee({

@@ -5,7 +5,7 @@ it.each([
   ['an election just before the first term is read', [1, 2, 2], [3, 3, 3], 1],
   ['an election just after the first term is read', [1, 2, 2], [2, 3, 3], 1],
   ['a member that finds the same leader again', [1, 1, 2], [2, 2, 2], 0],
-])('counts the elections correctly with %s', (_, counts, terms, elections) => {
+])('counts each real election exactly once, given %s', (_, counts, terms, elections) => {
   const log = new MemberLog(0, undefined);
   for (const [i, leaderChanges] of counts.entries()) {
     log.addReading({ member: 'a', atMs: 1_000 * i, values: { hasLeader: 1, leaderChanges } });

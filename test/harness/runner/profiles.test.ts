@@ -57,7 +57,7 @@ describe('the built-in workload profiles', () => {
     expect(readFileSync(file, 'utf8')).toBe(current);
   });
 
-  it('scale with nodes and pods', () => {
+  it('steady-state scales its heartbeat rate with --nodes and its pod count with --pods', () => {
     const rate = (nodes: number) =>
       dryRun({ profile: loadProfile('steady-state', { nodes, pods: 10 }), seed: 1 }).sources.find(
         ({ source }) => source === 'heartbeats',

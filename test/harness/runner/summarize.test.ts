@@ -10,13 +10,13 @@ describe('load generator saturation', () => {
   const judgeGenerator = (lagMs: number, responseMs: number, cpuShare = 0.1) =>
     saturation(latencyFromDurations([lagMs]), emptyLatency(), cpuShare, latencyFromDurations([responseMs]));
 
-  it('is reported if requests are sent late by more than a tenth of the response time', () => {
+  it('is reported if requests are sent late by over a tenth of the response time, but not by just 1 ms', () => {
     expect(judgeGenerator(20, 100)).toHaveLength(1);
     expect(judgeGenerator(20, 1_000)).toEqual([]);
     expect(judgeGenerator(1, 2)).toEqual([]);
   });
 
-  it('is reported if a generator process uses a whole CPU', () => {
+  it('is reported if a generator process uses nearly a whole CPU', () => {
     expect(judgeGenerator(0, 100, 0.95)).toEqual([{ id: 'cpu', measured: 95 }]);
   });
 

@@ -115,7 +115,7 @@ describe.each(released.map((one) => [one['kind'] ?? 'profile', one] as const))(
       expect(read({ schemaVersion: 1, kind: document['kind'], verdict: 'pass' })).toThrow('x.json is not a');
     });
 
-    it('is refused without a field that its report needs', async () => {
+    it('with any one field removed, is either rejected or rendered without "undefined" or "NaN"', async () => {
       for (const field of Object.keys(document)) {
         const file = saved(JSON.stringify({ ...document, [field]: undefined }));
         await readResult(file).then(

@@ -38,7 +38,7 @@ describe('writeRunDirectory', () => {
     expect(await render(await loadRun(paths.directory), 'html')).toBe(readFileSync(paths.report, 'utf8'));
   });
 
-  it('never writes to an existing directory', async () => {
+  it('adds a numeric suffix instead of writing to an existing directory', async () => {
     const first = await writeRunDirectory(run, { root });
     writeFileSync(first.report, 'edited by hand');
     const second = await writeRunDirectory(run, { root });
@@ -46,7 +46,7 @@ describe('writeRunDirectory', () => {
     expect(readFileSync(first.report, 'utf8')).toBe('edited by hand');
   });
 
-  it('does not follow a symlink that has the name of the run directory', async () => {
+  it('picks another name if a symlink has the name of the run directory', async () => {
     mkdirSync(join(root, 'elsewhere'), { recursive: true });
     symlinkSync(join(root, 'elsewhere'), join(root, NAME));
     symlinkSync(join(root, 'nowhere'), join(root, `${NAME}-2`));
@@ -80,7 +80,7 @@ describe('writeRunDirectory', () => {
 });
 
 describe('loadRun', () => {
-  it('names a path that does not exist', async () => {
+  it('rejects a path that does not exist, and names it', async () => {
     await expect(loadRun(join(root, 'none'))).rejects.toThrow(UsageError);
     await expect(loadRun(join(root, 'none'))).rejects.toThrow(/none does not exist: use a run\.json/);
   });
@@ -99,7 +99,7 @@ describe('loadRun', () => {
     await expect(loadRun(root)).rejects.toThrow(`contains several runs: use one of ${directory}`);
   });
 
-  it('reports a truncated result file', async () => {
+  it('rejects a truncated result file', async () => {
     const paths = await writeRunDirectory(run, { root });
     const cut = join(root, 'cut.json');
     writeFileSync(cut, readFileSync(paths.run, 'utf8').slice(0, 5000));

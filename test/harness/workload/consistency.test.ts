@@ -61,7 +61,7 @@ describe('WatchChecker', () => {
     );
   });
 
-  it('finds an event at or below a revision that progress was reported for', () => {
+  it('reports an event as out of order if it is older than the last progress notification', () => {
     const checker = new WatchChecker('w', 10, true);
     checker.progress(20);
     checker.event({ kind: 'put', key: 'a', modRevision: 15, version: 1, prevModRevision: 0 });

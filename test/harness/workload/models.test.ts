@@ -55,7 +55,7 @@ function setUp(source: Record<string, unknown>) {
 /** A compare of ModRevision for equality. */
 const MOD = { result: 0, target: 2 };
 
-describe('simulated kube-apiserver writes', () => {
+describe('simulated operations that write', () => {
   it('apply: reads the key and creates a missing object', () => {
     const { run, key } = setUp({ model: 'apply', object: 'pod' });
     const calls = run().calls;
@@ -71,7 +71,7 @@ describe('simulated kube-apiserver writes', () => {
     expect(calls.map((call) => call.class)).toEqual(['get pods', 'create pods']);
   });
 
-  it('apply: updates from the revision that it read, and reads the object again after a conflict', () => {
+  it('apply: updates with a Txn that compares the revision that it read, and has a Range as its failure branch', () => {
     const { run, store, key } = setUp({ model: 'apply', object: 'pod' });
     store.put(key, bytesFrom('x'));
     const [, update] = run().calls;
@@ -84,7 +84,7 @@ describe('simulated kube-apiserver writes', () => {
     });
   });
 
-  it('apply: only reads an unchanged object', () => {
+  it('apply: reads an unchanged object without writing it', () => {
     const { run, store, key } = setUp({ model: 'apply', object: 'pod', unchanged: 0.6 });
     store.put(key, bytesFrom('x'));
     expect(run({ chance: 0.59 }).calls).toHaveLength(1);
@@ -165,7 +165,7 @@ describe('simulated kube-apiserver writes', () => {
     expect(third!.next(undefined, 0)).toMatchObject({ kind: 'send' });
   });
 
-  it('pod: writes the pod, its Job and its events, and leaves only the events', () => {
+  it('pod: writes the pod, its Job and its events, and then deletes all but the events', () => {
     const { run, store } = setUp({
       model: 'pod', object: 'pod', ownerObject: 'job', statusWrites: 3, events: 5, eventObject: 'event',
       eventLease: { ...LEASE, reuseObjects: 1000 }, bindAfter: '200ms', statusEvery: '1s', runFor: '10s',
@@ -317,7 +317,7 @@ describe('simulated kube-apiserver background requests', () => {
     expect(shape(second[1]!)).toEqual({ method: 'compact', revision: 2 });
   });
 
-  it('status and health: send one request', () => {
+  it('status sends one Status request, and health reads one key', () => {
     expect(setUp({ model: 'status' }).run().calls.map(shape)).toEqual([{ method: 'status' }]);
     expect(setUp({ model: 'health' }).run().calls.map(shape)).toEqual([{ method: 'range', key: '/p/registry/health' }]);
   });

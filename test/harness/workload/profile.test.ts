@@ -62,7 +62,7 @@ describe('parseProfile', () => {
     ],
     ['a missing key', () => parse({ description: undefined }), 'x.yaml: description: missing'],
     [
-      'a phase without duration',
+      'a phase with a duration of 0',
       () => parse({ phases: [{ name: 'a', kind: 'pause', duration: '0s' }] }),
       'x.yaml: phases.0.duration: the phase duration must be greater than 0',
     ],
@@ -77,7 +77,7 @@ describe('parseProfile', () => {
       'x.yaml: schemaVersion 2 is newer than 1, the latest that this version of etcdmark supports',
     ],
     [
-      'sizes in the wrong order',
+      'a median object size above the p99 size',
       () => parse({ objects: { pod: { resource: 'pods', size: { p50: '4KiB', p99: '2KiB', max: '8KiB' } } } }),
       'x.yaml: objects.pod.size: size must satisfy p50 <= p99 <= max',
     ],

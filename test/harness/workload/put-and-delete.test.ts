@@ -41,7 +41,7 @@ it('counts puts and deletes in dry runs, disk tests and capacity plans', () => {
   });
 });
 
-it.each([0, 1])('decodes a response that deleted %i keys', (deleted) => {
+it.each([0, 1])('decodes a DeleteRange response as succeeded only if it deleted a key (%i deleted)', (deleted) => {
   const response = codecs.DeleteRangeResponse.encode({ header: { revision: 7 }, deleted });
   expect(decodeReply('deleteRange', response)).toMatchObject({ revision: 7, succeeded: deleted > 0 });
 });

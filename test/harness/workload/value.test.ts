@@ -33,7 +33,7 @@ describe('generated etcd values', () => {
     expect(String.fromCharCode(...value.subarray(0, 4))).toBe('k8s\0');
   });
 
-  it('have no header if another program wrote them', () => {
+  it('are told apart from other data, in which no header is found', () => {
     expect(readStamp(new Uint8Array(100))).toBeUndefined();
     expect(readStamp(new Uint8Array(STAMP_BYTES - 1))).toBeUndefined();
   });

@@ -55,7 +55,7 @@ describe('an unusable endpoint', () => {
     expect(error.message).toBe('unix:///nowhere/etcd.sock does not exist: check the socket path');
   });
 
-  it('reports an unknown host name', async () => {
+  it('reports a host name that does not resolve', async () => {
     expect((await failure({ endpoints: ['no-such-host.invalid:2379'] })).problem).toBe('unresolved');
   });
 
@@ -80,7 +80,7 @@ describe('an unusable endpoint', () => {
     });
   });
 
-  it('reports a server that accepts and then closes the connection', async () => {
+  it('reports a lost connection if the server accepts and then closes it', async () => {
     const server = createServer((socket) => socket.destroy());
     expect((await listening(server, (endpoint) => failure({ endpoints: [endpoint] }))).problem).toBe('lost');
   });
@@ -152,20 +152,20 @@ describeWithPeers(['openssl', 'etcd'], 'an endpoint behind TLS', () => {
     expect([error.problem, error.message.includes('use https:// and --cacert')]).toEqual(['wants-tls', true]);
   });
 
-  it('reports a self-signed certificate', async () => {
+  it('fails with a certificate error if the server’s certificate is self-signed', async () => {
     const server = createTlsServer({ ...pem, ALPNProtocols: ['h2'] });
     const error = await listening(server, (endpoint) => failure({ endpoints: [`https://${endpoint}`] }));
     expect(error.problem).toBe('certificate');
     expect(error.message).toContain('self-signed certificate');
   });
 
-  it('reports a server that does not offer HTTP/2', async () => {
+  it('fails if the server does not offer HTTP/2', async () => {
     const server = createTlsServer({ ...pem, ALPNProtocols: ['http/1.1'] });
     const error = await listening(server, (endpoint) => failure({ endpoints: [endpoint], tls: { ca: pem.cert } }));
     expect(error.problem).toMatch(/certificate|not-etcd/);
   });
 
-  it('reports a missing client certificate', async () => {
+  it('fails with a certificate error if a required client certificate is missing', async () => {
     const server = createTlsServer({ ...pem, ALPNProtocols: ['h2'], requestCert: true, ca: pem.cert });
     const error = await listening(server, (endpoint) => failure({ endpoints: [endpoint], tls: { ca: pem.cert } }));
     expect(error.problem).toBe('certificate');

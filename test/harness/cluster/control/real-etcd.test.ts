@@ -119,7 +119,7 @@ describeWithPeers(['etcd'], 'etcdmark’s administrative client against a real e
     );
   });
 
-  it('reports a method that an old etcd does not have', async () => {
+  it('fails with the name of a method that an old etcd does not have', async () => {
     const stream = await client.rangeStream({ key: 'a' });
     const read = async (): Promise<void> => {
       for await (const _ of stream);

@@ -116,7 +116,7 @@ describe('the load generator’s gRPC client', () => {
     expect(received).toEqual([0, 1]);
   });
 
-  it('gives up at the deadline and reports that nothing was applied', () => {
+  it('fails a call at its deadline, as not applied, if all members stay down', () => {
     const { call, clock, kill } = cluster();
     clock.settle();
     kill(0);

@@ -59,7 +59,7 @@ describe('decodeReply', () => {
     expect(decodeReply('leaseKeepAlive', gone)).toMatchObject({ leaseId: 5n, ttlS: 0 });
   });
 
-  it('reads the revision of all other answers', () => {
+  it('reads the revision of Put, Compact and Status responses', () => {
     expect(decodeReply('put', codecs.PutResponse.encode({ header })).revision).toBe(123_456_789);
     expect(decodeReply('compact', codecs.CompactionResponse.encode({ header })).revision).toBe(123_456_789);
     expect(decodeReply('status', codecs.StatusResponse.encode({ header, version: '3.4.23' })).revision).toBe(
@@ -67,7 +67,7 @@ describe('decodeReply', () => {
     );
   });
 
-  it('returns or throws DecodeError for any bytes', () => {
+  it('throws no error other than DecodeError for arbitrary bytes', () => {
     const method = fc.constantFrom('range' as const, 'txn' as const, 'put' as const, 'leaseGrant' as const);
     fc.assert(
       fc.property(method, fc.uint8Array({ maxLength: 60 }), (name, bytes) => {

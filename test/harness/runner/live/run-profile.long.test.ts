@@ -179,7 +179,7 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
     expect(parts.durationS).toBeLessThan(100);
   });
 
-  it('adds up the results of two generator processes', async () => {
+  it('runs with two generator processes without errors or consistency violations', async () => {
     const parts = await run('event-flood', { workers: 2, durationS: 2 });
     expect(parts.generator.workers).toBe(2);
     expect(parts.total.errors).toBe(0);
@@ -209,7 +209,7 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
       expect(await compactHistory(control)).toBe(revision);
     });
 
-    it('ends the search if it fills the database, because all later trials would fail', async () => {
+    it('ends the search with an error if it fills the database', async () => {
       const flags = ['--quota-backend-bytes=8388608'];
       const small = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1, flags }, { clock });
       try {

@@ -56,9 +56,9 @@ function written({ endpoints }: StallingCluster, writes: number) {
   });
 }
 
-describeWithPeers(['etcd'], 'the recommended election timeout', () => {
+describeWithPeers(['etcd'], 'leader stalls and election timeout advice on a real etcd', () => {
   it.concurrent.for(['pause', 'freeze'] as const)(
-    'prevents the elections that the fault "%s" caused',
+    'recommends a timeout that prevents the elections that the fault "%s" caused',
     async (kind, { expect }) => {
       const advisedMs = await withCluster(1_000, async (cluster) => {
         const { timeouts } = await whileStalling(cluster, kind, [STALL_MS], GAP_MS, diagnose(cluster, 16));
@@ -74,12 +74,12 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
     },
   );
 
-  it.concurrent('is the default for a healthy cluster', async ({ expect }) => {
+  it.concurrent('recommends the default timeouts for a healthy cluster', async ({ expect }) => {
     const { timeouts } = await withCluster(1_000, (cluster) => diagnose(cluster, 3));
     expect(timeouts!.recommended).toEqual({ heartbeatMs: 100, electionMs: 1_000 });
   });
 
-  it.concurrent('is not raised by a requested leadership transfer', async ({ expect }) => {
+  it.concurrent('does not mistake a requested leadership transfer for a silent leader', async ({ expect }) => {
     const result = await withCluster(STEADY_ELECTION_MS, async (cluster) => {
       const running = run(cluster);
       // The run may still be preloading, so repeat the handover until it stops the run.
@@ -111,7 +111,7 @@ describeWithPeers(['etcd'], 'the recommended election timeout', () => {
   );
 
   it.concurrent(
-    'causes far fewer elections than the current one when advise --verify replays a stall',
+    'counts far fewer elections with the recommended timeout when advise --verify replays a stall',
     async ({ expect }) => {
       const log = join(scratch, 'stall.log');
       writeFileSync(log, '2026-03-03 10:15:11.402113 W | wal: sync duration of 1.9s, expected less than 1s\n');

@@ -118,7 +118,7 @@ describe('consecutive metrics scrapes', () => {
     expect(eventsBetween(after, after, 4)).toEqual([]);
   });
 
-  it('handle a counter reset even if the restarted member has passed its old count', () => {
+  it('add up the counts from before and after a restart, even if the new counter exceeds the old', () => {
     const at = (startedAtS: number, fsyncs: number, cpu: number): Reading => {
       const reading = parseReading('m', startedAtS * 1_000, metrics({ fsyncs: [fsyncs, 0, 0, 0], cpu }));
       return { ...reading, values: { ...reading.values, startedAtS } };

@@ -33,10 +33,10 @@ function watchTask(
   return new WatchTask({ kind: 'watch', connect, watches: [key], warmupMs: 0 }, clock, client);
 }
 
-describe('a deliberately slow watcher', () => {
+describe('deliberately slow watchers and compaction', () => {
   const event = { kind: 'put', key: '/p/pods/a', version: 1, prevModRevision: 0, value: new Uint8Array() } as const;
 
-  it('opens during the load, and reads slowly until the load has ended', async () => {
+  it('a slow watcher opens during the load, and reads slowly until the load has ended', async () => {
     const clock = new ManualClock();
     const [opened, calls]: [LoadWatchHandlers[], string[]] = [[], []];
     const task = watchTask(clock, (watch) => opened.push(watch), { opensAtMs: 300, readEveryMs: 50 }, calls);
@@ -60,7 +60,7 @@ describe('a deliberately slow watcher', () => {
     [{ readEveryMs: 50 }, 'canceled', false],
     [{}, 'compacted', false],
   ] as const)(
-    'may end early only if it lags on purpose and a compaction ends it (lag %j, cause %s)',
+    'a watcher may end early only if it lags on purpose and a compaction ends it (lag %j, cause %s)',
     async (lag, cause, isOvertaken) => {
       const clock = new ManualClock();
       const end = (watch: LoadWatchHandlers) => [watch.onCreated(1), watch.onEnd('compacted at revision 9', cause)];
