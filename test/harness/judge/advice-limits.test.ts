@@ -60,7 +60,7 @@ describe('a saved run result', () => {
     },
   );
 
-  it('gets findings and advice when upgraded from an older format only if it has none', () => {
+  it('gets its missing findings on a format upgrade, and keeps any stored findings and advice', () => {
     const { reasons: _reasons, ...early } = run;
     expect(upgradeResult({ ...early, findings: [], recommendations: [] }).findings).toEqual(run.findings);
     const own = { findings: run.findings.slice(0, 1), recommendations: run.recommendations.slice(0, 1) };

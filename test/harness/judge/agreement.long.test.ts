@@ -92,26 +92,29 @@ it.each([
   [7, 8, 8, 'fail'],
   [9, 8, 12, 'fail'],
   [9, 16, 16, 'pass'],
-])('for a %d GiB database with a %d GiB quota, every command recommends %d GiB', (file, quota, advised, room) => {
-  const [fileBytes, quotaBytes] = [file * GIB, quota * GIB];
-  const server = { ...remote.server, dbSizeBytes: fileBytes, dbSizeStartBytes: fileBytes };
-  const run = runResult({ ...withSettings(remote, { quotaBackendBytes: quotaBytes }), server });
-  for (const advice of [
-    run.recommendations,
-    readvised(run, {}).recommendations,
-    strictestRecommendations([run.recommendations]),
-  ]) {
-    expect(advice.find(({ unit }) => unit === 'bytes')?.recommended).toBe(advised * GIB);
-  }
-  const kinds = [{ name: 'pods', count: 10, updatesPerS: 0, createsPerS: 0 }];
-  const observed = { kinds, source: '', sizeSpread: 1, rateSpread: 1, present: { fileBytes, quotaBytes } };
-  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
-  expect(makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 }).quotaBytes.value).toBe(
-    advised * GIB,
-  );
-  expect(diagnosed('room in the database', { databaseBytes: fileBytes, quotaBytes })).toBe(room);
-  expect(run.findings.some(({ code }) => code === 'quota-near')).toBe(room === 'fail');
-});
+])(
+  'for a %d GiB database with a %d GiB quota, every command recommends a %d GiB quota',
+  (file, quota, advised, room) => {
+    const [fileBytes, quotaBytes] = [file * GIB, quota * GIB];
+    const server = { ...remote.server, dbSizeBytes: fileBytes, dbSizeStartBytes: fileBytes };
+    const run = runResult({ ...withSettings(remote, { quotaBackendBytes: quotaBytes }), server });
+    for (const advice of [
+      run.recommendations,
+      readvised(run, {}).recommendations,
+      strictestRecommendations([run.recommendations]),
+    ]) {
+      expect(advice.find(({ unit }) => unit === 'bytes')?.recommended).toBe(advised * GIB);
+    }
+    const kinds = [{ name: 'pods', count: 10, updatesPerS: 0, createsPerS: 0 }];
+    const observed = { kinds, source: '', sizeSpread: 1, rateSpread: 1, present: { fileBytes, quotaBytes } };
+    const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
+    expect(makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 }).quotaBytes.value).toBe(
+      advised * GIB,
+    );
+    expect(diagnosed('room in the database', { databaseBytes: fileBytes, quotaBytes })).toBe(room);
+    expect(run.findings.some(({ code }) => code === 'quota-near')).toBe(room === 'fail');
+  },
+);
 
 it.each([1, 130, 400])(
   'every command gives the same verdict and timeouts for one disk and a peer RTT of %d ms',

@@ -52,7 +52,7 @@ describe('a disk assessment (disk probe plus etcd workloads) whose probe passed'
     expect(assessmentDecision([stored])).toMatchObject({ verdict: 'fail', metric: 'server.walFsyncMs.p99' });
   });
 
-  it('uses the probe of a later run, but stays inconclusive if an earlier run was CPU-starved', () => {
+  it('passes if only a later run has the probe, but is inconclusive if an earlier run was CPU-starved', () => {
     expect(assessmentDecision([run(), run({ disk })])).toMatchObject({
       verdict: 'pass',
       metric: 'disk.walFsyncMs.p99',
@@ -109,7 +109,7 @@ describe('a disk assessment from etcd workloads alone, without a disk probe', ()
     ['only reads after its preload', 'get pods', {}, 'pass'],
     ['writes without an fsync', 'update pods', {}, 'inconclusive'],
     ['reads from a member without metrics', 'list pods', { unseenMembers: ['m2'] }, 'inconclusive'],
-  ])('is inconclusive for a workload that %s', (_, name, unseen, verdict) => {
+  ])('is inconclusive without fsyncs, for a workload that %s', (_, name, unseen, verdict) => {
     const idle = { walFsyncMs: bucketed({}), backendCommitMs: bucketed({}) };
     const server = { ...idle, members: [{ name: 'm1', ...idle }], ...unseen };
     const audit = { ...CLEAN_AUDIT, acknowledgedWrites: 500 };
@@ -129,7 +129,7 @@ it.each<[string, string, Changes, Partial<Run>]>([
   ['that was stored as failed, although its disk probe passed,', 'fail', { disk }, { verdict: 'fail' }],
   ['that was stored as passed, but lost a write', 'fail', {}, { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }],
   ['that passed the consistency check', 'pass', { audit: CLEAN_AUDIT }, {}],
-])('gives a workload %s the verdict %s', (_, verdict, measured, stored) => {
+])('gives a workload %s the verdict %s, disregarding the probe', (_, verdict, measured, stored) => {
   expect(workloadVerdict({ ...run(measured), ...stored })).toBe(verdict);
 });
 

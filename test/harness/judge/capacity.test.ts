@@ -53,7 +53,7 @@ it.each([
   [undefined, 4],
   [5, 8],
 ])(
-  'retries a run that filled its 2 GiB quota: an expected database of %s GiB gets a %d GiB quota',
+  'raises a 2 GiB quota for the retry of a run: an expected database of %s GiB gets a %d GiB quota',
   (expected, quota) => {
     expect(quotaForRetry({ run: bundled, facts: { expectedDbBytes: expected && expected * GIB } })).toBe(quota * GIB);
   },

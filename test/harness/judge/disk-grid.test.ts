@@ -62,10 +62,13 @@ describe('a comparison table of simulated disks and workloads', () => {
     expect(diskResult('gp3', simulated('gp3', 'event-flood', changes)).verdict).toBe(verdict);
   });
 
-  it.each(['hdd', 'azure-p4'])('does not blame the local disk for the latency of %s', (model) => {
-    const changes = { server: { walFsyncMs: bucketed({ 16: 900, 32: 100 }) } };
-    expect(diskResult(model, simulated(model, 'event-flood', changes)).verdict).toBe('fail');
-  });
+  it.each(['hdd', 'azure-p4'])(
+    'fails the simulated disk %s for slow fsyncs instead of blaming the local disk',
+    (model) => {
+      const changes = { server: { walFsyncMs: bucketed({ 16: 900, 32: 100 }) } };
+      expect(diskResult(model, simulated(model, 'event-flood', changes)).verdict).toBe('fail');
+    },
+  );
 
   it('fails a disk that lacks the IOPS for backend commits, which are not simulated', () => {
     const result = compare(['io2:300iops', 'gp3'], simulated, ['ci-200-jobs']);
@@ -93,7 +96,7 @@ describe('a comparison table of simulated disks and workloads', () => {
   });
 });
 
-describe('choosing among measured disks', () => {
+describe('a comparison of measured disks', () => {
   const steady = (ms) => latencyFromDurations(Array(2000).fill(ms));
   const measured = (disks) =>
     compare(Object.keys(disks), (path, name) =>
@@ -111,7 +114,7 @@ describe('choosing among measured disks', () => {
       [steady(1)],
       ['/b'],
     ],
-    ['keeps a faster disk whose workloads ran on a busy host', [steady(1), BUSY], [steady(3)], ['/a']],
+    ['recommends the faster disk even if its workloads ran on a busy host', [steady(1), BUSY], [steady(3)], ['/a']],
     ['rejects a faster disk that failed a workload', [steady(1), SLOW], [steady(3)], ['/b']],
     ['recommends no disk that failed its probe', [steady(30)], [steady(40)], []],
   ])('%s', (_, a, b, recommended) => {

@@ -74,7 +74,7 @@ it.each<[string, Changes, Changes]>([
   ['disk-healthy', { disk, ...slowing(10) }, { disk }],
   ['disk-degraded', { disk, server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { disk, server: slow }],
   ['bottleneck-unknown', { total: { scheduled: 0 } }, { total: { completed: 500 } }],
-])('reports the finding %s only beyond its threshold (%#)', (code, ...sides) => {
+])('reports the finding %s only if its condition is met (%#)', (code, ...sides) => {
   expect(sides.map((changes) => found(loaded(changes), code) !== undefined)).toEqual([false, true]);
 });
 
@@ -92,7 +92,7 @@ it.each([
   [10.1, 0, 0, 100, [10.1]],
   [0, 0, 0.91, 20, [91]],
 ])(
-  'detects a saturated load generator from %d ms lag, %d ms event loop delay, %d CPU and a %d ms p99: %j',
+  'lists any signs of generator saturation at %d ms lag, %d ms event loop delay, %d CPU and a %d ms p99: %j',
   (lag, delay, cpu, p99, values) => {
     expect(saturation(exactly(lag), exactly(delay), cpu, exactly(p99)).map(({ measured }) => measured)).toEqual(values);
   },

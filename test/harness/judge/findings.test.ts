@@ -62,7 +62,7 @@ describe('the findings in a run report', () => {
     expect(finding(runWith(one('a', 40, 30)), 'slow-generator')).toBeUndefined();
   });
 
-  it('say that the disk was not measured', () => {
+  it('say that the disk was not measured if there is neither a probe nor fsync metrics', () => {
     const { disk: _disk, ...unprobed } = remote;
     const run = { ...unprobed, server: { ...remote.server, walFsyncMs: emptyLatency() } };
     expect(finding(run, 'disk-unknown')?.severity).toBe('unknown');
@@ -74,13 +74,13 @@ describe('the findings in a run report', () => {
     expect(advise(run).findings.filter(({ code }) => code.startsWith('disk-'))).toEqual([]);
   });
 
-  it('are uncertain if the disk probe is inconclusive', () => {
+  it('give the disk finding the severity "unknown" if the disk probe is inconclusive', () => {
     const probe = buildProbe({ medianMs: 9, sigma: 0.04, samples: 100, changes: { verdict: 'inconclusive' } });
     const run = { ...bundled, disk: probe };
     expect(advise(run).findings.find((one) => one.code.startsWith('disk-'))?.severity).toBe('unknown');
   });
 
-  it('name only the leader changes that the run did not cause', () => {
+  it('report leader changes as critical, unless injected faults explain them', () => {
     const changed = { ...bundled, server: { ...bundled.server, leaderChanges: 2 } };
     expect(finding(changed, 'leader-changes')).toMatchObject({ severity: 'critical' });
     const fault = { t: 1, kind: 'fault', text: 'leader killed' } as const;
@@ -93,7 +93,7 @@ describe('the findings in a run report', () => {
     expect(findings.map(({ code }) => code)).not.toContain('generator-bound');
   });
 
-  it('name CPU contention as the only cause of slow fsyncs and responses', () => {
+  it('blame only CPU contention for slow fsyncs if the members were starved of CPU', () => {
     const { disk: _disk, ...run } = buildRun({ durationS: 3, fsyncMedianMs: 60, kind: 'etcd' });
     const busy = {
       ...run,

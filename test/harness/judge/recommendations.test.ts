@@ -155,7 +155,7 @@ describe('the recommended heartbeat interval and election timeout', () => {
   });
 });
 
-describe('quota-backend-bytes', () => {
+describe('the recommended quota-backend-bytes', () => {
   it.each([
     [2, 2, 'keep', 2],
     [4, 2, 'change', 4],
@@ -189,7 +189,7 @@ describe('auto-compaction-retention', () => {
     expect(setting(run, 'auto-compaction-retention')).toMatchObject({ answer: 'keep', unit: 'revisions' });
   });
 
-  it('is the same for every workload', () => {
+  it('gets the same advice regardless of database growth', () => {
     const growing = (bytes: number) => ({ ...remote, durationS: 60, server: { ...remote.server, dbSizeBytes: bytes } });
     expect(setting(growing(60_000_000), 'auto-compaction-retention')).toEqual(
       setting(growing(1_000_000_000), 'auto-compaction-retention'),
@@ -207,7 +207,7 @@ describe('the advice for several workloads', () => {
   });
 });
 
-describe('snapshot-count', () => {
+describe('the recommended snapshot-count', () => {
   it.each([
     [1_000, 'keep', 100_000],
     [10_000, 'change', 10_000],
@@ -224,7 +224,7 @@ describe('snapshot-count', () => {
     expect(strictestRecommendations(perRun).find((one) => one.setting === 'snapshot-count')?.recommended).toBe(1_000);
   });
 
-  it('gets no recommendation if the current value is unknown', () => {
+  it('cannot be determined if the current value is unknown', () => {
     expect(setting(withSettings(remote, {}), 'snapshot-count').answer).toBe('cannot tell');
   });
 });

@@ -92,7 +92,7 @@ describe('a missed threshold', () => {
     ['serviceMs', 110, loaded, 'fail'],
     ['responseMs', 459, crowded, 'inconclusive'],
     ['responseMs', 460, crowded, 'fail'],
-  ])('is inconclusive only if generator lag and CPU waits can explain it: %s of %i', (name, ms, build, verdict) => {
+  ])('for latency fails unless generator lag and CPU waits can explain it: %s of %i', (name, ms, build, verdict) => {
     const metric = `total.${name}.p99`;
     const run = build({ ...limit(metric, '<', 100), generator: late, ...answeredIn(ms, name) });
     expect(verdictOf(run, metric)).toBe(verdict);
@@ -225,7 +225,7 @@ it.each([
   ['mine', 'fail'],
   ['other', 'inconclusive'],
 ])(
-  'fails a run on a simulated disk only if the original disk failed its probe with the same workload (%s: %s)',
+  'fails a run on the model of a failed disk if the workload is the same, and is otherwise inconclusive (%s: %s)',
   (profile, verdict) => {
     const target = { diskModel: 'm', diskModelFault: { profile, text: 'it stalled' } };
     expect(judge(loaded({ target, profile: { name: 'mine' } })).verdict).toBe(verdict);

@@ -233,7 +233,7 @@ describe('judgeRun', () => {
     expect(judge({ ...run, profile })).toMatchObject({ verdict: 'inconclusive', measured: undefined });
   });
 
-  it('uses the profile’s thresholds instead of the built-in ones', () => {
+  it('lets a profile’s error rate threshold override the built-in one', () => {
     const errors = { ...run.total, errors: run.total.scheduled };
     const lenient = { metric: 'total.errorShare', comparison: '<=', value: 1 } as const;
     expect(judge({ ...run, total: errors, profile: { ...run.profile, thresholds: [lenient] } }).verdict).toBe('pass');

@@ -90,9 +90,14 @@ describe('leader silences (time out of contact around an election) derived from 
     [0.9, []],
     [5.1, []],
     [20, [1_700]],
-  ])('ignores a slow read only if a leadership transfer was close in time: transfer at %d s', (t, expected) => {
-    expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], [t])).toEqual(expected);
-  });
+  ])(
+    'counts a slow read around an election unless a leadership transfer was close in time: transfer at %d s',
+    (t, expected) => {
+      expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [1.1], [t])).toEqual(
+        expected,
+      );
+    },
+  );
 
   it('ignores a slow read without an election', () => {
     expect(sampledSilencesMs([leader, { t: 3, isLeader: true, leaderSilentMs: 1_700 }], [], [])).toEqual([]);

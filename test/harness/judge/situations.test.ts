@@ -59,17 +59,17 @@ describe('syncs with a p99 of 60 ms', () => {
   });
 });
 
-describe('a database of 7.9 GB that refuses writes', () => {
+describe('a database of 7.9 GB with an 8 GiB quota', () => {
   const server = { ...production.server, dbSizeStartBytes: 7.9e9, dbSizeBytes: 7.9e9, dbInUseBytes: 7e9 };
   const total = { ...production.total, errors: 100, errorsByCode: { RESOURCE_EXHAUSTED: 100 } };
   const run: Run = { ...production, server, total };
 
-  it('is diagnosed as having reached its quota', () => {
+  it('is diagnosed as having reached its quota if it refuses writes', () => {
     expect(advise(run).findings[0]).toMatchObject({ code: 'quota-reached', severity: 'critical' });
     expect(explainMiss(run, judgeRun(run))?.causes[0]?.id).toBe('no-space');
   });
 
-  it('does not get a quota above 8 GiB', () => {
+  it('does not get a recommended quota above 8 GiB, even if it refuses writes', () => {
     expect(setting(run, 'quota-backend-bytes')).toMatchObject({ answer: 'cannot tell', recommended: 8 * GIB });
   });
 
@@ -81,11 +81,11 @@ describe('a database of 7.9 GB that refuses writes', () => {
 describe('an even number of members', () => {
   const withMembers = (members: number, run = production): Run => ({ ...run, target: { ...run.target, members } });
 
-  it('is reported as a problem', () => {
+  it('is reported as a problem in an existing cluster', () => {
     for (const members of [2, 4]) expect(codesToActOn(withMembers(members))).toEqual(['even-members']);
   });
 
-  it('does not matter in a cluster that was started for the run', () => {
+  it('is not reported for a cluster that was started for the run', () => {
     expect(finding(withMembers(4, buildRun({ durationS: 3 })), 'even-members')).toBeUndefined();
     expect(finding(withMembers(5), 'even-members')).toBeUndefined();
   });

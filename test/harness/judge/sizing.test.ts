@@ -38,7 +38,7 @@ describe('WAL sizing', () => {
     ['3.6.16', 300_000, 300, 5_000, 72],
     ['3.5.35', 4_000, 20_000, 100_000, 47],
   ])(
-    'gives the expected size and snapshot count for etcd %s with entries of %d bytes at %d/s',
+    'gives the expected WAL size and snapshot count for etcd %s with entries of %d bytes at %d/s',
     (version, entryBytes, writesPerS, snapshotCount, segments) => {
       const sizing = sizingOf({ version, writesPerS, walBytesPerS: writesPerS * entryBytes });
       expect([sizing.snapshotCount, Math.round(sizing.walBytes / 64e6)]).toEqual([snapshotCount, segments]);
@@ -46,7 +46,7 @@ describe('WAL sizing', () => {
     },
   );
 
-  it('counts the creation of large objects that are never rewritten', () => {
+  it('lowers the snapshot count for large objects that are created but never rewritten', () => {
     const { snapshotCount, replacedSnapshotCount } = sizingOf({ objects: [{ count: 4_000, valueBytes: 300_000 }] });
     expect(snapshotCount).toBe(1_000);
     expect(replacedSnapshotCount!.walBytes).toBeGreaterThan(1.2e9);

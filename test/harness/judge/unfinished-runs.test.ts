@@ -7,7 +7,7 @@ import { loaded } from './loaded.ts';
 
 const run = recorded('none');
 
-it('leaves every threshold inconclusive in a run that was cut short', () => {
+it('reports thresholds that were met as inconclusive if the run was cut short', () => {
   const verdicts = (partial: boolean): Set<string> =>
     new Set(
       judgeByThresholds({ ...run, partial }).deciding.flatMap(({ id, verdict }) => (id === 'limit' ? verdict : [])),

@@ -114,7 +114,7 @@ it('keeps failing when any number of unchanged metrics is added', () => {
   );
 });
 
-it('names the same metric in its headline, its reason, its chart and its exit code', async () => {
+it('names the same metric in its headline, reason and chart, and exits with the code for that metric’s verdict', async () => {
   const { environment, startedAt } = buildRun({ durationS: 1 });
   const side = { target: 'etcd' };
   const about = {

@@ -37,7 +37,7 @@ it.each([
   }
 });
 
-it('blames other processes only if their CPU usage was measured', () => {
+it('blames general CPU contention, not other processes, if those used no CPU', () => {
   const run = recorded('busy-machine');
   const samples = run.samples!.map((one) => ({ ...one, metrics: { ...one.metrics, otherProgramsCpus: 0 } }));
   expect(runResult({ ...run, samples }).cause?.code).toBe('crowded');
@@ -98,7 +98,7 @@ it.each([
 });
 
 it.each([at('fio-hard-disk.txt'), join(import.meta.dirname, '../../golden/fio/fio-real-healthy.txt')])(
-  'limits a pass from fio output to the fio test, and suggests a full probe (%#)',
+  'says that a pass from fio output covers only the fio test, and suggests a full probe (%#)',
   async (file) => {
     const { exitCode, stdout } = await runCli(['probe', '--from-fio', file]);
     expect(exitCode).toBe(0);

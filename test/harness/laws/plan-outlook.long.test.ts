@@ -59,7 +59,7 @@ law('the summary, the badge, the chart and the JUnit result agree', async (resul
   expect(Math.max(...years)).toBeLessThanOrEqual(parseInt(horizon.until) + 3);
 });
 
-law('the size breakdown adds up, and the planned database fits the quota', ({ file, order, outlook, managed }) => {
+law('the database size breakdown adds up, and the planned size fits the quota', ({ file, order, outlook, managed }) => {
   const { fileBytes, ...parts } = file!;
   expect(Math.min(...Object.values(parts))).toBeGreaterThan(-1);
   expect(Object.values(parts).reduce((a, b) => a + b) / fileBytes).toBeCloseTo(1);

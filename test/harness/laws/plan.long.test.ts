@@ -63,25 +63,25 @@ function runOf(cluster: Cluster, rttMs = 2): Run {
   });
 }
 
-law('--what-if nodes gives the same plan as --nodes', (cluster) =>
+law('--what-if nodes gives the same requirements as --nodes, within 5%', (cluster) =>
   expectAlike(planOf({ ...cluster, nodes: 10 }, { whatIf: { nodes: cluster.nodes } }), planOf(cluster)),
 );
 
-law('--what-if jobs gives the same plan as --set jobs', (cluster) =>
+law('--what-if jobs gives the same requirements as --set jobs, within 5%', (cluster) =>
   expectAlike(
     planOf({ ...cluster, jobs: cluster.jobs || 20 }, { whatIf: { jobs: 500 } }),
     planOf({ ...cluster, jobs: 500 }),
   ),
 );
 
-law('--growth gives the same plan as specifying the final cluster size', (cluster) =>
+law('--growth gives the same requirements as specifying the final cluster size, within 5%', (cluster) =>
   expectAlike(
     planOf(cluster, { growth: '100%', months: 2 }),
     planOf({ ...cluster, nodes: 4 * cluster.nodes, jobs: 4 * cluster.jobs }, { months: 0 }),
   ),
 );
 
-law('a stored run gives the same plan as its cluster options', (cluster) =>
+law('a stored run gives the same requirements as its cluster options, within 5%', (cluster) =>
   expectAlike(plan({ run: save('run.json', serializeRun(runOf(cluster))), disk: 'gp3' }), planOf(cluster)),
 );
 
@@ -132,7 +132,7 @@ law('the reported job capacity fits the quota, and 10% more does not', async (cl
   expect((await planWith(1.1)).outlook).toMatchObject({ verdict: 'inconclusive', state: 'outgrows' });
 });
 
-law('a run and a plan give the same settings', async (cluster) => {
+law('a run and a plan recommend the same timeouts and quota', async (cluster) => {
   const peerRttMs = cluster.nodes;
   const { settings } = await planOf(cluster, { peerRttMs: `${peerRttMs}ms` });
   const values = (all: typeof settings) => all.slice(0, 3).map(({ setting, recommended }) => [setting, recommended]);

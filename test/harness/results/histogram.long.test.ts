@@ -26,7 +26,7 @@ it.each([0, 2_047, 2_048, 4_095, 4_096, 123_456, HIGHEST_TRACKABLE_US])(
   },
 );
 
-describe('latencyFrom', () => {
+describe('recording and summarizing latencies', () => {
   it('gives nulls for an empty histogram', () => {
     expect(latencyFrom(newHistogram())).toEqual(emptyLatency());
   });
@@ -56,7 +56,7 @@ describe('latencyFrom', () => {
     );
   });
 
-  it('can be decoded from a Run without loss', () => {
+  it('keeps the count, and does not inflate the p99, when the stored histogram is decoded', () => {
     fc.assert(
       fc.property(durationsMs, (samples) => {
         const latency = latencyFromDurations(samples);
@@ -104,7 +104,7 @@ describe('combineLatencies', () => {
 });
 
 describe('histogramFrom', () => {
-  it('reports a histogram that cannot be decoded', () => {
+  it('throws for a histogram that cannot be decoded', () => {
     expect(() => histogramFrom({ ...latencyFromDurations([1]), hdr: 'AAAA' })).toThrow(/cannot decode a histogram/);
   });
 });

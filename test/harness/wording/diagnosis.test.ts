@@ -130,7 +130,7 @@ it('matches the golden text for every diagnosis', () => {
   expectGolden('wording/diagnosis-answers.txt', answers.join('\n'));
 });
 
-it('phrases each cause as a clause without measurements or a period', () => {
+it('phrases each cause as a clause without measurements or a full stop', () => {
   for (const timeline of Object.values(TIMELINES)) {
     const found = judge(timeline);
     if (isNoCause(found)) continue;

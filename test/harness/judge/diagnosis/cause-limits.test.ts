@@ -125,7 +125,7 @@ describe('thresholds for blaming the network', () => {
   });
 });
 
-describe('thresholds for diagnosing a pause', () => {
+describe('thresholds for diagnosing a pause or an outage', () => {
   const late = { answerMs: 2000 };
   const silent = (seconds: number, others = (): Figures => ({})): Timeline =>
     watch((t) => (t > 12 - seconds ? { answerMs: null } : {}), { others });

@@ -104,7 +104,7 @@ describe('the diagnosed cause', () => {
     expect(findCause(late).cause).toBe('none');
   });
 
-  it('is a member that exited or restarted', () => {
+  it('names a member that exited, and also a member that restarted', () => {
     const gone = timeline({
       sample: (member, t) => (member === 'etcd-2' && t > 30 ? { answerMs: null, error: 'refused' } : {}),
     });
@@ -133,7 +133,7 @@ describe('the diagnosed cause', () => {
     );
   });
 
-  it('is unknown if a member has been unresponsive only briefly', () => {
+  it('is unknown if a member stopped responding only just before monitoring ended', () => {
     expect(findCause(timeline({ sample: silent(['etcd-2'], 58) }))).toMatchObject({
       cause: 'unknown',
       id: 'silent-at-the-end',
@@ -196,7 +196,7 @@ describe('the diagnosed cause', () => {
     });
   });
 
-  it('is the timeout settings if the leader changes without any delay that exceeds the defaults', () => {
+  it('is the timeout settings if the leader changes repeatedly with no other symptom', () => {
     const changes = (_: string, t: number): Partial<MemberSample> => (t % 20 === 0 ? { leaderChanges: 1 } : {});
     expect(findCause(timeline({ sample: changes })).cause).toBe('timeouts');
     const members = onThisMachine.map((member, i) =>
@@ -209,7 +209,7 @@ describe('the diagnosed cause', () => {
     expect(findCause(timeline({ sample: (_, t) => (t === 20 ? { leaderChanges: 1 } : {}) })).cause).toBe('unknown');
   });
 
-  it('is the quota if the database is almost full, or an alarm is raised', () => {
+  it('is the quota if the database is almost full, or if a NOSPACE alarm is raised', () => {
     expect(findCause(timeline({ sample: () => ({ databaseBytes: 1_900 * MIB }) })).cause).toBe('quota');
     expect(findCause(timeline({ sample: () => ({ alarms: ['NOSPACE'] }) })).id).toBe('no-space');
   });

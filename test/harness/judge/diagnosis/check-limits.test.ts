@@ -108,7 +108,7 @@ it.each<[string, string | undefined, string | undefined, Timeline, Timeline]>([
     last({ syncs: undefined }, { syncs: durations(100, 64) }),
   ],
 ])(
-  'the health check "%s" gives %s on one side of its threshold and %s on the other (%#)',
+  'the health check "%s" gives %s and %s for two contrasting inputs (undefined: omitted) (%#)',
   (name, before, after, ...sides) => {
     expect(sides.map((timeline) => verdictOf(name, timeline))).toEqual([before, after]);
   },

@@ -118,7 +118,7 @@ describe('the cluster health checks', () => {
   });
 });
 
-it('counts leader changes from before monitoring began', () => {
+it('fails the "stable leader" check for frequent leader changes before monitoring began', () => {
   const watched = timeline({ sample: () => ({ leadersSeen: 5, startedAtS: NOW_MS / 1_000 - 300 }) });
   expect(failed({}, watched)).toMatchObject([{ id: 'stable leader', verdict: 'fail', count: 4, upS: 300 }]);
 });

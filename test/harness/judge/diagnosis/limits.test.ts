@@ -35,7 +35,7 @@ it.each([
   expect(() => limitOption.read([typed])).toThrow(message);
 });
 
-it('accepts every adjustable threshold that the diagnosis and the alerts use', () => {
+it('offers in --limit exactly the adjustable thresholds that the diagnosis and the alerts use', () => {
   const used = new Set<string>();
   const limits = new Proxy(DEFAULT_THRESHOLDS, {
     get: (all, name: keyof typeof DEFAULT_THRESHOLDS) => {
@@ -75,7 +75,7 @@ it('applies --limit to the alert rules', async () => {
   expect(stdout).toContain('Threshold source: --limit peerRttP99=80.');
 });
 
-it('documents the default and unit of every threshold in docs/diagnose.md', () => {
+it('documents the default and unit of every --limit threshold in docs/diagnose.md', () => {
   const page = readFileSync(join(import.meta.dirname, '../../../../docs/diagnose.md'), 'utf8').replaceAll(/ +/g, ' ');
   for (const name of LIMIT_NAMES) {
     const { value, unit } = DEFAULT_THRESHOLDS[name];

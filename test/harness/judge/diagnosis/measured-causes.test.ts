@@ -113,7 +113,7 @@ it.each([
   },
 );
 
-describe('the cause of a missed latency SLO in a write-heavy run', () => {
+describe('the cause of a missed latency SLO in a run', () => {
   const requests = (completed: number) => ({
     ...loaded().total,
     completed,
@@ -139,10 +139,13 @@ describe('the cause of a missed latency SLO in a write-heavy run', () => {
   it.each([
     [0.9, true],
     [1.1, false],
-  ])('blames the SLO only if it is below the 1 ms fsync latency (SLO %d ms, blamed: %s)', (sloMs, isBelow) => {
-    const run = flood(sloMs, traffic(30), { server: { walFsyncMs: bucketed({ 1: 1_000 }) } });
-    expect(causeOf(run)?.id === 'slo-below-fsync').toBe(isBelow);
-  });
+  ])(
+    'blames the SLO if it is below the 1 ms fsync latency, but not if above (SLO %d ms, blamed: %s)',
+    (sloMs, isBelow) => {
+      const run = flood(sloMs, traffic(30), { server: { walFsyncMs: bucketed({ 1: 1_000 }) } });
+      expect(causeOf(run)?.id === 'slo-below-fsync').toBe(isBelow);
+    },
+  );
 
   it('reports that the SLO is below the fsync tail latency, unless CPU waits caused the tail', () => {
     const server = { walFsyncMs: bucketed({ 1: 950, 4: 50 }) };
@@ -172,7 +175,7 @@ describe('the cause of a missed latency SLO in a write-heavy run', () => {
     expect(runResult(flood(100, traffic(30), watched)).cause?.because).toBe('etcd was busy sending watch events');
   });
 
-  it('does not blame moderate reads that were slow for lack of CPU', () => {
+  it('blames the CPU, not moderate read traffic, if steal time is high', () => {
     expect(causeOf(flood(100, { ...traffic(9), ...stolen(60), cpuPercent: 5 }))?.cause).toBe('cpu');
   });
 

@@ -19,7 +19,7 @@ const PLANTED: Readonly<Record<string, readonly [cause?: string, code?: string]>
 describe.each(RECORDED)('a recorded run with the injected fault %s', (name) => {
   const [cause, code] = PLANTED[name.replace(/=.*/, '')]!;
 
-  it('reports the injected fault as the cause', () => {
+  it('reports the injected fault, if any, as the cause', () => {
     const run = runResult(recorded(name));
     expect(run.cause?.cause).toBe(cause);
     if (code !== undefined) expect(run.cause?.code).toBe(code);

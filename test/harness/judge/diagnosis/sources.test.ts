@@ -57,7 +57,7 @@ it.each<[number, Partial<MemberSample>, number[]]>([
   [1, { source: 'saved-again' }, [1]],
   [1, { isRestarted: true }, [1]],
 ])(
-  'deduplicates an election logged at %d s and one in the metrics at 6 s (%j): leader changes at %j',
+  'counts each election once, given one logged at %d s and one in the metrics at 6 s (%j): changes at %j',
   (t, figures, changes) => {
     const timeline = once({ leaderChanges: 1, ...figures }, event('election', t));
     expect(buildDiagnosisContext(timeline, DEFAULT_THRESHOLDS).changes).toEqual(changes);
@@ -79,7 +79,7 @@ describe('a scrape that failed from 5 to 7 s', () => {
   it.each([
     [1, 'pause'],
     [2, 'unknown'],
-  ])('with %i fsyncs of over 250 ms is diagnosed as %s', (count, cause) => {
+  ])('with a late heartbeat and %i fsyncs of over 250 ms is diagnosed as %s', (count, cause) => {
     const syncs = addBuckets([durations(100, 2), durations(count, 512)]);
     expect(findCause(once({ lateHeartbeats: 1, syncs }, failed)).cause).toBe(cause);
   });

@@ -39,7 +39,7 @@ const diagnosed = (faults: readonly Fault[], source?: 'prometheus') =>
   );
 
 describe.each(Object.entries(OF_DISK))('%s on one member', (_, fault) => {
-  it('are diagnosed as a disk fault from any source, despite other faults', () =>
+  it('are diagnosed as a disk fault from live or Prometheus metrics, despite other faults', () =>
     fc.assert(
       fc.property(
         fc.subarray([...HARMLESS, OTHERS.clients, OTHERS.quota, OTHERS.cpu]),

@@ -99,10 +99,10 @@ describe('another process writing to the disk', () => {
   });
 });
 
-describe('a cgroup limit', () => {
+describe('a cgroup I/O limit', () => {
   const limitOf = (writesPerS) => [{ cgroup: '/etcd', device: '8:0', writesPerS }];
 
-  it('is mentioned only if it was reached', () => {
+  it('counts as reached at 320 of 300 IOPS, but not at 6,706 of 16,000', () => {
     expect(reachedLimits(limitOf(16_000), { iops: 6706, bytesPerS: 1e8 })).toEqual([]);
     expect(reachedLimits(limitOf(300), { iops: 320, bytesPerS: 1e8 })).toEqual(limitOf(300));
   });

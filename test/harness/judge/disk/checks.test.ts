@@ -167,9 +167,12 @@ describe('a disk stall', () => {
     [ofEtcd(1, 1000, 500), 'pass'],
     [ofEtcd(1, 1000, 600), 'inconclusive'],
     [ofEtcd(1, 1000, 1100), 'fail'],
-  ])('fails once it reaches the election timeout minus one heartbeat interval (%#)', (walFsyncMs, verdict) => {
-    expect(judgeDisk([{ longestMs: longestMs(walFsyncMs) }])).toMatchObject([{ id: 'stall', verdict }]);
-  });
+  ])(
+    'fails once it certainly reaches the election timeout minus one heartbeat interval (%#)',
+    (walFsyncMs, verdict) => {
+      expect(judgeDisk([{ longestMs: longestMs(walFsyncMs) }])).toMatchObject([{ id: 'stall', verdict }]);
+    },
+  );
 
   it.each([
     [599, 2, undefined],
@@ -192,7 +195,7 @@ describe('a disk stall', () => {
     expect(judgeDisk([{ longestMs: bounds }])).toMatchObject([check]);
   });
 
-  it('is judged against the configured timeouts', () => {
+  it('of 2 s passes if the configured election timeout is 2.5 s', () => {
     const timeouts = { heartbeatIntervalMs: 250, electionTimeoutMs: 2500 };
     expect(judgeDisk([{ longestMs: [2000, 2000] }], { timeouts })).toMatchObject([{ verdict: 'pass', needed: 2250 }]);
   });

@@ -73,7 +73,7 @@ it.each([
 });
 
 describe('a fio result with several jobs', () => {
-  it('skips a job without fsyncs, but its error makes the other jobs inconclusive', () => {
+  it('skips a job without fsyncs; if that job had an error, the other jobs are inconclusive', () => {
     expect(judged({}, good())).toMatchObject([{ path: 'f, job 2 (a)', verdict: 'pass' }]);
     const [probe] = judged({ error: 28 }, good());
     expect(probe!.verdict).toBe('inconclusive');

@@ -17,7 +17,7 @@ describe.each([
   ['syncs', 32, 20, 'pass'],
   ['commits', 256, 250, 'fail'],
   ['commits', 64, 250, 'pass'],
-] as const)('%s of up to %d ms for %d s', (figure, slowMs, forS, verdict) => {
+] as const)('%s, a tenth of which take up to %d ms for %d s,', (figure, slowMs, forS, verdict) => {
   const upTo = (t: number): Record<'syncs' | 'commits', Buckets> => {
     const slow = t > 1230 && t <= 1230 + forS ? 10 : 0;
     const usual = { syncs: durations(100, 2), commits: durations(100, 4) };

@@ -24,7 +24,7 @@ it.each([
   ['vda', { cache_type: 'write back' }],
   ['nvme0n1', { 'queue/fua': '1' }],
   ['loop0', { 'loop/backing_file': '/image' }],
-])('detects disabled flushes on %s with %j', (name, attributes) => {
+])('is inconclusive because flushes are disabled on the device %s with the sysfs attributes %j', (name, attributes) => {
   const { checks, warnings } = probeWriteThrough(name, attributes);
   expect(checks![0]).toMatchObject({ id: 'safety', verdict: 'inconclusive', doubt: 'flushes-disabled' });
   expect(warnings.find(({ code }) => code === 'flushes-disabled')!.text).toContain(`/sys/block/${name}/`);

@@ -41,7 +41,7 @@ describe.each(Object.entries(HOSTS))('on a %s host', (name, host) => {
     ['healthy', 'pass', healthy],
     ['slow', 'fail', sometimes(0.03, 12)],
     ['stalling', 'fail', stalling(1500, 17_000)],
-  ])('a %s disk gets the verdict %s', async (_, diskVerdict, wal) => {
+  ])('a %s disk gets the disk verdict %s, separately from the host verdict', async (_, diskVerdict, wal) => {
     const probe = await probeOf({ wal, ...host });
     expect(schemaWarning(probe)).toBeUndefined();
     expect(probe).toMatchObject({ diskVerdict, hostVerdict: name === 'pausing' ? 'fail' : 'pass' });
@@ -78,7 +78,7 @@ describe('a host pause that would trigger an election', async () => {
     expect([objection, stalls]).toEqual([undefined, undefined]);
   });
 
-  it('raises the election timeout without blaming the disk', () => {
+  it('raises the recommended election timeout without blaming the disk', () => {
     const { recommendations, findings } = runResult(loaded({ disk: probe }));
     const election = recommendations.find(({ setting }) => setting === 'election-timeout');
     expect(election.recommended).toBeGreaterThan(1600);

@@ -59,7 +59,7 @@ describe('elections on a stalling disk', () => {
   const looping = { ...stalls, server: { ...stalls.server, leaderChanges: 6 } };
 
   it.each([{}, { diskModel: 'mine' }])(
-    'lead to the advice to use a better disk, and a longer election timeout until then: %j',
+    'are blamed on the disk, and raise the recommended election timeout: %j',
     (target) => {
       const { cause, recommendations } = on(looping, { members: 3, ...target });
       expect(cause).toMatchObject({ cause: 'disk', code: 'slow-disk' });
@@ -135,7 +135,7 @@ it.each([
 it.each([
   [1, undefined],
   [3, true],
-])('warns only about repeated stalls: %d of up to 512 ms, warning: %s', (count, isWarning) => {
+])('warns about short stalls only if they recur: %d of up to 512 ms, warning: %s', (count, isWarning) => {
   const { reasons } = runResult(loaded({ server: { walFsyncMs: bucketed({ 1: 1000, 512: count }) } }));
   expect(reasons!.find(({ metric }) => metric === 'server.walFsyncMs.max')!.isWarning).toBe(isWarning);
 });

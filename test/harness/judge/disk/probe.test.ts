@@ -55,7 +55,7 @@ describe('a disk probe', () => {
     expect(judged(slow(100))).not.toHaveProperty('decidedBy');
   });
 
-  it('warns about a stall only if the stall does not affect the verdict', () => {
+  it('warns about a stall when it imitates fio, but not when the stall fails the probe', () => {
     const like = { isLikeFio: true };
     const all = [judged(stalled, like), judged(slow(100), like), judged(stalled)];
     expect(all.map(({ warnings }) => warnings.some(({ code }) => code === 'stall'))).toEqual([true, false, false]);
@@ -140,7 +140,7 @@ it.each<[string, string | undefined, Parameters<typeof judged>]>([
     'fail',
     [{ budgetMs: 50, slowestPeriod: { fromS: 0, toS: 300, latencyMs: timed(1000, 100, 30) } }],
   ],
-])('a disk model saved from a probe that %s inherits any non-passing verdict: %s', (_, verdict, measured) => {
+])('judges a probe that %s by etcd’s limits for a saved disk model (blocking verdict: %s)', (_, verdict, measured) => {
   expect(findBlockingCheck(judged(...measured))?.verdict).toBe(verdict);
 });
 
@@ -208,7 +208,7 @@ describe('a disk probe with several load phases', () => {
     ['the phase without competing I/O', [phase(1, 2), phase(2, 20, 'fail')], false, 2, 20],
     ['the phase with competing I/O if requested', [phase(1, 2), phase(2, 20, 'fail')], true, 20, 200],
   ])(
-    'takes its fsync latency from %s, and its commit latency from the slowest commits',
+    'takes its fsync latency from %s, and its commit latency from the judged phase with the slowest commits',
     (_, phases, withNeighbours, walMs, commitMs) => {
       const judged = judgedPhase(phases, withNeighbours);
       expect([judged.phase.walFsyncMs.p99, judged.backendCommitMs.p99]).toEqual([walMs, commitMs]);

@@ -83,7 +83,7 @@ it('suggests the same next step in the brief, summary, Markdown, HTML and JUnit 
   expect(steps.size).toBeGreaterThan(3);
 });
 
-it('consistently passes three latency spikes per minute, and fails twenty', async () => {
+it('passes a disk with three latency spikes per minute, and fails one with twenty, for each of ten seeds', async () => {
   const verdicts = async (perMinute: number) => {
     const all = [];
     for (let seed = 1; seed <= 10; seed++) all.push((await probeOf(hiccups(perMinute, seed))).verdict);

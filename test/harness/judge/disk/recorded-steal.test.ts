@@ -26,7 +26,7 @@ it.each([
   ['Ceph', 33, 'fail', ['slow-sync', 'host-steal']],
   ['qemu, with tar', 37, 'fail', ['stalls', 'host-steal']],
 ])(
-  'gives the recorded disk probe "%s" with %i percent steal time the verdict %s',
+  'gives the recorded disk probe "%s" with %i percent steal time the disk verdict %s',
   (name, stealPercent, verdict, causes) => {
     const { hostDelays } = recordings[name];
     const { diskVerdict, checks } = judged(recordings[name], {

@@ -101,7 +101,7 @@ it.each<[string, Partial<Observations>, Partial<Observations>]>([
   ],
   ['live-etcd-stalled', liveSync(899), liveSync(900)],
   ['unfinished', {}, { unfinishedStep: 'a' }],
-])('the warning %s appears only from its threshold on (%#)', (code, ...sides) => {
+])('the warning %s appears only if its condition is met (%#)', (code, ...sides) => {
   const warns = (changes: Partial<Observations>) =>
     probeWarnings(observed('sata-ssd', changes)).some((one) => one.id === code);
   expect(sides.map(warns)).toEqual([false, true]);

@@ -94,13 +94,13 @@ describe('comparing pairs of baseline and candidate runs', () => {
   it.each([
     [{ generator: { ...base.generator, saturated: true } }, 'saturated-runs'],
     [{ partial: true }, 'partial-runs'],
-  ])('does not pass if a run is unusable', (fields, id) => {
+  ])('is inconclusive if a run was cut short or its load generator was saturated', (fields, id) => {
     const { verdict, reasons } = compare(...pairs(1).with(1, { ...base, ...fields }));
     expect(verdict).toBe('inconclusive');
     expect(reasons).toContainEqual({ id, verdict, count: 1, runs: 16 });
   });
 
-  it('names what differs between the machines', () => {
+  it('is inconclusive if the hosts differ, and names the differences', () => {
     const runs = pairs(1.5);
     runs[1] = { ...runs[1]!, environment: { ...base.environment, cpu: 'Other CPU', kernel: 'Linux 9' } };
     const { verdict, reasons } = compare(...runs);

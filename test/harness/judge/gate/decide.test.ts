@@ -79,7 +79,7 @@ describe('the regression gate, given pairs of baseline and candidate runs,', () 
     expect(couldHaveSeen).toBeCloseTo(0.02);
   });
 
-  it('never decides with too few pairs', () => {
+  it('is inconclusive with too few pairs, even for a threefold regression', () => {
     const { verdict, results } = decide(pairsOf(5, { figures: { cpuMsPerWrite: 3 } }));
     expect(verdict).toBe('inconclusive');
     expect(resultOf(results, 'cpuMsPerWrite')).toMatchObject({ verdict: 'inconclusive' });
@@ -227,7 +227,7 @@ describe('the regression gate at its decision boundaries', () => {
     [10, 1.21, 'cpuMsPerWrite', 'pass', 'noisy'],
     [9, 2, 'writeP50Ms', 'pass', 'few-probes'],
   ])(
-    'checks disk noise from %i probes that vary %d-fold while %s is inconclusive, with the verdict %s',
+    'checks disk noise from %i probes that vary %d-fold while %s is inconclusive, with the disk verdict %s',
     (length, factor, metric, verdict, id) => {
       const pairs = Array.from({ length }, (_, i) => ({
         baseline: { [metric]: 2 },

@@ -77,7 +77,7 @@ it.each([
   [undefined, 0, true, undefined],
   [100, undefined, true, undefined],
 ])(
-  'detects a candidate that skips fsyncs: per 100 writes, baseline %s, candidate %s, serial %s: %s',
+  'tells whether a candidate skips fsyncs: per 100 writes, baseline %s, candidate %s, serial %s: %s',
   (before, syncs, isSerial, id) => {
     const side = { writes: 100, isSerial };
     expect(findSkippedFsyncs({ ...side, syncs: before }, { ...side, syncs })?.id).toBe(id);

@@ -47,7 +47,7 @@ it.each([
   },
 );
 
-it('does not compare CPU benchmarks from different Node.js versions', () => {
+it('fails a slower run without correcting for host speed if the Node.js version changed', () => {
   const newest = timed(20, 1.4);
   const environment = { ...newest.environment, node: 'v99.0.0' };
   expect(compareWithHistory(STEADY, { ...newest, environment })).toMatchObject({ verdict: 'fail', notes: [] });
@@ -63,7 +63,7 @@ it.each([
   expect(compareStored([night(1), run]).notes).toMatchObject(why ? [{ id: 'noisy', noise: { id: why } }] : []);
 });
 
-it('does not attribute the slowdown of an external cluster to the speed of this host', () => {
+it('fails a slower external cluster even if this host slowed down too, but is inconclusive for a local etcd', () => {
   const slower = (day: number, slowdown: number, kind: string): Run => {
     const { total, target, ...run } = timed(day, slowdown);
     const ms = (10 + Math.sin(day) / 10) * slowdown;

@@ -24,7 +24,7 @@ it.each([
   expect(knownMetric(key)?.smallestEffect).toBe(effect);
 });
 
-it('measures a failover only if asked to', () => {
+it('has no default rule for the failover time', () => {
   expect(defaultRules(['failoverMs', 'memoryBytes'])).toMatchObject([{ metric: 'memoryBytes' }]);
 });
 
@@ -64,7 +64,7 @@ it.each([
   expect(compareWithHistory(history, errors(share)(night(7, 100))).verdict).toBe(verdict);
 });
 
-it('compares runs only if their durations differ by at most 10%', () => {
+it('is inconclusive if the durations of the earlier runs and the newest run differ by over 10%', () => {
   const verdictAfter = (durationS: number) =>
     compareWithHistory(
       nights(() => (run) => ({ ...run, durationS })),
@@ -80,7 +80,7 @@ it('does not let an outlier in the history hide a p99 regression', () => {
   expect(compareWithHistory(history, { ...p99(10)(night(7, 100)), verdict: 'fail' }).verdict).toBe('fail');
 });
 
-it('reports which side lacks a metric, and the value of a metric that regressed', () => {
+it('gives separate reasons for a metric that the newest run lacks, that earlier runs lack, or that regressed', () => {
   const lacking = server({ cpuUsPerOp: null });
   const reasonOf = (history: Run[], newest: Run) =>
     compareWithHistory(history, newest).reasons.find(

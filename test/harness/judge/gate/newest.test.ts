@@ -62,7 +62,7 @@ describe('comparing the newest run with earlier runs', () => {
     expect(compareWithHistory(improved, night(21)).verdict).toBe('fail');
   });
 
-  it('reports a changed host, and gives a verdict only if the host is the change under test', () => {
+  it('reports a changed host, and is inconclusive unless the host is the change under test', () => {
     const moved = night(21, 130, ELSEWHERE);
     const unasked = compareWithHistory(NIGHTS, moved);
     expect(unasked.verdict).toBe('inconclusive');
@@ -184,7 +184,7 @@ describe('judging a metric against the variance of its history', () => {
   it.each([
     [1.24, 'pass'],
     [1.26, 'fail'],
-  ])('allows half the threshold for a constant metric: a ratio of %d is a %s', (newest, verdict) => {
+  ])('allows half the 50% threshold if the history is constant: a ratio of %d is a %s', (newest, verdict) => {
     expect(judgeAgainstHistory([{ ...metric(0), earlier: [1, 1, 1, 1, 1], newest }])).toEqual([verdict]);
   });
 });

@@ -19,7 +19,7 @@ const ALL = [...CPU, 'readP50Ms'];
 it.each([
   ['first measures every metric', pairsOf(1, [1.3]), 0.1, ALL],
   ['then measures only the metric that seems to have regressed', pairsOf(2, [1.3]), 0.1, CPU],
-  ['does not count the initial screening runs toward a failure', pairsOf(9, [1.3], 2), 0.1, CPU],
+  ['keeps measuring a suspected regression that nine pairs cannot yet confirm', pairsOf(9, [1.3], 2), 0.1, CPU],
   ['stops at a confirmed regression', pairsOf(10, [1.3], 2), 0.1, undefined],
   ['returns to all metrics if a suspected regression disappears', pairsOf(3, [1.03, 1.03, 0.97], 2), 0.1, ALL],
   ['does not let one suspect metric starve the others', pairsOf(18, [1.08, 0.99], 2), 0.1, ALL],

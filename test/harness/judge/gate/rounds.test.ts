@@ -50,7 +50,7 @@ it('does not pass a metric whose mean regression exceeds the threshold, even if 
   expect([verdictOf(writes(1.2, 1.5, 1.5)), verdictOf(writes(1.1, 1.1, 1.5))]).toEqual(['inconclusive', 'pass']);
 });
 
-it('allows stalls of up to twice the noise floor if the baseline has none', () => {
+it('passes stall time below twice the noise floor, and fails more, if the baseline has no stalls', () => {
   expect([149, 151].map((stalledMs) => verdictOf(rounds(3, 3, 0, stalledMs)))).toEqual(['pass', 'fail']);
 });
 

@@ -76,8 +76,8 @@ it.each<[string, string, Change, Change]>([
 
 it.each<[string, string, Change, Change]>([
   ['errors in one', 'inconclusive', same, first(1, errors(0.002))],
-  ['twice the errors in one', 'pass', first(1, errors(0.002)), first(1, errors(0.003))],
-  ['three times the errors in one', 'inconclusive', first(1, errors(0.002)), first(1, errors(0.005))],
+  ['up to twice the errors in one', 'pass', first(1, errors(0.002)), first(1, errors(0.003))],
+  ['over twice the errors in one', 'inconclusive', first(1, errors(0.002)), first(1, errors(0.005))],
   ['elections in three', 'inconclusive', same, first(3, election)],
   ['elections in four', 'fail', same, first(4, election)],
   ['a slow member in one', 'inconclusive', same, first(1, member(70))],

@@ -33,7 +33,7 @@ it('predicts IOPS-bound commit latency once the burst allowance is used up', () 
   expect(commitMs(1, { ...BUSY, writesPerS: 30 })).toBe(2);
 });
 
-it('requires more IOPS without a burst allowance, and in strict mode', () => {
+it('requires more IOPS without a burst allowance, and also more in strict mode', () => {
   const { iops } = diskNeed(BUSY, 1);
   expect(diskNeed(BUSY, 0).iops).toBeGreaterThan(1.3 * iops);
   expect(diskNeed({ ...BUSY, isStrict: true }, 1).iops).toBeGreaterThan(3 * iops);

@@ -12,7 +12,7 @@ import { buildProbe, buildRun } from '../../../support/run-builder.ts';
 const text = serializeRun(buildRun({ durationS: 4 }));
 const changed = (changes: object): string => JSON.stringify({ ...(JSON.parse(text) as object), ...changes });
 
-describe('parseRun', () => {
+describe('parsing and serializing a run result', () => {
   it('reads the output of serializeRun, which then writes the same bytes', () => {
     const run = parseRun(text, 'run.json');
     expect(run).toEqual(buildRun({ durationS: 4 }));
@@ -24,7 +24,7 @@ describe('parseRun', () => {
     expect(serializeRun(reversed as never)).toBe(text);
   });
 
-  it('reports a truncated Run, wherever it ends', () => {
+  it('rejects truncated JSON, wherever it ends', () => {
     const end = text.trimEnd().length;
     for (let length = 1; length < end; length += 997) {
       expect(() => parseRun(text.slice(0, length), 'run.json')).toThrow(OperationError);
@@ -89,7 +89,7 @@ describe('serializeRun', () => {
   });
 });
 
-describe('parseProbe', () => {
+describe('parsing and serializing a probe result', () => {
   it('reads the output of serializeProbe', () => {
     const probe = buildProbe({ samples: 100 });
     expect(parseProbe(serializeProbe(probe), 'probe.json')).toEqual(probe);
@@ -101,7 +101,7 @@ describe('parseProbe', () => {
     expect(JSON.parse(serializeProbe(invalid))).toEqual(JSON.parse(JSON.stringify(invalid)));
   });
 
-  it('rejects a run result', () => {
+  it('rejects a run result that is parsed as a probe', () => {
     expect(() => parseProbe(text, 'run.json')).toThrow(/not a probe document but a run document/);
   });
 });

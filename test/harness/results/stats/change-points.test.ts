@@ -97,7 +97,7 @@ describe('steady state', () => {
 });
 
 describe('the rank-sum test', () => {
-  it('gives the textbook result for a small case, and 1 for equal values', () => {
+  it('gives the textbook p-value for a small case, and 1 for equal values', () => {
     expect(rankSumPValue([1, 2, 3, 4, 5, 6, 7, 8], [9, 10, 11, 12, 13, 14, 15, 16])).toBeCloseTo(0.00094, 4);
     expect(rankSumPValue([1, 1, 1], [1, 1])).toBe(1);
     expect(rankSumPValue([], [1])).toBe(1);

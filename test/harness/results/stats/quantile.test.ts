@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { interpolatedQuantile, nearestRank } from '../../../../src/harness/results/stats/index.ts';
 import { ascending, robustDeviation } from '../../../../src/harness/results/stats/quantile.ts';
 
-describe('quantiles', () => {
+describe('order statistics', () => {
   it('nearest rank is the smallest sample with at least a fraction q of samples at or below it', () => {
     fc.assert(
       fc.property(
@@ -28,7 +28,7 @@ describe('quantiles', () => {
     ).toBe(99);
   });
 
-  it('interpolates between neighbours, also next to infinity', () => {
+  it('interpolates a quantile between neighbours, also next to infinity', () => {
     expect(interpolatedQuantile([1, 2, 3, 4], 0.5)).toBe(2.5);
     expect(interpolatedQuantile([1, Infinity, Infinity], 0.75)).toBe(Infinity);
   });
