@@ -77,7 +77,7 @@ describe('a stored KeyValue', () => {
     );
   });
 
-  it('throws DecodeError if it is truncated', () => {
+  it('throws DecodeError if it is truncated in the middle of a field', () => {
     const bytes = encodeKeyValue({ key: 'abc', value: new Uint8Array(200), lease: 2n ** 40n });
     for (let end = 1; end < bytes.length; end++) {
       try {

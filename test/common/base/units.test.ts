@@ -16,7 +16,7 @@ import {
   type Dimension,
 } from '../../../src/common/base/units.ts';
 
-describe('parseQuantity', () => {
+describe('parsing quantities with units', () => {
   it.each<[string[], number | undefined, Dimension]>([
     [['10ms', '10 ms', ' 10\u00a0MS ', '0.01s', '.01 sec', '0,01s', '0,010s', '10000µs', '1e1ms'], 10, DURATION_MS],
     [['1m30s', '1 min 30 s', '1.5m', '1.500m', '1,5 Minutes'], 90_000, DURATION_MS],

@@ -18,7 +18,7 @@ const BACKUP = new Uint8Array(gunzipSync(readFileSync(join(import.meta.dirname, 
 const PAGE = 4096;
 
 describe('readBolt', () => {
-  it('reads every bucket of a backup', () => {
+  it('reads every bucket of an etcd snapshot file', () => {
     expect(hashOf(BACKUP)).toBe(29781332);
     const bolt = readBolt(fileOf(BACKUP));
     expect(bolt.sizeBytes).toBe(61440);

@@ -57,7 +57,7 @@ it.each([
   expect(Math.abs(Math.max(...delaysMs(withNeighbour(findDiskModel(name), 'image-pull'))) - layerMs)).toBeLessThan(20);
 });
 
-it('rejects a noisy neighbour that is unknown, or a disk model without a throughput limit', () => {
+it('refuses to add a noisy neighbour if its name is unknown or the disk model has no throughput limit', () => {
   expect(() => withNeighbour(unlimited, 'image-pull')).toThrow('has no throughput');
   expect(() => withNeighbour(unlimited, 'constructor')).toThrow('unknown neighbour');
 });

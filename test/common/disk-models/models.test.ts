@@ -71,8 +71,8 @@ describe('a token bucket', () => {
   });
 });
 
-describe('the built-in disk models', () => {
-  it('cite sources and have unique names', () => {
+describe('disk models', () => {
+  it('every built-in model cites sources and has a unique name', () => {
     for (const model of DISK_MODELS) {
       expect(model.sources.length, model.name).toBeGreaterThan(0);
       expect(model.asOf, model.name).toMatch(/^\d{4}-\d{2}$/);

@@ -169,7 +169,7 @@ it.each([
   expect(pricePerMonth(PROVIDERS.aws.prices.disks['io2']!, volume, VOLUME_TYPES.io2)).toBeCloseTo(price);
 });
 
-it('lets only gp3 and io2 volumes accumulate one second of unused capacity for bursts', () => {
+it('lets only gp3 and io2 volumes accumulate one second of unused IOPS and throughput for bursts', () => {
   const saving = [...DISK_MODELS, findDiskModel('io2:5000iops')].filter(({ savedS }) => savedS !== undefined);
   expect(saving.map(({ name, savedS }) => `${name} ${savedS}`)).toEqual([
     'gp3 1',

@@ -24,7 +24,7 @@ describe('the real disk', () => {
     expect(facts.mode & 0o777).toBe(0o600);
   });
 
-  itOnLinux('reports a full filesystem', () => {
+  itOnLinux('throws ENOSPC when preallocating more space than the filesystem has', () => {
     const file = nodeDisk().open(join(root, 'a'), 'create');
     const { blocks, bsize } = statfsSync(root);
     expect(() => file.preallocate(2 * blocks * bsize)).toThrow(/\(ENOSPC\)/);

@@ -39,12 +39,12 @@ describe('a user-supplied file', () => {
   });
 });
 
-it('is rejected if a YAML list has too many entries, not counting the entries of nested lists', () => {
+it('rejects a YAML list that has too many entries, not counting the entries of nested lists', () => {
   const limit = { what: 'a part', max: 2, unit: 'entries' };
   expect(parseYaml('a:\n  - [1, 2, 3, 4]\n  - 2\n  # end\n', 'x.yaml', limit)).toEqual({ a: [[1, 2, 3, 4], 2] });
   expect(() => parseYaml('a: [1, 2, 3, 4, 5', 'x.yaml', limit)).toThrow('x.yaml is over the limit of 2 entries');
 });
 
-it('is rejected if it has so many JSON values that parsing could exhaust memory', () => {
+it('rejects a file that has so many JSON values that parsing could exhaust memory', () => {
   expect(() => assertJsonWithinLimits(`[${'{},'.repeat(4_000_000)}0]`, 'x.json')).toThrow('x.json is over the limit');
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { MemoryCluster } from '../../support/memory-cluster.ts';
 import { MemberClient } from '../support/member-client.ts';
 
-it('applies concurrent membership changes one at a time', () => {
+it('applies concurrent membership changes one at a time, and rejects none of them', () => {
   const cluster = new MemoryCluster(1);
   const services = cluster.elect();
   const client = new MemberClient(services, cluster.clock);

@@ -27,7 +27,7 @@ describe('the health service', () => {
 });
 
 describe('a member', () => {
-  it('keeps working after a malformed message to any method', () => {
+  it('rejects a malformed message to any method without crashing', () => {
     const cluster = new MemoryCluster(1);
     const client = new MemberClient(cluster.elect(), cluster.clock);
     const calls = (Object.keys(METHODS) as MethodName[]).map((name) => {

@@ -164,7 +164,7 @@ describe('Election', () => {
     expect([text(kv?.value), kv?.createRevision]).toEqual(['a2', first.rev]);
   });
 
-  it('lets only the leader proclaim, and ignores when others resign', () => {
+  it('rejects Proclaim and ignores Resign if the leader key has the wrong revision', () => {
     const { client, done, settle, keysUnder } = setUp();
     const leader = done(campaign(client, ALICE, 'a')).leader!;
     done(client.unary('proclaim', { leader, value: bytes('a2') }));
@@ -186,7 +186,7 @@ describe('Election', () => {
     expect(keysUnder('e/')).toEqual(['e/a1']);
   });
 
-  it('returns the errors of etcd', () => {
+  it('returns etcd’s errors for a missing leader, leader key or lease', () => {
     const { client, settle } = setUp();
     const refused = [
       client.unary('leader', { name: 'e' }),

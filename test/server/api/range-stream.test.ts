@@ -25,7 +25,7 @@ function stalled() {
 }
 
 describe('RangeStream', () => {
-  it('doubles the chunk size, and sends the header and count with the last chunk', () => {
+  it('doubles the number of keys with each chunk, and sends the header and count with the last chunk', () => {
     const { open, settle, member } = setUp();
     const stream = open({ ...ALL, limit: 1_000 });
     settle();

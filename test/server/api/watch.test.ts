@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { WatchPacer } from '../../../src/server/api/watch.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
-it('limits the watch requests per event loop turn, and serves streams round-robin', () => {
+it('defers watch requests beyond 256 per event loop turn, and resumes the streams round-robin', () => {
   const clock = new ManualClock();
   const pacer = new WatchPacer(clock);
   const turns: string[] = [];

@@ -148,7 +148,7 @@ describe('memberConfig', () => {
     expect(() => configure(argv)).toThrow(message);
   });
 
-  it.each(['nmae', 'constructor', 'toString'])('names the unknown key %s of a configuration file', (key) => {
+  it.each(['nmae', 'constructor', 'toString'])('rejects the unknown key %s in a configuration file', (key) => {
     const read = (): unknown => ({ [key]: 'x' });
     expect(() => memberConfig({ argv: ['--config-file=f.yaml'], env: {}, readConfigFile: read })).toThrow(
       `f.yaml: unknown key '${key}'`,

@@ -62,14 +62,14 @@ describe('two members with self-signed certificates', () => {
     await expect(fetch(`http://${second.endpoint}/health`)).rejects.toThrow();
   });
 
-  it('serve no HTTP/1.1 on the gRPC port if --listen-client-http-urls is set', async () => {
+  it('respond with 404 to HTTP/1.1 on the gRPC port if --listen-client-http-urls is set', async () => {
     const second = members[1]!;
     const ca = certificateOf(second);
     expect(await health({ host: '127.0.0.1', port: httpPort, ca })).toBe(200);
     expect(await health({ host: '127.0.0.1', port: Number(second.endpoint.split(':')[1]), ca })).toBe(404);
   });
 
-  it('accept only the given cipher suite with TLS 1.2, and all with TLS 1.3', async () => {
+  it('enforce --cipher-suites for TLS 1.2, but not for TLS 1.3', async () => {
     const first = members[0]!;
     const port = Number(first.endpoint.split(':')[1]);
     const base = { host: '127.0.0.1', port, ca: certificateOf(first) };

@@ -14,7 +14,7 @@ const LARGE_SIZES = [14, 16, 20].flatMap((n) => [2 ** n - 1, 2 ** n]);
 let bench: Workbench;
 const clients: ControlClient[] = [];
 
-describeWithPeers(['etcd'], 'requests of any size', () => {
+describeWithPeers(['etcd'], 'write requests', () => {
   beforeAll(async () => {
     bench = new Workbench();
     for (const program of ['bundled', 'etcd'] as const) {
@@ -50,7 +50,7 @@ describeWithPeers(['etcd'], 'requests of any size', () => {
       return [header?.revision, kvs.length, kv?.key === key, Buffer.from(kv?.value ?? []).equals(value)];
     });
 
-  it('are stored correctly for every size of key and value', async () => {
+  it('are stored correctly for keys and values of up to 1 MiB', async () => {
     for (const size of [...SIZES, ...LARGE_SIZES]) {
       expect(await putAndGet('k'.repeat(size), 3)).toEqual([expect.any(Number), 1, true, true]);
       expect(await putAndGet(`v${size}`, size)).toEqual([expect.any(Number), 1, true, true]);
@@ -71,7 +71,7 @@ describeWithPeers(['etcd'], 'requests of any size', () => {
     expect(await both(put(MAX_MESSAGE_BYTES + 1))).toMatchObject({ code: 8 });
   });
 
-  it('are limited by the size of the whole transaction', async () => {
+  it('are rejected if a transaction has more than 128 operations or exceeds the request size limit', async () => {
     const txn = (operations: number, bytes: number) => (client: ControlClient) =>
       client
         .txn({

@@ -71,7 +71,7 @@ describe('the etcd3 client', () => {
     await observer.cancel();
   });
 
-  it('renews leases, and their keys are deleted with them', async () => {
+  it('renews a lease, and deletes its keys by revoking it', async () => {
     const lease = client.lease(60);
     await lease.put('leased').value('x');
     const id = await lease.grant();

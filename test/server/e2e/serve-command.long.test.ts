@@ -128,7 +128,7 @@ describe('etcd-compatible configuration', () => {
   });
 });
 
-describe('a member started with a wrong data directory or port', () => {
+describe('a misconfigured member', () => {
   it('refuses a data directory that another member uses, and does not disturb it', async () => {
     const first = await bench.member();
     const [client, peer] = (await freePorts(2)) as [number, number];
@@ -166,7 +166,7 @@ describe('a member started with a wrong data directory or port', () => {
     expect(second.process.log).toMatch(/no member of the existing cluster has http/);
   });
 
-  it('is refused by the members of another cluster', async () => {
+  it('forms no quorum with a peer whose data directory belongs to another cluster', async () => {
     const stranger = await bench.member({}, 'm2');
     await stranger.process.terminate();
     const [first] = await bench.planCluster(2);
@@ -281,7 +281,7 @@ describe('member shutdown under adverse conditions', () => {
   });
 });
 
-describe('the log and the HTTP endpoints', () => {
+describe('logging, systemd notification and HTTP endpoints', () => {
   it('logs one JSON object per line, including the messages that tools wait for', async () => {
     const member = await bench.member();
     await member.process.terminate();

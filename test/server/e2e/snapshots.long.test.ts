@@ -6,7 +6,7 @@ import { describeWithPeers } from '../../support/peers.ts';
 import { addMember, grow, runOnFile } from './clusters/support/etcdctl.ts';
 import { ready, Workbench, type BenchMember } from './clusters/support/workbench.ts';
 
-describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
+describeWithPeers(['etcd', 'etcdctl'], 'saving, restoring and importing data', () => {
   let bench: Workbench;
   beforeEach(() => {
     bench = new Workbench();
@@ -32,7 +32,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
     },
   );
 
-  it('starts on the data folder of a stopped etcd', async () => {
+  it('starts the bundled server on the data directory of a stopped etcd, and keeps its data', async () => {
     const flags = ['--snapshot-count=20'];
     const member = await bench.member({ program: 'etcd', flags });
     await fill(member);
@@ -97,7 +97,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
     },
   );
 
-  it('refuses a snapshot for a member that joins a running cluster', async () => {
+  it('refuses to start a member from a snapshot file if it joins a running cluster', async () => {
     const member = await bench.member({});
     const file = await save(member);
     const { member: joining } = await addMember(bench, [member], 'm2');
@@ -121,7 +121,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'snapshots', () => {
     expect(readFileSync(database).equals(bytes)).toBe(true);
   });
 
-  it('limits concurrent snapshot downloads, and frees the slots when clients disconnect', async () => {
+  it('rejects a fifth concurrent snapshot download, and frees the slots when clients disconnect', async () => {
     const member = await bench.member({});
     const put = (i: number): Promise<Response> =>
       fetch(`${member.clientUrl}/v3/kv/put`, {

@@ -102,7 +102,7 @@ describeWithPeers(['etcdctl', 'openssl'], 'a cluster with mutual TLS', () => {
     expect(reasons.some((reason) => /^certificate [0-9A-F]+ is revoked$/.test(reason))).toBe(true);
   });
 
-  it.each(['client', 'metrics'] as const)('needs a certificate on the separate %s port too', async (which) => {
+  it.each(['client', 'metrics'] as const)('needs a client certificate on the HTTP %s port too', async (which) => {
     const port = which === 'client' ? httpPort : metricsPort;
     expect(await health(port, 'client')).toBe(200);
     for (const refused of [undefined, 'stranger', 'revoked']) await expect(health(port, refused)).rejects.toThrow();
@@ -136,7 +136,7 @@ describeWithPeers(['etcdctl', 'openssl'], 'a cluster with mutual TLS', () => {
     await expect(fetch(`${plain}/members`)).rejects.toThrow();
   });
 
-  it('logs users in by the name in their certificate, but not in the JSON gateway', async () => {
+  it('authenticates gRPC users by certificate common name, but rejects such JSON gateway requests', async () => {
     const range = (): Promise<number | undefined> => post('/v3/kv/range', '{"key":"YQ=="}');
     expect(await range()).toBe(200);
     for (const args of [

@@ -31,7 +31,7 @@ function pacedFollower() {
   return { raft, save, ticks, finishSave: () => saves.shift()!() };
 }
 
-describe('a raft node that pauses during WAL writes', () => {
+describe('pausing a raft node during WAL writes', () => {
   it('starts an election as usual while no WAL write is in progress', () => {
     const { ticks, raft } = pacedFollower();
     ticks(MOST_TICKS);

@@ -50,7 +50,7 @@ describe('confirming that a member is still the leader', () => {
     expect(rounds).toHaveLength(1);
   });
 
-  it('fails if the quorum does not confirm the leader, or confirms it too late', () => {
+  it('fails if the quorum does not respond, or if the term or the leader has changed in the meantime', () => {
     const { state, outcomes, ask, answer } = setUp();
     ask();
     answer(apiError('timeout'));

@@ -84,7 +84,7 @@ describe('LogCompactor', () => {
     expect(compactedIndex).toBe(290);
   });
 
-  it('retains no extra entries for a follower that has caught up', () => {
+  it('retains extra entries after a snapshot transfer only until the follower has replicated them', () => {
     compactor.hold(2n, 100)(true);
     match.set(2n, 195);
     apply(200);

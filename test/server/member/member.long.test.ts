@@ -116,8 +116,8 @@ describe('one member', () => {
   });
 });
 
-describe('three members', () => {
-  it('replicate, answer on every member, and survive the loss of the leader', () => {
+describe('the members of a cluster', () => {
+  it('replicate writes sent to the leader or a follower, and survive the loss of the leader', () => {
     const cluster = new MemoryCluster(3);
     const leader = cluster.elect();
     const follower = [0, 1, 2].map((i) => cluster.services(i)).find((services) => services !== leader)!;
@@ -305,7 +305,7 @@ describe('the remaining member when one of two is removed', () => {
   });
 
   it.each(['leader', 'follower'])(
-    'leads alone after the removed %s stops, which takes at most one election timeout',
+    'leads alone after the removed %s has stopped itself within one election timeout',
     (leaving) => {
       const { cluster, stays } = removing(leaving);
       cluster.clock.advance(SETTINGS.electionMs);

@@ -30,7 +30,7 @@ it('counts requests by client API version', () => {
   ]);
 });
 
-it('caps the client API version label at 1,000 series', () => {
+it('counts further client API versions as "unknown" once the metric has 1,000 series', () => {
   const counters = callCounters(registry, false);
   for (let i = 0; i < 2000; i++) counters.started(PUT, Metadata.of({ 'client-api-version': String(i) }));
   const series = lines(/^etcd_server_client_requests_total/);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { exponentialBuckets, MetricsRegistry } from '../../../src/server/metrics/registry.ts';
 
 describe('MetricsRegistry', () => {
-  it('exposes counters, gauges and cumulative buckets', () => {
+  it('exposes counters and cumulative histogram buckets in the Prometheus text format', () => {
     const registry = new MetricsRegistry();
     const counter = registry.counter('b_total', 'Counts.', { To: 'a"b\\' });
     counter.value += 2;

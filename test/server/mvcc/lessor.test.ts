@@ -16,7 +16,7 @@ function reopened(options: Partial<typeof DEFAULT_LESSOR_OPTIONS> = {}): Lessor 
 }
 
 describe('Lessor', () => {
-  it('enforces the minimum and maximum TTL, and rejects a duplicate or zero lease ID', () => {
+  it('raises a short TTL to the minimum, and rejects an excessive TTL, a duplicate lease ID and lease ID 0', () => {
     expect(lessor.grant(7n, 60, 0)).toBe(60);
     expect(lessor.grant(8n, 0, 0)).toBe(2);
     expect(lessor.grant(9n, -5, 0)).toBe(2);

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { assertPortsFree } from '../../../src/server/peer/http-port.ts';
 import { parseUrl } from '../../../src/server/config/values.ts';
 
-it('reports the URL of a port in use, and releases a free port after checking it', async () => {
+it('throws an error with the URL if a listen port is in use, and leaves a free port unbound', async () => {
   const taken = createServer();
   await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
   const url = parseUrl('listen-client-urls', `http://127.0.0.1:${(taken.address() as AddressInfo).port}`);
@@ -17,7 +17,7 @@ it('reports the URL of a port in use, and releases a free port after checking it
   await assertPortsFree([url]);
 });
 
-it('keeps a Unix socket that is in use, and replaces a stale socket', async () => {
+it('refuses a Unix socket that is in use without disturbing it, but accepts a stale socket', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-socket-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'member.sock');

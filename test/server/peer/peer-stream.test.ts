@@ -80,7 +80,7 @@ afterEach(() => {
 });
 
 describe('a stream to another member', () => {
-  it('keeps the connection when the URLs change, and reconnects to the new URL', async () => {
+  it('keeps the connection when the URLs change, and uses the new URL once that connection is lost', async () => {
     const [old, next] = [await openPort(), await openPort()];
     const opened = open(old.url);
     await expect.poll(() => opened.activeSinceMs).toBeDefined();
@@ -136,7 +136,7 @@ describe('a stream to another member', () => {
     await new Promise((resolve) => silent.close(resolve));
   });
 
-  it('reports a URL that cannot be used', () => {
+  it('logs a warning for a malformed peer URL', () => {
     open('no URL', new ManualClock());
     expect(warnings).toBe(1);
   });

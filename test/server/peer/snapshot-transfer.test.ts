@@ -93,7 +93,7 @@ describe('receiving a snapshot', () => {
     );
   });
 
-  it('accepts a value as large as the largest log entry', async () => {
+  it('allows a chunk length slightly above the peer frame size limit, but rejects twice that limit', async () => {
     // This is the largest frame. The record in the chunk is a little larger than its value.
     const announced = Buffer.alloc(4);
     announced.writeUInt32LE(MAX_FRAME_BYTES + 1000);

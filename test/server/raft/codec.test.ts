@@ -118,7 +118,7 @@ describe('the peer codec', () => {
     );
   });
 
-  it('refuses a message that is too short or too long', () => {
+  it('refuses a message that is truncated or has trailing bytes', () => {
     fc.assert(
       fc.property(message, fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 9 }), (sent, at, tail) => {
         const bytes = encodeMessage(sent);
@@ -128,7 +128,7 @@ describe('the peer codec', () => {
     );
   });
 
-  it('refuses random bytes without allocating much memory', () => {
+  it('refuses random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(13), (bytes, type) => {
         if (bytes.length > 1) {

@@ -91,7 +91,7 @@ describe('RaftLog', () => {
     );
   });
 
-  it('limits the bytes of a slice, but returns at least one entry', () => {
+  it('returns only the entries that fit the byte limit of a slice, but at least one', () => {
     const log = logOf([1, 1, 1, 1]);
     const each = 1 + ENTRY_OVERHEAD_BYTES;
     expect(log.slice(1, 4, 0)).toHaveLength(1);
@@ -100,7 +100,7 @@ describe('RaftLog', () => {
     expect(log.slice(3, 2, 100)).toHaveLength(0);
   });
 
-  it('never replaces a committed entry', () => {
+  it('throws instead of replacing a committed entry', () => {
     const log = logOf([1, 1], 2);
     expect(() => log.appendReceived(1, [entryOf(2, 2)])).toThrow(AssertionError);
   });

@@ -56,7 +56,7 @@ describe('the entry data of a membership change', () => {
   });
 });
 
-describe('applying a ConfChange to a ConfState', () => {
+describe('changing and validating a ConfState', () => {
   const state = { voters: [1n, 2n], learners: [3n] };
 
   it('adds, promotes and removes one member', () => {
@@ -67,7 +67,7 @@ describe('applying a ConfChange to a ConfState', () => {
     expect(changedConfState(state, changeOf(CONF_REMOVE, 3n))).toEqual({ voters: [1n, 2n], learners: [] });
   });
 
-  it('changes nothing for an update, a refused change, or a voter that is added as a learner', () => {
+  it('changes nothing for an update, a change with member ID 0, or a voter that is added as a learner', () => {
     expect(changedConfState(state, changeOf(CONF_UPDATE, 1n))).toEqual(state);
     expect(changedConfState(state, changeOf(CONF_REMOVE, 0n))).toEqual(state);
     expect(changedConfState(state, changeOf(CONF_ADD_LEARNER, 1n))).toEqual(state);

@@ -115,7 +115,7 @@ describe('leader election (Raft paper 5.2)', () => {
   });
 });
 
-describe('votes wait for the disk (Raft paper 5.2, persistent state)', () => {
+describe('persisting terms and votes (Raft paper 5.2, persistent state)', () => {
   it('a candidate counts its own vote only after it is persisted', () => {
     const cluster = new TestCluster([1n], PLAIN);
     const raft = cluster.raft(1n);

@@ -24,7 +24,7 @@ function behind(): { cluster: TestCluster; snapshot: SnapshotMessage } {
 }
 
 describe('snapshots (Raft paper 7)', () => {
-  it('a follower whose next entry is compacted is sent a snapshot, and nothing else meanwhile', () => {
+  it('a follower whose next entry is compacted is sent a snapshot, and no entries meanwhile', () => {
     const { cluster, snapshot } = behind();
     expect(snapshot).toMatchObject({ to: 3n, snapshot: { index: 5, term: 1 } });
     expect(cluster.raft(1n).status().progress.get(3n)).toMatchObject({ state: 'snapshot' });
@@ -95,7 +95,7 @@ describe('snapshots (Raft paper 7)', () => {
     expect(sent).toBe(1);
   });
 
-  it('after a successful transfer the leader sends the entries after the snapshot', () => {
+  it('a follower is up to date after a successful transfer, even if its acknowledgement was lost', () => {
     const { cluster, snapshot } = behind();
     cluster.raft(3n).step(snapshot);
     cluster.isolate(3n);

@@ -8,7 +8,7 @@ function leaderOf(ids: readonly bigint[]): TestCluster {
   return cluster;
 }
 
-describe('the leader writes to its disk while its followers do (thesis 10.2.1)', () => {
+describe('the order of disk writes, messages and commits (thesis 10.2.1)', () => {
   it('appends are sent before the sync of their entries', () => {
     const cluster = leaderOf([1n, 2n, 3n]);
     cluster.raft(1n).propose([bytes('a')]);

@@ -130,7 +130,7 @@ describe('membership changes (thesis 4)', () => {
     expect(raft.status().role).toBe('preCandidate');
   });
 
-  it('a removed member that asks for votes is ignored (4.2.3)', () => {
+  it('a follower with an active leader ignores a vote request with a higher term (4.2.3)', () => {
     const cluster = new TestCluster([1n, 2n, 3n], { preVote: false });
     cluster.elect(1n);
     cluster.raft(2n).step({ type: 'vote', from: 3n, to: 2n, term: 50, lastIndex: 99, lastTerm: 49, transfer: false });

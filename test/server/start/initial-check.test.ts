@@ -30,7 +30,7 @@ describe('initialCheck', () => {
     await expect(started).rejects.toThrow(/found data inconsistency with peers/);
   });
 
-  it('ignores members with another compact revision and those that do not answer', async () => {
+  it('logs and skips peers that have another compact revision or return an error', async () => {
     const log = await check([{ hash: 8, compact_revision: 3 }, undefined]);
     expect(log).toMatch(/different compact revision values/);
     expect(log).toMatch(/cannot fetch hash from remote peer.*not yet/);

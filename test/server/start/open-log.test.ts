@@ -49,7 +49,7 @@ describe('a snapshot that is saved in the background', () => {
     saveInBackground: (_snapshot, done) => (answer = done),
   };
 
-  it('is recorded in the WAL only after the snapshot file is durable', () => {
+  it('is reported as saved only after the snapshot file is durable', () => {
     const events: string[] = [];
     const log = open(snapshots);
     log.snapshotSaver.save(MARK, () => events.push('saved'));

@@ -7,7 +7,7 @@ function settings(...argv: string[]) {
 }
 
 describe('the settings of a member', () => {
-  it('write lease checkpoints only with the feature gate, but always keep existing ones', () => {
+  it('write lease checkpoints only with the feature gate or its older flag, but always keep existing ones', () => {
     expect(settings()).toMatchObject({ leaseCheckpoints: false, store: { leases: { persistCheckpoints: true } } });
     expect(settings('--feature-gates=LeaseCheckpoint=true')).toMatchObject({ leaseCheckpoints: true });
     expect(settings('--experimental-enable-lease-checkpoint')).toMatchObject({ leaseCheckpoints: true });

@@ -182,7 +182,7 @@ describe('sending requests', () => {
     expect(servers[0]!.dataOf(1)).toEqual(grpcMessage('request'));
   });
 
-  it("opens at most 100 streams until the server's SETTINGS arrive", () => {
+  it("opens at most 100 streams until the server's SETTINGS arrive, and queues the other calls", () => {
     const { pool, clock, servers } = rawClient({}, Buffer.alloc(0));
     for (let i = 0; i < 150; i++) unary(pool, METHOD, Buffer.alloc(0));
     clock.settle();

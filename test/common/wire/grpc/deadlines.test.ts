@@ -38,7 +38,7 @@ class Calls {
 }
 
 describe('deadlines', () => {
-  it('fire once, never early and at most two check intervals late, unless the call has ended', () => {
+  it('fire once, never early and at most 18 ms late, unless the call has ended', () => {
     const plan = fc.array(
       fc.record({ atMs: fc.nat(3000), inMs: fc.double({ min: -10, max: 20_000, noNaN: true }), ended: fc.boolean() }),
       { maxLength: 60 },

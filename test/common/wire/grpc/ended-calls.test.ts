@@ -42,7 +42,7 @@ describe('deadlines', () => {
     expect(outcome.calls).toBe(1);
   });
 
-  it('also end a call whose stream was never opened', () => {
+  it('also end a call that is still waiting for a free stream', () => {
     const { clock, pool, server } = grpcPair({ server: { limits: { maxConcurrentStreams: 1 } } });
     const seen: string[] = [];
     server.unary('/t.T/Other', (call) => seen.push(call.request.toString()));
@@ -86,7 +86,7 @@ describe('cancellation', () => {
 });
 
 describe('draining a server', () => {
-  it('lets open calls finish, accepts no more, and closes the connection', () => {
+  it('lets open calls finish, and completes when no connection is left', () => {
     const { clock, pool, server, network } = grpcPair();
     const waiting: UnaryCall[] = [];
     server.unary('/t.T/Other', (call) => waiting.push(call));

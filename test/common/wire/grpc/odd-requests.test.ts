@@ -43,7 +43,7 @@ describe('a compressed message', () => {
     expect([code, body]).toEqual([GrpcCode.OK, Buffer.concat([prefixed(a), prefixed(b), prefixed(c)])]);
   });
 
-  it('is never decompressed beyond the message size limit', async () => {
+  it('fails with RESOURCE_EXHAUSTED if it decompresses to more than the message size limit', async () => {
     const ask = await asker();
     for (const bytes of [MAX_BYTES + 1, 50 * MAX_BYTES]) {
       expect(await ask('/t.T/Echo', prefixed(gzipSync(Buffer.alloc(bytes)), 1), GZIP)).toMatchObject({

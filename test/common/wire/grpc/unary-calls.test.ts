@@ -158,7 +158,7 @@ describe('unary calls', () => {
     expect(thrown).toEqual([[error, '/t.T/Other']]);
   });
 
-  it('cannot be answered twice', () => {
+  it('throw in the handler if it responds twice', () => {
     const { clock, pool, server } = grpcPair();
     let second: unknown;
     server.unary('/t.T/Other', (call) => {

@@ -19,7 +19,7 @@ const repeat = (count: number, make: (i: number) => Buffer): Buffer =>
   Buffer.concat(Array.from({ length: count }, (_, i) => make(i)));
 const PING = frame(6, 0, 0, Buffer.alloc(8));
 
-describe('attacks', () => {
+describe('the HTTP/2 server’s protection against attacks', () => {
   it('rapid reset (CVE-2023-44487): too many opened and reset streams end the connection', () => {
     const { peer, server } = rawServer();
     const waiting: UnaryCall[] = [];
@@ -53,7 +53,7 @@ describe('attacks', () => {
     expect(peer.goodbye).toBe('EnhanceYourCalm: too many stream resets');
   });
 
-  it('CONTINUATION flood (CVE-2024-27316): the size of a header block is limited', () => {
+  it('CONTINUATION flood (CVE-2024-27316): an oversized header block ends the connection', () => {
     const { peer } = rawServer();
     const piece = frame(9, 0, 1, Buffer.alloc(8000, 0x88));
     peer.say(
@@ -64,7 +64,7 @@ describe('attacks', () => {
     expect(peer.closed).toBe(true);
   });
 
-  it('CONTINUATION flood: the number of frames in a header block is limited', () => {
+  it('CONTINUATION flood: too many frames in a header block end the connection', () => {
     const { peer } = rawServer();
     peer.say(
       frame(1, 0, 1, requestBlock('/t.T/Echo')),
@@ -182,7 +182,7 @@ describe('attacks', () => {
     expect([events, peer.dataOf(7)]).toEqual([['stream', 'end'], grpcMessage('unary')]);
   });
 
-  it('limits buffered responses across all clients, but still serves a client that reads', () => {
+  it('delays calls at the server-wide limit on unread response bytes, but still serves a client that reads', () => {
     const { peer, server, clock } = rawServer({ limits: { maxServerUnreadAnswerBytes: 5_000_000 } });
     const answer = Buffer.alloc(200_000);
     let handled = 0;
@@ -211,7 +211,7 @@ describe('attacks', () => {
     expect(server.queued.bytes).toBe(0);
   });
 
-  it('the server stops reading from a client that pings but does not read', () => {
+  it('a client that pings without reading gets every acknowledgement once it reads again', () => {
     const { peer, clock, server } = rawServer({
       limits: { maxPendingOutputBytes: 70_000, pingRate: { burst: 1e9, perSecond: 1 } },
       keepaliveMinTimeMs: 0,

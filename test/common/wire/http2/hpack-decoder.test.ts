@@ -94,7 +94,7 @@ describe('HPACK decoder', () => {
     expect(decoder.tooLarge).toBe(false);
   });
 
-  it('HPACK bomb: limits the output of a thousand references to a large field, without throwing', () => {
+  it('HPACK bomb: drops the fields beyond the header list size limit, without throwing', () => {
     const decoder = new HpackDecoder(4096, 65_536);
     const large = Buffer.concat([Buffer.from([0x40, 1, 0x61, 0x7f, 0x81, 0x1d]), Buffer.alloc(3840, 0x62)]);
     decode(decoder, large.toString('hex'));

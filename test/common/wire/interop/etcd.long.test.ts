@@ -33,7 +33,7 @@ function bytesField(number: number, bytes: Buffer): Buffer {
   return Buffer.concat([Buffer.from([(number << 3) | 2, ...length]), bytes]);
 }
 
-describeWithPeers(['etcd', 'openssl'], 'a real etcd', () => {
+describeWithPeers(['etcd', 'openssl'], 'our gRPC client against a real etcd', () => {
   let plain: RealEtcd;
   let secure: RealEtcd;
   let made: Certificates;
@@ -58,7 +58,7 @@ describeWithPeers(['etcd', 'openssl'], 'a real etcd', () => {
   });
   const portOf = (etcd: RealEtcd): number => Number(etcd.endpoint.split(':')[1]);
 
-  it('stores and returns values of 0 B to 10 MB', async () => {
+  it('writes and reads back values of 0 B to 10 MB', async () => {
     const pool = livePool(portOf(plain));
     for (const size of [0, 1, 16_384, 70_000, 1_000_000, 10_000_000]) {
       const value = Buffer.alloc(size, 1 + (size % 250));
@@ -68,7 +68,7 @@ describeWithPeers(['etcd', 'openssl'], 'a real etcd', () => {
     }
   });
 
-  it('accepts 20,000 puts of 500 callers over ten connections', async () => {
+  it('completes 20,000 puts from 500 callers over ten connections', async () => {
     const pool = livePool(portOf(plain), { connections: 10 });
     let answered = 0;
     const caller = async (name: number): Promise<void> => {

@@ -87,7 +87,7 @@ describe('a grpc-js client', () => {
     expect(await grpcJsCall(client, '/t.T/None', Buffer.alloc(0))).toMatchObject({ code: 12 });
   });
 
-  it('can cancel and time out', async () => {
+  it('gets DEADLINE_EXCEEDED at its deadline, and our server cancels the call', async () => {
     const { port, server } = await liveServer();
     const cancelled = new Promise<void>((resolve) => server.unary('/t.T/Never', (call) => call.onCancel(resolve)));
     const client = grpcJsClient(port.port);
@@ -128,7 +128,7 @@ describe('a grpc-js server', () => {
     await expect(call('/t.T/None')).rejects.toMatchObject({ code: GrpcCode.UNIMPLEMENTED });
   });
 
-  it('receives text and binary metadata from our client', async () => {
+  it('receives text metadata from our client', async () => {
     const pool = livePool(await grpcJsServer());
     const echo = new PreparedMethod('/t.T/Echo');
     const text = await callUnary(pool, echo, Buffer.alloc(0), { metadata: Metadata.of({ 'answer-with': 'text' }) });

@@ -12,7 +12,7 @@ function text(i: number): string {
 }
 
 describe('node:http2', () => {
-  it('sends our server a thousand requests with varying headers', async () => {
+  it('our server correctly decodes the varying headers of 1,000 requests from a node:http2 client', async () => {
     const { port, server } = await liveServer();
     const wrong: string[] = [];
     server.unary('/t.T/Fields', (call) => {
@@ -44,7 +44,7 @@ describe('node:http2', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('serves our client a thousand requests with varying headers', async () => {
+  it('a node:http2 server correctly decodes the varying headers of 1,000 requests from our client', async () => {
     const server = http2.createServer();
     const wrong: string[] = [];
     server.on('stream', (stream, headers) => {

@@ -74,7 +74,7 @@ describeWithPeers(['openssl'], 'TLS', () => {
     expect(rejected[0]?.error.message).toMatch(/peer did not return a certificate/);
   });
 
-  it('refuses a server with an unknown certificate, and one without TLS', async () => {
+  it('fails a call if the server’s certificate is untrusted, or if only one side uses TLS', async () => {
     const { port } = await liveServer({ tls: made.server });
     const stranger = livePool(port.port, { tls: {} });
     await expect(callUnary(stranger, ECHO, Buffer.alloc(0))).rejects.toThrow(/certificate/);

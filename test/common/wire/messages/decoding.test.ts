@@ -71,7 +71,7 @@ describe('unusual fields', () => {
   });
 });
 
-describe('invalid bytes', () => {
+describe('input validation', () => {
   it.each([
     ['a truncated tag', 'PutRequest', '80'],
     ['a truncated varint', 'PutRequest', '18ff'],
@@ -105,7 +105,7 @@ describe('invalid bytes', () => {
     expect(codecs.AuthenticateRequest.decode(hex('0a03efbfbd')).name).toBe('\ufffd');
   });
 
-  it('the depth of nested messages is limited', () => {
+  it('throws DecodeError for messages that are nested too deeply', () => {
     const nest = (levels: number): Buffer => {
       let txn: MessageInput<'TxnRequest'> | Uint8Array = {};
       for (let i = 0; i < levels; i++) txn = codecs.TxnRequest.encode({ success: [{ requestTxn: txn }] });

@@ -46,7 +46,7 @@ it('responds with 500 if the HTTP handler throws, and keeps serving', async () =
   expect(reported).toEqual([[new Error('a bug'), '/bug']]);
 });
 
-describe('an HTTP/2 request over TLS that HTTP/1.1 does not allow', () => {
+describe('a non-gRPC HTTP/2 request over TLS', () => {
   const ordinary = { ':method': 'GET', ':scheme': 'https', ':path': '/health', ':authority': 'test' };
 
   it.each([

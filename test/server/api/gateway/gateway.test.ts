@@ -134,7 +134,7 @@ describe('the gateway', () => {
     },
   );
 
-  it('refuses a body that is too long', async () => {
+  it('responds with 429 to a request body that is too long', async () => {
     const response = await answerRequest(
       refusing,
       request('/v3/kv/range', chunks('{"key":"', 'a'.repeat(100), 'a')),

@@ -56,7 +56,7 @@ describe('the gateway on the client port', () => {
     await expect.poll(() => call.cancelled).toBe(true);
   });
 
-  it('stops a stream while its client does not read', async () => {
+  it('pauses a stream while its client does not read', async () => {
     const block = codecs.SnapshotResponse.encode({ remainingBytes: 0, blob: Buffer.alloc(32 * 1024), version: '' });
     const blocks = 1000;
     let sent = 0;
@@ -93,7 +93,7 @@ describe('the gateway on the client port', () => {
     expect(sent).toBe(blocks);
   });
 
-  it('uses the timeout of the Grpc-Timeout header', async () => {
+  it('responds with 504 when the Grpc-Timeout expires, and with 400 if that header is malformed', async () => {
     const arrived = new Promise<UnaryCall>((resolve) => grpc.unary(METHODS.range.path, resolve));
     const ask = (timeout: string): Promise<Response> =>
       fetch(url, { method: 'POST', body: '{"key":"YQ=="}', headers: { 'Grpc-Timeout': timeout } });

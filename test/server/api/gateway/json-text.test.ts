@@ -42,7 +42,7 @@ describe('JsonSplitter', () => {
 });
 
 describe('parsing', () => {
-  it('keeps large integers exact', () => {
+  it('returns large integers as strings to keep them exact', () => {
     expect(parseJson('{"ID":7587862072907113732,"n":[-9007199254740993, 12],"s":"1234567890123456789"}')).toEqual({
       ID: '7587862072907113732',
       n: ['-9007199254740993', 12],
@@ -64,7 +64,7 @@ describe('parsing', () => {
     },
   );
 
-  it('is not confused by colons in strings', () => {
+  it('accepts colons in strings, and deeply nested objects', () => {
     expect(parseJson('{"a:b":":","c":{"a:b":"\\":"}}')).toEqual({ 'a:b': ':', c: { 'a:b': '":' } });
     const depth = 5000;
     expect(() => parseJson('{"a":'.repeat(depth) + '1' + '}'.repeat(depth))).not.toThrow();

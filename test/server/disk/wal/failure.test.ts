@@ -112,7 +112,7 @@ describe('a failing disk', () => {
   });
 });
 
-describe('WAL recovery from a snapshot', () => {
+describe('WAL recovery', () => {
   const confState = { voters: [1n], learners: [] };
 
   it('drops the entries after a snapshot whose term conflicts with the log', () => {

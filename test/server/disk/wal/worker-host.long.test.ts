@@ -139,7 +139,7 @@ describe('the WAL on a worker thread', () => {
     expect(failures.map(({ message }) => message)).toEqual([expect.stringMatching(/cannot remove .*next\.tmp/)]);
   });
 
-  it('closes while an error from the worker thread is still in flight', async () => {
+  it('still closes, and reports the error, if removing an old segment fails during shutdown', async () => {
     const failures: string[] = [];
     const host = workerHost({ directory, segmentBytes: SEGMENT_BYTES, inlineLimitMs: 0 });
     host.watch(({ message }) => failures.push(message));

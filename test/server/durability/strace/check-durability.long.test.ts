@@ -62,7 +62,7 @@ describe('the durability checker', () => {
     expect(check([FIRST, sync(), write(answer(1))]).violations).toHaveLength(1);
   });
 
-  it('reports a sync that began before the record was written, though it ended after', () => {
+  it('reports a response whose sync began before the record was written, even if the sync ended later', () => {
     const begun = `2 fdatasync(9<${SEGMENT}> <unfinished ...>`;
     const resumed = `2 <... fdatasync resumed>) = 0`;
     expect(check([FIRST, begun, append('mark-1'), resumed, write(answer(1))]).violations).toHaveLength(1);

@@ -85,7 +85,7 @@ describeWithPeers(['etcdctl'], 'a cluster that is changed with etcdctl', () => {
     expect(again.stderr).toContain('etcdserver: can only promote a learner member');
   });
 
-  it('transfers the leadership, and accepts a new peer URL of a member', async () => {
+  it('transfers leadership with move-leader, and changes a peer URL with member update', async () => {
     // No election may happen because the machine is busy.
     const members = await bench.cluster(3, { flags: ['--heartbeat-interval=200', '--election-timeout=5000'] });
     const leader = await leaderOf(members);
