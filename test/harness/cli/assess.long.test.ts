@@ -64,23 +64,26 @@ it.each([
   ['a node count', ['--nodes=10']],
   ['a database size', ['--database-size=20MB']],
   ['a backup', ['--snapshot=backup.db']],
-])('given %s, requires space for the recommended quota, and honors --strict-commits', async (_, flags) => {
-  const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const backup = readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/snapshot.db.gz'));
-  writeFileSync(join(root, 'backup.db'), gunzipSync(backup));
-  const short = ['--profile=event-flood', '--duration=1s', '--probe-duration=1s', '--members=1', '--strict-commits'];
-  const given = flags.map((flag) => flag.replace('backup.db', join(root, 'backup.db')));
-  // Beside the etcd of another test the probe would be paced, and then has no database to ask room for.
-  const unpaced = ['assess', root, '--live-etcd-at-risk'];
-  const { stdout, stderr } = await runCli([...unpaced, ...short, ...given, '--output', root, '--json']);
-  expect(stdout, stderr).not.toBe('');
-  const { disk, runs } = JSON.parse(stdout) as ResultOf<'assessment'>;
-  const quota = runs[0]!.recommendations.find(({ setting }) => setting === 'quota-backend-bytes')!;
-  expect(disk!.checks!.find(({ id }) => id === 'size')!.needed).toBe(
-    2 * Number(quota.recommended) + runs[0]!.facts!.sizing!.walBytes,
-  );
-  expect(Number(quota.recommended)).toBeLessThanOrEqual(8 * 2 ** 30);
-  expect(runs[0]!.cpuSuite).toMatchObject({ p50Ms: 0.5, before: { meanMs: 0.51 }, after: { stdDevMs: 0.05 } });
-  expect([disk!.isStrict, runs[0]!.facts!.isStrict]).toEqual([true, true]);
-});
+])(
+  'assess with %s requires disk space for twice the recommended quota plus the WAL, and passes --strict-commits (a lower backend commit latency limit) to the probe and the run',
+  async (_, flags) => {
+    const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const backup = readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/snapshot.db.gz'));
+    writeFileSync(join(root, 'backup.db'), gunzipSync(backup));
+    const short = ['--profile=event-flood', '--duration=1s', '--probe-duration=1s', '--members=1', '--strict-commits'];
+    const given = flags.map((flag) => flag.replace('backup.db', join(root, 'backup.db')));
+    // Beside the etcd of another test the probe would be paced, and then has no database to ask room for.
+    const unpaced = ['assess', root, '--live-etcd-at-risk'];
+    const { stdout, stderr } = await runCli([...unpaced, ...short, ...given, '--output', root, '--json']);
+    expect(stdout, stderr).not.toBe('');
+    const { disk, runs } = JSON.parse(stdout) as ResultOf<'assessment'>;
+    const quota = runs[0]!.recommendations.find(({ setting }) => setting === 'quota-backend-bytes')!;
+    expect(disk!.checks!.find(({ id }) => id === 'size')!.needed).toBe(
+      2 * Number(quota.recommended) + runs[0]!.facts!.sizing!.walBytes,
+    );
+    expect(Number(quota.recommended)).toBeLessThanOrEqual(8 * 2 ** 30);
+    expect(runs[0]!.cpuSuite).toMatchObject({ p50Ms: 0.5, before: { meanMs: 0.51 }, after: { stdDevMs: 0.05 } });
+    expect([disk!.isStrict, runs[0]!.facts!.isStrict]).toEqual([true, true]);
+  },
+);

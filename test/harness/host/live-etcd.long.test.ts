@@ -138,7 +138,7 @@ describe.runIf(HAS_SANDBOX)('etcd detection in real Linux namespaces', () => {
         expect(await connections()).toBe('');
       });
 
-      it('does not connect if the etcd config file has changed since startup', async () => {
+      it('does not connect to an address in the etcd config file if the listener there is not etcd', async () => {
         const settings = 'printf "data-dir: $S/a/etcd\\nlisten-client-urls: http://127.0.0.1:2399\\n" > config';
         await startEtcd(`${settings}; exec $etcd --config-file=config`);
         await succeeds(sandbox.run('sed -i s/2399/2379/ config'));

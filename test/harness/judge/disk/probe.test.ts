@@ -140,9 +140,12 @@ it.each<[string, string | undefined, Parameters<typeof judged>]>([
     'fail',
     [{ budgetMs: 50, slowestPeriod: { fromS: 0, toS: 300, latencyMs: timed(1000, 100, 30) } }],
   ],
-])('judges a probe that %s by etcd’s limits for a saved disk model (blocking verdict: %s)', (_, verdict, measured) => {
-  expect(findBlockingCheck(judged(...measured))?.verdict).toBe(verdict);
-});
+])(
+  'a disk model saved from a probe that %s records any fail or inconclusive verdict under etcd’s default limits (recorded: %s)',
+  (_, verdict, measured) => {
+    expect(findBlockingCheck(judged(...measured))?.verdict).toBe(verdict);
+  },
+);
 
 it.each([
   [{ 1: 40_000 }, { 1: 100 }, false, 'pass'],

@@ -46,7 +46,7 @@ describe('Kubernetes-style list requests', () => {
     expect(methods()).toEqual(['Range']);
   });
 
-  it('report any other RangeStream error without falling back to Range', () => {
+  it('report a RangeStream error other than UNIMPLEMENTED without falling back to Range', () => {
     expect(target(GrpcCode.OUT_OF_RANGE).send()).toEqual(['RangeStream', 'OUT_OF_RANGE']);
   });
 });

@@ -27,7 +27,7 @@ it('keeps the scheduled end time of the CI job workload independent of server la
 });
 
 it.each(['ci-200-jobs', 'kubectl-apply-storm', 'event-flood', 'lease-churn'])(
-  '%s shows a server stall in its latency (no coordinated omission)',
+  'the %s workload shows a server stall in its p99 latency (no coordinated omission)',
   async (name) => {
     const { figures } = await driven(shipped(name), { serviceMs: 1, stall: { fromMs: 500, toMs: 2_500 } });
     expect(figures().total.responseMs.p99).toBeGreaterThan(1_000);
