@@ -218,7 +218,7 @@ describe('the GitHub action', () => {
     const result = await runAction(etcdmarkThatExits(code), inputs);
     expect(result.status).toBe(expected);
     expect(result.verdict).toBe(verdict);
-    expect(result.log.startsWith(annotation)).toBe(true);
+    expect(/^::\w+/.exec(result.log)?.[0] ?? '').toBe(annotation);
     expect(result.summary).toContain('--baseline etcd --candidate etcd --snapshot-count=1000 --markdown');
     expect(result.summary).not.toContain('--time-budget');
     expect(result.summary).toContain('--rules gate.yaml');

@@ -83,4 +83,5 @@ describeOnLinux('a temporary directory', () => {
 it('keeps user files when it removes a partial result', () => {
   for (const name of ['run.json', 'notes']) writeFileSync(join(root, name), '');
   expect(removeIfUnused(root, 'run.json')).toEqual([join(root, 'notes')]);
+  expect(readdirSync(root)).toEqual(['notes']);
 });

@@ -46,8 +46,9 @@ describe('untrusted strings', () => {
     const summary = await markdownOf(run);
     const outsideCode = summary.split('```sh')[0] ?? '';
     expect(outsideCode).not.toMatch(/<script|<img/);
-    for (const row of summary.split('\n').filter((line) => line.startsWith('| '))) {
-      expect(row.replaceAll('\\|', '').split('|').length).toBeGreaterThan(3);
+    for (const table of summary.match(/^(\| .*\n)+/gm)!) {
+      const rows = table.trim().replaceAll('\\|', '').split('\n');
+      expect(new Set(rows.map((row) => row.split('|').length)).size, table).toBe(1);
     }
   });
 

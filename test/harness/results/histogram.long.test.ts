@@ -56,13 +56,14 @@ describe('recording and summarizing latencies', () => {
     );
   });
 
-  it('keeps the count, and does not inflate the p99, when the stored histogram is decoded', () => {
+  it('keeps the count and the p99 when the stored histogram is decoded', () => {
     fc.assert(
       fc.property(durationsMs, (samples) => {
         const latency = latencyFromDurations(samples);
         const again = latencyFrom(histogramFrom(latency));
         expect(again.count).toBe(latency.count);
         expect(again.p99! / Math.max(latency.p99!, 0.001)).toBeLessThan(1.002);
+        expect(again.p99).toBeGreaterThanOrEqual(0.998 * latency.p99! - 0.001);
       }),
     );
   });

@@ -16,6 +16,7 @@ import { ManualClock } from '../../support/manual-clock.ts';
 class Port {
   readonly streams: Duplex[] = [];
   received = 0;
+  refusals = 0;
   refuseWith: number | undefined;
   readonly #server: Server = createServer();
 
@@ -23,6 +24,7 @@ class Port {
     this.#server.on('upgrade', (_request, socket: Duplex) => {
       socket.on('error', () => undefined);
       if (this.refuseWith !== undefined) {
+        this.refusals++;
         socket.end(`HTTP/1.1 ${this.refuseWith} Refused\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
         return;
       }
@@ -145,7 +147,8 @@ describe('a stream to another member', () => {
     const { port, url } = await openPort();
     port.refuseWith = 412;
     const opened = open(url);
-    await expect.poll(() => opened.send(encodeFrameParts(FRAME_MESSAGE, [Buffer.from('x')]))).toBe(false);
+    await expect.poll(() => port.refusals).toBeGreaterThan(1);
+    expect(opened.send(encodeFrameParts(FRAME_MESSAGE, [Buffer.from('x')]))).toBe(false);
     expect(removals).toBe(0);
     port.refuseWith = GONE;
     await expect.poll(() => removals).toBeGreaterThan(0);

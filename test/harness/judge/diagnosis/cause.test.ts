@@ -61,10 +61,12 @@ describe('the diagnosed cause', () => {
   });
 
   it('is the network of the leader if all reads are slow', () => {
-    expect(findCause(timeline({ sample: () => ({ readMs: 200 }) }))).toMatchObject({
-      cause: 'network',
-      member: 'etcd-1',
-    });
+    expect(findCause(timeline({ sample: (member) => ({ readMs: 200, isLeader: member === 'etcd-2' }) }))).toMatchObject(
+      {
+        cause: 'network',
+        member: 'etcd-2',
+      },
+    );
   });
 
   it('is not the peer network if only the latency to the client is high', () => {
