@@ -31,8 +31,8 @@ export interface ServerUsage {
 
 /** Timeout for scraping /metrics from a member under load. */
 export const METRICS_TIMEOUT_MS = 5_000;
-/** Assumed: longer than a busy CI host stalls. A started member without metrics fails its side, so a stall must not cause that. */
-const STARTED_METRICS_TIMEOUT_MS = 30_000;
+/** Assumed: longer than a busy CI host stalls. A started member that does not respond fails its side, so a stall must not cause that. */
+export const STARTED_MEMBER_TIMEOUT_MS = 30_000;
 
 type Moment = 'before the load' | 'after the load';
 
@@ -60,7 +60,7 @@ function subtractCounters(counters: HeapCounters, other: HeapCounters): HeapCoun
 }
 
 export function readMemberCounters({ kind, members, connection }: Target, moment: Moment): Promise<MemberCounters[]> {
-  const timeoutMs = kind === 'endpoints' ? METRICS_TIMEOUT_MS : STARTED_METRICS_TIMEOUT_MS;
+  const timeoutMs = kind === 'endpoints' ? METRICS_TIMEOUT_MS : STARTED_MEMBER_TIMEOUT_MS;
   return Promise.all(
     members.map(async ({ name, pid, metricsUrl }) => {
       const readProcess = (): ProcessCounters => (pid === undefined ? {} : processTreeCounters(hostTree(), pid));

@@ -20,7 +20,13 @@ import { finalAudit } from './final-audit.ts';
 import type { Reports } from './generators.ts';
 import { supportsRangeStream } from './range-stream-support.ts';
 import { assertSafe, cleanUp, compactHistory, chooseRunPrefix } from './safety.ts';
-import { readMemberCounters, METRICS_TIMEOUT_MS, usageBetween, type ServerUsage } from './slice-counters.ts';
+import {
+  readMemberCounters,
+  METRICS_TIMEOUT_MS,
+  STARTED_MEMBER_TIMEOUT_MS,
+  usageBetween,
+  type ServerUsage,
+} from './slice-counters.ts';
 import type { SliceKeys, SliceLoads } from './slice-loads.ts';
 import { aggregateSliceRequests, type SliceRequests } from './slice-requests.ts';
 import { timeWatchProgress } from './watch-progress.ts';
@@ -71,6 +77,11 @@ interface Content {
   readonly profiles: readonly Profile[];
 }
 
+function connectTo({ kind, connection }: Target): ControlClient {
+  const timeouts = { timeoutMs: STARTED_MEMBER_TIMEOUT_MS, dialTimeoutMs: STARTED_MEMBER_TIMEOUT_MS };
+  return connectControl(kind === 'endpoints' ? connection : { ...connection, ...timeouts });
+}
+
 /** Wraps a target to run slices against it. */
 export class SliceTarget {
   readonly target: Target;
@@ -91,7 +102,7 @@ export class SliceTarget {
 
   /** Connects to the target. Throws if it must not be put under load, for example because it serves Kubernetes. */
   static async connect(target: Target, prefix: ByteString, allowKubernetes: boolean): Promise<SliceTarget> {
-    const control = connectControl(target.connection);
+    const control = connectTo(target);
     try {
       await assertSafe(control, target, allowKubernetes);
       return new SliceTarget(target, control, chooseRunPrefix(prefix, target));
@@ -166,7 +177,7 @@ export class SliceTarget {
   private async restart(action: () => Promise<number>): Promise<number> {
     const startMs = await action();
     this.control.close();
-    this.control = connectControl(this.target.connection);
+    this.control = connectTo(this.target);
     return startMs;
   }
 
