@@ -10,6 +10,7 @@ import { runTrial } from '../../../../src/harness/tasks/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import { compactHistory } from '../../../../src/harness/runner/safety.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
+import { DEFAULT_COMMAND_TIMEOUT_MS } from '../../../../src/harness/cluster/control/settings.ts';
 import { startTarget, type Target } from '../../../../src/harness/cluster/index.ts';
 import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/workload/index.ts';
 import { metricAt } from '../../../../src/harness/results/run/index.ts';
@@ -155,6 +156,19 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
     const lean = await counts('lean');
     expect(lean.keys.length).toBeGreaterThan(10);
     expect(await counts('grpc-js')).toEqual(lean);
+  });
+
+  it('repeats the consistency check if one of its reads times out', async () => {
+    const { name } = target.members[0]!;
+    const { finish } = Generators.prototype;
+    const spy = vi.spyOn(Generators.prototype, 'finish').mockImplementation(async function (signal) {
+      const reports = await finish.call(this, signal);
+      target.faults!.pause(name);
+      setTimeout(() => target.faults!.resume(name), DEFAULT_COMMAND_TIMEOUT_MS + 1_000);
+      return reports;
+    });
+    const parts = await run('steady-state', { profile: fewPods({}), durationS: 0.5 }).finally(() => spy.mockRestore());
+    expect(parts).toMatchObject({ partial: false, audit: { lostWrites: 0, violations: [] } });
   });
 
   it('marks an interrupted run as partial, and deletes its keys', async () => {
