@@ -1,19 +1,23 @@
 /** A short form of test/bench/slow-disk.mjs: a disk that stalls for seconds causes leader elections, a fast one does not. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { loadProfile, type RunParts, type RunProfileOptions } from '../../../../src/harness/runner/index.ts';
-import { httpGet, startTarget, type Target } from '../../../../src/harness/cluster/index.ts';
+import { connectControl } from '../../../../src/harness/cluster/control/index.ts';
+import { startTarget, type Target } from '../../../../src/harness/cluster/index.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import type { Profile } from '../../../../src/harness/workload/index.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 
 const clock = realClock();
-const FLOODED = fileURLToPath(new URL('../../../bench/models/flooded.json', import.meta.url));
-/** About every ten seconds a leader stalls for an election timeout. */
-const LONGEST_S = 90;
+const FLOODED = JSON.parse(readFileSync(new URL('../../../bench/models/flooded.json', import.meta.url), 'utf8'));
+/** The benchmark's stalls are random, so an election can take minutes to come. These tests use periodic stalls instead. */
+const SLOW = { ...FLOODED, latency: { ...FLOODED.latency, outliers: { ...FLOODED.latency.outliers, share: 0 } } };
+/** Each stall is longer than the longest election timeout with etcd's defaults, which is 2 s. */
+const STALLING = { ...SLOW, stalls: { everyS: 8, lengthMs: 3_000 } };
+/** The run stops at the election. */
+const LONGEST_S = 200;
 
 /** Jobs of half a second instead of twenty seconds, so that a run ends soon after its load. */
 function jobs(): Profile {
@@ -48,32 +52,43 @@ describe('a cluster that runs the ci-200-jobs workload on a simulated disk', () 
       ...change,
     });
 
-  /** The leader changes that each member has counted. */
-  const changes = (): Promise<number[]> =>
-    Promise.all(
-      target.members.map(async ({ metricsUrl }) => {
-        const { body } = await httpGet(`${metricsUrl}/metrics`, 5_000, {});
-        return Number(/^etcd_server_leader_changes_seen_total (\d+)/m.exec(body)?.[1] ?? 0);
-      }),
-    );
+  it('loses its leader but no acknowledged write if the disk of the leader stalls for seconds', async () => {
+    const diskModel = join(root, 'disk.json');
+    writeFileSync(diskModel, JSON.stringify(SLOW));
+    target = await startTarget({ kind: 'bundled', members: 3, diskModel, dataRoot: root }, { clock });
+    // Only the last member gets the stalls, because a follower that stalls cannot vote.
+    writeFileSync(diskModel, JSON.stringify(STALLING));
+    await target.faults!.kill(target.members[2]!.name);
+    await target.faults!.restart(target.members[2]!.name);
+    const control = connectControl(target.connection);
+    onTestFinished(() => control.close());
+    const members = target.endpoints.map((endpoint) => control.at(endpoint));
+    const readStatuses = () => Promise.all(members.map((member) => member.status({})));
 
-  it('loses its leader but no acknowledged write if the disk stalls for seconds', async () => {
-    target = await startTarget({ kind: 'bundled', members: 3, diskModel: FLOODED, dataRoot: root }, { clock });
     const enough = new AbortController();
-    // The first count is taken under load, so that the run also sees the changes after it.
-    let atFirst: number[] | undefined;
-    const look = async (): Promise<void> => {
-      const now = await changes();
-      atFirst ??= now;
-      if (now.some((count, member) => count > atFirst![member]!)) enough.abort();
+    let isUnderLoad = false;
+    const onProgress = ({ elapsedS }) => void (isUnderLoad = elapsedS >= 2);
+    const running = drive(LONGEST_S, { rateScale: 0.2, signal: enough.signal, graceMs: 120_000, onProgress });
+    await expect.poll(() => isUnderLoad).toBe(true);
+    const ids = (await readStatuses()).map(({ header }) => header!.memberId);
+    const readLeaders = async () => (await readStatuses()).map(({ leader }) => ids.indexOf(leader));
+    // A handover fails if it coincides with a stall.
+    const handOver = async (): Promise<number> => {
+      const [leader] = await readLeaders();
+      if (leader !== 2) await members[leader!]!.moveLeader({ targetId: ids[2]! });
+      return leader === 2 ? 0 : 1;
     };
-    const onProgress = (): void => void look().catch(() => undefined);
-    const parts = await drive(LONGEST_S, { signal: enough.signal, onProgress });
+    const handovers = await vi.waitFor(handOver, { timeout: 200_000 });
+    await expect.poll(async () => (await readLeaders()).join()).toMatch(/0,0,0|1,1,1/);
+    enough.abort();
+
+    const parts = await running;
     expect(parts.target.diskModel).toBe('flooded');
-    expect(parts.server.leaderChanges).toBeGreaterThan(0);
+    expect(parts.server.leaderChanges).toBeGreaterThan(handovers);
     // The median of the model is 30 ms. The tail of a short run would be random.
     expect(parts.server.walFsyncMs.p50).toBeGreaterThan(15);
-    expect(parts.audit?.violations ?? []).toEqual([]);
+    expect(parts.audit?.acknowledgedWrites).toBeGreaterThan(0);
+    expect(parts.audit?.violations).toEqual([]);
   });
 
   it('keeps its leader on io2, which does not stall', async () => {
