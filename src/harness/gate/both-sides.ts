@@ -9,6 +9,7 @@ import { SIDES, type Side } from '../results/gate.ts';
 import {
   findResponseFault,
   findSkippedFsyncs,
+  findSlowResponse,
   findMemberFaults,
   type Fault,
   type SideFault,
@@ -212,14 +213,21 @@ export class BothSides {
 
   private async openSide(side: Side): Promise<void> {
     if (this.running.has(side)) return;
-    const { signal, allowKubernetes } = this.options;
+    const { clock, signal, allowKubernetes } = this.options;
     signal.throwIfAborted();
+    const onResponse = (tookMs: number): void => {
+      const fault = findSlowResponse(tookMs);
+      if (fault !== undefined) this.log.faults.push({ ...fault, side });
+    };
     let target: Target | undefined;
     try {
       target = await this.start(side);
       if (target.snapshot !== undefined) this.log.snapshots[side] = target.snapshot;
       this.log.versions[side] = target.version;
-      this.running.set(side, await SliceTarget.connect(target, `/etcdmark/gate/${side}`, allowKubernetes));
+      this.running.set(
+        side,
+        await SliceTarget.connect(target, `/etcdmark/gate/${side}`, allowKubernetes, { clock, onResponse }),
+      );
     } catch (error) {
       await target?.stop();
       if (error instanceof DataDirectoryError) throw error;

@@ -31,12 +31,10 @@ export interface ServerUsage {
 
 /** Timeout for scraping /metrics from a member under load. */
 export const METRICS_TIMEOUT_MS = 5_000;
-/** Assumed: longer than a busy CI host stalls. A started member that does not respond fails its side, so a stall must not cause that. */
-export const STARTED_MEMBER_TIMEOUT_MS = 30_000;
 
-type Moment = 'before the load' | 'after the load';
+export type Moment = 'before the load' | 'after the load';
 
-interface MemberCounters {
+export interface MemberCounters {
   readonly reading: Reading;
   /** Kernel counters. Available only for a member on this host. */
   readonly kernel: ProcessCounters;
@@ -59,8 +57,11 @@ function subtractCounters(counters: HeapCounters, other: HeapCounters): HeapCoun
   return mapDefined(counters, (value, name) => (other[name] === undefined ? undefined : value - other[name]));
 }
 
-export function readMemberCounters({ kind, members, connection }: Target, moment: Moment): Promise<MemberCounters[]> {
-  const timeoutMs = kind === 'endpoints' ? METRICS_TIMEOUT_MS : STARTED_MEMBER_TIMEOUT_MS;
+export function readMemberCounters(
+  { kind, members, connection }: Target,
+  moment: Moment,
+  timeoutMs: number,
+): Promise<MemberCounters[]> {
   return Promise.all(
     members.map(async ({ name, pid, metricsUrl }) => {
       const readProcess = (): ProcessCounters => (pid === undefined ? {} : processTreeCounters(hostTree(), pid));

@@ -20,13 +20,8 @@ import { finalAudit } from './final-audit.ts';
 import type { Reports } from './generators.ts';
 import { supportsRangeStream } from './range-stream-support.ts';
 import { assertSafe, cleanUp, compactHistory, chooseRunPrefix } from './safety.ts';
-import {
-  readMemberCounters,
-  METRICS_TIMEOUT_MS,
-  STARTED_MEMBER_TIMEOUT_MS,
-  usageBetween,
-  type ServerUsage,
-} from './slice-counters.ts';
+import { connectTo, type ResponseListener, type SliceConnection } from './slice-connection.ts';
+import { METRICS_TIMEOUT_MS, usageBetween, type ServerUsage } from './slice-counters.ts';
 import type { SliceKeys, SliceLoads } from './slice-loads.ts';
 import { aggregateSliceRequests, type SliceRequests } from './slice-requests.ts';
 import { timeWatchProgress } from './watch-progress.ts';
@@ -77,15 +72,11 @@ interface Content {
   readonly profiles: readonly Profile[];
 }
 
-function connectTo({ kind, connection }: Target): ControlClient {
-  const timeouts = { timeoutMs: STARTED_MEMBER_TIMEOUT_MS, dialTimeoutMs: STARTED_MEMBER_TIMEOUT_MS };
-  return connectControl(kind === 'endpoints' ? connection : { ...connection, ...timeouts });
-}
-
 /** Wraps a target to run slices against it. */
 export class SliceTarget {
   readonly target: Target;
-  private control: ControlClient;
+  private readonly listener: ResponseListener;
+  private connection: SliceConnection;
   private readonly prefix: ByteString;
   private slices = 0;
   private state: 'new' | 'filled' | 'compacted' = 'new';
@@ -94,22 +85,32 @@ export class SliceTarget {
   private readonly stored = new Map<Profile['objects'], SliceKeys>();
   private readonly audited = new Set<Profile['objects']>();
 
-  private constructor(target: Target, control: ControlClient, prefix: ByteString) {
+  private constructor(target: Target, prefix: ByteString, listener: ResponseListener) {
     this.target = target;
-    this.control = control;
     this.prefix = prefix;
+    this.listener = listener;
+    this.connection = connectTo(target, listener);
   }
 
   /** Connects to the target. Throws if it must not be put under load, for example because it serves Kubernetes. */
-  static async connect(target: Target, prefix: ByteString, allowKubernetes: boolean): Promise<SliceTarget> {
-    const control = connectTo(target);
+  static async connect(
+    target: Target,
+    prefix: ByteString,
+    allowKubernetes: boolean,
+    listener: ResponseListener,
+  ): Promise<SliceTarget> {
+    const connected = new SliceTarget(target, chooseRunPrefix(prefix, target), listener);
     try {
-      await assertSafe(control, target, allowKubernetes);
-      return new SliceTarget(target, control, chooseRunPrefix(prefix, target));
+      await assertSafe(connected.control, target, allowKubernetes);
+      return connected;
     } catch (error) {
-      control.close();
+      connected.control.close();
       throw error;
     }
+  }
+
+  private get control(): ControlClient {
+    return this.connection.control;
   }
 
   /**
@@ -177,7 +178,7 @@ export class SliceTarget {
   private async restart(action: () => Promise<number>): Promise<number> {
     const startMs = await action();
     this.control.close();
-    this.control = connectTo(this.target);
+    this.connection = connectTo(this.target, this.listener);
     return startMs;
   }
 
@@ -193,7 +194,7 @@ export class SliceTarget {
    */
   private async assertQuotaHeadroom(moreBytes: number): Promise<void> {
     const status = await this.attempt(undefined, () => this.control.status({}));
-    for (const { reading } of await this.attempt(undefined, () => readMemberCounters(this.target, 'before the load'))) {
+    for (const { reading } of await this.attempt(undefined, () => this.connection.readCounters('before the load'))) {
       const {
         dbInUseBytes = status.dbSizeInUse,
         dbSizeBytes = status.dbSize,
@@ -229,7 +230,7 @@ export class SliceTarget {
     const isUsedUp = target.data === undefined && mayWrite(profile) && this.stored.delete(profile.objects);
     const before = await this.attempt(loads, async () => {
       await loads.prepare(target, control, profile, seed, keys, streamsLists);
-      return readMemberCounters(target, 'before the load');
+      return this.connection.readCounters('before the load');
     });
     return (startMs, observer) =>
       this.attempt(loads, async () => {
@@ -240,7 +241,7 @@ export class SliceTarget {
           await pause(loads.clock, Math.max(0, startMs + measuredMs(profile) - loads.clock.nowMs()), signal);
         signal.throwIfAborted();
         const tookMs = loads.clock.nowMs() - startMs;
-        const use = usageBetween(before, await readMemberCounters(target, 'after the load'));
+        const use = usageBetween(before, await this.connection.readCounters('after the load'));
         await observer?.();
         const reports = await loads.finish(signal);
         const audit = await this.audit(profile, reports, loads.clock);
@@ -310,7 +311,7 @@ export class SliceTarget {
       // Pages count as free only after later commits, which another compaction forces.
       await this.control.put({ key: `${this.prefix}/compacted`, value: new Uint8Array(1) });
       await compactHistory(this.control);
-      const counters = await readMemberCounters(this.target, 'before the load');
+      const counters = await this.connection.readCounters('before the load');
       const highest = (name: ValueName): number | undefined =>
         Math.max(...counters.map(({ reading }) => reading.values[name] ?? NaN)) || undefined;
       return { dbInUseBytes: highest('dbInUseBytes'), dbSizeBytes: highest('dbSizeBytes') };

@@ -113,6 +113,8 @@ const FAULT_MESSAGES: Wording<Fault, string, Side> = {
     `The ${side} failed ${failed} of ${scheduled} requests: ${errorCodes.join(', ') || 'not sent'}`,
   stall: ({ member, measured }, side) =>
     `The ${side} stalled: a WAL fsync or backend commit on ${member} took over ${formatMs(measured)}`,
+  'slow-response': ({ tookMs }, side) =>
+    `The ${side} stalled: it took ${formatMs(tookMs)} to respond to a request between measurements`,
   unsafe: ({ writes, syncs }, side) =>
     `The ${side} is unsafe: it acknowledged ${pluralize(writes, 'write')} with ${pluralize(syncs, 'WAL fsync')}, so a power failure can lose data`,
   election: (_, side) => `The ${side} had a leader election under load`,

@@ -15,6 +15,7 @@ export type Fault = { readonly kind: 'broken' | 'unserved' | 'errors' | 'stall' 
   | Ruling<'bad-backup' | 'no-start' | 'no-service' | 'ended' | 'wrong-answer' | 'late-watch', { message: string }>
   | Ruling<'failed-requests', { failed: number; scheduled: number; errorCodes: readonly string[] }>
   | Ruling<'stall', { member: string; measured: number }>
+  | Ruling<'slow-response', { tookMs: number }>
   | Ruling<'unsafe', { writes: number; syncs: number }>
   | Ruling<'election'>
 );
@@ -81,6 +82,14 @@ export function findMemberFaults(member: string, syncsAndCommits: readonly Laten
   const faults: Fault[] = leaderChanges > 0 ? [{ id: 'election', kind: 'election' }] : [];
   if (stall?.verdict !== 'fail') return faults;
   return [...faults, { id: 'stall', kind: 'stall', member, measured: stall.measured! }];
+}
+
+/** A client would have given up by now. Source: etcdctl's default --command-timeout. */
+const SLOW_RESPONSE_MS = 5_000;
+
+/** Judges the latency of a request between measurements, which no metric covers. */
+export function findSlowResponse(tookMs: number): Fault | undefined {
+  return tookMs > SLOW_RESPONSE_MS ? { id: 'slow-response', kind: 'stall', tookMs } : undefined;
 }
 
 /**
