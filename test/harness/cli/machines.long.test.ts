@@ -65,7 +65,7 @@ it('assesses without root, flock and fallocate', async () => {
 const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
 
 function isNeeded(path: string): boolean {
-  return !packages[relative(ROOT, path)]?.dev && !/\/dist\/(peers|etcdmark)$|\.(map|ts)$/.test(path);
+  return !packages[relative(ROOT, path)]?.dev && !/\/dist\/(peers$|\.?etcdmark)|\.(map|ts)$/.test(path);
 }
 
 it('exits with an error before the probe starts if the open file limit is too low', async () => {
