@@ -68,6 +68,12 @@ export function estimate(model: (read: Read) => number, onInput?: (figure: Figur
   return { value, low: value * Math.exp(-Math.sqrt(below)), high: value * Math.exp(Math.sqrt(above)), because };
 }
 
+/** Skips the range, which takes two more evaluations per input. */
+export function pointEstimate(model: (read: Read) => number): Estimate {
+  const value = model(readValue);
+  return { value, low: value, high: value, because: [] };
+}
+
 export function scaleEstimate({ value, low, high, because }: Estimate, factor: number): Estimate {
   return { value: value * factor, low: low * factor, high: high * factor, because };
 }

@@ -3,7 +3,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { formatSeconds, type LoadObjects } from '../results/run/index.ts';
 import {
   toPodSource,
-  buildKeyspace,
+  buildBlankKeyspace,
   rolloutObjectNames,
   measuredMs,
   EXTRA_POD_WRITES,
@@ -169,7 +169,7 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
     });
   const writesAt = (level: number): number =>
     sum(effectsAt(level), ({ updates, creates, lifeMs }) => updates + (lifeMs === Infinity ? 1 : 2) * creates);
-  const { objects } = buildKeyspace(profile, '/plan', 1);
+  const { objects } = buildBlankKeyspace(profile, '/plan', 1);
   const kinds = objects.map(({ name, kind, values }) => {
     const effects = effectsAt(levels.usual).filter(({ object }) => object === name);
     const updatesPerS = Math.max(0, sum(effects.map(({ updates }) => updates)));

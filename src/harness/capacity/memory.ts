@@ -4,6 +4,7 @@ import { DATABASE_COPIES } from '../judge/sizing.ts';
 import { isBefore36 } from '../judge/wal.ts';
 import type { ClusterNeeds, Needs } from '../results/plan.ts';
 import { scaleAll, type Cluster } from './cluster.ts';
+import { pointEstimate } from './estimate.ts';
 import { withoutSlack } from './file-parts.ts';
 import { estimateUsage, type Overhead } from './needs.ts';
 
@@ -24,7 +25,7 @@ export function largestListBytes({ kinds }: Needs): number {
 
 /** An unknown version counts as etcd 3.5, which needs the most memory. */
 function memoryUsage(cluster: Cluster, overhead: Overhead): Record<'databaseBytes' | 'peakBytes', number> {
-  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead);
+  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, Infinity, pointEstimate);
   const databaseBytes = needs.databaseBytes.value;
   return { databaseBytes, peakBytes: peakMemoryBytes(needs.memoryBytes.value, databaseBytes, largestListBytes(needs)) };
 }

@@ -136,13 +136,16 @@ export function modelSizes(cluster: Cluster, overhead: Overhead): Sizes {
       : kind.pageFactor * Math.max(1, read(overhead.pages) / overhead.pages.value);
   const liveOf: Sizes['liveOf'] = (kind, read) =>
     pageFactorFor(kind, read) * keptCount(kind, read) * storedBytes(kind, read);
-  const historyOf: Sizes['historyOf'] = (kind, read) =>
+  const historyOf = (kind: ObjectKind, read: Read, ageS = historyAgeS(cluster, read)): number =>
     pageFactorFor(kind, read) *
-    historyAgeS(cluster, read) *
+    ageS *
     ((kind.updatesPerS(read) + deletesPerS(kind, read)) * storedBytes(kind, read, kind.writeFactor) +
       deletesPerS(kind, read) * keyBytesOf(kind));
   const live: Quantity = (read) => sum(kinds, (kind) => liveOf(kind, read));
-  const history: Quantity = (read) => sum(kinds, (kind) => historyOf(kind, read));
+  const history: Quantity = (read) => {
+    const ageS = historyAgeS(cluster, read);
+    return sum(kinds, (kind) => historyOf(kind, read, ageS));
+  };
   return { liveOf, historyOf, live, history, database: (read) => (live(read) + history(read)) * read(overhead.file) };
 }
 
@@ -175,7 +178,12 @@ export function modelWalWrites({ kinds, syncMs = SYNC_MS }: Cluster): Record<'wr
 }
 
 /** `overhead` can be passed in, because it is slow to compute. Maintenance times assume a disk throughput of `diskBytesPerS`. */
-export function estimateUsage(cluster: Cluster, overhead = computeOverhead(cluster), diskBytesPerS = Infinity): Needs {
+export function estimateUsage(
+  cluster: Cluster,
+  overhead = computeOverhead(cluster),
+  diskBytesPerS = Infinity,
+  evaluate = estimate,
+): Needs {
   const { kinds, members, sizeFactor = () => 1 } = cluster;
   const { liveOf, historyOf, live, history } = modelSizes(cluster, overhead);
   const database = modelDatabaseSize(cluster, overhead);
@@ -187,7 +195,7 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
   const content: Quantity = (read) => sizeFactor(read) * (live(read) + history(read));
   const liveFactor: Quantity = (read) =>
     Math.max(sizeFactor(read), areMeasured ? Math.min(1, content(read) / Math.max(1, live(read))) : 0);
-  const historyBytes = estimate((read) => Math.max(0, content(read) - liveFactor(read) * live(read)));
+  const historyBytes = evaluate((read) => Math.max(0, content(read) - liveFactor(read) * live(read)));
   const correction = { live: liveFactor(readValue), history: historyBytes.value / (history(readValue) || 1) };
   const { writes, syncs, bytes: walBytes } = modelWalWrites(cluster);
   const commits = (read: Read): number => Math.min(BACKEND_COMMITS_PER_S + revocationRate(kinds, read), writes(read));
@@ -202,23 +210,23 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
     return (PROCESS_BYTES + heap) * read(MEMORY_ERROR) + inUse(read) * read(DATABASE_IN_MEMORY);
   };
   return {
-    databaseBytes: estimate(database),
-    liveBytes: estimate((read) => liveFactor(read) * live(read)),
+    databaseBytes: evaluate(database),
+    liveBytes: evaluate((read) => liveFactor(read) * live(read)),
     historyBytes,
-    memoryBytes: estimate(memory),
-    writesPerS: estimate(writes),
-    walSyncsPerS: estimate(syncs),
-    walBytesPerS: estimate(walBytes),
-    networkBytesPerS: estimate((read) => (members - 1) * logged(read)),
-    diskBytesPerS: estimate((read) => {
+    memoryBytes: evaluate(memory),
+    writesPerS: evaluate(writes),
+    walSyncsPerS: evaluate(syncs),
+    walBytesPerS: evaluate(walBytes),
+    networkBytesPerS: evaluate((read) => (members - 1) * logged(read)),
+    diskBytesPerS: evaluate((read) => {
       const changedPages = PAGES_PER_COMMIT * commits(read);
       return logged(read) * (1 + read(overhead.pages)) + changedPages * PAGE_BYTES;
     }),
     // bbolt syncs twice for each commit.
-    diskWritesPerS: estimate((read) => read(DEVICE_WRITES_PER_SYNC) * (syncs(read) + 2 * commits(read))),
-    defragmentS: estimate((read) => copyS(inUse(read), read(DEFRAGMENT_S_PER_GB))),
-    restoreS: estimate((read) => copyS(database(read), read(RESTORE_S_PER_GB))),
-    catchUpS: estimate((read) => copyS(database(read), 1e9 / read(NETWORK_BYTES_PER_S))),
+    diskWritesPerS: evaluate((read) => read(DEVICE_WRITES_PER_SYNC) * (syncs(read) + 2 * commits(read))),
+    defragmentS: evaluate((read) => copyS(inUse(read), read(DEFRAGMENT_S_PER_GB))),
+    restoreS: evaluate((read) => copyS(database(read), read(RESTORE_S_PER_GB))),
+    catchUpS: evaluate((read) => copyS(database(read), 1e9 / read(NETWORK_BYTES_PER_S))),
     // One row per resource type, although job pods and cluster pods are modeled separately.
     kinds: [...new Set(kinds.map(({ name }) => name))].map((name) => {
       const parts = kinds.filter((kind) => kind.name === name);

@@ -9,7 +9,7 @@ import { readValue } from './estimate.ts';
 import { largestListBytes, planMemory } from './memory.ts';
 import { estimateUsage, expectedDatabaseBytes, modelWalWrites, type Overhead, revocationRate } from './needs.ts';
 import { type Resolution, resolveSpace } from './space.ts';
-import { growthUntil } from './scaling.ts';
+import { expectedGrowthUntil } from './scaling.ts';
 import { sizeCluster } from './sizing.ts';
 
 /** The minimum burst factor, used because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
@@ -40,7 +40,7 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
   // etcd rejects writes at the quota, so the database never grows beyond it.
   const storedAtHorizon = scaleAll(
     stored,
-    Math.min(growth, growthUntil(stored, overhead, needed.quotaBytes, scaleAll).value),
+    Math.min(growth, expectedGrowthUntil(stored, overhead, needed.quotaBytes, scaleAll)),
   );
   const uses = estimateUsage(storedAtHorizon, overhead);
   const sizing = withVolumeSizes({ ...needed, databaseBytes: uses.databaseBytes.value });

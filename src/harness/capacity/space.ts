@@ -8,7 +8,7 @@ import { withoutSlack } from './file-parts.ts';
 import { expectedDatabaseBytes, type Overhead } from './needs.ts';
 import { findReclaimable, reclaimStep } from './reclaim.ts';
 import { shrinkContents } from './remedies.ts';
-import { growthUntil } from './scaling.ts';
+import { expectedGrowthUntil } from './scaling.ts';
 import { retentionOf, secondsUntilUsed, sizeCluster } from './sizing.ts';
 
 export interface Resolution {
@@ -52,7 +52,7 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   if (!isDueNow && bytesAt(cluster, overhead, growth) < limitBytes) return isBlocked ? onlyStep('disarm') : unchanged;
 
   const dueGrowth =
-    isDueNow || isBlocked ? 1 : Math.min(growth, growthUntil(cluster, overhead, limitBytes, scaleAll).value);
+    isDueNow || isBlocked ? 1 : Math.min(growth, expectedGrowthUntil(cluster, overhead, limitBytes, scaleAll));
   const problem = { quotaBytes, limitBytes, growth, dueGrowth, isBlocked, maxBytes: maxDatabaseBytes(needed) };
   return { quotaBytes, limitBytes, ...chooseSteps(cluster, overhead, problem) };
 }

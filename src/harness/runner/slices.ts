@@ -11,7 +11,7 @@ import { sampleMembers } from '../cluster/metrics/sampler.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isNearQuota } from '../judge/sizing.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { dryRun, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
+import { estimatePreloadedBytes, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { findLeader } from './actions.ts';
 import { timeDefragmentation } from './defrag-stall.ts';
@@ -397,5 +397,5 @@ export function mayWrite({ sources }: Profile): boolean {
 }
 
 export function preloadedBytes(profiles: readonly Profile[]): number {
-  return sum(uniqueByObjects(profiles), (profile) => dryRun({ profile, seed: 1, durationS: 0.1 }).preloadedBytes);
+  return sum(uniqueByObjects(profiles), (profile) => estimatePreloadedBytes(profile, 1));
 }

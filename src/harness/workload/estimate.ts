@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
 import { toPodSource } from './jobs-model.ts';
-import { type Keyspace, buildKeyspace } from './keyspace.ts';
+import { type Keyspace, buildBlankKeyspace } from './keyspace.ts';
 import { modelDefinitionOf, type Source } from './models.ts';
 import { computePace, PaceSchema } from './pace.ts';
 import { planOperations, expectedOperations } from './plan.ts';
@@ -54,14 +54,7 @@ const CLOSED_LOOP_OPERATIONS = 500;
 
 export function dryRun(options: DryRunOptions): DryRun {
   const profile = fitProfile(options.profile, options);
-  const keyspace = buildKeyspace(profile, '/dry-run', options.seed);
-  let preloadedBytes = 0;
-  for (const { kind, values } of keyspace.objects) {
-    const sampled = Math.min(kind.preload, MAX_SAMPLES);
-    let bytes = 0;
-    for (let object = 0; object < sampled; object++) bytes += values.sizeOf(object, 0);
-    if (sampled > 0) preloadedBytes += Math.round((bytes * kind.preload) / sampled);
-  }
+  const keyspace = buildBlankKeyspace(profile, '/dry-run', options.seed);
   const classes = new Set<string>();
   const sources = estimateLoad(profile, keyspace, options.seed, classes);
   const warnings = profileWarnings(options).map(({ text }) => text);
@@ -69,7 +62,7 @@ export function dryRun(options: DryRunOptions): DryRun {
     profile: profile.name,
     durationS: (profile.warmup + measuredMs(profile)) / 1_000,
     preloadedKeys: preloadedObjects(profile),
-    preloadedBytes,
+    preloadedBytes: estimatePreloadedBytes(profile, options.seed),
     watches: profile.watches.reduce((sum, watch) => sum + watch.count, 0),
     classes: [...classes].sort(),
     sources,
@@ -78,6 +71,17 @@ export function dryRun(options: DryRunOptions): DryRun {
     ...(warnings.length > 0 && { warnings }),
     ...computePace(profile),
   };
+}
+
+export function estimatePreloadedBytes(profile: Profile, seed: number): number {
+  let preloadedBytes = 0;
+  for (const { kind, values } of buildBlankKeyspace(profile, '/dry-run', seed).objects) {
+    const sampled = Math.min(kind.preload, MAX_SAMPLES);
+    let bytes = 0;
+    for (let object = 0; object < sampled; object++) bytes += values.sizeOf(object, 0);
+    if (sampled > 0) preloadedBytes += Math.round((bytes * kind.preload) / sampled);
+  }
+  return preloadedBytes;
 }
 
 /** Returns a warning about sources that start no operation in the measurement period, or undefined if there are none. */

@@ -83,6 +83,12 @@ export function buildKeyspace(profile: KeyspaceProfile, prefix: ByteString, seed
   };
 }
 
+/** Builds a keyspace for estimates. Its values have their real sizes but hold zeros, because generating their text is slow. */
+export function buildBlankKeyspace({ objects, sources }: KeyspaceProfile, prefix: ByteString, seed: number): Keyspace {
+  const blank = Object.entries(objects).map(([name, kind]) => [name, { ...kind, entropy: 0 }] as const);
+  return buildKeyspace({ objects: Object.fromEntries(blank), sources }, prefix, seed);
+}
+
 function objectSpace(number: number, name: string, kind: ObjectKind, prefix: ByteString, seed: number): ObjectSpace {
   const own = mix(seed, hashText(name));
   const resourcePrefix = `${prefix}/${kind.resource}/`;

@@ -3,7 +3,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { measuredMs } from './compose.ts';
 import { toPodSource } from './jobs-model.ts';
 import { createSimulator, valueBytes } from './simulate.ts';
-import { buildKeyspace } from './keyspace.ts';
+import { buildBlankKeyspace } from './keyspace.ts';
 import type { Call, Operation } from './model.ts';
 import { hasRounds } from './models.ts';
 import { planOperations } from './plan.ts';
@@ -53,7 +53,7 @@ function refuse(problem: string): never {
 
 function* simulateChains(given: Profile, cycleMs: number, seed: number): Generator<WriteChain> {
   const profile = fitToCycle(withoutStartup(given), cycleMs);
-  const simulateSteps = createSimulator(profile, buildKeyspace(profile, '/probe', seed));
+  const simulateSteps = createSimulator(profile, buildBlankKeyspace(profile, '/probe', seed));
   for (const operation of pacedOperations(profile, seed)) {
     const chains: WriteChain[] = [];
     let afterMs = 0;

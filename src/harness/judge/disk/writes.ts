@@ -55,13 +55,18 @@ export function estimateCompaction(databaseBytes: number, writesPerS: number): C
 }
 
 /** Returns the writes that a compaction adds to its commit number `i`. Large commits come first, so that a short probe includes them. */
-export function batchPages({ rewrites }: CompactionSize, i: number, pageBytes = PAGE_BYTES): readonly number[] {
+export function batchPages(size: CompactionSize, i: number, pageBytes = PAGE_BYTES): readonly number[] {
   const toHostPages = (pages: number): number => Math.ceil((pages * PAGE_BYTES) / pageBytes);
-  if (i >= rewrites) return OLD_BATCH.map(toHostPages);
-  const maxLeaves = Math.ceil((BATCH_REVISIONS * DATABASE_BYTES_PER_REVISION) / pageBytes);
-  return Array.from({ length: Math.min(maxLeaves, RECENT_BATCH_WRITES[i % RECENT_BATCH_WRITES.length]!) }, (_, write) =>
+  if (i >= size.rewrites) return OLD_BATCH.map(toHostPages);
+  return Array.from({ length: countBatchWrites(size, i, pageBytes) }, (_, write) =>
     toHostPages(1 + (write % MAX_LEAF_PAGES)),
   );
+}
+
+export function countBatchWrites({ rewrites }: CompactionSize, i: number, pageBytes = PAGE_BYTES): number {
+  if (i >= rewrites) return OLD_BATCH.length;
+  const maxLeaves = Math.ceil((BATCH_REVISIONS * DATABASE_BYTES_PER_REVISION) / pageBytes);
+  return Math.min(maxLeaves, RECENT_BATCH_WRITES[i % RECENT_BATCH_WRITES.length]!);
 }
 
 /** The recent batches of `batchPages`, spread evenly from the smallest to the largest. */

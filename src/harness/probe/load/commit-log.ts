@@ -1,5 +1,5 @@
 /** Records the latency of backend commits and the duration of compactions. */
-import { batchPages } from '../../judge/disk/writes.ts';
+import { countBatchWrites } from '../../judge/disk/writes.ts';
 import { sum } from '../../results/stats/index.ts';
 import { type WeightedLatency, createWeightedLatency } from './compaction-weight.ts';
 import type { Compaction, OnCall, SampleBatch } from './load.ts';
@@ -56,6 +56,6 @@ export function commitLog(compaction: Compaction | undefined, onCommit: OnCall):
 /** Counts compactions. An unfinished one counts by its share of writes, not of commits, because its large commits come first. */
 function countCompactions(commits: number, compaction: Compaction): number {
   const whole = compaction.batches + compaction.rewrites;
-  const writesIn = (length: number): number => sum(Array.from({ length }, (_, i) => batchPages(compaction, i).length));
+  const writesIn = (length: number): number => sum(Array.from({ length }, (_, i) => countBatchWrites(compaction, i)));
   return Math.floor(commits / whole) + writesIn(commits % whole) / writesIn(whole);
 }
