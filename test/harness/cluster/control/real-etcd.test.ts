@@ -185,7 +185,7 @@ describeWithPeers(['etcd'], 'etcdmark’s administrative client against a real e
     const error = await once.put({ key: 'once', value: Buffer.from('1') }).catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(EndpointError);
     expect(error).toMatchObject({ unsent: false });
-    expect((await client.range({ key: 'once' })).kvs[0]?.version ?? 1).toBe(1);
+    expect((await client.range({ key: 'once' })).kvs[0]?.version).toBe(1);
     expect(connections).toBeGreaterThan(0);
     once.close();
     await new Promise((resolve) => breaking.close(resolve));

@@ -160,9 +160,8 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
 
   it('repeats the consistency check if one of its reads times out', async () => {
     const { name } = target.members[0]!;
-    const { finish } = Generators.prototype;
-    const spy = vi.spyOn(Generators.prototype, 'finish').mockImplementation(async function (signal) {
-      const reports = await finish.call(this, signal);
+    const spy = vi.spyOn(Generators.prototype, 'finish').mockImplementationOnce(async function (signal) {
+      const reports = await this.finish(signal);
       target.faults!.pause(name);
       setTimeout(() => target.faults!.resume(name), DEFAULT_COMMAND_TIMEOUT_MS + 1_000);
       return reports;
