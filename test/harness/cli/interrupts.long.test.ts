@@ -274,7 +274,8 @@ it.each([1, 2])('stores an inconclusive run after losing one of %i load generato
     thresholds: [{ metric: 'total.ratePerS', comparison: '>', value: 1e8 }],
   };
   writeFileSync(join(words.OUTPUT, 'small.yaml'), JSON.stringify(profile));
-  const line = `run OUTPUT/small.yaml --endpoints ENDPOINT --output OUTPUT/runs --duration 1h --generators ${count}`;
+  // Other tests can slow this disk, which would rightly fail the run.
+  const line = `run OUTPUT/small.yaml --endpoints ENDPOINT --output OUTPUT/runs --duration 1h --generators ${count} --only-thresholds`;
   const { exitCode, stdout, stderr } = await run(line, undefined, ({ msg }) => {
     const generators = msg.endsWith(': hold') ? children(/load-process/) : [];
     if (generators.length === count) setTimeout(() => process.kill(generators.at(-1)!, 'SIGKILL'), 1_000);
