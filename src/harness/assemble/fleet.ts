@@ -1,8 +1,8 @@
 /** Builds the result document of `fleet probe`. */
 import { definedOf } from '../../common/base/defined.ts';
 import { isHostCheck } from '../judge/disk/host.ts';
-import { judgedLatency } from '../judge/disk/stored.ts';
-import { hostVerdict, judgeFleet } from '../judge/fleet.ts';
+import { diskFsyncMs, judgedLatency } from '../judge/disk/stored.ts';
+import { hostVerdict, judgeFleet, storageClassVerdict } from '../judge/fleet.ts';
 import type { MemberRtt, FleetHost, Fleet, RoundTrip, FleetMeasurement, MeasuredHost } from '../results/fleet.ts';
 import { checksOf, formatMs, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
 import { writeWaits } from '../judge/fleet-write-latency.ts';
@@ -19,7 +19,7 @@ export function buildFleetResult(measurement: FleetMeasurement, limits: FleetLim
   const { hosts, roundTrips, failedLinks = [], sharedStorage } = measurement;
   const rttMs = roundTrips.flatMap(memberRtt);
   return {
-    ...rankHosts(hosts, limits),
+    ...rankHosts(hosts, limits, hostVerdict),
     sharedStorage: sharedStorage ?? [],
     sharedStorageChecked: sharedStorage !== undefined,
     rttMs,
@@ -42,7 +42,7 @@ export function buildStorageClassResult(
   requestedBytes: number,
   limits: FleetLimits,
 ): Fleet {
-  const ranked = rankHosts(classes, limits);
+  const ranked = rankHosts(classes, limits, storageClassVerdict);
   const recommended = ranked.hosts.find(({ verdict }) => verdict === 'pass')?.host;
   return {
     ...ranked,
@@ -58,21 +58,32 @@ export function buildStorageClassResult(
 function rankHosts(
   hosts: readonly MeasuredHost[],
   { warnAboveMs, accepted }: FleetLimits,
+  judge: typeof hostVerdict,
 ): Pick<Fleet, 'schemaVersion' | 'kind' | 'verdict' | 'accepted' | 'hosts'> {
   const judgedHosts = hosts.map((host): FleetHost => ({
     ...host,
-    verdict: hostVerdict(host),
-    ...definedOf({ warning: host.probe && latencyWarning(host.probe, warnAboveMs) }),
+    verdict: judge(host.probe),
+    ...definedOf({
+      warning: host.probe && judge(host.probe) === 'pass' ? latencyWarning(host.probe, warnAboveMs) : undefined,
+    }),
   }));
   // An interrupted probe may have missed a worse failure than the one that the user accepts.
   const mayAccept = accepted && !hosts.some(({ probe }) => probe?.partial);
-  return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, mayAccept), hosts: judgedHosts.sort(compareHosts) };
+  return {
+    schemaVersion: 1,
+    kind: 'fleet',
+    ...judgeFleet(
+      judgedHosts.map(({ verdict }) => verdict),
+      mayAccept,
+    ),
+    hosts: judgedHosts.sort(compareHosts),
+  };
 }
 
 function latencyWarning(probe: Probe, warnAboveMs: number): string | undefined {
   const latency = judgedLatency(probe);
-  if (probe.verdict !== 'pass' || !isMeasured(latency)) return undefined;
-  const host = checksOf(probe).find((check) => isHostCheck(check) && check.isWarning);
+  if (!isMeasured(latency)) return undefined;
+  const host = checksOf(probe).find((check) => isHostCheck(check) && (check.isWarning ?? check.verdict !== 'pass'));
   if (host) return `the disk passes, but the host delays etcd. ${host.text}`;
   return latency.p99 > warnAboveMs
     ? `WAL fsync p99 is ${formatMs(latency.p99)} (warning limit ${formatMs(warnAboveMs)})`
@@ -81,7 +92,7 @@ function latencyWarning(probe: Probe, warnAboveMs: number): string | undefined {
 
 function compareHosts(a: FleetHost, b: FleetHost): number {
   const missing = Number(a.probe === undefined) - Number(b.probe === undefined);
-  const p99 = ({ probe }: FleetHost): number => (probe && judgedLatency(probe).p99) ?? Infinity;
+  const p99 = ({ probe }: FleetHost): number => (probe && diskFsyncMs(probe, judgedLatency(probe)).p99) ?? Infinity;
   return (
     missing ||
     VERDICTS.indexOf(b.verdict) - VERDICTS.indexOf(a.verdict) ||

@@ -14,7 +14,7 @@ export function probeResult(measured: MeasuredProbe): Probe {
   const judged = judgeProbe(measured);
   const { band, cause, secondsToDecide, uncounted } = judged;
   const checks = judged.checks.map((check): Check => ({
-    ...toStoredCheck(check, { durationFlag: duration.flag }, check.cause && causeRemedyText(check.cause)),
+    ...toStoredCheck(check, { durationFlag: duration.flag }, specificRemedy(check)),
     ...causeFields(check.cause),
     ...(check.cause && 'provision' in check.cause && { provision: check.cause.provision }),
   }));
@@ -41,6 +41,11 @@ export function probeResult(measured: MeasuredProbe): Probe {
     }),
     warnings: warnings.map((warning) => (warning.code === doubt ? { ...warning, rulesOutVerdict: true } : warning)),
   };
+}
+
+/** The cause has the remedy's figures, unless saturated CPUs must be ruled out first. */
+function specificRemedy({ cause, remedy }: ProbeCheck): string | undefined {
+  return cause && (remedy === cause.remedy || isHostCheck(cause)) ? causeRemedyText(cause) : undefined;
 }
 
 function partVerdicts(checks: readonly Check[]): Pick<Probe, 'diskVerdict' | 'hostVerdict'> {

@@ -78,7 +78,9 @@ export function processWrites(tree: Tree): WriteCounts {
   return writers;
 }
 
-/** The top processes that wrote at least `minBytes` between the two samples, excluding the PID `own`. */
+export const MAX_LISTED_WRITERS = 10;
+
+/** The processes that wrote at least `minBytes` between the two samples, largest first, excluding the PID `own`. */
 export function otherWriters(before: WriteCounts, after: WriteCounts, own: number, minBytes = 65_536): Writer[] {
   return [...after.values()]
     .map((writer) => ({
@@ -86,8 +88,7 @@ export function otherWriters(before: WriteCounts, after: WriteCounts, own: numbe
       writtenBytes: writer.writtenBytes - (before.get(writer.pid)?.writtenBytes ?? 0),
     }))
     .filter((writer) => writer.pid !== own && writer.writtenBytes >= minBytes)
-    .sort((a, b) => b.writtenBytes - a.writtenBytes)
-    .slice(0, 10);
+    .sort((a, b) => b.writtenBytes - a.writtenBytes);
 }
 
 /** Returns a test of whether a process has a writable file or a directory open on the disk under `path`. */

@@ -83,6 +83,18 @@ export function disksUnder(top: BlockDevice): BlockDevice[] {
   return [...new Map(disks.map((disk) => [disk.name, disk])).values()];
 }
 
+/** The I/Os that a small write takes. With parity, the old data and parity are read first. Source: md(4); RAID 10 has two copies by default. */
+const RAID_COPIES: Readonly<Record<string, number>> = { raid4: 4, raid5: 4, raid6: 6, raid10: 2 };
+
+/** How many times the disks' counters together count a write: once for a stripe, and once per leg for a mirror. */
+export function countCopies({ kind, label = '', below }: BlockDevice): number {
+  const each = below.map(countCopies);
+  // sysfs does not show the level of an LVM RAID, so it counts as a mirror of its images.
+  const images = below.filter((layer) => /_[rm]image_\d+$/.test(layer.label ?? '')).length;
+  const own = kind === 'md' ? (label === 'raid1' ? below.length : RAID_COPIES[label]) : images;
+  return (own || 1) * Math.max(1, ...each);
+}
+
 /** All layers from top to bottom, without duplicates. */
 export function flattenLayers(top: BlockDevice): BlockDevice[] {
   const found = new Map<string, BlockDevice>();

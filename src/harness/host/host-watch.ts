@@ -1,6 +1,7 @@
 /** Samples disk activity and resource pressure on this host. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
+import { MAX_LISTED_WRITERS } from './activity.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from './index.ts';
 import type { MachineSample } from '../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
@@ -73,6 +74,7 @@ export function watchHost({ tree, clock, members, second }: HostWatchOptions): H
     const seconds = second() - writes.t;
     const found = otherWriters(writes.counts, counts, process.pid)
       .filter(({ pid }) => !own.has(pid))
+      .slice(0, MAX_LISTED_WRITERS)
       .map(({ command, pid, writtenBytes }) => ({ command, pid, bytesPerS: writtenBytes / seconds }));
     writes = { t: second(), counts };
     return found;

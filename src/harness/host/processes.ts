@@ -141,6 +141,11 @@ export function idleSeconds(tree: Tree, pid: number): number | undefined {
   return sumIfKnown(own.map(([, , idle, ioWait]) => (Number(idle) + Number(ioWait)) / TICKS_PER_SECOND));
 }
 
+/** The threads that are running or waiting for a CPU on the whole host, except for the caller. */
+export function runnableThreads(tree: Tree): number {
+  return Number(/^procs_running (\d+)/m.exec(tree.text('/proc/stat') ?? '')?.[1] ?? 1) - 1;
+}
+
 /** A stop shorter than this can go unnoticed. */
 const STOP_CHECK_MS = 50;
 

@@ -1,12 +1,11 @@
 /** Combines the verdicts and recommendations of several runs. */
 import { checksOf, worstFirst, worstVerdict, listViolations, volumeFaultCode } from '../results/run/index.ts';
 import type { Decision, Probe, Reason, Recommendation, Run, Sizing, Verdict } from '../results/run/index.ts';
-import { cpuShortage } from './cpu-waits.ts';
-import { CHECKS, lacksSamples, likelyVerdict } from './disk/checks.ts';
+import { lacksSamples, likelyVerdict } from './disk/checks.ts';
 import { confidentVerdict } from './disk/percentile.ts';
 import { DISK_METRICS, usesProbedVolume } from './run/disks.ts';
-import { EXTERNAL_SHORTAGES } from './run/excuses.ts';
-import { runWaits } from './run/timeline.ts';
+import { judgeRun } from './run/reasons.ts';
+import { isOpenForLackOfCpu } from './run/workload-probe.ts';
 import { NEVER_LOWERED_DEFAULTS } from './settings.ts';
 import { combineSizings } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
@@ -20,11 +19,7 @@ export function decidingReason(runs: readonly Run[]): Decision | undefined {
   const fromWorkloads = runs
     .toSorted((a, b) => (b.server.walFsyncMs.p99 ?? 0) - (a.server.walFsyncMs.p99 ?? 0))
     .flatMap((run) => {
-      const jitter = jitterReasons(run);
-      const strict = run.disk?.isStrictHost
-        ? jitter.map((reason) => ({ ...reason, verdict: likelyVerdict(reason) }))
-        : [];
-      const all = [...workloadReasons(run).filter((reason) => !jitter.includes(reason)), ...strict];
+      const all = workloadReasons(run);
       // A stored failure stands, even if the current rules would excuse it.
       const reasons: Reason[] = workloadVerdict(run) === 'fail' && all[0] ? [{ ...all[0], verdict: 'fail' }] : all;
       const counted = reasons.filter(
@@ -44,18 +39,16 @@ export function decidingReason(runs: readonly Run[]): Decision | undefined {
   return worstFirst<Decision>([...fromFault, ...fromProbe, ...fromWorkloads, ...missingWorkloadReasons(runs)])[0];
 }
 
-/**
- * Returns the members' disk checks that the host left open on a disk that passed its probe. As in the probe, they only warn. A shortage
- * that the workload itself caused is not the host's jitter.
- */
-export function jitterReasons(run: Run): Reason[] {
-  if (run.disk?.diskVerdict !== 'pass' || !usesProbedVolume(run)) return [];
-  const shortage = cpuShortage(runWaits(run));
-  if (shortage === undefined || ![...EXTERNAL_SHORTAGES, 'cpu-limit'].includes(shortage.id)) return [];
-  // etcd's histograms are too coarse to show what a late host adds to a p99 near the limit.
-  const doubts = shortage.share > DEFAULT_THRESHOLDS.probeCpuWait.value ? ['cpu', 'bucket', 'near-limit'] : ['cpu'];
-  const metrics = Object.entries(CHECKS).flatMap(([id, { jitter }]) => (jitter?.onlyWarns ? DISK_METRICS[id] : []));
-  return workloadReasons(run).filter(({ metric, doubt = '' }) => metrics.includes(metric) && doubts.includes(doubt));
+/** True if CPU waits left the workload undecided, on a real disk that has not failed already. */
+export function needsWorkloadProbe(run: Run): boolean {
+  const { disk, target, partial, verdict } = run;
+  if (disk === undefined || target.diskModel !== undefined || partial || verdict === 'fail') return false;
+  return judgeRun(run).some((ruling) => isOpenForLackOfCpu(ruling, run));
+}
+
+/** Returns the limits that a workload missed, and that only warn because its own probe passed. */
+export function waivedReasons(run: Run): Reason[] {
+  return workloadReasons(run).filter(({ isSettledByProbe, isWarning }) => isSettledByProbe && isWarning);
 }
 
 /** Warning code on the last run of an assessment that ended early. */
@@ -81,8 +74,7 @@ function isResolvedByWorkloads(probe: Probe, runs: readonly Run[]): boolean {
 
 /** True if the workload is inconclusive only because it has too few samples. */
 export function needsMoreTime(run: Run): boolean {
-  const jitter = jitterReasons(run);
-  const open = workloadReasons(run).filter((reason) => reason.verdict !== 'pass' && !jitter.includes(reason));
+  const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
 

@@ -1,14 +1,30 @@
 /** Measures how long members were waiting for CPU, and why. The result does not depend on the host's CPU count. */
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
-import { sum } from '../results/stats/index.ts';
+import { largest, sum } from '../results/stats/index.ts';
 import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const { cpuBusy, cpuDenied, cpuStopped, freeCpus, timeSlice } = DEFAULT_THRESHOLDS;
 
-/** Causes of CPU waits. `crowded`: run-queue waits not caused by other processes. `saturated`: the member's single thread was always busy. */
-const WAIT_CAUSES = ['cpu-limit', 'stopped', 'steal-time', 'other-programs', 'crowded', 'saturated', 'paused'] as const;
-type WaitCause = (typeof WAIT_CAUSES)[number];
+/**
+ * The causes of CPU waits, and where each originates. `crowded`: run-queue waits not caused by other processes. `saturated`: the member's
+ * single thread was always busy.
+ */
+const WAIT_ORIGINS = {
+  'cpu-limit': 'member',
+  stopped: 'member',
+  'steal-time': 'host',
+  'other-programs': 'host',
+  crowded: 'workload',
+  saturated: 'workload',
+  paused: 'host',
+} as const;
+type WaitCause = keyof typeof WAIT_ORIGINS;
+const WAIT_CAUSES = Object.keys(WAIT_ORIGINS) as WaitCause[];
+
+export function originOf(shortage: CpuShortage | undefined): (typeof WAIT_ORIGINS)[WaitCause] | undefined {
+  return shortage && WAIT_ORIGINS[shortage.id];
+}
 
 /** The CPU waits of one member during one sample interval. */
 export interface CpuWait {
@@ -82,6 +98,11 @@ export function longestWaitMs(waits: readonly CpuWait[]): number {
     backlogMs = isBehind ? backlogMs + lostMs(wait) : 0;
   }
   return longestMs;
+}
+
+/** Returns the highest fraction of a sample that was lost. The mean would be too low, because most calls can be in that sample. */
+export function peakWaitShare(waits: readonly CpuWait[]): number {
+  return largest([0, ...waits.map((wait) => lostMs(wait) / (1000 * (wait.toS - wait.fromS)))]);
 }
 
 export function waitsByMember(waits: readonly CpuWait[]): CpuWait[][] {

@@ -115,7 +115,8 @@ function chooseByResults(rows: readonly DiskRow[]): DiskRow[] {
 /** The verdict on a disk apart from its host. The probe separates the two, so it decides unless a workload failed. */
 function ownVerdict({ probe, cells, verdict }: DiskRow): Verdict {
   if (probe === undefined || verdict === 'pass') return verdict;
-  return cells.some((cell) => cell.verdict === 'fail') ? 'fail' : diskVerdictOf(probe);
+  const each = cells.map(({ run, verdict }) => (run.workloadProbe ? diskVerdictOf(run.workloadProbe) : verdict));
+  return each.includes('fail') ? 'fail' : diskVerdictOf(probe);
 }
 
 /** The probe's WAL fsyncs, or else those of the slowest workload. */

@@ -4,10 +4,7 @@ import { isMeasured, type Run, type Verdict } from '../results/run/index.ts';
 import { stallLimitMs } from './disk/stalls.ts';
 import type { Ruling } from './ruling.ts';
 import { workloadReasons, workloadVerdict } from './assessment.ts';
-import { cpuShortage } from './cpu-waits.ts';
-import { memberChecks } from './run/disks.ts';
 import { isMiss } from './run/reasons.ts';
-import { runWaits } from './run/timeline.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
@@ -52,11 +49,8 @@ export function judgeRunOnModel(run: Run, model: DiskModel): { verdict: Verdict;
   const doubt =
     (run.target.neighbour ?? model.volume?.unthrottledSyncMs) === undefined ? slowerThanModel(run, model) : undefined;
   const failures = workloadReasons(run).filter(({ verdict }) => verdict === 'fail');
-  // A bundled member that runs out of CPU misses the workload's limits on any disk.
-  const isCpuBound =
-    cpuShortage(runWaits(run))?.id === 'saturated' && !memberChecks(run).some(({ verdict }) => verdict === 'fail');
   const verdict = workloadVerdict(run);
-  const isExcused = verdict === 'fail' && (doubt !== undefined || isCpuBound) && failures.every(isMiss);
+  const isExcused = verdict === 'fail' && doubt !== undefined && failures.every(isMiss);
   return { verdict: isExcused ? 'inconclusive' : verdict, doubt };
 }
 

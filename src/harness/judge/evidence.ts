@@ -4,6 +4,7 @@ import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Settings, Verdict } from
 import { isNetworkDelay, linkRttMs } from './peer-rtt.ts';
 import { toBuckets } from './run/timeline.ts';
 import { confirmTimesMs } from './run/time-spent.ts';
+import { decidingProbe } from './run/workload-probe.ts';
 import { longestFsyncMs, memberChecks } from './run/disks.ts';
 import { diskFsyncMs, longestProbedMs } from './disk/stored.ts';
 import { classifyBand } from './disk/percentile.ts';
@@ -44,7 +45,8 @@ export interface DiskLatency {
 }
 
 export function diskLatency({ run }: AdviceInput): DiskLatency | undefined {
-  const probed = run.disk && probedDiskLatency(run.disk);
+  const probe = decidingProbe(run);
+  const probed = probe && probedDiskLatency(probe);
   const { walFsyncMs } = run.server;
   const { diskModel } = run.target;
   const verdict = memberChecks(run).find(({ id }) => id === 'wal-fsync')?.verdict;
@@ -59,7 +61,8 @@ export function diskLatency({ run }: AdviceInput): DiskLatency | undefined {
 /** Returns the longest fsync attributable to the disk, in the probe or under load. */
 export function longestFsync(run: MeasuredRun): TimedEvidence {
   const members = { id: 'members-longest', measured: longestFsyncMs(run) } as const;
-  return run.disk ? decidingStall([members, longestProbedFsync(run.disk)]) : members;
+  const probe = decidingProbe(run);
+  return probe ? decidingStall([members, longestProbedFsync(probe)]) : members;
 }
 
 /** `stalls` must not be empty. */

@@ -20,7 +20,8 @@ import { diskLatency } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import type { RunCauses } from './run/cause.ts';
 import { memberChecks, overloadsSharedDisk, usesProbedVolume } from './run/disks.ts';
-import { unplannedElections } from './run/reasons.ts';
+import { isMiss, judgeRun, unplannedElections } from './run/reasons.ts';
+import { decidingProbe } from './run/workload-probe.ts';
 import { isNearQuota } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
@@ -106,7 +107,8 @@ function diskFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
 
 /** Picks the worst disk check. Member checks count if they fail, or if there is neither a probe nor a disk model. */
 function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause): FindingRuling | undefined {
-  const probed = run.disk && checksOf(run.disk).find((check) => !isHostCheck(check));
+  const probe = decidingProbe(run);
+  const probed = probe && checksOf(probe).find((check) => !isHostCheck(check));
   const members = checks.filter(
     ({ verdict }) => verdict === 'fail' || (run.disk ?? run.target.diskModel) === undefined,
   );
@@ -173,6 +175,11 @@ export const BOTTLENECKS = {
 function workloadFindings(run: MeasuredRun, explained: RunCauses | undefined): MaybeFinding[] {
   const cause: string = explained?.causes[0]?.cause ?? 'unknown';
   const { answer, ...own } = BOTTLENECKS[cause as keyof typeof BOTTLENECKS] ?? { answer: 'server queue' };
+  const isSettled =
+    run.workloadProbe !== undefined &&
+    judgeRun(run)
+      .filter(isMiss)
+      .every(({ isWarning }) => isWarning);
   const busyHostOverride =
     explained?.context.miss.doubted === 'cpu' && ({ code: 'busy-machine', severity: 'unknown' } as const);
   return [
@@ -183,6 +190,7 @@ function workloadFindings(run: MeasuredRun, explained: RunCauses | undefined): M
           severity: 'warning',
           ...own,
           ...busyHostOverride,
+          ...(isSettled && { severity: 'info' }),
         }
       : run.total.scheduled > 0 && { id: 'bottleneck-none', severity: 'good' },
     ...slowGenerators(run),

@@ -1,15 +1,17 @@
 /** Combines the disk verdicts of several hosts. */
-import { worstVerdict, type Probe, type Verdict } from '../results/run/index.ts';
+import { diskVerdictOf, worstVerdict, type Probe, type Verdict } from '../results/run/index.ts';
 
-type Host = { readonly probe?: Pick<Probe, 'verdict'> | undefined };
-
-export function hostVerdict({ probe }: Host): Verdict {
+export function hostVerdict(probe: Probe | undefined): Verdict {
   return probe?.verdict ?? 'inconclusive';
 }
 
+/** A StorageClass is not judged by the node on which its probe happened to run, unless the user asked for that. */
+export function storageClassVerdict(probe: Probe | undefined): Verdict {
+  return probe && !probe.isStrictHost ? diskVerdictOf(probe) : hostVerdict(probe);
+}
+
 /** The worst host decides. Accepting a slow disk does not cover an inconclusive host. */
-export function judgeFleet(hosts: readonly Host[], acceptsSlow: boolean): { verdict: Verdict; accepted?: true } {
-  const verdicts = hosts.map(hostVerdict);
+export function judgeFleet(verdicts: readonly Verdict[], acceptsSlow: boolean): { verdict: Verdict; accepted?: true } {
   const verdict = worstVerdict(verdicts);
   return acceptsSlow && verdict === 'fail' && !verdicts.includes('inconclusive')
     ? { verdict, accepted: true }

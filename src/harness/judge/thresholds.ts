@@ -144,6 +144,11 @@ const RUN_THRESHOLDS = {
     unit: 'CPUs',
     source: 'assumed: with more idle time, a runnable thread is scheduled quickly',
   },
+  wakeUpsPerSync: {
+    value: 3,
+    unit: 'wake-ups',
+    source: 'assumed: an fsync can wait for CPU after its data, the journal and the flush',
+  },
   cpuStopped: {
     value: 0.01,
     unit: 'of the time',
@@ -156,11 +161,37 @@ const PROBE_THRESHOLDS = {
   writeWait: { value: 150, unit: 'ms', source: `${ETCD_MIXIN}, etcdGRPCRequestsSlow` },
   lateWakeUp: { value: 1, unit: 'ms', source: 'assumed: an idle host wakes a thread within a few tenths of that' },
   quietHost: { value: 0.1, unit: 'of the time', source: 'assumed: less delay rarely takes a call over its limit' },
-  minQuietCalls: {
-    value: 0.25,
-    unit: 'of the calls',
-    source: 'measured: with 10% and 22% quiet calls, the host slowed those down too',
+  delaysDuringIo: {
+    value: 2,
+    unit: '× as frequent as without I/O',
+    source: 'assumed: I/O wakes more threads, and the host can delay each wake-up',
   },
+  stealDelay: {
+    value: 50,
+    unit: 'ms × the steal time',
+    source: 'measured: at 5 to 39% steal time, the p99 of the control’s delays was 30 to 70 ms × that share',
+  },
+  queuedThreadDelay: {
+    value: 4,
+    unit: 'ms per competing thread',
+    source: 'Linux: one scheduler tick at CONFIG_HZ=250',
+  },
+  maxUnseenCalls: {
+    value: 0.5,
+    unit: 'of the calls',
+    source: 'assumed: the control notices a host that delays most calls',
+  },
+  thinMargin: {
+    value: 0.8,
+    unit: 'of the WAL fsync limit',
+    source: 'benchmark fio-parity: two tests of one disk differ by up to 1.25',
+  },
+  bulkStall: {
+    value: 6000,
+    unit: 'ms',
+    source: `${ETCD_HARDWARE}: 256 writes at the minimum of 50 IOPS, plus a stall that triggers an election`,
+  },
+  bulkOutlier: { value: 10, unit: '× the median', source: 'assumed: equal writes at a rate limit differ by less' },
   stallEpisode: { value: 2, unit: 's', source: 'assumed: a disk clears the backlog of a stall within this time' },
   slowIdleSync: {
     value: 0.2,

@@ -2,11 +2,14 @@
 import type { Clock } from '../../common/base/clock.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from '../host/index.ts';
 import { usesDiskOf } from '../host/activity.ts';
+import type { Mount } from '../host/mounts.ts';
 import { numberAfter } from '../host/tree.ts';
 import type { ActivitySample, DiskActivity } from '../judge/disk/activity.ts';
 import { sum } from '../results/stats/index.ts';
 
 export interface DiskWatch {
+  /** Counts the probe's own fsyncs and commits. */
+  addSyncs(count: number): void;
   /** Takes the samples that are due. */
   poll(): void;
   /** Returns the activity so far, with second 0 at `originMs`. */
@@ -16,46 +19,67 @@ export interface DiskWatch {
 interface WatchedDisk {
   readonly path: string;
   readonly names: readonly string[];
-  /** The processes whose writes belong on the disk: the probe, and a running etcd. */
+  /** How many times the counters of these disks count each write. */
+  readonly copies?: number | undefined;
+  /** The processes whose writes belong on the disk: the probe, and then a running etcd. */
   readonly ownPids: readonly number[];
+  readonly mount?: Pick<Mount, 'filesystem' | 'options'> | undefined;
 }
 
 /** The disk writes more than the kernel charges to the process. Measured for small fsyncs: 2.1 times on ext4, 2 on btrfs, 1.1 on xfs. */
 const MAX_WRITE_AMPLIFICATION = 3;
+/**
+ * The kernel charges whole folios, which can be four times what reaches the disk. For a filesystem that writes in place, the bytes and
+ * fsyncs of the probe give a closer bound. Measured on ext4 and xfs: up to 1.1 times the bytes, plus 20 KiB per fsync.
+ */
+const IN_PLACE = { filesystems: ['ext4', 'xfs'], amplification: 1.25, bytesPerSync: 64 * 1024 };
 /** Reading the counters of all processes gets at most this share of one CPU. */
 const MAX_SCAN_SHARE = 0.01;
 /** After an hour, the samples are merged in pairs. */
 const MAX_SAMPLES = 3600;
 
-export function watchDisk(tree: Tree, clock: Clock, { path, names, ownPids }: WatchedDisk): DiskWatch {
-  const ownBytes = (name: string): number =>
-    sum(ownPids, (pid) => numberAfter(name, tree.text(`/proc/${pid}/io`)) ?? 0);
+export function watchDisk(
+  tree: Tree,
+  clock: Clock,
+  { path, names, copies = 1, ownPids, mount }: WatchedDisk,
+): DiskWatch {
+  const isInPlace = IN_PLACE.filesystems.includes(mount?.filesystem ?? '') && !mount?.options.includes('data=journal');
+  let syncs = 0;
+  const maxOwnBytes = (pid: number): number => {
+    const counters = tree.text(`/proc/${pid}/io`);
+    const bytes = (name: string): number => numberAfter(name, counters) ?? 0;
+    const writtenBytes =
+      isInPlace && pid === ownPids[0]
+        ? IN_PLACE.amplification * bytes('wchar') + IN_PLACE.bytesPerSync * syncs
+        : MAX_WRITE_AMPLIFICATION * bytes('write_bytes');
+    return writtenBytes + bytes('read_bytes');
+  };
   const read = () => ({
     atS: clock.nowMs() / 1000,
     disk: diskCounters(tree, names),
-    ownBytes: MAX_WRITE_AMPLIFICATION * ownBytes('write_bytes') + ownBytes('read_bytes'),
+    ownBytes: sum(ownPids, maxOwnBytes),
   });
   const writers = watchWriters(tree, path, ownPids);
   let samples: ActivitySample[] = [];
-  let [before, intervalS, scanAtMs, visibleBytes] = [read(), 1, 0, 0];
+  let [before, intervalS, scanAtMs, visibleBytes, pendingBytes] = [read(), 1, 0, 0, 0];
   const sample = (): void => {
     const after = read();
     const { writes = 0, flushes = 0, writtenBytes = 0, readBytes = 0 } = countersBetween(before.disk, after.disk) ?? {};
-    // Each disk of a mirror gets every write.
-    const disks = Math.max(1, names.length);
-    const unexplainedBytes = (writtenBytes + readBytes) / disks - (after.ownBytes - before.ownBytes);
+    const unexplainedBytes = (writtenBytes + readBytes) / copies - (after.ownBytes - before.ownBytes);
     // The kernel counts most flushes as writes too, but rate limits do not.
-    const counted = { writes: Math.max(0, writes - flushes) / disks, writtenBytes: writtenBytes / disks };
+    const counted = { writes: Math.max(0, writes - flushes) / copies, writtenBytes: writtenBytes / copies };
     samples.push({
       fromS: before.atS,
       toS: after.atS,
       ...counted,
-      otherBytes: Math.max(visibleBytes, unexplainedBytes),
+      otherBytes: Math.max(visibleBytes, unexplainedBytes - pendingBytes),
     });
-    [before, visibleBytes] = [after, 0];
+    // A write can reach a slow disk in the next sample.
+    [before, visibleBytes, pendingBytes] = [after, 0, Math.max(0, -unexplainedBytes)];
     if (samples.length === MAX_SAMPLES) [samples, intervalS] = [mergePairs(samples), 2 * intervalS];
   };
   return {
+    addSyncs: (count) => void (syncs += count),
     poll() {
       const nowMs = clock.nowMs();
       if (nowMs >= scanAtMs) {

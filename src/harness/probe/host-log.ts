@@ -1,39 +1,48 @@
 /** Records the host's delays during a whole probe. */
 import type { Control, WakeUp } from '../host/control.ts';
-import { type DiskLimits, WAIT_TICK_MS } from '../judge/disk/checks.ts';
+import { type DiskLimits, JITTER_TIMINGS, timingLimitsMs, WAIT_TICK_MS } from '../judge/disk/checks.ts';
 import type { Delays } from '../judge/disk/host-split.ts';
 import { isHostPause } from '../judge/disk/stalls.ts';
 import type { Window } from '../judge/disk/windows.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { latencyFrom, newHistogram, recordMs } from '../results/histogram.ts';
 import { MergedSeries } from '../results/merged-series.ts';
 import type { HostDelays } from '../results/run/index.ts';
 import { shareOfTime } from '../results/stats/index.ts';
 import { delayLog } from './delay-log.ts';
-import { windowLog } from './load/window-log.ts';
+import { type HostEvidence, windowLog } from './load/window-log.ts';
+import { type OnsetLog, onsetLog } from './onset-log.ts';
 
 type Second = HostDelays['series'][number];
 
-export interface HostLog extends Delays {
+export interface HostLog extends Delays, Pick<OnsetLog, 'addIo'> {
   /** Reads the control. Returns the time up to which its delays are known. */
   update(): number;
   /** Adds an fsync or commit that could be a stall. */
   addCall(endMs: number, durationMs: number, cpuWaitMs: number): void;
   /** Starts a new series, whose second 0 is at `originMs`. The returned array grows until the next call. */
   startSeries(originMs: number): readonly Second[];
+  readonly evidence: HostEvidence;
   /** Undefined before the control's first wake-up. */
   totals(): Omit<HostDelays, 'stealByCpu' | 'throttledShare' | 'split' | 'series'> | undefined;
   /** The write latency that the host alone causes: over the whole probe, and in its worst five minutes. */
   windows(): Window[];
 }
 
-export function hostLog(control: Pick<Control, 'read'>, limits: DiskLimits): HostLog {
+export function hostLog(
+  control: Pick<Control, 'read'>,
+  limits: DiskLimits,
+  unseenMs: (lastS: number) => number,
+): HostLog {
+  const onsets = JITTER_TIMINGS.map((timing) => ({ timing, log: onsetLog(timingLimitsMs(limits)[timing]) }));
   const [waits, windows] = [newHistogram(), windowLog(limits)];
   const longest = { longestPauseMs: 0, longestCallMs: 0, longestNetCallMs: 0 };
   let startMs: number | undefined;
-  let elapsedMs = 0;
+  let [elapsedMs, threadWaitsMs] = [0, 0];
   let current: { readonly originMs: number; readonly series: MergedSeries<Second> } | undefined;
   const add = ({ dueMs, wokeMs }: WakeUp): void => {
     const delayMs = Math.max(0, wokeMs - dueMs);
+    for (const { log } of onsets) log.add({ dueMs, wokeMs });
     startMs ??= dueMs;
     longest.longestPauseMs = Math.max(longest.longestPauseMs, delayMs);
     // A pause is one wake-up, but it delays every write that arrives during it.
@@ -54,10 +63,18 @@ export function hostLog(control: Pick<Control, 'read'>, limits: DiskLimits): Hos
     for (const wakeUp of [...wakeUps, next]) delays.add(wakeUp);
     return next.wokeMs;
   };
+  const shareOf = (ms: number): number => shareOfTime(ms, Math.max(1, elapsedMs));
   return {
     update,
+    addIo: (fromMs, toMs) => onsets.forEach(({ log }) => log.addIo(fromMs, toMs)),
+    evidence: (lastS) => ({
+      lateShare: shareOf(Math.max(delays.totalMs(), threadWaitsMs)),
+      unseenMs: unseenMs(lastS),
+      delayOnsets: Object.fromEntries(onsets.map(({ timing, log }) => [timing, log.counts()])),
+    }),
     lateMs: delays.lateMs,
     addCall(endMs, durationMs, cpuWaitMs) {
+      if (cpuWaitMs >= DEFAULT_THRESHOLDS.lateWakeUp.value) threadWaitsMs += cpuWaitMs;
       if (durationMs <= longest.longestNetCallMs) return;
       const lostMs = Math.max(cpuWaitMs, delays.lateMs(endMs - durationMs, endMs));
       longest.longestNetCallMs = Math.max(longest.longestNetCallMs, durationMs - lostMs);
@@ -71,7 +88,7 @@ export function hostLog(control: Pick<Control, 'read'>, limits: DiskLimits): Hos
     totals() {
       update();
       if (elapsedMs === 0) return undefined;
-      return { wakeUpMs: latencyFrom(waits), lateShare: shareOfTime(delays.totalMs(), elapsedMs), ...longest };
+      return { wakeUpMs: latencyFrom(waits), lateShare: shareOf(delays.totalMs()), ...longest };
     },
     windows: () => (elapsedMs === 0 ? [] : [...windows.worst(elapsedMs / 1000), { writeWaitMs: latencyFrom(waits) }]),
   };

@@ -3,6 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import { reachedLimits } from '../judge/disk/activity.ts';
+import { slowWakeUpMs } from '../judge/disk/cause.ts';
 import { worstStealShare } from '../judge/disk/host.ts';
 import { judgeP99 } from '../judge/disk/percentile.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
@@ -14,7 +15,7 @@ import type { RecipeResult } from './recipes/recipe.ts';
 import type { ProbeSetup } from './setup.ts';
 import type { Surroundings } from './surroundings.ts';
 
-export interface Outcome extends Pick<Observations, 'unfinishedStep'> {
+export interface Outcome extends Pick<Observations, 'unfinishedStep' | 'bulkHangMs'> {
   readonly result: RecipeResult;
   readonly longestSync?: Probe['longestSync'];
 }
@@ -94,6 +95,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     truncated: parts.preparation === 'truncate',
     platform: process.platform,
     live: liveEtcd,
+    wakeUpMs: slowWakeUpMs(rest.traits, budget.p99Ms),
     cpuWaitShare: parts.hostDelays?.lateShare ?? 0,
     stolenShare: worstStealShare(parts.hostDelays),
     reachedLimits: reachedLimits(facts.limits, rest.traits, parts.activity),

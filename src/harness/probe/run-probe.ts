@@ -7,6 +7,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import type { Interrupt } from '../../common/platform/interrupt.ts';
 import { countersBetween, diskCounters, hostTree, otherWriters, processWrites } from '../host/index.ts';
+import { MAX_LISTED_WRITERS } from '../host/activity.ts';
 import { attempt, type Tree } from '../host/tree.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
@@ -14,6 +15,7 @@ import { shareOfTime, sum } from '../results/stats/index.ts';
 import type { Latency, Probe } from '../results/run/index.ts';
 import { explainFailure } from './failure.ts';
 import { measure, type Measurement } from './load/measurement.ts';
+import { canBeStall } from './load/stall-log.ts';
 import { workerRunner } from './load/worker-runner.ts';
 import { probeDocument, type Outcome } from './probe-document.ts';
 import { measureOptions, type RecipeContext } from './recipes/recipe.ts';
@@ -52,11 +54,12 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
   let watch: SurroundingsWatch | undefined;
   try {
     const names = facts.disks.map((disk) => disk.name);
+    const runner = environment.runner ?? workerRunner(disk);
+    // The control starts first, so that it sees the host without the probe's I/O even if the recipe never rests.
+    const { read } = (watch = await watchSurroundings(setup, runner, tree, clock));
     const before = await measureBackgroundLoad(tree, names, clock, watchBeforeMs, environment.signal);
     const countersBefore = diskCounters(tree, names);
     const writesBefore = processWrites(tree);
-    const runner = environment.runner ?? workerRunner(disk);
-    const { read } = (watch = await watchSurroundings(setup, runner, tree, clock));
     const buildProbe = (outcome: Outcome, idleWritesPerS?: number): MeasuredProbe =>
       probeDocument({
         ...setup,
@@ -66,7 +69,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
         ...read(outcome.result.main, idleWritesPerS),
         during: countersBetween(countersBefore, diskCounters(tree, names)),
         countsFlushes: Boolean(countersBefore?.flushes),
-        writers: otherWriters(writesBefore, processWrites(tree), process.pid),
+        writers: otherWriters(writesBefore, processWrites(tree), process.pid).slice(0, MAX_LISTED_WRITERS),
         preparation: runner.preparation(),
         clockStepUs: clockStepUs(clock),
         freeBytes,
@@ -111,6 +114,7 @@ async function runRecipe(
   const report = (progress: Omit<ProbeProgress, 'path'>): void => onProgress?.({ path: options.path, ...progress });
   let leftS = options.durationS;
   let longestSync: Probe['longestSync'];
+  let bulkHangMs = 0;
   let isProlonged = false;
   const measureContext = { runner, host, clock, signal, onSecond: () => {} };
   const measureStep: RecipeContext['measure'] = async (name, spec, { step, ...own } = {}) => {
@@ -142,8 +146,11 @@ async function runRecipe(
       onPartial,
       onSync: onSync && ((syncMs) => onSync(options.path, syncMs)),
     });
-    for (const { durationMs } of spec.isBulk ? [] : measurement.stalls.longest) {
+    const durationMs = Math.max(0, ...measurement.stalls.longest.map((stall) => stall.durationMs));
+    if (canBeStall(spec, durationMs)) {
       if (durationMs > (longestSync?.durationMs ?? 0)) longestSync = { durationMs, step: name };
+    } else if (durationMs >= DEFAULT_THRESHOLDS.bulkOutlier.value * measurement.judgedMs.p50!) {
+      bulkHangMs = Math.max(bulkHangMs, durationMs);
     }
     if (step !== undefined) leftS -= measuring.maxDurationS;
     else leftS = Math.max(0, leftS - measurement.durationS);
@@ -169,6 +176,7 @@ async function runRecipe(
   return {
     result: isProlonged ? { ...result, probe: { ...result.probe, isProlonged } } : result,
     longestSync,
+    bulkHangMs,
   };
 }
 

@@ -12,6 +12,7 @@ import { DEFAULT_CONFIDENCE } from '../judge/disk/percentile.ts';
 import { liveEtcdTexts } from '../results/run/describe.ts';
 import type { Probe, Sizing, StatedCluster } from '../results/run/index.ts';
 import { readLiveEtcd, type ReadMetrics, httpMetricsReader } from './live-etcd.ts';
+import type { NeighbourName } from './load/load.ts';
 import type { WorkerRunner } from './load/worker-runner.ts';
 import { WAL_BUDGETS, type Budget } from './recipes/budgets.ts';
 import { findRecipe, RECIPES } from './recipes/index.ts';
@@ -33,6 +34,8 @@ export interface ProbeOptions extends RecipeOptions {
   readonly database?: Probe['database'] | undefined;
   /** What the free space is checked against. By default the sizing of an unmeasured Kubernetes cluster. */
   readonly sizing?: Sizing | undefined;
+  /** Competing I/O to run beside the `member` recipe's workload. */
+  readonly neighbour?: NeighbourName | undefined;
   readonly isStrict?: boolean;
   readonly isStrictHost?: boolean;
   /** The flag that sets `durationS`, for next steps. */

@@ -1,5 +1,6 @@
 /** Watches the host and the disk's other users while a probe runs. */
 import type { Clock } from '../../common/base/clock.ts';
+import { countCopies } from '../host/block-devices.ts';
 import type { Tree } from '../host/index.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import type { Window } from '../judge/disk/windows.ts';
@@ -9,6 +10,7 @@ import { watchDisk } from './disk-watch.ts';
 import { type HostLog, hostLog } from './host-log.ts';
 import type { LoadRunner } from './load/load.ts';
 import type { Measurement } from './load/measurement.ts';
+import { canBeStall } from './load/stall-log.ts';
 import type { WorkerRunner } from './load/worker-runner.ts';
 import type { ProbeSetup } from './setup.ts';
 
@@ -36,10 +38,16 @@ export async function watchSurroundings(
   clock: Clock,
 ): Promise<SurroundingsWatch> {
   const ownPids = [process.pid, liveEtcd?.pid ?? []].flat();
-  const disk = watchDisk(tree, clock, { path, names: facts.disks.map(({ name }) => name), ownPids });
+  const disk = watchDisk(tree, clock, {
+    path,
+    names: facts.disks.map(({ name }) => name),
+    copies: facts.device && countCopies(facts.device),
+    ownPids,
+    mount: facts.mount,
+  });
   const control = await runner.startControl?.();
-  const host = control && hostLog(control, limits);
-  const readCpus = watchCpuUse(tree, clock);
+  const cpus = watchCpuUse(tree, clock);
+  const host = control && hostLog(control, limits, cpus.unseenMs);
   const poll = (): void => {
     disk.poll();
     timer = clock.after(POLL_MS, poll);
@@ -51,16 +59,20 @@ export async function watchSurroundings(
     runner: {
       start: (spec, onBatch) =>
         runner.start(spec, (batch, originMs) => {
+          disk.addSyncs(batch.length);
+          cpus.poll();
+          host?.update();
+          for (const { atMs, writeMs, syncMs, switchMs, cpuWaitMs = 0 } of batch) {
+            const [endMs, durationMs] = [originMs + atMs, Math.max(writeMs + syncMs, switchMs)];
+            host?.addIo(endMs - durationMs, endMs);
+            if (canBeStall(spec, durationMs)) host?.addCall(endMs, durationMs, cpuWaitMs);
+          }
           onBatch(batch, originMs);
           if (timer === undefined) disk.poll();
-          if (host === undefined || spec.isBulk) return;
-          host.update();
-          for (const { atMs, writeMs, syncMs, switchMs, cpuWaitMs = 0 } of batch)
-            host.addCall(originMs + atMs, Math.max(writeMs + syncMs, switchMs), cpuWaitMs);
         }),
     },
     read({ hostSplit: split, hostSeries: series, originMs }, idleWritesPerS) {
-      const [{ cpuUse, ...counters }, totals] = [readCpus(), host?.totals()];
+      const [{ cpuUse, ...counters }, totals] = [cpus.totals(), host?.totals()];
       return {
         cpuUse,
         hostDelays: totals && split && { ...totals, ...counters, split, series },

@@ -74,9 +74,10 @@ export type RowsByGroup = Partial<Record<CheckGroup['label'], readonly CheckRow[
 
 /** Orders the groups and their rows, and omits empty groups. */
 export function checkGroups(rows: RowsByGroup): CheckGroup[] {
-  return GROUP_LABELS.map((label) => ({ label, rows: worstMarksFirst(rows[label] ?? []) })).filter(
-    (group) => group.rows.length > 0,
-  );
+  return GROUP_LABELS.map((label) => ({
+    label,
+    rows: label === 'Workloads' ? (rows[label] ?? []) : worstMarksFirst(rows[label] ?? []),
+  })).filter((group) => group.rows.length > 0);
 }
 
 /** Labeled values, with a note on what they assume. */

@@ -11,6 +11,7 @@ interface TestCase {
   readonly verdict: Verdict;
   readonly text: string;
   readonly next?: string | undefined;
+  readonly isSettledByProbe?: true | undefined;
 }
 
 export function renderJUnit(result: Result): string {
@@ -116,6 +117,8 @@ function suite(
 function testCase(test: TestCase, className: string): string {
   const { metric, verdict } = test;
   const open = `    <testcase ${attributes({ classname: className, name: metric, time: '0' })}`;
+  if (verdict === 'pass' && test.isSettledByProbe)
+    return `${open}>\n      <system-out>${escapeXml(test.text)}</system-out>\n    </testcase>`;
   if (verdict === 'pass') return `${open}/>`;
   const element = verdict === 'fail' ? 'failure' : 'skipped';
   // Some test reporters read the attribute. Others, such as GitLab, read the element's content.

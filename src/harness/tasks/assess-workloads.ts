@@ -1,7 +1,8 @@
-/** Runs the workloads of an assessment, and repeats those that could not decide. */
+/** Runs the workloads of an assessment, and measures again where one could not decide. */
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
+import { runResult } from '../assemble/run.ts';
 import { type TargetSpec, VolumeFaultError } from '../cluster/index.ts';
-import { needsMoreTime, workloadReasons, WORKLOADS_MISSING } from '../judge/assessment.ts';
+import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING } from '../judge/assessment.ts';
 import { LONG_WORKLOAD_S, overloadsSharedDisk } from '../judge/run/disks.ts';
 import { rerunLine, type ResultOf, workloadLine } from '../report/index.ts';
 import type { Plan } from '../results/plan.ts';
@@ -24,8 +25,16 @@ export const DEFAULT_WORKLOAD_S = 10;
  */
 const SHORT_WARM_UP_S = 1;
 
+interface Workload {
+  readonly profile: Profile;
+  readonly steps: LoadSteps;
+  readonly hasBuiltInThresholds: boolean;
+  /** Probes the members' disk with this workload's writes. Resolves to undefined if that is not possible. */
+  readonly probeWrites: () => Promise<Probe | undefined>;
+}
+
 interface Workloads {
-  readonly loads: readonly { readonly profile: Profile; readonly steps: LoadSteps }[];
+  readonly loads: readonly Workload[];
   readonly spec: TargetSpec;
   readonly sizes: Partial<Record<'planned' | 'described', Sizing | undefined>>;
   readonly peers: Facts;
@@ -47,7 +56,7 @@ export async function runWorkloads(
   const profiles = loads.map(({ profile }) => profile);
   const soFar = (fault?: VolumeFaultError): ResultOf<'assessment'> =>
     bundleAssessment(withMissing(runs, profiles, fault), plan);
-  for (const { profile, steps } of loads) {
+  for (const { profile, steps, hasBuiltInThresholds, probeWrites } of loads) {
     if (signal.aborted) break;
     const maintenanceTimes = runs[0]?.target.snapshot;
     const earlierCommitsMs = runs.map(({ server }) => server.backendCommitMs);
@@ -101,6 +110,13 @@ export async function runWorkloads(
     }
     runs.push(run);
     onLoads?.(soFar());
+    const workloadProbe =
+      !signal.aborted && needsWorkloadProbe(run) && (await unlessInterrupted(probeWrites(), signal));
+    if (workloadProbe) {
+      run = runResult({ ...run, workloadProbe, facts: { ...run.facts, hasBuiltInThresholds } });
+      runs.splice(-1, 1, run);
+      onLoads?.(soFar());
+    }
     progress.note(workloadLine(run, steps.name));
     if (volumeFaultText(run) !== undefined) break;
   }

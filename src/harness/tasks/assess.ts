@@ -3,10 +3,13 @@ import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
+import type { TargetSpec } from '../cluster/index.ts';
+import { parseFlags } from '../host/config/command.ts';
 import { hostFacts } from '../host/environment.ts';
 import { LONG_WORKLOAD_S } from '../judge/run/disks.ts';
 import { type ProbeOptions, expectedProbeS, hostTree } from '../probe/index.ts';
 import { assertOwnMount } from '../probe/own-mount.ts';
+import { profileNames } from '../profiles/load.ts';
 import { probeLine, type ResultOf } from '../report/index.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Step } from '../results/progress.ts';
@@ -23,7 +26,7 @@ import { option, withRules, type Rule } from './options.ts';
 import { existingDirectory, measuredSeconds } from './value-kinds.ts';
 import { ACCEPTANCE_OPTIONS, profilesFromPlan, readPlan, PLAN_RULE } from './plan-file.ts';
 import { ENDURANCE_OPTION, reportProbeProgress } from './probe.ts';
-import { describedSizing, workloadFromPlan, probedLoad } from './probed-load.ts';
+import { describedSizing, isProbeable, workloadFromPlan, probedLoad } from './probed-load.ts';
 import { runProbe } from './run-probe.ts';
 import { withSnapshot, resolveMemberArguments } from './started-members.ts';
 import { DEFAULT_MEMBERS, peerFacts, targetSpec } from './target-options.ts';
@@ -193,7 +196,6 @@ async function prepare(
     ? { planned: load.sizing }
     : { described: describedSizing(described, isCustomWorkload ? scaled : []) };
   const options = {
-    ...load,
     durationFlag: ASSESS_OPTIONS.probeDurationS.flag,
     ...definedOf({
       durationS,
@@ -206,13 +208,29 @@ async function prepare(
   };
   if (specOnDisk.kind !== 'endpoints' && args.etcdFlag.length > 0) await assertFlagsAccepted(specOnDisk, context);
   const probing = { phase: `probing ${args.name ?? 'the disk'}`, aboutS: expectedProbeS(options) };
-  const loads = profiles.map((profile) => {
+  const membersPath = findMembersPath(specOnDisk, args);
+  const loads = profiles.map((profile, i) => {
     const name = args.name === undefined ? profile.name : `${profile.name} on ${args.name}`;
-    return { profile, steps: loadSteps(name, profile, spec, args) };
+    const steps = loadSteps(name, profile, spec, args);
+    const probeWrites = async (): Promise<Probe | undefined> => {
+      if (membersPath === undefined || !isProbeable(scaled[i]!)) return undefined;
+      progress.note(`${name} was short of CPU. Probing the disk with the same writes, which needs little CPU.`);
+      const writes = { profile: scaled[i]!, neighbour: args.neighbour, database: load.database, sizing: load.sizing };
+      return probe({ ...options, ...writes, path: membersPath, requireMount: false }, args.seed, steps.load, context);
+    };
+    const source = args.profile[i];
+    return {
+      profile,
+      steps,
+      probeWrites,
+      hasBuiltInThresholds: source === undefined || profileNames().includes(source),
+    };
   });
   const assess: Assessment = async ({ onPartial, onProbe, onLoads }) => {
     const disk =
-      path === undefined ? undefined : await probe({ path, ...options }, args.seed, probing, context, onPartial);
+      path === undefined
+        ? undefined
+        : await probe({ path, ...load, ...options }, args.seed, probing, context, onPartial);
     if (disk !== undefined) {
       progress.note(probeLine(disk));
       onProbe?.(disk);
@@ -227,6 +245,12 @@ async function prepare(
     steps: [...(path === undefined ? [] : [probing]), ...loads.flatMap(({ steps }) => orderSteps(steps))],
     assess,
   };
+}
+
+/** Returns the directory that holds all data of the started members, if there is one. */
+function findMembersPath(spec: TargetSpec, { etcdFlag }: AssessArguments): string | undefined {
+  const hasOwnPaths = parseFlags(etcdFlag).some(([name]) => name === 'data-dir' || name === 'wal-dir');
+  return spec.kind === 'endpoints' || hasOwnPaths ? undefined : spec.dataRoot;
 }
 
 /**
@@ -252,7 +276,7 @@ function probe(
   seed: number,
   step: Step,
   context: TaskContext,
-  onPartial: Listeners['onPartial'],
+  onPartial?: Listeners['onPartial'],
 ): Promise<Probe> {
   const { clock, signal, progress } = context;
   return runProbe(options, {

@@ -98,7 +98,7 @@ function assertKnownWrites(profile: Profile): void {
   writeChains(profile, 60_000, 1);
 }
 
-function isProbeable(profile: Profile): boolean {
+export function isProbeable(profile: Profile): boolean {
   try {
     assertKnownWrites(profile);
     return true;

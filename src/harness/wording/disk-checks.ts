@@ -256,12 +256,13 @@ function isShareOfTime({ id, measured, slowShare }: CheckFigures): boolean {
   return id === 'write-wait' && measured === undefined && slowShare !== undefined;
 }
 
-/** Explains a mark that the value alone does not: a stall that warns below its limit, or commits that pass above their target. */
+/** Explains a mark that the value alone does not: a warning below the limit, or commits that pass above their target. */
 export function warningSuffix(
   check: Pick<Check, 'id' | 'verdict' | 'isWarning' | 'measured' | 'needed'>,
   stallCount = 1,
 ): string {
   const { id, verdict, isWarning, measured = 0, needed = Infinity } = check;
+  if (isWarning && id === 'wal-fsync') return '; warning: thin margin';
   if (isWarning && id !== 'stall' && id !== 'host-pause') return '';
   if (isWarning)
     return stallCount > 1

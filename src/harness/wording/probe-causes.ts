@@ -1,15 +1,7 @@
 /** Messages for the causes of a probe's missed checks, and their remedies. */
 import type { DiskCause } from '../judge/disk/cause.ts';
 import type { HostCause } from '../judge/disk/host.ts';
-import {
-  formatBytes,
-  formatCheck,
-  formatCount,
-  formatMs,
-  formatNumber,
-  formatPercent,
-  formatSeconds,
-} from '../results/run/index.ts';
+import { formatBytes, formatCheck, formatCount, formatMs, formatPercent, formatSeconds } from '../results/run/index.ts';
 import { remedyText } from './disk-checks.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 
@@ -41,7 +33,7 @@ const CAUSES: Wording<Cause, string> = {
       : `the disk stalled ${count} times for up to ${formatMs(measured)}, on average ${formatSeconds(everyS)} apart`,
   'host-quota': ({ measured }) => `a CPU limit throttled the probe ${formatPercent(measured)} of the time`,
   'host-steal': ({ measured }) => `the hypervisor withheld a CPU ${formatPercent(measured)} of the time (steal time)`,
-  'host-busy': ({ measured }) => `other processes kept ${formatNumber(measured)} CPUs busy`,
+  'host-busy': ({ measured }) => `other processes kept all CPUs busy ${formatPercent(measured)} of the time`,
   'host-paused': ({ measured }) => `the host froze the probe ${formatPercent(measured)} of the time`,
 };
 

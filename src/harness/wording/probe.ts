@@ -14,7 +14,7 @@ import {
   type Warning,
   checksOf,
 } from '../results/run/index.ts';
-import { checkNames, flushesText, describeDurabilityProblem } from './disk-checks.ts';
+import { checkNames, flushesText, describeDurabilityProblem, remedyText } from './disk-checks.ts';
 
 export function untestedText(directory: string): string {
   return `Backend commits and rare stalls were not tested. To test them, run: etcdmark probe ${directory}`;
@@ -99,6 +99,8 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
       `This host does not run Linux. The results apply only to etcd on this operating system, and the probe cannot detect the disk type or a running etcd.${platform === 'darwin' ? ' On macOS, both etcd and the probe flush the whole drive (F_FULLFSYNC).' : ''}`,
     'busy-device': ({ before }) =>
       `Before the probe, the disk was already ${formatPercent(before!.busyShare)} busy with ${formatNumber(before!.writesPerS)} writes/s. The result includes that load.`,
+    'other-writer': ({ activity }, { measured = 0 }) =>
+      `Another process (${activity!.topWriter!.command}) used this disk at up to ${formatBytes(measured)}/s. The result includes that load.`,
     unfinished: ({ unfinishedStep }) =>
       `This result was saved while the probe was still running, and covers only this step: ${unfinishedStep}.`,
     interrupted: () => 'The results cover only the time before the interruption.',
@@ -107,6 +109,10 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
     'cpu-wait': (seen) => `${waited(seen)}.`,
     'some-cpu-wait': (seen) => `${waited(seen)}, but that does not explain the high latency.`,
     'steal-time': ({ stolenShare }) => `CPU steal time was ${formatPercent(stolenShare)} on the most affected CPU.`,
+    'bulk-hang': ({ bulkHangMs }) =>
+      `The disk hung for ${formatMs(bulkHangMs!)} under heavy writes. A hang this long during a snapshot or defragmentation can trigger a leader election.`,
+    'slow-wake-up': ({ wakeUpMs }) =>
+      `An fsync takes ${formatMs(wakeUpMs!)} after the disk was idle, which is too slow for a cluster that writes rarely.`,
     'cgroup-limit': ({ reachedLimits = [] }) =>
       reachedLimits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
         const caps = [writesPerS && `${writesPerS} write IOPS`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];
@@ -123,6 +129,7 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
   };
 
 const WARNING_REMEDIES: Partial<Record<ProbeWarning['id'], string>> = {
+  'slow-wake-up': remedyText('no-power-saving'),
   'huge-pages': 'Set them to madvise.',
   'cpu-governor': 'Set it to performance.',
 };

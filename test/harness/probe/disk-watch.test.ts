@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest';
+import { countCopies } from '../../../src/harness/host/block-devices.ts';
 import { watchDisk } from '../../../src/harness/probe/disk-watch.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 
 const MIB = 2 ** 20;
 const MOUNTS = '20 1 0:40 / / rw - tmpfs tmpfs rw\n21 20 0:41 / /data rw - zfs pool rw\n';
 
-/** One second in which the disk and each process write these MiB. The first process is the probe. */
-function activityOf(diskMiB, processes) {
+/** One second in which the disk and each process write these MiB. The first process is the probe. Large folios have doubled each process's count. */
+function activityOf(diskMiB, processes, disk = {}) {
   let elapsedS = 0;
   const snapshot = () => {
     const files = {
@@ -17,7 +18,7 @@ function activityOf(diskMiB, processes) {
     for (const [i, [command, mib, mountId = 21, flags = '01']] of processes.entries()) {
       const own = {
         comm: command,
-        io: `write_bytes: ${elapsedS * mib * MIB}`,
+        io: `write_bytes: ${elapsedS * mib * MIB}\nwchar: ${(elapsedS * mib * MIB) / 2}`,
         mountinfo: MOUNTS,
         'fdinfo/3': `flags:\t${flags}\nmnt_id:\t${mountId}`,
       };
@@ -34,7 +35,7 @@ function activityOf(diskMiB, processes) {
   const watch = watchDisk(
     tree,
     { nowMs: () => 1000 * elapsedS },
-    { path: '/data', names: ['sda'], ownPids: [5_000_001] },
+    { path: '/data', names: ['sda'], ownPids: [5_000_001], ...disk },
   );
   elapsedS = 1;
   watch.poll();
@@ -59,4 +60,28 @@ it('detects writes by a process that is not visible, using the disk’s I/O coun
 
 it('does not mistake the filesystem journal for another writer', () => {
   expect(activityOf(105, [['probe', 50]])).toEqual([0, undefined]);
+});
+
+it('detects a neighbor behind the large folios of the probe', () => {
+  const mount = { filesystem: 'ext4', options: [] };
+  expect(activityOf(45, [['probe', 80]], { mount })[0]).toBe(0);
+  expect(activityOf(105, [['probe', 80]], { mount })[0]).toBe(55);
+});
+
+it('names a writer on this disk behind ten larger ones on another', () => {
+  expect(activityOf(10, [['probe', 5], ...Array(10).fill(['backup', 900, 20]), ['tar', 40]])).toEqual([40, 'tar']);
+});
+
+it.each([
+  ['md', 'raid0', 'sda', 1],
+  ['md', 'raid1', 'sda', 4],
+  ['md', 'raid10', 'sda', 2],
+  ['lvm', 'vg-striped', 'sda', 1],
+  ['lvm', 'vg-mirror', 'vg-mirror_rimage_0', 4],
+])('sees a 64 MiB/s neighbor on four disks under %s %s', (kind, label, leg, factor) => {
+  const copies = countCopies({
+    kind: 'crypt',
+    below: [{ kind, label, below: Array(4).fill({ label: leg, below: [] }) }],
+  });
+  expect(activityOf(factor * (64 + 15), [['probe', 5]], { copies })[0]).toBe(64);
 });

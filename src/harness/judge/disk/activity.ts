@@ -1,7 +1,7 @@
 /** What the kernel's disk counters show about a probe: other processes' I/O, burst credits, and cgroup limits that were reached. */
 import { spanEndS } from '../../results/merged-series.ts';
 import type { Volume } from '../../results/run/index.ts';
-import { largest, sum } from '../../results/stats/index.ts';
+import { largest, median, sum } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { UnjudgedProbe } from './types.ts';
 import { MIN_MEASURED_SHARE } from './volume.ts';
@@ -34,8 +34,8 @@ export interface OtherIo {
 
 const lengthS = ({ fromS, toS }: Period): number => toS - fromS;
 
-/** Assumed: fewer seconds do not show how the disk behaves on its own. */
-const MIN_ALONE_S = 5;
+/** Assumed: fewer seconds do not show how the disk behaves with or without other I/O. */
+const MIN_COMPARED_S = 5;
 /** Assumed: a process with less of the other I/O is a bystander. Sampling misses a part of a short-lived writer's I/O. */
 const MIN_NAMED_SHARE = 0.1;
 
@@ -45,24 +45,41 @@ const MIN_NAMED_SHARE = 0.1;
  */
 export function findOtherIo(probe: UnjudgedProbe, activity: DiskActivity, slowMs: number): OtherIo | undefined {
   const { series = [], traits, durationS = 0 } = probe;
-  const { samples, topWriter, idleWritesPerS = 0 } = activity;
-  const during = samples.filter(({ fromS, toS }) => toS > 0 && fromS < durationS);
-  const otherBytes = sum(during, (sample) => sample.otherBytes);
-  const isNamed = topWriter !== undefined && topWriter.writtenBytes >= MIN_NAMED_SHARE * otherBytes;
-  const found = { peakBytesPerS: peakRate(during, 'otherBytes'), command: isNamed ? topWriter.command : undefined };
+  const { idleWritesPerS = 0 } = activity;
+  const { busy, otherBytes, ...found } = summarizeOtherIo(activity, durationS);
   if (idleWritesPerS >= dominantShare.value * (traits?.iops ?? Infinity)) return { ...found, idleWritesPerS };
-  const busy = during.filter((sample) => sample.otherBytes >= neighbourBytesPerS.value * lengthS(sample));
-  const [shared, alone]: [boolean[], boolean[]] = [[], []];
+  const [sharedMs, aloneMs]: [number[], number[]] = [[], []];
   for (const second of series) {
     // A call belongs to the second in which it ended.
     const isShared = busy.some(({ fromS, toS }) => toS > second.t - second.max / 1000 && fromS < spanEndS(second));
-    (isShared ? shared : alone).push(second.max >= slowMs);
+    (isShared ? sharedMs : aloneMs).push(second.max);
   }
-  if (alone.length < MIN_ALONE_S)
+  if (aloneMs.length < MIN_COMPARED_S)
     return otherBytes / durationS >= dominantShare.value * (traits?.bytesPerS ?? Infinity) ? found : undefined;
-  const [slowShared, slowAlone] = [sum(shared, Number), sum(alone, Number)];
-  const isConcentrated = slowShared / shared.length >= (neighbourContrast.value * slowAlone) / alone.length;
-  return slowShared > slowAlone && isConcentrated ? found : undefined;
+  const isConcentrated = (minMs: number): boolean => {
+    const countSlow = (longestMs: readonly number[]): number => longestMs.filter((ms) => ms >= minMs).length;
+    const [shared, alone] = [countSlow(sharedMs), countSlow(aloneMs)];
+    return shared > alone && shared / sharedMs.length >= (neighbourContrast.value * alone) / aloneMs.length;
+  };
+  // A disk can have one slow call in many seconds on its own, and far slower ones in most seconds with the other I/O.
+  const typicalMs = sharedMs.length < MIN_COMPARED_S ? 0 : dominantShare.value * median(sharedMs);
+  return isConcentrated(Math.max(slowMs, typicalMs)) ? found : undefined;
+}
+
+/** `busy` holds the samples with enough other I/O to affect a disk. */
+export function summarizeOtherIo(
+  { samples, topWriter }: DiskActivity,
+  durationS: number,
+): OtherIo & { readonly busy: readonly Period[]; readonly otherBytes: number } {
+  const during = samples.filter(({ fromS, toS }) => toS > 0 && fromS < durationS);
+  const otherBytes = sum(during, (sample) => sample.otherBytes);
+  const isNamed = topWriter !== undefined && topWriter.writtenBytes >= MIN_NAMED_SHARE * otherBytes;
+  return {
+    otherBytes,
+    busy: during.filter((sample) => sample.otherBytes >= neighbourBytesPerS.value * lengthS(sample)),
+    peakBytesPerS: peakRate(during, 'otherBytes'),
+    command: isNamed ? topWriter.command : undefined,
+  };
 }
 
 /** Returns the peak rate of a disk that exceeded its final rate for longer than a short allowance permits, and then stopped doing so. */

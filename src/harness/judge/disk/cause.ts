@@ -54,6 +54,12 @@ export function diskCause(probe: UnjudgedProbe, check: MissedCheck, activity?: D
   return findSlowTrait({ ...probe, traits, load }, check, missedMs, activity) ?? stalls;
 }
 
+/** Returns the latency of an fsync after a rest, if only the rest takes it over the limit. */
+export function slowWakeUpMs(traits: Traits | undefined, limitMs: number): number | undefined {
+  const [idleMs, busyMs] = [traits?.idleSyncMs.p50 ?? 0, traits?.busySyncMs.p50 ?? 0];
+  return idleMs >= limitMs && busyMs < dominantShare.value * limitMs ? idleMs : undefined;
+}
+
 /** Stalls raise a p99 only if they hit enough samples. Each hits one fsync and one commit, but all writes that arrive during it. */
 function findStalls(probe: UnjudgedProbe, { id }: MissedCheck): DiskCause | undefined {
   const { stalls, walFsyncMs, backendCommitMs, durationS = Infinity } = probe;

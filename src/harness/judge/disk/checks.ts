@@ -130,6 +130,12 @@ export function timingOf(id: CheckId): Timing | undefined {
   return TIMINGS.find((timing) => CHECKS[id].inputs.includes(timing));
 }
 
+/**
+ * The timings whose misses only warn if they are the host's, so that blaming the host takes evidence from times without I/O. The host
+ * fails the other checks itself.
+ */
+export const JITTER_TIMINGS = RULES.flatMap(([id, { jitter }]) => (jitter?.onlyWarns ? timingOf(id)! : []));
+
 export function timingLimitsMs(limits: DiskLimits): Record<Timing, number> {
   const { walFsyncHealthyP99, writeWait } = limits.thresholds ?? DEFAULT_THRESHOLDS;
   return { walFsyncMs: walFsyncHealthyP99.value, backendCommitMs: commitLimitMs(limits), writeWaitMs: writeWait.value };
@@ -160,7 +166,9 @@ function judgeStall(subject: Subject, { timeouts }: Limits): RuleResult | undefi
 
 function judgeSyncs({ walFsyncMs }: Subject, { thresholds, confidence, isForecast }: Limits): RuleResult | undefined {
   const found = walFsyncMs && checkP99(walFsyncMs, thresholds.walFsyncHealthyP99.value, confidence);
-  return found?.verdict === 'pass' && isForecast && !found.isSure ? { ...found, verdict: 'inconclusive' } : found;
+  if (found?.verdict !== 'pass' || !isForecast) return found;
+  if (!found.isSure) return { ...found, verdict: 'inconclusive' };
+  return found.measured! >= thresholds.thinMargin.value * found.needed! ? { ...found, isWarning: true } : found;
 }
 
 /** Commits that miss the target but are certainly too fast to delay applies only warn. A member without commits also only warns. */
@@ -223,12 +231,15 @@ function countWaitTicks({ atLeastMs, atMostMs, spanS }: HeldUp, subject: Subject
 
 function checkP99(latency: Latency, needed: number, confidence: number | undefined): RuleResult {
   if (latency.p99 === null) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
+  const slow = slowCount(latency, needed);
   const found = {
     measured: latency.p99,
     needed,
-    ...checkSlowCount(slowCount(latency, needed), latency.count, confidence),
+    ...checkSlowCount(slow, latency.count, confidence),
   };
-  return found.verdict === 'pass' ? found : { excess: excessTime(latency, needed), ...found };
+  if (found.verdict === 'pass') return found;
+  const share = (slow[0] / latency.count - ALLOWED_SLOW_SHARE) / DEFAULT_THRESHOLDS.wakeUpsPerSync.value;
+  return { excess: { ...excessTime(latency, needed), share }, ...found };
 }
 
 /** Pools samples with `others` if there are too few for a verdict. A certain failure stays a failure. */
@@ -259,7 +270,14 @@ function checkSlowCount(slow: Bounds, count: number, confidence: number | undefi
       ? 'few-samples'
       : 'near-limit';
   const [share, bound] = verdict === 'fail' ? ([surely, 'over'] as const) : ([possibly, 'up to'] as const);
-  return { verdict, isSure, doubt, slowShare: share / count, ...(surely < possibly && { bound }) };
+  return {
+    verdict,
+    isSure,
+    doubt,
+    slowShare: share / count,
+    sampleWeight: weight,
+    ...(surely < possibly && { bound }),
+  };
 }
 
 /** Reasons for an inconclusive check that come from the measurement itself, not from the environment. */
@@ -314,7 +332,11 @@ function applyRule(id: CheckId, subject: Subject, limits: Limits): RuleResult | 
   const [{ inputs, judge }, timing] = [CHECKS[id], timingOf(id)];
   const found = inputs.some((input) => subject[input] !== undefined) ? judge(subject, limits) : undefined;
   if (found === undefined || timing === undefined) return found;
-  return judgeWithoutHost(found, subject, timing, (latency) => judge({ ...subject, [timing]: latency }, limits)!);
+  return judgeWithoutHost(found, subject, {
+    timing,
+    limitMs: timingLimitsMs(limits)[timing],
+    judge: (latency) => judge({ ...subject, [timing]: latency }, limits)!,
+  });
 }
 
 /** A miss that is charged to the host comes first. Next is a measured warning, because a higher value may rest on too few samples. */
@@ -350,6 +372,7 @@ function applyDoubts(id: CheckId, subject: Subject, found: RuleResult, threshold
   };
 }
 
+/** The rule for histograms: lost time leaves a miss open only if it was long enough in total and at once, and frequent enough. */
 function doubtApplies({ checks, rulesOut, explainedTime }: Doubt, id: CheckId, found: RuleResult): boolean {
   const isExplained = ([name, lost]: [string, number]): boolean =>
     lost <= (explainedTime?.[name as keyof LostTime] ?? Infinity);

@@ -1,11 +1,13 @@
-/** Decides whether the disk or the host made a latency check miss its limit. */
+/** The rule for individually timed calls: decides whether the disk or the host made a latency check miss its limit. */
+import type { Onsets } from '../../results/run/host-delays.ts';
 import type { Latency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { ALLOWED_SLOW_SHARE } from './percentile.ts';
+import { slowCount } from './bounds.ts';
+import { ALLOWED_SLOW_SHARE, judgeCount } from './percentile.ts';
 import type { RuleResult } from './types.ts';
 import type { Timing, Window } from './windows.ts';
 
-const { quietHost, minQuietCalls } = DEFAULT_THRESHOLDS;
+const { quietHost, cpuStopped, dominantShare, delaysDuringIo, stealDelay, maxUnseenCalls } = DEFAULT_THRESHOLDS;
 
 export interface Delays {
   /** How long the host kept a thread from running within a period. */
@@ -20,37 +22,79 @@ export function isQuietStart(startMs: number, limitMs: number, delays: Delays): 
   return delays.lateMs(startMs - limitMs, startMs + limitMs) < quietHost.value * 2 * limitMs;
 }
 
-/**
- * Returns the disk's result for a check whose result on all calls is `measured`.
- *
- * The quiet calls decide. They pass the disk only if the host's delays also account for the other slow calls, because a disk can be slow
- * exactly when the host is busy, as during an image pull.
- */
-export function judgeWithoutHost(
-  measured: RuleResult,
-  { hostSplit }: Window,
-  timing: Timing,
-  judge: (latency: Latency) => RuleResult,
-): RuleResult {
-  const [quietMs, netMs] = [hostSplit?.quiet[timing], hostSplit?.net[timing]];
-  if (netMs === undefined || (measured.verdict === 'pass' && !measured.isWarning)) return measured;
-  const quietShare = (quietMs?.count ?? 0) / netMs.count;
-  const [net, quiet] = [judge(netMs), quietShare >= minQuietCalls.value ? judge(quietMs!) : undefined];
-  if (measured.verdict === 'pass') return { ...measured, isWarning: net.isWarning && quiet?.isWarning };
-  if (quiet?.verdict === 'pass' && net.verdict === 'pass') return { ...quiet, quietShare, withHost: measured };
-  const open = { ...measured, verdict: 'inconclusive', isSure: false } as const;
-  const inDoubt = { ...open, doubt: 'host-delays' } as const;
-  // A host that was nearly always quiet is in doubt only if the quiet calls contradict the others.
-  if (quietShare >= 1 - quietHost.value)
-    return measured.verdict === 'fail' && quiet!.slowShare! <= ALLOWED_SLOW_SHARE ? inDoubt : measured;
-  if ((quiet ? discountedShare(quiet, net) : discountedShare(net, measured)) <= ALLOWED_SLOW_SHARE) return inDoubt;
-  return (quiet ?? net).verdict === 'fail' ? measured : open;
+interface TimingCheck {
+  readonly timing: Timing;
+  readonly limitMs: number;
+  readonly judge: (latency: Latency) => RuleResult;
 }
 
 /**
- * Steal time on another CPU delays an fsync without delaying the control, so even the `best` view has some of the host's slow calls. Their
- * share is assumed to be at most what that view removed from the `next` best one.
+ * Returns the disk's result for a check whose result on all calls is `measured`. The disk fails if it is over the limit without all that
+ * the host can have added, and passes if it is within the limit without the calls that the host is known to have delayed.
  */
-function discountedShare({ slowShare: best = 0 }: RuleResult, { slowShare: next = 0 }: RuleResult): number {
-  return best - Math.max(0, next - best);
+export function judgeWithoutHost(measured: RuleResult, window: Window, check: TimingCheck): RuleResult {
+  const { timing, limitMs, judge } = check;
+  const [all, split] = [window[timing], window.hostSplit];
+  const [net, quiet, kept] = [split?.net[timing], split?.quiet[timing], split?.representative?.[timing]];
+  if (!all?.count || split === undefined || net === undefined) return measured;
+  const inDoubt = { ...measured, verdict: 'inconclusive', isSure: false, doubt: 'host-delays' } as const;
+  const isOverLimit = (slow: number): boolean => slow > ALLOWED_SLOW_SHARE * all.count;
+  const [surelyByIo, likelyByIo] = shareCausedByIo(split.delayOnsets?.[timing]);
+  const isHostQuiet =
+    (split.lateShare ?? 1) < cpuStopped.value && (quiet?.count ?? 0) >= (1 - quietHost.value) * net.count;
+
+  if (measured.verdict === 'pass') {
+    if (isHostQuiet) return measured;
+    // Few calls are made while the host is frozen, so a slow period can be missing from the p99.
+    if (kept && isOverLimit(slowCount(kept, limitMs)[0])) return inDoubt;
+    return { ...measured, isWarning: measured.isWarning && judge(net).isWarning && quiet && judge(quiet).isWarning };
+  }
+
+  const ownSlowCount = (latency: Latency): number => countUnexplained(latency, limitMs, split.unseenMs);
+  const quietSlow = quiet ? ownSlowCount(quiet) : 0;
+  const failsWhenQuiet =
+    judgeCount([quietSlow, quietSlow], quiet?.count ?? 0, undefined, measured.sampleWeight).verdict === 'fail';
+  const blockingCalls = surelyByIo >= dominantShare.value ? surelyByIo * ownSlowCount(all) : 0;
+  if (failsWhenQuiet || isOverLimit(Math.max(ownSlowCount(net), blockingCalls))) return measured;
+
+  // On a quiet host, no call is left out.
+  if (isHostQuiet) return measured.verdict === 'fail' ? inDoubt : measured;
+  const alone = kept && judge(kept);
+  if (alone?.verdict !== 'pass' || judge(net).verdict !== 'pass') return inDoubt;
+  const slowShare = alone.slowShare! + likelyByIo * (measured.slowShare! - alone.slowShare!);
+  if (slowShare > ALLOWED_SLOW_SHARE) return inDoubt;
+  return { ...alone, quietShare: Math.min(1, kept!.count / net.count), withHost: measured };
+}
+
+/** The rule of three: with 95% confidence, an event that was not observed has a mean of at most three. */
+const UNOBSERVED_DELAYS = 3;
+
+/**
+ * Returns a lower bound and an estimate for the share of the delays during I/O that the I/O itself caused, as when a flush stops the whole
+ * guest. The host's own delays also begin while the probe does no I/O.
+ */
+function shareCausedByIo(onsets: Onsets | undefined): [number, number] {
+  if (!onsets?.duringIo) return [0, 0];
+  const { duringIo, withoutIo, ioShare, nearbyIoShare } = onsets;
+  const beyondHost = (delays: number, share: number): number =>
+    delays === 0 ? 1 : Math.max(0, 1 - (delaysDuringIo.value * delays * share) / (1 - share) / duringIo);
+  // Delays in a period of uninterrupted I/O, such as a burst, prove nothing against the disk.
+  return [beyondHost(withoutIo + UNOBSERVED_DELAYS, Math.max(ioShare, nearbyIoShare)), beyondHost(withoutIo, ioShare)];
+}
+
+/** Counts the slow calls that delays on other CPUs cannot explain, because the calls are too slow or too many. */
+function countUnexplained(latency: Latency, limitMs: number, unseenMs = 0): number {
+  const delayedShare = Math.min(maxUnseenCalls.value, unseenMs / stealDelay.value);
+  return Math.max(
+    slowCount(latency, limitMs + unseenMs)[0],
+    slowCount(latency, limitMs)[0] - delayedShare * latency.count,
+  );
+}
+
+/**
+ * Estimates how long a call can wait for a thread of the storage stack without delaying the control. `queuedPerCpu` is the number of
+ * threads that competed for each CPU, or 0 if a CPU was free.
+ */
+export function unseenDelayMs(stealShare: number, queuedPerCpu: number): number {
+  return stealDelay.value * stealShare + DEFAULT_THRESHOLDS.queuedThreadDelay.value * queuedPerCpu;
 }

@@ -2,7 +2,7 @@
 import { type HostDelays, worstVerdict } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { CHECKS, type DiskLimits, isSettled, judgeDisk, likelyVerdict } from './checks.ts';
+import { CHECKS, checksAffectedIn, type DiskLimits, isSettled, judgeDisk, likelyVerdict, timingOf } from './checks.ts';
 import { stallLimitMs } from './stalls.ts';
 import type { DiskCheck, Doubt, HostCheck, HostRemedy } from './types.ts';
 import type { Window } from './windows.ts';
@@ -12,7 +12,7 @@ const { dominantShare, freeCpus } = DEFAULT_THRESHOLDS;
 /** Average use of the CPUs that are available to the probe. */
 export type CpuUse = Readonly<Record<'idleCpus' | 'ownCpus' | 'otherCpus' | 'allCpus', number>>;
 
-/** `measured` is a fraction of the time, or for `host-busy` a number of CPUs. */
+/** `measured` is a fraction of the time. */
 export type HostCause = Ruling<
   'host-quota' | 'host-steal' | 'host-busy' | 'host-paused',
   { remedy: HostRemedy; measured: number }
@@ -31,7 +31,7 @@ export function isHostCheck({ id }: { readonly id: string }): boolean {
 }
 
 /** An idle vCPU has no steal time, so the mean of many CPUs would hide that of the few in use. */
-export function worstStealShare(delays: HostDelays | undefined): number {
+export function worstStealShare(delays: Pick<HostDelays, 'stealByCpu'> | undefined): number {
   return Math.max(0, ...(delays?.stealByCpu ?? []).map(({ share }) => share));
 }
 
@@ -39,18 +39,43 @@ export function isSaturated(use: CpuUse | undefined): use is CpuUse {
   return use !== undefined && use.idleCpus < freeCpus.value && use.otherCpus > use.ownCpus;
 }
 
-/** Returns the kernel counter that accounts for the control's delays. No counter records a pause. */
+/** Returns the largest kernel counter that accounts for the control's delays. No counter records a pause. */
 export function hostCause(delays: HostDelays, use: CpuUse | undefined): HostCause {
-  const { lateShare, longestPauseMs, throttledShare = 0 } = delays;
+  const {
+    lateShare,
+    longestPauseMs,
+    stealByCpu,
+    throttledShare = 0,
+    saturatedShare = Number(isSaturated(use)),
+  } = delays;
   const stealShare = worstStealShare(delays);
   const explains = (share: number): boolean => share > dominantShare.value * lateShare;
-  if (explains(throttledShare)) return { id: 'host-quota', measured: lateShare, remedy: 'more-cpu-quota' };
-  const paused = { id: 'host-paused', measured: lateShare, remedy: 'find-pauses' } as const;
+  // A thread gets half of a CPU that it shares with one other.
+  const competingShare = Math.max(stealShare, saturatedShare / 2);
   // Competing for a CPU takes time slices of milliseconds.
-  if (longestPauseMs >= dominantShare.value * stallLimitMs()) return paused;
-  if (explains(stealShare)) return { id: 'host-steal', measured: stealShare, remedy: 'dedicated-cpus' };
-  if (isSaturated(use)) return { id: 'host-busy', measured: use.otherCpus, remedy: 'free-cpus' };
-  return paused;
+  const isCompeting = explains(competingShare) && longestPauseMs < dominantShare.value * stallLimitMs();
+  // The kernel sums the throttled time over the CPUs.
+  if (explains(throttledShare) && (!isCompeting || throttledShare / stealByCpu.length >= competingShare))
+    return { id: 'host-quota', measured: lateShare, remedy: 'more-cpu-quota' };
+  if (!isCompeting) return { id: 'host-paused', measured: lateShare, remedy: 'find-pauses' };
+  return stealShare === competingShare
+    ? { id: 'host-steal', measured: stealShare, remedy: 'dedicated-cpus' }
+    : { id: 'host-busy', measured: saturatedShare, remedy: 'free-cpus' };
+}
+
+/** Where the calls are not split, the host's delays leave open a miss that they are long enough to explain. */
+export function hostDoubts({ hostSplit }: Window, delays: HostDelays | undefined): Doubt[] {
+  if (delays === undefined) return [];
+  const { lateShare, longestPauseMs, longestCallMs, longestNetCallMs } = delays;
+  const doubt = { code: 'host-delays', rulesOut: ['fail'] } as const;
+  const lostMs = longestCallMs - longestNetCallMs;
+  const isCallDelayed = lostMs >= DEFAULT_THRESHOLDS.quietHost.value * longestCallMs;
+  const isLate = lateShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
+  const unsplit = checksAffectedIn('percentile', 'rate').filter((id) => isLate && !hostSplit?.net[timingOf(id)!]);
+  return [
+    { ...doubt, checks: isCallDelayed ? checksAffectedIn('maximum') : [], explainedTime: { totalMs: lostMs } },
+    { ...doubt, checks: unsplit, explainedTime: { share: lateShare, longestMs: longestPauseMs } },
+  ];
 }
 
 /** Checks what the control measured. `windows` hold its delays as `writeWaitMs`. */

@@ -2,7 +2,7 @@
 import { addBuckets, type Buckets, latencyFromBuckets } from '../../results/run/buckets.ts';
 import type { HeldUp, Latency } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { cpuShortage, longestWaitMs, type CpuWait, waitedMs } from '../cpu-waits.ts';
+import { cpuShortage, longestWaitMs, type CpuWait, peakWaitShare, waitedMs } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type Bounds, blockedTimeMs, totalMs } from './bounds.ts';
 import { checksAffectedIn, type DiskLimits, judgeDisk, worstWindows } from './checks.ts';
@@ -99,6 +99,9 @@ function cpuDoubt(all: readonly CpuWait[], { fromS, toS }: Period, doubt: Pick<D
   const waits = all.filter((wait) => wait.toS > fromS && wait.fromS < toS);
   const [shortage, longestMs, totalMs] = [cpuShortage(waits), longestWaitMs(waits), waitedMs(waits, fromS, toS)];
   // A single stall cannot contain all the CPU waits of a long period.
-  const explainedTime = doubt.code === 'cpu' ? { totalMs, longestMs } : { totalMs: Math.min(totalMs, longestMs) };
+  const explainedTime =
+    doubt.code === 'cpu'
+      ? { totalMs, longestMs, share: peakWaitShare(waits) }
+      : { totalMs: Math.min(totalMs, longestMs) };
   return shortage ? [{ ...doubt, rulesOut: ['fail'], shortage, explainedTime }] : [];
 }

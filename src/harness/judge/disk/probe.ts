@@ -1,20 +1,22 @@
 /** Applies the disk checks to a measured probe, and selects remedies. */
 import { definedOf } from '../../../common/base/defined.ts';
-import {
-  type Band,
-  type HostDelays,
-  type Latency,
-  type Probe,
-  type Verdict,
-  worstFirst,
-} from '../../results/run/index.ts';
+import { type Band, type Latency, type Probe, type Verdict, worstFirst } from '../../results/run/index.ts';
 import { minVolumeFor } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type DiskCause, diskCause, otherWriterCause } from './cause.ts';
-import { checksAffectedIn, type DiskLimits, judgeDisk, lacksSamples, thresholdsFor, timingOf } from './checks.ts';
-import { asWarning, HOST_DOUBTS, type HostCause, hostCause, judgeControl, judgeJitter } from './host.ts';
+import { type DiskLimits, judgeDisk, lacksSamples, thresholdsFor } from './checks.ts';
+import {
+  asWarning,
+  HOST_DOUBTS,
+  type HostCause,
+  hostCause,
+  hostDoubts,
+  isSaturated,
+  judgeControl,
+  judgeJitter,
+} from './host.ts';
 import { classifyBand, confidentVerdict } from './percentile.ts';
-import type { DiskCheck, Doubt, HostCheck, UnjudgedProbe } from './types.ts';
+import type { DiskCheck, HostCheck, UnjudgedProbe } from './types.ts';
 import { longestProbedMs } from './stored.ts';
 import type { VolumeFigures } from './volume.ts';
 import { doubtsFor, findDurabilityProblem, type Observations, type ProbeWarning, probeWarnings } from './warnings.ts';
@@ -103,21 +105,6 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   };
 }
 
-/** Where the calls are not split, the host's delays leave open a miss that they are long enough to explain. */
-function hostDoubts({ hostSplit }: Window, delays: HostDelays | undefined): Doubt[] {
-  if (delays === undefined) return [];
-  const { lateShare, longestPauseMs, longestCallMs, longestNetCallMs } = delays;
-  const doubt = { code: 'host-delays', rulesOut: ['fail'] } as const;
-  const lostMs = longestCallMs - longestNetCallMs;
-  const isCallDelayed = lostMs >= DEFAULT_THRESHOLDS.quietHost.value * longestCallMs;
-  const isLate = lateShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
-  const unsplit = checksAffectedIn('percentile', 'rate').filter((id) => isLate && !hostSplit?.net[timingOf(id)!]);
-  return [
-    { ...doubt, checks: isCallDelayed ? checksAffectedIn('maximum') : [], explainedTime: { totalMs: lostMs } },
-    { ...doubt, checks: unsplit, explainedTime: { share: lateShare, longestMs: longestPauseMs } },
-  ];
-}
-
 /** The host only warns in a fio recipe, as fio would not notice its pauses. Delays that leave a disk check open always warn. */
 function judgeHost(diskChecks: readonly DiskCheck[], measured: MeasuredProbe): ProbeCheck[] {
   const { document, observations, hostWindows = [], isLikeFio } = measured;
@@ -180,16 +167,26 @@ function withRemedies(checks: readonly DiskCheck[], measured: MeasuredProbe): Pr
 function withRemedy(check: DiskCheck, measured: MeasuredProbe, writer: DiskCause | undefined): ProbeCheck {
   const { document, observations } = measured;
   if (check.doubt === 'host-delays') {
-    const cause = hostCause(document.hostDelays!, observations.cpuUse);
-    return { ...check, cause, doubt: HOST_DOUBTS[cause.id], remedy: HOST_DOUBTS[cause.id] };
+    const host = hostCause(document.hostDelays!, observations.cpuUse);
+    return {
+      ...check,
+      cause: writer ?? host,
+      doubt: HOST_DOUBTS[host.id],
+      remedy: writer?.remedy ?? HOST_DOUBTS[host.id],
+    };
   }
-  if (lacksSamples(check) && !coversFullWindow(measured)) return { ...check, remedy: 'probe-longer' };
+  if (lacksSamples(check) && !coversFullWindow(measured))
+    return { ...check, remedy: 'probe-longer', ...(writer && { cause: writer, remedy: writer.remedy }) };
   if (lacksSamples(check) && check.doubt === 'few-samples') return { ...check, remedy: 'higher-rate' };
   if (check.doubt === 'not-measured' && check.unit !== 'ms')
     return { ...check, remedy: document.liveEtcd ? 'disk-without-etcd' : 'measure-speed' };
   if (check.unit !== 'ms' || check.remedy === undefined || check.outside) return check;
   const cause = writer ?? diskCause(document, check, observations.activity);
-  return { ...check, cause, remedy: cause?.remedy ?? check.remedy, hasNoReserve: lacksSamples(check) };
+  const remedy = cause?.remedy ?? check.remedy;
+  // A disk that was never seen with a free CPU may not need replacing.
+  if (isSaturated(observations.cpuUse) && (remedy === 'faster-disk' || remedy === 'faster-syncs'))
+    return { ...check, cause, remedy: 'cpu-wait' };
+  return { ...check, cause, remedy, hasNoReserve: lacksSamples(check) };
 }
 
 /** Judges a running etcd's latencies since startup. Slow commits can fail the disk, but a pass does not need many commit samples. */

@@ -8,10 +8,10 @@ type Phase = NonNullable<Probe['phases']>[number];
 const REACHED_SHARE = 0.98;
 
 export function isRateSustained(
-  rung: Pick<Rung, 'ratePerS' | 'achievedPerS' | 'responseMs'>,
+  rung: Pick<Rung, 'ratePerS' | 'achievedPerS'> & { readonly p99Ms: number | undefined },
   budgetMs: number,
 ): boolean {
-  return (rung.responseMs.p99 ?? Infinity) < budgetMs && rung.achievedPerS >= REACHED_SHARE * rung.ratePerS;
+  return (rung.p99Ms ?? Infinity) < budgetMs && rung.achievedPerS >= REACHED_SHARE * rung.ratePerS;
 }
 
 /** Returns the highest rate that passed, or the lowest rate if none did. */

@@ -1,9 +1,9 @@
 /** Derives values from a stored probe, without changing its verdict. */
 import { type Check, checksOf, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { CHECKS, checksAffectedIn, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
-import type { CheckId, DiskCheck, Doubt } from './types.ts';
-import { HOST_DOUBTS, isHostCheck } from './host.ts';
+import { CHECKS, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
+import type { CheckId, DiskCheck } from './types.ts';
+import { hostDoubts, isHostCheck } from './host.ts';
 import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
@@ -30,7 +30,8 @@ export function findBlockingCheck(probe: Probe): Check | DiskCheck | undefined {
   const own = isEtcdBudget ? checks : checks.filter(({ id }) => CHECKS[id as CheckId]?.unit !== 'ms');
   // The fio recipes have no stall check.
   const isComplete = isEtcdBudget && own.some(({ id }) => id === 'stall');
-  const [worst] = worstFirst([...own, ...(isComplete ? [] : checksForEtcd(probe))]);
+  const missing = isComplete ? [] : checksForEtcd(probe).filter(({ id }) => !own.some((check) => check.id === id));
+  const [worst] = worstFirst([...own, ...missing]);
   return worst?.verdict === 'pass' ? undefined : worst;
 }
 
@@ -41,12 +42,10 @@ function isStoredAsValue({ id, doubt }: Check): boolean {
 
 function checksForEtcd(probe: Probe): DiskCheck[] {
   const { walFsyncMs, backendCommitMs, writeWaitMs, slowestPeriod, confidence, isStrict, warnings } = probe;
-  // The host's delays were evaluated against the probe's own limits, so they count only if they left a check open.
-  const code = Object.values(HOST_DOUBTS).find((doubt) => checksOf(probe).some((check) => check.doubt === doubt));
-  const byHost: Doubt[] = code ? [{ code, checks: checksAffectedIn('percentile'), rulesOut: ['fail'] }] : [];
-  const [longestMs, doubts] = [longestProbedMs(probe), [...doubtsFor(warnings.map(({ code }) => code)), ...byHost]];
-  const timings = { walFsyncMs, backendCommitMs, writeWaitMs, hostSplit: probe.hostDelays?.split };
-  const whole = { ...timings, longestMs: [longestMs, longestMs] as const, doubts };
+  const longestMs = longestProbedMs(probe);
+  // The calls were split for the probe's own limits, so only the rule for histograms applies.
+  const doubts = [...doubtsFor(warnings.map(({ code }) => code)), ...hostDoubts({}, probe.hostDelays)];
+  const whole = { walFsyncMs, backendCommitMs, writeWaitMs, longestMs: [longestMs, longestMs] as const, doubts };
   const slowest = slowestPeriod && { ...slowestPeriod, walFsyncMs: slowestPeriod.latencyMs, doubts };
   return judgeDisk([whole, ...(slowest ? [slowest] : [])], { confidence, isStrict, isForecast: true });
 }
@@ -57,10 +56,10 @@ export function judgedLatency(probe: Probe): Latency {
   return judgedRung(probe.ladder ?? [])?.responseMs ?? probe.walFsyncMs;
 }
 
-/** Returns the WAL fsyncs that describe the disk: all of them, or the quiet ones if the host slowed the others down. */
-export function diskFsyncMs({ checks = [], hostDelays, walFsyncMs }: Probe): Latency {
+/** Returns the WAL fsyncs that describe the disk: `all` of them, or the representative ones if the host slowed the others down. */
+export function diskFsyncMs({ checks = [], hostDelays, walFsyncMs }: Probe, all = walFsyncMs): Latency {
   const isQuietOnly = checks.some(({ id, quietShare }) => id === 'wal-fsync' && quietShare !== undefined);
-  return (isQuietOnly && hostDelays?.split.quiet.walFsyncMs) || walFsyncMs;
+  return (isQuietOnly && (hostDelays?.split.representative ?? hostDelays?.split.quiet)?.walFsyncMs) || all;
 }
 
 /** Returns the neighbours that make the WAL check fail when it would not fail without them. */

@@ -63,7 +63,7 @@ export type DiskRemedy =
 
 export type HostRemedy = 'more-cpu-quota' | 'dedicated-cpus' | 'free-cpus' | 'find-pauses';
 
-/** Lost time: the total, the longest single wait, and the share of the whole period. */
+/** Lost time: the total, the longest single wait, and the share of the time. */
 export type LostTime = Partial<Record<'totalMs' | 'longestMs' | 'share', number>>;
 
 /** A reason to distrust a measurement. It can only make the listed checks inconclusive. Its code also identifies its remedy. */
@@ -93,11 +93,13 @@ export interface RuleResult extends Pick<Ruling, 'measured' | 'needed'> {
   readonly isSure?: boolean;
   /** The fraction of samples, or of time, over the limit. */
   readonly slowShare?: number;
+  /** Less than 1 if the samples are not independent. */
+  readonly sampleWeight?: number;
   /** Set if the value or share is only a bound. */
   readonly bound?: 'over' | 'up to';
   /** A lower bound on how far the limit was exceeded. */
   readonly excess?: LostTime;
-  /** Set if the disk passed on its quiet calls: their share of all calls, and the result of all calls. */
+  /** Set if the disk passed on its representative calls: their share of all calls, and the result of all calls. */
   readonly quietShare?: number | undefined;
   readonly withHost?: RuleResult;
   readonly unsafe?: DurabilityProblem;

@@ -2,7 +2,7 @@
 import type { Probe, Volume } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { DiskActivity } from './activity.ts';
+import { type DiskActivity, type OtherIo, summarizeOtherIo } from './activity.ts';
 import { longestMs } from './bounds.ts';
 import { checksAffectedIn } from './checks.ts';
 import { type CpuUse, isSaturated } from './host.ts';
@@ -33,6 +33,10 @@ export interface Observations {
   readonly cpuWaitShare: number;
   /** The steal time of the most affected CPU, as a fraction. */
   readonly stolenShare: number;
+  /** The longest step of a microbenchmark that took far longer than the others, but does not count as a stall. */
+  readonly bulkHangMs?: number;
+  /** Set if fsyncs exceed the limit only after a rest. */
+  readonly wakeUpMs?: number | undefined;
   /** The cgroup limits that the probe reached. */
   readonly reachedLimits?: Volume['ioLimits'];
   readonly activity?: DiskActivity | undefined;
@@ -106,6 +110,7 @@ const WARNINGS = {
     applies: ({ before }) =>
       before && (before.busyShare > LIMITS.deviceBusy.value || before.writesPerS > LIMITS.deviceWrites.value),
   },
+  'other-writer': { role, applies: namedWriter, measure: (seen) => namedWriter(seen)!.peakBytesPerS },
   unfinished: {
     role,
     doubt: { checks: TIMING_CHECKS, rulesOut: ['pass', 'fail'] },
@@ -123,6 +128,8 @@ const WARNINGS = {
   // Replaces `cpu-wait` if the disk fails regardless.
   'some-cpu-wait': { role, applies: () => false },
   'steal-time': { role, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
+  'bulk-hang': { applies: ({ bulkHangMs = 0 }) => bulkHangMs >= stallLimitMs() },
+  'slow-wake-up': { applies: ({ wakeUpMs }) => wakeUpMs },
   'cgroup-limit': { applies: ({ reachedLimits }) => reachedLimits?.length },
   'live-etcd': { role, applies: ({ live }) => live },
   'live-etcd-stalled': {
@@ -159,6 +166,12 @@ export function doubtsFor(codes: readonly string[]): Doubt[] {
     const doubt = RULES.get(code)?.doubt;
     return doubt ? { ...doubt, code: code as DoubtingWarning } : [];
   });
+}
+
+/** Returns the I/O of a visible process on this disk, whether or not it caused a miss. */
+function namedWriter({ activity }: Observations): OtherIo | undefined {
+  const found = activity && summarizeOtherIo(activity, Infinity);
+  return found?.command !== undefined && found.busy.length > 0 ? found : undefined;
 }
 
 function longestLiveMs({ live }: Observations): number {

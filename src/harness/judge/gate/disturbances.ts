@@ -1,9 +1,8 @@
 /** Finds the runs of a comparison whose results reflect more than the target. */
 import { SIDES } from '../../results/gate.ts';
 import type { Run } from '../../results/run/index.ts';
-import { cpuShortage, type CpuShortage } from '../cpu-waits.ts';
+import { cpuShortage, type CpuShortage, originOf } from '../cpu-waits.ts';
 import type { Ruling } from '../ruling.ts';
-import { EXTERNAL_SHORTAGES } from '../run/excuses.ts';
 import { runWaits } from '../run/timeline.ts';
 import { cpuNoise, type Noise } from './host-speed.ts';
 
@@ -28,7 +27,7 @@ function findDisturbance(run: Run): Disturbance | undefined {
   if (run.partial) return { id: 'partial' };
   const doubts = new Set(run.reasons?.map(({ doubt }) => doubt));
   const shortage = cpuShortage(runWaits(run));
-  if (shortage && (EXTERNAL_SHORTAGES.includes(shortage.id) || doubts.has('cpu') || doubts.has('cpu-stall')))
+  if (shortage && (originOf(shortage) === 'host' || doubts.has('cpu') || doubts.has('cpu-stall')))
     return { id: 'short-of-cpu', shortage };
   return run.generator.saturated || doubts.has('generator') ? { id: 'generator' } : cpuNoise(run);
 }

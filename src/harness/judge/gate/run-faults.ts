@@ -2,7 +2,8 @@
 import { metricAt, worstFirst, listViolations, type Run, type Verdict } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
-import { judgeRun, type RunRuling } from '../run/reasons.ts';
+import { judgeRun } from '../run/reasons.ts';
+import type { RunRuling } from '../run/rulings.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { SAME_CAUSE_FACTOR } from './faults.ts';
 

@@ -1,6 +1,6 @@
 /** Finds out why a run missed a limit, by applying the diagnosis rules to its slow seconds. */
 import { volumeFaultText, type MeasuredRun, parsePercentile } from '../../results/run/index.ts';
-import { cpuShortage } from '../cpu-waits.ts';
+import { cpuShortage, originOf } from '../cpu-waits.ts';
 import {
   type DiagnosisContext,
   buildDiagnosisContext,
@@ -48,8 +48,8 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
   const waits = runWaits(run).filter(
     ({ member, toS }) => !isSlow || slowSeconds.size === 0 || slowSeconds.has(`${member} ${toS}`),
   );
-  // CPU starvation also slows down reads. CPU used by the reads themselves shows as `crowded` or `saturated`.
-  const isStarved = explains(ms.cpu) && !['crowded', 'saturated'].includes(cpuShortage(waits)?.id ?? '');
+  // CPU starvation also slows down reads, unless they use that CPU themselves.
+  const isStarved = explains(ms.cpu) && originOf(cpuShortage(waits)) !== 'workload';
   const eventBytesPerS = watchBytesPerS(run, spent.samples);
   const limits = isSlow ? scaleThresholds(slowMs, explains(ms.read) && !isStarved, eventBytesPerS) : DEFAULT_THRESHOLDS;
   const miss: MissedLimit = {

@@ -1,6 +1,6 @@
 /** Finds external factors that make a missed limit inconclusive. Each factor accounts only for the delay that was measured. */
 import type { MeasuredRun, Threshold } from '../../results/run/index.ts';
-import { cpuShortage, longestWaitMs, type CpuShortage, waitsByMember } from '../cpu-waits.ts';
+import { cpuShortage, longestWaitMs, type CpuShortage, originOf, waitsByMember } from '../cpu-waits.ts';
 import { stallLimitMs } from '../disk/stalls.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
@@ -66,18 +66,15 @@ export function findElectionConfounder(run: MeasuredRun): Confounder | undefined
     : undefined;
 }
 
-/** CPU shortages caused by other work on the test host, which also affect members that etcdmark did not start. */
-export const EXTERNAL_SHORTAGES: readonly CpuShortage['id'][] = ['other-programs', 'steal-time', 'paused'];
-
 /**
  * Returns a CPU shortage that is an artifact of the test host. These are part of the test instead: the CPU limit and usage of a user's
- * cluster, a pause that the profile plans, and single-thread saturation (unless a disk is being assessed).
+ * cluster, a pause that the profile plans, and single-thread saturation (unless a disk is being assessed or simulated).
  */
 function testHostShortage(run: MeasuredRun): CpuShortage | undefined {
   const shortage = cpuShortage(runWaits(run));
   if (shortage === undefined || run.events?.some(({ kind }) => kind === 'fault')) return undefined;
-  if (run.target.kind === 'endpoints') return EXTERNAL_SHORTAGES.includes(shortage.id) ? shortage : undefined;
-  return shortage.id === 'saturated' && run.disk === undefined ? undefined : shortage;
+  if (run.target.kind === 'endpoints') return originOf(shortage) === 'host' ? shortage : undefined;
+  return shortage.id === 'saturated' && (run.disk ?? run.target.diskModel) === undefined ? undefined : shortage;
 }
 
 /**

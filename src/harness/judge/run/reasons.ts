@@ -7,35 +7,17 @@ import {
   worstFirst,
   listViolations,
 } from '../../results/run/index.ts';
-import type { Check, MeasuredRun, Probe, Reason, Threshold, Verdict, VolumeFault } from '../../results/run/index.ts';
-import type { DiskCheck, DurabilityProblem } from '../disk/types.ts';
+import type { MeasuredRun, Probe, Reason, Threshold } from '../../results/run/index.ts';
 import { unsafeVolume } from '../disk/volume.ts';
-import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, hasObservedMembers, memberChecks } from './disks.ts';
-import { type Confounder, findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
+import { findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
 import { GENERATOR_LOST } from '../../results/run/run.ts';
 import { findDepartures } from '../restarts.ts';
+import type { RunRuling } from './rulings.ts';
 import { runSamples } from './timeline.ts';
-
-/** The external factor that makes a missed limit inconclusive, and its code. */
-interface Confounded {
-  readonly confounder?: Confounder | undefined;
-  readonly doubt?: Confounder['doubt'] | undefined;
-}
-
-/** `metric` is the path of the value in the run result. */
-export type RunRuling = { readonly metric: string; readonly verdict: Verdict } & (
-  | Ruling<'nothing-measured' | VolumeFault | 'audit' | 'modelled-fault' | 'no-fsyncs'>
-  | Ruling<'cut-short', { shutDown: readonly string[] }>
-  | Ruling<'probe', { doubt: Check['doubt'] }>
-  | Ruling<'unsafe-volume', { unsafe: DurabilityProblem }>
-  | Ruling<'member-disk', { check: DiskCheck; doubt: DiskCheck['doubt'] }>
-  | Ruling<'limit', Confounded & { threshold: Threshold }>
-  | Ruling<'elections', Confounded & { measured: number }>
-  | Ruling<'metrics-end' | 'no-metrics', { members: readonly string[] }>
-);
+import { settleByProbe, WORKLOAD_PROBE_METRIC } from './workload-probe.ts';
 
 const UNSEEN_METRIC = 'server.unseenMembers';
 const ELECTIONS_METRIC = 'server.leaderChanges';
@@ -43,7 +25,7 @@ const NOTHING_MEASURED: RunRuling = { id: 'nothing-measured', metric: 'total.sch
 
 /** Returns the rulings worst first, so the first has the run's verdict. Errors on a full or failed volume do not count against the target. */
 export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
-  const { audit, disk, partial } = run;
+  const { audit, disk, workloadProbe, partial } = run;
   const [unsafe, fault] = [unsafeVolume(run), volumeFaultCode(run)];
   // A consistency check without requests proves nothing. A probe without a workload has no such check and is judged alone.
   const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !fault;
@@ -51,11 +33,19 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
     fault && { id: fault, metric: 'total.errors', verdict: 'inconclusive' },
     audit && { id: 'audit', metric: 'audit', verdict: listViolations(audit).length > 0 ? 'fail' : 'pass' },
     disk && probeRuling(disk),
+    workloadProbe && {
+      id: 'workload-probe',
+      metric: WORKLOAD_PROBE_METRIC,
+      verdict: workloadProbe.verdict,
+      doubt: checksOf(workloadProbe)[0].doubt,
+    },
     unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
     !fault &&
       partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive', shutDown: gracefulLeaders(run) },
     isEmpty && NOTHING_MEASURED,
-    ...(fault || !hasObservedMembers(run) ? [] : workloadAndDiskRulings(run)),
+    ...(fault || !hasObservedMembers(run)
+      ? []
+      : workloadAndDiskRulings(run).map((ruling) => settleByProbe(ruling, run))),
     !fault && diskModelRuling(run),
   ];
   const [first, ...others] = worstFirst(all.filter((ruling) => typeof ruling === 'object'));
@@ -195,12 +185,14 @@ function diskModelRuling({ target: { diskModelFault: fault }, profile }: Measure
   return fault && { id: 'modelled-fault', metric: 'target.diskModelFault', verdict };
 }
 
-export type JudgedMetric = Pick<Reason, 'metric' | 'verdict' | 'doubt'>;
+export type JudgedMetric = Pick<Reason, 'metric' | 'verdict' | 'doubt' | 'isWarning'>;
 
 /** True if a workload or member metric was measured and missed its limit. */
-export function isMiss({ metric, verdict, doubt = '' }: JudgedMetric): boolean {
+export function isMiss({ metric, verdict, doubt = '', isWarning }: JudgedMetric): boolean {
   const isWorkloadMetric = /^(total|operations|server|watch)\./.test(metric) && metric !== UNSEEN_METRIC;
   return (
-    isWorkloadMetric && (verdict === 'fail' || (verdict === 'inconclusive' && /^(cpu|generator|shared)/.test(doubt)))
+    isWorkloadMetric &&
+    (verdict === 'fail' ||
+      ((verdict === 'inconclusive' || isWarning === true) && /^(cpu|generator|shared)/.test(doubt)))
   );
 }

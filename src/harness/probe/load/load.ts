@@ -92,7 +92,7 @@ export interface LoadSpec {
   readonly ratePerS?: number;
   /** The pause between steps, if no rate is set. */
   readonly restMs?: number;
-  /** Each step writes far more than etcd does at once, so a slow one is not a stall. */
+  /** Each step writes far more than etcd does at once. */
   readonly isBulk?: boolean;
   /**
    * Pauses the load while a batch is recorded. Recording competes for the CPU that completes fsyncs, which doubles a fast disk's p99 when

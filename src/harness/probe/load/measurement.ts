@@ -36,6 +36,8 @@ export interface MeasureOptions {
   readonly isUneven?: boolean;
   /** The backend commits that run alongside the WAL. If either load ends or fails, so does the other. */
   readonly beside?: LoadSpec & { readonly shape: CommitsSpec };
+  /** Competing I/O, which is not measured. */
+  readonly neighbour?: LoadSpec;
   /** Called when time is up. Returns whether to continue for another `maxDurationS`. */
   readonly shouldExtend?: ((soFar: Measurement) => boolean) | undefined;
   /** The latency that the verdict applies to. `response` is measured from the scheduled start. */
@@ -78,8 +80,9 @@ export interface Measurement {
   readonly stalls: NonNullable<Probe['stalls']>;
   readonly writeWaitMs: Latency;
   readonly p99IntervalMs: Probe['p99IntervalMs'];
-  /** The verdict for `judgedMs` alone. */
+  /** The disk's verdict and p99 for `judgedMs` alone. */
   readonly verdict: Verdict;
+  readonly diskP99Ms: number | undefined;
   readonly samples: number;
   readonly bytes: number;
   readonly durationS: number;
@@ -104,7 +107,7 @@ const MAX_SERIES_POINTS = 3_600;
 const HANG_AFTER_S = 60;
 
 export async function measure(options: MeasureOptions, context: MeasureContext): Promise<Measurement> {
-  const { budgetMs, maxDurationS, minDurationS, judged, beside, limits } = options;
+  const { maxDurationS, minDurationS, judged, beside, limits } = options;
   const judgedLatency = createWeightedLatency();
   const syncs = judged === 'sync' ? judgedLatency : createWeightedLatency();
   const writes = newHistogram();
@@ -113,8 +116,8 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   const series = secondSeries(({ t }) =>
     context.onSecond(t + 1, judgedLatency.weighed(compactionWeight(commits.compactions(), durationMs).weight)),
   );
-  const windows = windowLog(limits);
   const { host } = context;
+  const windows = windowLog(limits, host?.evidence);
   const split = host && splitLog(windows, limits);
   const [mainDelays, besideDelays] = [threadDelays(host), threadDelays(host)];
   const recorder =
@@ -182,7 +185,14 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
     if (canStopEarly || batch.at(-1)!.atMs >= endMs) load.stop();
   };
 
-  const start = (): RunningLoad => context.runner.start(options.spec, take);
+  const startMain = (): RunningLoad => context.runner.start(options.spec, take);
+  const start = (): RunningLoad =>
+    options.neighbour
+      ? combineLoads(
+          context.runner.start(options.neighbour, () => {}),
+          startMain,
+        )
+      : startMain();
   const load = beside
     ? combineLoads(
         context.runner.start(beside, (batch, originMs) => {
@@ -197,7 +207,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   const partial = await untilEnded(load, context, { heardMs: () => heardMs, latestMs });
   series.finish();
   host?.update();
-  split?.settle(Infinity);
+  split?.finish();
   return measured(partial);
 
   function measured(partial: boolean): Measurement {
@@ -205,10 +215,12 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
     const { share, weight } = compactionWeight(compactions, durationMs);
     const judgedMs = judgedLatency.weighed(weight);
     const weighedS = (durationMs - (1 - weight) * compactions.totalMs) / 1000;
+    const hostSplit = split && { ...split.weighed(weight), ...host.evidence(durationMs / 1000) };
+    const [check] = judgeDisk([{ walFsyncMs: judgedMs, hostSplit }], { ...limits, isForecast: true });
     return {
       judgedMs,
       windows: windows.worst(durationMs / 1000),
-      hostSplit: split?.weighed(weight),
+      hostSplit,
       hostSeries: (hostSeries ?? []).filter(({ t }) => t < durationMs / 1000),
       originMs: mainDelays.originMs(),
       syncMs: syncs === judgedLatency ? judgedMs : syncs.weighed(weight),
@@ -232,7 +244,8 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       stalls: log.stalls(),
       writeWaitMs: log.writeWaitMs(weight),
       p99IntervalMs: p99IntervalMs(judgedMs, limits.confidence),
-      verdict: confidentVerdict(judgedMs, budgetMs, limits.confidence),
+      verdict: check!.verdict,
+      diskP99Ms: check!.measured,
       samples,
       bytes,
       durationS: durationMs / 1000,
@@ -245,14 +258,10 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
 }
 
 /** Slow calls on a late host are no reason to stop: more time can show whether they are the disk's. */
-function isFarFromBudget(
-  { judgedMs, hostSplit }: Measurement,
-  { budgetMs, limits, isUneven }: MeasureOptions,
-): boolean {
-  const isAt = (factor: number, verdict: Verdict): boolean =>
-    confidentVerdict(judgedMs, factor * budgetMs, limits.confidence) === verdict;
-  if (isAt(EARLY_STOP_FACTOR, 'fail'))
-    return judgeDisk([{ walFsyncMs: judgedMs, hostSplit }], limits)[0]!.verdict === 'fail';
+function isFarFromBudget({ judgedMs, verdict }: Measurement, { budgetMs, limits, isUneven }: MeasureOptions): boolean {
+  const isAt = (factor: number, expected: Verdict): boolean =>
+    confidentVerdict(judgedMs, factor * budgetMs, limits.confidence) === expected;
+  if (isAt(EARLY_STOP_FACTOR, 'fail')) return verdict === 'fail';
   return !isUneven && isAt(1 / EARLY_STOP_FACTOR, 'pass');
 }
 

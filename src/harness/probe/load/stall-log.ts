@@ -5,11 +5,16 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { combineLatencies, latencyFromDurations } from '../../results/histogram.ts';
 import type { Latency, Probe } from '../../results/run/index.ts';
 import { createWeightedLatency } from './compaction-weight.ts';
-import type { OnCall } from './load.ts';
+import type { LoadSpec, OnCall } from './load.ts';
 
 type Stalls = NonNullable<Probe['stalls']>;
 
 const MAX_STORED_STALLS = 50;
+
+/** A bulk step writes far more than etcd does at once, so it counts only if no usable disk would take that long. */
+export function canBeStall({ isBulk, shape }: LoadSpec, durationMs: number): boolean {
+  return !isBulk || (shape.kind !== 'neighbour' && durationMs >= DEFAULT_THRESHOLDS.bulkStall.value);
+}
 
 export interface StallLog {
   /** Adds the next step in chronological order. A step that was delayed by a compaction or by the host does not count as a stall. */

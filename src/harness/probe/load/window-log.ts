@@ -4,7 +4,11 @@ import { type Timing, TIMINGS, type Window, WINDOW_S, WINDOW_STEP_S } from '../.
 import { type Histogram, latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
 import type { HostSplit } from '../../results/run/index.ts';
 
-const VIEWS = ['all', 'quiet', 'net'] as const;
+/** Returns what is known about the host during the last seconds, apart from the calls. */
+export type HostEvidence = (lastS: number) => Omit<HostSplit, SplitView>;
+export type SplitView = Exclude<View, 'all'>;
+
+const VIEWS = ['all', 'quiet', 'net', 'representative'] as const;
 type View = (typeof VIEWS)[number];
 type Slice = Record<View, Partial<Record<Timing, Histogram>>>;
 
@@ -18,8 +22,8 @@ export interface WindowLog {
   worst(endS: number): Window[];
 }
 
-export function windowLog(limits: DiskLimits): WindowLog {
-  const newSlice = (): Slice => ({ all: {}, quiet: {}, net: {} });
+export function windowLog(limits: DiskLimits, evidence?: HostEvidence): WindowLog {
+  const newSlice = (): Slice => ({ all: {}, quiet: {}, net: {}, representative: {} });
   const slices = [newSlice()];
   const together = newSlice();
   let [ended, kept] = [0, [] as Window[]];
@@ -29,7 +33,12 @@ export function windowLog(limits: DiskLimits): WindowLog {
   };
   const withNewest = (toS: number): Window[] => {
     const fromS = (ended + 1 - slices.length) * WINDOW_STEP_S;
-    const hostSplit = { quiet: latencies('quiet'), net: latencies('net') };
+    const hostSplit = {
+      quiet: latencies('quiet'),
+      net: latencies('net'),
+      representative: latencies('representative'),
+      ...evidence?.(WINDOW_S),
+    };
     return worstWindows([...kept, { fromS, toS, ...latencies('all'), hostSplit }], limits);
   };
   const remove = (slice: Slice): void => {

@@ -72,7 +72,7 @@ async function searchMaxRate(context: RecipeContext): ReturnType<Recipe['run']> 
 }
 
 function buildRung(measurement: Measurement, ratePerS: number, budgetMs: number): Rung {
-  const { judgedMs, syncMs, samples, durationS, partial, verdict } = measurement;
+  const { judgedMs, syncMs, samples, durationS, partial, verdict, diskP99Ms } = measurement;
   const achievedPerS = durationS === 0 ? 0 : samples / durationS;
 
   return {
@@ -80,7 +80,7 @@ function buildRung(measurement: Measurement, ratePerS: number, budgetMs: number)
     achievedPerS,
     responseMs: judgedMs,
     serviceMs: syncMs,
-    withinBudget: !partial && isRateSustained({ ratePerS, achievedPerS, responseMs: judgedMs }, budgetMs),
+    withinBudget: !partial && isRateSustained({ ratePerS, achievedPerS, p99Ms: diskP99Ms }, budgetMs),
     verdict,
   };
 }

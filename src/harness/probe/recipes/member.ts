@@ -15,8 +15,10 @@ import { loadProfile, STEADY_PROFILE } from '../../profiles/load.ts';
 import { estimateCompaction, historyBytes, BURST } from '../../judge/disk/writes.ts';
 import { type CommitsSpec, MAX_GROUP_COMMIT_BYTES, type Schedule } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
+import { neighbourSpec } from '../load/neighbour-load.ts';
 import { KUBERNETES_RECORD_SIZES, sizeSampler, meanBytes } from '../load/record-sizes.ts';
 import { countBytes, countRevocations, countWrites, coveringChains, splitCycle } from './covering-chains.ts';
+import { fillLongGaps, findLongRestMs } from './long-gaps.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 import { DATABASE_FILE_BYTES, fillDatabaseFile, measureTraits, TRAITS_BYTES } from './traits.ts';
 import { UsageError } from '../../../common/base/errors.ts';
@@ -32,9 +34,6 @@ const MIN_EARLY_FAIL_S = 30;
 const MIN_COMPLETE_PROBE_S = 10;
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
 const YEAR_S = 365.25 * 86_400;
-/** Longer gaps between writes could hide a stall, so they are filled with lease renewals. */
-const MAX_GAP_MS = 100;
-const LEASE_BYTES = 1000;
 
 export const member: Recipe = {
   name: 'member',
@@ -43,8 +42,8 @@ export const member: Recipe = {
   options: ['profile', 'plan', 'ratePerS', 'recordSizes', 'enduranceBytes'],
   run: async (context) => {
     const { options, limits, durationS } = context;
-    const { name, ...schedule } = buildSchedule(context);
-    const { plan, profile, ratePerS } = options;
+    const { name, restMs, ...schedule } = buildSchedule(context);
+    const { plan, profile, ratePerS, neighbour } = options;
     const load = {
       ...computeRates(schedule),
       ...computePeakRates(schedule),
@@ -72,20 +71,30 @@ export const member: Recipe = {
       );
     const main = await context.measure(name ?? 'wal', loadSpec(context, wal, ratePerS), {
       ...(commits && { beside: { ...loadSpec(context, commits), shape: commits } }),
+      ...(neighbour && {
+        neighbour: { ...neighbourSpec(neighbour, context.nextDirectory()), seed: context.nextSeed() },
+      }),
       ...(context.mayExtend && { shouldExtend, minDurationS: MIN_EARLY_FAIL_S }),
       isUneven: true,
     });
     const traits =
-      commits && durationS >= MIN_COMPLETE_PROBE_S ? await measureTraits(context, commits.directory) : undefined;
+      commits && durationS >= MIN_COMPLETE_PROBE_S
+        ? await measureTraits(context, commits.directory, restMs)
+        : undefined;
     const { probe } = appendResult(main, wal);
     return {
       main,
+      windows: traits?.windows ?? [],
       syncs: main.samples + 2 * main.commits + (traits?.syncs ?? 0),
       probe: {
         ...probe,
         ...extractTimings(main),
         load,
-        method: { ...probe.method, writeBytes: Math.ceil(main.bytes / main.samples) },
+        method: {
+          ...probe.method,
+          writeBytes: Math.ceil(main.bytes / main.samples),
+          ...definedOf({ judgedBeside: neighbour }),
+        },
         ...(commits && {
           database: { sizeBytes: databaseBytes, quotaBytes: minQuotaFor(databaseBytes), isGiven: false },
           hiccups: countSlowCommits(main.besideMs),
@@ -133,7 +142,11 @@ async function commitsShape(
   };
 }
 
-function buildSchedule({ options, durationS, nextSeed }: RecipeContext): Schedule & { name?: string } {
+function buildSchedule({
+  options,
+  durationS,
+  nextSeed,
+}: RecipeContext): Schedule & { name?: string; restMs?: number | undefined } {
   const { ratePerS, recordSizes } = options;
   const nextSize = sizeSampler(recordSizes ?? KUBERNETES_RECORD_SIZES, seededRandom(nextSeed()));
   if (ratePerS !== undefined) {
@@ -142,24 +155,22 @@ function buildSchedule({ options, durationS, nextSeed }: RecipeContext): Schedul
   }
   const cycleMs = Math.max(1, Math.min(durationS, MINUTE_S)) * 1000;
   if (options.plan !== undefined) {
-    const chains = fillLongGaps(plannedChains(options.plan, cycleMs, seededRandom(nextSeed())), cycleMs);
-    return { name: options.plan.minimum ? 'the plan' : STEADY_PROFILE, cycleMs, chains };
+    const { plan } = options;
+    const random = seededRandom(nextSeed());
+    const chains = fillLongGaps(plannedChains(plan, cycleMs, random), cycleMs);
+    // Most five-minute windows of a real cluster have no burst.
+    const steady = { ...plan, burstWritesPerS: plan.writesPerS, burstWalBytesPerS: plan.walBytesPerS };
+    const restMs = findLongRestMs(plannedChains(steady, cycleMs, random), cycleMs);
+    return { name: plan.minimum ? 'the plan' : STEADY_PROFILE, cycleMs, chains, restMs };
   }
   const profiles = [options.profile ?? loadProfile(DEFAULT_PROFILE), ...(options.otherProfiles ?? [])];
   const schedules = profiles.map((profile) => writeChains(profile, cycleMs, nextSeed()));
   const chains = fillLongGaps(coveringChains(schedules, cycleMs), cycleMs);
   const name = profiles.map((profile) => profile.name).join(', ');
-  if (recordSizes === undefined) return { name, cycleMs, chains };
+  const restMs = Math.max(...schedules.map((own) => findLongRestMs(own, cycleMs) ?? 0)) || undefined;
+  if (recordSizes === undefined) return { name, cycleMs, chains, restMs };
   const resized = chains.map((chain) => ({ ...chain, bytes: chain.bytes.map(nextSize) }));
-  return { name: `${name} with other record sizes`, cycleMs, chains: resized };
-}
-
-function fillLongGaps(chains: readonly WriteChain[], cycleMs: number): WriteChain[] {
-  return [{ atMs: 0, bytes: [LEASE_BYTES] }, ...chains].flatMap((chain, i) => {
-    const length = Math.ceil(((chains[i]?.atMs ?? cycleMs) - chain.atMs) / MAX_GAP_MS) - 1;
-    const times = Array.from({ length }, (_, gap) => chain.atMs + (gap + 1) * MAX_GAP_MS);
-    return [chain, ...times.map((atMs) => ({ atMs, bytes: [LEASE_BYTES] }))];
-  });
+  return { name: `${name} with other record sizes`, cycleMs, chains: resized, restMs };
 }
 
 function computeRates({ chains, cycleMs }: Schedule): NonNullable<Probe['load']> {

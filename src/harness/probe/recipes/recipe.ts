@@ -57,6 +57,7 @@ export interface RecipeContext {
     readonly minDurationS?: number;
     readonly database?: Probe['database'] | undefined;
     readonly cluster?: StatedCluster;
+    readonly neighbour?: NeighbourName | undefined;
   };
   readonly budget: Budget;
   readonly limits: MeasureOptions['limits'];

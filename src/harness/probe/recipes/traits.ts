@@ -1,9 +1,10 @@
-/** Microbenchmarks that characterize a disk, identify why it is slow, and feed disk models. Only the small fsyncs can count as stalls. */
+/** Microbenchmarks that characterize a disk, identify why it is slow, and feed disk models. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { DiskError } from '../../../common/base/disk.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { ascending, nearestRank } from '../../results/stats/index.ts';
+import type { Window } from '../../judge/disk/windows.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { PAGES_PER_SCATTERED_STEP } from '../load/database-load.ts';
 import type { DatabaseSpec, LoadSpec } from '../load/load.ts';
@@ -15,7 +16,9 @@ type Traits = NonNullable<Probe['traits']>;
 
 const MIB = 1 << 20;
 const SMALL_BYTES = 2300;
-const IDLE_MS = 50;
+/** Just over the timeouts after which Linux lets an NVMe drive enter its two sleep states: 100 ms and 2 s (drivers/nvme/host/core.c). */
+const [DEFAULT_IDLE_MS, MAX_IDLE_MS] = [120, 2200];
+const IDLE_SYNCS = 11;
 /** The time limit of a microbenchmark: long enough to outlast a stall. A fast disk needs much less. */
 const MAX_TRIAL_S = 4;
 const LARGE_WRITES = 11;
@@ -44,11 +47,16 @@ export async function fillDatabaseFile(context: RecipeContext): Promise<string> 
   return directory;
 }
 
-/** Runs the microbenchmarks. Returns undefined if aborted. */
+/**
+ * Runs the microbenchmarks. `workloadRestMs` is set if the workload lets the disk rest for that long often enough to determine its p99.
+ * Returns undefined if aborted.
+ */
 export async function measureTraits(
   context: RecipeContext,
   database: string,
-): Promise<{ found: Traits; syncs: number } | undefined> {
+  workloadRestMs: number | undefined,
+): Promise<{ found: Traits; syncs: number; windows: Window[] } | undefined> {
+  const idleMs = Math.min(workloadRestMs ?? DEFAULT_IDLE_MS, MAX_IDLE_MS);
   const appending = (bytes: number, count: number, restMs = 0): LoadSpec => {
     const file = { directory: context.nextDirectory(), fileBytes: bytes * count, recordSizes: fixedSize(bytes) };
     return { ...loadSpec(context, { kind: 'append', ...file, atEnd: 'stop' }), restMs };
@@ -56,14 +64,15 @@ export async function measureTraits(
   const trials: Measurement[] = [];
   for (const spec of [
     appending(SMALL_BYTES, 500),
-    appending(SMALL_BYTES, 11, IDLE_MS),
+    appending(SMALL_BYTES, IDLE_SYNCS, idleMs),
     // Enough writes to exceed the one-second burst allowance of common cloud volumes.
     databaseLoadSpec(context, database, 'scattered writes', 60),
     // These come last, because on their own they would fit into that allowance.
     { ...appending(MIB, LARGE_WRITES), isBulk: true },
   ]) {
     if (context.measureContext.signal?.aborted) return undefined;
-    trials.push(await context.measure('single writes', spec, trialOptions(MAX_TRIAL_S)));
+    const restingS = (IDLE_SYNCS * (spec.restMs ?? 0)) / 1000;
+    trials.push(await context.measure('single writes', spec, trialOptions(MAX_TRIAL_S + restingS)));
   }
   if (trials.some(({ partial, samples }) => partial || samples === 0)) return undefined;
   const [busy, idle, scattered, large] = trials as [Measurement, Measurement, Measurement, Measurement];
@@ -71,11 +80,14 @@ export async function measureTraits(
   const smallMs = Math.min(busy.judgedMs.p50!, idle.judgedMs.p50!);
   // A difference of less than a tenth is noise.
   const beyondSmallMs = ({ judgedMs }: Measurement): number => Math.max(judgedMs.p50! - smallMs, judgedMs.p50! / 10);
+  // These few fsyncs cannot pass a p99 check, so they are checked only if most of them are slow.
+  const isSlowAfterRest = workloadRestMs !== undefined && idle.syncMs.p50! >= context.budget.p99Ms;
   return {
+    windows: isSlowAfterRest ? [{ walFsyncMs: idle.syncMs, hostSplit: idle.hostSplit }] : [],
     found: {
       busySyncMs: busy.syncMs,
       idleSyncMs: idle.syncMs,
-      idleMs: IDLE_MS,
+      idleMs,
       bytesPerS: (MIB * 1000) / beyondSmallMs(large),
       iops: (PAGES_PER_SCATTERED_STEP * 1000) / beyondSmallMs(scattered),
       iopsSpread: relativeSpread(scattered.valuesMs),

@@ -1,6 +1,5 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import { isProbeReason, jitterReasons, workloadReasons, workloadVerdict } from '../../judge/assessment.ts';
-import { likelyVerdict } from '../../judge/disk/checks.ts';
+import { isProbeReason, workloadReasons, workloadVerdict } from '../../judge/assessment.ts';
 import { fellBehind } from '../../judge/run/schedule.ts';
 import { assessmentDecision } from '../../assemble/run.ts';
 import {
@@ -12,13 +11,13 @@ import {
   targetText,
   type Verdict,
 } from '../../results/run/index.ts';
-import { type AnswerBlock, checkGroups, type CheckRow, type Item } from '../blocks.ts';
+import { type AnswerBlock, checkGroups, type Item } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { joined, midSentence, orDash, fractionOf } from './parts.ts';
+import { joined, midSentence } from './parts.ts';
 import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
-import { conditionsText, workloadName, OUTCOMES, responseLimitMs } from './run-answer.ts';
-import { limitUtilization } from './run-checks.ts';
+import { conditionsText, workloadName, OUTCOMES } from './run-answer.ts';
 import { type Advice, sizingWarnings } from './settings.ts';
+import { waiverNote, workloadNotes, workloadRow } from './workload-rows.ts';
 
 export function assessmentSummary(
   { verdict, runs, disk, decision = assessmentDecision(runs) }: ResultOf<'assessment'>,
@@ -29,21 +28,19 @@ export function assessmentSummary(
   const isDecided = decision.verdict === verdict;
   const isByProbe = probe?.verdict === verdict && (isProbeReason(decision) || !isDecided);
   const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
-  const undecided =
-    verdict === 'pass' ? runs.filter((run) => workloadVerdict(run) !== 'pass' && !hasOnlyJitter(run)) : [];
-  const [jitter] = runs
-    .flatMap(jitterReasons)
-    .filter((reason) => likelyVerdict(reason) === 'fail')
-    .sort((a, b) => a.needed! - b.needed! || b.measured! - a.measured!);
+  const undecided = verdict === 'pass' ? runs.filter((run) => workloadVerdict(run) !== 'pass') : [];
   const settled = [
     undecided.length > 0 &&
       `The verdict is based on the disk probe, because this host could not evaluate ${pluralize(undecided.length, 'workload')}.`,
     isSettled && 'The disk probe alone was inconclusive, but all workloads passed on this disk.',
   ];
-  // A failed workload's row already shows the value.
-  const decided = verdict === 'fail' && decision.row ? decision.note : decision.text;
+  // The row or note of a workload that did not pass already shows the value.
+  const explanation = verdict !== 'pass' && decision.row ? decision.note : decision.text;
+  const decided = isByProbe || isSettled || !isDecided ? undefined : explanation;
   const notes: Item[] = [
-    ...(isByProbe || isSettled || !isDecided || !decided ? [] : [{ mark: verdict, text: decided }]),
+    ...workloadNotes(runs, decided),
+    ...(decided ? [{ mark: verdict, text: decided }] : []),
+    ...waiverNote(runs),
     ...undersizedWorkloads(runs),
     ...sizingWarnings(advice),
     ...(probe ? [...probeNotes(probe), ...rowNotes(probe)] : []),
@@ -54,22 +51,18 @@ export function assessmentSummary(
     ' ',
   );
   const deciding = runs.find(({ profile }) => profile.name === decision.load);
-  const next =
-    verdict === 'pass' && jitter?.doubt === 'cpu' && !probe?.checks?.some((check) => check.next)
-      ? jitter.next
-      : decision.next;
   return {
     verdict,
     text:
       isByProbe || isSettled
-        ? probeSentence(probe, verdict, jitter)
+        ? probeSentence(probe, verdict)
         : workloadHeadline(verdict, deciding && workloadName(deciding), probe, decision.doubt),
     groups: checkGroups({
       ...(probe && probeRowsByGroup(probe, isSettled)),
-      Workloads: runs.map((run) => workloadRow(run, verdict)),
+      Workloads: runs.map(workloadRow),
     }),
     notes,
-    next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, isDecided ? next : undefined)],
+    next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, isDecided ? decision.next : undefined)],
   };
 }
 
@@ -104,63 +97,6 @@ function workloadHeadline(verdict: Verdict, load: string | undefined, probe: Pro
 }
 
 const HOST_DOUBTS = ['cpu', 'cpu-stall', 'generator'];
-
-function hasOnlyJitter(run: Run): boolean {
-  const { length } = jitterReasons(run);
-  return length > 0 && length === workloadReasons(run).filter(({ verdict }) => verdict !== 'pass').length;
-}
-
-export const DOUBT_LABELS: Readonly<Partial<Record<string, string>>> = {
-  cpu: 'CPU contention',
-  'cpu-stall': 'CPU contention',
-  shared: 'shared disk',
-  generator: 'generator lagged',
-  'few-samples': 'too few samples',
-  'near-limit': 'close to a limit',
-  bucket: 'close to a limit',
-};
-
-/** The row shows the missed limit for a failed workload, and the p99 latency for a passing one. */
-function workloadRow(run: Run, whole: Verdict): CheckRow {
-  const verdict = workloadVerdict(run);
-  const { name } = run.profile;
-  const [reason] = workloadReasons(run);
-  if (verdict === 'fail' && whole === 'fail' && reason?.row !== undefined) {
-    const { row, needed, unit } = reason;
-    const isLatencyCheck = needed !== undefined && unit === 'ms' && reason.measured !== undefined;
-    return {
-      mark: verdict,
-      name: `${name} ${midSentence(isLatencyCheck ? (reason.name ?? row.name) : row.name)}`,
-      value: row.value,
-      limit: isLatencyCheck ? `limit ${formatMs(needed)}` : row.limit,
-      share: limitUtilization(reason, run),
-    };
-  }
-  if (hasOnlyJitter(run)) {
-    const { measured = 0, needed = 0, name: metric = '' } = reason!;
-    const mark = measured < needed ? 'info' : run.disk?.isStrictHost ? 'fail' : 'warning';
-    const [value, limit] = [formatMs(measured), `limit ${formatMs(needed)}`];
-    return { mark, name: `${name} ${midSentence(metric)}`, value, limit, share: fractionOf(measured, needed) };
-  }
-  if (verdict !== 'pass') {
-    return {
-      mark: whole === 'pass' ? 'info' : verdict,
-      name,
-      value: verdict === 'fail' ? 'failed' : verdict,
-      limit: DOUBT_LABELS[reason?.doubt ?? ''] ?? '',
-    };
-  }
-  const limitMs = responseLimitMs(run);
-  const limit = limitMs === undefined ? '' : `limit ${formatMs(limitMs)}`;
-  const { responseMs } = run.total;
-  return {
-    mark: verdict,
-    name: `${name} latency p99`,
-    value: orDash(responseMs, 'p99'),
-    limit,
-    share: fractionOf(responseMs.p99, limitMs),
-  };
-}
 
 /** Tells the progress display which limit a workload is rerun for. */
 export function rerunLine(run: Run, durationS: number): string {

@@ -1,6 +1,7 @@
 /** The report of `assess`: verdict, next steps, settings, workloads and disk probe. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { workloadReasons, workloadVerdict } from '../../judge/assessment.ts';
+import { workloadReasons } from '../../judge/assessment.ts';
+import { WORKLOAD_PROBE_METRIC } from '../../judge/run/workload-probe.ts';
 import { membersSharingDisk } from '../../results/run/describe.ts';
 import { sharedDiskText } from '../../wording/disk-checks.ts';
 import { commonFindings } from '../../wording/run/findings.ts';
@@ -18,7 +19,9 @@ import {
 import {
   answer,
   type Blocks,
+  type Cell,
   chart,
+  MARKS,
   type DataTable,
   flat,
   collapsed,
@@ -35,6 +38,7 @@ import { fsyncChart } from '../charts/distribution.ts';
 import { hostDelayChart } from '../charts/host-delays.ts';
 import { probeLatencyChart } from '../charts/probe-over-time.ts';
 import { createSlicer, latencyChart } from '../charts/run-over-time.ts';
+import { walFsyncChart } from '../charts/run-syncs.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { actionsFor, infoNote } from './advice.ts';
@@ -51,10 +55,11 @@ import {
   reproduceSection,
   nextStepsSection,
 } from './parts.ts';
-import { budgetOf } from './probe-answer.ts';
+import { budgetOf, checkMark } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { failureChart } from './probe-failure.ts';
+import { markedReason, workloadMark } from './run-answer.ts';
 import { latencyCells } from './run-figures.ts';
 import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
@@ -98,7 +103,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [
     { text: run.profile.name, href: plan ? `#${runAnchor(i)}` : links[i] },
-    { verdict: workloadVerdict(run) },
+    markCell(workloadMark(run)),
     ...latencyCells(run),
     formatRate(run.total.ratePerS),
     formatCount(run.total.errors),
@@ -106,8 +111,10 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   ]);
   const listedObjects = Math.max(...runs.map(({ target }) => target.snapshot?.listedObjects ?? 0));
   const open = runs.flatMap((run) => {
-    const [reason] = workloadReasons(run);
-    return reason && reason.verdict !== 'pass' ? [{ ...reason, text: `${run.profile.name}: ${reason.text}` }] : [];
+    const probed = workloadReasons(run).find(({ metric }) => metric === WORKLOAD_PROBE_METRIC);
+    return [...new Set([markedReason(run), probed])].flatMap((reason) =>
+      reason ? { ...reason, verdict: checkMark(reason), text: `${run.profile.name}: ${reason.text}` } : [],
+    );
   });
   return [
     answer({
@@ -119,6 +126,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
     nextStepsSection(actions),
     probe?.verdict === 'fail' && diskSection(probe),
     settingsSection(advice),
+    probe && probe.verdict !== 'fail' && diskSection(probe),
     sectionWithId(
       'workloads',
       'Workloads',
@@ -128,6 +136,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       }),
       note(probe && fsyncComparisonText(probe, runs)),
       !plan && links.length > 0 && htmlOnly(note('Each workload links to its own report with more charts.')),
+      !probe && slowestFsyncChart(runs),
       workloadCharts(runs),
       runs.map((run) => paragraph(paceText(run))),
       reasonList(open),
@@ -141,15 +150,30 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       infoNote(findings, probe),
       snapshotTable({ Result: first.target.snapshot && { ...first.target.snapshot, listedObjects } }),
     ),
-    probe && probe.verdict !== 'fail' && diskSection(probe),
     plan && appendixSection(plan, runs),
     reproduceSection(first.command, first.environment),
   ];
 }
 
+function markCell(mark: Verdict | 'warning'): Cell {
+  return mark === 'warning' ? { mark, text: MARKS[mark].word } : { verdict: mark };
+}
+
 function latencyTable(runs: readonly Run[]): DataTable {
   const rows = runs.map((run) => [run.profile.name, ...latencyCells(run)]);
   return { columns: ['Workload', 'p50', 'p95', 'p99', 'Max'], rows };
+}
+
+function slowestByFsync(runs: readonly Run[]): Run {
+  return runs.reduce((a, b) => ((b.server.walFsyncMs.p99 ?? 0) > (a.server.walFsyncMs.p99 ?? 0) ? b : a));
+}
+
+function slowestFsyncChart(runs: readonly Run[]): Blocks {
+  const run = slowestByFsync(runs);
+  return chart('workload-fsync', () => {
+    const drawn = walFsyncChart(run);
+    return drawn && { ...drawn, title: `${drawn.title}: ${run.profile.name}` };
+  });
 }
 
 function workloadCharts(runs: readonly Run[]): Blocks {
@@ -189,8 +213,8 @@ function findingsNotInSummary(findings: readonly Finding[], verdict: Verdict, pr
 
 /** Explains why the probe and the members report different fsync latencies for the same disk. */
 function fsyncComparisonText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefined {
-  const [slowest] = runs.toSorted((a, b) => (b.server.walFsyncMs.p99 ?? 0) - (a.server.walFsyncMs.p99 ?? 0));
-  if (!isMeasured(walFsyncMs) || slowest === undefined || !isMeasured(slowest.server.walFsyncMs)) return undefined;
+  const slowest = slowestByFsync(runs);
+  if (!isMeasured(walFsyncMs) || !isMeasured(slowest.server.walFsyncMs)) return undefined;
   const { diskModel, neighbour } = slowest.target;
   const sentences = [
     `WAL fsync p99 was ${formatMs(walFsyncMs.p99)} in the disk probe and up to ${formatMs(slowest.server.walFsyncMs.p99)} under the workloads`,

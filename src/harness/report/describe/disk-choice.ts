@@ -71,6 +71,7 @@ function costSentences({ rows, best }: DiskGrid, plan: Plan): (string | false)[]
 }
 
 function measuredChoice({ rows, best }: DiskGrid): Pick<AnswerBlock, 'text' | 'detail'> {
+  const isHostFailing = best.some(({ verdict }) => verdict === 'fail');
   const others = rows.filter((row) => !best.includes(row));
   const open = namesOf(others.filter(({ verdict }) => verdict === 'inconclusive'));
   const reason =
@@ -81,6 +82,13 @@ function measuredChoice({ rows, best }: DiskGrid): Pick<AnswerBlock, 'text' | 'd
         : `the fastest disk that passed${best[0]!.verdict === 'pass' ? '' : ' its probe'} (WAL fsync p99 ${orDash(fsyncLatency(best[0]!), 'p99')})`;
   return {
     text: `Recommended: ${OR.format(namesOf(best))}, ${reason}.`,
-    detail: open.length > 0 ? `Not ruled out: ${AND.format(open)}.` : undefined,
+    detail:
+      joined(
+        [
+          isHostFailing && 'The host failed its checks, so fix that before you install etcd.',
+          open.length > 0 && `Not ruled out: ${AND.format(open)}.`,
+        ],
+        ' ',
+      ) || undefined,
   };
 }

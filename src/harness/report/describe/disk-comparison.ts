@@ -31,7 +31,7 @@ import {
   worstMarksFirst,
 } from '../blocks.ts';
 import type { ReportOptions } from '../options.ts';
-import { DOUBT_LABELS, undersizedWorkloads } from './assessment-summary.ts';
+import { undersizedWorkloads } from './assessment-summary.ts';
 import { diskChoice, rowMark } from './disk-choice.ts';
 import { byPercentile, hostLabel, joined, midSentence, reproduceSection } from './parts.ts';
 import { pricesText } from './plan-cost.ts';
@@ -40,9 +40,10 @@ import { outlookText } from './plan-outlook.ts';
 import { planSettings, planSettingsPanel } from './plan-settings.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
-import { responseLimitMs } from './run-answer.ts';
+import { responseLimitMs, workloadMark } from './run-answer.ts';
 import { latencyCells } from './run-figures.ts';
 import { combineAdvice, settingsPanel, settingsSection } from './settings.ts';
+import { waiverNote } from './workload-rows.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
@@ -63,6 +64,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
     panel,
     notes: [
       ...rowNotes(rows),
+      ...waiverNote(result.disks.map(({ run }) => run)),
       ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
     ],
     next: [conditionsText(grid)],
@@ -95,7 +97,7 @@ function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
     row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
   const workloadCell = ({ cells }: DiskRow, workload: string): Cell => {
     const [cell] = worstFirst(cellsOf(workload, cells));
-    return cell ? { mark: cell.verdict, text: p99Text(cell.run.server.walFsyncMs) } : '–';
+    return cell ? { mark: workloadMark(cell.run, cell.verdict), text: p99Text(cell.run.server.walFsyncMs) } : '–';
   };
   return {
     title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
@@ -154,6 +156,16 @@ function rowReason(row: DiskRow): string | undefined {
   return offer && offerVerdict(row) === mark ? `${offer.text}.` : undefined;
 }
 
+const DOUBT_LABELS: Readonly<Partial<Record<string, string>>> = {
+  cpu: 'CPU contention',
+  'cpu-stall': 'CPU contention',
+  shared: 'shared disk',
+  generator: 'generator lagged',
+  'few-samples': 'too few samples',
+  'near-limit': 'close to a limit',
+  bucket: 'close to a limit',
+};
+
 function cellReason({ run, verdict, note }: DiskResult): string {
   const [reason] = workloadReasons(run);
   if (verdict === 'inconclusive' && (note !== undefined || reason?.verdict === 'fail'))
@@ -199,7 +211,7 @@ function workloadChart(workload: string, all: readonly DiskResult[]): Blocks {
 function workloadResults(workload: string, all: readonly DiskResult[]): Blocks {
   const cells = cellsOf(workload, all);
   const rows = cells.map(({ model, verdict, run }) => [
-    { mark: verdict, text: model },
+    { mark: workloadMark(run, verdict), text: model },
     ...latencyCells(run),
     formatRate(run.total.ratePerS),
     formatCount(run.total.errors),

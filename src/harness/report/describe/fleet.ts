@@ -1,5 +1,5 @@
 /** Describes a fleet probe of hosts or StorageClasses: verdict, ranking, settings, peer RTTs and per-disk results. */
-import { judgedLatency } from '../../judge/disk/stored.ts';
+import { diskFsyncMs, judgedLatency } from '../../judge/disk/stored.ts';
 import type { Fleet, FleetHost } from '../../results/fleet.ts';
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import { pluralize, formatBytes, formatMs, type Probe, type Verdict } from '../../results/run/index.ts';
@@ -174,7 +174,13 @@ function rankingTable(
     const { host, verdict, probe } = entry;
     if (probe === undefined) return [host, 'not measured', ...figures.map(() => '–')];
     const own = extraCells(entry).map((cell) => cell ?? '–');
-    return [host, { verdict }, ...percentiles(judgedLatency(probe), 'p50', 'p99'), ...own, diskText(probe)];
+    return [
+      host,
+      { verdict },
+      ...percentiles(diskFsyncMs(probe, judgedLatency(probe)), 'p50', 'p99'),
+      ...own,
+      diskText(probe),
+    ];
   });
   return { columns: [title, 'Result', ...figures], rows };
 }

@@ -12,14 +12,11 @@ export function hostProblem(probe: Probe, verdict: Verdict): string | undefined 
   for (const { id, verdict: own, isWarning, measured = 0 } of checksOf(probe).filter(isHostCheck)) {
     const [raised] = Object.entries(CHECKS).find(([, { jitter }]) => jitter?.id === id) ?? [];
     const isMissed = own !== 'pass' && verdict !== 'pass';
-    if (raised && (isMissed || isWarning)) return jitterText(checkNames(raised).name, measured);
+    if (raised && (isMissed || isWarning))
+      return `host jitter raises ${midSentence(checkNames(raised).name)} to ${formatMs(measured)}`;
     if (isMissed) return own === 'fail' ? checkNames(id).failure : 'the host may delay writes for too long';
   }
   return undefined;
-}
-
-export function jitterText(metric: string, measuredMs: number): string {
-  return `host jitter raises ${midSentence(metric)} to ${formatMs(measuredMs)}`;
 }
 
 export function quietCallsNote(probe: Probe): Item[] {

@@ -3,7 +3,6 @@ import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
   checksOf,
   diskVerdictOf,
-  type Reason,
   capitalize,
   formatNearLimit,
   type Check,
@@ -23,7 +22,7 @@ import { listCauses } from '../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../blocks.ts';
 import { joined, fractionOf } from './parts.ts';
 import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
-import { hostProblem, jitterText, quietCallsNote } from './probe-host.ts';
+import { hostProblem, quietCallsNote } from './probe-host.ts';
 import { recipeView } from './probe-recipes.ts';
 
 export function probeSummary(
@@ -43,15 +42,15 @@ export function nextLines(verdict: Verdict, tested: string | undefined, next: st
   return (verdict === 'pass' ? [joined([tested, next], ' ')] : [tested, next]).flatMap((line) => line || []);
 }
 
-/** The headline of a probe. An assessment passes its own `verdict`, because the workloads can settle an inconclusive probe, and their `jitter`. */
-export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict, jitter?: Reason): string {
-  return `${probe.path} ${probeOutcome(probe, verdict, jitter)}`;
+/** The headline of a probe. An assessment passes its own `verdict`, because the workloads can settle an inconclusive probe. */
+export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict): string {
+  return `${probe.path} ${probeOutcome(probe, verdict)}`;
 }
 
 /** The headline without its subject: the answer for the disk, and that for the host if it has a problem. */
-export function probeOutcome(probe: Probe, verdict: Verdict = probe.verdict, jitter?: Reason): string {
+export function probeOutcome(probe: Probe, verdict: Verdict = probe.verdict): string {
   const diskVerdict = verdict === 'pass' ? verdict : diskVerdictOf(probe);
-  const host = hostProblem(probe, verdict) ?? (jitter && jitterText(jitter.name!, jitter.measured!));
+  const host = hostProblem(probe, verdict);
   const disk = diskOutcome(probe, diskVerdict);
   if (verdict === 'fail' && diskVerdict !== 'fail') return `fails because ${host}. The disk itself ${disk}`;
   return joined([disk, host], diskVerdict === 'pass' ? ', but ' : '; also, ');
@@ -145,6 +144,8 @@ function countEpisodes({ stalls }: Probe, { id }: Check): number | undefined {
 function markText(check: Check, stallCount = 1): string | undefined {
   if (warningSuffix(check) === '') return undefined;
   if (!check.isWarning) return 'Commits missed the target, but there is too little evidence for a warning.';
+  if (check.id === 'wal-fsync')
+    return 'The margin is thin: the p99 is within 20% of the limit, and etcd may exceed it.';
   if (isHostCheck(check)) return 'A pause this long can delay a heartbeat.';
   return stallCount > 1
     ? `${stallCount} stalls were long enough to delay a heartbeat.`
@@ -195,6 +196,8 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
 /** Warnings that the summary shows. The others concern the host or the method, and need --details. */
 const SUMMARY_WARNINGS = [
   'stall',
+  'bulk-hang',
+  'slow-wake-up',
   'not-linux',
   'small-volume',
   'missing-path',
@@ -210,6 +213,7 @@ export function probeNotes(probe: Probe): Item[] {
     SUMMARY_WARNINGS.includes(code) ||
     (code === 'steal-time' && probe.verdict !== 'pass' && !probe.hostDelays) ||
     (code === 'cpu-saturated' && diskVerdictOf(probe) !== 'pass') ||
+    (code === 'other-writer' && probe.causeCode !== code) ||
     code.startsWith('fio-') ||
     // A cause has the same figure as the warning about the host.
     (rulesOutVerdict ? !probe.causeCode?.startsWith('host-') : (isUnsafe ?? false));

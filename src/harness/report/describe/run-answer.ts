@@ -1,6 +1,6 @@
 /** The headline of a run. */
 import { isMiss } from '../../judge/run/reasons.ts';
-import { workloadReasons, workloadVerdict } from '../../judge/assessment.ts';
+import { waivedReasons, workloadReasons, workloadVerdict } from '../../judge/assessment.ts';
 import { headroomSentences } from '../../wording/load.ts';
 import { NOTHING_MEASURED, withNext } from '../../wording/run/reasons.ts';
 import {
@@ -64,11 +64,21 @@ function linksText({ rttMs, leaderWriteMs, followerWriteMs }: NonNullable<Run['t
   return `${links}. A single write took ${formatMs(leaderWriteMs)} on the leader and ${formatMs(followerWriteMs)} on a follower.`;
 }
 
+/** The mark of a workload in every output. `verdict` is that of its cell in a grid. */
+export function workloadMark(run: Run, verdict = workloadVerdict(run)): Verdict | 'warning' {
+  return verdict === 'pass' && waivedReasons(run).length > 0 ? 'warning' : verdict;
+}
+
+/** The reason for a workload's mark, unless it passed without a warning. */
+export function markedReason(run: Run): Reason | undefined {
+  return workloadVerdict(run) === 'pass' ? waivedReasons(run)[0] : workloadReasons(run)[0];
+}
+
 /** A progress line with one workload's result. It ignores the disk probe, which all workloads share. */
 export function workloadLine(run: Run, name = run.profile.name): string {
-  const verdict = workloadVerdict(run);
-  const text = verdict === 'pass' ? latencyText(run) : (workloadReasons(run)[0]?.text ?? NOTHING_MEASURED);
-  return `${MARKS[verdict].sign} ${name}: ${text}`;
+  const mark = workloadMark(run);
+  const text = mark === 'pass' ? latencyText(run) : (markedReason(run)?.text ?? NOTHING_MEASURED);
+  return `${MARKS[mark].sign} ${name}: ${text}`;
 }
 
 /** An interrupt or the result of a headroom search comes before the workload's outcome. */

@@ -56,7 +56,7 @@ export const CheckSchema = storedObject({
   causeCode: z.string().optional(),
   /** What to provision, if a limit is the cause. */
   provision: storedObject({ iops: quantity.optional(), mibPerS: quantity.optional() }).optional(),
-  /** Set if `measured` covers only the calls that began while the host was quiet: their share of all calls. */
+  /** Set if `measured` leaves out calls that the host delayed: the share of the remaining ones. */
   quietShare: quantity.optional(),
 });
 export type Check = z.infer<typeof CheckSchema>;
@@ -66,6 +66,8 @@ export const ReasonSchema = storedObject({
   metric: z.string(),
   name: z.string().optional(),
   ...VERDICT_FIELDS,
+  /** `doubt` had left the check open, and the run's `workloadProbe` has settled it. */
+  isSettledByProbe: z.literal(true).optional(),
   /** An explanation that does not fit in `row`. */
   note: z.string().optional(),
 });

@@ -478,6 +478,8 @@ const FactsSchema = storedObject({
   mayCompact: z.literal(true).optional(),
   /** Set by --only-thresholds: only the profile's thresholds and the consistency check decide the verdict. */
   onlyThresholds: z.boolean().optional(),
+  /** Set with `workloadProbe` if the thresholds are those of a built-in profile, and not the user's. */
+  hasBuiltInThresholds: z.boolean().optional(),
   /** In an assessment, the backend commit latencies of earlier workloads on this disk. */
   earlierCommitsMs: z.array(LatencySchema).optional(),
   /** The database size that the quota must fit at the plan's horizon. */
@@ -525,6 +527,8 @@ export const RunSchema = storedObject({
   /** The CPU speed of the host that ran etcdmark. `p50Ms` is the mean of the two medians. */
   cpuSuite: storedObject({ p50Ms: duration, before: SuiteTimesSchema, after: SuiteTimesSchema }).optional(),
   disk: ProbeSchema.optional(),
+  /** In an assessment, a probe with this workload's writes. It ran afterward, because CPU waits had left the workload undecided. */
+  workloadProbe: ProbeSchema.optional(),
   /** The warm-up, which `operations` and `total` exclude. */
   warmup: storedObject({ durationS: seconds, total: OperationStatsSchema }).optional(),
   steadyState: storedObject({

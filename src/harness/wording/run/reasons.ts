@@ -1,7 +1,7 @@
 /** Messages for the reasons behind a run's verdict. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Confounder } from '../../judge/run/excuses.ts';
-import type { RunRuling } from '../../judge/run/reasons.ts';
+import type { RunRuling } from '../../judge/run/rulings.ts';
 import {
   checksOf,
   formatNearLimit,
@@ -11,7 +11,14 @@ import {
   formatQuantity,
   formatPercent,
 } from '../../results/run/index.ts';
-import { volumeFaultText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../results/run/index.ts';
+import {
+  volumeFaultText,
+  type Check,
+  type MeasuredRun,
+  type Probe,
+  type Reason,
+  type Threshold,
+} from '../../results/run/index.ts';
 import { capitalize, parsePercentile, listViolations } from '../../results/run/index.ts';
 import { checkNames, checkRow, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
 import { describeCpuShortage, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
@@ -47,6 +54,17 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
         : `Consistency check failed: ${listViolations(audit!)[0]!.replace(/\.+$/, '')}.`,
   }),
   probe: (_, { disk }) => probeWords(disk!),
+  'workload-probe': ({ verdict }, { workloadProbe, target }) => {
+    const [check] = checksOf(workloadProbe!).filter(({ id }) => verdict !== 'pass' || id === 'wal-fsync') as [Check];
+    const outcome = { pass: 'passed', fail: 'failed', inconclusive: `was inconclusive, because ${check.because}` }[
+      verdict
+    ];
+    const isNeighbours = target.neighbour !== undefined && workloadProbe!.diskVerdict === 'fail';
+    return {
+      note: `A disk probe with this workload’s writes ${outcome}. ${check.text}.`,
+      ...(verdict !== 'pass' && { next: isNeighbours ? remedyText('own-disk') : workloadProbe!.next }),
+    };
+  },
   'modelled-fault': ({ verdict }, { target }) => ({
     note: `The disk behind this model failed its probe: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
   }),
@@ -90,9 +108,25 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
 export function describeReason(ruling: RunRuling, run: MeasuredRun): Reason {
   const { metric, verdict } = ruling;
   const doubt = 'doubt' in ruling ? ruling.doubt : undefined;
-  const words = lookUpWording(REASONS, ruling, run);
+  const own = lookUpWording(REASONS, ruling, run);
+  const words = ruling.isSettledByProbe ? settledWords(own, ruling) : own;
   const text = [words.row && `${rowText(words.row)}.`, words.note].filter(Boolean).join(' ');
   return { metric, verdict, text, ...definedOf({ doubt, ...words }) };
+}
+
+/** Keeps the figures of a check that was inconclusive, and replaces its explanation. */
+function settledWords({ text: _text, remedy, next, ...figures }: Words, { verdict, isWarning }: RunRuling): Words {
+  const settled = { ...figures, verdict, isWarning, isSettledByProbe: true } as const;
+  if (verdict === 'fail')
+    return {
+      ...settled,
+      remedy,
+      next,
+      note: 'The disk passed a probe with the same writes, but --strict-host also counts CPU waits.',
+    };
+  return isWarning
+    ? { ...settled, note: 'The bundled server was short of CPU. The disk passed a probe with the same writes.' }
+    : { ...settled, note: 'The disk passed a probe with the same writes.' };
 }
 
 function probeWords(probe: Probe): Words {

@@ -77,6 +77,20 @@ describe('another process writing to the disk', () => {
     expect(failing({ iops: 2000 }, slowWhen(isSlow), { samples }).causeCode).toBe(code);
   });
 
+  it('is named, but is not the cause, if it writes most of the time and the disk is always slow', () => {
+    const mostly = samplesOf((t) => ({ otherBytes: isWriting(t) ? 0 : 100 * MIB }));
+    const topWriter = { command: 'tar', writtenBytes: 900 * MIB };
+    const { causeCode, warnings } = failing(
+      { iops: 2000 },
+      slowWhen(() => true),
+      { samples: mostly, topWriter },
+    );
+    expect([causeCode, warnings.find(({ code }) => code === 'other-writer').text]).toEqual([
+      'low-iops',
+      expect.stringContaining('(tar)'),
+    ]);
+  });
+
   it.each([
     [900, true],
     [1, false],

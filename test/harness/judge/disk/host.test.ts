@@ -2,11 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { modelFromProbe } from '../../../../src/harness/assemble/disk-model.ts';
-import { buildFleetResult } from '../../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult, buildStorageClassResult } from '../../../../src/harness/assemble/fleet.ts';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { hostCause, worstStealShare } from '../../../../src/harness/judge/disk/host.ts';
 import { watchCpuUse } from '../../../../src/harness/probe/cpu-use.ts';
-import { renderText, withHeadline } from '../../../../src/harness/report/index.ts';
+import { withHeadline } from '../../../../src/harness/report/index.ts';
 import { hostDelayChart } from '../../../../src/harness/report/charts/host-delays.ts';
 import { probeLatencyChart } from '../../../../src/harness/report/charts/probe-over-time.ts';
 import { schemaWarning } from '../../../../src/harness/results/run/index.ts';
@@ -73,6 +73,15 @@ describe('a host pause that would trigger an election', async () => {
     expect(hostDelayChart(probe).timeline).toBe(probeLatencyChart(probe, 10).timeline);
   });
 
+  it('fails its host in a fleet, but not its StorageClass', () => {
+    const [hosts, limits] = [[{ host: 'a', probe }], { warnAboveMs: 10 }];
+    expect(buildFleetResult({ hosts, roundTrips: [] }, limits).verdict).toBe('fail');
+    expect(buildStorageClassResult(hosts, 1e10, limits)).toMatchObject({
+      verdict: 'pass',
+      hosts: [{ warning: expect.stringContaining('Longest pause') }],
+    });
+  });
+
   it('is excluded from the disk model that is saved from the probe', () => {
     const { objection, stalls } = modelFromProbe(probe, 'mine');
     expect([objection, stalls]).toEqual([undefined, undefined]);
@@ -88,7 +97,7 @@ describe('a host pause that would trigger an election', async () => {
 });
 
 it('fails a host whose shorter pauses break the write latency limit', async () => {
-  const probe = await probeOf({ wal: healthy, host: freezing(400, 3001) });
+  const probe = await probeOf({ wal: healthy, host: freezing(400, 3011) });
   expect(probe).toMatchObject({ verdict: 'fail', diskVerdict: 'pass', decidedBy: 'host-delay' });
 });
 
@@ -120,33 +129,27 @@ describe('host jitter that takes the fsync p99 over the limit', async () => {
 
 describe('slow fsyncs of a workload after a passed probe', async () => {
   const probe = await probeOf({ wal: healthy, ...HOSTS.quiet });
-  const assess = (metrics, changes = {}) => {
+  const assess = (metrics) => {
     const samples = [{ t: 1, member: 'm1', metrics: { cpuPercent: 10, cpuDeniedPercent: 0, ...metrics } }];
     const server = { walFsyncMs: bucketed({ 1: 980, 32: 20 }) };
-    return bundleAssessment([runResult(loaded({ disk: { ...probe, ...changes }, samples, server }))]);
+    return bundleAssessment([runResult(loaded({ disk: probe, samples, server }))]);
   };
 
   it.each([
-    ['a quiet host', 'fail', {}, {}],
-    ['a host that the workload itself overloaded', 'inconclusive', { cpuDeniedPercent: 30 }, {}],
-    ['a freezing host', 'pass', { cpuPausedPercent: 30 }, {}],
-    ['a freezing host with --strict-host', 'fail', { cpuPausedPercent: 30 }, { isStrictHost: true }],
-  ])('on %s give the verdict %s', (_, verdict, metrics, changes) => {
-    expect(assess(metrics, changes).verdict).toBe(verdict);
-  });
-
-  it('appear in the headline if they only warn', () => {
-    const text = renderText(assess({ cpuPausedPercent: 30 }), { summary: true });
-    expect(text.replace(/\s+/g, ' ')).toMatch(/but host jitter raises WAL fsync p99 to 2\d.*Workloads ! /);
+    ['a quiet host', 'fail', {}],
+    ['a host that the workload itself overloaded', 'inconclusive', { cpuDeniedPercent: 30 }],
+    ['a freezing host', 'inconclusive', { cpuPausedPercent: 30 }],
+  ])('on %s give the verdict %s until the disk is probed again', (_, verdict, metrics) => {
+    expect(assess(metrics).verdict).toBe(verdict);
   });
 });
 
-it('does not pass a disk that is slow only during host delays', async () => {
+it('fails a disk that is slow only during host delays, but slower than they explain', async () => {
   const isBusy = (atMs) => atMs % 10_000 < 2000;
   const host = (atMs) => (isBusy(atMs) ? freezing(4, 8)(atMs) : atMs);
   const probe = await probeOf({ wal: (atMs) => (isBusy(atMs) ? 40 : 3), host }, { durationS: 60 });
   expect(probe.hostDelays.split.quiet.walFsyncMs.p99).toBeLessThan(10);
-  expect(probe.checks[0]).toMatchObject({ id: 'wal-fsync', verdict: 'inconclusive', doubt: 'host-delays' });
+  expect(probe.checks[0]).toMatchObject({ id: 'wal-fsync', verdict: 'fail' });
 });
 
 it('extends the probe to five minutes and stays inconclusive if the host is never quiet', async () => {
@@ -186,9 +189,9 @@ it('reports the steal time of the one busy CPU among sixteen', () => {
   const stat = () =>
     oneOfSixteen.map(({ cpu, share }) => `cpu${cpu} 1 1 1 1 1 1 1 ${100 * share * elapsedS} 0 0`).join('\n');
   const tree = { text: (file) => (file === '/proc/stat' ? stat() : 'Cpus_allowed_list: 0-15') };
-  const read = watchCpuUse(tree, { nowMs: () => 1000 * elapsedS });
+  const cpus = watchCpuUse(tree, { nowMs: () => 1000 * elapsedS });
   elapsedS = 60;
-  expect(worstStealShare(read())).toBeCloseTo(0.1);
+  expect(worstStealShare(cpus.totals())).toBeCloseTo(0.1);
 });
 
 it.each([0.005, 0.06, 0.5])(
@@ -205,6 +208,8 @@ it.each([
   ['host-quota', { throttledShare: 0.1 }],
   ['host-steal', { stealByCpu: oneOfSixteen }],
   ['host-busy', {}, { idleCpus: 0, otherCpus: 1.8, ownCpus: 0.2 }],
+  ['host-steal', { stealByCpu: oneOfSixteen, throttledShare: 0.1 }],
+  ['host-busy', { saturatedShare: 0.3 }, { idleCpus: 1, otherCpus: 0.8, ownCpus: 0.2 }],
   ['host-paused', {}],
   ['host-paused', { stealByCpu: oneOfSixteen, longestPauseMs: 1500 }],
 ])('attributes host delays to %s (%#)', (id, delays, use = undefined) => {

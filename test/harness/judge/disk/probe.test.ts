@@ -193,7 +193,7 @@ describe('a disk probe at increasing fsync rates', () => {
     [97, 9.9, false],
     [100, 10, false],
   ])('considers %d of 100 fsyncs/s at %d ms sustained: %s', (achievedPerS, ms, isHeld) => {
-    expect(isRateSustained({ ratePerS: 100, achievedPerS, responseMs: exactly(ms) }, 10)).toBe(isHeld);
+    expect(isRateSustained({ ratePerS: 100, achievedPerS, p99Ms: ms }, 10)).toBe(isHeld);
   });
 });
 

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
+import { unseenDelayMs } from '../../../../src/harness/judge/disk/host-split.ts';
 import { worstStealShare } from '../../../../src/harness/judge/disk/host.ts';
 import { judged } from './observations.ts';
 
@@ -29,8 +30,11 @@ it.each([
   'gives the recorded disk probe "%s" with %i percent steal time the disk verdict %s',
   (name, stealPercent, verdict, causes) => {
     const { hostDelays } = recordings[name];
+    // The recordings have no single calls to select from, so the quiet ones stand in for the representative ones.
+    const { split, lateShare } = hostDelays;
+    const unseenMs = unseenDelayMs(worstStealShare(hostDelays), 0);
     const { diskVerdict, checks } = judged(recordings[name], {
-      windows: [{ ...recordings[name], hostSplit: hostDelays.split }],
+      windows: [{ ...recordings[name], hostSplit: { ...split, representative: split.quiet, lateShare, unseenMs } }],
     });
     expect(Math.abs(100 * worstStealShare(hostDelays) - stealPercent)).toBeLessThan(1);
     expect([diskVerdict, [...new Set(checks.flatMap(({ causeCode }) => causeCode ?? []))]]).toEqual([verdict, causes]);
