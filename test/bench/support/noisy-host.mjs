@@ -9,15 +9,18 @@ import { execa } from 'execa';
 const MAIN = join(import.meta.dirname, '../../../dist/main.js');
 
 /** Stops the command and its children, as a hypervisor stops a guest. */
-const freezing = (frozenMs, runningMs) => async (child) => {
-  const hasEnded = () => Promise.race([child.then(() => true), sleep(runningMs, false, { ref: false })]);
-  const signal = (name) => child.exitCode === null && process.kill(-child.pid, name);
-  while (!(await hasEnded())) {
-    signal('SIGSTOP');
-    await sleep(frozenMs);
-    signal('SIGCONT');
-  }
-};
+export const freezing =
+  (frozenMs, runningMs, isDue = () => true) =>
+  async (child) => {
+    const hasEnded = () => Promise.race([child.then(() => true), sleep(runningMs, false, { ref: false })]);
+    const signal = (name) => child.exitCode === null && process.kill(-child.pid, name);
+    while (!(await hasEnded())) {
+      if (!isDue()) continue;
+      signal('SIGSTOP');
+      await sleep(frozenMs);
+      signal('SIGCONT');
+    }
+  };
 
 /** Each function disturbs `child` until it ends. */
 export const HOSTS = {

@@ -75,7 +75,7 @@ function histogramLines(name: string, calls: Calls, seconds: number, { lacksSums
 }
 
 /** One for each second. Each wait for a CPU lasts 5 ms. */
-function readingsOf(trace: Trace, circumstances: Circumstances): Reading[] {
+export function readingsOf(trace: Omit<Trace, 'probe'>, circumstances: Circumstances): Reading[] {
   const { waitShare = 0, stolenShare = 0 } = circumstances;
   const seconds = Math.ceil(Math.max(trace.syncs.at(-1)!.endMs, trace.commits.at(-1)!.endMs) / 1000);
   const commits = histogramLines('backend_commit', trace.commits, seconds, circumstances);
@@ -93,7 +93,7 @@ function readingsOf(trace: Trace, circumstances: Circumstances): Reading[] {
   }));
 }
 
-function runOn(readings: readonly Reading[], { cpuCount = 2 }: Circumstances, disk?: Probe): Run {
+export function runOn(readings: readonly Reading[], { cpuCount = 2 }: Circumstances, disk?: Probe): Run {
   const log = new MemberLog(0, cpuCount);
   for (const reading of readings) log.addReading(reading);
   const measured = { durationS: readings.length - 1, samples: log.samples(), events: log.events() };

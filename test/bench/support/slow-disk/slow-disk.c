@@ -7,6 +7,7 @@
 #include <fuse.h>
 #include <math.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
@@ -17,7 +18,8 @@
 #define MAX_OPERATION_BYTES (256 * 1024) /* as EBS counts */
 #define RESULT(call) ((call) < 0 ? -errno : 0)
 
-static int root;
+static int root, slow_holds_cpu;
+static const char *slow_if_exists;
 static double sync_ms, stall_ms, stall_every_s, mib_per_s, wake_ms, idle_ms, slow_share, slow_ms, iops, burst_s;
 static double hiccups_per_min, hiccup_ms, hiccup_from_ms, hiccup_to_ms;
 static unsigned short hiccup_random[3];
@@ -33,6 +35,15 @@ static double now_ms(void) {
   return t.tv_sec * 1e3 + t.tv_nsec / 1e6;
 }
 
+/* Keeps every other thread off CPU 0, as a hypervisor does that stops the guest for a flush. */
+static void hold_cpu_until(double end_ms) {
+  cpu_set_t first = {0};
+  CPU_SET(0, &first);
+  if (sched_setaffinity(0, sizeof first, &first) || sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1})) abort();
+  while (now_ms() < end_ms) {}
+  sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
+}
+
 static int on_sync(const char *path, int data_only, struct fuse_file_info *file) {
   pthread_mutex_lock(&lock);
   double now = now_ms(), done = now;
@@ -46,7 +57,8 @@ static int on_sync(const char *path, int data_only, struct fuse_file_info *file)
   }
   if (hiccups_per_min > 0 && now >= hiccup_from_ms) done += hiccup_to_ms - now;
   if (now - last_sync_ms > idle_ms) done += wake_ms;
-  if (drand48() < slow_share) done += slow_ms;
+  int is_slow = drand48() < slow_share && (!slow_if_exists || access(slow_if_exists, F_OK) == 0);
+  if (is_slow) done += slow_ms;
   double bytes_ms = mib_per_s > 0 ? unsynced_bytes[file->fh % MAX_FILES] / (mib_per_s * 1048.576) : 0;
   double operations_ms = iops > 0 ? unsynced_operations * 1e3 / iops : 0;
   if (mib_per_s > 0 || iops > 0) { /* one queue for all files; up to BURST_S of unused time is saved up */
@@ -60,7 +72,8 @@ static int on_sync(const char *path, int data_only, struct fuse_file_info *file)
   unsynced_bytes[file->fh % MAX_FILES] = 0;
   last_sync_ms = done += sync_ms;
   pthread_mutex_unlock(&lock);
-  usleep((done - now) * 1e3);
+  if (is_slow && slow_holds_cpu) hold_cpu_until(done);
+  else usleep((done - now) * 1e3);
   return 0;
 }
 static int on_write(const char *path, const char *bytes, size_t size, off_t at, struct fuse_file_info *file) {
@@ -127,6 +140,8 @@ int main(int argc, char **argv) {
   idle_ms = setting("IDLE_MS", 5);
   slow_share = setting("SLOW_SHARE", 0);
   slow_ms = setting("SLOW_MS", 0);
+  slow_if_exists = getenv("SLOW_IF_EXISTS");
+  slow_holds_cpu = setting("SLOW_HOLDS_CPU", 0);
   burst_s = setting("BURST_S", 0);
   hiccups_per_min = setting("HICCUPS_PER_MIN", 0);
   hiccup_ms = setting("HICCUP_MS", 400);

@@ -1,0 +1,23 @@
+// record-probe.mjs OPTIONS_JSON DIRECTORY: prints all that the judge gets from a probe, so that a test can judge it again.
+import process from 'node:process';
+import { seededRandom } from '../../../dist/common/base/random.js';
+import { realClock } from '../../../dist/common/platform/clock.js';
+import { measureProbe } from '../../../dist/harness/probe/index.js';
+import { probedLoad } from '../../../dist/harness/tasks/probed-load.js';
+
+const { durationS, nodes } = JSON.parse(process.argv[2]);
+const options = { path: process.argv[3], durationS, ...probedLoad({ nodes, profile: [], set: [] }, []) };
+const measured = await measureProbe(options, { clock: realClock(), random: seededRandom(1) });
+const UNUSED = [
+  'result',
+  'options',
+  'thresholds',
+  'writers',
+  'otherWriters',
+  'mountPoint',
+  'note',
+  'classNote',
+  'label',
+];
+const withoutPaths = (key, value) => (key === 'path' ? '/data' : key === 'stack' ? [] : value);
+console.log(JSON.stringify(measured, (key, value) => (UNUSED.includes(key) ? undefined : withoutPaths(key, value))));

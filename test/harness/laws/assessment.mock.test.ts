@@ -1,0 +1,219 @@
+/** Whole assessments of simulated disks and hosts. Each probe and workload has its own trace, so a disk can change between them. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, describe, expect, it, vi } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
+import { hostTree } from '../../../src/harness/host/index.ts';
+import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
+import { renderText } from '../../../src/harness/report/index.ts';
+import { renderJUnit } from '../../../src/harness/report/junit.ts';
+import { schemaWarning, VERDICTS } from '../../../src/harness/results/run/index.ts';
+import { readResult } from '../../../src/harness/store/read-result.ts';
+import { diskComparison, diskResult } from '../../../src/harness/tasks/disk-grid.ts';
+import { measureWorkload } from '../../../src/harness/tasks/load-options.ts';
+import { runCli } from '../../support/cli.ts';
+import { recordedTree } from '../../support/recorded-tree.ts';
+import { formulaRunner, freezing } from '../judge/disk/formula-disk.ts';
+import { exactly } from '../judge/loaded.ts';
+import { readingsOf, runOn } from './commands.ts';
+import { during, freezingWhile, onTime } from './virtual-probe.ts';
+
+vi.mock('../../../src/harness/probe/load/worker-runner.ts', { spy: true });
+vi.mock('../../../src/harness/tasks/load-options.ts', { spy: true });
+vi.mock('../../../src/harness/host/index.ts', { spy: true });
+vi.mock('../../../src/harness/report/charts/draw.ts', async (original) => ({
+  ...(await original()),
+  draw: () => Promise.resolve('<svg></svg>'),
+}));
+vi.mocked(hostTree).mockReturnValue(recordedTree({ files: {}, links: {} }));
+
+const directory = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
+process.chdir(directory);
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const healthy = () => 3;
+
+function timeCalls(formula, host, everyMs) {
+  const calls = [];
+  for (let atMs = 0; atMs < 10_000; atMs = host(calls.at(-1).endMs + everyMs)) {
+    const endMs = host(atMs + formula(atMs));
+    calls.push({ endMs, ms: endMs - atMs });
+  }
+  return calls;
+}
+
+/** The disk is healthy during the first probe, and follows `wal` afterward. `memberHost` includes the workload's own CPU use. */
+async function assess(
+  { wal = healthy, host = onTime, memberHost = host, lost = {}, kind = 'bundled', responseMs = 20, metrics = {} },
+  ...flags
+) {
+  const loads = [];
+  let formula = healthy;
+  vi.mocked(workerRunner).mockImplementation(() => {
+    const runner = formulaRunner({ wal: formula, host });
+    const start = (spec, onBatch) => {
+      if (spec.shape.kind !== 'neighbour') return runner.start(spec, onBatch);
+      loads.push(spec.shape.neighbour);
+      let stop;
+      return { ended: new Promise((resolve) => (stop = resolve)), stop };
+    };
+    return { ...runner, start };
+  });
+  vi.mocked(measureWorkload).mockImplementation(({ profile: { name, thresholds }, disk }) => {
+    formula = wal;
+    const trace = { syncs: timeCalls(wal, memberHost, 5), commits: timeCalls(healthy, memberHost, 100) };
+    const run = runOn(readingsOf(trace, lost), {}, disk);
+    const changes = {
+      profile: { ...run.profile, name, thresholds },
+      target: { ...run.target, kind },
+      total: { ...run.total, responseMs: exactly(responseMs) },
+      samples: run.samples.map((sample) => ({ ...sample, metrics: { ...sample.metrics, ...metrics } })),
+    };
+    return Promise.resolve(runResult({ ...run, ...changes }));
+  });
+  const profile = flags.some((flag) => flag.startsWith('--profile')) ? [] : ['--profile=kubectl-apply-storm'];
+  const { stdout, stderr } = await runCli([
+    'assess',
+    ...profile,
+    '--members=1',
+    '--probe-duration=40s',
+    '--json',
+    ...flags,
+  ]);
+  return { ...JSON.parse(stdout), progress: stderr, loads };
+}
+
+describe('a disk that slows down after its probe', () => {
+  const CASES = { numRuns: 5 };
+  const faults = fc.record({
+    ms: fc.constantFrom(12, 20, 45),
+    share: fc.constantFrom(0.1, 0.5, 1),
+    isPeriodic: fc.boolean(),
+  });
+  const noises = fc.record({
+    share: fc.constantFrom(0.06, 0.1, 0.3, 0.6),
+    isCorrelated: fc.boolean(),
+    counter: fc.constantFrom('stolenShare', 'waitShare'),
+  });
+  const verdictOf = async ({ ms, share, isPeriodic }, noise = undefined) => {
+    const [random, isSlow] = [seededRandom(1), isPeriodic ? during(2, 5) : () => true];
+    const wal = (atMs) => (isSlow(atMs) && random.float() < share ? ms : 3);
+    if (noise === undefined) return (await assess({ wal })).verdict;
+    const host = freezingWhile(noise.isCorrelated ? isSlow : () => true, 83 * noise.share, 83);
+    return (await assess({ wal, host, lost: { [noise.counter]: noise.share } })).verdict;
+  };
+
+  it('never gets a better verdict if it is slower', async () => {
+    const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+      const [before, after] = [await verdictOf(fault, noise), await verdictOf({ ...fault, ms: 2 * fault.ms }, noise)];
+      expect(VERDICTS.indexOf(after)).toBeLessThanOrEqual(VERDICTS.indexOf(before));
+    });
+    await fc.assert(property, CASES);
+  });
+
+  it('never passes on a noisy host if it fails on a quiet one', async () => {
+    const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+      fc.pre((await verdictOf(fault)) === 'fail');
+      expect(await verdictOf(fault, noise)).not.toBe('pass');
+    });
+    await fc.assert(property, CASES);
+  });
+
+  it('fails if it is over the limit by more than the host can have added', async () => {
+    const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+      expect(await verdictOf({ ...fault, ms: fault.ms + 83 * noise.share }, noise)).toBe('fail');
+    });
+    await fc.assert(property, CASES);
+  });
+
+  it.each([0.06, 0.1, 0.25])(
+    'fails without another probe if every fsync takes 12 ms at a steal share of %d',
+    async (stolenShare) => {
+      const { verdict, runs } = await assess({ wal: () => 12, lost: { stolenShare } });
+      expect([verdict, runs[0].workloadProbe]).toEqual(['fail', undefined]);
+    },
+  );
+
+  it('fails by the second probe if CPU waits could explain the workload', async () => {
+    const { decision, runs } = await assess({
+      wal: (atMs) => (during(0.2, 1)(atMs) ? 18 : 3),
+      lost: { waitShare: 0.5 },
+    });
+    expect(decision).toMatchObject({ verdict: 'fail', metric: 'workloadProbe.checks' });
+    expect(runs[0].findings.map(({ code }) => code)).toContain('disk-degraded');
+  });
+});
+
+describe('a healthy disk under a workload that is short of CPU', () => {
+  const starved = { memberHost: freezing(25, 83), lost: { waitShare: 0.4 }, responseMs: 200 };
+
+  it('passes with the same warning in every output', async () => {
+    const result = await assess(starved, '--output=stored');
+    const [run] = result.runs;
+    expect([result.verdict, run.verdict, run.workloadProbe.load.name, schemaWarning(run)]).toEqual([
+      'pass',
+      'pass',
+      'kubectl-apply-storm',
+      undefined,
+    ]);
+    expect(
+      run.reasons
+        .filter(({ isSettledByProbe, isWarning }) => isSettledByProbe && isWarning)
+        .map(({ metric }) => metric),
+    ).toEqual(['total.responseMs.p99', 'server.walFsyncMs.p99']);
+    expect(result.progress).toMatch(/^! kubectl-apply-storm: /m);
+    expect(renderText(await readResult('stored'), { summary: true })).toMatch(
+      /! kubectl-apply-storm WAL fsync p99 .* limit 10 ms/,
+    );
+    expect(renderJUnit(result)).not.toMatch(/<failure|<skipped/);
+    expect(renderText(diskComparison({ disks: [diskResult('a', run)] }, ['a']), { summary: true })).toMatch(
+      /✓ a .*! \d/,
+    );
+    const html = readFileSync(
+      join(
+        'stored',
+        readdirSync('stored').find((name) => name.endsWith('.html')),
+      ),
+      'utf8',
+    );
+    expect(html).not.toMatch(/>Inconclusive</);
+    expect(
+      html
+        .split('<figure')[1]
+        .replaceAll(/<[^>]*>|^[^>]*>/g, '')
+        .trim(),
+    ).toMatch(/^WAL fsync latency/);
+  });
+
+  it('is probed again with the workload’s neighbor', async () => {
+    expect((await assess(starved, '--neighbour=image-pull')).loads).toEqual(['image-pull']);
+  });
+
+  it('fails with --strict-host, in JUnit too', async () => {
+    const result = await assess(starved, '--strict-host');
+    expect([result.verdict, renderJUnit(result).match(/<failure/g).length]).toEqual(['fail', 1]);
+  });
+
+  it.each([
+    ['the latency is a real etcd’s', { kind: 'etcd' }],
+    ['only a real etcd’s fsyncs are slow', { kind: 'etcd', responseMs: 20 }],
+    ['the host paused long enough for an election', { metrics: { cpuPausedPercent: 100 } }],
+  ])('stays inconclusive if %s', async (_, changes) => {
+    const { verdict, runs } = await assess({ ...starved, ...changes });
+    expect([verdict, runs[0].workloadProbe.verdict]).toEqual(['inconclusive', 'pass']);
+  });
+
+  it('stays inconclusive if the threshold is the user’s', async () => {
+    writeFileSync('mine.yaml', readFileSync(new URL('../../../profiles/event-flood.yaml', import.meta.url)));
+    const { decision } = await assess(starved, '--profile=mine.yaml');
+    expect(decision).toMatchObject({ verdict: 'inconclusive', metric: 'total.responseMs.p99' });
+  });
+
+  it('is not probed again if the workload met its limits', async () => {
+    const { verdict, runs } = await assess({ lost: starved.lost });
+    expect([verdict, runs[0].workloadProbe]).toEqual(['pass', undefined]);
+  });
+});
