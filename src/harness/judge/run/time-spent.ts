@@ -49,8 +49,10 @@ export function estimateWaits(run: MeasuredRun, missed: readonly string[]): Time
     slowMs / 2,
     profile.thresholds?.find((threshold) => threshold.metric === metric)?.value ?? Infinity,
   );
+  // In an assessment, every CPU wait of the bundled server counts: its own speed is not under test, and a probe decides about the disk.
+  const isServerTested = run.disk === undefined || run.target.kind !== 'bundled';
   const quick = measured.filter(
-    (second) => (second.responseMs[figure] ?? Infinity) < limitMs && !seconds.includes(second),
+    (second) => isServerTested && (second.responseMs[figure] ?? Infinity) < limitMs && !seconds.includes(second),
   );
   const cpuMs = maxKnown(waitsByMember(runWaits(run)).map((waits) => cpuWaitMs(waits, seconds, quick, slowMs)));
   // A list cannot have delayed the requests of seconds in which it did not run.

@@ -24,6 +24,8 @@ export function isOpenForLackOfCpu(ruling: RunRuling, run: MeasuredRun): boolean
 export function settleByProbe(ruling: RunRuling, run: MeasuredRun): RunRuling {
   const { workloadProbe, target, profile, facts } = run;
   if (workloadProbe?.verdict !== 'pass' || !isOpenForLackOfCpu(ruling, run) || hasLongPause(run)) return ruling;
+  // Next to a running etcd, a probe does not send the workload's writes.
+  if (workloadProbe.liveEtcd?.pacedToPerS !== undefined) return ruling;
   const settled = { ...ruling, verdict: 'pass', isSettledByProbe: true } as const;
   if (!isOverLimit(ruling)) return settled;
   if (workloadProbe.isStrictHost && ruling.id === 'member-disk') return { ...settled, verdict: 'fail' };
