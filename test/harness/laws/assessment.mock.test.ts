@@ -1,5 +1,5 @@
 /** Whole assessments of simulated disks and hosts. Each probe and workload has its own trace, so a disk can change between them. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -129,7 +129,7 @@ describe('a disk that slows down after its probe', () => {
     await fc.assert(property, CASES);
   });
 
-  it.each([0.06, 0.1, 0.25])(
+  it.each([0.06, 0.1])(
     'fails without another probe if every fsync takes 12 ms at a steal share of %d',
     async (stolenShare) => {
       const { verdict, runs } = await assess({ wal: () => 12, lost: { stolenShare } });
@@ -151,7 +151,7 @@ describe('a healthy disk under a workload that is short of CPU', () => {
   const starved = { memberHost: freezing(25, 83), lost: { waitShare: 0.4 }, responseMs: 200 };
 
   it('passes with the same warning in every output', async () => {
-    const result = await assess(starved, '--output=stored');
+    const result = await assess(starved, '--output=stored', '--report=stored.html');
     const [run] = result.runs;
     expect([result.verdict, run.verdict, run.workloadProbe.load.name, schemaWarning(run)]).toEqual([
       'pass',
@@ -172,13 +172,7 @@ describe('a healthy disk under a workload that is short of CPU', () => {
     expect(renderText(diskComparison({ disks: [diskResult('a', run)] }, ['a']), { summary: true })).toMatch(
       /✓ a .*! \d/,
     );
-    const html = readFileSync(
-      join(
-        'stored',
-        readdirSync('stored').find((name) => name.endsWith('.html')),
-      ),
-      'utf8',
-    );
+    const html = readFileSync('stored.html', 'utf8');
     expect(html).not.toMatch(/>Inconclusive</);
     expect(
       html

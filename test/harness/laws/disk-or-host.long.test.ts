@@ -131,6 +131,16 @@ it('drops no sample on a quiet host', async () => {
   expect(probe.checks[0]).toMatchObject({ doubt: 'near-limit', measured: probe.walFsyncMs.p99 });
 });
 
+it('warns about a thin margin that is partly the host’s', async () => {
+  const { checks } = await virtualProbe({ host: freezing(8, 23) }, { durationS: 30 });
+  expect(checks.find(({ id }) => id === 'wal-fsync')).toMatchObject({ verdict: 'pass', isWarning: true });
+});
+
+it('does not pass a disk whose flushes stop a host that also has its own jitter', async () => {
+  const host = { disk: slowWhile(always, 40, 0.02), isBlocking: true, host: freezing(12, 151) };
+  expect((await virtualProbe(host, { durationS: 60 })).diskVerdict).not.toBe('pass');
+});
+
 const warningsOf = ({ warnings }) => warnings.map(({ code }) => code);
 
 it('fails a sleeping disk for a small cluster, and warns about it for a busy one', async () => {

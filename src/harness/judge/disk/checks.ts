@@ -335,6 +335,7 @@ function applyRule(id: CheckId, subject: Subject, limits: Limits): RuleResult | 
   return judgeWithoutHost(found, subject, {
     timing,
     limitMs: timingLimitsMs(limits)[timing],
+    onlyWarns: JITTER_TIMINGS.includes(timing),
     judge: (latency) => judge({ ...subject, [timing]: latency }, limits)!,
   });
 }

@@ -7,7 +7,7 @@ import { ALLOWED_SLOW_SHARE, judgeCount } from './percentile.ts';
 import type { RuleResult } from './types.ts';
 import type { Timing, Window } from './windows.ts';
 
-const { quietHost, cpuStopped, dominantShare, delaysDuringIo, stealDelay, maxUnseenCalls } = DEFAULT_THRESHOLDS;
+const { quietHost, probeCpuWait, dominantShare, delaysDuringIo, stealDelay, maxUnseenCalls } = DEFAULT_THRESHOLDS;
 
 export interface Delays {
   /** How long the host kept a thread from running within a period. */
@@ -25,6 +25,8 @@ export function isQuietStart(startMs: number, limitMs: number, delays: Delays): 
 interface TimingCheck {
   readonly timing: Timing;
   readonly limitMs: number;
+  /** A miss that is the host's is only a warning. */
+  readonly onlyWarns: boolean;
   readonly judge: (latency: Latency) => RuleResult;
 }
 
@@ -33,34 +35,33 @@ interface TimingCheck {
  * the host can have added, and passes if it is within the limit without the calls that the host is known to have delayed.
  */
 export function judgeWithoutHost(measured: RuleResult, window: Window, check: TimingCheck): RuleResult {
-  const { timing, limitMs, judge } = check;
+  const { timing, limitMs, onlyWarns, judge } = check;
   const [all, split] = [window[timing], window.hostSplit];
   const [net, quiet, kept] = [split?.net[timing], split?.quiet[timing], split?.representative?.[timing]];
   if (!all?.count || split === undefined || net === undefined) return measured;
   const inDoubt = { ...measured, verdict: 'inconclusive', isSure: false, doubt: 'host-delays' } as const;
   const isOverLimit = (slow: number): boolean => slow > ALLOWED_SLOW_SHARE * all.count;
-  const [surelyByIo, likelyByIo] = shareCausedByIo(split.delayOnsets?.[timing]);
-  const isHostQuiet =
-    (split.lateShare ?? 1) < cpuStopped.value && (quiet?.count ?? 0) >= (1 - quietHost.value) * net.count;
 
   if (measured.verdict === 'pass') {
-    if (isHostQuiet) return measured;
     // Few calls are made while the host is frozen, so a slow period can be missing from the p99.
     if (kept && isOverLimit(slowCount(kept, limitMs)[0])) return inDoubt;
-    return { ...measured, isWarning: measured.isWarning && judge(net).isWarning && quiet && judge(quiet).isWarning };
+    if (!measured.isTarget || !measured.isWarning) return measured;
+    return { ...measured, isWarning: judge(net).isWarning && quiet && judge(quiet).isWarning };
   }
 
+  const [surelyByIo, likelyByIo] = shareCausedByIo(split.delayOnsets?.[timing]);
   const ownSlowCount = (latency: Latency): number => countUnexplained(latency, limitMs, split.unseenMs);
-  const quietSlow = quiet ? ownSlowCount(quiet) : 0;
-  const failsWhenQuiet =
-    judgeCount([quietSlow, quietSlow], quiet?.count ?? 0, undefined, measured.sampleWeight).verdict === 'fail';
+  const [quietSlow, quietCount] = quiet ? [ownSlowCount(quiet), quiet.count] : [0, 0];
+  const whenQuiet = judgeCount([quietSlow, quietSlow], quietCount, undefined, measured.sampleWeight);
   const blockingCalls = surelyByIo >= dominantShare.value ? surelyByIo * ownSlowCount(all) : 0;
-  if (failsWhenQuiet || isOverLimit(Math.max(ownSlowCount(net), blockingCalls))) return measured;
+  if (whenQuiet.verdict === 'fail' || isOverLimit(Math.max(ownSlowCount(net), blockingCalls))) return measured;
 
-  // On a quiet host, no call is left out.
-  if (isHostQuiet) return measured.verdict === 'fail' ? inDoubt : measured;
+  // No call is left out if the host was quiet, or if its delays make no difference.
+  const isHostQuiet = (split.lateShare ?? 1) < probeCpuWait.value && quietCount >= (1 - quietHost.value) * net.count;
+  if ((onlyWarns && isHostQuiet) || judge(net).verdict !== 'pass')
+    return measured.verdict === 'fail' ? inDoubt : measured;
   const alone = kept && judge(kept);
-  if (alone?.verdict !== 'pass' || judge(net).verdict !== 'pass') return inDoubt;
+  if (alone?.verdict !== 'pass') return inDoubt;
   const slowShare = alone.slowShare! + likelyByIo * (measured.slowShare! - alone.slowShare!);
   if (slowShare > ALLOWED_SLOW_SHARE) return inDoubt;
   return { ...alone, quietShare: Math.min(1, kept!.count / net.count), withHost: measured };
