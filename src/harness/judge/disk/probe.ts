@@ -90,12 +90,13 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const checks = worstFirst([...withRemedies(counted, measured), ...judgeHost(counted, measured)]);
   const worst = checks[0]!;
   const isSlowAnyway = counted.some(({ id, verdict }) => verdict === 'fail' && id !== 'safety' && id !== 'size');
-  const { measured: p99Ms = 0 } = checks.find(({ id }) => id === 'wal-fsync')!;
+  const { measured: p99Ms = 0, verdict: walVerdict } = checks.find(({ id }) => id === 'wal-fsync')!;
   return {
     checks: [worst, ...checks.slice(1)],
-    warnings: warnings.map((warning) =>
-      warning.id === 'cpu-wait' && isSlowAnyway ? { id: 'some-cpu-wait' } : warning,
-    ),
+    // On a disk that is also slow under load, the few fsyncs after a rest can have met a slow period.
+    warnings: warnings
+      .filter(({ id }) => id !== 'slow-wake-up' || walVerdict === 'pass')
+      .map((warning) => (warning.id === 'cpu-wait' && isSlowAnyway ? { id: 'some-cpu-wait' } : warning)),
     band: classifyBand(p99Ms, hasOwnBudget ? thresholdsFor(document.budgetMs) : DEFAULT_THRESHOLDS),
     // If an external factor makes the verdict inconclusive, the cause of a lesser check would be mistaken for its reason.
     cause: (worst.verdict === 'fail' || worst.outside ? [worst] : checks).find(({ cause }) => cause)?.cause,

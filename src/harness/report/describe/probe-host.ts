@@ -25,7 +25,13 @@ export function quietCallsNote(probe: Probe): Item[] {
     return [{ text: `The disk’s verdict excludes the ${formatPercent(1 - quietShare)} of samples near a host delay.` }];
   const isInDoubt = checksOf(probe).some(({ id, causeCode }) => id === 'wal-fsync' && causeCode?.startsWith('host-'));
   const p99Ms = isInDoubt && probe.hostDelays?.split.quiet.walFsyncMs?.p99;
-  return p99Ms ? [{ text: `Between the host’s delays, ${judgedName(probe)} p99 was ${formatMs(p99Ms)}.` }] : [];
+  return p99Ms
+    ? [
+        {
+          text: `Between the host’s delays, ${judgedName(probe)} p99 was ${formatMs(p99Ms)}. The disk may have been slower during them.`,
+        },
+      ]
+    : [];
 }
 
 /** More would bury the other facts on a large host. The JSON result has all. */

@@ -47,6 +47,6 @@ export function waiverNote(runs: readonly Run[]): Item[] {
   const names = AND.format(new Set(waived.map(({ profile }) => profile.name)));
   const checks = waived.flatMap(({ workloadProbe }) => checksOf(workloadProbe!));
   const p99Ms = Math.max(...checks.map(({ id, measured = 0 }) => (id === 'wal-fsync' ? measured : 0)));
-  const text = `The bundled server was short of CPU during ${names}, so the disk was probed with the same writes. It passed, with a WAL fsync p99 of ${waived.length > 1 ? 'up to ' : ''}${formatMs(p99Ms)}.`;
+  const text = `The bundled server was short of CPU during ${names}, so those latencies only warn. The disk passed a probe of the same writes, with a WAL fsync p99 of ${waived.length > 1 ? 'up to ' : ''}${formatMs(p99Ms)}.`;
   return [{ mark: 'warning', text }];
 }

@@ -29,3 +29,9 @@ it('names the writer even if the host’s delays leave the verdict open', () => 
     remedy: 'own-disk',
   });
 });
+
+it('does not blame power saving if the fsyncs after a rest met a slow period', () => {
+  const { traits, warnings } = probeResult(recordings['slow-while-frozen'].measured);
+  expect(traits.idleSyncMs.p50).toBeGreaterThan(10);
+  expect(warnings.map(({ code }) => code)).not.toContain('slow-wake-up');
+});
