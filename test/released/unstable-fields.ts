@@ -31,7 +31,9 @@ const UNSTABLE_IN_SHORT_PROBE = [
   // These depend on the verdict.
   ...['cause', 'causeCode', 'isProlonged', 'checks[].remedy', 'checks[].cause', 'checks[].causeCode'],
   // A slow disk may not finish a commit in one second.
-  ...['backendCommitMs', 'checks[id=backend-commit]', 'checks[id=write-wait]'],
+  ...['backendCommitMs', 'checks[id=backend-commit]', 'checks[id=write-wait]', 'hostDelays.split.net'],
+  // A busy host may never be quiet, and not every kernel has these counters.
+  ...['split.quiet', 'stealByCpu', 'throttledShare'].map((field) => `hostDelays.${field}`),
   // These depend on the volume, and on other processes that use it.
   ...['checks[id=size]', 'liveEtcd'],
 ];
