@@ -20,7 +20,7 @@ export function hostDelayChart(probe: Probe, limitMs?: number): Chart | undefine
   return withMarks([], spanS, {
     timeline: probe,
     title: limitMs === undefined ? 'Host scheduling delay over time' : 'Host pauses over time',
-    caption: `How late a thread without I/O woke up. A peak that appears both here and in the fsync latency comes from the host, not the disk. The longest pause of the whole probe was ${formatMs(longestMs)}.`,
+    caption: `How late a thread without I/O woke up. A peak that appears both here and in the fsync latency comes from the host, unless the disk’s flushes stop the host. The longest pause of the whole probe was ${formatMs(longestMs)}.`,
     legend: linesLegend([LABEL], limitMs),
     height: 140,
     layers: (width) => {
