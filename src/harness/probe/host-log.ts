@@ -38,7 +38,7 @@ export function hostLog(
   const [waits, windows] = [newHistogram(), windowLog(limits)];
   const longest = { longestPauseMs: 0, longestCallMs: 0, longestNetCallMs: 0 };
   let startMs: number | undefined;
-  let [elapsedMs, threadWaitsMs] = [0, 0];
+  let [elapsedMs, callsMs, threadWaitsMs] = [0, 0, 0];
   let current: { readonly originMs: number; readonly series: MergedSeries<Second> } | undefined;
   const add = ({ dueMs, wokeMs }: WakeUp): void => {
     const delayMs = Math.max(0, wokeMs - dueMs);
@@ -63,17 +63,19 @@ export function hostLog(
     for (const wakeUp of [...wakeUps, next]) delays.add(wakeUp);
     return next.wokeMs;
   };
-  const shareOf = (ms: number): number => shareOfTime(ms, Math.max(1, elapsedMs));
+  const lateShare = (): number => shareOfTime(delays.totalMs(), Math.max(1, elapsedMs));
   return {
     update,
     addIo: (fromMs, toMs) => onsets.forEach(({ log }) => log.addIo(fromMs, toMs)),
     evidence: (lastS) => ({
-      lateShare: shareOf(Math.max(delays.totalMs(), threadWaitsMs)),
+      // A measuring thread's waits are known only during its calls.
+      lateShare: Math.max(lateShare(), shareOfTime(threadWaitsMs, Math.max(1, callsMs))),
       unseenMs: unseenMs(lastS),
       delayOnsets: Object.fromEntries(onsets.map(({ timing, log }) => [timing, log.counts()])),
     }),
     lateMs: delays.lateMs,
     addCall(endMs, durationMs, cpuWaitMs) {
+      callsMs += durationMs;
       if (cpuWaitMs >= DEFAULT_THRESHOLDS.lateWakeUp.value) threadWaitsMs += cpuWaitMs;
       if (durationMs <= longest.longestNetCallMs) return;
       const lostMs = Math.max(cpuWaitMs, delays.lateMs(endMs - durationMs, endMs));
@@ -88,7 +90,7 @@ export function hostLog(
     totals() {
       update();
       if (elapsedMs === 0) return undefined;
-      return { wakeUpMs: latencyFrom(waits), lateShare: shareOf(delays.totalMs()), ...longest };
+      return { wakeUpMs: latencyFrom(waits), lateShare: lateShare(), ...longest };
     },
     windows: () => (elapsedMs === 0 ? [] : [...windows.worst(elapsedMs / 1000), { writeWaitMs: latencyFrom(waits) }]),
   };

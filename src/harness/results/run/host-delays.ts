@@ -30,7 +30,7 @@ const HostSplitSchema = storedObject({
   net: TimingsSchema,
   /** The quiet calls, and those of all periods that no quiet calls represent. Only this view can give a pass. */
   representative: TimingsSchema.optional(),
-  /** The fraction of the probe so far for which the control, or the measuring threads, waited for the host. */
+  /** The fraction of the time that the control lost to the host, or that the calls waited for CPU if that is higher. */
   lateShare: quantity.optional(),
   /** What steal time and saturated CPUs can have added to a call without delaying the control. */
   unseenMs: quantity.optional(),
