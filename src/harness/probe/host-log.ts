@@ -76,7 +76,8 @@ export function hostLog(
     lateMs: delays.lateMs,
     addCall(endMs, durationMs, cpuWaitMs) {
       callsMs += durationMs;
-      if (cpuWaitMs >= DEFAULT_THRESHOLDS.lateWakeUp.value) threadWaitsMs += cpuWaitMs;
+      // Shorter waits also occur on an idle host, behind the filesystem's own threads.
+      if (cpuWaitMs >= DEFAULT_THRESHOLDS.queuedThreadDelay.value) threadWaitsMs += cpuWaitMs;
       if (durationMs <= longest.longestNetCallMs) return;
       const lostMs = Math.max(cpuWaitMs, delays.lateMs(endMs - durationMs, endMs));
       longest.longestNetCallMs = Math.max(longest.longestNetCallMs, durationMs - lostMs);
