@@ -38,7 +38,12 @@ export class VolumeFaultError extends DataDirectoryError {
   }
 }
 
+/** The complete flags and variables of one member. */
+export type Launch = Required<Pick<StartedSpec, 'flags' | 'env'>>;
+
 export interface StartOptions extends ReadyOptions {
+  /** Changes what a member starts with. The result bypasses `admit`. */
+  readonly launch?: (planned: Launch, member: MemberPlan) => Launch;
   /** Fills the data directory of a member before its first start. */
   readonly prepare?: PrepareMember;
   /** The members will hold user data, so they use TLS and errors quote only the constant parts of their logs. */
@@ -92,13 +97,14 @@ export async function spawnCluster(
       // etcd warns about a data directory that other users can read.
       mkdirSync(plan.dataDir, { mode: 0o700 });
       const walFlags = walParent === undefined ? [] : [`--wal-dir=${join(walParent, plan.name)}`];
-      const own = memberFlags(plan, plans, [...walFlags, ...allFlags]);
-      await prepare?.({ dataDir: plan.dataDir, flags: own, watch });
+      const planned = { flags: memberFlags(plan, plans, [...walFlags, ...allFlags]), env };
+      const own = options.launch?.(planned, plan) ?? planned;
+      await prepare?.({ dataDir: plan.dataDir, flags: own.flags, watch });
       const member = new MemberProcess({
         ...plan,
         file,
-        args: [...leadingArgs, ...own],
-        env,
+        args: [...leadingArgs, ...own.flags],
+        env: own.env,
         holdsSecrets,
         onProcess: watch,
       });
@@ -275,7 +281,7 @@ function createDataControl(
   };
 }
 
-interface MemberPlan {
+export interface MemberPlan {
   readonly name: string;
   readonly dataDir: string;
   readonly clientUrl: string;

@@ -120,6 +120,8 @@ export const RunbooksSchema = documentSchema('runbooks', {
 export const ClusterSchema = documentSchema('cluster', {
   endpoints: texts,
   members: listOf(object({ name: text, clientUrl: text, pid: number.optional() })),
+  /** Set if the data outlives the cluster. */
+  dataDir: text.optional(),
 });
 
 /**

@@ -1,6 +1,8 @@
 /** Starts a local cluster of bundled members. */
 import { UsageError } from '../../common/base/errors.ts';
 import { startTarget } from '../cluster/index.ts';
+import { isLocalFlag, withLocalFlags } from '../cluster/local-cluster.ts';
+import { joinFlags, parseFlags } from '../host/config/command.ts';
 import type { ResultOf } from '../report/index.ts';
 import { pluralize } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
@@ -20,13 +22,17 @@ export const LOCAL_CLUSTER_OPTIONS = {
   dataDir: option(
     '--data-dir',
     existingDirectory,
-    'Parent directory for member data (default: the system temporary directory)',
+    'Parent directory for temporary member data (default: the system temporary directory)',
   ),
-  etcdFlag: listOption('--etcd-flag', text('FLAG'), 'Pass an etcd flag to every member'),
+  etcdFlag: listOption(
+    '--etcd-flag',
+    text('FLAG'),
+    'Pass an etcd flag to every member; --data-dir=DIRECTORY keeps the data',
+  ),
 };
 
 export interface LocalCluster extends ResultOf<'cluster'> {
-  /** Stops the members and removes their data. A second call does nothing. */
+  /** Stops the members and removes their temporary data. A second call does nothing. */
   readonly stop: () => Promise<void>;
 }
 
@@ -38,17 +44,33 @@ export async function clusterTask(
   const lastPort = (port ?? 0) + 2 * members - 1;
   if (lastPort > 65_535) throw new UsageError(`--port ${port} is too high: the last member would use port ${lastPort}`);
   progress.update({ phase: `starting ${pluralize(members, 'member')}`, elapsedS: 0 });
+  // A settings file or an inherited variable must not point a member at someone's data.
+  const preset = new Map(parseFlags(context.presetFlags?.map((key) => key.split('--etcd-flag ')[1] ?? '') ?? []));
+  const local = joinFlags(etcdFlag).filter((flag) =>
+    parseFlags([flag]).some(([name]) => !preset.has(name) && isLocalFlag(name, members)),
+  );
+  const flags = joinFlags(etcdFlag).filter((flag) => !local.includes(flag));
+  if (new Map(parseFlags(flags)).get('data-dir'))
+    progress.note('the data is temporary: to keep it, pass --etcd-flag=--data-dir=DIRECTORY on the command line');
   const loaded = loadMemberSettings(
-    { kind: 'bundled', members, flags: etcdFlag, ...definedOf({ dataRoot: dataDir, firstPort: port }) },
+    { kind: 'bundled', members, flags, ...definedOf({ dataRoot: dataDir, firstPort: port }) },
     context,
   );
-  const target = await startTarget(await configureMembers(loaded, context), { clock, signal });
+  const keptDir = new Map(parseFlags(local)).get('data-dir') || undefined;
+  const target = await startTarget(await configureMembers(loaded, context), {
+    clock,
+    signal,
+    // Kept data can have an alarm, which only a running member can disarm.
+    allowsNoSpace: true,
+    launch: (planned, member) => withLocalFlags(planned, member, local),
+  });
   const started = target.members.map(({ name, clientUrl, pid }) => ({ name, clientUrl, pid }));
   return {
     schemaVersion: 1,
     kind: 'cluster',
     endpoints: target.endpoints,
     members: started,
+    ...definedOf({ dataDir: keptDir }),
     stop: () => target.stop(),
   };
 }
