@@ -59,8 +59,12 @@ export function errorCode(error: unknown): string | undefined {
 
 /** The closest known word to a mistyped one, for "did you mean" hints. Undefined if none is close. */
 export function nearest(typed: string, known: readonly string[]): string | undefined {
-  const [best] = known.map((word) => ({ word, edits: editDistance(typed, word) })).sort((a, b) => a.edits - b.edits);
-  return best !== undefined && best.edits <= Math.max(1, typed.length / 3) ? best.word : undefined;
+  const maxEdits = Math.max(1, typed.length / 3);
+  const [best] = known
+    .filter((word) => Math.abs(word.length - typed.length) <= maxEdits)
+    .map((word) => ({ word, edits: editDistance(typed, word) }))
+    .sort((a, b) => a.edits - b.edits);
+  return best !== undefined && best.edits <= maxEdits ? best.word : undefined;
 }
 
 /** The number of insertions, deletions, substitutions and adjacent swaps that turn `a` into `b`. */

@@ -22,6 +22,12 @@ export const INPUT_LIMITS = {
   json: { what: 'objects and arrays in one JSON file', max: 4_000_000, unit: 'entries' },
   mapping: { what: 'one mapping in YAML', max: 10_000, unit: 'keys' },
   aliases: { what: 'one anchor in YAML', max: 100, unit: 'uses' },
+  /** The rendered chart of a whole control plane has a few dozen documents and a few thousand values. */
+  configDocuments: { what: 'the YAML documents of an etcd configuration', max: 500, unit: 'documents' },
+  configValues: { what: 'the values of an etcd configuration', max: 50_000, unit: 'values' },
+  expandedConfig: { what: 'an etcd configuration, with its aliases expanded', max: 8 * MIB, unit: 'bytes' },
+  /** kubeadm's command takes about 1 KiB. */
+  configCommand: { what: "etcd's command, settings and variables, after expansion", max: 64 * KIB, unit: 'bytes' },
   profileParts: {
     what: 'each list of a profile: phases, sources, objects, watches, actions, includes',
     max: 1_000,

@@ -1,7 +1,7 @@
 /** Reads user-supplied text files, and normalizes their encoding and line endings. */
 import { channel } from 'node:diagnostics_channel';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { isScalar, Lexer, LineCounter, parseDocument, Parser, visit, type Document } from 'yaml';
+import { isNode, isScalar, Lexer, LineCounter, parseDocument, Parser, visit, type Document, type Scalar } from 'yaml';
 import { errorMessage, firstLine, UsageError } from '../base/errors.ts';
 import { assertWithin, INPUT_LIMITS, type InputLimit } from '../base/input-limits.ts';
 import { mayBeThousands } from '../base/units.ts';
@@ -64,16 +64,32 @@ export function readUserYaml(path: string, what: string): unknown {
  * the input in errors, and `partLimit` limits the entries under each top-level key. Throws UsageError.
  */
 export function parseYaml(written: string, name: string, partLimit?: InputLimit): unknown {
-  return parseKeeping(mayBeThousands, written, name, partLimit);
+  return parseWith(
+    (node) => (mayBeThousands(node.source ?? '') ? scalarText(node) : node.value),
+    written,
+    name,
+    partLimit,
+  );
 }
 
 /** Like `parseYaml`, but numbers and booleans keep their text, so `0123`, `1.10` and `True` stay as they were written. */
 export function parseYamlAsText(written: string, name: string): unknown {
-  return parseKeeping(() => true, written, name);
+  return parseWith(scalarText, written, name);
 }
 
-function parseKeeping(
-  keepsText: (source: string) => boolean,
+/** Like `parseYamlAsText`, but each value is a literal that another parser reads with its original type, such as `1` or `"1"`. */
+export function parseYamlLiterals(written: string, name: string): unknown {
+  const literal = ({ type, tag, source = '' }: Scalar): string =>
+    type === 'PLAIN' && !tag?.endsWith(':str') && /^[\w.+~-]*$/.test(source) ? source || '~' : JSON.stringify(source);
+  return parseWith((node, isKey) => (isKey ? scalarText(node) : literal(node)), written, name);
+}
+
+function scalarText({ value, source }: Scalar): unknown {
+  return typeof value === 'number' || typeof value === 'boolean' ? source : value;
+}
+
+function parseWith(
+  convert: (node: Scalar, isKey: boolean) => unknown,
   written: string,
   name: string,
   partLimit?: InputLimit,
@@ -88,14 +104,19 @@ function parseKeeping(
     assertNoSplitNumber(document, text, lineCounter);
     if (document.errors[0] !== undefined) throw document.errors[0];
     visit(document, {
-      Scalar: (_, node) => {
-        const isConverted = typeof node.value === 'number' || typeof node.value === 'boolean';
-        if (isConverted && keepsText(node.source ?? '')) node.value = node.source;
+      Scalar: (place, node) => {
+        node.value = convert(node, place === 'key');
+      },
+      Alias: (_, { source }, parents) => {
+        // An anchor that contains itself nests without end.
+        if (parents.some((parent) => isNode(parent) && parent.anchor === source))
+          assertWithin(INPUT_LIMITS.depth, Infinity, name);
       },
     });
     assertUniqueKeys(document, lineCounter);
     return document.toJS({ maxAliasCount: INPUT_LIMITS.aliases.max });
   } catch (error) {
+    if (error instanceof UsageError) throw error;
     if (errorMessage(error).startsWith('Excessive alias count')) assertWithin(INPUT_LIMITS.aliases, Infinity, name);
     throw new UsageError(`${name} is not valid YAML: ${firstLine(error)}`);
   }

@@ -1,9 +1,22 @@
 /** Builds the stored verdict, results and notes of a gate from its decision. */
 import type { Decision } from '../judge/gate/decide.ts';
 import { metricOf } from '../judge/gate/metrics.ts';
-import type { Difference, GateDocument, MetricResult } from '../results/gate.ts';
+import {
+  type Difference,
+  type GateDocument,
+  type MetricResult,
+  type Side,
+  untestedDifferences,
+} from '../results/gate.ts';
+import { type Verdict, worstVerdict } from '../results/run/index.ts';
 import { diskText, metricText, describeFault } from '../wording/gate.ts';
-import { SKIPPED_TEXTS } from '../wording/skipped-gate.ts';
+import {
+  BOTH_REFUSED_TEXT,
+  differencesText,
+  refusedBaselineText,
+  refusedCandidateText,
+  SKIPPED_TEXTS,
+} from '../wording/gate-differences.ts';
 
 type DescribedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
 
@@ -27,13 +40,39 @@ export function describeDecision({ verdict, results, faults, disk }: Decision, p
   };
 }
 
-/** The outcome of a gate whose sides are identical, apart from the `untested` differences. */
-export function describeSkipped(untested: readonly Difference[]): DescribedDecision {
-  const verdict = untested.some(({ affectsPerformance }) => affectsPerformance) ? 'inconclusive' : 'pass';
+/** A difference that is not tested prevents a pass, whatever was measured. */
+export function withUntested(
+  decision: DescribedDecision,
+  differences: readonly Difference[] | undefined,
+): DescribedDecision {
+  const untested = untestedDifferences(differences);
+  if (untested.length === 0) return decision;
+  const result = unmeasuredResult('inconclusive', differencesText('Not tested', untested), 'untested');
   return {
-    verdict,
-    results: [{ metric: 'candidate', action: 'fail', pairs: 0, verdict, text: SKIPPED_TEXTS[verdict] }],
-    notes: [],
-    disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
+    ...decision,
+    verdict: worstVerdict([decision.verdict, result.verdict]),
+    results: [...decision.results, result],
   };
+}
+
+/** The outcome of a gate that measures nothing. `refusals` has etcd's message for each side that does not start. */
+export function describeSkipped(
+  differences: readonly Difference[] | undefined,
+  { baseline, candidate }: Readonly<Partial<Record<Side, string>>>,
+): DescribedDecision {
+  const outcome = (...results: MetricResult[]): DescribedDecision => ({
+    verdict: results[0]?.verdict ?? 'pass',
+    results,
+    notes: baseline && candidate ? [BOTH_REFUSED_TEXT] : [],
+    disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
+  });
+  if (candidate) return outcome(unmeasuredResult('fail', refusedCandidateText(candidate), 'refused'));
+  if (baseline) return outcome(unmeasuredResult('inconclusive', refusedBaselineText(baseline), 'refused'));
+  return untestedDifferences(differences).length > 0
+    ? withUntested(outcome(), differences)
+    : outcome(unmeasuredResult('pass', SKIPPED_TEXTS.pass));
+}
+
+function unmeasuredResult(verdict: Verdict, text: string, configuration?: MetricResult['configuration']): MetricResult {
+  return { metric: 'candidate', action: 'fail', pairs: 0, verdict, text, ...(configuration && { configuration }) };
 }

@@ -49,7 +49,8 @@ export function parseRawValues(table: OptionTable, argv: readonly string[], comm
         `unexpected argument: write ${secret.flag} ${secret.placeholder}, in quotes if it contains a space`,
       );
     }
-    throw new UsageError(`unexpected argument '${positionals[0]}': see etcdmark ${command} --help`);
+    const hint = [...texts].find(([option, typed]) => option.strayHint && typed.length === 0)?.[0].strayHint;
+    throw new UsageError(`unexpected argument '${positionals[0]}': ${hint ?? `see etcdmark ${command} --help`}`);
   }
   return expandShorthands(texts);
 }

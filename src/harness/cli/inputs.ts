@@ -20,7 +20,7 @@ export function collectInputs(typed: ReadonlyMap<Option, readonly string[]>, env
     if (reads === undefined) return [];
     return texts.flatMap((text) => [
       { path: text === '-' ? '/dev/stdin' : text, ...(reads === 'tree' && { names: /./ }) },
-      ...(reads === 'embedded' ? text.split(/[\s,=]/).map((path) => ({ path })) : []),
+      ...(reads === 'embedded' ? text.split(/[\s,='"]/).map((path) => ({ path })) : []),
     ]);
   });
   return [

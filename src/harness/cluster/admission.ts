@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import { joinFlags, parseFlags } from '../host/config/command.ts';
+import type { Entry } from '../host/config/config.ts';
 import { isDeployment, variableSetting } from '../host/config/setting-names.ts';
 import { attempt } from '../host/tree.ts';
 import type { StartedSpec } from './target.ts';
@@ -18,8 +19,8 @@ interface Admitted extends Arguments {
   /** The directories in which etcdmark creates its temporary ones. */
   readonly dataRoot: string;
   readonly walRoot: string | undefined;
-  /** The flags that have no effect, without their values. */
-  readonly ignored: readonly string[];
+  /** The flags that have no effect. Their values can be secrets. */
+  readonly ignored: readonly Entry[];
 }
 
 const LOG_STREAM = /^(default|stdout|stderr|systemd\/journal|\/dev\/(null|stdout|stderr))$/;
@@ -49,7 +50,7 @@ export function admit(requested: Requested): Admitted {
     return path ? findRoot(name, path) : undefined;
   };
   const [dataRoot = requested.dataRoot ?? tmpdir(), walRoot] = [root('data-dir'), root('wal-dir')];
-  return { flags: passed, env, dataRoot, walRoot, ignored: [...withheld.keys()].map((name) => `--${name}`) };
+  return { flags: passed, env, dataRoot, walRoot, ignored: [...withheld] };
 }
 
 function mayPass(name: string, value: string): boolean {

@@ -2,10 +2,17 @@
 import { parseGoDurationMs } from '../../common/base/duration.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { parseFlags } from '../host/config/command.ts';
-import type { Detail, Entry } from '../host/config/config.ts';
-import { explicitSettings } from '../host/config/parse.ts';
+import { type Detail, type Entry, isComputed } from '../host/config/config.ts';
+import { explicitSettings, settingDetails } from '../host/config/settings.ts';
 import { type ConfigFile, parseImage, readConfigFile } from '../host/config/read-file.ts';
-import { isDuration, isSetting, isTuning, stableName, variableSetting } from '../host/config/setting-names.ts';
+import {
+  isDuration,
+  isRuntimeVariable,
+  isSetting,
+  isTuning,
+  stableName,
+  variableSetting,
+} from '../host/config/setting-names.ts';
 import { normalizeArguments } from './admission.ts';
 import { findRejectedFlag } from './member-process.ts';
 import type { StartedSpec } from './target.ts';
@@ -17,19 +24,13 @@ export interface LoadedSpec {
 
 export interface ConfiguredSpec {
   readonly spec: StartedSpec;
-  /** The parts of the file that the members do not get. */
-  readonly unapplied: readonly Detail[];
+  /** Every value of the file. */
+  readonly details: readonly Detail[];
 }
 
 export const IMAGE_TAG = 'image tag';
 
-/** The only variables that a file may pass on. Others, such as LD_PRELOAD, could run code. Source: Go's package runtime. */
-const RUNTIME_VARIABLE = /^GO(MAXPROCS|GC|MEMLIMIT|DEBUG)$/;
 const TLS_TUNING = /^(cipher-suites|tls-m(in|ax)-version)$/;
-/** A path can be on another disk, and tokens and traces cost CPU time. */
-const RELEVANT_SETTING = /^((data|wal)-dir|auth-token|enable-distributed-tracing|distributed-tracing-sampling-rate)$/;
-/** Matches `NAME=value`. A script or a unit can turn an unknown variable into flags. */
-const RELEVANT_VARIABLE = /^(LD_|GO[A-Z]+=|ETCD_(?!\w*(PASSWORD|SECRET|TOKEN|KEY|ARCH))|\w+=\s*--?[a-z])/;
 
 /** Reads the file that `--config-file` or `ETCD_CONFIG_FILE` names, and removes that setting. */
 export function loadConfigFile(given: StartedSpec): LoadedSpec {
@@ -42,14 +43,14 @@ export function loadConfigFile(given: StartedSpec): LoadedSpec {
 
 /** Like `applyConfigFile`, but asks the binary which settings it has. Throws UsageError if the file would keep it from starting. */
 export async function configure({ spec, file }: LoadedSpec): Promise<ConfiguredSpec> {
-  const unsupported: string[] = [];
+  const unsupported = await findIgnoredKeys({ spec, file });
   while (file !== undefined && spec.kind === 'etcd') {
     const settings = selectSettings(spec, file, unsupported);
     const rejected = await findRejectedFlag(spec.binary, formatFlags(settings));
     if (rejected === undefined || !settings.has(rejected.name)) break;
     const { name, isDefined } = rejected;
     if (isDefined) throw new UsageError(`${file.path}: ${name} has an invalid value: see ${spec.binary} --help`);
-    if (file.flags?.some(([flag]) => flag === name))
+    if (parseFlags(file.args ?? []).some(([flag]) => flag === name))
       throw new UsageError(
         `${file.path}: ${spec.binary} has no flag --${name}: remove it, or use another etcd version`,
       );
@@ -58,30 +59,43 @@ export async function configure({ spec, file }: LoadedSpec): Promise<ConfiguredS
   return applyConfigFile({ spec, file }, unsupported);
 }
 
+/** Before 3.6, which added feature gates, etcd's YAML has no default compaction mode. Source: etcd#14894. */
+async function findIgnoredKeys({ spec, file }: LoadedSpec): Promise<string[]> {
+  const keys = new Map(file?.keys);
+  const lacksMode = keys.has('auto-compaction-retention') && !keys.get('auto-compaction-mode');
+  return lacksMode && !(await hasFlag(spec, 'feature-gates')) ? ['auto-compaction-retention'] : [];
+}
+
+export async function hasFlag(spec: StartedSpec, name: string): Promise<boolean> {
+  return spec.kind !== 'etcd' || (await findRejectedFlag(spec.binary, [`--${name}=`]))?.isDefined !== false;
+}
+
 /** The spec's own flags and variables override the file, which overrides its distribution's defaults. */
 export function applyConfigFile({ spec, file }: LoadedSpec, unsupported: readonly string[] = []): ConfiguredSpec {
-  if (file === undefined) return { spec, unapplied: [] };
+  if (file === undefined) return { spec, details: settingDetails({}) };
   const applied = selectSettings(spec, file, unsupported);
   const variables = (file.variables ?? []).filter(([name]) => !isSetting(variableSetting(name)));
-  const runtime = variables.filter(
-    ([name]) => RUNTIME_VARIABLE.test(name) && spec.kind === 'etcd' && !spec.env?.[name],
+  const runtime = [...new Map(variables.map((variable) => [variable[0], variable])).values()].filter(
+    ([name, value]) => isRuntimeVariable(name) && !isComputed(value) && spec.kind === 'etcd' && !spec.env?.[name],
   );
-  const settings = explicitSettings(file);
   const { repository, tag } = parseImage(file.image);
+  const [, registry = '', image = ''] = /^([^/]*[.:][^/]*\/)?(.*)$/s.exec(repository)!;
   return {
     spec: {
       ...spec,
       flags: [...formatFlags(applied), ...(spec.flags ?? [])],
       env: { ...Object.fromEntries(runtime), ...spec.env },
     },
-    unapplied: [
-      ...[...settings].filter(([name]) => !applied.has(name)).map(settingDetail),
-      ...variables
-        .filter((variable) => !runtime.includes(variable))
-        .map(([name, value]) => ({ name, value, affectsPerformance: RELEVANT_VARIABLE.test(`${name}=${value}`) })),
-      ...topologyDetails(settings),
-      { name: 'image repository', value: repository, affectsPerformance: false },
-      { name: IMAGE_TAG, value: tag, isPublic: true, affectsPerformance: true },
+    details: [
+      ...settingDetails(file, applied),
+      ...variables.map((variable) => ({
+        name: variable[0],
+        value: variable[1] || '""',
+        isApplied: runtime.includes(variable),
+      })),
+      { name: 'image.registry', value: registry },
+      { name: 'image repository', value: image },
+      { name: IMAGE_TAG, value: tag, isPublic: true },
       ...(file.details ?? []),
     ],
   };
@@ -95,7 +109,7 @@ function selectSettings(spec: StartedSpec, file: ConfigFile, unsupported: readon
   ];
   const own = [...explicitSettings(file)]
     .filter(isSupported)
-    .filter(([name]) => isTuning(name) && (spec.tls === true || !TLS_TUNING.test(name)))
+    .filter(([name, value]) => isTuning(name) && !isComputed(value) && (spec.tls === true || !TLS_TUNING.test(name)))
     .filter(([name]) => !typed.map(stableName).includes(stableName(name)));
   const taken = [...typed, ...own.map(([name]) => name)];
   const defaults = (file.defaults ?? [])
@@ -113,25 +127,4 @@ function formatFlags(settings: ReadonlyMap<string, string>): string[] {
     return `--${name}=${roundedMs % 1_000 === 0 ? `${roundedMs / 1_000}s` : `${roundedMs}ms`}`;
   };
   return [...settings].map(format).sort();
-}
-
-function settingDetail([name, value]: Entry): Detail {
-  return {
-    name,
-    value,
-    isPublic: isTuning(name),
-    affectsPerformance: isTuning(name) || RELEVANT_SETTING.test(stableName(name)),
-  };
-}
-
-/** An address does not affect performance, but the number of peers and the use of TLS do. */
-function topologyDetails(settings: ReadonlyMap<string, string>): Detail[] {
-  const members = new Set((settings.get('initial-cluster') ?? '').split(',').map((peer) => peer.split('=')[0]));
-  const tls = (name: string): string => (settings.get(name)?.includes('https:') ? 'on' : '');
-  const values = {
-    'member count': String(members.size),
-    'client TLS': tls('listen-client-urls'),
-    'peer TLS': tls('listen-peer-urls'),
-  };
-  return Object.entries(values).map(([name, value]) => ({ name, value, isPublic: true, affectsPerformance: true }));
 }

@@ -24,6 +24,16 @@ export interface ReadyOptions {
   readonly allowsNoSpace?: boolean | undefined;
 }
 
+/** A member ended itself before it became healthy. */
+export class MemberExitError extends OperationError {
+  readonly log: string;
+
+  constructor(member: MemberProcess) {
+    super(member.failure!);
+    this.log = member.logText();
+  }
+}
+
 /** Waits until the member is healthy. Throws OperationError with its last log lines if it exits or times out. */
 export async function awaitHealthy(
   member: MemberProcess,
@@ -35,7 +45,8 @@ export async function awaitHealthy(
   let last = 'no response';
   while (clock.nowMs() < untilMs) {
     signal?.throwIfAborted();
-    if (member.failure !== undefined) throw new OperationError(member.failure);
+    if (member.failure !== undefined)
+      throw member.exitCode === undefined ? new OperationError(member.failure) : new MemberExitError(member);
     try {
       const answer = await httpGet(url, HEALTH_TIMEOUT_MS, { tls, signal });
       if (answer.status === 200 && answer.body.includes('"true"')) return;

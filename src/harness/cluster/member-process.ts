@@ -56,6 +56,8 @@ export class MemberProcess implements Member {
   readonly moreArgs: string[] = [];
   /** Why the process exited unexpectedly. */
   failure: string | undefined;
+  /** The code of the last exit. Undefined after a signal. */
+  exitCode: number | undefined;
   private readonly command: MemberCommand;
   private child: ReturnType<typeof spawn> | undefined;
   private ended: Promise<void> = Promise.resolve();
@@ -102,6 +104,7 @@ export class MemberProcess implements Member {
       this.child = undefined;
       this.command.onProcess?.();
       const { signal, exitCode } = result;
+      this.exitCode = exitCode;
       const exit = exitCode === undefined ? errorMessage(result) : `exit code ${exitCode}`;
       const exitStatus = signal === undefined ? exit : `signal ${signal}`;
       const startError = START_ERRORS[errorCode(result) ?? ''];

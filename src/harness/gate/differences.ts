@@ -1,28 +1,58 @@
-/** Lists what differs between two sides that the gate starts, and whether the members get that difference. */
+/** Lists what differs between two sides that the gate starts. A difference is measured, harmless, or else not tested. */
 import { definedOf } from '../../common/base/defined.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { admit } from '../cluster/admission.ts';
-import { type ConfiguredSpec, IMAGE_TAG } from '../cluster/config-file.ts';
-import type { StartedSpec } from '../cluster/index.ts';
-import { parseFlags } from '../host/config/command.ts';
+import type { ConfiguredSpec } from '../cluster/config-file.ts';
+import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
 import type { Detail } from '../host/config/config.ts';
 import { stableName } from '../host/config/setting-names.ts';
+import { mergeFlags, settingDetails } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
+import { loweredQuotaText } from '../wording/gate-differences.ts';
+import { isHarmless } from './harmless.ts';
 
 export const PROGRAM = 'etcd';
 
+/** A field that only one side has is listed as a whole if it has more values than this. */
+const MAX_LISTED_VALUES = 2;
+
+/** The values that each side has under one name. */
+interface Change {
+  readonly name: string;
+  readonly before: readonly Detail[];
+  readonly after: readonly Detail[];
+}
+
 export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredSpec): Difference[] {
-  const tested = compare(appliedDetails(baseline.spec), appliedDetails(candidate.spec), true);
-  const covered = tested.map(({ name }) => (name === PROGRAM ? IMAGE_TAG : name));
-  const untested = compare(baseline.unapplied, candidate.unapplied, false);
-  return [...tested, ...untested.filter(({ name }) => !covered.includes(stableName(name)))];
+  const tested = findChanges(appliedDetails(baseline.spec), appliedDetails(candidate.spec));
+  const others = [
+    ...findChanges(baseline.details, candidate.details),
+    ...findChanges(ignoredDetails(baseline.spec), ignoredDetails(candidate.spec)),
+  ].filter(({ before, after }) => ![...before, ...after].every(({ isApplied }) => isApplied));
+  const list = (affectsPerformance: boolean): Difference[] => {
+    const changes = others.filter(
+      ({ name, before, after }) => isHarmless(name, before.length === after.length) !== affectsPerformance,
+    );
+    const groups = groupByField(changes, baseline.details, candidate.details);
+    return groups.map((change) => ({ ...describe(change), isTested: false, affectsPerformance }));
+  };
+  return [
+    ...tested.map((change) => ({
+      ...describe(change),
+      isTested: true,
+      affectsPerformance: true,
+      ...quotaWarning(change),
+    })),
+    ...list(true),
+    ...list(false),
+  ];
 }
 
 function appliedDetails(spec: StartedSpec): Detail[] {
   const { flags, env, dataRoot, walRoot } = admit(spec);
   const values: Record<string, string | number | boolean | undefined> = {
     [PROGRAM]: spec.kind === 'etcd' ? spec.binary : spec.kind,
-    ...Object.fromEntries(parseFlags(flags).map(([name, value]) => [stableName(name), value])),
+    ...Object.fromEntries(mergeFlags(flags).map(([name, value]) => [stableName(name), value])),
     ...env,
     members: spec.members,
     tls: spec.tls,
@@ -31,30 +61,70 @@ function appliedDetails(spec: StartedSpec): Detail[] {
     'wal-dir': walRoot,
     'disk-model': spec.kind === 'bundled' ? spec.diskModel : undefined,
   };
-  return Object.entries(values).map(([name, value = '']) => ({
-    name,
-    value: String(value),
-    isPublic: true,
-    affectsPerformance: true,
-  }));
+  return Object.entries(values).map(([name, value = '']) => ({ name, value: String(value), isPublic: true }));
 }
 
-function compare(baseline: readonly Detail[], candidate: readonly Detail[], isTested: boolean): Difference[] {
-  const all = [...baseline, ...candidate];
-  return [...new Set(all.map(({ name }) => name))].flatMap((name) => {
-    const named = (details: readonly Detail[]): Detail[] => details.filter((detail) => detail.name === name);
-    const valueIn = (details: readonly Detail[]): string =>
-      named(details)
-        .map(({ value }) => value)
-        .join(',');
-    const [before, after] = [valueIn(baseline), valueIn(candidate)];
-    if (before === after) return [];
-    const isPublic = named(all).every((detail) => detail.isPublic && isFreeOfSecrets(`${name}=${detail.value}`));
-    const values = isPublic && definedOf({ baseline: before || undefined, candidate: after || undefined });
-    return { name, ...values, isTested, affectsPerformance: named(all).some((detail) => detail.affectsPerformance) };
+function ignoredDetails(spec: StartedSpec): Detail[] {
+  return settingDetails({ keys: admit(spec).ignored });
+}
+
+function findChanges(baseline: readonly Detail[], candidate: readonly Detail[]): Change[] {
+  const byName = (details: readonly Detail[]): Map<string, Detail[]> =>
+    groupBy(
+      details.filter(({ value }) => value !== ''),
+      ({ name }) => name,
+    );
+  const [before, after] = [byName(baseline), byName(candidate)];
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .map((name) => ({ name, before: before.get(name) ?? [], after: after.get(name) ?? [] }))
+    .filter((change) => joinValues(change.before) !== joinValues(change.after));
+}
+
+/** Lists a new or removed container, volume or document once. */
+function groupByField(changes: readonly Change[], ...sides: (readonly Detail[])[]): Change[] {
+  const fields = sides.map((details) => new Set(details.flatMap(({ parents = [] }) => parents)));
+  const isOneSided = (field: string): boolean => fields.some((side) => !side.has(field));
+  const groups = groupBy(
+    changes,
+    ({ name, before, after }) => (before[0] ?? after[0])?.parents?.find(isOneSided) ?? name,
+  );
+  return [...groups].flatMap(([name, group]) =>
+    group.length > MAX_LISTED_VALUES ? { name, before: [], after: [] } : group,
+  );
+}
+
+function describe({ name, before, after }: Change): Pick<Difference, 'name' | 'baseline' | 'candidate'> {
+  const isPublic = [...before, ...after].every(
+    (detail) => detail.isPublic && isFreeOfSecrets(`${name}=${detail.value}`),
+  );
+  const values = definedOf({ baseline: joinValues(before) || undefined, candidate: joinValues(after) || undefined });
+  return { name: withoutSecrets(name), ...(isPublic && values) };
+}
+
+/** No measurement shows a smaller quota, because the gate's database is small. */
+function quotaWarning({ name, before, after }: Change): Pick<Difference, 'warning'> {
+  if (name !== 'quota-backend-bytes') return {};
+  const [fromBytes, toBytes] = [before, after].map((side) => {
+    const bytes = parseMemberSettings(
+      side.map(({ value }) => `--${name}=${value}`),
+      '',
+    ).quotaBackendBytes!;
+    // A negative value disables the quota.
+    return bytes < 0 ? Infinity : bytes;
   });
+  return toBytes! < fromBytes! ? { warning: loweredQuotaText(fromBytes!, toBytes!) } : {};
+}
+
+function joinValues(details: readonly Detail[]): string {
+  return details.map(({ value }) => value).join(', ');
 }
 
 function isFreeOfSecrets(text: string): boolean {
   return withoutSecrets(text) === text;
+}
+
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
+  const groups = new Map(items.map((item): [string, T[]] => [keyOf(item), []]));
+  for (const item of items) groups.get(keyOf(item))!.push(item);
+  return groups;
 }

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { type Dimension, DURATION_MS, parseQuantity, SHARE, SIZE_BYTES } from '../../common/base/units.ts';
+import { type Difference, untestedDifferences } from '../results/gate.ts';
 import { formatPercent } from '../results/run/index.ts';
 import {
   defaultLimits,
@@ -47,41 +48,63 @@ const MAX_UNITS: Partial<Record<Unit, { dimension: Dimension; example: string }>
   share: { dimension: SHARE, example: '5%' },
 };
 
+const JUSTIFICATION = {
+  reason: z.string().min(1),
+  /** The commit that made the change, if any. */
+  commit: z
+    .string()
+    .regex(/^[0-9a-f]{7,64}$/, 'must be a quoted commit hash of 7 to 64 hex digits')
+    .optional(),
+  /** The last day on which the change is accepted. */
+  until: z.iso.date('must be a date such as 2027-03-31'),
+};
+
+const AcceptedDifferenceSchema = z.strictObject({
+  /** The name of a difference that the gate cannot test. */
+  difference: z.string().min(1),
+  /** Accepts only this value of the candidate. */
+  to: z.union([z.string(), z.number(), z.boolean()]).transform(String).optional(),
+  ...JUSTIFICATION,
+});
+
+const AcceptedRegressionSchema = z
+  .strictObject({
+    metric: MetricSchema,
+    /** The gate still fails if the metric regresses by more than this. */
+    upTo: ShareSchema.optional(),
+    /** Replaces `upTo` by a value in the metric's unit, such as 3s. */
+    max: z.union([z.string(), z.number()]).optional(),
+    ...JUSTIFICATION,
+  })
+  .transform(({ max, ...entry }, context) => {
+    const reject = (key: string, message: string): never => {
+      context.addIssue({ code: 'custom', path: [key], message });
+      return z.NEVER;
+    };
+    if ((max === undefined) === (entry.upTo === undefined)) return reject('upTo', 'set either upTo or max');
+    if (max === undefined) return { ...entry, max, maxText: '' };
+    const unit = MAX_UNITS[metricOf(entry.metric).unit];
+    if (unit === undefined) return reject('max', `${entry.metric} has no absolute limit: use upTo`);
+    const value = parseQuantity(String(max), unit.dimension, 'max');
+    return value
+      ? { ...entry, max: value, maxText: String(max) }
+      : reject('max', `must be above zero and have a unit, such as ${unit.example}`);
+  });
+
 const AcceptedSchema = z.strictObject({
   schemaVersion: z.literal(1, 'must be 1, without quotes'),
-  accepted: z.array(
-    z
-      .strictObject({
-        metric: MetricSchema,
-        /** The gate still fails if the metric regresses by more than this. */
-        upTo: ShareSchema.optional(),
-        /** Replaces `upTo` by a value in the metric's unit, such as 3s. */
-        max: z.union([z.string(), z.number()]).optional(),
-        reason: z.string().min(1),
-        /** The commit that caused the regression, if any. */
-        commit: z
-          .string()
-          .regex(/^[0-9a-f]{7,64}$/, 'must be a quoted commit hash of 7 to 64 hex digits')
-          .optional(),
-        /** The last day on which the regression is accepted. */
-        until: z.iso.date('must be a date such as 2027-03-31'),
-      })
-      .transform(({ max, ...entry }, context) => {
-        const reject = (key: string, message: string): never => {
-          context.addIssue({ code: 'custom', path: [key], message });
-          return z.NEVER;
-        };
-        if ((max === undefined) === (entry.upTo === undefined)) return reject('upTo', 'set either upTo or max');
-        if (max === undefined) return { ...entry, max, maxText: '' };
-        const unit = MAX_UNITS[metricOf(entry.metric).unit];
-        if (unit === undefined) return reject('max', `${entry.metric} has no absolute limit: use upTo`);
-        const value = parseQuantity(String(max), unit.dimension, 'max');
-        return value
-          ? { ...entry, max: value, maxText: String(max) }
-          : reject('max', `must be above zero and have a unit, such as ${unit.example}`);
-      }),
-  ),
+  accepted: z.array(z.looseObject({})),
 });
+
+/** Validates each entry as its own kind, because the errors of a union do not name the wrong field. */
+function parseAccepted(
+  data: unknown,
+  file: string,
+): (z.infer<typeof AcceptedDifferenceSchema> | z.infer<typeof AcceptedRegressionSchema>)[] {
+  return parse(AcceptedSchema, data, file).accepted.map((entry, i) =>
+    parse('difference' in entry ? AcceptedDifferenceSchema : AcceptedRegressionSchema, entry, file, ['accepted', i]),
+  );
+}
 
 /** Validates a rules file and merges it with the defaults. `data` is the parsed YAML, and `file` is used in error messages. */
 export function parseRules(
@@ -131,7 +154,7 @@ export interface AcceptedRules {
 
 /** Raises the thresholds of metrics with a regression that is still accepted on `today`, a date such as 2026-12-17. */
 export function acceptRegressions(rules: readonly Rule[], data: unknown, file: string, today: string): AcceptedRules {
-  const { accepted } = parse(AcceptedSchema, data, file);
+  const accepted = parseAccepted(data, file).filter((entry) => 'metric' in entry);
   const valid = accepted.filter(({ until }) => today <= until);
   return {
     rules: rules.map((rule) => valid.filter(({ metric }) => metric === rule.metric).reduce(widenRule, rule)),
@@ -145,17 +168,54 @@ export function acceptRegressions(rules: readonly Rule[], data: unknown, file: s
   };
 }
 
-function widenRule(rule: Rule, { upTo = 0, max = 0, until }: z.infer<typeof AcceptedSchema>['accepted'][number]): Rule {
+/** Marks the untested differences that are still accepted on `today`. The notes say which entries apply or have expired. */
+export function acceptDifferences(
+  differences: readonly Difference[],
+  data: unknown,
+  file: string,
+  today: string,
+): { differences: Difference[]; notes: string[] } {
+  const entries = parseAccepted(data, file)
+    .filter((entry) => 'difference' in entry)
+    .sort((a, b) => b.until.localeCompare(a.until));
+  const matches = new Map(
+    untestedDifferences(differences).flatMap((each) => {
+      const entry = entries.find(
+        ({ difference, to }) => difference === each.name && (to ?? each.candidate) === each.candidate,
+      );
+      return entry ? [[each, entry]] : [];
+    }),
+  );
+  return {
+    differences: differences.map((each) => {
+      const until = matches.get(each)?.until ?? '';
+      return today <= until ? { ...each, acceptedUntil: until } : each;
+    }),
+    notes: [...matches.values()].map(({ difference, until, reason }) =>
+      today <= until
+        ? `The difference in ${difference} is not tested, and accepted until ${until}: ${reason}`
+        : `The accepted difference in ${difference} expired after ${until}: ${reason}`,
+    ),
+  };
+}
+
+function widenRule(rule: Rule, { upTo = 0, max = 0, until }: z.infer<typeof AcceptedRegressionSchema>): Rule {
   if (max > (rule.acceptedMax ?? 0)) return { ...rule, acceptedMax: max, acceptedUntil: until };
   if (upTo <= rule.smallestEffect) return rule;
   return { ...rule, smallestEffect: upTo, margin: Math.max(rule.margin, upTo), acceptedUntil: until };
 }
 
-function parse<Schema extends z.ZodType>(schema: Schema, data: unknown, file: string): z.infer<Schema> {
+function parse<Schema extends z.ZodType>(
+  schema: Schema,
+  data: unknown,
+  file: string,
+  at: readonly PropertyKey[] = [],
+): z.infer<Schema> {
   if (data === null) throw new UsageError(`${file} is empty: start the file with schemaVersion: 1`);
   const parsed = schema.safeParse(data, { error: mistakeText });
   if (parsed.success) return parsed.data;
-  const issue = parsed.error.issues[0]!;
+  const first = parsed.error.issues[0]!;
+  const issue = { ...first, path: [...at, ...first.path] };
   const place = issue.path.length === 0 ? '' : `${issue.path.map(String).join('.')}: `;
   if (issue.code === 'invalid_key') {
     throw new MistakeError(issue.path, `${file}: metrics: unknown key "${String(issue.path.at(-1))}": ${METRIC_HINT}`);

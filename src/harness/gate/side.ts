@@ -20,6 +20,7 @@ const ENDPOINTS = /^(https?:\/\/)?[^/\s]+:\d+\/?(,|$)/;
 const VARIABLE = /^([A-Z_][A-Z0-9_]*)=(.*)$/;
 
 const CONFIG = /^(?:config|--?config-file)=/;
+const CONFIG_NAME = /^[^=]*\.(ya?ml|json|conf|env|service)$/i;
 /** The binary of a side that starts with its configuration file, until the file's image tag replaces it. */
 export const FROM_IMAGE = '';
 
@@ -36,6 +37,9 @@ export function parseSide(text: string, flag: string, env: Variables, signal: In
     throw new UsageError(
       `${flag} must start with an etcd binary, a version, 'bundled' or host:port, or with config=FILE`,
     );
+  }
+  if (CONFIG_NAME.test(what)) {
+    throw new UsageError(`${flag}: ${what} looks like a configuration file: write ${flag} 'etcd config=${what}'`);
   }
   if (VARIABLE.test(what) && !existsSync(what)) {
     throw new UsageError(`${flag}: put environment variables after the program, as in 'etcd GOMAXPROCS=2'`);
@@ -91,9 +95,11 @@ export function changesBetween(baseline: string, candidate: string): string[] | 
   return [...new Set(changed.map((word) => word.split('=')[0]!))];
 }
 
-/** Splits on spaces, except within an existing path such as `/mnt/new disk/etcd` or `data-root=/mnt/new disk`. */
+/** Splits on spaces, except within quotes or an existing path such as `/mnt/new disk/etcd` or `data-root=/mnt/new disk`. */
 function splitWords(text: string): string[] {
   if (text === '') return [];
+  const [quoted, name, , value] = /^((?:config=|--?config-file=|data-root=)?)(["'])(.*?)\2(?:\s+|$)/.exec(text) ?? [];
+  if (quoted !== undefined) return [name! + value!, ...splitWords(text.slice(quoted.length))];
   const ends = [...text.matchAll(/\s+|$/g)].map(({ index }) => index);
   const isPath = (end: number): boolean => existsSync(text.slice(0, end).replace(/^[\w-]+=/, ''));
   const end = ends.findLast(isPath) ?? ends[0];

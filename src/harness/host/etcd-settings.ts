@@ -3,8 +3,9 @@
  * manifest. Files in a container are read through /proc/PID/root.
  */
 import { networkInterfaces } from 'node:os';
-import { parseAssignments, parseFlags } from './config/command.ts';
-import { explicitSettings, parseConfig } from './config/parse.ts';
+import { parseAssignments } from './config/command.ts';
+import { parseConfig } from './config/parse.ts';
+import { explicitSettings } from './config/settings.ts';
 import { type Tree, attempt } from './tree.ts';
 
 /** Setting values by flag name. */
@@ -36,7 +37,7 @@ export function pathOnHost(tree: Tree, pid: number, path: string): string {
 /** As in etcd, flags override the environment, and a configuration file replaces both. */
 export function readEtcdSettings(tree: Tree, { pid, dataDirectory }: EtcdProcess): EtcdSettings {
   const list = (file: string): string[] => (tree.text(`/proc/${pid}/${file}`) ?? '').replace(/\0+$/, '').split('\0');
-  const typed = explicitSettings({ variables: parseAssignments(list('environ')), flags: parseFlags(list('cmdline')) });
+  const typed = explicitSettings({ variables: parseAssignments(list('environ')), args: list('cmdline') });
   // k3s runs etcd in its own process, and writes its settings to this file in the data directory.
   const file = typed.get('config-file') ?? (dataDirectory && `${dataDirectory}/config`);
   const fromFile = parseSettingsFile(file && tree.text(pathOnHost(tree, pid, file)));

@@ -60,6 +60,8 @@ const MetricResultSchema = object({
   member: text.optional(),
   /** The reason why more pairs would not decide the metric. */
   obstacle: z.enum(['one-sided', 'generator']).optional(),
+  /** Set if the result is about the configuration: a difference is not tested, or etcd does not start with a file. */
+  configuration: z.enum(['untested', 'refused']).optional(),
 }).refine(({ interval, ratio }) => interval === undefined || ratio !== undefined, 'a ratio is missing');
 export type MetricResult = z.infer<typeof MetricResultSchema>;
 
@@ -131,10 +133,18 @@ const DifferenceSchema = object({
   ...fields(text.optional(), ...SIDES),
   /** False if the members did not get the setting, as with a CPU limit or an address. */
   isTested: flag,
-  /** Whether a setting of this kind can affect performance. */
+  /** False only if the difference is on the list of harmless ones. */
   affectsPerformance: flag,
+  /** The expiry date of the entry that accepts the difference without a test. */
+  acceptedUntil: text.optional(),
+  warning: text.optional(),
 });
 export type Difference = z.infer<typeof DifferenceSchema>;
+
+/** The differences that keep a gate from passing. */
+export function untestedDifferences(differences: readonly Difference[] = []): Difference[] {
+  return differences.filter((each) => !each.isTested && each.affectsPerformance && each.acceptedUntil === undefined);
+}
 
 export const GateSchema = documentSchema('gate', {
   verdict,
@@ -154,9 +164,9 @@ export const GateSchema = documentSchema('gate', {
   cluster: StatedClusterSchema.optional(),
   /** The flags and settings that differ between the sides. Set only if both start the same program. */
   changes: texts.optional(),
-  /** Set only if a side has a configuration file. */
+  /** Set only if a side has a configuration file, or if the sides differ in an ignored flag. */
   differences: listOf(DifferenceSchema).optional(),
-  /** Set if nothing was measured, because two configuration files left the sides identical. */
+  /** Set if nothing was measured, because two configuration files left the sides identical or etcd refused one. */
   isSkipped: flag.optional(),
   /** The preset selected with `--rules`, such as `upgrade`. */
   preset: text.optional(),

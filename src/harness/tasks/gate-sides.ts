@@ -1,12 +1,16 @@
 /** Turns the sides of a gate into targets: reads their configuration files, downloads their binaries, and compares them. */
 import { isDeepStrictEqual } from 'node:util';
+import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
-import { applyConfigFile, configure, type ConfiguredSpec, type LoadedSpec } from '../cluster/config-file.ts';
+import { applyConfigFile, configure, type ConfiguredSpec, IMAGE_TAG, type LoadedSpec } from '../cluster/config-file.ts';
 import { checkTarget, type StartedSpec, type TargetSpec } from '../cluster/index.ts';
+import { trialSettings } from '../cluster/trial-settings.ts';
+import { type Trial, tryConfigFile } from '../cluster/trial-start.ts';
 import { listDifferences } from '../gate/differences.ts';
 import { FROM_IMAGE } from '../gate/side.ts';
 import { parseImage } from '../host/config/read-file.ts';
 import type { Difference, Side } from '../results/gate.ts';
+import { BUNDLED_SYNTAX_TEXT, notStartedText } from '../wording/gate-differences.ts';
 import { CandidateError } from './candidate-error.ts';
 import type { TaskContext } from './context.ts';
 import { releaseVersion, resolveEtcd } from './released-etcd.ts';
@@ -22,29 +26,87 @@ export function loadSide(given: TargetSpec, context: TaskContext): LoadedSide {
   const { path, image } = file!;
   const { version } = parseImage(image);
   if (version !== undefined) return { spec: { ...spec, binary: version }, file };
+  assertNoMistake(file);
   throw new UsageError(
     `${path} has no image tag with an etcd version: name a version or a binary, as in '3.6.16 config=${path}'`,
   );
 }
 
-/** Returns undefined unless the gate starts both sides, and one of them has a configuration file. */
+/** A side after the trial start of its file. */
+export type TriedSide = LoadedSide &
+  Trial & {
+    /** Set instead if the side's etcd cannot be downloaded or run. */
+    readonly unavailable?: OperationError;
+  };
+
+export async function trySide(side: LoadedSide, downloads: Downloads, context: TaskContext): Promise<TriedSide> {
+  if (!isStarted(side) || side.file === undefined) return side;
+  const resolved = await withBinary(side, downloads, context).catch((error: unknown) => {
+    if (error instanceof OperationError) return error;
+    throw error;
+  });
+  if (resolved instanceof OperationError) return { ...side, unavailable: resolved };
+  context.progress.update({ phase: 'checking that etcd starts', elapsedS: 0 });
+  return { ...side, ...(await tryConfigFile(resolved.spec, side.file, context)) };
+}
+
+export function assertNoMistake(file: LoadedSide['file']): void {
+  if (file?.mistake !== undefined) throw new UsageError(`${file.path}: ${file.mistake}`);
+}
+
+export interface SideComparison {
+  /** Undefined unless the gate starts both sides, and they have a configuration file or differ in an ignored flag. */
+  readonly differences?: readonly Difference[];
+  /** etcd's message for each side that does not start. */
+  readonly refusals: Readonly<Partial<Record<Side, string>>>;
+  readonly notes: readonly string[];
+}
+
 export async function compareSides(
-  { baseline, candidate }: Readonly<Record<Side, LoadedSide>>,
+  { baseline, candidate }: Readonly<Record<Side, TriedSide>>,
   downloads: Downloads,
   context: TaskContext,
-): Promise<Difference[] | undefined> {
-  if (!isStarted(baseline) || !isStarted(candidate) || (baseline.file ?? candidate.file) === undefined)
-    return undefined;
-  const [before, after] = [applyConfigFile(baseline), applyConfigFile(candidate)];
-  // The same release with the same flags needs no download.
-  const isRelease = before.spec.kind === 'etcd' && releaseVersion(before.spec.binary) !== undefined;
-  if (isRelease && isDeepStrictEqual(before.spec, after.spec)) return listDifferences(before, after);
+): Promise<SideComparison> {
+  const refusals = definedOf({ baseline: baseline.refusal, candidate: candidate.refusal });
+  const unavailable = baseline.unavailable ?? candidate.unavailable;
+  if (unavailable && isStarted(baseline) && isStarted(candidate) && startAlike(baseline, candidate)) {
+    const notes = [notStartedText(unavailable.message)];
+    return { differences: listDifferences(applyConfigFile(baseline), applyConfigFile(candidate)), refusals, notes };
+  }
+  if (baseline.unavailable) throw baseline.unavailable;
+  if (candidate.unavailable) blameCandidate(candidate.unavailable);
+  if (!isStarted(baseline) || !isStarted(candidate) || Object.keys(refusals).length > 0) return { refusals, notes: [] };
   const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
-    const { spec, unapplied } = await configure(await withBinary(side, downloads, context));
+    const { spec, details } = await configure(side.file ? await withBinary(side, downloads, context) : side);
     // A release is listed by its version, and not by its path in the cache.
-    return { spec: side.spec.kind === 'etcd' ? { ...spec, kind: 'etcd', binary: side.spec.binary } : spec, unapplied };
+    return { spec: side.spec.kind === 'etcd' ? { ...spec, kind: 'etcd', binary: side.spec.binary } : spec, details };
   };
-  return listDifferences(await configured(baseline), await configured(candidate).catch(blameCandidate));
+  const [before, after] = [startedImageVersion(baseline), startedImageVersion(candidate)];
+  const isImageTested = before !== undefined && after !== undefined && before !== after;
+  const differences = listDifferences(await configured(baseline), await configured(candidate)).filter(
+    ({ name }) => name !== IMAGE_TAG || !isImageTested,
+  );
+  const isListed = (baseline.file ?? candidate.file) !== undefined || differences.some(({ isTested }) => !isTested);
+  const notes = candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : [];
+  return { ...(isListed && { differences }), refusals, notes };
+}
+
+/** Whether an edit cannot have changed how a release starts. A job that cannot download that release still gets its verdict then. */
+function startAlike(baseline: LoadedSpec, candidate: LoadedSpec): boolean {
+  const input = ({ spec, file }: LoadedSpec): unknown => {
+    const { flags, ...others } = trialSettings(file ?? {}, [], new Map());
+    return [applyConfigFile({ spec, file }).spec, flags.toSorted(), others, file?.refusal];
+  };
+  const isRelease = baseline.spec.kind === 'etcd' && releaseVersion(baseline.spec.binary) !== undefined;
+  return (
+    isRelease && baseline.file?.path !== candidate.file?.path && isDeepStrictEqual(input(baseline), input(candidate))
+  );
+}
+
+/** The version in the file's image tag, if that is the one that the side starts. */
+function startedImageVersion({ spec, file, version }: TriedSide): string | undefined {
+  const started = spec.kind === 'etcd' ? (releaseVersion(spec.binary) ?? version) : undefined;
+  return started === parseImage(file?.image).version ? started : undefined;
 }
 
 /** Returns a target that is known to be usable. */

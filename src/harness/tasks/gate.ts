@@ -4,14 +4,10 @@ import { join } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
-import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
-import { parseYaml, readUserText } from '../../common/platform/user-file.ts';
-import { withLines } from '../../common/platform/yaml-lines.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { readFreeBytes, type TargetSpec } from '../cluster/index.ts';
 import { SideFailure } from '../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
-import { acceptRegressions, assertRulesApply, parseRules, type AcceptedRules } from '../gate/rules.ts';
 import {
   DEFAULT_DATABASE_BYTES,
   isBuiltInScenario,
@@ -24,20 +20,20 @@ import { changesBetween, parseSide } from '../gate/side.ts';
 import { collectEnvironment } from '../host/environment.ts';
 import { pinningLauncher } from '../host/pinning.ts';
 import { type Difference, type GateDocument, type Side } from '../results/gate.ts';
-import { defaultRules, METRIC_NAMES } from '../judge/gate/metrics.ts';
+import { METRIC_NAMES } from '../judge/gate/metrics.ts';
 import { DEFAULT_BUDGET_S } from '../judge/gate/rounds.ts';
-import { UPGRADE_PRESET, upgradeRules } from '../judge/gate/upgrade.ts';
+import { UPGRADE_PRESET } from '../judge/gate/upgrade.ts';
 import { clusterField, formatBytes } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertEndpointsSafe, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
-import { describeDecision, describeSkipped } from '../assemble/gate.ts';
+import { describeDecision, describeSkipped, withUntested } from '../assemble/gate.ts';
 import { faultText } from '../wording/gate.ts';
 import { dryRun, type Profile } from '../workload/index.ts';
 import { formatCommandLine, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
-import { assertConfigAccepted, assertOpenFileLimit, memberDiskBytes } from './load-checks.ts';
+import { assertFlagsAccepted, assertOpenFileLimit, memberDiskBytes } from './load-checks.ts';
 import { GENERATORS_OPTION } from './load-options.ts';
 import { option, toggle, type Option, type Values, withRules } from './options.ts';
 import { measuredSeconds, seed, text, inputFile } from './value-kinds.ts';
@@ -47,7 +43,18 @@ import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
 import { loadSelectedProfiles, statedCluster, withDefaults } from './your-cluster.ts';
 import { admit } from '../cluster/admission.ts';
 import { PROGRAM } from '../gate/differences.ts';
-import { blameCandidate, compareSides, type LoadedSide, loadSide, resolveSide } from './gate-sides.ts';
+import { loadRules } from './gate-rules.ts';
+import {
+  assertNoMistake,
+  blameCandidate,
+  compareSides,
+  type LoadedSide,
+  loadSide,
+  resolveSide,
+  type SideComparison,
+  type TriedSide,
+  trySide,
+} from './gate-sides.ts';
 
 const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
 /** Like a toggle, but undefined if the flag is not given. */
@@ -99,7 +106,11 @@ export const GATE_OPTIONS = {
     inputFile,
     `YAML file with per-metric thresholds and actions, or '${UPGRADE_PRESET}' to compare releases`,
   ),
-  accepted: option('--accepted', inputFile, 'YAML file with accepted regressions and their expiry dates'),
+  accepted: option(
+    '--accepted',
+    inputFile,
+    'YAML file with accepted regressions or untested differences, and their expiry dates',
+  ),
   releases: RELEASES_OPTION,
   explain: EXPLAIN_OPTION,
   output: option('--output', text('DIRECTORY'), 'Directory for the pprof files of a failed gate', 'reports/runs'),
@@ -143,7 +154,7 @@ export async function withPreparedGates<T>(
   );
   if (stored !== undefined) {
     throw new OperationError(
-      `${stored} is a stored result, but the gate runs its own measurements: use etcdmark compare BASELINE CANDIDATE`,
+      `${stored} is a stored result, but the gate runs its own measurements: use etcdmark compare BASELINE CANDIDATE, or config=${stored} for etcd's configuration`,
     );
   }
   const typed = [
@@ -162,12 +173,15 @@ export async function withPreparedGates<T>(
   const loaded = typed.map((side) =>
     loadSide(side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) }, context),
   );
+  // A change can correct a mistake in the baseline.
+  for (const { file } of loaded.slice(1)) assertNoMistake(file);
   const specs = loaded.map(({ spec }) => spec);
   protectLiveEtcd(specs, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
   return withSnapshot({ ...args, baseline }, started[0]?.dataRoot, context, async (checked) => {
     const gates: PreparedGate[] = [];
+    const tried = await trySide(loaded[0]!, args, context);
     for (const [i, candidate] of candidates.entries()) {
-      const sides = { baseline: loaded[0]!, candidate: loaded[i + 1]! };
+      const sides = { baseline: tried, candidate: await trySide(loaded[i + 1]!, args, context).catch(blameCandidate) };
       gates.push(await prepareGate(sides, { ...checked, candidate, hasRivals: candidates.length > 1 }, context));
     }
     return use(gates);
@@ -182,11 +196,12 @@ interface Setup extends Pick<GateOptions, Side | 'plan' | 'generators' | 'rulesF
   readonly loads: readonly Profile[];
   readonly notes: readonly string[];
   readonly isUpgrade: boolean;
+  readonly changes: readonly string[] | undefined;
   readonly differences: readonly Difference[] | undefined;
 }
 
 async function prepareGate(
-  sides: Readonly<Record<Side, LoadedSide>>,
+  sides: Readonly<Record<Side, TriedSide>>,
   args: CheckedArgs,
   context: TaskContext,
 ): Promise<PreparedGate> {
@@ -197,38 +212,53 @@ async function prepareGate(
   // A rules file named `upgrade` takes precedence over the preset.
   const isUpgrade =
     args.rules === UPGRADE_PRESET && statSync(UPGRADE_PRESET, { throwIfNoEntry: false })?.isFile() !== true;
-  const { rulesFor, notes } = loadRules(args, plan, isUpgrade, context);
+  const { rulesFor, notes: ruleNotes, accept } = loadRules(args, plan, isUpgrade, context);
   assertMeasurable(rulesFor(METRIC_NAMES), parsed);
-  const differences = await compareSides(sides, args, context);
+  const comparison = accept(await compareSides(sides, args, context));
+  const { differences, refusals } = comparison;
+  if (args.isSelfTest && refusals.baseline)
+    throw new OperationError(`etcd does not start with ${sides.baseline.file!.path}: ${refusals.baseline}`);
   const maySkip = sides.baseline.file && sides.candidate.file && !args.isSelfTest;
-  if (maySkip && differences?.every(({ isTested }) => !isTested))
-    return () => Promise.resolve(skipGate(differences, args, context));
+  if (Object.keys(refusals).length > 0 || (maySkip && differences?.every(({ isTested }) => !isTested)))
+    return () => Promise.resolve(skipGate(comparison, sides, args, context));
   assertSpace(parsed, plan);
   const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
   const ready = async (loaded: LoadedSide): Promise<TargetSpec> => {
     const side = withFlags(await resolveSide(loaded, args, context), plan);
     if (side.kind === 'endpoints') await assertEndpointsSafe(side.connection, args.allowKubernetes);
-    else {
-      await assertStartable(side, args, 'members=3 on both sides');
-      if (loaded.file) await assertConfigAccepted(side, loaded.file.path, context);
-    }
+    else await assertStartable(side, args, 'members=3 on both sides');
+    // The trial start covers a real etcd.
+    if (side.kind === 'bundled' && loaded.file) await assertFlagsAccepted({ ...side, members: 1 }, context);
     return side;
   };
   const baseline = await ready(sides.baseline);
   const candidate = await ready(sides.candidate).catch(blameCandidate);
-  const setup = { baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade, differences };
+  const notes = [...comparison.notes, ...ruleNotes];
+  const changes = listChanges((sides.baseline.file ?? sides.candidate.file) && differences, args);
+  const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade, differences };
   return (progress) => runGate(setup, args, { ...context, progress });
 }
 
-function skipGate(differences: readonly Difference[], args: CheckedArgs, context: TaskContext): GateDocument {
+function skipGate(
+  { differences, refusals, notes }: SideComparison,
+  sides: Readonly<Record<Side, TriedSide>>,
+  args: CheckedArgs,
+  context: TaskContext,
+): GateDocument {
+  const outcome = describeSkipped(differences, refusals);
+  const describeSide = (side: Side): GateDocument[Side] => ({
+    target: withoutSecrets(args[side]),
+    ...definedOf({ version: sides[side].version }),
+  });
   return {
     schemaVersion: 1,
     kind: 'gate',
-    ...describeSkipped(differences),
-    baseline: { target: withoutSecrets(args.baseline) },
-    candidate: { target: withoutSecrets(args.candidate) },
-    differences,
+    ...outcome,
+    notes: [...outcome.notes, ...notes],
+    baseline: describeSide('baseline'),
+    candidate: describeSide('candidate'),
+    differences: differences ?? [],
     isSkipped: true,
     startedAt: new Date(context.clock.wallMs()).toISOString(),
     durationS: 0,
@@ -247,7 +277,7 @@ function listChanges(differences: Setup['differences'], { baseline, candidate }:
 }
 
 async function runGate(
-  { loads, notes, isUpgrade, differences, ...options }: Setup,
+  { loads, notes, isUpgrade, differences, changes, ...options }: Setup,
   args: CheckedArgs,
   context: TaskContext,
 ): Promise<GateDocument> {
@@ -266,7 +296,7 @@ async function runGate(
   }).catch((error: unknown) => {
     throw error instanceof SideFailure ? new OperationError(faultText(error.fault).replace(/^The/, 'the')) : error;
   });
-  const decisionText = describeDecision(decision, measured.pairs.length);
+  const decisionText = withUntested(describeDecision(decision, measured.pairs.length), differences);
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
   const describeSide = (side: Side): GateDocument[Side] => {
     const spec = options[side];
@@ -282,7 +312,7 @@ async function runGate(
     ...clusterField(statedCluster(args, loads)),
     baseline: describeSide('baseline'),
     candidate: describeSide('candidate'),
-    ...definedOf({ changes: listChanges(differences, args), differences }),
+    ...definedOf({ changes, differences }),
     ...(isUpgrade && { preset: UPGRADE_PRESET }),
     startedAt,
     budgetS: options.plan.budgetS,
@@ -346,34 +376,4 @@ const SHORTER_STAGE_HINT = `use a shorter --time-budget, which shortens or skips
 function diskSpaceHint({ backup, databaseBytes }: GatePlan): string {
   if (backup !== undefined) return 'use a smaller backup';
   return databaseBytes > 0 ? 'use a smaller --database-size' : 'free some space';
-}
-
-function loadRules(
-  args: GateArgs,
-  plan: GatePlan,
-  isUpgrade: boolean,
-  { clock }: TaskContext,
-): Pick<GateOptions, 'rulesFor'> & { notes: readonly string[] } {
-  const rules = isUpgrade ? undefined : yamlReader(args.rules, '--rules');
-  const accepted = yamlReader(args.accepted, '--accepted');
-  const profiles = args.profile.length === 0 ? [] : plan.scenarios.map(({ profile }) => profile);
-  rules?.((data, file) => assertRulesApply(data, file, profiles));
-  const today = new Date(clock.wallMs()).toISOString().slice(0, 10);
-  const hasBackup = plan.backup !== undefined;
-  const of = (metrics: readonly string[]): AcceptedRules => {
-    const builtIn = isUpgrade ? upgradeRules(metrics) : defaultRules(metrics, hasBackup);
-    const own = rules?.((data, file) => parseRules(data, file, metrics, hasBackup)) ?? builtIn;
-    return accepted?.((data, file) => acceptRegressions(own, data, file, today)) ?? { rules: own, notes: [] };
-  };
-  return { rulesFor: (metrics) => of(metrics).rules, notes: of([]).notes };
-}
-
-/** Passes a file's parsed data to `read`, and adds line numbers to any validation error. */
-type YamlReader = <T>(read: (data: unknown, file: string) => T) => T;
-
-function yamlReader(file: string | undefined, flag: string): YamlReader | undefined {
-  if (file === undefined) return undefined;
-  const written = readUserText(file, flag, INPUT_LIMITS.yamlFile);
-  const data = parseYaml(written, file);
-  return (read) => withLines(file, written, () => read(data, file));
 }

@@ -3,14 +3,7 @@ import { execaSync } from 'execa';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
-import {
-  checkTarget,
-  DataDirectoryError,
-  readFreeBytes,
-  type TargetSpec,
-  startTarget,
-  type StartedSpec,
-} from '../cluster/index.ts';
+import { checkTarget, readFreeBytes, type TargetSpec, startTarget, type StartedSpec } from '../cluster/index.ts';
 import { parseMemberSettings } from '../cluster/spawned.ts';
 import { formatBytes } from '../results/run/index.ts';
 import {
@@ -100,14 +93,6 @@ export async function assertFlagsAccepted(spec: StartedSpec, { clock, signal }: 
     timeout,
   );
   await target?.stop();
-}
-
-/** Like `assertFlagsAccepted`, with one member and an error that names the file. */
-export async function assertConfigAccepted(spec: StartedSpec, path: string, context: TaskContext): Promise<void> {
-  await assertFlagsAccepted({ ...spec, members: 1 }, context).catch((error: unknown) => {
-    if (!(error instanceof OperationError) || error instanceof DataDirectoryError) throw error;
-    throw new OperationError(`etcd does not start with the settings in ${path}: ${error.message}`);
-  });
 }
 
 /** One member's disk usage: the WAL, including preallocated segments, and the database. */

@@ -58,7 +58,7 @@ import { startNeighbour, NEIGHBOUR_OPTIONS, neighbourFlags } from './neighbour.t
 import { option, toggle, type OptionTable, type Values } from './options.ts';
 import { oneOf, positiveNumber, measuredSeconds, seed, text, wholeNumber } from './value-kinds.ts';
 import { resolveEtcd } from './released-etcd.ts';
-import { configureMembers, loadMemberSettings, type WithBackup } from './started-members.ts';
+import { configureMembers, loadMemberSettings, warnIfRefused, type WithBackup } from './started-members.ts';
 import { PEER_OPTIONS, TARGET_OPTIONS, targetSpec, type WithMemberEnv } from './target-options.ts';
 import { statedCluster, type YOUR_CLUSTER } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
@@ -213,10 +213,9 @@ async function resolveMembers(args: LoadArguments, context: TaskContext): Promis
   // A disk model needs the bundled server.
   const named = args.diskModel === undefined ? (args.etcd ?? parseImage(file?.image).version) : undefined;
   const binary = named && (await resolveEtcd(named, args, context));
-  const { flags = [], env } = await configureMembers(
-    { spec: binary ? { ...spec, kind: 'etcd', binary } : spec, file },
-    context,
-  );
+  const loaded = { spec: binary ? ({ ...spec, kind: 'etcd', binary } as const) : spec, file };
+  const { flags = [], env } = await configureMembers(loaded, context);
+  await warnIfRefused(loaded, context);
   return { etcd: binary ?? args.etcd, etcdFlag: [...flags], memberEnv: env, configFile: undefined };
 }
 

@@ -68,6 +68,8 @@ export interface Option<T = unknown> extends ValueTraits {
   readonly isRequired?: boolean;
   /** True if errors must not echo any argument that could be part of the value. */
   readonly isSecret?: boolean;
+  /** The advice for an unexpected argument while this option is missing. */
+  readonly strayHint?: string;
   /**
    * True if a value from the variable or the top level of `etcdmark.yaml` is meant for another command's option of the
    * same name.

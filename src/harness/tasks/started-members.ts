@@ -1,5 +1,5 @@
 /** Validation and setup of members' settings, backup and links, shared by the commands that start members. */
-import { UsageError } from '../../common/base/errors.ts';
+import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { assertRestorable, withBackup, type Backup } from '../backup/for-workload.ts';
 import { estimateFilePassS } from '../backup/time-estimate.ts';
 import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
@@ -11,7 +11,8 @@ import type { ClusterArguments } from './your-cluster.ts';
 import { resolveConflicts } from './conflicts.ts';
 import { admit } from '../cluster/admission.ts';
 import { configure, loadConfigFile, type LoadedSpec } from '../cluster/config-file.ts';
-import { isTuning } from '../host/config/setting-names.ts';
+import { tryConfigFile } from '../cluster/trial-start.ts';
+import { isRuntimeVariable, isTuning } from '../host/config/setting-names.ts';
 
 type MemberArguments = Values<typeof MEMBER_OPTIONS> & ClusterArguments;
 
@@ -67,25 +68,41 @@ export async function assertStartable(spec: StartedSpec, { backup }: WithBackup,
   if (backup !== undefined) await assertRestorable(spec, backup);
 }
 
-/** Reads the members' configuration file, if any, and tells the user which flags have no effect. */
+/** Reads the members' configuration file, if any, and tells the user which settings have no effect. */
 export function loadMemberSettings(given: StartedSpec, { progress }: TaskContext): LoadedSpec {
   const loaded = loadConfigFile(given);
   const { ignored } = admit(loaded.spec);
   if (ignored.length > 0) {
     progress.note(
-      `ignoring ${ignored.join(', ')}: etcdmark sets the identity, addresses and certificates of its members, and they write to no existing file`,
+      `ignoring ${ignored.map(([name]) => `--${name}`).join(', ')}: etcdmark sets the identity, addresses and certificates of its members, and they write to no existing file`,
     );
   }
+  const { path, warnings = [] } = loaded.file ?? {};
+  for (const warning of warnings) progress.note(`${path}: ${warning}`);
   return loaded;
 }
 
 /** Applies the configuration file, if any, and tells the user which of its tuning settings the members do not get. */
 export async function configureMembers(loaded: LoadedSpec, { progress }: TaskContext): Promise<StartedSpec> {
-  const { spec, unapplied } = await configure(loaded);
-  const names = unapplied.map(({ name }) => name).filter(isTuning);
-  if (loaded.file && names.length > 0)
+  const { spec, details } = await configure(loaded);
+  const { path, mistake } = loaded.file ?? {};
+  const names = details
+    .filter(({ name, value, isApplied }) => !isApplied && value !== '' && (isTuning(name) || isRuntimeVariable(name)))
+    .map(({ name }) => name);
+  if (mistake !== undefined) progress.note(`${path}: ${mistake}`);
+  if (names.length > 0)
     progress.note(
-      `${loaded.file.path}: not applied (overridden, unknown to this etcd, or only for TLS): ${names.join(', ')}`,
+      `${path}: not applied (overridden, set at startup, unknown to this etcd, or only for TLS): ${names.join(', ')}`,
     );
   return spec;
+}
+
+/** A run gives its members the file's settings as flags, so it can use a file with which etcd would not start. */
+export async function warnIfRefused({ spec, file }: LoadedSpec, context: TaskContext): Promise<void> {
+  if (file === undefined) return;
+  const trial = await tryConfigFile(spec, file, context).catch((error: unknown) => {
+    // The run reports such a fault itself, if it has it too.
+    if (!(error instanceof OperationError)) throw error;
+  });
+  if (trial?.refusal) context.progress.note(`${file.path}: etcd would not start with this file: ${trial.refusal}`);
 }

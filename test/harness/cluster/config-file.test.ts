@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { admit } from '../../../src/harness/cluster/admission.ts';
 import { applyConfigFile, loadConfigFile } from '../../../src/harness/cluster/config-file.ts';
 import { listDifferences } from '../../../src/harness/gate/differences.ts';
-import { explicitSettings } from '../../../src/harness/host/config/parse.ts';
+import { explicitSettings } from '../../../src/harness/host/config/settings.ts';
 import { parseImage, readConfigFile } from '../../../src/harness/host/config/read-file.ts';
 import { isSetting } from '../../../src/harness/host/config/setting-names.ts';
 import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/settings-text.ts';
@@ -35,10 +35,11 @@ describe.each(Object.entries(CONFIG_FORMATS))('an etcd configuration file in the
     expect(read(`\ufeff# {{ managed }}\n\n${format(settings)}`.replaceAll('\n', '\r\n'))).toEqual(settings);
   });
 
-  it('rejects a misspelled setting', () => {
-    expect(() => read(format({ 'backend-bach-limit': '5' }))).toThrow(
-      /did you mean (backend-batch-limit|ETCD_BACKEND_BATCH_LIMIT)/,
-    );
+  it('rejects a misspelled flag or key, and warns about a misspelled variable', () => {
+    const text = format({ 'backend-bach-limit': '5' });
+    if (text.includes('ETCD_'))
+      expect(readConfigFile(write(text)).warnings.join()).toContain('did you mean ETCD_BACKEND_BATCH_LIMIT');
+    else expect(() => read(text)).toThrow('did you mean backend-batch-limit');
   });
 
   it.each(['{{ limit }}', '${LIMIT}', '<%= @limit %>'])('rejects the unrendered template placeholder %s', (value) => {
@@ -135,8 +136,49 @@ it.each([
   expect(() => read(text)).not.toThrow('s3cret');
 });
 
-const volumes = (data: string, certs: string): string =>
-  `${POD}    volumeMounts: [{ name: data, mountPath: /data }]\n  volumes: [{ name: data, hostPath: { path: ${data} } }, { name: certs, hostPath: { path: ${certs} } }]`;
+it.each([
+  ['services: { etcd: { image: etcd } }', 'a Compose file'],
+  ['replicas: 3\nsnapshot-count: "{{ .Values.count }}"', 'helm template'],
+  ['etcd_quota_backend_bytes: "{{ quota }}"', 'Kubespray'],
+  ['apiVersion: kops.k8s.io/v1alpha2\nkind: Cluster', 'kOps'],
+  ['apiVersion: kind.x-k8s.io/v1alpha4\nkind: Cluster', 'kubeadm-config'],
+  ['apiVersion: k0s.k0sproject.io/v1beta1\nkind: ClusterConfig', 'k0s'],
+  ['clusterName: a\ntalosVersion: v1.11.0', 'talhelper genconfig'],
+  ['- { op: add, path: /cluster/etcd, value: {} }', 'a JSON patch'],
+])('names the format of %j', (text, message) => expect(() => read(text)).toThrow(message));
+
+it.each(
+  Object.entries({
+    'many documents': '---\nname: a\n'.repeat(20_000),
+    'a long key': `max-wals: 1\n? ${'k'.repeat(300_000)}\n: 1`,
+    'a long value': `ETCD_NAME=a${' '.repeat(900_000)}b`,
+    'a variable that doubles': `ETCD_NAME=a\nA=xxxxxxxx\n${'A=$A$A\n'.repeat(30)}`,
+    'an anchor that contains itself': POD.replace('metadata:', 'metadata: &a\n  x: *a'),
+    'many flags': POD + '    - -\n'.repeat(130_000),
+    'large aliases': `${POD}a: &a ${'x'.repeat(500_000)}\nb: [${'*a,'.repeat(50)}]`,
+  }),
+)('refuses a file with %s by name', (_, text) => expect(() => read(text)).toThrow(/config: .*over the limit/));
+
+it.each([
+  ['ETCD_OPTS=--max-wals=5\nExecStart=/usr/bin/etcd $ETCD_OPTS --max-wals=9', ['--max-wals=9']],
+  ['ExecStart=/usr/bin/etcd $OPTIONS --max-wals=9', ['--max-wals=9']],
+  ['EnvironmentFile=/etc/etcd\nExecStart=etcd --max-wals=${WALS}', []],
+  ['ETCD_SSL_DIR=/ssl\nETCD_QUOTA_BACKEND_BYTES=$((8 * 1024))', []],
+  ['--feature-gates=B=true\n--feature-gates=A=true', ['--feature-gates=A=true,B=true']],
+  ['max-wals: 1\n---\nmax-wals: 2', ['--max-wals=1']],
+  ['client-transport-security: { max-wals: 1 }', []],
+])('applies to etcd what %j would', (text, flags) => expect(apply(text).spec.flags).toEqual(flags));
+
+it.each([
+  ['quota-backend-bytes: 2147483648', 'quota-backend-bytes: 214748364', 'lowered from 2 GiB to 205 MiB'],
+  ['quota-backend-bytes: 8589934592', 'name: a', 'lowered from 8 GiB to 2 GiB'],
+  ['name: a', 'quota-backend-bytes: 8589934592', undefined],
+])('warns only if the quota is lowered from %j to %j', (before, after, warning) => {
+  expect(listDifferences(apply(before), apply(after))[0].warning).toEqual(warning && expect.stringContaining(warning));
+});
+
+const script = (text: string): string =>
+  manifest({}).replace('- etcd', `- sh\n    - -c\n    - ${JSON.stringify(text)}`);
 
 it.each([
   ['cluster-init: true', 'cluster-init: true\netcd-arg: heartbeat-interval=500', {}],
@@ -144,19 +186,43 @@ it.each([
   ['max-wals: 1', 'max-wals: 2', { 'max-wals': 'tested' }],
   ['token: a', 'token: s3cret', { token: 'harmless' }],
   ['initial-cluster: a=http://a:1', 'initial-cluster: a=http://s3cret:1', { 'initial-cluster': 'harmless' }],
-  ['initial-cluster: a=x', 'initial-cluster: a=x,b=y', { 'initial-cluster': 'harmless', 'member count': 'relevant' }],
   [
-    'listen-peer-urls: http://a:1',
-    'listen-peer-urls: https://a:1',
+    'initial-cluster: a=http://a:1',
+    'initial-cluster: a=http://a:1,b=http://b:1',
+    { 'initial-cluster': 'harmless', 'member count': 'relevant' },
+  ],
+  [
+    'listen-peer-urls: http://[::]:1',
+    'listen-peer-urls: https://[::]:1',
     { 'listen-peer-urls': 'harmless', 'peer TLS': 'relevant' },
   ],
   ['name: a', 'name: a\nwal-dir: /mnt', { 'wal-dir': 'relevant' }],
   ['name: a', 'name: a\ncipher-suites: [A]', { 'cipher-suites': 'relevant' }],
   [POD, `${POD}    resources: { limits: { cpu: 1 } }`, { 'resources.limits.cpu': 'relevant' }],
-  [POD, `${POD}    livenessProbe: { periodSeconds: 1 }`, { 'container.livenessProbe': 'harmless' }],
+  [POD, `${POD}    livenessProbe: { periodSeconds: 1 }`, { 'container.livenessProbe.periodSeconds': 'harmless' }],
   [POD, POD.replace('3.6.16', '3.7.3'), { 'image tag': 'relevant' }],
-  [volumes('/a', '/b'), volumes('/a', '/c'), { volumes: 'harmless' }],
-  [volumes('/a', '/b'), volumes('/c', '/b'), { volumes: 'harmless', 'data volume': 'relevant' }],
+  [
+    '--listen-peer-urls=http://10.0.0.1:1',
+    '--listen-peer-urls=10.0.0.1:1',
+    { 'listen-peer-urls': 'harmless', 'unusual URL in listen-peer-urls': 'relevant' },
+  ],
+  ['--max-wals=1 --max-wals=3', '--max-wals=2 --max-wals=3', { 'max-wals (overridden)': 'relevant' }],
+  [
+    POD,
+    `${POD}  - { name: backup, image: a, args: [s3cret], tty: true }`,
+    { 'Pod.spec.containers[backup]': 'relevant' },
+  ],
+  [script('exec etcd'), script('# Start.\n\n/usr/bin/etcd'), {}],
+  [script('export GOGC=1; etcd'), script('export GOGC=2; etcd'), { GOGC: 'tested' }],
+  [script('export GOGC=1; etcd'), script('GOGC=1; etcd'), { 'startup command': 'relevant' }],
+  [script('etcd; fstrim /'), script('etcd & fstrim /'), { 'startup command': 'relevant' }],
+  [script('etcd > /dev/null'), script('etcd > /nfs/log'), { 'startup command': 'relevant' }],
+  [script('N=1; etcd --max-wals=$N'), script('N=2; etcd --max-wals=$N'), { 'max-wals': 'tested' }],
+  [
+    script('N=1; nice -n $N etcd --name=$N'),
+    script('N=9; nice -n $N etcd --name=$N'),
+    { N: 'relevant', name: 'harmless' },
+  ],
   [
     'kind: ClusterConfiguration',
     'kind: ClusterConfiguration\nkubernetesVersion: v1.35.0',

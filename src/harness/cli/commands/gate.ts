@@ -26,6 +26,10 @@ export const gateCommand = defineCommand({
   ],
   options: {
     ...GATE_OPTIONS,
+    baseline: {
+      ...GATE_OPTIONS.baseline,
+      strayHint: "name both sides, as in --baseline 'etcd config=old.yaml' --candidate 'etcd config=new.yaml'",
+    },
     candidate: listOption('--candidate', gateSide, `${GATE_OPTIONS.candidate.help}; repeat to compare several`),
     details: DETAILS_OPTION,
     selfTest: {

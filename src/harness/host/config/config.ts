@@ -1,28 +1,55 @@
 /** What a configuration file says about etcd, whatever its format. */
 import { nearest, UsageError } from '../../../common/base/errors.ts';
+import { assertWithin, INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 
 export type Entry = readonly [name: string, value: string];
 export type Mapping = Readonly<Record<string, unknown>>;
 
-/** A part of a file that is no etcd setting, such as a CPU limit. */
+/** One value of a file, such as a CPU limit. */
 export interface Detail {
   readonly name: string;
   /** Can hold a secret, unless `isPublic` is set. */
   readonly value: string;
   readonly isPublic?: boolean;
-  readonly affectsPerformance: boolean;
+  /** The names of the fields that contain the value, outermost first. */
+  readonly parents?: readonly string[];
+  /** Set if the members get the value. */
+  readonly isApplied?: boolean;
 }
 
+/** Every value of a file is in one of these fields, so that no difference between two files is lost. */
 export interface EtcdConfig {
-  /** etcd rejects a flag that it does not know. */
-  readonly flags?: readonly Entry[];
-  /** Settings from etcd's YAML, with the names and units of flags. etcd ignores a key or variable that it does not know. */
+  /** etcd's arguments as they are written. etcd rejects a flag that it does not know. */
+  readonly args?: readonly string[];
+  /** The file for etcd's --config-file, with a YAML literal for each value. */
+  readonly literals?: Mapping | undefined;
+  /** The settings in that file, with the names and units of flags. etcd ignores a key or variable that it does not know. */
   readonly keys?: readonly Entry[];
   readonly variables?: readonly Entry[];
+  /** The names of the variables that a script may keep from etcd. */
+  readonly uncertain?: readonly string[];
   /** The distribution's defaults. Each lists its spellings, starting with that of the newest etcd. */
   readonly defaults?: readonly (readonly Entry[])[];
   readonly image?: string | undefined;
+  /** Everything else. */
   readonly details?: readonly Detail[];
+  /** Messages about settings that have no effect. */
+  readonly warnings?: readonly string[];
+  /** The reason why the distribution does not start etcd. */
+  readonly refusal?: string | undefined;
+  /** The reason why the settings are not where etcd gets them from. An error in a gate, and a warning in a run. */
+  readonly mistake?: string | undefined;
+}
+
+/** Whether only the real host knows the value, as with `$(nproc)`. */
+export function isComputed(value: string): boolean {
+  return /[$`]/.test(value);
+}
+
+/** Throws UsageError if the texts together are too long for a command. */
+export function assertCommandSize(texts: readonly string[]): void {
+  const bytes = texts.reduce((total, text) => total + text.length + 1, 0);
+  assertWithin(INPUT_LIMITS.configCommand, bytes, 'the file');
 }
 
 export function asMapping(value: unknown): Mapping {
@@ -47,14 +74,6 @@ export function asEntries(value: unknown, field: string): Entry[] {
   if (isMalformed) throw new UsageError(`${field} must be a mapping, or a list of entries with a name and a value`);
   if (!Array.isArray(value)) return Object.entries(asMapping(value)).map(([name, inner]) => [name, asText(inner)]);
   return value.map(asMapping).map((item) => [asText(item['name']), asText(item['value'])]);
-}
-
-/** Returns one detail for each field. `relevant` matches the `name=value` of those that can affect performance. */
-export function listDetails(fields: Mapping, relevant: RegExp | undefined, prefix = ''): Detail[] {
-  return Object.entries(fields).map(([name, field]) => {
-    const value = asText(field);
-    return { name: prefix + name, value, affectsPerformance: relevant?.test(`${name}=${value}`) === true };
-  });
 }
 
 /** Throws UsageError if one of the names looks like a misspelling of a known one. */

@@ -1,34 +1,44 @@
 /** Reads the etcd settings in the configurations of kubeadm, k3s, RKE2 and Talos. */
 import { UsageError } from '../../../common/base/errors.ts';
 import {
-  asEntries,
+  assertCommandSize,
   asList,
   asMapping,
   assertSpelling,
   asText,
-  type Detail,
   type Entry,
   type EtcdConfig,
-  listDetails,
   type Mapping,
 } from './config.ts';
-import { keyAsFlag } from './etcd-yaml.ts';
+import { listDetails } from './details.ts';
+import { readKeys } from './etcd-yaml.ts';
+import { readVariables } from './manifest.ts';
+import { isSetting, variableSetting } from './setting-names.ts';
 
 type Defaults = NonNullable<EtcdConfig['defaults']>;
 
-/** Source: talos internal/app/machined/pkg/system/services/etcd.go. kubeadm and k3s set these too. */
-const COMMON_DEFAULTS: Defaults = [
-  [
-    ['watch-progress-notify-interval', '5s'],
-    ['experimental-watch-progress-notify-interval', '5s'],
-  ],
-  [
-    ['feature-gates', 'InitialCorruptCheck=true'],
-    ['experimental-initial-corrupt-check', 'true'],
-  ],
+const WATCH_PROGRESS: readonly Entry[] = [
+  ['watch-progress-notify-interval', '5s'],
+  ['experimental-watch-progress-notify-interval', '5s'],
 ];
+const CORRUPT_CHECK: Entry = ['experimental-initial-corrupt-check', 'true'];
+
+/** Source: talos internal/app/machined/pkg/system/services/etcd.go, which also lists the flags that extraArgs must not set. */
+const TALOS_GATES: Entry = ['feature-gates', 'CompactHashCheck=true,InitialCorruptCheck=true'];
+const TALOS_DEFAULTS: Defaults = [
+  WATCH_PROGRESS,
+  [TALOS_GATES, CORRUPT_CHECK],
+  [TALOS_GATES, ['experimental-compact-hash-check-enabled', 'true']],
+];
+const TALOS_DEPLOYMENT =
+  /^(name|data-dir|listen-(peer|client)-urls|(peer-)?(auto-tls|client-cert-auth|(cert|key|trusted-ca)-file))$/;
+
 /** Source: kubernetes cmd/kubeadm/app/phases/etcd/local.go. */
-const KUBEADM_DEFAULTS: Defaults = [...COMMON_DEFAULTS, [['snapshot-count', '10000']]];
+const KUBEADM_DEFAULTS: Defaults = [
+  WATCH_PROGRESS,
+  [['feature-gates', 'InitialCorruptCheck=true'], CORRUPT_CHECK],
+  [['snapshot-count', '10000']],
+];
 /** Source: k3s pkg/etcd/etcd.go, which RKE2 uses too. */
 const RANCHER_DEFAULTS: Defaults = [
   ...KUBEADM_DEFAULTS,
@@ -39,13 +49,9 @@ const RANCHER_DEFAULTS: Defaults = [
 /** A k3s or RKE2 configuration has no header, and need not mention etcd. */
 const RANCHER_KEY =
   /^(cluster-(init|cidr|dns|domain)|service-cidr|(agent-)?token(-file)?|tls-san|disable|cni|selinux|secrets-encryption|datastore-endpoint|(etcd|kube|kubelet|node|flannel|disable|write-kubeconfig|control-plane)-[a-z\d-]+)\+?$/;
-const RELEVANT_RANCHER_FIELD =
-  /^(data-dir|control-plane-resource-\w+|etcd-(snapshot-schedule-cron|disable-snapshots|extra-mount))\+?=/;
-/** The flags of kube-apiserver that change etcd's workload. */
-const WORKLOAD_FLAG = /etcd-(compaction-interval|servers-overrides)|watch-cache|event-ttl/;
 
 export function readKubeadm(document: Mapping): EtcdConfig | undefined {
-  const { kind, apiVersion: _apiVersion, etcd, ...others } = document;
+  const { kind, etcd, ...others } = document;
   const { local, external } = asMapping(etcd);
   if (kind !== 'ClusterConfiguration' && (kind !== undefined || local === undefined)) return undefined;
   if (external) throw new UsageError('this cluster uses an external etcd: pass the configuration of that etcd');
@@ -53,18 +59,28 @@ export function readKubeadm(document: Mapping): EtcdConfig | undefined {
   if (misplaced !== undefined) throw new UsageError(`unknown setting 'etcd.${misplaced}': use etcd.local.extraArgs`);
   const { extraArgs, extraEnvs, imageTag, ...fields } = asMapping(local);
   assertSpelling([...Object.keys(others), ...Object.keys(fields)], ['etcd', 'extraArgs', 'extraEnvs', 'imageTag']);
+  const [flags, environment] = [readVariables(extraArgs, 'extraArgs'), readVariables(extraEnvs, 'extraEnvs')];
   return {
-    flags: asEntries(extraArgs, 'extraArgs'),
-    variables: asEntries(extraEnvs, 'extraEnvs'),
+    args: flags.variables.map(asFlag),
+    variables: environment.variables,
     defaults: KUBEADM_DEFAULTS,
     image: imageTag ? `etcd:${asText(imageTag)}` : undefined,
     details: [
-      ...listDetails({ dataDir: '/var/lib/etcd', ...fields }, /^dataDir=/, 'etcd.local.'),
-      // Without a tag, the Kubernetes version selects the etcd version.
-      ...listDetails(others, imageTag ? undefined : /^kubernetesVersion=/),
-      ...workloadDetails(asEntries(asMapping(others['apiServer'])['extraArgs'], 'extraArgs')),
+      ...flags.details,
+      ...environment.details,
+      ...listDetails({ dataDir: '/var/lib/etcd', ...fields }, 'etcd.local.'),
+      ...listDetails({ kind, ...others }),
     ],
+    refusal: findWrongShape(asText(others['apiVersion']), extraArgs),
   };
+}
+
+/** Source: the kubeadm configuration reference. v1beta4 changed extraArgs from a mapping to a list. */
+function findWrongShape(apiVersion: string, extraArgs: unknown): string | undefined {
+  if (apiVersion.endsWith('/v1beta3') && Array.isArray(extraArgs))
+    return 'kubeadm v1beta3 needs extraArgs as a mapping';
+  const isMapping = Boolean(extraArgs) && !Array.isArray(extraArgs);
+  return apiVersion.endsWith('/v1beta4') && isMapping ? 'kubeadm v1beta4 needs extraArgs as a list' : undefined;
 }
 
 export function readRancher(document: Mapping): EtcdConfig | undefined {
@@ -77,23 +93,47 @@ export function readRancher(document: Mapping): EtcdConfig | undefined {
     );
   }
   assertSpelling(names, ['etcd-arg', 'etcd-arg+']);
-  const entries = (key: string): Entry[] =>
-    [document[key], document[`${key}+`]].flatMap(asList).map((item) => {
-      const [name = '', ...value] = asText(item).replace(/^-+/, '').split('=');
-      return [name, value.length === 0 ? 'true' : value.join('=')];
-    });
+  const items = (key: string): string[] => [document[key], document[`${key}+`]].flatMap(asList).map(asText);
+  const toEntry = (item: string): Entry => [item.replace(/^-+|=.*/gs, ''), item.replace(/^[^=]*=?/, '')];
+  const [args, variables] = [items('etcd-arg'), items('etcd-extra-env').map(toEntry)];
+  assertCommandSize(args);
+  // The arguments go to a file for etcd's --config-file, with which etcd ignores its variables. Source: k3s, ToConfigFile.
+  const dropped = args.filter((item) => !item.includes('=') && isSetting(toEntry(item)[0]));
+  const ignored = variables.filter(([name]) => isSetting(variableSetting(name)));
+  const entries = args.filter((item) => !dropped.includes(item)).map(toEntry);
+  const read = entries.map(([name, value]) => readKeys({ [name]: splitList(value) ?? value }));
   const others = Object.entries(document).filter(([name]) => !/^etcd-(arg|extra-env|image)\+?$/.test(name));
+  const unknown = others.find(([name]) => /^etcd-.*(arg|flag|opt)/.test(name))?.[0];
   return {
-    // k3s writes these arguments to a file for etcd's --config-file.
-    keys: entries('etcd-arg').map(keyAsFlag),
-    variables: entries('etcd-extra-env'),
+    keys: read.flatMap(({ keys }) => keys),
+    literals: Object.fromEntries(entries.map(([name, value]) => [name, rancherLiteral(value)])),
+    variables: variables.filter((variable) => !ignored.includes(variable)),
     defaults: RANCHER_DEFAULTS,
     image: asText(document['etcd-image']),
     details: [
-      ...listDetails(Object.fromEntries(others), RELEVANT_RANCHER_FIELD),
-      ...workloadDetails(entries('kube-apiserver-arg')),
+      ...read.flatMap(({ details }) => details),
+      ...listDetails({ ...Object.fromEntries(others), 'etcd-arg without a value': dropped }),
+      ...ignored.map(([name, value]) => ({ name: `${name} (ignored by etcd)`, value })),
+      // The suffix decides whether the lists of other files still apply.
+      ...names.filter((name) => /^etcd-(arg|extra-env)\+$/.test(name)).map((name) => ({ name, value: 'set' })),
     ],
+    warnings: [
+      ...read.flatMap(({ warnings }) => warnings),
+      ...dropped.map((item) => `k3s and RKE2 drop an etcd-arg without a value: write ${item}=true`),
+      ...ignored.map(([name]) => `etcd ignores ${name} in etcd-extra-env: use etcd-arg`),
+    ],
+    mistake: unknown && `unknown setting '${unknown}': use etcd-arg`,
   };
+}
+
+function splitList(value: string): string[] | undefined {
+  return /^(\[.*\])?$/.test(value) ? (value.match(/[^\s,'"[\]]+/g) ?? []) : undefined;
+}
+
+/** k3s guesses the type from the value. A duration with a unit stays a string. */
+function rancherLiteral(value: string): string | string[] {
+  if (/^([+-]?\d+|true|false)$/i.test(value)) return value.toLowerCase();
+  return splitList(value)?.map((item) => JSON.stringify(item)) ?? JSON.stringify(value);
 }
 
 export function readTalos(document: Mapping): EtcdConfig | undefined {
@@ -103,21 +143,27 @@ export function readTalos(document: Mapping): EtcdConfig | undefined {
   if (machine['type'] === 'worker' || (etcd === undefined && !isControlPlane)) return undefined;
   const { extraArgs, image, ...fields } = asMapping(etcd);
   assertSpelling([...Object.keys(cluster), ...Object.keys(fields)], ['etcd', 'extraArgs', 'image']);
+  const { variables: flags, details } = readVariables(extraArgs, 'extraArgs');
+  const reserved = new Map(TALOS_DEFAULTS.flat());
+  const denied = flags.find(([name]) => reserved.has(name) || TALOS_DEPLOYMENT.test(name))?.[0];
   return {
-    flags: asEntries(extraArgs, 'extraArgs'),
-    defaults: COMMON_DEFAULTS,
+    args: flags.map(asFlag),
+    defaults: TALOS_DEFAULTS,
     image: asText(image),
     details: [
-      ...listDetails(fields, undefined, 'cluster.etcd.'),
-      ...listDetails(cluster, undefined, 'cluster.'),
-      ...listDetails(machine, /^(install|disks|systemDiskEncryption|sysctls|sysfs|env)=/, 'machine.'),
-      ...workloadDetails(asEntries(asMapping(cluster['apiServer'])['extraArgs'], 'extraArgs')),
+      ...details,
+      ...listDetails(fields, 'cluster.etcd.'),
+      ...listDetails(cluster, 'cluster.'),
+      ...listDetails({ ...document, cluster: undefined }),
     ],
+    refusal: denied && `Talos does not allow ${denied} in extraArgs`,
   };
 }
 
-function workloadDetails(apiServerFlags: readonly Entry[]): Detail[] {
-  return apiServerFlags
-    .filter(([name]) => WORKLOAD_FLAG.test(name))
-    .map(([name, value]) => ({ name: `kube-apiserver --${name}`, value, affectsPerformance: true }));
+function asFlag([name, value]: Entry): string {
+  if (!/^[a-z][^=\s]*$/i.test(name))
+    throw new UsageError(
+      `'${/^[\w.-]*/.exec(name)![0]}' in extraArgs is not a name: write the flag without dashes or a value`,
+    );
+  return `--${name}=${value}`;
 }

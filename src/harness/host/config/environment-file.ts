@@ -1,56 +1,69 @@
 /** Reads an environment file, a systemd unit or drop-in, or a list of flags. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { parseAssignments, readCommand, splitScript } from './command.ts';
-import { type Entry, type EtcdConfig, listDetails } from './config.ts';
+import { parseAssignments, readCommand, splitWords } from './command.ts';
+import { assertCommandSize, type Entry, type EtcdConfig } from './config.ts';
 import { variableSetting } from './setting-names.ts';
 
 const ASSIGNMENT = /^(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(.*)$/;
 const FLAGS = /^--?[a-z]/;
-const IGNORED = /^($|[#;]|\[\w+\]$|set [-+]|export [\w ]+$)/;
-/** Source: systemd.exec(5) and systemd.resource-control(5). */
-const RELEVANT_DIRECTIVE = /^(CPU|Allowed|Memory|IO|BlockIO|NUMA|Nice|Limit|Tasks|Slice|EnvironmentFile)/;
+const COMMENT = /^[#;]/;
+const HEADING = /^\[([\w &/-]+)\]$/;
+const SHELL_COMMAND = /^(set [-+]|export [\w ]+$)/;
+const DIRECTIVE = /^[A-Z]+[a-z][A-Za-z]*$/;
 /** Units commonly append these variables to etcd's command line. */
 const ARGUMENTS_VARIABLE = /^(DAEMON|ETCD|ETCD_EXTRA)_(ARGS|OPTS)$/;
 
 export function isEnvironmentFile(text: string): boolean {
-  const first = text.split('\n').find((line) => !IGNORED.test(line.trim())) ?? '';
-  return ASSIGNMENT.test(first.trim()) || FLAGS.test(first.trim());
+  const lines = text.split('\n').map((line) => line.trim());
+  const first = lines.find((line) => line && ![COMMENT, HEADING, SHELL_COMMAND].some((kind) => kind.test(line))) ?? '';
+  return ASSIGNMENT.test(first) || FLAGS.test(first);
 }
 
 /** Returns undefined if the file does not concern etcd. */
 export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const variables: Entry[] = [];
-  const directives: Record<string, string[]> = {};
+  const directives: Entry[] = [];
   const flags: string[] = [];
-  let command: string[] = [];
-  for (const [number, line] of joinContinuedLines(text)) {
+  for (const { number, line, section } of listLines(text)) {
     const [, name, value = ''] = ASSIGNMENT.exec(line) ?? [];
-    if (FLAGS.test(line)) flags.push(...splitScript(line).flat());
+    if (FLAGS.test(line)) flags.push(...splitWords(line));
+    else if (SHELL_COMMAND.test(line)) directives.push(['shell commands', line]);
     else if (name === undefined) throw new UsageError(`line ${number} is not of the form NAME=VALUE`);
-    else if (name === 'Environment') variables.push(...parseAssignments(splitScript(value).flat()));
-    else if (name === 'ExecStart') command = splitScript(value).flat();
-    else if (/^[A-Z]+[a-z][A-Za-z]*$/.test(name)) (directives[name] ??= []).push(value);
-    else variables.push([name, /^(["'])(.*?)\1;?\s*(#.*)?$/.exec(value)?.[2] ?? value.replace(/\s+#.*/, '')]);
+    else if (!DIRECTIVE.test(name) && section !== 'Service') variables.push([name, unquote(value)]);
+    else if (section !== undefined && section !== 'Service') directives.push([`${section}.${name}`, value]);
+    else if (name !== 'Environment') directives.push([name, value]);
+    else {
+      const words = splitWords(value);
+      variables.push(...parseAssignments(words));
+      // An empty value resets the environment.
+      if (value === '' || parseAssignments(words).length < words.length) directives.push([name, value]);
+    }
   }
-  const names = new Set(variables.map(([name]) => name));
-  const appended = [...names].filter((name) => ARGUMENTS_VARIABLE.test(name)).map((name) => `$${name}`);
-  if (command.length + flags.length + appended.length === 0 && ![...names].some(variableSetting)) return undefined;
-  const words = command.filter((word) => !ARGUMENTS_VARIABLE.test(word.replace(/^\$/, '')));
-  const read = readCommand([...(words.length > 0 ? words : ['etcd']), ...appended, ...flags], variables);
-  return {
-    ...read,
-    details: [...read.details, ...listDetails(directives, RELEVANT_DIRECTIVE)],
-  };
+  const start = directives.findLast(([name, value]) => name === 'ExecStart' && value !== '');
+  const names = [...new Set(variables.map(([name]) => name))];
+  const appended = names.filter((name) => ARGUMENTS_VARIABLE.test(name)).map((name) => `$${name}`);
+  if (!start && flags.length + appended.length === 0 && !names.some(variableSetting)) return undefined;
+  const others = directives.filter((directive) => directive !== start);
+  const command = start ? splitWords(start[1]) : ['etcd', ...appended];
+  const read = readCommand([...command, ...flags], variables, others.join());
+  return { ...read, details: [...read.details, ...others.map(([name, value]) => ({ name, value: value || '""' }))] };
 }
 
-/** Leaves out comments and section headers. */
-function joinContinuedLines(text: string): [number: number, line: string][] {
-  const joined: [number, string][] = [];
-  for (const [i, written] of text.split('\n').entries()) {
+function unquote(value: string): string {
+  return /^(["'])(.*?)\1;?\s*(#.*)?$/.exec(value)?.[2] ?? value.replace(/\s#.*/, '').trimEnd();
+}
+
+/** Joins continued lines, and leaves out comments and headings. */
+function listLines(text: string): { number: number; line: string; section: string | undefined }[] {
+  const all = [...text.split('\n').entries()].filter(([, line]) => !COMMENT.test(line.trim()));
+  assertCommandSize(all.map(([, line]) => line));
+  const joined: ReturnType<typeof listLines> = [];
+  let section: string | undefined;
+  for (const [i, written] of all) {
     const [line, last] = [written.trim(), joined.at(-1)];
-    if (/^[#;]/.test(line)) continue;
-    if (last?.[1].endsWith('\\')) last[1] = last[1].slice(0, -1) + written.trimEnd();
-    else if (!IGNORED.test(line)) joined.push([i + 1, line]);
+    if (last?.line.endsWith('\\')) last.line = last.line.slice(0, -1) + written.trimEnd();
+    else if (HEADING.test(line)) section = line.slice(1, -1);
+    else if (line !== '') joined.push({ number: i + 1, line, section });
   }
   return joined;
 }

@@ -1,10 +1,11 @@
 /** Reads the file that etcd's --config-file takes. Source: etcd server/embed/config.go. */
 import { nearest } from '../../../common/base/errors.ts';
 import { asMapping, asText, type Entry, type EtcdConfig, type Mapping } from './config.ts';
+import { documentDetails, listDetails } from './details.ts';
 import { isDuration, isSetting, SETTING_NAMES, stableName } from './setting-names.ts';
 
 /** Each section, and the prefix of its flags. */
-const SECTIONS = new Map([
+export const SECTIONS = new Map([
   ['client-transport-security', ''],
   ['peer-transport-security', 'peer-'],
   ['socket-options', 'socket-'],
@@ -18,21 +19,59 @@ const FLAG_NAMES = new Map([
   ['experimental-snapshot-catch-up-entries', 'experimental-snapshot-catchup-entries'],
 ]);
 
-export function readEtcdYaml(document: Mapping): EtcdConfig | undefined {
-  const keys = Object.entries(document).flatMap(([key, value]) => {
+/** The flags whose keys etcd reads only in a section. */
+const IN_SECTION = /^(peer-|client-|socket-|auto-tls$|(cert|key|ca|trusted-ca)-file$)/;
+const ONLY_FLAG = /^(experimental-snapshot-catchup-entries|raft-(read|write)-timeout)$/;
+
+/** Many other files have one-word keys such as `name`, so those prove nothing beside an unknown key. */
+export function isEtcdYaml(documents: readonly Mapping[]): boolean {
+  const keys = documents.filter((document) => !('kind' in document)).flatMap(Object.keys);
+  const names = [...new Set(keys)].slice(0, SETTING_NAMES.length).map((key) => stableName(flagName(key)));
+  const isTypical = (name: string): boolean => SECTIONS.has(name) || /-/.test(nearest(name, SETTING_NAMES) ?? '');
+  return names.length > 0 && (names.every(isSetting) || names.some(isTypical));
+}
+
+/** etcd reads only the first document, whose `literals` are given. */
+export function readEtcdYaml([first = {}, ...later]: readonly Mapping[], literals: Mapping): EtcdConfig {
+  const read = readKeys(first);
+  const details = later.flatMap(documentDetails).map(({ name, value }) => ({ name: `later document: ${name}`, value }));
+  return {
+    literals,
+    keys: read.keys,
+    details: [...read.details, ...details],
+    warnings: [...read.warnings, ...(later.length > 0 ? ['etcd ignores all YAML documents after the first'] : [])],
+  };
+}
+
+export function readKeys(document: Mapping): Required<Pick<EtcdConfig, 'keys' | 'details' | 'warnings'>> {
+  const all = Object.entries(document).flatMap(([key, value]) => {
     const prefix = SECTIONS.get(key);
-    if (prefix === undefined) return [keyAsFlag([key, asText(value)])];
-    return Object.entries(asMapping(value)).map(([name, inner]) => keyAsFlag([prefix + name, asText(inner)]));
+    const isMisplaced = IN_SECTION.test(key) || ONLY_FLAG.test(key);
+    if (prefix === undefined) return [{ path: key, entry: keyAsFlag([key, asText(value)]), isMisplaced }];
+    return Object.entries(asMapping(value)).map(([name, inner]) => {
+      const entry = keyAsFlag([prefix + name, asText(inner)]);
+      return { path: `${key}.${name}`, entry, isMisplaced: !IN_SECTION.test(entry[0]) };
+    });
   });
-  const names = keys.map(([name]) => stableName(name));
-  // Many other files have one-word keys such as `name`.
-  const isEtcd = names.every(isSetting) || names.some((name) => nearest(name, SETTING_NAMES)?.includes('-'));
-  return isEtcd && keys.length > 0 && !('kind' in document) ? { keys } : undefined;
+  // An unknown key stays among the settings, where it is reported as a typo.
+  const isIgnored = ({ isMisplaced, entry }: (typeof all)[number]): boolean => isMisplaced && isSetting(entry[0]);
+  return {
+    keys: all.filter((key) => !isIgnored(key)).map(({ entry }) => entry),
+    details: all
+      .filter(isIgnored)
+      .flatMap(({ path, entry }) => listDetails({ [`${path} (ignored by etcd)`]: entry[1] })),
+    warnings: all.filter(isIgnored).map(({ path }) => `etcd ignores the key ${path}`),
+  };
+}
+
+/** `key` includes the prefix of its section. */
+export function flagName(key: string): string {
+  return FLAG_NAMES.get(key) ?? key;
 }
 
 /** etcd reads YAML 1.1, in which `yes` is a boolean, and takes durations in nanoseconds. */
-export function keyAsFlag([key, written]: Entry): Entry {
-  const name = FLAG_NAMES.get(key) ?? key;
+function keyAsFlag([key, written]: Entry): Entry {
+  const name = flagName(key);
   if (/^(yes|on|no|off)$/i.test(written)) return [name, String(/^(yes|on)$/i.test(written))];
   const value = /^\d+((_\d+)+|(\.\d+)?e\+?\d+)$/i.test(written) ? String(Number(written.replaceAll('_', ''))) : written;
   return [name, isDuration(name) && /^\d+$/.test(value) ? `${value}ns` : value];

@@ -1,77 +1,90 @@
 /** Reads the etcd container of a static pod, or of a pod template such as that of a StatefulSet. */
-import { readCommand, startsEtcd } from './command.ts';
+import { parseFlags, readCommand, startsEtcd } from './command.ts';
 import {
   asEntries,
   asList,
   asMapping,
   assertSpelling,
   asText,
-  type Detail,
+  type Entry,
   type EtcdConfig,
-  listDetails,
   type Mapping,
 } from './config.ts';
+import { listDetails } from './details.ts';
 import { variableSetting } from './setting-names.ts';
 
 const ETCD_IMAGE = /(^|[/-])etcd(-(amd64|arm64))?([:@][^/]*)?$/;
-/** The fields of a workload, pod or container that decide which CPU, memory, disk and network etcd gets. */
-const RELEVANT_FIELD =
-  /^(replicas|volumeClaimTemplates|resources|hostNetwork|runtimeClassName|nodeName|nodeSelector|affinity|topologySpreadConstraints|initContainers|sidecars|lifecycle|envFrom|<<)=/;
 
-export function readManifest(document: Mapping): EtcdConfig | undefined {
-  const { template, ...outer } = asMapping(document['spec']);
-  const { containers, ...pod }: Mapping = { ...outer, ...asMapping(asMapping(template)['spec']) };
+export function readManifest({ kind, spec, ...header }: Mapping): EtcdConfig | undefined {
+  const { template, ...outer } = asMapping(spec);
+  const { containers, volumes, ...pod } = template ? asMapping(asMapping(template)['spec']) : outer;
   const all = asList(containers).map(asMapping);
   const container =
     all.find(({ command, args }) => startsEtcd([command, args].flatMap(asList).map(asText))) ??
     all.find(({ command, image }) => command === undefined && ETCD_IMAGE.test(asText(image))) ??
     all.find(({ name }) => name === 'etcd');
   if (container === undefined) return undefined;
-  const { command, args, env, image, resources, name: _name, ...fields } = container;
+  const { command, args, env, image, resources, volumeMounts, ...fields } = container;
   assertSpelling(Object.keys(fields), ['command', 'args', 'env', 'image', 'resources']);
   const words = [command, args].flatMap(asList).map(asText);
-  const injected = asList(env)
-    .map(asMapping)
-    .filter((variable) => 'valueFrom' in variable);
-  const environment = asEntries(env, 'env').filter(([name]) => !injected.some((variable) => variable['name'] === name));
-  const read = readCommand((words[0] ?? '-').startsWith('-') ? ['etcd', ...words] : words, environment);
-  const directories = [...read.flags, ...read.variables]
-    .filter(([name]) => /^(data|wal)-dir$/.test(variableSetting(name) || name))
-    .map(([, path]) => path);
-  const sidecars = all.filter((other) => other !== container);
+  const declared = readVariables(env, 'env');
+  const isImplicit = (words[0] ?? '-').startsWith('-');
+  const read = readCommand(isImplicit ? ['etcd', ...words] : words, declared.variables, asText(fields));
+  const storage = splitVolumes([...read.variables, ...parseFlags(read.args)], volumeMounts, volumes);
+  const rest = {
+    ...pod,
+    volumes: storage.volumes,
+    containers: all.map((each) => (each === container ? { name: 'etcd' } : each)),
+  };
+  const ownSpec = template ? { ...outer, template: { ...asMapping(template), spec: rest } } : rest;
+  // Without a command, the image's entrypoint decides what the arguments mean.
+  const entrypoint = command === undefined || isImplicit ? `${typeof command} ${isImplicit}` : undefined;
   return {
     ...read,
     image: asText(image),
+    warnings: fields['envFrom'] ? ['the variables from envFrom are not applied'] : [],
     details: [
       ...read.details,
-      ...resourceDetails(asMapping(resources)),
-      ...injected.map(({ name, valueFrom }) => ({
-        name: `${asText(name)}.valueFrom`,
-        value: asText(valueFrom),
-        affectsPerformance: /^(GO|ETCD_)/.test(asText(name)),
-      })),
-      { name: 'data volume', value: asText(findVolumes(directories, container, pod)), affectsPerformance: true },
-      ...listDetails({ metadata: document['metadata'], sidecars, ...pod }, RELEVANT_FIELD),
-      ...listDetails(fields, RELEVANT_FIELD, 'container.'),
+      ...declared.details,
+      ...listDetails(asMapping(resources), 'resources.'),
+      ...listDetails({ certificates: storage.certificates, 'startup command': entrypoint }),
+      ...listDetails({ container: { ...fields, volumeMounts: storage.mounts } }),
+      ...listDetails({ [asText(kind) || 'manifest']: { ...header, spec: ownSpec } }),
     ],
   };
 }
 
-function resourceDetails(resources: Mapping): Detail[] {
-  return ['requests', 'limits']
-    .flatMap((kind) => listDetails(asMapping(resources[kind]), /./, `resources.${kind}.`))
-    .map((detail) => ({ ...detail, isPublic: true }));
+/** Reads a list of `name` and `value`. Only the real host knows a variable with `valueFrom`. */
+export function readVariables(list: unknown, field: string): Required<Pick<EtcdConfig, 'variables' | 'details'>> {
+  const items = Array.isArray(list) ? list.map(asMapping) : [];
+  return {
+    variables: asEntries(list, field).map(([name, value], i) => [name, items[i]?.['valueFrom'] ? `$(${name})` : value]),
+    details: items.flatMap(({ name, value: _value, ...others }) => listDetails(others, `${field}[${asText(name)}].`)),
+  };
 }
 
-/** Returns the sources of the volumes that hold the directories. If no directory is known, any volume may hold the data. */
-function findVolumes(directories: readonly string[], container: Mapping, pod: Mapping): Mapping[] {
-  const names = asList(container['volumeMounts'])
-    .map(asMapping)
-    .filter(({ mountPath }) =>
-      directories.some((path) => `${path}/`.startsWith(asText(mountPath).replace(/\/?$/, '/'))),
-    )
-    .map(({ name }) => name);
-  return asList(pod['volumes'])
-    .map(asMapping)
-    .flatMap(({ name, ...source }) => (names.length === 0 || names.includes(name) ? [source] : []));
+/** Sets apart the volumes that hold certificates and no data. If no data directory is known, only a Secret cannot hold it. */
+function splitVolumes(
+  settings: readonly Entry[],
+  mountList: unknown,
+  volumeList: unknown,
+): Record<'mounts' | 'volumes' | 'certificates', unknown[]> {
+  const paths = (pattern: RegExp): string[] =>
+    settings.filter(([name]) => pattern.test(variableSetting(name) || name)).map(([, path]) => `${path}/`);
+  const [files, directories] = [paths(/(cert|key|ca)-file$/), paths(/^(data-dir|wal-dir)$/)];
+  const isDataKnown = paths(/^data-dir$/).length > 0 && directories.every((path) => /^\/[^$]*$/.test(path));
+  const [mounts, volumes] = [asList(mountList).map(asMapping), asList(volumeList).map(asMapping)];
+  const holding = (held: readonly string[]): unknown[] =>
+    mounts
+      .filter(({ mountPath }) => held.some((path) => path.startsWith(asText(mountPath).replace(/\/?$/, '/'))))
+      .map(({ name }) => name);
+  const names = new Set(holding(files));
+  for (const name of holding(directories)) names.delete(name);
+  for (const { name, secret } of volumes) if (!isDataKnown && !secret) names.delete(name);
+  const isOther = ({ name }: Mapping): boolean => !names.has(name);
+  return {
+    mounts: mounts.filter(isOther),
+    volumes: volumes.filter(isOther),
+    certificates: [...mounts, ...volumes].filter((item) => !isOther(item)),
+  };
 }

@@ -1,84 +1,59 @@
-/** Detects the format of a configuration file. Errors quote no values, because such files hold tokens and keys. */
-import { Lexer } from 'yaml';
-import { errorMessage, UsageError } from '../../../common/base/errors.ts';
-import { parseYamlAsText } from '../../../common/platform/user-file.ts';
-import { asList, asMapping, asText, type Entry, type EtcdConfig, listDetails, type Mapping } from './config.ts';
+/** Detects the format of a configuration file. */
+import { UsageError } from '../../../common/base/errors.ts';
+import type { EtcdConfig, Mapping } from './config.ts';
+import { documentDetails } from './details.ts';
 import { readKubeadm, readRancher, readTalos } from './distribution-files.ts';
+import { parseDocuments, parseFirstLiterals } from './documents.ts';
 import { isEnvironmentFile, readEnvironmentFile } from './environment-file.ts';
-import { readEtcdYaml } from './etcd-yaml.ts';
+import { isEtcdYaml, readEtcdYaml } from './etcd-yaml.ts';
 import { readManifest } from './manifest.ts';
-import { isSetting, variableSetting } from './setting-names.ts';
+import { describeOtherFormat } from './other-formats.ts';
 
-const READERS = [readManifest, readKubeadm, readTalos, readRancher, readEtcdYaml];
-/** Other documents that can configure etcd or its disk, such as a ConfigMap with its variables. */
-const RELEVANT_DOCUMENT = /^\w*(Etcd|Volume|StorageClass|LimitRange)|ETCD_|\bmachine=/;
+const READERS = [readManifest, readKubeadm, readTalos, readRancher];
+
+/** Rendering would not make the file readable. */
+export class OtherFormatError extends UsageError {}
 
 /** Throws UsageError if the text is no etcd configuration. */
 export function parseConfig(text: string): EtcdConfig {
-  const config = isEnvironmentFile(text) ? readEnvironmentFile(text) : readDocuments(parseDocuments(text));
+  const config = isEnvironmentFile(text) ? readEnvironmentFile(text) : readYaml(text);
   if (config !== undefined) return config;
   throw new UsageError(
     "no etcd settings found: pass etcd's YAML, an environment file, a pod manifest, or a kubeadm, k3s, RKE2 or Talos configuration",
   );
 }
 
-/** The settings that have a value, by flag name and without the defaults. As in etcd, flags override variables. */
-export function explicitSettings({ variables = [], keys = [], flags = [] }: EtcdConfig): Map<string, string> {
-  const fromVariables = variables.map(([name, value]): Entry => [variableSetting(name), value]);
-  const all = [...fromVariables.filter(([name]) => isSetting(name)), ...keys, ...flags];
-  return new Map([...new Map(all)].filter(([, value]) => value !== ''));
+function readYaml(text: string): EtcdConfig | undefined {
+  const documents = parseDocuments(text);
+  const read = READERS.find((reader) => documents.some((document) => reader(document)));
+  if (read !== undefined) return readDocuments(documents, read);
+  const otherFormat = describeOtherFormat(documents);
+  if (otherFormat !== undefined) throw new OtherFormatError(otherFormat);
+  return isEtcdYaml(documents) ? readEtcdYaml(documents, parseFirstLiterals(text)) : undefined;
 }
 
 /** Later documents of the same format are patches of the first. */
-function readDocuments(documents: readonly Mapping[]): EtcdConfig | undefined {
-  const read = READERS.find((reader) => documents.some((document) => reader(document)));
-  if (read === undefined) return undefined;
-  const configs = documents.flatMap((document) => read(document) ?? []);
+function readDocuments(documents: readonly Mapping[], read: (typeof READERS)[number]): EtcdConfig {
+  const results = documents.map(read);
+  const configs = results.flatMap((config) => config ?? []);
   if (configs.length > 1 && read === readManifest)
     throw new UsageError(`found ${configs.length} etcd pods: pass a file with only one`);
-  const others: Record<string, Mapping[]> = {};
-  for (const document of documents.filter((each) => read(each) === undefined))
-    (others[`${asText(document['kind']) || 'other'} document`] ??= []).push(document);
+  const images = configs.flatMap(({ image }) => image || []);
   return {
-    flags: configs.flatMap(({ flags = [] }) => flags),
+    ...configs[0],
+    args: configs.flatMap(({ args = [] }) => args),
     keys: configs.flatMap(({ keys = [] }) => keys),
+    literals:
+      configs[0]!.literals && Object.fromEntries(configs.flatMap(({ literals = {} }) => Object.entries(literals))),
     variables: configs.flatMap(({ variables = [] }) => variables),
-    defaults: configs[0]!.defaults ?? [],
-    image: configs.findLast(({ image }) => image)?.image,
-    details: [...configs.flatMap(({ details = [] }) => details), ...listDetails(others, RELEVANT_DOCUMENT)],
+    image: images.at(-1),
+    details: [
+      ...documents.flatMap((document, i) => results[i]?.details ?? documentDetails(document)),
+      ...images.slice(0, -1).map((value) => ({ name: 'image (overridden)', value })),
+    ],
+    warnings: configs.flatMap(({ warnings = [] }) => warnings),
+    refusal: configs.find(({ refusal }) => refusal)?.refusal,
+    mistake:
+      describeOtherFormat(documents.filter((_, i) => results[i])) ?? configs.find(({ mistake }) => mistake)?.mistake,
   };
-}
-
-function parseDocuments(text: string): Mapping[] {
-  // YAML would read an unquoted placeholder as nested mappings.
-  const tokens = [...new Lexer().lex(text)];
-  if (tokens.some((token, i) => token === '{' && tokens[i + 1] === '{')) throw new UsageError('not valid YAML');
-  let linesBefore = 0;
-  return text
-    .replace(/^%YAML .*/gm, '')
-    .split(/^(?=---(?:\s|$))/m)
-    .flatMap((part) => {
-      const data = parsePart(part, linesBefore);
-      linesBefore += part.split('\n').length - 1;
-      return asList(asMapping(data)['items'] ?? data).map(asMapping);
-    })
-    .flatMap((document) => {
-      // The ConfigMap kubeadm-config holds the configuration as text.
-      const embedded = asMapping(document['data'])['ClusterConfiguration'];
-      return typeof embedded === 'string' ? parseDocuments(embedded) : [document];
-    });
-}
-
-function parsePart(text: string, linesBefore: number): unknown {
-  try {
-    return parseYamlAsText(text, 'the file');
-  } catch (error) {
-    const message = errorMessage(error);
-    if (!message.includes('not valid YAML')) throw error;
-    const problem =
-      /the key "[\w+-]+"/.exec(message)?.[0].concat(' is set twice') ??
-      (message.includes('Tabs') ? 'YAML does not allow the tab' : 'not valid YAML');
-    const line = /at line (\d+)/.exec(message)?.[1];
-    throw new UsageError(line === undefined ? problem : `${problem} at line ${linesBefore + Number(line)}`);
-  }
 }

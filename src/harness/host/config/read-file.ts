@@ -2,8 +2,10 @@
 import { nearest, UsageError } from '../../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
-import { assertSpelling, type Entry, type EtcdConfig } from './config.ts';
-import { explicitSettings, parseConfig } from './parse.ts';
+import { parseFlags } from './command.ts';
+import { assertCommandSize, assertSpelling, type Entry, type EtcdConfig } from './config.ts';
+import { OtherFormatError, parseConfig } from './parse.ts';
+import { explicitSettings } from './settings.ts';
 import { isSetting, isTuning, SETTING_NAMES, variableSetting } from './setting-names.ts';
 
 export interface ConfigFile extends EtcdConfig {
@@ -19,11 +21,12 @@ export function readConfigFile(path: string): ConfigFile {
   const text = readUserText(path, 'the configuration file', INPUT_LIMITS.yamlFile);
   try {
     const config = parseRendered(text);
+    assertCommandSize([config.args ?? [], config.keys ?? [], config.variables ?? [], config.image ?? ''].flat(2));
     assertRendered(config);
     assertKnownSettings(config);
     if (explicitSettings(config).has('config-file'))
       throw new UsageError('etcd takes all its settings from the file that config-file names: pass that file instead');
-    return { ...config, path };
+    return { ...config, path, warnings: [...(config.warnings ?? []), ...describeUnknownVariables(config)] };
   } catch (error) {
     throw error instanceof UsageError ? new UsageError(`${path}: ${error.message}`) : error;
   }
@@ -45,33 +48,36 @@ function parseRendered(text: string): EtcdConfig {
     return parseConfig(text);
   } catch (error) {
     const at = text.split('\n').findIndex((line) => PLACEHOLDER.test(line.replace(/(^|\s)#.*/, '')));
-    throw at === -1 ? error : templateError(`line ${at + 1}`);
+    throw at === -1 || error instanceof OtherFormatError ? error : templateError(`line ${at + 1}`);
   }
 }
 
-/** A name or address may use a variable that only the real host defines. */
+/** A name or address may use a variable that only the real host defines, and any setting may be computed, as in `$(nproc)`. */
 function assertRendered(config: EtcdConfig): void {
   const runtime = (config.variables ?? []).filter(([name]) => name.startsWith('GO'));
   const entries: Entry[] = [...explicitSettings(config), ...runtime, ['image', config.image ?? '']];
   for (const [name, value] of entries) {
     if (PLACEHOLDER.test(name)) throw templateError('a setting');
-    if (PLACEHOLDER.test(value) || (value.includes('$') && (isTuning(name) || !isSetting(name))))
-      throw templateError(name);
+    const isUndefined = value.includes('$') && !value.includes('$(');
+    if (PLACEHOLDER.test(value) || (isUndefined && (isTuning(name) || name === 'image'))) throw templateError(name);
   }
 }
 
-function assertKnownSettings({ flags = [], keys = [], variables = [] }: EtcdConfig): void {
-  const written = [...flags, ...keys].find(([name]) => !isSetting(name))?.[0];
+function assertKnownSettings({ args = [], keys = [] }: EtcdConfig): void {
+  const written = [...parseFlags(args), ...keys].find(([name]) => !isSetting(name))?.[0];
   if (written !== undefined) {
     const [name] = /^[\w.-]*/.exec(written)!;
     if (name !== written) throw new UsageError(`the setting '${name}' is not of the form NAME=VALUE`);
     assertSpelling([name], SPELLINGS);
     throw new UsageError(`unknown setting '${name}': see etcd --help`);
   }
-  // Scripts and images have their own variables with this prefix, such as ETCD_VERSION.
-  for (const [variable] of variables) {
+}
+
+/** Scripts and images have their own variables with etcd's prefix, such as ETCD_VERSION, so only likely typos are named. */
+function describeUnknownVariables({ variables = [] }: EtcdConfig): string[] {
+  return variables.slice(0, SPELLINGS.length).flatMap(([variable]) => {
     const name = variableSetting(variable);
     const meant = isSetting(name) ? undefined : nearest(name, SPELLINGS)?.toUpperCase().replaceAll('-', '_');
-    if (meant !== undefined) throw new UsageError(`unknown variable ${variable}: did you mean ETCD_${meant}?`);
-  }
+    return meant === undefined ? [] : `etcd ignores the unknown variable ${variable}: did you mean ETCD_${meant}?`;
+  });
 }

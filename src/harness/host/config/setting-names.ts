@@ -2,23 +2,28 @@
 
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
-const CERTIFICATES = words(`auto-tls cert-file key-file ca-file trusted-ca-file client-cert-auth client-cert-file
-  client-key-file`);
+const withPeer = (text: string): string[] => words(text).flatMap((name) => [name, `peer-${name}`]);
 
-/** A member's identity, addresses, peers, discovery and certificates, and the paths that it writes. */
-const DEPLOYMENT = [
-  ...words(`name config-file data-dir wal-dir log-output log-outputs enable-log-rotation log-rotation-config-json
+/** A member's identity, addresses, peers and certificates, and the paths that it writes. */
+const LOCATIONS = [
+  ...words(`name config-file data-dir wal-dir log-output log-outputs
     listen-client-urls listen-client-http-urls listen-metrics-urls listen-peer-urls advertise-client-urls
-    initial-advertise-peer-urls initial-cluster initial-cluster-state initial-cluster-token force-new-cluster
-    discovery discovery-cacert discovery-cert discovery-config discovery-dial-timeout discovery-endpoints discovery-fallback
-    discovery-insecure-skip-tls-verify discovery-insecure-transport discovery-keepalive-time discovery-keepalive-timeout
-    discovery-key discovery-password discovery-proxy discovery-request-timeout discovery-srv discovery-srv-name
-    discovery-token discovery-user
+    initial-advertise-peer-urls initial-cluster initial-cluster-token
+    discovery discovery-cacert discovery-cert discovery-config discovery-endpoints discovery-key discovery-password
+    discovery-proxy discovery-srv discovery-srv-name discovery-token discovery-user
+    client-crl-file client-cert-allowed-hostname peer-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname`),
+  ...withPeer('cert-file key-file ca-file trusted-ca-file client-cert-file client-key-file'),
+];
+
+/** The locations, and how a member uses them. */
+const DEPLOYMENT = [
+  ...LOCATIONS,
+  ...words(`enable-log-rotation log-rotation-config-json initial-cluster-state force-new-cluster
+    discovery-dial-timeout discovery-fallback discovery-insecure-skip-tls-verify discovery-insecure-transport
+    discovery-keepalive-time discovery-keepalive-timeout discovery-request-timeout
     proxy proxy-dial-timeout proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout
-    client-crl-file client-cert-allowed-hostname peer-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname
     peer-skip-client-san-verification self-signed-cert-validity`),
-  ...CERTIFICATES,
-  ...CERTIFICATES.map((name) => `peer-${name}`),
+  ...withPeer('auto-tls client-cert-auth'),
 ];
 
 const DURATIONS = words(`backend-batch-interval compact-hash-check-time compaction-sleep-interval corrupt-check-time
@@ -32,8 +37,8 @@ const TUNING = [
     election-timeout enable-grpc-gateway enable-lease-checkpoint enable-lease-checkpoint-persist feature-gates
     heartbeat-interval initial-corrupt-check initial-election-tick-advance log-format log-level log-package-levels logger
     max-concurrent-streams max-learners max-request-bytes max-snapshots max-txn-ops max-wals memory-mlock metrics pre-vote
-    quota-backend-bytes snapshot-catchup-entries snapshot-count stop-grpc-service-on-defrag strict-reconfig-check
-    tls-max-version tls-min-version txn-mode-write-with-shared-buffer unsafe-no-fsync v2-deprecation`),
+    next-cluster-version-compatible quota-backend-bytes snapshot-catchup-entries snapshot-count stop-grpc-service-on-defrag
+    strict-reconfig-check tls-max-version tls-min-version txn-mode-write-with-shared-buffer unsafe-no-fsync v2-deprecation`),
 ];
 
 /** Settings that depend on a member's surroundings, such as key files, host names or a trace collector. */
@@ -51,9 +56,15 @@ export function stableName(name: string): string {
 export const isSetting = (name: string): boolean => SETTING_NAMES.includes(stableName(name));
 export const isTuning = (name: string): boolean => TUNING.includes(stableName(name));
 export const isDeployment = (name: string): boolean => DEPLOYMENT.includes(stableName(name));
+export const isLocation = (name: string): boolean => LOCATIONS.includes(stableName(name));
 export const isDuration = (name: string): boolean => DURATIONS.includes(stableName(name));
 
 /** `ETCD_DATA_DIR` sets `data-dir`. Returns an empty string for a variable without the prefix. */
 export function variableSetting(variable: string): string {
   return (/^ETCD_(\w+)$/.exec(variable)?.[1] ?? '').toLowerCase().replaceAll('_', '-');
+}
+
+/** The only other variables that a file may pass on. Others, such as LD_PRELOAD, could run code. Source: Go's package runtime. */
+export function isRuntimeVariable(name: string): boolean {
+  return /^GO(MAXPROCS|GC|MEMLIMIT|DEBUG)$/.test(name);
 }

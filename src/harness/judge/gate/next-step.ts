@@ -31,8 +31,8 @@ export function nextSteps(gate: Gate): NextStep[] {
   return [...steps.values(), ...(undecided.length === 0 || gate.partial ? [] : [moreTime(gate, undecided)])];
 }
 
-function remedyFor({ metric, verdict, action, obstacle }: MetricResult, gate: Gate): Remedy | undefined {
-  if (verdict === 'pass') return undefined;
+function remedyFor({ metric, verdict, action, obstacle, configuration }: MetricResult, gate: Gate): Remedy | undefined {
+  if (verdict === 'pass' || configuration !== undefined) return undefined;
   if (gate.verdict === 'fail')
     return verdict === 'fail' && action === 'fail' && metric !== 'candidate' ? 'bisect' : undefined;
   if (metric === 'candidate') return 'run-again';

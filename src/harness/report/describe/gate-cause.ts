@@ -1,7 +1,13 @@
 /** Describes a failed gate's profile diff, and how to accept the regression. */
 import { shellWord } from '../../../common/base/shell.ts';
 import { failedMetrics } from '../../judge/gate/ranking.ts';
-import type { CostKind, Explanation, GateDocument, MetricResult } from '../../results/gate.ts';
+import {
+  type CostKind,
+  type Explanation,
+  type GateDocument,
+  type MetricResult,
+  untestedDifferences,
+} from '../../results/gate.ts';
 import { metricOf } from '../../judge/gate/metrics.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { type Blocks, chart, list, paragraph, paste, section } from '../blocks.ts';
@@ -33,21 +39,36 @@ export function acceptSection(gate: ResultOf<'gate'>): Blocks {
   const file = acceptedFile(gate);
   if (file === undefined) return undefined;
   const advice = 'Save this to a file, edit the reason, and rerun with --accepted FILE:';
-  return section('To accept this regression', paragraph(advice), paste(file, 'yaml'));
+  const title =
+    failedMetrics(gate.results).length > 0 ? 'To accept this regression' : 'To accept the untested differences';
+  return section(title, paragraph(advice), paste(file, 'yaml'));
 }
 
 /** Assumed: about one Kubernetes release cycle. */
 const ACCEPTED_DAYS = 120;
+/** Assumed: the time to merge a change. The entry would also accept a later change of the same field. */
+const ACCEPTED_DIFFERENCE_DAYS = 14;
 
-/** Generates an `--accepted` file that lets these regressions pass. Undefined if no metric failed. */
-export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 'candidate'>): string | undefined {
-  const until = new Date(Date.parse(gate.startedAt) + ACCEPTED_DAYS * 86_400_000);
-  if (Number.isNaN(until.getTime())) return undefined;
+/** Generates an `--accepted` file that lets these regressions and untested differences pass. Undefined if there are none. */
+export function acceptedFile(
+  gate: Pick<GateDocument, 'results' | 'startedAt' | 'candidate' | 'differences'>,
+): string | undefined {
+  const startMs = Date.parse(gate.startedAt);
+  if (Number.isNaN(startMs)) return undefined;
+  const until = (days: number): string => new Date(startMs + days * 86_400_000).toISOString().slice(0, 10);
   const reason = JSON.stringify(`Expected with ${gate.candidate.target}`);
   const entries = failedMetrics(gate.results).map((result) => {
     const key = result.metric.includes('.') ? JSON.stringify(result.metric) : result.metric;
-    return `  - { metric: ${key}, ${acceptedLimit(result)}, until: ${until.toISOString().slice(0, 10)}, reason: ${reason} }`;
+    return `  - { metric: ${key}, ${acceptedLimit(result)}, until: ${until(ACCEPTED_DAYS)}, reason: ${reason} }`;
   });
+  for (const { name, candidate } of untestedDifferences(gate.differences)) {
+    entries.push(
+      `  - difference: ${JSON.stringify(name)}`,
+      ...(candidate === undefined ? [] : [`    to: ${JSON.stringify(candidate)}`]),
+      `    until: ${until(ACCEPTED_DIFFERENCE_DAYS)}`,
+      '    reason: Reviewed without a benchmark',
+    );
+  }
   return entries.length === 0 ? undefined : ['schemaVersion: 1', 'accepted:', ...entries].join('\n');
 }
 

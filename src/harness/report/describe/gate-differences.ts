@@ -1,6 +1,8 @@
 /** Describes what differs between the sides of a gate, and labels candidates by that. */
-import type { Difference, GateDocument } from '../../results/gate.ts';
+import { type Difference, type GateDocument, untestedDifferences } from '../../results/gate.ts';
 import type { ResultOf } from '../../results/result.ts';
+import { pluralize } from '../../results/run/index.ts';
+import { differencesText } from '../../wording/gate-differences.ts';
 import type { Item } from '../blocks.ts';
 import { gateSummary } from './gate-summary.ts';
 
@@ -8,40 +10,51 @@ import { gateSummary } from './gate-summary.ts';
 const MAX_LABEL_CHARS = 40;
 
 export const UNTESTED_STEP =
-  'Test the remaining differences on two running clusters, with --baseline HOST:PORT --candidate HOST:PORT';
+  'Accept the untested differences with --accepted FILE, or deploy both versions and compare them with --baseline HOST:PORT --candidate HOST:PORT';
 
 export function summaryWithDifferences(gate: ResultOf<'gate'>): ReturnType<typeof gateSummary> {
-  const { verdict } = gate;
-  const notes = differenceNotes(gate);
-  if (gate.isSkipped)
-    return { verdict, text: gate.results.at(-1)?.text ?? '', notes, next: needsOtherTest(gate) ? [UNTESTED_STEP] : [] };
-  const summary = gateSummary(gate);
-  return { ...summary, notes: [...notes, ...(summary.notes ?? [])] };
+  const { verdict, isSkipped } = gate;
+  // The notes list the untested differences.
+  const results = gate.results.filter(({ configuration }) => configuration !== 'untested');
+  const decisive = results.filter(({ action }) => action === 'fail');
+  const isRestPassed = decisive.length > 0 && decisive.every((result) => result.verdict === 'pass');
+  const isUntestedOnly = needsOtherTest(gate) && (isSkipped || (isRestPassed && !gate.partial));
+  const summary = isSkipped
+    ? { text: results.at(-1)?.text ?? '', notes: gate.notes.map((text) => ({ text })), next: [] }
+    : gateSummary({ ...gate, results, verdict: isUntestedOnly ? 'pass' : verdict });
+  const count = pluralize(untestedDifferences(gate.differences).length, 'difference');
+  const untestedText = isSkipped
+    ? `The files have ${count} that the gate cannot test.`
+    : `No regression was measured, but the gate cannot test ${count}.`;
+  return {
+    ...summary,
+    verdict,
+    text: isUntestedOnly ? untestedText : summary.text,
+    notes: [...differenceNotes(gate), ...(summary.notes ?? [])],
+    next: [...(summary.next ?? []), ...(needsOtherTest(gate) ? [UNTESTED_STEP] : [])],
+  };
 }
 
-export function needsOtherTest({ differences = [] }: Pick<GateDocument, 'differences'>): boolean {
-  return differences.some(({ isTested, affectsPerformance }) => !isTested && affectsPerformance);
+export function needsOtherTest({ verdict, differences }: Pick<GateDocument, 'verdict' | 'differences'>): boolean {
+  return verdict === 'inconclusive' && untestedDifferences(differences).length > 0;
 }
 
+/** An accepted difference has its own note, with the reason. */
 export function differenceNotes({ differences = [] }: Pick<GateDocument, 'differences'>): Item[] {
-  const untested = (isRelevant: boolean): Difference[] =>
-    differences.filter(({ isTested, affectsPerformance }) => !isTested && affectsPerformance === isRelevant);
-  const tested = differences.filter(({ isTested }) => isTested);
+  const note = (title: string, listed: readonly Difference[], mark?: Item['mark']): Item[] =>
+    listed.length === 0 ? [] : [{ mark, text: differencesText(title, listed) }];
   return [
-    ...listText('Changed', tested).map((text) => ({ text })),
-    ...listText('Not tested, but can affect performance', untested(true)).map((text): Item => ({
-      mark: 'warning',
-      text,
-    })),
-    ...listText('Not tested', untested(false)).map((text) => ({ text })),
+    ...note(
+      'Changed',
+      differences.filter(({ isTested }) => isTested),
+    ),
+    ...differences.flatMap(({ warning }): Item[] => (warning ? [{ mark: 'warning', text: warning }] : [])),
+    ...note('Not tested', untestedDifferences(differences), 'inconclusive'),
+    ...note(
+      'Harmless',
+      differences.filter(({ affectsPerformance }) => !affectsPerformance),
+    ),
   ];
-}
-
-function listText(title: string, differences: readonly Difference[]): string[] {
-  const texts = differences.map(({ name, baseline, candidate }) =>
-    (baseline ?? candidate) === undefined ? name : `${name} ${baseline ?? 'unset'} → ${candidate ?? 'unset'}`,
-  );
-  return texts.length === 0 ? [] : [`${title}: ${texts.join('; ')}.`];
 }
 
 /** Returns a distinct label for each candidate, including those that were not measured. */

@@ -21,6 +21,7 @@ import { realClock } from '../../../src/common/platform/clock.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import { MemberProcess } from '../../../src/harness/cluster/member-process.ts';
+import * as trialStart from '../../../src/harness/cluster/trial-start.ts';
 import { runCli } from '../../support/cli.ts';
 import { CONFIG_FORMATS, variableName } from '../../support/config-files.ts';
 import { describeWithPeers, findPeer, peerPath } from '../../support/peers.ts';
@@ -55,7 +56,9 @@ function write(name: string, content: string | Buffer): string {
   writeFileSync(join(folder, name), content);
   return join(folder, name);
 }
-const FILE = write('etcd.yml', CONFIG_FORMATS.yaml(ALL));
+/** etcd's YAML needs a list. */
+const ALL_AS_KEYS = { ...ALL, 'log-outputs': `[${ALL['log-outputs']}]` };
+const FILE = write('etcd.yml', CONFIG_FORMATS.yaml(ALL_AS_KEYS));
 const variables = (settings: object) => Object.entries(settings).map(([name, value]) => [variableName(name), value]);
 const flags = (settings: object) => Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
 const etcdFlags = (words: string[]) => words.map((word) => `--etcd-flag=${word}`);
@@ -68,17 +71,26 @@ function checksums(): string[] {
   });
 }
 
-/** Interrupts the command once a member has written its own WAL. */
+/** Lets any trial start finish, and interrupts the command once a later member has written its own WAL. */
 async function runUntilStarted(argv: string[]): Promise<string> {
   const start = vi.spyOn(MemberProcess.prototype, 'start');
+  const { tryConfigFile } = trialStart;
+  let isTrying = false;
+  vi.spyOn(trialStart, 'tryConfigFile').mockImplementation(async (...args) => {
+    isTrying = true;
+    const trial = await tryConfigFile(...args);
+    start.mockClear();
+    isTrying = false;
+    return trial;
+  });
   const stop = new AbortController();
   const hasWal = ({ dataDir }: MemberProcess) => statSync(join(dataDir, 'member/wal'), { throwIfNoEntry: false });
   const timer = setInterval(
-    () => start.mock.contexts.length > 0 && start.mock.contexts.every(hasWal) && stop.abort(),
+    () => !isTrying && start.mock.contexts.length > 0 && start.mock.contexts.every(hasWal) && stop.abort(),
     5,
   );
-  const { stderr } = await runCli(argv, { signal: stop.signal }).finally(() => clearInterval(timer));
-  return stop.signal.aborted ? 'started' : stderr;
+  const { stdout, stderr } = await runCli(argv, { signal: stop.signal }).finally(() => clearInterval(timer));
+  return stop.signal.aborted ? 'started' : stdout + stderr;
 }
 
 describeWithPeers(['etcd'], 'a stopped member', () => {
@@ -116,13 +128,20 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
     return write(`${Object.keys(settings)[0]}.yaml`, `${text}\nmemberFlags: ${JSON.stringify(flags(settings))}`);
   };
   const routes = (settings: object): [string, string[]][] => [
-    ...[run, assess, cluster].flatMap((command): [string, string[]][] => [
+    ...[run, assess].flatMap((command): [string, string[]][] => [
       [`${command.name} with flags`, command(...etcdFlags(flags(settings)))],
       [
         `${command.name} with space-separated flag values`,
         command(...etcdFlags(Object.entries(settings).flatMap(([name, value]) => [`-${name}`, value]))),
       ],
     ]),
+    [
+      'cluster with a settings file',
+      cluster(
+        '--etcd-flag=--max-wals=4',
+        `--config=${write(`settings-${Object.keys(settings)[0]}.yaml`, `cluster:\n  etcd-flag: ${JSON.stringify(flags(settings))}`)}`,
+      ),
+    ],
     ['gate with flags', gate(...flags(settings))],
     ['gate with environment variables', gate(...variables(settings).map((pair) => pair.join('=')))],
     ['gate with a profile', [...gate(), `--profile=${profile(settings)}`]],
@@ -151,11 +170,36 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
       'a disk comparison',
       ['run', 'event-flood', ...shared, '--members=1', '--disk-model=gp3,io2', '--config-file', FILE],
     ],
-    ...Object.entries(CONFIG_FORMATS).map(([name, format]) => [
-      `gate in the ${name} format`,
-      gate(`config=${write(name, format(ALL))}`),
-    ]),
+    ['cluster', cluster(`--etcd-flag=--config-file=${FILE}`)],
   ])('is untouched if its configuration file is passed to %s', (_, argv) => expectUntouched(argv));
+
+  it.each(Object.entries(CONFIG_FORMATS))(
+    'is untouched by the trial start and the gate of a %s file',
+    (name, format) => {
+      const file = write(name, format(name === 'yaml' || name === 'k3s' ? ALL_AS_KEYS : ALL));
+      return expectUntouched(gate(`config=${file}`), { quotedYaml: /unmarshal/, talos: /allow/ }[name]);
+    },
+  );
+
+  it('is untouched by a trial start in which a flag without a value takes the next one', () => {
+    const file = write(
+      'flags',
+      flags(ALL)
+        .map((flag) => `--metrics ${flag}`)
+        .join('\n'),
+    );
+    return expectUntouched(
+      ['gate', ...shared, `--baseline=${etcd} config=${file}`, `--candidate=${etcd} config=${file}`],
+      /PASS/,
+    );
+  });
+
+  it('is untouched if `etcdmark cluster` inherits its data directory as an etcdmark variable', () => {
+    const env = { ETCDMARK_ETCD_FLAG: `--data-dir=${DIRECTORIES['data-dir']}` };
+    return expect(runCli(cluster(), { env })).resolves.toMatchObject({
+      stderr: expect.stringContaining('holds the data'),
+    });
+  });
 
   it.each([
     run(),

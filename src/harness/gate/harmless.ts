@@ -1,0 +1,48 @@
+/** The differences that the gate passes without a test. In a name, `*` stands for any text, and a field includes all its parts. */
+
+const METADATA = `labels creationTimestamp resourceVersion uid generation managedFields
+  annotations.*description annotations.kubernetes.io/change-cause annotations.kubernetes.io/config
+  annotations.prometheus.io/* annotations.kubeadm.kubernetes.io/* annotations.kubectl.kubernetes.io/*`;
+
+/** These may be edited, added and removed. */
+const OPTIONAL = [
+  // Labels, descriptions and the records of Kubernetes.
+  METADATA.replace(/\S+/g, '*.metadata.$&'),
+  'Pod.status StatefulSet.status Deployment.status StatefulSet.spec.selector Deployment.spec.selector Service[*].spec.selector',
+  'Unit.Description Unit.Documentation SyslogIdentifier node-label machine.nodeLabels machine.nodeAnnotations',
+  // Health probes.
+  'container.livenessProbe container.readinessProbe container.startupProbe ETCDCTL_*',
+  // Names and addresses. The number of members and the use of TLS are compared separately.
+  'name initial-cluster initial-cluster-token initial-advertise-peer-urls advertise-client-urls',
+  'listen-client-urls listen-peer-urls listen-metrics-urls container.ports container.imagePullPolicy image.registry',
+  'clusterName controlPlaneEndpoint InitConfiguration.localAPIEndpoint InitConfiguration.nodeRegistration.name',
+  'node-name node-ip node-external-ip advertise-address write-kubeconfig*',
+  'cluster.clusterName cluster.controlPlane.endpoint machine.network.hostname HostnameConfig',
+  // The names in certificates, and tokens.
+  'etcd.local.serverCertSANs etcd.local.peerCertSANs apiServer.certSANs tls-san machine.certSANs cluster.apiServer.certSANs',
+  'token token-file agent-token agent-token-file machine.token cluster.token InitConfiguration.bootstrapTokens',
+];
+
+/** These may only be edited, because etcd works differently without them. */
+const EDITABLE = [
+  'Pod.metadata.name container.name listen-client-http-urls server discovery discovery-srv discovery-token',
+  'cert-file key-file trusted-ca-file client-cert-file client-key-file'.replace(/\S+/g, '$& peer-$&'),
+  'client-cert-allowed-hostname peer-cert-allowed-cn peer-cert-allowed-hostname machine.ca cluster.ca cluster.etcd.ca',
+  'certificates[*].mountPath certificates[*].hostPath.path certificates[*].secret.secretName',
+];
+
+const [OPTIONAL_NAME, EDITABLE_NAME] = [toPattern(OPTIONAL), toPattern(EDITABLE)];
+/** What remains of a field whose harmless parts were removed. */
+const EMPTY_METADATA = /\.metadata(\.annotations)?$/;
+
+export function isHarmless(name: string, isOnBothSides: boolean): boolean {
+  return OPTIONAL_NAME.test(name) || EMPTY_METADATA.test(name) || (isOnBothSides && EDITABLE_NAME.test(name));
+}
+
+function toPattern(lines: readonly string[]): RegExp {
+  const names = lines
+    .join(' ')
+    .replace(/[.[\]]/g, '\\$&')
+    .replaceAll('*', '.*');
+  return new RegExp(`^(${names.replace(/\s+/g, '|')})($|[.[+])`);
+}

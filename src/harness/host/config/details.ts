@@ -1,0 +1,51 @@
+/** Flattens the parts of a document that no reader understands, so that they can be compared value by value. */
+import { asMapping, asText, type Detail, type Mapping } from './config.ts';
+
+/** Source: Kubernetes, "Object Names and IDs". */
+const MAX_NAME_CHARS = 253;
+/** In other lists, the order has no meaning. */
+const ORDERED_LIST = /(commands?|args?|patches|partitions|options)\+?$/i;
+/** These values cannot be secrets. */
+const PUBLIC =
+  /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init)$|\.spec\.(replicas|storageClassName)$/;
+
+/** Names each value by its path, such as `Pod.spec.volumes[data].hostPath.path`. */
+export function listDetails(fields: Mapping, prefix = '', parents: readonly string[] = []): Detail[] {
+  return Object.entries(fields).flatMap(([key, value]) => flatten(value, prefix + key, parents));
+}
+
+/** Kubernetes and Talos identify a document by its kind and name. */
+export function documentDetails({ kind, ...fields }: Mapping): Detail[] {
+  if (kind === undefined) return listDetails(fields);
+  return flatten(fields, nameOf(fields) ? `${asText(kind)}[${nameOf(fields)}]` : asText(kind), []);
+}
+
+function flatten(value: unknown, name: string, parents: readonly string[]): Detail[] {
+  if (value === undefined || value === null) return [];
+  const inside = [...parents, name];
+  if (Array.isArray(value) && value.every(nameOf))
+    return value.flatMap((item) => flatten(withoutName(item), `${name}[${nameOf(item)}]`, inside));
+  if (Object.keys(asMapping(value)).length > 0) return listDetails(asMapping(value), `${name}.`, inside);
+  const text = typeof value === 'string' && value !== '' ? value : canonicalText(value, name);
+  return [{ name, value: text, parents, isPublic: PUBLIC.test(name) }];
+}
+
+function withoutName(item: unknown): Mapping {
+  const { name: _name, ...fields } = asMapping(item);
+  return fields;
+}
+
+function nameOf(item: unknown): string {
+  const { name, metadata } = asMapping(item);
+  return asText(name ?? asMapping(metadata)['name']).slice(0, MAX_NAME_CHARS);
+}
+
+function canonicalText(value: unknown, key: string): string {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (!Array.isArray(value)) {
+    const fields = Object.entries(value).map(([name, inner]) => `${name}:${canonicalText(inner, name)}`);
+    return `{${fields.sort().join()}}`;
+  }
+  const items = value.map((item) => canonicalText(item, key));
+  return `[${(ORDERED_LIST.test(key) ? items : items.sort()).join()}]`;
+}

@@ -1,0 +1,109 @@
+/** What the gate does with pairs of configuration files before it measures, with etcd 3.6 as the judge of their syntax. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { execaSync } from 'execa';
+import { expect, it, vi } from 'vitest';
+import { UsageError } from '../../../src/common/base/errors.ts';
+import { runCli } from '../../support/cli.ts';
+import { describeWithPeers, findPeer } from '../../support/peers.ts';
+
+vi.mock('../../../src/harness/gate/measure.ts', async (original) => ({
+  ...(await original()),
+  measureGate: ({ candidate }) => Promise.reject(new UsageError(`measures [${candidate.flags.join(' ')}]`)),
+}));
+
+const [CONFIGS, SAMPLES] = ['configs', 'samples'].map((name) => join(import.meta.dirname, name));
+
+async function gate(program: string, baseline: string, candidate: string) {
+  const sides = [`--baseline=${program} config="${baseline}"`, `--candidate=${program} config=${candidate}`];
+  const { exitCode, stdout, stderr } = await runCli([
+    'gate',
+    ...sides,
+    '--profile=gate/one-writer',
+    '--database-size=0',
+    '--live-etcd-at-risk',
+  ]);
+  return [exitCode, (stdout || stderr).replace(/\s+/g, ' ')];
+}
+
+const pair = (name: string) =>
+  ['old', 'new'].map((age) =>
+    join(
+      CONFIGS,
+      readdirSync(CONFIGS).find((file) => file.startsWith(`${name}.${age}.`)),
+    ),
+  );
+
+const REFUSED = [
+  ['12-duration-unit', 99, /does not start.*backend-batch-interval/],
+  ['12-retention-number', 99, /does not start.*auto-compaction-retention/],
+  ['13-bool-two-words', 99, /does not start.*true/],
+  ['13-empty-value', 99, /does not start.*quota-backend-bytes/],
+  ['13-flag-and-variable', 99, /does not start.*ETCD_SNAPSHOT_COUNT/],
+  ['14-talos-denied', 99, /Talos does not allow watch-progress-notify-interval/],
+];
+
+it.each(REFUSED)('fails %s with the bundled server', async (name, exitCode, message) => {
+  expect(await gate('bundled', ...pair(name))).toEqual([exitCode, expect.stringMatching(message)]);
+});
+
+it.each([[['--baseline=old.yaml', '--candidate=new.yaml']], [['old.yaml', 'new.yaml']]])(
+  'points %j to config=',
+  async (words) => {
+    expect(await runCli(['gate', ...words])).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('config=old.yaml'),
+    });
+  },
+);
+
+describeWithPeers(['etcd'], 'a real etcd', () => {
+  const etcd = findPeer('etcd')!;
+  const hasFeatureGates = () => execaSync(etcd, ['--version', '--feature-gates='], { reject: false }).exitCode === 0;
+
+  it.each([
+    ['01-configmap-envfrom', 3, /Not tested: ConfigMap\[tuning\].data.GOGC/],
+    ['01-configmap-key', 3, /Not tested: ConfigMap\[tuning\].data.batch-limit/],
+    ['02-other-claim', 3, /Not tested: container.volumeMounts\[fast\]/],
+    ['03-talos-disk', 3, /Not tested: UnattendedInstallConfig/],
+    ['05-helm-as-k3s', 2, /helm template/],
+    ['05-helm-as-talos', 2, /helm template/],
+    ['05-k3s-wrong-key', 2, /use etcd-arg/],
+    ['06-after-etcd', 3, /Not tested: startup command/],
+    ['06-ionice', 3, /Not tested: ExecStartPost/],
+    ['06-own-variable', 3, /Not tested: BACKEND_BATCH_LIMIT/],
+    ['06-script-branch', 3, /Not tested: LIMIT; startup command/],
+    ['07-k3s-sqlite', 3, /Not tested: cluster-init true → false/],
+    ['07-kubeadm-valuefrom', 3, /Not tested: GOMAXPROCS/],
+    ['07-pod-annotation', 3, /egress-bandwidth/],
+    ['08-heading', 2, /measures .*backend-batch-limit=5/],
+    ['08-nproc', 2, /measures .*backend-batch-limit=5/],
+    ['09-cluster-api', 2, /Cluster API/],
+    ['14-k3s-bare-arg', 2, /measures (?!.*unsafe-no-fsync)/],
+    ['14-rke2-variable', 2, /measures (?!.*quota-backend-bytes=8589934592)/],
+    ...REFUSED,
+  ])('judges %s', async (name, exitCode, message) => {
+    expect(await gate(etcd, ...pair(name))).toEqual([exitCode, expect.stringMatching(message)]);
+  });
+
+  it.for([
+    ['04-feature-gates-twice', 2, /measures .*InitialCorruptCheck=true,TxnModeWriteWithSharedBuffer=false/],
+    ['07-http-urls', 3, /Not tested: listen-client-http-urls/],
+    ['11-removed-flag', 99, /not defined: -enable-v2/],
+    ['14-kubeadm-old-name', 99, /does not start.*experimental-watch-progress-notify-interval/],
+    ['15-catchup-key', 2, /measures (?!.*catchup)/],
+  ])('judges %s with etcd 3.6', async ([name, exitCode, message], { skip }) => {
+    if (!hasFeatureGates()) skip();
+    expect(await gate(etcd, ...pair(name))).toEqual([exitCode, expect.stringMatching(message)]);
+  });
+
+  it.each(readdirSync(SAMPLES))('starts with the sample %s', async (name) => {
+    expect(await gate(etcd, join(SAMPLES, name), join(SAMPLES, name))).toEqual([0, expect.stringContaining('PASS')]);
+  });
+
+  it('is inconclusive about a change that repairs the baseline, and fails if neither side starts', async () => {
+    const [good, bad] = pair('12-retention-number');
+    expect(await gate(etcd, bad, good)).toEqual([3, expect.stringContaining('nothing to compare with')]);
+    expect(await gate(etcd, bad, bad)).toEqual([99, expect.stringContaining('either')]);
+  });
+});

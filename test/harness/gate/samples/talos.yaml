@@ -1,0 +1,17 @@
+version: v1alpha1
+machine:
+  type: controlplane
+  token: s3cret # harmless
+  install:
+    disk: /dev/nvme0n1
+cluster:
+  clusterName: a # harmless
+  etcd:
+    image: registry.k8s.io/etcd:v3.6.16
+    extraArgs:
+      max-wals: 3
+---
+kind: VolumeConfig
+name: EPHEMERAL
+provisioning:
+  maxSize: 40GiB
