@@ -3,10 +3,10 @@ description: Fails if a candidate etcd regresses against a baseline. Both are be
 
 inputs:
   config:
-    description: Path of an etcd configuration or pod manifest. Compares the pull request's version with the base branch's
+    description: Path of an etcd configuration or pod manifest. Compares the pull request's version with the merge base's
     default: ''
   base:
-    description: Branch, tag or full commit SHA with the baseline's version of config. Defaults to the base of the pull request
+    description: Branch, tag or full commit SHA with the baseline's version of config. For a branch, the merge base is used. Defaults to the base of the pull request
     default: ''
   baseline:
     description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
@@ -87,10 +87,11 @@ runs:
         esac
         summary="$(mktemp -d)/gate.md"
         echo "summary=$summary" >> "$GITHUB_OUTPUT"
+        note="${summary%/*}/note.md"
         if [ -n "$CONFIG" ]; then
           base_config="${summary%/*}/base-${CONFIG##*/}"
           trap 'rm -f "$base_config"' EXIT
-          sh "$ETCDMARK/deploy/base-config.sh" "$CONFIG" "$BASE" > "$base_config"
+          sh "$ETCDMARK/deploy/base-config.sh" "$CONFIG" "$BASE" "$note" > "$base_config"
           CANDIDATE="${CANDIDATE:-$BASELINE}"
           CANDIDATE="${CANDIDATE:+$CANDIDATE }config=$CONFIG"
           BASELINE="${BASELINE:+$BASELINE }config=$base_config"
@@ -110,6 +111,7 @@ runs:
         done <<< "${PROFILES//,/$'\n'}"
         code=0
         node "$ETCDMARK/dist/main.js" gate "${options[@]}" || code=$?
+        if [ -f "$note" ] && [ -f "$summary" ]; then cat "$summary" >> "$note"; mv "$note" "$summary"; fi
         if [ -f "$summary" ]; then cat "$summary" >> "$GITHUB_STEP_SUMMARY"; fi
         case "$code" in
           0) echo 'verdict=pass' >> "$GITHUB_OUTPUT" ;;
@@ -120,7 +122,7 @@ runs:
             ;;
           99)
             echo 'verdict=fail' >> "$GITHUB_OUTPUT"
-            echo '::error title=etcdmark gate::The candidate regressed. See the job summary for details.'
+            echo '::error title=etcdmark gate::The candidate regressed or did not start. See the job summary for details.'
             ;;
         esac
         exit "$code"

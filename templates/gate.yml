@@ -10,10 +10,10 @@ spec:
       description: Name of the job. Each include of this component needs a different one
       default: etcdmark-gate
     config:
-      description: Path of an etcd configuration or pod manifest. Compares the merge request's version with the base branch's
+      description: Path of an etcd configuration or pod manifest. Compares the merge request's version with the merge base's
       default: ''
     base:
-      description: Branch, tag or full commit SHA with the baseline's version of config. Defaults to the base of the merge request
+      description: Branch, tag or full commit SHA with the baseline's version of config. For a branch, the merge base is used. Defaults to the base of the merge request
       default: ''
     baseline:
       description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
@@ -47,6 +47,8 @@ spec:
     stage:
       default: test
 ---
+# The project's workflow:rules select the pipelines. A rule here could create a merge request pipeline with only this job,
+# which would let a change merge although the project's other jobs failed.
 '$[[ inputs.job-name ]]':
   stage: $[[ inputs.stage ]]
   image: node:22
@@ -79,9 +81,10 @@ spec:
     - npm --prefix "$gate_checkout" run -s setup
   script:
     - |
+      gate_note="$gate_checkout/note.md"
       if [ -n "$GATE_CONFIG" ]; then
         base_config="$gate_checkout/base-${GATE_CONFIG##*/}"
-        sh "$gate_checkout/deploy/base-config.sh" "$GATE_CONFIG" "$GATE_BASE" > "$base_config" || exit 2
+        sh "$gate_checkout/deploy/base-config.sh" "$GATE_CONFIG" "$GATE_BASE" "$gate_note" > "$base_config" || exit 2
         GATE_CANDIDATE="${GATE_CANDIDATE:-$GATE_BASELINE}"
         GATE_CANDIDATE="${GATE_CANDIDATE:+$GATE_CANDIDATE }config=$GATE_CONFIG"
         GATE_BASELINE="${GATE_BASELINE:+$GATE_BASELINE }config=$base_config"
@@ -103,6 +106,7 @@ spec:
     - |
       code=0
       node "$gate_checkout/dist/main.js" gate "$@" --junit gate.xml --markdown gate.md --report gate.html --force || code=$?
+      if [ -f "$gate_note" ] && [ -f gate.md ]; then cat gate.md >> "$gate_note"; mv "$gate_note" gate.md; fi
       if [ "$code" = 3 ] && [ "$GATE_FAIL_ON_INCONCLUSIVE" = true ]; then code=1; fi
       if [ "$code" != 0 ]; then exit "$code"; fi
   # Exit code 3 means inconclusive, which GitLab then shows as a warning.

@@ -177,6 +177,8 @@ async function runAction(
 }
 
 const CONFIG = 'my cluster/etcd.yaml';
+const NEW_CONFIG = 'added.yaml';
+const NEW_FILE_SUMMARY = /^> `added.yaml` is new .* whether etcd starts with it\.\n\ngate --baseline config=/;
 
 /** A shallow clone of a change that lowers etcd's CPU limit from 2 to 1. Since then, the base branch has raised it to 4. */
 function checkOutChange(): { place: string; base: string; head: string } {
@@ -198,6 +200,7 @@ function checkOutChange(): { place: string; base: string; head: string } {
   const base = commit(2);
   commit(4);
   git('checkout', '-q', '-b', 'change', base);
+  writeFileSync(join(origin, NEW_CONFIG), 'snapshot-count: 5000');
   const head = commit(1);
   git('clone', '-q', '--depth', '1', `file://${origin}`, place);
   return { place, base, head };
@@ -241,7 +244,7 @@ describe('the GitHub action', () => {
 
   it.each([
     ['', 'resources.limits.cpu 2 → 1'],
-    ['main', 'resources.limits.cpu 4 → 1'],
+    ['origin/main', 'resources.limits.cpu 2 → 1'],
   ])(
     'compares the etcd config file with its version in the base revision (base input: %j)',
     async (base, difference) => {
@@ -268,6 +271,14 @@ describe('the GitHub action', () => {
     writeFileSync(join(place, 'new.yaml'), 'snapshot-count: 5');
     const result = await runAction(etcdmarkThatExits(0), given, { GITHUB_EVENT_NAME, GITHUB_SHA: head }, place);
     expect(result).toMatchObject({ status: 2, verdict: '', log: expect.stringContaining(message) });
+  });
+
+  it.each([0, 99])('says in the log and the summary that a file is new, and keeps exit code %i', async (code) => {
+    const { place, base } = checkOutChange();
+    const result = await runAction(etcdmarkThatExits(code), { config: NEW_CONFIG, base }, {}, place);
+    expect(result.status).toBe(code);
+    expect(result.log).toContain(`${NEW_CONFIG} is new`);
+    expect(result.summary).toMatch(NEW_FILE_SUMMARY);
   });
 
   it('passes the name of a preset to --rules', async () => {
@@ -482,6 +493,15 @@ describe('the GitLab component', () => {
       `--baseline 3.6.16 config=${copy} --candidate 3.6.16 config=${CONFIG} `,
     );
     expect(readFileSync(copy, 'utf8')).toContain('"cpu":2');
+  });
+
+  it('says in the log and the summary that a file is new', () => {
+    const { place, base } = checkOutChange();
+    const env = { ...jobEnvironment({ config: NEW_CONFIG }), CI_MERGE_REQUEST_DIFF_BASE_SHA: base };
+    const script = [`gate_checkout=${etcdmarkThatExits(99)}`, ...job.script].join('\n');
+    const { status, stderr } = spawnSync('sh', ['-ec', script], { cwd: place, env, encoding: 'utf8' });
+    expect([status, stderr]).toEqual([99, expect.stringContaining(`${NEW_CONFIG} is new`)]);
+    expect(readFileSync(join(place, 'gate.md'), 'utf8')).toMatch(NEW_FILE_SUMMARY);
   });
 
   it('keeps etcdmark-gate as the default job name', () => {
