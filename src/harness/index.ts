@@ -17,6 +17,7 @@ import {
 import type { Probe, Run } from './results/run/index.ts';
 import { combineResults } from './store/bundles.ts';
 import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
+import type { PlanInput } from './store/upgrade-plan.ts';
 import { upgradeResult } from './store/upgrade.ts';
 import type {
   AssessOptions,
@@ -24,7 +25,6 @@ import type {
   DiagnoseOptions,
   GateOptions,
   PlanOptions,
-  PlanResult,
   ProbeOptions,
   RunOptions,
 } from './tasks/api-options.ts';
@@ -51,9 +51,12 @@ export type ProbeResult = Probe;
 export type RunResult = Run;
 export type AssessResult = ResultOf<'assessment'>;
 export type GateResult = ResultOf<'gate'>;
+export type PlanResult = ResultOf<'plan'>;
 export type DiagnoseResult = Diagnosis;
-export type EtcdmarkResult =
-  Result | PlanResult | (Omit<ResultOf<'disk-comparison'>, 'plan'> & { plan?: PlanResult | undefined });
+export type EtcdmarkResult = Result;
+
+/** A result from any release. */
+type ResultInput = Result | PlanInput | (Omit<ResultOf<'disk-comparison'>, 'plan'> & { plan?: PlanInput | undefined });
 
 /** Tests whether the disk that holds a directory is fast enough for etcd. */
 export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
@@ -64,12 +67,13 @@ export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
 }
 
 /** `RunOptions.slo` keeps its released type, a string. */
-type SeveralSlos = Partial<Omit<RunOptions, 'slo'>> & { readonly slo: readonly string[] };
+type SeveralSlos = Partial<Omit<RunOptions, 'slo'>> & {
+  /** A string or an array of strings. */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- Programs that use `Parameters<typeof run>` assign arrays and read strings.
+  readonly slo: any;
+};
 
 /** Runs one workload against a temporary cluster, or against `endpoints`. */
-export function run(options: RunOptions | Omit<RunOptions, 'profile'> | SeveralSlos): Promise<RunResult>;
-// `Parameters<typeof run>` refers to the last signature, in which `slo` is a string.
-export function run(options: RunOptions | Omit<RunOptions, 'profile'>): Promise<RunResult>;
 export function run(options: RunOptions | Omit<RunOptions, 'profile'> | SeveralSlos): Promise<RunResult> {
   return callTask('run', RUN_OPTIONS, options, async (args, context) => {
     const { output } = options;
@@ -99,7 +103,7 @@ export function gate(options: GateOptions): Promise<GateResult> {
 }
 
 /** Estimates the database size, memory and disk that etcd needs for a Kubernetes cluster. */
-export function plan(options: PlanOptions): Promise<ResultOf<'plan'>> {
+export function plan(options: PlanOptions): Promise<PlanResult> {
   return callTask('plan', PLAN_OPTIONS, options, planTask).then(withHeadline);
 }
 
@@ -110,7 +114,7 @@ export function diagnose(options: DiagnoseOptions = {}): Promise<DiagnoseResult>
 
 /** Renders a result, or a comparison of several probes or runs. For a plan, `format` can also select a configuration snippet. */
 export async function render(
-  result: EtcdmarkResult | readonly EtcdmarkResult[],
+  result: ResultInput | readonly ResultInput[],
   format: Format | SettingFormat | 'junit',
   options?: RenderOptions,
 ): Promise<string> {

@@ -140,13 +140,3 @@ type DiagnoseOptions = Optional<
 >;
 
 type ClusterOptions = Optional<{ members: number; port: number; dataDir: string; etcdFlag: OneOrMore }>;
-
-// Up to 1.3.0, a plan had no outlook. Since 1.4.0, programs read the outlook without checking for undefined.
-type PlanWithoutOutlook = Omit<Awaited<ReturnType<typeof api.plan>>, 'outlook'>;
-export const asPlan = (plan: PlanWithoutOutlook): api.PlanResult => plan;
-export const asResult = (plan: PlanWithoutOutlook): api.EtcdmarkResult => plan;
-export const asOptions = (plan: PlanWithoutOutlook): [api.ProbeOptions, api.AssessOptions] => [{ plan }, { plan }];
-export const stepTexts = (plan: api.PlanResult): string[] => plan.outlook.steps.map(({ text }) => text);
-
-export const slo = (options: Parameters<typeof api.run>[0]): string | undefined => options.slo;
-export const withSlos = (run: typeof api.run): unknown => run({ slo: ['p50<5ms', 'p99<50ms'] });

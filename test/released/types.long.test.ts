@@ -57,3 +57,11 @@ it('keeps the types of previously released library options', async () => {
   copyFileSync(join(import.meta.dirname, 'api-options.ts'), join(project, 'options.mts'));
   expect(await typeErrors([join(project, 'options.mts')])).toBe('');
 });
+
+it.each(['--strict', '--noUncheckedIndexedAccess', '--exactOptionalPropertyTypes'])(
+  'compiles code written for earlier releases with %s',
+  async (flag) => {
+    copyFileSync(join(import.meta.dirname, 'api-usage.ts'), join(project, 'usage.mts'));
+    expect(await typeErrors([join(project, 'usage.mts')], flag)).toBe('');
+  },
+);

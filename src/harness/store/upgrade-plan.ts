@@ -6,7 +6,11 @@ import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } fro
 import { defaultSnapshotCount } from '../judge/wal.ts';
 import type { ClusterNeeds, Outlook, Plan } from '../results/plan.ts';
 import { formatBytes, type Sizing } from '../results/run/index.ts';
+import type { ResultOf } from '../results/result.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
+
+/** A plan from any release. Up to 1.3.0, plans had no `outlook`. */
+export type PlanInput = ResultOf<'plan'> | Omit<ResultOf<'plan'>, 'outlook'>;
 
 export function upgradePlan(stored: Plan): Plan {
   const plan = withSizings(stored);

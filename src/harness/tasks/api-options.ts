@@ -2,7 +2,7 @@
  * Option types of the public API. Each option is a flag in camelCase; see `etcdmark COMMAND --help` for its meaning and
  * default.
  */
-import type { ResultOf } from '../report/index.ts';
+import type { PlanInput } from '../store/upgrade-plan.ts';
 import type { JobProgress } from '../results/progress.ts';
 import type { Probe } from '../results/run/index.ts';
 import type { ASSESS_OPTIONS } from './assess.ts';
@@ -19,12 +19,6 @@ type OneOrMore = string | readonly string[];
 type Named = OneOrMore | Readonly<Record<string, string | number>>;
 /** A number with its unit: `30s`, `8ms`, `10/min`, `2%`. */
 type Quantity = string;
-
-/**
- * Every plan that etcdmark returns has an `outlook`, but a value from 1.3.0 or earlier does not. An index signature accepts both, and
- * unlike an optional field, it does not make readers check for undefined.
- */
-export type PlanResult = Omit<ResultOf<'plan'>, 'outlook'> & Record<`outlook${string}`, ResultOf<'plan'>['outlook']>;
 
 export interface TaskProgress extends JobProgress {
   /** A one-off message, such as a warning or the result of a step. */
@@ -56,7 +50,7 @@ interface ApiNames {
 type ApiTypes = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'since' | 'until', Quantity> &
   Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval' | 'databaseInUse', Quantity> &
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
-    plan: string | PlanResult;
+    plan: string | PlanInput;
     disk: string | Probe | readonly (string | Probe)[];
   } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
     whatIf: string | Optional<{ nodes: number; pods: number; jobs: number }>;
