@@ -2,6 +2,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { decidingReason } from '../judge/assessment.ts';
 import { quotaForRetry } from '../judge/capacity.ts';
+import { runSizing } from '../judge/sizing.ts';
 import { unsafeVolume } from '../judge/disk/volume.ts';
 import { diskLatency } from '../judge/evidence.ts';
 import { BOTTLENECKS, judgeFindings } from '../judge/findings.ts';
@@ -46,7 +47,9 @@ export function runResult(measured: MeasuredRun): Run {
 
 /** Recomputes a run's cause, findings and recommendations, optionally with new `facts`. The verdict and reasons do not change. */
 export function withAdvice({ cause: _stored, ...stored }: Run, facts?: Facts): Run {
-  const run = facts === undefined ? stored : { ...stored, facts: { ...stored.facts, ...facts } };
+  const given = facts === undefined ? stored : { ...stored, facts: { ...stored.facts, ...facts } };
+  const sizing = runSizing(given);
+  const run = sizing === undefined ? given : { ...given, facts: { ...given.facts, sizing } };
   const context = { run, facts: run.facts ?? {} };
   const explained = explainMiss(run, run.reasons ?? []);
   const cause = explained && describeCause(explained, quotaForRetry(context));

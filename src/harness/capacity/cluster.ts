@@ -57,6 +57,8 @@ export interface Cluster {
   readonly workload?: string | undefined;
   /** Undefined for a cluster that does not exist yet. */
   readonly present?: CurrentDatabase | undefined;
+  /** The quota of a run's members; null if unknown, or if etcdmark raised it. A quota in `present` takes precedence. */
+  readonly testedQuotaBytes?: number | null;
   /** The settings that the user stated. `present` and `settings` include them. */
   readonly given?: Readonly<Record<'quotaBytes' | 'heartbeatMs' | 'electionMs', number | undefined>>;
   readonly nodes: number;

@@ -1,5 +1,5 @@
 /** Builds the cluster model and the sizing for a run. */
-import { combineSizings } from '../judge/sizing.ts';
+import { combineSizings, testedQuota } from '../judge/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../results/run/index.ts';
 import { type Cluster } from './cluster.ts';
 import { measured } from './estimate.ts';
@@ -31,10 +31,11 @@ export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCo
   return {
     ...observedCluster(load, { members, ...compaction }),
     hasKubernetes,
+    testedQuotaBytes: testedQuota(run),
     measuredGrowth: measuredGrowth(run),
     hasRealDatabase: isUsersDatabase || (snapshot ?? fill ?? run.cluster?.databaseBytes) !== undefined,
     ...(snapshot && { unexplained: existingData(snapshot.sizeBytes), leftOut: undefined }),
-    // Members started for the run do not have the user's settings. A run is also too short for its file size to reflect the workload.
+    // Members started for the run are not an existing cluster. A run is also too short for its file size to reflect the workload.
     ...(kind === 'endpoints' && {
       present: { fileBytes: dbSizeBytes ?? undefined, quotaBytes: settings.quotaBackendBytes },
       settings,

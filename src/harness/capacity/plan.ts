@@ -64,8 +64,6 @@ export interface PlanOptions {
   readonly nowMs: number;
   readonly target?: Size | undefined;
   readonly isJobDurationGiven?: boolean;
-  /** The quota of the members that a run started; null if etcdmark chose it. It is stored, but does not count as the current quota. */
-  readonly testedQuotaBytes?: number | null | undefined;
   /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;
 }
@@ -159,7 +157,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     curve: computeSizeCurve(planned.cluster, overhead, cluster.nodes / Math.max(1, planned.cluster.nodes)),
     ...definedOf({
       managed,
-      presentQuotaBytes: currentQuotaBytes === undefined ? options.testedQuotaBytes : currentQuotaBytes,
+      presentQuotaBytes: currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes,
       leftOut: cluster.leftOut,
       contents: cluster.contents,
       jobsFit: fewestJobs && {

@@ -1,6 +1,6 @@
 /** Applies the sizing rules to a cluster. */
 import { definedOf } from '../../common/base/defined.ts';
-import { chooseRetention, cappedHighEstimate, sizeEtcd } from '../judge/sizing.ts';
+import { chooseRetention, cappedHighEstimate, keepTestedQuota, sizeEtcd } from '../judge/sizing.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { scaleAll, type Cluster } from './cluster.ts';
 import { readValue } from './estimate.ts';
@@ -24,7 +24,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
   const atHorizon = scaleAll(cluster, growth);
   const { writes, bytes } = modelWalWrites(atHorizon);
   const { present, measured, hasKubernetes = true } = cluster;
-  const sizing = sizeEtcd({
+  const needed = sizeEtcd({
     databaseBytes: expectedDatabaseBytes(cluster, overhead),
     peakBytes: cappedHighEstimate(databaseSize(atHorizon, overhead)),
     isKubernetes: hasKubernetes,
@@ -41,6 +41,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     version: cluster.version,
     snapshotCount: cluster.settings?.snapshotCount,
   });
+  const sizing = present?.quotaBytes ? needed : keepTestedQuota(needed, cluster.testedQuotaBytes);
   const { replacedCompaction: compaction } = cluster;
   if (compaction === undefined) return sizing;
   const current =

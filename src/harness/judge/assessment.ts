@@ -7,7 +7,7 @@ import { DISK_METRICS, usesProbedVolume } from './run/disks.ts';
 import { judgeRun } from './run/reasons.ts';
 import { isOpenForLackOfCpu } from './run/workload-probe.ts';
 import { NEVER_LOWERED_DEFAULTS } from './settings.ts';
-import { combineSizings } from './sizing.ts';
+import { combineSizings, runSizing } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 /**
@@ -97,7 +97,7 @@ export function workloadVerdict(run: Run): Verdict {
 
 /** Combines the sizings of all workloads. Returns undefined if any run lacks one. */
 export function combineRunSizings(runs: readonly Run[]): Sizing | undefined {
-  const [first, ...others] = runs.flatMap(({ facts }) => facts?.sizing ?? []);
+  const [first, ...others] = runs.flatMap((run) => runSizing(run) ?? []);
   return first && others.length === runs.length - 1 ? combineSizings([first, ...others]) : undefined;
 }
 

@@ -3,7 +3,7 @@ import { formatRetention, type Sizing } from '../results/run/index.ts';
 import type { AdviceInput } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
-import { minQuotaFor, sizeEtcd } from './sizing.ts';
+import { minQuotaFor, sizeEtcd, testedQuota } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
@@ -56,13 +56,13 @@ export function sizingWithoutWorkload({ run, facts }: AdviceInput): Sizing {
   });
 }
 
-function currentDatabaseInRun({ run: { target, server } }: AdviceInput): {
+function currentDatabaseInRun({ run }: AdviceInput): {
   fileBytes: number;
   quotaBytes: number | undefined;
 } {
   return {
-    fileBytes: (target.kind === 'endpoints' && server.dbSizeBytes) || 0,
-    quotaBytes: (target.fill ?? target).isQuotaRaised ? undefined : target.settings?.quotaBackendBytes,
+    fileBytes: (run.target.kind === 'endpoints' && run.server.dbSizeBytes) || 0,
+    quotaBytes: testedQuota(run) ?? undefined,
   };
 }
 

@@ -6,7 +6,7 @@
  */
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import type { ManagedProvider } from '../results/plan.ts';
-import type { Sizing } from '../results/run/index.ts';
+import type { Run, Sizing } from '../results/run/index.ts';
 import { RETENTIONS_S } from './plan/compaction.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
 import { sizeWal, type WalInput } from './wal.ts';
@@ -53,6 +53,31 @@ export function sizeEtcd(input: SizingInput): Sizing {
     ...sizeWal(input),
     ...(autoCompaction && { autoCompaction }),
   });
+}
+
+/** The quota that a run's members had. Null if it is unknown, or if etcdmark raised it. */
+export function testedQuota({ target }: Pick<Run, 'target'>): number | null {
+  return (target.fill ?? target).isQuotaRaised ? null : (target.settings?.quotaBackendBytes ?? null);
+}
+
+export function highestTestedQuota(runs: readonly Run[]): number | null {
+  return Math.max(0, ...runs.map((run) => testedQuota(run) ?? 0)) || null;
+}
+
+/** A tested quota counts as the user's if it exceeds etcd's default. A smaller one is usually set to make a test fill it. */
+export function configuredQuota(testedBytes: number | null | undefined): number | null {
+  return testedBytes && testedBytes > quotaDefault.value ? testedBytes : null;
+}
+
+/** Keeps a tested quota that is above the recommended one, and sizes the volume for it. */
+export function keepTestedQuota(sizing: Sizing, testedBytes: number | null | undefined): Sizing {
+  const quotaBytes = configuredQuota(testedBytes) ?? 0;
+  return quotaBytes > sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes }) : sizing;
+}
+
+/** The sizing to base a run's advice on. The stored one ignores the tested quota if it came from a plan or an earlier release. */
+export function runSizing(run: Run): Sizing | undefined {
+  return run.facts?.sizing && keepTestedQuota(run.facts.sizing, testedQuota(run));
 }
 
 /** Sizes a Kubernetes cluster from its database size alone. */

@@ -52,10 +52,7 @@ import { resolveConflicts } from './conflicts.ts';
 import { storedObjects } from '../store/capacity-inputs.ts';
 
 /** The cluster model, and any other measurements from its source. */
-interface ClusterDescription extends Pick<
-  PlanOptions,
-  'cluster' | 'source' | 'peerRttMs' | 'headroom' | 'testedQuotaBytes'
-> {
+interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
   readonly growthPerMonth?: number | undefined;
@@ -317,6 +314,5 @@ export function describeRunCluster(run: Run, stated?: StatedCompaction): Cluster
     peerRttMs: facts?.peerRtt?.meanMs,
     disk: disk && modelFromProbe(disk, disk.path),
     headroom: knee?.headroom,
-    testedQuotaBytes: (target.fill ?? target).isQuotaRaised ? null : (target.settings?.quotaBackendBytes ?? null),
   };
 }

@@ -1,5 +1,6 @@
 /** Plans for the workloads of stored runs. */
 import { type Candidate, DEFAULT_HORIZON, hasKnownRates, observedLoad } from '../capacity/index.ts';
+import { highestTestedQuota } from '../judge/sizing.ts';
 import { loadProfile, profileNames } from '../profiles/load.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Run } from '../results/run/index.ts';
@@ -17,10 +18,11 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
   const planned = recorded.some(hasFixedRates) ? recorded.filter(hasFixedRates) : recorded;
   // A test often starts fewer members than the cluster will have.
   const members = Math.max(DEFAULT_MEMBERS, ...runs.map(({ target }) => target.members));
+  const testedQuotaBytes = highestTestedQuota(runs);
   const [cluster, ...otherWorkloads] = planned.map((run) => {
     const load = observedLoad(storedObjects(run), `the profile ${run.profile.name}`);
     const databaseBytes = run.target.snapshot?.sizeBytes ?? run.cluster?.databaseBytes;
-    return { ...clusterFromLoad(load, databaseBytes), members, workload: run.profile.name };
+    return { ...clusterFromLoad(load, databaseBytes), members, testedQuotaBytes, workload: run.profile.name };
   });
   if (cluster === undefined) return undefined;
   const plan = makePlan({
@@ -31,7 +33,6 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
     source: profilesSource(planned.map(({ profile }) => profile.name)),
     peerRttMs: planned[0]!.cluster?.peerRttMs,
     nowMs: Date.parse(planned[0]!.startedAt),
-    testedQuotaBytes: null,
   });
   const skipped = recorded.filter((run) => !planned.includes(run)).map(({ profile }) => unplannedWarning(profile.name));
   return { ...plan, warnings: [...skipped, ...plan.warnings] };

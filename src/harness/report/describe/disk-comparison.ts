@@ -37,7 +37,7 @@ import { byPercentile, hostLabel, joined, midSentence, reproduceSection } from '
 import { pricesText } from './plan-cost.ts';
 import { comparisonTable } from './plan-disks.ts';
 import { outlookText } from './plan-outlook.ts';
-import { planSettings, planSettingsPanel } from './plan-settings.ts';
+import { planSettings, planSettingsPanel, withTestedQuota } from './plan-settings.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
 import { responseLimitMs, workloadMark } from './run-answer.ts';
@@ -48,7 +48,8 @@ import { waiverNote } from './workload-rows.ts';
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
 export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { summary }: ReportOptions): Blocks {
-  const { plan } = result;
+  const tested = result.disks.map(({ run }) => run);
+  const plan = result.plan && withTestedQuota(result.plan, tested);
   const grid = buildGrid(result);
   const { rows, best, isSimulated } = grid;
   const { run: first } = result.disks[0]!;

@@ -4,6 +4,7 @@ import type { Plan } from '../../results/plan.ts';
 import { checksOf, formatBytes, formatCheck, formatMs, type Probe, type Run } from '../../results/run/index.ts';
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../blocks.ts';
 import { ifKnown, joined } from './parts.ts';
+import { withTestedQuota } from './plan-settings.ts';
 import { describePlan } from './plan.ts';
 import { checkMark } from './probe-answer.ts';
 import { mainCharts, runEvidence } from './run-evidence.ts';
@@ -58,5 +59,7 @@ export function appendixSection(plan: Plan, runs: readonly Run[]): Blocks {
   const workloads = runs.map(({ disk: _shownAbove, ...run }, i) =>
     collapsed(`Workload: ${run.profile.name}`, [mainCharts(run), runEvidence(run, undefined)], runAnchor(i)),
   );
-  return htmlOnly(section('Appendix', collapsed('Capacity plan', describePlan(plan, {})), workloads));
+  return htmlOnly(
+    section('Appendix', collapsed('Capacity plan', describePlan(withTestedQuota(plan, runs), {})), workloads),
+  );
 }

@@ -3,10 +3,10 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import type { Timeouts } from '../../judge/settings.ts';
-import { minVolumeFor } from '../../judge/sizing.ts';
+import { configuredQuota, highestTestedQuota, keepTestedQuota, minVolumeFor } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Plan } from '../../results/plan.ts';
-import { formatBytes, formatMs } from '../../results/run/index.ts';
+import { formatBytes, formatMs, type Run, type Sizing } from '../../results/run/index.ts';
 import {
   CUSTOM_RESOURCES_SOURCE,
   QUOTA_REASONS,
@@ -75,9 +75,37 @@ function knownTimeouts({ current }: Plan): Timeouts | undefined {
   return { heartbeatMs: current.heartbeatMs.value, electionMs: current.electionMs.value };
 }
 
+/** Adds the quota of the runs that a report shows with the plan. */
+export function withTestedQuota(plan: Plan, runs: readonly Run[]): Plan {
+  return { ...plan, presentQuotaBytes: configuredQuota(highestTestedQuota(runs)) ?? plan.presentQuotaBytes };
+}
+
+/** The sizing for a tested quota that exceeds the planned one, because the plan predates the test or is from an earlier release. */
+function sizingAbovePlan(plan: Plan): Sizing | undefined {
+  const { sizing } = plannedSize(plan).order;
+  const kept = keepTestedQuota(sizing, plan.presentQuotaBytes);
+  return kept.quotaBytes > sizing.quotaBytes ? kept : undefined;
+}
+
+function safeSettings(plan: Plan): Plan['settings'] {
+  const kept = sizingAbovePlan(plan);
+  return plan.settings.map((advised) =>
+    kept && advised.setting === 'quota-backend-bytes' ? { ...advised, recommended: kept.quotaBytes } : advised,
+  );
+}
+
 function quotaFact(plan: Plan, isSummary: boolean): Fact {
   const { outlook } = plan;
-  const { quotaBytes, quotaReason, currentQuotaBytes } = plannedSize(plan).order.sizing;
+  const {
+    quotaBytes,
+    quotaReason,
+    currentQuotaBytes = configuredQuota(plan.presentQuotaBytes),
+  } = plannedSize(plan).order.sizing;
+  const kept = sizingAbovePlan(plan);
+  if (kept) {
+    const text = `This quota needs a ${formatBytes(kept.volumeBytes)} volume. The rest of the plan assumes a quota of ${formatBytes(quotaBytes)}.`;
+    return quotaRow(kept.quotaBytes, kept.quotaBytes, text);
+  }
   if (isSummary && outlook.state === 'fits' && quotaReason === 'custom-resources' && !currentQuotaBytes)
     return ['Quota', `${formatBytes(quotaBytes)}, to leave room for custom resources`];
   const withSteps =
@@ -123,7 +151,7 @@ export function settingsWarning(plan: Plan): string | undefined {
 function buildSnippets(plan: Plan): Snippets {
   const { currentQuotaBytes, isKubernetes, snapshotCount } = plannedSize(plan).order.sizing;
   return {
-    settings: plan.settings,
+    settings: safeSettings(plan),
     isNew: currentQuotaBytes === undefined,
     isKubernetes,
     snapshotCount,
@@ -155,7 +183,7 @@ export function planSettings(plan: Plan): Blocks {
 /** The main settings, for a report's first screen. */
 export function planSettingsPanel(plan: Plan): FigurePanel {
   const figure = (label: string, name: string, format: (value: number) => string): FigurePanel['figures'] =>
-    plan.settings.flatMap(
+    safeSettings(plan).flatMap(
       (advised) => (advised.setting === name && settingFigure(label, { ...advised, current: null }, format)) || [],
     );
   const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');

@@ -1,5 +1,6 @@
 /** The etcd settings that a run, an assessment or a probe recommends. */
 import { safeRecommendations } from '../../assemble/run.ts';
+import { configuredQuota } from '../../judge/sizing.ts';
 import { strictestRecommendations, combineRunSizings } from '../../judge/assessment.ts';
 import { isGenericBenchmark } from '../../judge/run/benchmark.ts';
 import { mustBeRaised, NEVER_LOWERED_DEFAULTS } from '../../judge/settings.ts';
@@ -61,7 +62,7 @@ export function combineAdvice(runs: readonly Run[]): Advice {
 /** The index in a recommendation's `cases` that applies until the peer RTT is measured: multi-zone. */
 const ASSUMED_TOPOLOGY = 1;
 
-/** True if etcdmark started the members, in which case their settings are not the user's. */
+/** True if etcdmark started the members, in which case their settings may not be the user's. */
 function hasStartedMembers({ runs = [] }: Advice): boolean {
   return runs.some(({ target }) => target.kind !== 'endpoints');
 }
@@ -72,7 +73,8 @@ function resolveRecommendations(advice: Advice): Recommendation[] {
     const isLowered = !(recommendation.setting in NEVER_LOWERED_DEFAULTS);
     if (isLowered)
       return recommendation.need && hasStartedMembers(advice) ? { ...recommendation, answer: 'set' } : recommendation;
-    const current = hasStartedMembers(advice) ? null : recommendation.current;
+    const configured = isTimeout(recommendation) ? null : configuredQuota(Number(recommendation.current));
+    const current = hasStartedMembers(advice) ? configured : recommendation.current;
     const recommended =
       (isTimeout(recommendation) ? recommendation.cases?.[ASSUMED_TOPOLOGY]?.recommended : undefined) ??
       recommendation.recommended;
