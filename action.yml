@@ -94,7 +94,9 @@ runs:
           sh "$ETCDMARK/deploy/base-config.sh" "$CONFIG" "$BASE" "$note" > "$base_config"
           CANDIDATE="${CANDIDATE:-$BASELINE}"
           CANDIDATE="${CANDIDATE:+$CANDIDATE }config=$CONFIG"
-          BASELINE="${BASELINE:+$BASELINE }config=$base_config"
+          # With one path on both sides, the gate never passes without starting etcd.
+          if grep -q ' is new since ' "$note"; then old_config="$CONFIG"; else old_config="$base_config"; fi
+          BASELINE="${BASELINE:+$BASELINE }config=$old_config"
         elif [ -z "$BASELINE" ] || [ -z "$CANDIDATE" ]; then
           echo '::error title=etcdmark gate::Set config, or both baseline and candidate'; exit 2
         fi

@@ -87,6 +87,8 @@ spec:
         sh "$gate_checkout/deploy/base-config.sh" "$GATE_CONFIG" "$GATE_BASE" "$gate_note" > "$base_config" || exit 2
         GATE_CANDIDATE="${GATE_CANDIDATE:-$GATE_BASELINE}"
         GATE_CANDIDATE="${GATE_CANDIDATE:+$GATE_CANDIDATE }config=$GATE_CONFIG"
+        # With one path on both sides, the gate never passes without starting etcd.
+        if grep -q ' is new since ' "$gate_note"; then base_config="$GATE_CONFIG"; fi
         GATE_BASELINE="${GATE_BASELINE:+$GATE_BASELINE }config=$base_config"
       elif [ -z "$GATE_BASELINE" ] || [ -z "$GATE_CANDIDATE" ]; then
         echo 'etcdmark: set config, or both baseline and candidate' >&2; exit 2

@@ -250,7 +250,7 @@ describe('the GitHub action', () => {
     async (base, difference) => {
       const { place, head } = checkOutChange();
       const event = { GITHUB_EVENT_NAME: 'pull_request', GITHUB_SHA: head, GITHUB_BASE_REF: 'main' };
-      const result = await runAction(ROOT, { config: CONFIG, base }, event, place);
+      const result = await runAction(ROOT, { config: CONFIG, base, baseline: 'bundled' }, event, place);
       expect(result).toMatchObject({
         status: 0,
         verdict: 'inconclusive',
@@ -279,6 +279,7 @@ describe('the GitHub action', () => {
     expect(result.status).toBe(code);
     expect(result.log).toContain(`${NEW_CONFIG} is new`);
     expect(result.summary).toMatch(NEW_FILE_SUMMARY);
+    expect(result.summary).toContain(`--baseline config=${NEW_CONFIG} `);
   });
 
   it('passes the name of a preset to --rules', async () => {

@@ -155,6 +155,22 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     });
   });
 
+  it('reopens a run whose quota was disabled', async () => {
+    const options = [`--etcd=${etcd}`, '--members=1', '--duration=1s', `--output=${folder}`, '--json'];
+    const { stdout } = await runCli([
+      'run',
+      'event-flood',
+      '--config-file',
+      write('quota-backend-bytes: -1'),
+      ...options,
+    ]);
+    writeFileSync(join(folder, 'no-quota.json'), stdout);
+    expect(await runCli(['report', join(folder, 'no-quota.json'), '--format=text'])).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    });
+  });
+
   it('runs a workload with the settings of --config-file', async () => {
     const file = write(k3s({ ...BASE, 'snapshot-count': '777' }));
     const options = [`--etcd=${etcd}`, '--members=1', '--duration=1s', `--output=${folder}`, '--json'];

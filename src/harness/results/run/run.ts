@@ -39,8 +39,8 @@ const TARGET_KINDS = ['bundled', 'etcd', 'endpoints'] as const;
 const SettingsSchema = storedObject({
   heartbeatIntervalMs: z.number().positive().optional(),
   electionTimeoutMs: z.number().positive().optional(),
-  /** The quota in effect: 2 GiB if the flag is 0. */
-  quotaBackendBytes: z.number().nonnegative().optional(),
+  /** The quota in effect: 2 GiB if the flag is 0, and negative if the quota is disabled. */
+  quotaBackendBytes: z.number().optional(),
   autoCompactionMode: z.enum(['periodic', 'revision']).optional(),
   /** In the flag's format: `1h`, `1000`, or `0` for off. */
   autoCompactionRetention: z.string().optional(),
