@@ -24,7 +24,7 @@ export const INPUT_LIMITS = {
   aliases: { what: 'one anchor in YAML', max: 100, unit: 'uses' },
   /** The rendered chart of a whole control plane has a few dozen documents and a few thousand values. */
   configDocuments: { what: 'the YAML documents of an etcd configuration', max: 500, unit: 'documents' },
-  configValues: { what: 'the values of an etcd configuration', max: 50_000, unit: 'values' },
+  configValues: { what: 'an etcd configuration', max: 50_000, unit: 'values' },
   expandedConfig: { what: 'an etcd configuration, with its aliases expanded', max: 8 * MIB, unit: 'bytes' },
   /** kubeadm's command takes about 1 KiB. */
   configCommand: { what: "etcd's command, settings and variables, after expansion", max: 64 * KIB, unit: 'bytes' },

@@ -18,7 +18,11 @@ const USER_WORD = /(\buser=[^\s:]*):(?!PASSWORD['"])\S+/g;
 const SECRET_VARIABLE = /\b([A-Z0-9_]*(?:PASSWORD|SECRET|_TOKEN|_KEY))=[^\s'"]+/g;
 /** etcd's flags that take a secret. A discovery URL contains its token. */
 const SECRET_FLAG_NAME = '(?<![\\w-])--?(?:discovery(?:-password|-token|-user)?|initial-cluster-token)';
-const SECRET_FLAG = new RegExp(`(${SECRET_FLAG_NAME})=[^\\s'"]+`, 'g');
+/** The arguments of k3s have no dashes. */
+const SECRET_FLAG = new RegExp(
+  `(${SECRET_FLAG_NAME}|\\b(?:discovery-(?:password|token)|initial-cluster-token))=[^\\s'"]+`,
+  'g',
+);
 
 /** Whether a command-line argument ends with an etcd flag whose value is a secret. */
 export function endsWithSecretFlag(word = ''): boolean {

@@ -70,7 +70,12 @@ export function describeSkipped(
   if (baseline) return outcome(unmeasuredResult('inconclusive', refusedBaselineText(baseline), 'refused'));
   return untestedDifferences(differences).length > 0
     ? withUntested(outcome(), differences)
-    : outcome(unmeasuredResult('pass', SKIPPED_TEXTS.pass));
+    : outcome(
+        unmeasuredResult(
+          'pass',
+          SKIPPED_TEXTS[differences?.some(({ acceptedUntil }) => acceptedUntil) ? 'accepted' : 'pass'],
+        ),
+      );
 }
 
 function unmeasuredResult(verdict: Verdict, text: string, configuration?: MetricResult['configuration']): MetricResult {

@@ -29,7 +29,7 @@ export class MemberExitError extends OperationError {
   readonly log: string;
 
   constructor(member: MemberProcess) {
-    super(member.failure!);
+    super(member.failure);
     this.log = member.logText();
   }
 }

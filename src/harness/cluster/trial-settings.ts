@@ -89,6 +89,8 @@ function replaceKeys(literals: Mapping, prefix: string, identity: Identity): Map
     if (value === null || value === '~') return identity.has(name) ? toLiteral([name, identity.get(name)!]) : '~';
     if (typeof value !== 'string')
       return SECTIONS.has(key) ? replaceKeys(asMapping(value), SECTIONS.get(key)!, identity) : {};
+    // etcd refuses a number here, and neither setting leads anywhere.
+    if (/^(name|initial-cluster-token)$/.test(name) && Number.isFinite(Number(value))) return '1';
     const isQuoted = value.startsWith('"');
     const replaced = replace(name, isQuoted ? value.slice(1, -1) : value, identity);
     if (replaced === undefined) return isComputed(value) ? replaceValue(key, null) : value;

@@ -50,7 +50,8 @@ export async function tryConfigFile(
     return { version: target.version, refusal: file.refusal };
   } catch (error) {
     if (!(error instanceof MemberExitError) || HOST_FAULT.test(error.log)) throw error;
-    return { refusal: withoutSecrets(error.log.replace(/^log: /, '')) };
+    const [message, hint] = [withoutSecrets(error.log.replace(/^log: /, '')), findCommonRefusal(file)];
+    return { refusal: hint === undefined ? message : `${message} (${hint})` };
   }
 }
 

@@ -8,7 +8,7 @@ import type { Detail } from '../host/config/config.ts';
 import { stableName } from '../host/config/setting-names.ts';
 import { mergeFlags, settingDetails } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
-import { loweredQuotaText } from '../wording/gate-differences.ts';
+import { formatBytes } from '../results/run/index.ts';
 import { isHarmless } from './harmless.ts';
 
 export const PROGRAM = 'etcd';
@@ -88,17 +88,21 @@ function groupByField(changes: readonly Change[], ...sides: (readonly Detail[])[
     changes,
     ({ name, before, after }) => (before[0] ?? after[0])?.parents?.find(isOneSided) ?? name,
   );
+  const hidden = (details: readonly Detail[]): Detail[] => details.map((detail) => ({ ...detail, isPublic: false }));
   return [...groups].flatMap(([name, group]) =>
-    group.length > MAX_LISTED_VALUES ? { name, before: [], after: [] } : group,
+    group.length > MAX_LISTED_VALUES
+      ? { name, before: hidden(group[0]!.before), after: hidden(group[0]!.after) }
+      : group,
   );
 }
 
-function describe({ name, before, after }: Change): Pick<Difference, 'name' | 'baseline' | 'candidate'> {
+function describe({ name, before, after }: Change): Pick<Difference, 'name' | 'baseline' | 'candidate' | 'onlyIn'> {
   const isPublic = [...before, ...after].every(
     (detail) => detail.isPublic && isFreeOfSecrets(`${name}=${detail.value}`),
   );
   const values = definedOf({ baseline: joinValues(before) || undefined, candidate: joinValues(after) || undefined });
-  return { name: withoutSecrets(name), ...(isPublic && values) };
+  const onlyIn = before.length === 0 ? 'candidate' : after.length === 0 ? 'baseline' : undefined;
+  return { name: withoutSecrets(name), ...(isPublic ? values : onlyIn && { onlyIn }) };
 }
 
 /** No measurement shows a smaller quota, because the gate's database is small. */
@@ -112,7 +116,12 @@ function quotaWarning({ name, before, after }: Change): Pick<Difference, 'warnin
     // A negative value disables the quota.
     return bytes < 0 ? Infinity : bytes;
   });
-  return toBytes! < fromBytes! ? { warning: loweredQuotaText(fromBytes!, toBytes!) } : {};
+  const from = fromBytes === Infinity ? 'unlimited' : formatBytes(fromBytes!);
+  return toBytes! < fromBytes!
+    ? {
+        warning: `The quota is lowered from ${from} to ${formatBytes(toBytes!)}. etcd rejects writes if its database is larger.`,
+      }
+    : {};
 }
 
 function joinValues(details: readonly Detail[]): string {

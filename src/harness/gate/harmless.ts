@@ -13,8 +13,8 @@ const OPTIONAL = [
   // Health probes.
   'container.livenessProbe container.readinessProbe container.startupProbe ETCDCTL_*',
   // Names and addresses. The number of members and the use of TLS are compared separately.
-  'name initial-cluster initial-cluster-token initial-advertise-peer-urls advertise-client-urls',
-  'listen-client-urls listen-peer-urls listen-metrics-urls container.ports container.imagePullPolicy image.registry',
+  'name initial-cluster initial-cluster-state initial-cluster-token initial-advertise-peer-urls advertise-client-urls',
+  'listen-client-urls listen-peer-urls listen-metrics-urls container.ports image.registry',
   'clusterName controlPlaneEndpoint InitConfiguration.localAPIEndpoint InitConfiguration.nodeRegistration.name',
   'node-name node-ip node-external-ip advertise-address write-kubeconfig*',
   'cluster.clusterName cluster.controlPlane.endpoint machine.network.hostname HostnameConfig',
@@ -28,6 +28,7 @@ const EDITABLE = [
   'Pod.metadata.name container.name listen-client-http-urls server discovery discovery-srv discovery-token',
   'cert-file key-file trusted-ca-file client-cert-file client-key-file'.replace(/\S+/g, '$& peer-$&'),
   'client-cert-allowed-hostname peer-cert-allowed-cn peer-cert-allowed-hostname machine.ca cluster.ca cluster.etcd.ca',
+  'ETCD_ROOT_PASSWORD etcd-s3-access-key etcd-s3-secret-key cluster.secret',
   'certificates[*].mountPath certificates[*].hostPath.path certificates[*].secret.secretName',
 ];
 

@@ -131,6 +131,8 @@ export type Explanation = z.infer<typeof ExplanationSchema>;
 const DifferenceSchema = object({
   name: text,
   ...fields(text.optional(), ...SIDES),
+  /** Set instead of the values if only one side has the setting. */
+  onlyIn: z.enum(SIDES).optional(),
   /** False if the members did not get the setting, as with a CPU limit or an address. */
   isTested: flag,
   /** False only if the difference is on the list of harmless ones. */

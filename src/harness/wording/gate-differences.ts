@@ -4,6 +4,7 @@ import { formatBytes } from '../results/run/index.ts';
 
 export const SKIPPED_TEXTS = {
   pass: 'Both files give etcd identical tuning settings, so there is nothing to measure.',
+  accepted: 'Nothing was measured: the differences that the gate cannot test are accepted.',
   disk: 'Disk latency was not sampled, because nothing was measured.',
 } as const;
 
@@ -25,16 +26,12 @@ export function notStartedText(reason: string): string {
   return `Both files give etcd the same input, but whether etcd starts was not checked: ${reason}`;
 }
 
-export function loweredQuotaText(fromBytes: number, toBytes: number): string {
-  const from = fromBytes === Infinity ? 'unlimited' : formatBytes(fromBytes);
-  return `The quota is lowered from ${from} to ${formatBytes(toBytes)}. etcd rejects writes if its database is larger.`;
-}
-
 export function differencesText(title: string, differences: readonly Difference[]): string {
   return `${title}: ${differences.map(differenceText).join('; ')}.`;
 }
 
-function differenceText({ name, baseline, candidate }: Difference): string {
+function differenceText({ name, baseline, candidate, onlyIn }: Difference): string {
+  if (onlyIn !== undefined) return `${name} (${onlyIn === 'baseline' ? 'removed' : 'added'})`;
   if ((baseline ?? candidate) === undefined) return name;
   const [before, after] = [baseline, candidate].map((value) => formatSetting(name, value));
   // Rounding can hide a small change.

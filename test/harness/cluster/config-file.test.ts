@@ -183,6 +183,15 @@ const script = (text: string): string =>
 it.each([
   ['cluster-init: true', 'cluster-init: true\netcd-arg: heartbeat-interval=500', {}],
   ['backend-batch-interval: 1000000000', 'ETCD_BACKEND_BATCH_INTERVAL=1s', {}],
+  ['# ETCD_MAX_WALS=5', 'ETCD_MAX_WALS=3', { 'max-wals': 'tested' }],
+  ['ETCD_MAX_WALS=3', 'ETCD_MAX_WALS=3 # tuned', { 'comment after ETCD_MAX_WALS': 'relevant' }],
+  ['ETCD_MAX_WALS=3 # old', 'ETCD_MAX_WALS=3 # new', {}],
+  ['ETCD_MAX_WALS=3', 'export ETCD_MAX_WALS=3', { 'use of export': 'relevant' }],
+  [
+    'name: a\ninitial-cluster: a=http://a:1',
+    'name: b\ninitial-cluster: a=http://a:1',
+    { name: 'harmless', 'own entry in initial-cluster': 'relevant' },
+  ],
   ['max-wals: 1', 'max-wals: 2', { 'max-wals': 'tested' }],
   ['token: a', 'token: s3cret', { token: 'harmless' }],
   ['initial-cluster: a=http://a:1', 'initial-cluster: a=http://s3cret:1', { 'initial-cluster': 'harmless' }],

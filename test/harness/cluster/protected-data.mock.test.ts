@@ -135,13 +135,6 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
         command(...etcdFlags(Object.entries(settings).flatMap(([name, value]) => [`-${name}`, value]))),
       ],
     ]),
-    [
-      'cluster with a settings file',
-      cluster(
-        '--etcd-flag=--max-wals=4',
-        `--config=${write(`settings-${Object.keys(settings)[0]}.yaml`, `cluster:\n  etcd-flag: ${JSON.stringify(flags(settings))}`)}`,
-      ),
-    ],
     ['gate with flags', gate(...flags(settings))],
     ['gate with environment variables', gate(...variables(settings).map((pair) => pair.join('=')))],
     ['gate with a profile', [...gate(), `--profile=${profile(settings)}`]],
@@ -196,7 +189,7 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
 
   it('is untouched if `etcdmark cluster` inherits its data directory as an etcdmark variable', () => {
     const env = { ETCDMARK_ETCD_FLAG: `--data-dir=${DIRECTORIES['data-dir']}` };
-    return expect(runCli(cluster(), { env })).resolves.toMatchObject({
+    return expect(runCli(cluster('--etcd-flag=--max-wals=4'), { env })).resolves.toMatchObject({
       stderr: expect.stringContaining('holds the data'),
     });
   });

@@ -126,7 +126,8 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     ];
     const { exitCode, stdout } = await runCli(['gate', ...sides, ...options, ...outputs.flat()]);
     expect([exitCode, stdout]).toEqual([3, expect.stringContaining('No regression was measured')]);
-    for (const [, path] of outputs) expect(readFileSync(path, 'utf8')).toContain('Not tested: listen-client-http-urls');
+    for (const [, path] of outputs)
+      expect(readFileSync(path, 'utf8')).toMatch(/Not tested: (<.*?>)?listen-client-http-urls/);
   });
 
   it('passes an untested difference that is accepted, and still lists it', async () => {

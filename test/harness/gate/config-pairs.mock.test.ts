@@ -64,7 +64,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
   it.each([
     ['01-configmap-envfrom', 3, /Not tested: ConfigMap\[tuning\].data.GOGC/],
     ['01-configmap-key', 3, /Not tested: ConfigMap\[tuning\].data.batch-limit/],
-    ['02-other-claim', 3, /Not tested: container.volumeMounts\[fast\]/],
+    ['02-other-claim', 3, /Not tested: container.volumeMounts\[fast\].mountPath \(removed\)/],
     ['03-talos-disk', 3, /Not tested: UnattendedInstallConfig/],
     ['05-helm-as-k3s', 2, /helm template/],
     ['05-helm-as-talos', 2, /helm template/],

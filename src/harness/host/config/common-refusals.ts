@@ -1,4 +1,4 @@
-/** The usual reasons why etcd 3.4 to 3.7 refuse a file, for the bundled server, whose own parser accepts these. */
+/** The usual reasons why etcd 3.4 to 3.7 refuse a file. They explain etcd's message, and replace it for the bundled server. */
 import { parseFlags } from './command.ts';
 import type { EtcdConfig } from './config.ts';
 import { flagName } from './etcd-yaml.ts';
@@ -26,7 +26,7 @@ export function findCommonRefusal({
 
 function findWrongType(key: string, literal: string): string | undefined {
   if (key === 'auto-compaction-retention')
-    return /^\d+$/.test(literal) ? `${key} must be a string, not a number` : undefined;
+    return /^\d+$/.test(literal) ? `${key} must be a quoted string, not a number` : undefined;
   if (isDuration(key) && /[smh]"?$/.test(literal)) return `${key} must be a number of nanoseconds`;
   return isTuning(flagName(key)) && /^"(\d+|true|false)"$/.test(literal) ? `${key} must not be quoted` : undefined;
 }

@@ -7,6 +7,8 @@ import { variableSetting } from './setting-names.ts';
 const ASSIGNMENT = /^(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(.*)$/;
 const FLAGS = /^--?[a-z]/;
 const COMMENT = /^[#;]/;
+/** Debian ships a file that has nothing else. */
+const COMMENTED_VARIABLE = /^# ?ETCD_\w+=/m;
 const HEADING = /^\[([\w &/-]+)\]$/;
 const SHELL_COMMAND = /^(set [-+]|export [\w ]+$)/;
 const DIRECTIVE = /^[A-Z]+[a-z][A-Za-z]*$/;
@@ -16,7 +18,7 @@ const ARGUMENTS_VARIABLE = /^(DAEMON|ETCD|ETCD_EXTRA)_(ARGS|OPTS)$/;
 export function isEnvironmentFile(text: string): boolean {
   const lines = text.split('\n').map((line) => line.trim());
   const first = lines.find((line) => line && ![COMMENT, HEADING, SHELL_COMMAND].some((kind) => kind.test(line))) ?? '';
-  return ASSIGNMENT.test(first) || FLAGS.test(first);
+  return (first === '' && COMMENTED_VARIABLE.test(text)) || ASSIGNMENT.test(first) || FLAGS.test(first);
 }
 
 /** Returns undefined if the file does not concern etcd. */
@@ -24,7 +26,8 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const variables: Entry[] = [];
   const directives: Entry[] = [];
   const flags: string[] = [];
-  for (const { number, line, section } of listLines(text)) {
+  const lines = listLines(text);
+  for (const { number, line, section } of lines) {
     const [, name, value = ''] = ASSIGNMENT.exec(line) ?? [];
     if (FLAGS.test(line)) flags.push(...splitWords(line));
     else if (SHELL_COMMAND.test(line)) directives.push(['shell commands', line]);
@@ -42,11 +45,25 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const start = directives.findLast(([name, value]) => name === 'ExecStart' && value !== '');
   const names = [...new Set(variables.map(([name]) => name))];
   const appended = names.filter((name) => ARGUMENTS_VARIABLE.test(name)).map((name) => `$${name}`);
-  if (!start && flags.length + appended.length === 0 && !names.some(variableSetting)) return undefined;
+  const hasVariables = names.some(variableSetting) || COMMENTED_VARIABLE.test(text);
+  if (!start && flags.length + appended.length === 0 && !hasVariables) return undefined;
   const others = directives.filter((directive) => directive !== start);
   const command = start ? splitWords(start[1]) : ['etcd', ...appended];
   const read = readCommand([...command, ...flags], variables, others.join());
-  return { ...read, details: [...read.details, ...others.map(([name, value]) => ({ name, value: value || '""' }))] };
+  const details = [...others, ...findShellSyntax(lines.map(({ line }) => line))];
+  return { ...read, details: [...read.details, ...details.map(([name, value]) => ({ name, value: value || '""' }))] };
+}
+
+/** Either a shell or systemd reads the file. systemd skips a line with `export`, and takes a trailing comment as part of the value. */
+function findShellSyntax(lines: readonly string[]): Entry[] {
+  const assignments = lines.filter((line) => ASSIGNMENT.test(line));
+  const plain = assignments.filter((line) => !/^export\s/.test(line));
+  const names = (some: readonly string[]): string[] => some.map((line) => ASSIGNMENT.exec(line)![1]!).sort();
+  const commented = names(plain.filter((line) => /^(ETCD_|GO|ExecStart).*\s#[^"]*$/.test(line)));
+  return [
+    ...(plain.length < assignments.length ? [['use of export', names(plain).join()] as const] : []),
+    ...commented.map((name): Entry => [`comment after ${name}`, 'set']),
+  ];
 }
 
 function unquote(value: string): string {

@@ -20,7 +20,7 @@ export function settingDetails(config: EtcdConfig, applied: ReadonlyMap<string, 
       name: isUsed ? stableName(name) : `${stableName(name)} (overridden)`,
       // etcd ignores an empty variable or key, but not an empty flag.
       value: value === '' && flags.has(name) ? '""' : value,
-      isPublic: isTuning(name) && !/\s/.test(value),
+      isPublic: (isTuning(name) && !/\s/.test(value)) || value === 'true' || value === 'false',
       isApplied: isUsed && applied.get(name) === value,
     };
   });
@@ -43,8 +43,8 @@ function listSettings({ variables = [], keys = [], args = [] }: EtcdConfig): Ent
 }
 
 /** Source: etcd client/pkg/types/urls.go, and checkBindURLs in server/embed/config.go. A host can be a variable. */
-const ADVERTISED_URL = /^([^=]+=)?https?:\/\/[^/]+:(\d+|\$.+)$/;
-const LISTEN_URL = /^https?:\/\/([\d.]+|\[.+\]|localhost|[$%].+):(\d+|\$.+)$/;
+const ADVERTISED_URL = /^([^=]+=)?https?:\/\/[^/]+:([1-6]?\d{1,4}|\$.+)$/;
+const LISTEN_URL = /^https?:\/\/([\d.]+|\[.+\]|localhost|[$%].+):([1-6]?\d{1,4}|\$.+)$/;
 
 /** An address does not affect performance, but the number of peers and the use of TLS do, and etcd can refuse an unusual URL. */
 function topologyDetails(settings: ReadonlyMap<string, string>): Detail[] {
@@ -58,7 +58,16 @@ function topologyDetails(settings: ReadonlyMap<string, string>): Detail[] {
     const count = all.filter((url) => url.includes('https:')).length;
     return count === 0 ? '' : count === all.length ? 'on' : 'mixed';
   };
+  const [peers, ownName = '', [ownUrl = '']] = [
+    urls('initial-cluster'),
+    settings.get('name'),
+    urls('initial-advertise-peer-urls'),
+  ];
+  const isListed = peers.some((peer) => peer.endsWith(ownUrl) && (ownName === '' || peer.startsWith(`${ownName}=`)));
+  const listeners = [...settings.keys()].filter((name) => name.startsWith('listen-')).flatMap(urls);
   const values = {
+    'own entry in initial-cluster': isListed || (peers.length === 0 && ownUrl === '') ? '' : 'missing',
+    'listen address': new Set(listeners).size < listeners.length ? 'used twice' : '',
     'member count': String(new Set(urls('initial-cluster').map((peer) => peer.split('=')[0])).size || 1),
     'client TLS': tls('listen-client-urls', 'listen-client-http-urls', 'advertise-client-urls'),
     'peer TLS': tls('listen-peer-urls', 'initial-advertise-peer-urls', 'initial-cluster'),

@@ -10,7 +10,7 @@ import { gateSummary } from './gate-summary.ts';
 const MAX_LABEL_CHARS = 40;
 
 export const UNTESTED_STEP =
-  'Accept the untested differences with --accepted FILE, or deploy both versions and compare them with --baseline HOST:PORT --candidate HOST:PORT';
+  'Review and accept the untested differences, or deploy both versions and compare them with --baseline HOST:PORT --candidate HOST:PORT';
 
 export function summaryWithDifferences(gate: ResultOf<'gate'>): ReturnType<typeof gateSummary> {
   const { verdict, isSkipped } = gate;
@@ -24,7 +24,7 @@ export function summaryWithDifferences(gate: ResultOf<'gate'>): ReturnType<typeo
     : gateSummary({ ...gate, results, verdict: isUntestedOnly ? 'pass' : verdict });
   const count = pluralize(untestedDifferences(gate.differences).length, 'difference');
   const untestedText = isSkipped
-    ? `The files have ${count} that the gate cannot test.`
+    ? `The files have ${count} that the gate cannot test, because it applies only etcd's tuning settings.`
     : `No regression was measured, but the gate cannot test ${count}.`;
   return {
     ...summary,
