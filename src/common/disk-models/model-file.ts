@@ -53,6 +53,20 @@ const ModelFileSchema = z.strictObject({
       iops: positive,
       unthrottledSyncMs: positive,
       probedFor: z.strictObject({ iops: amount, mibPerS: amount }),
+      limit: z.strictObject({
+        text: z.string(),
+        writes: z.strictObject({
+          writesPerS: positive,
+          walBytesPerS: positive,
+          burstWritesPerS: positive,
+          burstWalBytesPerS: positive,
+          burstRevocationsPerS: amount,
+        }),
+        failedFactor: positive.optional(),
+        isLowerBound: z.boolean(),
+        isStrict: z.boolean(),
+        resource: z.enum(['iops', 'mibPerS']).optional(),
+      }),
     })
     .partial()
     .optional(),

@@ -52,9 +52,25 @@ export interface DiskModel {
      */
     readonly unthrottledSyncMs?: number | undefined;
     readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
+    readonly limit?: MeasuredLimit | undefined;
   };
   /** I/O from another process that competes for the volume's rate limits. Set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
+}
+
+/** The highest load that `probe --find-knee` confirmed. */
+export interface MeasuredLimit {
+  /** That load in the user's unit, such as `about 350 jobs`. */
+  readonly text: string;
+  readonly writes: Readonly<
+    Record<'writesPerS' | 'walBytesPerS' | 'burstWritesPerS' | 'burstWalBytesPerS' | 'burstRevocationsPerS', number>
+  >;
+  /** The lowest multiple of these writes that clearly failed. */
+  readonly failedFactor?: number | undefined;
+  readonly isLowerBound: boolean;
+  readonly isStrict: boolean;
+  /** What the volume needs more of, if the probe found out. */
+  readonly resource?: 'iops' | 'mibPerS' | undefined;
 }
 
 export type LatencyModel = LognormalLatency | MeasuredLatencies;

@@ -13,7 +13,9 @@ import { diskFsyncMs, findBlockingCheck } from '../judge/disk/stored.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
-import { INSTANT_BYTES_PER_S } from '../../common/disk-models/model.ts';
+import { INSTANT_BYTES_PER_S, type MeasuredLimit } from '../../common/disk-models/model.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
+import { carriedText } from '../wording/probe-knee.ts';
 import { toStoredCheck } from '../wording/disk-checks.ts';
 
 const QUANTILE_LEVELS = [
@@ -61,9 +63,25 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
       iops: probe.traits?.iops,
       unthrottledSyncMs: unthrottledSyncMs(probe),
+      limit: measuredLimit(probe),
       // A probe without `traits` was interrupted, or was rate-limited to protect a running etcd.
       probedFor: probe.traits && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
+  };
+}
+
+/** A limit for another --budget says nothing about etcd's. */
+function measuredLimit({ knee, budgetMs, isStrict }: Probe): MeasuredLimit | undefined {
+  if (knee?.writes === undefined || budgetMs !== DEFAULT_THRESHOLDS.walFsyncHealthyP99.value) return undefined;
+  const { factor, failedFactor, isLowerBound } = knee.headroom;
+  const { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS = 0 } = knee.writes;
+  return {
+    text: carriedText(knee),
+    writes: { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS },
+    failedFactor: failedFactor && failedFactor / factor,
+    isLowerBound,
+    isStrict: isStrict === true,
+    resource: knee.remedy === 'more-iops' ? 'iops' : knee.remedy === 'more-throughput' ? 'mibPerS' : undefined,
   };
 }
 

@@ -204,6 +204,12 @@ export function scaleNodes(cluster: Cluster, factor: number): Cluster {
     : resizeCluster(cluster, { nodes: factor * nodes, pods: factor * pods }, pods === 0 ? factor : 1);
 }
 
+/** Scales the jobs. Without a cluster around them, all pods are theirs. */
+export function scaleJobs(cluster: Cluster, factor: number): Cluster {
+  const pods = isWorkloadOnly(cluster) ? factor * cluster.pods : undefined;
+  return resizeCluster(cluster, { jobs: factor * cluster.jobs!.atOnce, pods });
+}
+
 export function isWorkloadOnly({ kinds }: Cluster): boolean {
   return kinds.every((kind) => isWorkloadKind(kind) || kind.name === NODE_LEASES);
 }

@@ -14,6 +14,7 @@ import {
   type Source,
   type Values,
 } from '../workload/index.ts';
+import { BURST } from '../judge/disk/writes.ts';
 import { sum } from '../results/stats/index.ts';
 import { listAssumedInputs, assumedParameters } from './assumed-parameters.ts';
 import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from './cluster.ts';
@@ -210,18 +211,20 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
     return ('eventLease' in source ? source.eventLease?.ttl : undefined) ?? [];
   });
   const ttlS = eventTtlS ?? (ownTtlMs === undefined ? undefined : ownTtlMs / 1000);
+  const parts = splitIntoParts(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!])));
   return {
     isKubernetes: modelsKubernetes(profile),
     hasFixedRates: hasKnownRates(profile),
     ...(compactionsPerS > 0 && { compactEveryS: 1 / compactionsPerS }),
     ...(ttlS !== undefined && { eventTtlS: ttlS }),
     ...(learned && { learned: { durationS: learned.duration / 1000, compactEveryS: measuredEveryS } }),
-    ...splitIntoParts(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!]))),
+    ...parts,
     kinds: mergeByResource(
       kinds.map((kind) => ({ ...kind, count: Math.round(kind.count) })),
       compactEveryS,
     ),
-    burstFactor: writesAt(levels.highest) / writesAt(levels.usual) || 1,
+    // A job writes over its lifetime, so a short push of jobs is spread over a plan's burst.
+    burstFactor: writesAt(parts.jobs ? levels.overBurst : levels.highest) / writesAt(levels.usual) || 1,
   };
 }
 
@@ -393,7 +396,7 @@ function arrivalsPerS({ arrivals }: Source): number {
 }
 
 /** The average and peak rate multipliers of the profile's phases. */
-function phaseLevels(profile: Profile): { usual: number; highest: number } {
+function phaseLevels(profile: Profile): Record<'usual' | 'highest' | 'overBurst', number> {
   const active = profile.phases.flatMap((phase) => {
     if (phase.kind === 'pause') return [];
     const [from, to] = phase.kind === 'ramp' ? [phase.from, phase.to] : [phase.level, phase.level];
@@ -402,5 +405,7 @@ function phaseLevels(profile: Profile): { usual: number; highest: number } {
   const mean = sum(active.map((phase) => phase.mean * phase.ms)) / measuredMs(profile);
   // A final pause only lets the workload drain, so it must not lower the average.
   const main = profile.phases.at(-1)?.kind === 'pause' ? active.toSorted((a, b) => b.ms - a.ms)[0] : undefined;
-  return { usual: Math.max(mean, main?.mean ?? 0), highest: Math.max(0, ...active.map(({ highest }) => highest)) };
+  const usual = Math.max(mean, main?.mean ?? 0);
+  const spread = active.map(({ highest, ms }) => usual + (highest - usual) * Math.min(1, ms / (1000 * BURST.lengthS)));
+  return { usual, highest: Math.max(0, ...active.map(({ highest }) => highest)), overBurst: Math.max(0, ...spread) };
 }

@@ -209,20 +209,20 @@ function summarizeWorkload(
   };
 }
 
-/** Scales a run's headroom to the planned cluster. A lower bound is no evidence against further growth. */
+/** Scales a run's headroom to the planned cluster. Without a clear failure above it, a lower bound is no evidence against further growth. */
 function scaleHeadroom(
   planned: Cluster,
   { cluster, headroom }: NonNullable<OrderOptions['tested']>,
   growth: number,
 ): ClusterNeeds['order']['headroom'] {
-  const { isLowerBound, missedFactor } = headroom;
+  const { isLowerBound, missedFactor, failedFactor } = headroom;
   const share = modelWalWrites(cluster).writes(readValue) / modelWalWrites(planned).writes(readValue) || 1;
   const factor = share * headroom.factor;
   return {
     factor,
     missedFactor: missedFactor && share * missedFactor,
     isLowerBound,
-    isShort: factor < (isLowerBound ? 1 : growth),
+    isShort: factor < (isLowerBound && failedFactor === undefined ? 1 : growth),
   };
 }
 

@@ -4,7 +4,6 @@ import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../.
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { plannedTimeouts } from '../judge/timeouts.ts';
 import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
-import type { DiskLoad } from '../judge/plan/load.ts';
 import { exceedsLimit } from '../judge/plan/limits.ts';
 import { alertThresholdBytes, MAX_DATABASE_BYTES, isNearQuota } from '../judge/sizing.ts';
 import {
@@ -30,7 +29,7 @@ import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
 import { modelDatabaseSize, databaseSize, NETWORK_BYTES_PER_S, type Overhead, computeOverhead } from './needs.ts';
 import { nearestSizeLimit, recommendResources } from './order.ts';
 import { maxBy } from './covering.ts';
-import { computeDiskLoad, currentBytes, MIN_BURST_FACTOR, type SizedWorkload, sizeWorkload } from './sized-workload.ts';
+import { currentBytes, MIN_BURST_FACTOR, type SizedWorkload, sizeWorkload } from './sized-workload.ts';
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './sizing.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './current-state.ts';
@@ -38,6 +37,7 @@ import { allowedJobs } from './allowed-jobs.ts';
 import { computeOutlook } from './outlook.ts';
 import { splitFile, withMeasuredFile } from './file-parts.ts';
 import { MONTH_S, Forecast } from './forecast.ts';
+import { forecastMeasuredLimit } from './measured-limit.ts';
 import { listRemedies } from './remedies.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { legacyQuotaDates } from './legacy-quota.ts';
@@ -158,6 +158,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     ...definedOf({
       managed,
       presentQuotaBytes: currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes,
+      measuredLimit: forecastMeasuredLimit(allPlanned, options, forecast),
       leftOut: cluster.leftOut,
       contents: cluster.contents,
       jobsFit: fewestJobs && {
@@ -245,13 +246,6 @@ function forecastLimits(
   return definedOf({ beyond, isQuotaFull, enoughUntil: forecast.distantDay(untilFirst) });
 }
 
-/** The disk load of the cluster at its current size. */
-export function currentDiskLoad(given: Cluster): DiskLoad {
-  assertPlannable({ cluster: given, disks: [], growthPerMonth: 0 });
-  const overhead = computeOverhead(given);
-  return computeDiskLoad(calibrateCluster(given, [], overhead), overhead);
-}
-
 /** Sizes the cluster for the default horizon and growth rate. */
 export function defaultSizing(given: Cluster): Sizing {
   const cluster = withRetention(given, DEFAULT_GROWTH_FACTOR);
@@ -278,7 +272,7 @@ function listAssumptions(cluster: Cluster, overhead: Overhead, isDurationGiven =
  * Adds the --object types, and calibrates against the measured file size. Objects that exceed the file are yet to be created, so they are
  * not scaled down.
  */
-function calibrateCluster(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
+export function calibrateCluster(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
   const whole = withObjects(cluster, objects);
   const exceedsFile = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
   return exceedsFile ? whole : withMeasuredFile(whole, overhead);

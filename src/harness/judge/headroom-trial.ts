@@ -1,12 +1,11 @@
 /** Decides whether a trial of the headroom search met the SLO. A trial is judged like any run, and only a pass counts. */
 import { membersSharingDisk } from '../results/run/describe.ts';
-import type { Headroom, Reason, Run } from '../results/run/index.ts';
+import type { Reason, Run } from '../results/run/index.ts';
+import type { Miss as SearchMiss } from './knee-search.ts';
 import { isMiss } from './run/reasons.ts';
 
-export interface Miss extends Pick<Headroom, 'limit' | 'isLowerBound'> {
+export interface Miss extends SearchMiss {
   readonly reason: Reason;
-  /** True if the trial had no requests or no metrics. A lower rate would not have them either. */
-  readonly isUnmeasured?: boolean;
 }
 
 const UNMEASURED = ['total.scheduled', 'server.unseenMembers'];

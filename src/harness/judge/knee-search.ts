@@ -1,35 +1,29 @@
 /**
- * Chooses the trials of the headroom search. It doubles the rate until a trial misses the SLO, and then bisects. The two rates at the
- * boundary are repeated, and a third trial breaks a tie, so that one hiccup cannot decide the result.
+ * Chooses the trials of a search for the highest load that passes. Short trials find the range. Full trials then start from their result,
+ * and move up or down in growing steps until they have bounds of their own, so that no short trial decides the limit.
  */
-import type { Miss } from './headroom-trial.ts';
+import { definedOf } from '../../common/base/defined.ts';
+import type { Headroom } from '../results/run/index.ts';
 
-/** The search ends when the passing and the failing rate differ by less than this share. */
-const PRECISION = 0.1;
-/** Assumed: enough for a headroom of 1,000 or 0.001 times. */
-const MAX_RATES = 14;
-/** One repeat each for the highest passing rate and the lowest failing rate. */
-const BOUNDARY_REPEATS = 2;
-/** The maximum number of trials, not counting tie-breakers. */
-const MAX_TRIALS = MAX_RATES + BOUNDARY_REPEATS;
+/** Steps grow up to this ratio. A larger one could overload a target so much that it takes minutes to recover. */
+const MAX_STEP = 2;
+/** Per stage. Assumed: enough for a headroom of 1,000 or 0.001 times. */
+export const MAX_TRIALS = 14;
+/** Allows for the rounding of loads. */
+const TOLERANCE = 1.01;
 
-export interface Outcome {
-  /** Multiplier for the profile's request rates. */
-  readonly scale: number;
-  readonly miss: Miss | undefined;
+export interface Miss extends Pick<Headroom, 'limit' | 'isLowerBound'> {
+  /** The trial was close to a limit, and did not clearly fail. */
+  readonly isClose?: boolean;
+  /** A lower load would have the same result, as without requests or metrics. */
+  readonly isUnmeasured?: boolean;
 }
 
-export interface Search<Trial extends Outcome> {
-  /** The last trial at each rate, in ascending order. The last trial always agrees with the majority at its rate. */
-  readonly trials: readonly Trial[];
-  /** The highest-rate trial that met the SLO, below `missed`. */
-  readonly met: Trial | undefined;
-  /** The lowest-rate trial that did not meet the SLO. */
-  readonly missed: Trial | undefined;
-  /** The multiplier for the next trial. Undefined once the search has ended. */
-  readonly nextScale: number | undefined;
-  /** Remaining trials, assuming that no repeat disagrees. Undefined until the rate is bracketed. */
-  readonly trialsLeft: number | undefined;
+export interface Outcome {
+  /** The load, as a multiple of the given one. */
+  readonly scale: number;
+  readonly isFull?: boolean;
+  readonly miss: Miss | undefined;
 }
 
 /**
@@ -38,49 +32,104 @@ export interface Search<Trial extends Outcome> {
  */
 export type LoadShare = (lowerScale: number, higherScale: number) => number;
 
-/** Assumed: a trial takes at most twice as long as an earlier one, because its rate is at most twice as high. */
-const SLOWDOWN = 2;
-
-/** The time limit of a search. Only a trial shows how long the preload and the cleanup take. */
-export function searchBudgetS(firstTrialS: number): number {
-  return SLOWDOWN * MAX_TRIALS * firstTrialS;
+export interface Range {
+  readonly firstScale: number;
+  /** The ratio of the first step, and that between the bounds at the end. */
+  readonly step: number;
+  readonly precision: number;
+  /** Returns the nearest scale that can be tested. */
+  readonly nearest?: (scale: number) => number;
+  readonly loadShare?: LoadShare;
 }
 
-/** The time until the limit, or 0 if another trial might exceed it. */
-export function searchLeftS(trialsS: readonly number[]): number {
-  const leftS = trialsS.reduce((left, trialS) => left - trialS, searchBudgetS(trialsS[0]!));
-  return leftS < SLOWDOWN * Math.max(...trialsS) ? 0 : leftS;
+interface Bounds<Trial> {
+  /** The highest pass below `missed`. */
+  readonly met: Trial | undefined;
+  /** The lowest trial that did not pass. */
+  readonly missed: Trial | undefined;
 }
 
-/** `history` has all trials so far, oldest first. */
-export function searchState<Trial extends Outcome>(history: readonly Trial[], loadShare: LoadShare): Search<Trial> {
-  const trials = [...new Map(history.map((trial) => [trial.scale, trial])).values()].sort((a, b) => a.scale - b.scale);
-  const missed = trials.find(({ miss }) => miss !== undefined);
-  const met = trials.findLast(({ scale }) => scale < (missed?.scale ?? Infinity));
-  const agreeing = (last: Trial): number =>
-    history.filter(({ scale, miss }) => scale === last.scale && !miss === !last.miss).length;
-  const hasTie = (last: Trial): boolean =>
-    agreeing(last) === 1 && history.filter(({ scale }) => scale === last.scale).length > 1;
-  const unconfirmed = [missed, met].filter((trial): trial is Trial => trial !== undefined && agreeing(trial) < 2);
-  const tied = trials.find(hasTie);
-  const newRates = Math.min(MAX_RATES - trials.length, ratesNeeded(met, missed, loadShare));
-  const nextScale = tied?.scale ?? (newRates > 0 ? scaleBetween(met, missed) : unconfirmed[0]?.scale);
-  const left = newRates > 0 ? newRates + BOUNDARY_REPEATS : unconfirmed.length;
-  const isBracketed = (met !== undefined && missed !== undefined) || newRates === 0;
-  return { trials, met, missed, nextScale, trialsLeft: isBracketed ? Math.max(left, tied ? 1 : 0) : undefined };
+export function findBounds<Trial extends Outcome>(trials: readonly Trial[]): Bounds<Trial> {
+  const sorted = trials.toSorted((a, b) => a.scale - b.scale);
+  const missed = sorted.find(({ miss }) => miss !== undefined);
+  return { met: sorted.findLast(({ scale }) => scale < (missed?.scale ?? Infinity)), missed };
 }
 
-/** Each bisection halves the gap on a logarithmic scale. */
-function ratesNeeded(met: Outcome | undefined, missed: Outcome | undefined, loadShare: LoadShare): number {
-  if (missed === undefined) return Infinity;
-  const next = scaleBetween(met, missed);
-  if (met === undefined)
-    return missed.miss?.isUnmeasured || loadShare(next, missed.scale) > 1 - PRECISION ? 0 : Infinity;
-  if (loadShare(met.scale, next) === 1 || loadShare(next, missed.scale) === 1) return 0;
-  return Math.max(0, Math.ceil(Math.log2(Math.log(missed.scale / met.scale) / -Math.log(1 - PRECISION))));
+/** One stage of a search. Returns undefined once it has ended. */
+export function nextScale(trials: readonly Outcome[], range: Range): number | undefined {
+  const { firstScale, step, precision, nearest = (scale) => scale, loadShare = (low, high) => low / high } = range;
+  const { met, missed } = findBounds(trials);
+  const [low, high] = [met?.scale ?? 0, missed?.scale ?? Infinity];
+  if (trials.length >= MAX_TRIALS || high / low <= TOLERANCE * precision || (!met && missed?.miss?.isUnmeasured))
+    return undefined;
+  const first = nearest(firstScale);
+  if (low < first && first < high) return first;
+  const stepAt = (scale: number): number => Math.max(step, Math.min(MAX_STEP, Math.max(scale / first, first / scale)));
+  const scale = nearest(met ? Math.min(low * stepAt(low), Math.sqrt(low * high)) : high / stepAt(high));
+  const isNew = (!met || loadShare(low, scale) < 1 / TOLERANCE) && (!missed || loadShare(scale, high) < 1 / TOLERANCE);
+  return isNew ? scale : undefined;
 }
 
-function scaleBetween(met: Outcome | undefined, missed: Outcome | undefined): number {
-  if (missed === undefined) return met === undefined ? 1 : 2 * met.scale;
-  return met === undefined ? missed.scale / 2 : Math.sqrt(met.scale * missed.scale);
+export interface SearchPlan extends Range {
+  /** The first step and the precision of the full trials. */
+  readonly fullStep: number;
+}
+
+export type NextTrial = Required<Pick<Outcome, 'scale' | 'isFull'>>;
+
+/** `history` is in the order of time, and its first trial also bounds the short ones. Without `hasSpareTime`, those end early. */
+export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpareTime: boolean): NextTrial | undefined {
+  const short = history.filter(({ isFull }, i) => !isFull || i === 0);
+  const rough = hasSpareTime && short.length === history.length ? nextScale(short, plan) : undefined;
+  if (rough !== undefined) return { scale: rough, isFull: false };
+  const { met, missed } = findBounds(short);
+  const firstScale = (met ?? missed)?.scale ?? plan.firstScale;
+  const full = history.filter(({ isFull }) => isFull);
+  const scale = nextScale(full, { ...plan, firstScale, step: plan.fullStep, precision: plan.fullStep });
+  const next = scale ?? findTie(history) ?? findFailureScale(history, plan);
+  return next === undefined ? undefined : { scale: next, isFull: true };
+}
+
+/** A single pass does not overrule a clear failure at the same or a lower load, so it is repeated. */
+function findTie(history: readonly Outcome[]): number | undefined {
+  const { met } = searchResult(history);
+  const passesFrom = (from: number): number => history.filter(({ scale, miss }) => !miss && scale >= from).length;
+  const isTied = history.some(
+    (trial) => met && isClearFailure(trial) && trial.scale <= met.scale && passesFrom(trial.scale) < 2,
+  );
+  return isTied ? met!.scale : undefined;
+}
+
+function isClearFailure({ miss }: Outcome): boolean {
+  return miss !== undefined && !miss.isLowerBound && !miss.isClose;
+}
+
+/** If all misses were close, one trial at twice the limit shows where the target clearly fails. */
+function findFailureScale(history: readonly Outcome[], { nearest = (scale) => scale }: Range): number | undefined {
+  const { met, missed, headroom } = searchResult(history);
+  if (!met || !missed?.miss?.isClose || headroom.failedFactor !== undefined) return undefined;
+  const scale = nearest(MAX_STEP * met.scale);
+  return history.some((trial) => trial.isFull && trial.scale >= scale) ? undefined : scale;
+}
+
+export interface SearchResult<Trial> extends Bounds<Trial> {
+  /** The trial that says why a higher load does not pass. */
+  readonly deciding: Trial | undefined;
+  readonly headroom: Headroom;
+}
+
+/** `met` is a short trial only if no full one passed. A full pass overrides the short trials below it. */
+export function searchResult<Trial extends Outcome>(history: readonly Trial[]): SearchResult<Trial> {
+  const full = findBounds(history.filter(({ isFull }) => isFull));
+  const met = full.met ?? findBounds(history).met;
+  const misses = history
+    .filter(({ scale, miss }) => miss && scale > (met?.scale ?? 0))
+    .sort((a, b) => a.scale - b.scale || Number(b.isFull) - Number(a.isFull));
+  const [missed] = misses;
+  const failed = misses.find(isClearFailure);
+  // Below a clear failure, an inconclusive trial is the start of that failure.
+  const deciding = missed?.miss?.limit === 'inconclusive' ? (failed ?? missed) : missed;
+  const { limit = 'none', isLowerBound = true } = deciding?.miss ?? {};
+  const factors = definedOf({ missedFactor: missed?.scale, failedFactor: failed?.scale });
+  return { met, missed, deciding, headroom: { factor: met?.scale ?? 0, ...factors, limit, isLowerBound } };
 }

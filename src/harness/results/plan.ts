@@ -332,6 +332,14 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   isQuotaFull: z.literal(true).optional(),
   /** The last day on which the current volume meets the recommendation, and neither the quota nor another limit is reached. */
   enoughUntil: text.nullish(),
+  /** The limit that `probe --find-knee` measured on the only disk, and the day on which the cluster reaches it. Null without growth. */
+  measuredLimit: object({
+    text,
+    isLowerBound: flag,
+    resource: z.enum(['iops', 'mibPerS']).optional(),
+    growthFactor: number.nullable(),
+    day: text.nullable(),
+  }).optional(),
   /** The Kubernetes or etcd limit that the cluster exceeds within the horizon, and the date. No disk passes in that case. */
   beyond: object({ figure: z.enum(['nodes', 'pods', 'databaseBytes']), most: number, day: text }).optional(),
   /** Which objects the estimate does not include. */
@@ -342,6 +350,7 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
    * of `keptS`. `leastJobs` uses the high end of the assumed sizes.
    */
   jobsFit: object({
+    burstFactor: number.optional(),
     /** The concurrency and duration of the planned jobs. */
     ...fields(number.optional(), 'atOnce', 'durationS'),
     quotas: listOf(

@@ -7,7 +7,7 @@ import type { TargetSpec } from '../cluster/index.ts';
 import { parseFlags } from '../host/config/command.ts';
 import { hostFacts } from '../host/environment.ts';
 import { LONG_WORKLOAD_S } from '../judge/run/disks.ts';
-import { type ProbeOptions, expectedProbeS, hostTree } from '../probe/index.ts';
+import { expectedProbeS, hostTree } from '../probe/index.ts';
 import { assertOwnMount } from '../probe/own-mount.ts';
 import { profileNames } from '../profiles/load.ts';
 import { probeLine, type ResultOf } from '../report/index.ts';
@@ -26,6 +26,7 @@ import { option, withRules, type Rule } from './options.ts';
 import { existingDirectory, measuredSeconds } from './value-kinds.ts';
 import { ACCEPTANCE_OPTIONS, profilesFromPlan, readPlan, PLAN_RULE } from './plan-file.ts';
 import { ENDURANCE_OPTION, reportProbeProgress } from './probe.ts';
+import { assertMaySaturate, expectedSearchS, KNEE_OPTIONS, type KneeOptions, runProbeWithKnee } from './probe-knee.ts';
 import { describedSizing, isProbeable, workloadFromPlan, probedLoad } from './probed-load.ts';
 import { runProbe } from './run-probe.ts';
 import { withSnapshot, resolveMemberArguments } from './started-members.ts';
@@ -42,7 +43,7 @@ const MIN_CPUS_FOR_THREE_MEMBERS = DEFAULT_MEMBERS + 1;
 const usesPlannedWorkloads: Rule['when'] = ({ profile }, presetFlags) =>
   (profile as readonly string[]).length === 0 || presetFlags.includes('--profile');
 
-const PROBE_FLAGS = ['--probe-duration', '--endurance', '--strict-host'];
+const PROBE_FLAGS = ['--probe-duration', '--endurance', '--strict-host', '--find-knee'];
 
 export const ASSESS_OPTIONS = {
   path: option(
@@ -61,6 +62,7 @@ export const ASSESS_OPTIONS = {
     measuredSeconds,
     'Duration of the disk probe (default: 1m, or up to 5m if a result is close to its limit)',
   ),
+  ...KNEE_OPTIONS,
   enduranceBytes: ENDURANCE_OPTION,
   strictHost: STRICT_HOST_OPTION,
   ...LOAD_OPTIONS,
@@ -207,7 +209,13 @@ async function prepare(
     }),
   };
   if (specOnDisk.kind !== 'endpoints' && args.etcdFlag.length > 0) await assertFlagsAccepted(specOnDisk, context);
-  const probing = { phase: `probing ${args.name ?? 'the disk'}`, aboutS: expectedProbeS(options) };
+  const searchS = args.findKnee ? expectedSearchS(args) : undefined;
+  if (args.findKnee && path !== undefined) assertMaySaturate(path, args.liveEtcdAtRisk);
+  const probing = {
+    phase: `probing ${args.name ?? 'the disk'}`,
+    aboutS: searchS ?? expectedProbeS(options),
+    mayEndEarly: args.findKnee,
+  };
   const membersPath = findMembersPath(specOnDisk, args);
   const loads = profiles.map((profile, i) => {
     const name = args.name === undefined ? profile.name : `${profile.name} on ${args.name}`;
@@ -230,7 +238,7 @@ async function prepare(
     const disk =
       path === undefined
         ? undefined
-        : await probe({ path, ...load, ...options }, args.seed, probing, context, onPartial);
+        : await probe({ path, ...load, ...options, searchS }, args.seed, probing, context, onPartial);
     if (disk !== undefined) {
       progress.note(probeLine(disk));
       onProbe?.(disk);
@@ -272,14 +280,14 @@ function defaultMemberCount(
 }
 
 function probe(
-  options: ProbeOptions,
+  options: KneeOptions,
   seed: number,
   step: Step,
   context: TaskContext,
   onPartial?: Listeners['onPartial'],
 ): Promise<Probe> {
   const { clock, signal, progress } = context;
-  return runProbe(options, {
+  return (options.searchS === undefined ? runProbe : runProbeWithKnee)(options, {
     clock,
     random: seededRandom(seed),
     signal,

@@ -10,15 +10,17 @@ import { CleanupError } from '../../common/platform/interrupt.ts';
 import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isNearQuota } from '../judge/sizing.ts';
-import { type Outcome, searchState, type LoadShare, searchLeftS, type Search } from '../judge/knee-search.ts';
+import { type LoadShare, MAX_TRIALS, nextTrial, type NextTrial, searchResult } from '../judge/knee-search.ts';
 import { type Miss, whyMissed } from '../judge/headroom-trial.ts';
 import { missText } from '../wording/load.ts';
-import { formatMs, formatRate, formatSeconds, listViolations, type Knee, type Run } from '../results/run/index.ts';
+import { formatMs, formatRate, listViolations, type JobLoad, type Knee, type Run } from '../results/run/index.ts';
 import { fitScalabilityLaw, sum } from '../results/stats/index.ts';
 import { fitProfile, measuredMs, type Profile, dryRun } from '../workload/index.ts';
 import { type Slo, withSlo } from '../runner/objective.ts';
 import { compactHistory } from '../runner/safety.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
+import { findObstacle, FULL_TRIAL_S, fullTrialProfile, shortTrialProfile } from './knee-trials.ts';
+import { definedOf } from '../../common/base/defined.ts';
 import { GENERATOR_LOST } from '../results/run/run.ts';
 import { etcdmarkCommand } from '../results/commands.ts';
 
@@ -27,6 +29,9 @@ export interface Trial {
   readonly ratePerS: number;
   readonly total: Run['total'];
   readonly miss: Miss | undefined;
+  readonly walFsyncP99Ms?: number | undefined;
+  /** Why a trial that should have had a full compaction did not. */
+  readonly unconfirmed?: Knee['unconfirmed'];
 }
 
 interface KneeProgress {
@@ -35,8 +40,6 @@ interface KneeProgress {
   readonly last: Knee['points'][number];
   /** Undefined after the last trial. */
   readonly nextPerS: number | undefined;
-  /** Undefined until the knee is bracketed. */
-  readonly trialsLeft: number | undefined;
   /** The time until the search's limit. */
   readonly maxLeftS: number;
   readonly soFar: Knee;
@@ -48,52 +51,74 @@ interface KneeOptions {
   readonly clock: Pick<Clock, 'nowMs'>;
   readonly loadShare: LoadShare;
   readonly onTrial?: ((progress: KneeProgress) => void) | undefined;
+  /** The length of a full trial. Without it, full trials only repeat the short ones. */
+  readonly fullS?: number | undefined;
+  readonly jobLoad?: JobLoad | undefined;
   /** Runs the profile at `scale` times its rates. */
-  readonly trial: (scale: number) => Promise<Trial>;
+  readonly trial: (scale: number, isFull: boolean) => Promise<Trial>;
 }
 
-export async function findKnee({ slo, seed, clock, loadShare, trial, onTrial }: KneeOptions): Promise<Knee> {
-  const history: (Trial & Outcome)[] = [];
-  const trialsS: number[] = [];
-  for (let scale = 1; ;) {
+/** The ratio between the bounds at the end. Trials of several minutes take larger steps. */
+const [PRECISION, LONG_TRIAL_STEP] = [1.1, 1.4];
+const MAX_LONG_TRIALS = 4;
+/** Assumed: a trial takes at most twice as long as an earlier one, because its rate is at most twice as high. */
+const SLOWDOWN = 2;
+
+/** The time limit of a search. Only a trial shows how long the preload and the cleanup take. */
+export function searchBudgetS(firstTrialS: number, fullS = 0): number {
+  return SLOWDOWN * (MAX_TRIALS + 2) * firstTrialS + MAX_LONG_TRIALS * fullS;
+}
+
+export async function findKnee(options: KneeOptions): Promise<Knee> {
+  const { seed, clock, loadShare, trial, onTrial, fullS = 0 } = options;
+  const plan = {
+    firstScale: 1,
+    step: 2,
+    precision: PRECISION,
+    fullStep: fullS ? LONG_TRIAL_STEP : PRECISION,
+    loadShare,
+  };
+  const history: (Trial & NextTrial & { tookS: number })[] = [];
+  for (let current = { scale: 1, isFull: false }; ;) {
+    const { scale, isFull } = current;
     const startMs = clock.nowMs();
-    const last = { ...(await trial(scale)), scale };
+    const last = { ...(await trial(scale, isFull)), ...current, tookS: (clock.nowMs() - startMs) / 1_000 };
     history.push(last);
-    const search = searchState(history, loadShare);
-    trialsS.push((clock.nowMs() - startMs) / 1_000);
-    const maxLeftS = searchLeftS(trialsS);
-    const { nextScale, trialsLeft } = maxLeftS > 0 ? search : { nextScale: undefined, trialsLeft: 0 };
-    const nextPerS = nextScale && last.ratePerS * (nextScale < scale ? loadShare(nextScale, scale) : nextScale / scale);
-    const soFar = toKnee(search, slo);
-    onTrial?.({ count: history.length, last: toKneePoint(last), nextPerS, trialsLeft, maxLeftS, soFar });
-    if (nextScale === undefined) return { ...soFar, ...fitUsl(soFar.points, seed) };
-    scale = nextScale;
+    const leftS = searchBudgetS(history[0]!.tookS, fullS) - sum(history, ({ tookS }) => tookS);
+    const shortS = SLOWDOWN * Math.max(...history.filter((each) => !each.isFull).map(({ tookS }) => tookS));
+    const wanted = nextTrial(history, plan, leftS > MAX_LONG_TRIALS * fullS + shortS);
+    const next = leftS >= fullS + shortS ? wanted : undefined;
+    const nextPerS = next && last.ratePerS * (next.scale < scale ? loadShare(next.scale, scale) : next.scale / scale);
+    const soFar = { ...toKnee(history, options), ...(wanted && { isUnfinished: true }) };
+    onTrial?.({ count: history.length, last: toKneePoint(last), nextPerS, maxLeftS: next ? leftS : 0, soFar });
+    if (next === undefined) return { ...soFar, ...fitUsl(soFar.points, seed) };
+    current = next;
   }
 }
 
-function toKnee({ trials, met, missed, nextScale }: Search<Trial & Outcome>, slo: Slo): Knee {
-  // A trial without measurements at the lowest rate does not explain why the higher rates missed the SLO.
-  const measuredMiss = trials.find(({ miss }) => miss && !miss.isUnmeasured)?.miss;
-  const { limit = 'none', isLowerBound = true } = (met ? undefined : measuredMiss) ?? missed?.miss ?? {};
-  const points = trials.map(toKneePoint);
+function toKnee(history: readonly (Trial & NextTrial)[], { slo, jobLoad }: KneeOptions): Knee {
+  const { met, missed, deciding, headroom } = searchResult(history);
+  const lastByRate = [...new Map(history.map((trial) => [trial.scale, trial])).values()];
   return {
     slo: slo.text,
     limitMs: slo.limitMs,
-    headroom: { factor: met?.scale ?? 0, ...(missed && { missedFactor: missed.scale }), limit, isLowerBound },
+    headroom: { ...headroom, ...(jobLoad && { jobs: Math.round(headroom.factor * jobLoad.jobs) }) },
+    ...definedOf({ jobLoad, miss: deciding?.miss && missText(deciding.miss) }),
+    ...(met && { unconfirmed: met.isFull ? (met.unconfirmed ?? null) : 'time' }),
     maxRatePerS: met?.ratePerS ?? null,
     intervalPerS: met && missed ? [met.ratePerS, missed.ratePerS] : null,
-    points,
-    ...(nextScale !== undefined && { isUnfinished: true }),
+    points: lastByRate.sort((a, b) => a.scale - b.scale).map(toKneePoint),
   };
 }
 
-function toKneePoint({ ratePerS, total, miss }: Trial): Knee['points'][number] {
+function toKneePoint({ ratePerS, total, miss, walFsyncP99Ms }: Trial): Knee['points'][number] {
   const { p50, p99 } = total.responseMs;
   return {
     ratePerS,
     achievedPerS: total.ratePerS,
     p50Ms: p50 ?? 0,
     p99Ms: p99 ?? 0,
+    ...definedOf({ walFsyncP99Ms }),
     held: miss === undefined,
     ...(miss && { miss: missText(miss) }),
   };
@@ -113,9 +138,9 @@ function fitUsl(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
   };
 }
 
-interface SearchKneeOptions extends MeasureRunOptions {
+interface SearchKneeOptions extends MeasureRunOptions, Pick<KneeOptions, 'fullS' | 'jobLoad'> {
   readonly slo: Slo;
-  /** The measured time per trial. `durationS` applies to the full run after the search. */
+  /** The measured time of a short trial. `durationS` applies to the full run after the search. */
   readonly trialS: number;
   /** Called after each trial with a status line and the time until the search's limit. */
   readonly onTrial: (text: string, maxLeftS: number) => void;
@@ -124,26 +149,51 @@ interface SearchKneeOptions extends MeasureRunOptions {
 }
 
 /** Searches for a workload's knee on a target. Rejects with OperationError if a trial cannot be judged. */
-export function searchKnee({ slo, trialS, onTrial, onSoFar, ...options }: SearchKneeOptions): Promise<Knee> {
-  const { clock, durationS, seed, rateScale = 1 } = options;
+export function searchKnee({
+  slo,
+  trialS,
+  fullS,
+  jobLoad,
+  onTrial,
+  onSoFar,
+  ...options
+}: SearchKneeOptions): Promise<Knee> {
+  const { clock, seed, rateScale: givenScale = 1 } = options;
   const profile = withSlo(options.profile, slo);
-  const startMs = clock.nowMs();
-  const longerS = runDurationS(profile, durationS) - runDurationS(profile, trialS);
+  const short = shortTrialProfile(profile, trialS, jobLoad);
   let first: Run | undefined;
+  let hasPassed = false;
   const onRun = (run: Run): void => {
     if (first === undefined) onSoFar((first = run));
   };
+  const trial = async (scale: number, isFull: boolean): Promise<Trial> => {
+    const rateScale = givenScale * scale;
+    // Without a pass, there is no limit to confirm.
+    const isLong = isFull && fullS !== undefined && hasPassed;
+    const unconfirmed = isLong
+      ? findObstacle(fitProfile(short, { rateScale }), first!, options)
+      : fullS
+        ? 'time'
+        : 'duration';
+    const own = unconfirmed
+      ? { profile: short, durationS: trialS }
+      : { profile: fullTrialProfile(profile, jobLoad), durationS: FULL_TRIAL_S };
+    const result = await runTrial({ ...options, ...own, rateScale }, onRun);
+    hasPassed ||= result.miss === undefined;
+    return { ...result, unconfirmed };
+  };
   return findKnee({
     clock,
-    loadShare: plannedLoadShare(fitProfile(profile, { rateScale, durationS: trialS }), seed),
+    loadShare: plannedLoadShare(fitProfile(short, { rateScale: givenScale }), seed),
     slo,
     seed,
+    fullS,
+    jobLoad,
     onTrial: (progress) => {
-      const meanTrialS = (clock.nowMs() - startMs) / progress.count / 1_000;
       onSoFar({ ...first!, knee: progress.soFar });
-      onTrial(formatTrial(progress, meanTrialS, longerS), progress.maxLeftS);
+      onTrial(formatTrial(progress), progress.maxLeftS);
     },
-    trial: (scale) => runTrial({ ...options, profile, rateScale: rateScale * scale, durationS: trialS }, onRun),
+    trial,
   });
 }
 
@@ -219,7 +269,7 @@ export async function runTrial(
     }
     if (mayCompact) await compactHistory(control);
   });
-  return { ratePerS, total, miss: whyMissed(run) };
+  return { ratePerS, total, miss: whyMissed(run), walFsyncP99Ms: run.server.walFsyncMs.p99 ?? undefined };
 }
 
 /** True if the database is near its quota. Falls back to the Status RPC if the cluster has no metrics. */
@@ -229,18 +279,9 @@ async function isNearlyFull({ server, target }: Run, control: ControlClient): Pr
   return isNearQuota(server.dbSizeBytes ?? status?.dbSize ?? 0, quotaBytes, DEFAULT_THRESHOLDS);
 }
 
-/**
- * Formats a status line: `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s; about 2 min left`. The estimate
- * includes the full run after the search, which takes `longerS` more than a trial.
- */
-export function formatTrial(
-  { count, last, nextPerS, trialsLeft }: KneeProgress,
-  meanTrialS: number,
-  longerS: number,
-): string {
+/** Formats a status line: `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s`. */
+export function formatTrial({ count, last, nextPerS }: KneeProgress): string {
   const outcome = last.miss === undefined ? 'met the SLO' : `missed the SLO: ${last.miss}`;
   const next = nextPerS === undefined ? 'the full run' : formatRate(nextPerS);
-  const leftS = ((trialsLeft ?? 0) + 1) * meanTrialS + longerS;
-  const left = trialsLeft === undefined ? '' : `; about ${formatSeconds(Math.ceil(leftS))} left`;
-  return `trial ${count}: ${formatRate(last.ratePerS)}, p99 ${formatMs(last.p99Ms)}, ${outcome}; next: ${next}${left}`;
+  return `trial ${count}: ${formatRate(last.ratePerS)}, p99 ${formatMs(last.p99Ms)}, ${outcome}; next: ${next}`;
 }

@@ -31,6 +31,7 @@ import { listOption, option, toggle, type Values, type Rule, withRules } from '.
 import { bytes, confidence, oneOf, perSecond, measuredSeconds, seed, text, inputFile } from './value-kinds.ts';
 import { METRICS_LISTEN_OPTION, withLiveMetrics } from './metrics-listen.ts';
 import { ACCEPTANCE_OPTIONS } from './plan-file.ts';
+import { assertMaySaturate, expectedSearchS, KNEE_OPTIONS, runProbeWithKnee } from './probe-knee.ts';
 import { describedLoad } from './probed-load.ts';
 import { runProbes } from './run-probe.ts';
 import { PEER_OPTIONS } from './target-options.ts';
@@ -61,6 +62,7 @@ const MEASUREMENT_FLAGS = [
   '--require-mount',
   '--duration',
   '--with-fio',
+  '--find-knee',
   '--strict-commits',
   '--strict-host',
   '--live-etcd-at-risk',
@@ -89,6 +91,7 @@ export const PROBE_OPTIONS = {
       excludes: [flag],
       ...unlessRecipe(({ options }) => options.includes(key)),
     })),
+    { excludes: ['--find-knee'], ...unlessRecipe(({ options }) => options.includes('plan')) },
     { excludes: ['--with-fio'], ...unlessRecipe(({ fioFlags }) => fioFlags !== undefined) },
   ),
   ...ACCEPTANCE_OPTIONS,
@@ -97,6 +100,11 @@ export const PROBE_OPTIONS = {
     error: (flag) => `--plan already defines the workload: remove ${flag}`,
   }),
   ...PROBED_CLUSTER,
+  ...KNEE_OPTIONS,
+  findKnee: withRules(KNEE_OPTIONS.findKnee, {
+    excludes: ['--rate', '--record-sizes'],
+    error: (flag) => `--find-knee scales a cluster's workload: remove ${flag}, or use --recipe ladder`,
+  }),
   enduranceBytes: ENDURANCE_OPTION,
   budget: option(
     '--budget',
@@ -186,15 +194,20 @@ async function measure(
   const { recipe, budget, durationS, ratePerS, projectedRatePerS, recordSizes, liveEtcdAtRisk } = args;
   const neighbours = args.neighbours.length === 0 ? undefined : args.neighbours;
   const paths = probedPaths(args);
-  const aboutS = expectedProbeS(definedOf({ recipe, durationS }));
-  const steps = paths.map((path) => ({ phase: `probing ${path}`, aboutS }));
+  if (args.findKnee) for (const path of paths) assertMaySaturate(path, liveEtcdAtRisk);
+  const aboutS = args.findKnee ? expectedSearchS(args) : expectedProbeS(definedOf({ recipe, durationS }));
+  const steps = paths.map((path) => ({ phase: `probing ${path}`, aboutS, mayEndEarly: args.findKnee }));
   const fioSteps = args.withFio ? paths.map(() => ({ phase: 'comparing with fio', aboutS: FIO_PAIRS_S })) : [];
   progress.plan([...steps, ...fioSteps]);
   const probes = await runProbes(
     paths,
     definedOf({
       recipe,
-      ...describedLoad(args, context),
+      ...describedLoad(
+        { ...args, isReplayed: recipe !== 'member' || (recordSizes ?? ratePerS) !== undefined },
+        context,
+      ),
+      searchS: args.searchS,
       // A model needs the stalls of the full duration, even if the disk has already failed.
       minDurationS: args.saveModel !== undefined && recipe === 'member' ? Infinity : undefined,
       budget,
@@ -219,6 +232,7 @@ async function measure(
       onProgress: (state, pathIndex) => reportProbeProgress(progress, steps[pathIndex]!, state.path, state),
     },
     onFailure,
+    args.findKnee ? runProbeWithKnee : undefined,
   );
   if (!args.withFio) return probes;
   const withFio: Probe[] = [];

@@ -1,11 +1,20 @@
 /** Derives a probe's workload and space requirement, so that the same cluster description gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
-import { hasKnownRates, currentDiskLoad, defaultSizing, observeProfile } from '../capacity/index.ts';
+import {
+  hasKnownRates,
+  type Cluster,
+  defaultSizing,
+  growingLoad,
+  type GrowingLoad,
+  jobLoadOf,
+  observeProfile,
+} from '../capacity/index.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
-import { writeRatesWithBursts } from '../judge/plan/load.ts';
+import { type DiskLoad, writeRatesWithBursts } from '../judge/plan/load.ts';
 import { combineSizings, minQuotaFor, sizeDatabase } from '../judge/sizing.ts';
-import type { ProbeOptions } from '../probe/index.ts';
+import { DEFAULT_PROFILE, type ProbeOptions } from '../probe/index.ts';
+import { loadProfiles } from '../profiles/load.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { hasPacedWrites, type Profile, writeChains } from '../workload/index.ts';
@@ -15,7 +24,18 @@ import { readPlan } from './plan-file.ts';
 import { type ClusterArguments, loadSelectedProfiles, statedCluster } from './your-cluster.ts';
 import { plannedNeeds } from '../store/capacity-inputs.ts';
 
-type ProbedLoad = Pick<ProbeOptions, 'profile' | 'otherProfiles' | 'plan' | 'cluster' | 'database' | 'sizing'>;
+export interface ProbedLoad extends Pick<
+  ProbeOptions,
+  'profile' | 'otherProfiles' | 'plan' | 'workload' | 'cluster' | 'database' | 'sizing'
+> {
+  /** Set if the load is a number of jobs or nodes. */
+  readonly growing?: GrowingLoad;
+}
+
+/** `isReplayed` asks for a profile's own schedule, even if it has jobs. */
+type LoadDescription = ClusterArguments & { readonly isReplayed?: boolean };
+
+const DEFAULT_JOBS = '200';
 
 export function workloadFromPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
@@ -50,36 +70,52 @@ function sizeProfiles(profiles: readonly Profile[], databaseBytes?: number): Siz
     .reduce((a, b) => combineSizings([a, b]));
 }
 
-export function probedLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
+export function probedLoad(args: LoadDescription, profiles: readonly Profile[]): ProbedLoad {
   const load = selectWorkload(args, profiles);
   return { ...load, ...definedOf({ sizing: describedSizing(args, profiles) ?? sizeProfiles(profiles) }) };
 }
 
-/** A cluster described only by its size gets the workload and space requirement of its plan. Otherwise the probe covers every profile. */
-function selectWorkload(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
+/** Omits a plan's minimum, because measured latencies under these writes are better evidence than modeled IOPS. */
+export function plannedWrites(load: DiskLoad): NonNullable<ProbedLoad['plan']> {
+  return { ...writeRatesWithBursts(load), databaseBytes: load.databaseBytes };
+}
+
+/** Returns the cluster that `plan` assumes for a profile, if that profile has jobs. */
+export function clusterWithJobs(profile: Profile, databaseBytes?: number): Cluster | undefined {
+  const observed = hasKnownRates(profile) ? observeProfile(profile) : undefined;
+  return observed?.jobs && clusterFromLoad(observed, databaseBytes);
+}
+
+/** A number of nodes or jobs gets the writes, bursts and compaction of its plan. Otherwise the probe covers every profile. */
+function selectWorkload(args: LoadDescription, profiles: readonly Profile[]): ProbedLoad {
   if ((args.nodes ?? args.pods) !== undefined && args.profile.length + args.set.length === 0) {
-    const load = currentDiskLoad(clusterFromSize(args));
-    const { databaseBytes } = load;
-    const quotaBytes = minQuotaFor(load.sizing.peakBytes);
-    return {
-      // Omit the minimum, because measured latencies under this workload are better evidence than modeled IOPS.
-      plan: { ...writeRatesWithBursts(load), databaseBytes },
-      database: { sizeBytes: databaseBytes, quotaBytes, isGiven: true },
-      cluster: statedCluster(args, []),
-    };
+    const growing = growingLoad(clusterFromSize(args));
+    const load = growing.loadAt(1);
+    const database = { sizeBytes: load.databaseBytes, quotaBytes: minQuotaFor(load.sizing.peakBytes), isGiven: true };
+    return { growing, plan: plannedWrites(load), database, cluster: statedCluster(args, []) };
   }
   const { databaseBytes: sizeBytes } = args;
   const database = sizeBytes ? { sizeBytes, quotaBytes: minQuotaFor(sizeBytes), isGiven: true } : undefined;
   const probed = profiles.filter(isProbeable);
   const [profile, ...otherProfiles] = probed;
-  if (profile !== undefined) return { profile, otherProfiles, database, cluster: statedCluster(args, probed) };
-  // No profile has a known write rate, so the probe uses its default workload, which is unrelated to the node count.
-  return { database, cluster: statedCluster({ ...args, nodes: undefined, pods: undefined }, []) };
+  // If no profile has a known write rate, the probe uses its default workload, which is unrelated to the node count.
+  const cluster = statedCluster(profile ? args : { ...args, nodes: undefined, pods: undefined }, probed);
+  const jobs = otherProfiles.length > 0 || args.isReplayed ? undefined : jobsWorkload(profile, sizeBytes);
+  return { ...(jobs ?? (profile && { profile, otherProfiles })), database, cluster };
+}
+
+function jobsWorkload(given: Profile | undefined, databaseBytes: number | undefined): ProbedLoad | undefined {
+  const profile = given ?? loadProfiles([DEFAULT_PROFILE], { parameters: { jobs: DEFAULT_JOBS } })[0]!;
+  const cluster = clusterWithJobs(profile, databaseBytes);
+  if (cluster === undefined) return undefined;
+  const growing = growingLoad(cluster);
+  const workload = { name: profile.name, jobLoad: jobLoadOf(cluster), ...(!given && { isDefault: true as const }) };
+  return { growing, plan: plannedWrites(growing.loadAt(1)), workload };
 }
 
 /** Returns the workload of a standalone probe, which must not silently substitute another profile for the requested one. */
 export function describedLoad(
-  args: ClusterArguments & { readonly plan?: string | undefined },
+  args: LoadDescription & { readonly plan?: string | undefined },
   context: TaskContext,
 ): ProbedLoad {
   if (args.plan !== undefined) {
@@ -88,7 +124,10 @@ export function describedLoad(
   }
   const profiles = loadSelectedProfiles(args, context);
   const load = probedLoad(args, profiles);
-  const [unusable] = (load.profile ?? load.plan) || context.presetFlags?.includes('--profile') ? [] : profiles;
+  const [unusable] =
+    (load.profile ?? (load.plan && !load.workload?.isDefault)) || context.presetFlags?.includes('--profile')
+      ? []
+      : profiles;
   if (unusable !== undefined) assertKnownWrites(unusable);
   return load;
 }

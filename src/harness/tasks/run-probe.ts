@@ -38,6 +38,7 @@ export async function runProbes(
     readonly onProgress?: (progress: ProbeProgress, pathIndex: number) => void;
   },
   onFailure?: (error: OperationError) => void,
+  probe = runProbe,
 ): Promise<Probe[]> {
   for (const path of paths) probedDirectory(path);
   const probes: Probe[] = [];
@@ -45,7 +46,7 @@ export async function runProbes(
     if (i > 0 && environment.signal?.aborted === true) break;
     const onProgress = (progress: ProbeProgress): void => environment.onProgress?.(progress, i);
     try {
-      probes.push(await runProbe({ ...options, path }, { ...environment, onProgress }));
+      probes.push(await probe({ ...options, path }, { ...environment, onProgress }));
     } catch (error) {
       if (onFailure === undefined || !(error instanceof OperationError)) throw error;
       onFailure(error);

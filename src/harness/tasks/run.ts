@@ -1,14 +1,15 @@
 /** Runs one workload against a target. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
+import { jobLoadOf } from '../capacity/index.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { placeGenerators, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
-import { searchBudgetS } from '../judge/knee-search.ts';
 import type { Step } from '../results/progress.ts';
 import type { Run, Sizing } from '../results/run/index.ts';
 import { assertActionsAllowed, findLatencySlo, parseSlo, withSlo } from '../runner/index.ts';
-import type { Profile } from '../workload/index.ts';
+import { fitProfile, type Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
-import { runDurationS, searchKnee } from './knee.ts';
+import { runDurationS, searchBudgetS, searchKnee } from './knee.ts';
+import { FULL_TRIAL_S } from './knee-trials.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { runPreflightChecks } from './load-checks.ts';
 import {
@@ -22,14 +23,14 @@ import {
 import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
 import { grouped, listOption, option, toggle, type ValueKind, withRules, type Rule } from './options.ts';
 import { commaSeparated } from './value-kinds.ts';
-import { describedSizing } from './probed-load.ts';
+import { clusterWithJobs, describedSizing } from './probed-load.ts';
 import { EXECUTABLE_OPTION, KUBERNETES_OPTIONS, kubernetesOptions, startOnHosts } from './remote-hosts.ts';
 import { withSnapshot, resolveMemberArguments } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
 import { STEADY_PROFILE } from '../profiles/load.ts';
 import { loadSelectedProfiles, YOUR_CLUSTER } from './your-cluster.ts';
 
-/** The default measured time of each --find-knee trial. */
+/** The default measured time of a short --find-knee trial. */
 const KNEE_TRIAL_S = 10;
 
 const keyPrefix: ValueKind<string> = {
@@ -142,11 +143,13 @@ async function runWorkload(
 
 function kneeSearch(
   profile: Profile,
-  { slo, durationS: trialS = KNEE_TRIAL_S }: RunArguments,
+  { slo, durationS, rateScale }: RunArguments,
   context: TaskContext,
 ): { step: Step; find: FindKnee } {
   const { progress } = context;
-  const aboutS = searchBudgetS(runDurationS(profile, trialS) + WORKLOAD_OVERHEAD_S);
+  const [trialS, fullS] = durationS === undefined ? [KNEE_TRIAL_S, FULL_TRIAL_S] : [durationS];
+  const cluster = clusterWithJobs(fitProfile(profile, { rateScale }));
+  const aboutS = searchBudgetS(runDurationS(profile, trialS) + WORKLOAD_OVERHEAD_S, fullS);
   const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true, isOpenEnded: true };
   const find: FindKnee = (options) => {
     progress.begin(step);
@@ -154,6 +157,8 @@ function kneeSearch(
       ...options,
       slo: findLatencySlo(profile, slo),
       trialS,
+      fullS,
+      jobLoad: cluster && jobLoadOf(cluster),
       onProgress: (reported) =>
         progress.update({ ...publishRequests(`${profile.name} (trials)`, reported, context), phase: step.phase }),
       onTrial: (text, leftS) => {

@@ -19,6 +19,8 @@ const FIT: Wording<FitRuling, string> = {
   undecided: ({ check }) => checkText(check),
   'below-recommended': ({ measured, needed, unit }) =>
     `${formatCheck(measured, unit)} is below the recommended ${formatCheck(needed, unit)}`,
+  'measured-limit': ({ verdict, limit }) =>
+    `the planned load is ${verdict === 'pass' ? 'within' : 'over'} the measured limit of ${limit.text}`,
   'slow-revocations': ({ measured, needed }) =>
     `fsync latency allows about ${formatCount(measured)} lease revocations/s, but the workload reaches ${formatCount(needed)}/s`,
   'unknown-savings': ({ measured, needed, unit }) =>

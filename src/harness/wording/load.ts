@@ -1,7 +1,15 @@
 /** Messages for the headroom search and for load generator saturation. */
 import type { Saturation } from '../judge/saturation.ts';
 import type { Miss } from '../judge/headroom-trial.ts';
-import { formatNumber, type Evidence, type Headroom, type Run } from '../results/run/index.ts';
+import {
+  formatNumber,
+  formatSeconds,
+  pluralize,
+  type Evidence,
+  type Headroom,
+  type JobLoad,
+  type Run,
+} from '../results/run/index.ts';
 import { rowText } from './disk-checks.ts';
 
 /** Describes the checks that have no row. */
@@ -30,13 +38,27 @@ const BOTTLENECK_SENTENCES: Readonly<Partial<Record<string, string>>> = {
   etcd: 'The bottleneck is etcd itself.',
 };
 
+const UNCONFIRMED = {
+  duration: 'A full compaction can lower this a lot. To confirm the limit with one, omit --duration.',
+  'no-compaction': 'A full compaction can lower this a lot. To confirm the limit with one, add --allow-compaction.',
+  unpaced: 'The limit is not confirmed with a full compaction, because the workload has no fixed rate.',
+  space:
+    'The limit is not confirmed with a full compaction, because five minutes of history may not fit the quota or the volume.',
+  time: 'No trial with a full compaction confirmed this, so the limit can be much lower.',
+};
+
+export function jobLoadText({ jobs, jobDurationS, burstFactor }: JobLoad): string {
+  const duration = jobDurationS === undefined ? '' : `${formatSeconds(jobDurationS)} each, `;
+  return `${pluralize(jobs, 'CI job')} (${duration}${formatNumber(burstFactor)}× bursts)`;
+}
+
 /** Rounds down to two significant digits, so that the headroom is never overstated. */
-function roundDown(value: number): number {
+export function roundDown(value: number): number {
   const step = 10 ** (Math.floor(Math.log10(value)) - 1);
   return step * Math.floor(value / step + 1e-9);
 }
 
-/** Formats `at least 6× the request rate`. The search does not scale objects, so the factor does not apply to nodes or jobs. */
+/** Formats `at least 6× the request rate`. The search does not scale objects, so the factor does not apply to nodes. */
 export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' | 'isLowerBound'>): string {
   if (factor === 0) return 'none of the tested rates';
   const bound = isLowerBound ? 'at least ' : factor < 1 ? 'only ' : '';
@@ -51,19 +73,31 @@ export function headroomSentences({ knee, target }: Run): string[] {
     return [
       isLowerBound
         ? 'The headroom is unknown, because the trial at the lowest rate was inconclusive.'
-        : `No tested rate met ${knee.slo}.`,
+        : knee.miss
+          ? `No tested rate passed: ${knee.miss}.`
+          : 'No tested rate passed.',
     ];
   }
-  if (knee.isUnfinished)
+  if (knee.isUnfinished && knee.unconfirmed !== null)
     return [
       'The search stopped early.',
       `The highest passing trial had ${formatNumber(roundDown(factor))}× the request rate.`,
+      ...(knee.unconfirmed ? [UNCONFIRMED.time] : []),
     ];
-  const condition = (target.fill ?? target.snapshot) ? ' between compactions' : '';
+  const { unconfirmed, jobLoad, miss } = knee;
+  const condition =
+    unconfirmed !== null && (unconfirmed ?? target.fill ?? target.snapshot) ? ' between compactions' : '';
+  const jobs = jobLoad ? `, or ${jobLoadText({ ...jobLoad, jobs: Math.floor(roundDown(factor * jobLoad.jobs)) })}` : '';
+  const missed = miss && !isLowerBound ? ` A higher rate did not pass: ${miss}.` : '';
   return [
-    `The target sustains ${headroomText(knee.headroom)}${condition}.`,
-    BOTTLENECK_SENTENCES[limit] ?? 'A higher rate did not meet the SLO.',
-  ];
+    `The target sustains ${headroomText(knee.headroom)}${condition}${jobs}.${missed}`,
+    BOTTLENECK_SENTENCES[limit] ?? (missed ? [] : 'A higher rate did not meet the SLO.'),
+    unconfirmed === null
+      ? 'A trial with a five-minute compaction confirmed this.'
+      : unconfirmed
+        ? UNCONFIRMED[unconfirmed]
+        : [],
+  ].flat();
 }
 
 const DELAYS = {

@@ -22,9 +22,25 @@ export const slowWhile =
   ({ atMs, draw }) =>
     isDue(atMs) && draw < share ? ms : 0;
 
+/** A volume with one queue, which serves `iops` writes per second once its `credits` are used up. An fsync adds a write. */
+export function limitedTo(iops, credits = iops) {
+  let idleAtMs = 0;
+  return ({ atMs, writes }) => {
+    idleAtMs = Math.max(idleAtMs, atMs) + (1000 * (writes + 1)) / iops;
+    return Math.max(0, idleAtMs - atMs - (1000 * credits) / iops);
+  };
+}
+
 interface VirtualHost {
   /** What an fsync takes on top of about 1 ms. */
-  readonly disk?: (call: { atMs: number; restMs: number; draw: number; work?: string; count: number }) => number;
+  readonly disk?: (call: {
+    atMs: number;
+    restMs: number;
+    draw: number;
+    work?: string;
+    count: number;
+    writes: number;
+  }) => number;
   /** When a thread that is due at this time runs. */
   readonly host?: (atMs: number) => number;
   /** The same for the control, if it differs. */
@@ -44,7 +60,7 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
   const startThread = (spec, onBatch) => {
     const [originMs, batch] = [nowMs, []];
     const thread = { atMs: nowMs, busyUntilMs: 0, isDone: false };
-    let count = 0;
+    let [count, writes] = [0, 0];
     const datasync = () => {
       const { atMs } = thread;
       const extraMs = disk({
@@ -53,14 +69,16 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
         draw: random.float(),
         work: spec.shape.work,
         count: count++,
+        writes,
       });
+      writes = 0;
       const endMs = atMs + 0.7 + 0.6 * random.float() + extraMs;
       if (isBlocking && extraMs > 0 && blocked.push([atMs, endMs]) > 50) blocked.shift();
       lastIoMs = Math.max(lastIoMs, endMs);
       thread.atMs = runsAt(endMs);
     };
     const read = (into) => ((thread.atMs += 0.2), into.length);
-    const file = { write() {}, truncate() {}, close() {}, sizeBytes: () => 2 ** 26, read, datasync };
+    const file = { write: () => writes++, truncate() {}, close() {}, sizeBytes: () => 2 ** 26, read, datasync };
     const files = { take: () => file, database: () => file, publish() {} };
     const elapsedMs = () => thread.atMs - originMs;
     const open = { append: appendLoad, commits: commitsLoad, database: databaseLoad }[spec.shape.kind];
@@ -68,7 +86,7 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
     return Object.assign(thread, {
       flush: () => batch.length > 0 && onBatch(batch.splice(0), originMs),
       step() {
-        const leftMs = (load.dueMs?.(elapsedMs()) ?? 0) - elapsedMs();
+        const leftMs = (load.dueMs?.(elapsedMs()) ?? (1000 * count) / (spec.ratePerS ?? Infinity)) - elapsedMs();
         if (leftMs > 0) return void (thread.atMs = runsAt(thread.atMs + leftMs + 1e-6));
         thread.atMs = runsAt(thread.atMs + (spec.restMs ?? 0));
         const sample = load.step();
@@ -94,7 +112,7 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
     },
     start(spec, onBatch) {
       const own = startThread(spec, onBatch);
-      if (spec.shape.kind === 'commits') {
+      if (spec.shape.kind === 'commits' || spec.shape.atEnd === 'again') {
         let stop;
         backend = own;
         return { ended: new Promise((resolve) => (stop = resolve)), stop: () => stop((backend = undefined)) };
@@ -103,7 +121,8 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
         while (!own.isDone) {
           for (const untilMs = own.atMs + 200; own.atMs < untilMs && !own.isDone; own.step()) {
             while (backend?.atMs <= own.atMs) backend.step();
-            if (backend) spec.shape.schedule.backend[COMMITTING] = Number(backend.busyUntilMs > own.atMs);
+            if (backend && spec.shape.schedule)
+              spec.shape.schedule.backend[COMMITTING] = Number(backend.busyUntilMs > own.atMs);
           }
           nowMs = Math.max(own.atMs, backend?.busyUntilMs ?? 0);
           backend?.flush();
@@ -125,7 +144,7 @@ function virtualTree({ stealShare = 0, busyLoops = 0 }: VirtualHost, nowMs) {
   return { text: (path) => files[path]?.(), link() {}, names: () => [] };
 }
 
-export async function virtualProbe(host: VirtualHost, options = {}) {
+export async function virtualProbe(host: VirtualHost, options = {}, probe = runProbe, more = {}) {
   const path = mkdtempSync(join(tmpdir(), 'etcdmark-test-virtual-'));
   const runner = virtualRunner(host);
   const environment = {
@@ -137,7 +156,7 @@ export async function virtualProbe(host: VirtualHost, options = {}) {
     watchBeforeMs: 0,
   };
   try {
-    return await runProbe({ path, ...options }, environment);
+    return await probe({ path, ...options }, { ...environment, ...more });
   } finally {
     rmSync(path, { recursive: true });
   }

@@ -2,11 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { findKnee, type Trial, formatTrial, plannedLoadShare } from '../../../src/harness/tasks/knee.ts';
 import { parseSlo } from '../../../src/harness/runner/objective.ts';
-import { KneeSchema } from '../../../src/harness/results/run/run.ts';
+import { KneeSchema } from '../../../src/harness/results/run/knee.ts';
 import { emptyOperationStats } from '../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { fitProfile } from '../../../src/harness/workload/index.ts';
+import { fullTrialProfile } from '../../../src/harness/tasks/knee-trials.ts';
+import { fitProfile, measuredMs } from '../../../src/harness/workload/index.ts';
 
 const BASE_PER_S = 100;
 
@@ -41,7 +42,7 @@ function steady() {
 describe('the search for the maximum rate (findKnee)', () => {
   it.each([
     ['a minimum rate', (scale: number) => Math.max(0.25, scale), 0, [1, 0.5, 0.25, 0.25]],
-    ['an integer client count', Math.round, 150, [1, 2, 2, 1]],
+    ['an integer client count', Math.round, 150, [1, 2, 1]],
   ])(
     'retests the same load only to confirm a result, if the load is constrained by %s',
     async (_, load, capacityPerS, expected) => {
@@ -95,7 +96,7 @@ describe('the search for the maximum rate (findKnee)', () => {
     expect(knee.maxRatePerS).toBeLessThan(45);
   });
 
-  it('tolerates one wrong trial result at any position', async () => {
+  it('loses at most one step to a wrong trial result at any position, and never overstates the limit', async () => {
     const truth = server(2_020);
     for (let wrong = 1; wrong <= 12; wrong++) {
       let count = 0;
@@ -104,7 +105,7 @@ describe('the search for the maximum rate (findKnee)', () => {
         return ++count === wrong ? server(real.miss ? 1e9 : 0)(scale) : real;
       };
       const { headroom } = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial });
-      expect([wrong, headroom!.factor > 18 && headroom!.factor <= 20]).toEqual([wrong, true]);
+      expect([wrong, headroom!.factor > 18 / 1.1 && headroom!.factor <= 20]).toEqual([wrong, true]);
     }
   });
 
@@ -127,8 +128,7 @@ describe('the search for the maximum rate (findKnee)', () => {
     const progress: (number | undefined)[] = [];
     const onTrial = ({ nextPerS }: { nextPerS: number | undefined }): void => void progress.push(nextPerS);
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(1e9), onTrial });
-    // The highest rate is repeated.
-    expect(progress.indexOf(undefined)).toBe(knee.points.length);
+    expect(progress.indexOf(undefined)).toBe(progress.length - 1);
     expect(knee).toMatchObject({
       maxRatePerS: knee.points.at(-1)!.ratePerS,
       intervalPerS: null,
@@ -137,25 +137,38 @@ describe('the search for the maximum rate (findKnee)', () => {
   });
 });
 
-describe('the progress output of the search for the maximum rate', () => {
-  it('reports each trial, the next rate and the time left', async () => {
-    const lines: string[] = [];
-    let left = Infinity;
-    const onTrial = (progress: Parameters<typeof formatTrial>[0]): void => {
-      lines.push(formatTrial(progress, 12, 20));
-      if (progress.trialsLeft !== undefined) expect(progress.trialsLeft).toBeLessThan(left);
-      left = progress.trialsLeft ?? left;
-    };
-    const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(1_500), onTrial });
-    expect(lines).toHaveLength(knee.points.length + 2);
-    expect(lines[0]).toBe('trial 1: 100/s, p99 714 µs, met the SLO; next: 200/s');
-    expect(lines[4]).toBe(
-      'trial 5: 1,600/s, p99 60 s, missed the SLO: Latency p99: 60 s (must be below 50 ms); next: 1,131/s; about 92 s left',
-    );
-    // The run of the whole profile takes as long as a trial, and 20 s more.
-    expect(lines.at(-1)).toMatch(/; next: the full run; about 32 s left$/);
-    expect(left).toBe(0);
+it('steps down if a trial with a full compaction fails, and names the check', async () => {
+  const trial = (scale: number, isFull: boolean) => server(isFull ? 500 : 1_500)(scale);
+  const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), fullS: 330, jobLoad: { jobs: 100 }, trial });
+  expect(knee).toMatchObject({ unconfirmed: null, miss: expect.stringContaining('Latency p99') });
+  expect([knee.headroom.jobs > 480 / 1.42, knee.headroom.jobs <= 480]).toEqual([true, true]);
+});
+
+it.each(['ci-200-jobs', 'event-flood', 'steady-state'])(
+  'compacts five minutes of history once in a full trial of %s',
+  (name) => {
+    const profile = fullTrialProfile(loadProfile(name), undefined);
+    expect([measuredMs(profile), profile.actions]).toEqual([
+      expect.closeTo(330_000),
+      [{ at: 300_000, do: 'compact', for: 0 }],
+    ]);
+    expect(profile.sources.map(({ model }) => model)).not.toContain('compact');
+  },
+);
+
+it('reports each trial of a search and the next rate', async () => {
+  const lines: string[] = [];
+  await findKnee({
+    slo: parseSlo('p99<50ms'),
+    ...steady(),
+    trial: server(1_500),
+    onTrial: (progress) => lines.push(formatTrial(progress)),
   });
+  expect(lines[0]).toBe('trial 1: 100/s, p99 714 µs, met the SLO; next: 200/s');
+  expect(lines[4]).toBe(
+    'trial 5: 1,600/s, p99 60 s, missed the SLO: Latency p99: 60 s (must be below 50 ms); next: 1,131/s',
+  );
+  expect(lines.at(-1)).toMatch(/; next: the full run$/);
 });
 
 describe('parseSlo', () => {

@@ -194,11 +194,12 @@ export const fleetProbeCommand = defineCommand({
 
 function probeOptions(args: FleetArguments, context: CommandContext): Omit<ProbeOptions, 'path'> {
   const { budget, strictCommits, strictHost, durationS } = args;
+  const { growing: _growing, ...load } = describedLoad(args, context);
   return {
     budget,
     isStrict: strictCommits,
     isStrictHost: strictHost,
-    ...describedLoad(args, context),
+    ...load,
     ...definedOf({ durationS }),
   };
 }

@@ -29,6 +29,7 @@ export const probeCommand = defineCommand({
   summary: SUMMARIES.probe,
   examples: [
     ['probe /var/lib/etcd', 'Qualify one disk (exit code 0: pass, 99: fail, 3: inconclusive)'],
+    ['probe /var/lib/etcd --find-knee', 'Find how many CI jobs this disk can carry'],
     ['probe --nodes 300 --database-size 4GB .', 'Check latency and free space for a given cluster size'],
     ['probe /mnt/etcd --plan plan.json --require-mount', 'Verify a new volume against the output of plan --json'],
     ['probe /mnt/a /mnt/b', 'Compare and rank two disks'],
@@ -58,7 +59,16 @@ export const probeCommand = defineCommand({
       rules: [{ ignoresAllBut: ['path'] }],
     },
   },
-  common: ['--duration', '--nodes', '--plan', '--require-mount', '--details', '--report', '--save-model'],
+  common: [
+    '--duration',
+    '--nodes',
+    '--find-knee',
+    '--plan',
+    '--require-mount',
+    '--details',
+    '--report',
+    '--save-model',
+  ],
   run: async (args, context) => {
     const { signal, stderr, tryOutput } = context;
     const { history: historyDirectory, saveModel } = args;

@@ -11,6 +11,7 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { predictLatency } from './predicted-latency.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
+import { judgeMeasuredLimit, type LimitRuling } from './measured-limit.ts';
 import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S } from './need.ts';
 import { BACKEND_COMMITS_PER_S } from '../disk/writes.ts';
 
@@ -49,6 +50,7 @@ interface Shortfall {
 
 export type FitRuling =
   | ModelRuling
+  | LimitRuling
   | Ruling<'beyond-limits', { verdict: Verdict }>
   | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
   | Ruling<
@@ -91,8 +93,13 @@ export function shortfalls(
   const isProbed = model.confidence === 'measured';
   const isVerified = isProbed && wasProbedFor(model, load);
   const { savedS: maxSavedS = MAX_BURST_BUCKET_S } = model;
+  const measured = judgeMeasuredLimit(model, load);
   return RESOURCES.flatMap((resource) => {
     const has = resources[resource] ?? Infinity;
+    if (measured && resource !== 'sizeBytes')
+      return measured.verdict !== 'pass' && resource === (measured.limit.resource ?? 'iops')
+        ? { resource, has, isAssumed: false }
+        : [];
     const hasMargin = !isVerified && !(isProbed && resource === 'sizeBytes');
     if (isSufficient(resource, has, load, hasMargin ? (model.savedS ?? 0) : maxSavedS, hasMargin)) return [];
     return { resource, has, isAssumed: isSufficient(resource, has, load, maxSavedS, true) };
@@ -103,11 +110,15 @@ export function shortfallsWithNeeds(model: DiskModel, load: DiskLoad, sizeBytes:
   const need = diskNeed(load, model.savedS);
   return shortfalls(model, load, sizeBytes, speed).map((shortfall) => ({
     ...shortfall,
-    needs: need[shortfall.resource],
+    // A volume can reach its measured limit although it has what the estimate asks for.
+    needs:
+      model.volume?.limit && need[shortfall.resource] <= shortfall.has
+        ? Math.ceil(SAFETY_FACTOR * shortfall.has)
+        : need[shortfall.resource],
   }));
 }
 
-/** Judges a disk against a load. A disk below the minimum fails. */
+/** Judges a disk against a load. A disk below the minimum fails. A measured limit replaces every estimate but that of the size. */
 export function judgeFit(
   model: DiskModel,
   load: DiskLoad,
@@ -117,9 +128,12 @@ export function judgeFit(
   const isProbed = model.confidence === 'measured';
   const has = knownResources(model, speed, sizeBytes);
   const { minimum } = diskNeed(load, model.savedS);
-  const checks = judgeDisk([{ has, minimum, doubts: isProbed ? probeDoubts(model) : [] }]);
+  const byLimit = judgeMeasuredLimit(model, load);
+  const checks = judgeDisk([{ has, minimum, doubts: isProbed ? probeDoubts(model) : [] }]).filter(
+    ({ id }) => !byLimit || id === 'size',
+  );
   const lacks = shortfallsWithNeeds(model, load, sizeBytes, speed);
-  const others: FitRuling[] = judgeRevocations(model, load);
+  const others: FitRuling[] = byLimit ? [] : judgeRevocations(model, load);
   for (const check of checks) {
     // The checks allow for a probe's measurement error, but a product's limits are exact.
     const verdict = !isProbed && (check.measured ?? Infinity) < (check.needed ?? 0) ? 'fail' : check.verdict;
@@ -131,7 +145,8 @@ export function judgeFit(
     others.push({ id, verdict: 'inconclusive', measured, needed, unit: UNITS[resource] });
   }
   // The probe's own finding takes precedence.
-  const all = isProbed && model.objection ? [judgeModel(model), ...others] : [...others, judgeModel(model)];
+  const own = byLimit ?? judgeModel(model);
+  const all = isProbed && (byLimit ?? model.objection) ? [own, ...others] : [...others, own];
   const ruling = worstFirst(all)[0]!;
   const syncP99Ms = Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speed.iops);
   return {
@@ -193,10 +208,12 @@ export function maxGrowthFactor(isSupported: (factor: number) => boolean): numbe
 
 /** How much the cluster can grow before the disk is too slow. `loadAt` returns the load at a given growth factor. */
 export function growthFactor(model: DiskModel, loadAt: (factor: number) => WriteLoad): number | null {
-  if (judgeModel(model).verdict === 'fail') return 0;
+  const isTooSlow = judgeModel(model).verdict === 'fail';
   return maxGrowthFactor((factor) => {
     const load = loadAt(factor);
-    if (judgeRevocations(model, load).some(({ verdict }) => verdict === 'fail')) return false;
+    const byLimit = judgeMeasuredLimit(model, load);
+    if (byLimit) return byLimit.verdict === 'pass';
+    if (isTooSlow || judgeRevocations(model, load).some(({ verdict }) => verdict === 'fail')) return false;
     const terms = { savedS: model.savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict };
     const speed = speedUnderLoad(model, load);
     return (['iops', 'mibPerS'] as const).every((key) =>

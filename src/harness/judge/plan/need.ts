@@ -142,7 +142,7 @@ function passesWithLookahead(
   return factors.every((n) => isWithinLimits(predict(n).window(), isStrict));
 }
 
-function scaleWrites(writes: Writes, factor: number): Writes {
+export function scaleWrites(writes: Writes, factor: number): Writes {
   return {
     writesPerS: factor * writes.writesPerS,
     walBytesPerS: factor * writes.walBytesPerS,

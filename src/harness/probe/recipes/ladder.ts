@@ -2,10 +2,10 @@
  * Finds the highest rate of synced writes whose p99 stays within the budget.
  *
  * Latency counts from the time at which a sync was due, so the delay of a volume that cannot keep up is part of it. The first rate
- * is just below what the volume does at full speed. If that is too much, the recipe halves the gap between the highest rate that
- * passed and the lowest that did not, on a logarithmic scale.
+ * is just below what the volume does at full speed.
  */
 import { isRateSustained, judgedRung } from '../../judge/disk/steps.ts';
+import { findBounds, nextScale, type Outcome } from '../../judge/knee-search.ts';
 import { formatRate, type Probe } from '../../results/run/index.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
@@ -14,9 +14,9 @@ import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeCo
 const MIN_RATE_PER_S = 50;
 /** The first rate is below full speed, to leave time to catch up after slow fsyncs. */
 const SHARE_OF_FULL_SPEED = 0.9;
-/** The search ends when the highest good and the lowest bad rate differ by less than this share. */
-const PRECISION = 0.1;
-/** One step at full speed, one at the first rate, and six bisections, which reach `PRECISION` for rates up to 10,000/s. */
+/** The search ends at this ratio between the lowest bad and the highest good rate. */
+const PRECISION = 1.1;
+/** One step at full speed, one at the first rate, and six more. */
 const STEPS = 8;
 
 type Rung = NonNullable<Probe['ladder']>[number];
@@ -30,7 +30,7 @@ export const ladder: Recipe = {
 };
 
 async function searchMaxRate(context: RecipeContext): ReturnType<Recipe['run']> {
-  const rungs: { rung: Rung; measurement: Measurement }[] = [];
+  const rungs: (Outcome & { rung: Rung; measurement: Measurement })[] = [];
   const maxDurationS = context.durationS / STEPS;
   const unpaced = loadSpec(context, walShape(context));
   const fullSpeed = await context.measure('at full speed', unpaced, {
@@ -39,23 +39,25 @@ async function searchMaxRate(context: RecipeContext): ReturnType<Recipe['run']> 
   });
   const fullRatePerS = fullSpeed.samples === 0 ? 0 : fullSpeed.samples / fullSpeed.durationS;
   const firstRatePerS = Math.max(MIN_RATE_PER_S, Math.floor(SHARE_OF_FULL_SPEED * fullRatePerS));
-  let good = 0;
-  let bad = Infinity;
+  const range = {
+    firstScale: firstRatePerS,
+    // Two steps down reach the lowest rate, to find out quickly whether any rate passes.
+    step: Math.sqrt(firstRatePerS / MIN_RATE_PER_S),
+    precision: PRECISION,
+    nearest: (ratePerS: number) => Math.min(firstRatePerS, Math.max(MIN_RATE_PER_S, Math.round(ratePerS))),
+  };
   let isPartial = fullSpeed.partial;
-  for (let ratePerS = firstRatePerS; rungs.length === 0 || (!isPartial && rungs.length < STEPS - 1);) {
+  for (let ratePerS: number | undefined = firstRatePerS; ratePerS !== undefined;) {
     const spec = loadSpec(context, walShape(context), ratePerS);
     const own = { maxDurationS, judged: 'response', step: { number: rungs.length + 2, count: STEPS } } as const;
     const measurement = await context.measure(`at ${formatRate(ratePerS)}`, spec, own);
     const rung = buildRung(measurement, ratePerS, context.budget.p99Ms);
-    rungs.push({ rung, measurement });
+    const miss = rung.withinBudget && rung.verdict === 'pass' ? undefined : { limit: 'disk', isLowerBound: false };
+    rungs.push({ scale: ratePerS, miss, rung, measurement });
     isPartial = measurement.partial;
-    if (rung.withinBudget && rung.verdict === 'pass') good = ratePerS;
-    else bad = ratePerS;
-    const low = Math.max(good, MIN_RATE_PER_S);
-    if (bad / low <= 1 + PRECISION || bad === Infinity) break;
-    // After two failures, try the lowest rate to find out quickly whether any rate passes.
-    ratePerS = good === 0 && rungs.length === 2 ? MIN_RATE_PER_S : Math.round(Math.sqrt(low * bad));
+    ratePerS = isPartial || rungs.length === STEPS - 1 ? undefined : nextScale(rungs, range);
   }
+  const good = findBounds(rungs).met?.scale ?? 0;
   const judged = judgedRung(rungs.map(({ rung }) => rung))!;
   const isNoneGood = good === 0 && judged.verdict === 'fail';
   const { measurement: main } = rungs.find(({ rung }) => rung === judged)!;

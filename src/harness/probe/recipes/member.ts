@@ -18,6 +18,7 @@ import type { Measurement } from '../load/measurement.ts';
 import { neighbourSpec } from '../load/neighbour-load.ts';
 import { KUBERNETES_RECORD_SIZES, sizeSampler, meanBytes } from '../load/record-sizes.ts';
 import { countBytes, countRevocations, countWrites, coveringChains, splitCycle } from './covering-chains.ts';
+import { DRAIN_BYTES, drainCredits } from './drain.ts';
 import { fillLongGaps, findLongRestMs } from './long-gaps.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 import { DATABASE_FILE_BYTES, fillDatabaseFile, measureTraits, TRAITS_BYTES } from './traits.ts';
@@ -37,25 +38,28 @@ const YEAR_S = 365.25 * 86_400;
 
 export const member: Recipe = {
   name: 'member',
-  neededBytes: WAL_BYTES + MAX_GROUP_COMMIT_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES,
+  neededBytes: WAL_BYTES + MAX_GROUP_COMMIT_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES + DRAIN_BYTES,
   durationS: MINUTE_S,
   options: ['profile', 'plan', 'ratePerS', 'recordSizes', 'enduranceBytes'],
   run: async (context) => {
     const { options, limits, durationS } = context;
     const { name, restMs, ...schedule } = buildSchedule(context);
-    const { plan, profile, ratePerS, neighbour } = options;
+    const { profile, ratePerS, neighbour, trial } = options;
+    const plan = ratePerS === undefined ? options.plan : undefined;
     const load = {
       ...computeRates(schedule),
       ...computePeakRates(schedule),
-      ...definedOf({ name, burstWritesPerS: ratePerS === undefined ? plan?.burstWritesPerS : undefined }),
+      ...definedOf({ name, burstWritesPerS: plan?.burstWritesPerS }),
       ...((plan ?? profile ?? ratePerS) === undefined && { isDefault: true as const }),
+      ...(plan && options.workload),
     };
-    const databaseBytes = options.database?.sizeBytes ?? historyBytes(load.bytesPerS);
+    const databaseBytes = options.database?.sizeBytes ?? plan?.databaseBytes ?? historyBytes(load.bytesPerS);
     // A low rate implies that etcd may be running on the disk, even if it is not visible from a container.
     const isWalOnly = (options.ratePerS ?? Infinity) <= LIVE_RATE_PER_S;
     // A probe runs the plan's burst every minute, but real bursts are too rare to add to the revision history.
-    const { writesPerS } = options.plan ?? load;
+    const { writesPerS } = plan ?? load;
     const commits = isWalOnly ? undefined : await commitsShape(context, schedule, databaseBytes, writesPerS);
+    if (commits && trial) await drainCredits(context, commits.directory, trial.drainS);
     const wal = { ...walShape(context), schedule: { ...schedule, backend: commits?.backend } };
     const extractTimings = ({ syncMs, besideMs, writeWaitMs }: Measurement): Partial<Probe> => ({
       walFsyncMs: syncMs,
@@ -75,10 +79,13 @@ export const member: Recipe = {
         neighbour: { ...neighbourSpec(neighbour, context.nextDirectory()), seed: context.nextSeed() },
       }),
       ...(context.mayExtend && { shouldExtend, minDurationS: MIN_EARLY_FAIL_S }),
+      ...(trial && { minDurationS: MIN_EARLY_FAIL_S }),
       isUneven: true,
     });
+    // Only the microbenchmarks test the rests of a light workload.
+    const needsTraits = trial === undefined || (trial.isFull && restMs !== undefined);
     const traits =
-      commits && durationS >= MIN_COMPLETE_PROBE_S
+      commits && needsTraits && durationS >= MIN_COMPLETE_PROBE_S
         ? await measureTraits(context, commits.directory, restMs)
         : undefined;
     const { probe } = appendResult(main, wal);
@@ -107,7 +114,7 @@ export const member: Recipe = {
               ...definedOf({ enduranceBytes: options.enduranceBytes }),
             },
           }),
-        ...(traits && { traits: traits.found }),
+        ...definedOf({ traits: traits?.found ?? trial?.traits }),
       },
     };
   },
@@ -161,7 +168,7 @@ function buildSchedule({
     // Most five-minute windows of a real cluster have no burst.
     const steady = { ...plan, burstWritesPerS: plan.writesPerS, burstWalBytesPerS: plan.walBytesPerS };
     const restMs = findLongRestMs(plannedChains(steady, cycleMs, random), cycleMs);
-    return { name: plan.minimum ? 'the plan' : STEADY_PROFILE, cycleMs, chains, restMs };
+    return { name: plan.minimum ? 'the plan' : (options.workload?.name ?? STEADY_PROFILE), cycleMs, chains, restMs };
   }
   const profiles = [options.profile ?? loadProfile(DEFAULT_PROFILE), ...(options.otherProfiles ?? [])];
   const schedules = profiles.map((profile) => writeChains(profile, cycleMs, nextSeed()));

@@ -40,6 +40,10 @@ export interface RecipeOptions {
   readonly otherProfiles?: readonly Profile[];
   /** Replaces `profile`. Without `minimum`, only the plan's write rates apply. */
   readonly plan?: Omit<PlannedNeeds, 'minimum'> & Partial<PlannedNeeds>;
+  /** What `plan` stands for, if it is a number of jobs. */
+  readonly workload?: Pick<NonNullable<Probe['load']>, 'name' | 'isDefault' | 'jobLoad'>;
+  /** Set for a trial of a search, which saturates the disk for `drainS` first, and can reuse earlier microbenchmarks. */
+  readonly trial?: { readonly drainS: number; readonly isFull: boolean; readonly traits: Probe['traits'] };
   /** Syncs started per second; by default each sync starts when the last one has ended. */
   readonly ratePerS?: number;
   /** Sizes of the WAL's records; by default those of Kubernetes. */

@@ -8,16 +8,16 @@ const MET_SLO_SHAPE = byValue('held', [true, false], ['circle', 'cross']);
 
 /** Plots latency at each tested rate, and marks the highest rate that met the SLO. */
 export function kneeChart({ knee }: { readonly knee?: Knee | undefined }): Chart | undefined {
-  if (knee === undefined || knee.points.length === 0) return undefined;
+  if (knee === undefined || knee.points.every(({ achievedPerS }) => achievedPerS === 0)) return undefined;
   const description =
     knee.maxRatePerS === null
-      ? `No request rate met the SLO (${knee.slo}).`
+      ? 'No request rate passed.'
       : `The SLO (${knee.slo}) is met up to ${formatRate(knee.maxRatePerS)}.`;
   return {
     title: 'Latency by request rate',
     caption:
       'Each point is one tested rate. A cross marks a rate that did not pass; the data table gives the reason. The dotted line marks the highest rate that met the SLO.',
-    legend: [...linesLegend(['p99', 'p50']), ...(knee.limitMs === undefined ? [] : [limitEntry(knee.slo)])],
+    legend: [...linesLegend(kneeLabels(knee)), ...(knee.limitMs === undefined ? [] : [limitEntry(knee.slo)])],
     description,
     height: 220,
     spec: (width) => kneeSpec(knee, width),
@@ -42,18 +42,27 @@ function scalabilityText({ lambda, sigma, kappa, sigmaInterval, kappaInterval }:
   return `Universal Scalability Law: λ ${formatNumber(lambda)}, contention σ ${formatNumber(sigma)}${within(sigmaInterval)}, coherency κ ${kappa.toExponential(2)}${kappaInterval === undefined ? '' : ` (${kappaInterval.map((bound) => bound.toExponential(2)).join(' to ')})`}.`;
 }
 
+const WAL = 'WAL fsync p99';
+
+function kneeLabels({ points }: Knee): string[] {
+  return ['p99', 'p50', ...(points.some(({ walFsyncP99Ms }) => walFsyncP99Ms !== undefined) ? [WAL] : [])];
+}
+
 function kneeSpec(knee: Knee, width: WidthName): object {
-  const values = knee.points.flatMap(({ ratePerS, p50Ms, p99Ms, held }) => [
-    { rate: ratePerS, series: 'p99', ms: p99Ms, held },
-    { rate: ratePerS, series: 'p50', ms: p50Ms, held },
-  ]);
+  const values = knee.points
+    .filter(({ achievedPerS }) => achievedPerS > 0)
+    .flatMap(({ ratePerS, p50Ms, p99Ms, walFsyncP99Ms, held }) => [
+      ...(walFsyncP99Ms === undefined ? [] : [{ rate: ratePerS, series: WAL, ms: walFsyncP99Ms, held }]),
+      { rate: ratePerS, series: 'p99', ms: p99Ms, held },
+      { rate: ratePerS, series: 'p50', ms: p50Ms, held },
+    ]);
   const x = scaled('rate', [0, linearTop(values.map((value) => value.rate))], {
     tickCount: width === 'wide' ? 10 : 4,
     labelExpr: "format(datum.value, ',') + '/s'",
     labelFlush: true,
   });
   const lines = latencyLines({
-    labels: ['p99', 'p50'],
+    labels: kneeLabels(knee),
     values,
     x,
     budgetMs: knee.limitMs,

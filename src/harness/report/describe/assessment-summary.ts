@@ -14,6 +14,7 @@ import {
 import { type AnswerBlock, checkGroups, type Item } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { joined, midSentence } from './parts.ts';
+import { kneeTexts } from './probe-knee.ts';
 import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
 import { conditionsText, workloadName, OUTCOMES } from './run-answer.ts';
 import { type Advice, sizingWarnings } from './settings.ts';
@@ -38,6 +39,7 @@ export function assessmentSummary(
   const explanation = verdict !== 'pass' && decision.row ? decision.note : decision.text;
   const decided = isByProbe || isSettled || !isDecided ? undefined : explanation;
   const notes: Item[] = [
+    ...(probe?.knee ? [{ text: kneeTexts(probe, 'The volume').join(' ') }] : []),
     ...workloadNotes(runs, decided),
     ...(decided ? [{ mark: verdict, text: decided }] : []),
     ...waiverNote(runs),

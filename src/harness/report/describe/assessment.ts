@@ -58,6 +58,7 @@ import {
 import { budgetOf, checkMark } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
+import { kneeSection } from './probe-knee.ts';
 import { failureChart } from './probe-failure.ts';
 import { markedReason, workloadMark } from './run-answer.ts';
 import { latencyCells } from './run-figures.ts';
@@ -122,6 +123,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       about: joined([place, targetText(first)]),
       startedAt: first.startedAt,
     }),
+    probe && kneeSection([{ name: probe.path, probe }]),
     plan && probe && orderSection(plan, probe, first.environment),
     nextStepsSection(actions),
     probe?.verdict === 'fail' && diskSection(probe),

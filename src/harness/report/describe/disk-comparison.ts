@@ -30,6 +30,7 @@ import {
   panelSection,
   worstMarksFirst,
 } from '../blocks.ts';
+import { carriedText } from '../../wording/probe-knee.ts';
 import type { ReportOptions } from '../options.ts';
 import { undersizedWorkloads } from './assessment-summary.ts';
 import { diskChoice, rowMark } from './disk-choice.ts';
@@ -38,6 +39,7 @@ import { pricesText } from './plan-cost.ts';
 import { comparisonTable } from './plan-disks.ts';
 import { outlookText } from './plan-outlook.ts';
 import { planSettings, planSettingsPanel, withTestedQuota } from './plan-settings.ts';
+import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
 import { responseLimitMs, workloadMark } from './run-answer.ts';
@@ -74,6 +76,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   if (summary) return [head, panel && panelSection(panel)];
   return [
     head,
+    kneeSection(rows),
     plan && costSection(rows, plan),
     section(
       'Request latency',
@@ -93,6 +96,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
 function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
   const labels = shortenPaths(rows.map(({ name }) => name));
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
+  const hasLimits = rows.some(({ probe }) => probe?.knee);
   const { neighbour } = rows[0]!.runs[0]!.target;
   const probeCell = (row: DiskRow): Cell =>
     row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
@@ -102,12 +106,13 @@ function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
   };
   return {
     title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
-    columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads],
+    columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Carries'] : [])],
     isGrid: true,
     rows: rows.map((row, i) => [
       { mark: rowMark(row), text: labels[i]! },
       ...(hasProbes ? [probeCell(row)] : []),
       ...workloads.map((workload) => workloadCell(row, workload)),
+      ...(hasLimits ? [row.probe?.knee ? carriedText(row.probe.knee) : '–'] : []),
     ]),
   };
 }

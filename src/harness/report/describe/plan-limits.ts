@@ -8,6 +8,7 @@ import {
   formatBytes,
   formatCount,
   formatMonth,
+  formatNumber,
   formatPercent,
   formatSeconds,
 } from '../../results/run/index.ts';
@@ -58,9 +59,22 @@ export function assumedSizeText(plan: Plan): string | undefined {
     : `${assumption} Set --database-size to the value of apiserver_storage_size_bytes, or plan from a backup with --snapshot FILE.`;
 }
 
+function measuredLimitText({ measuredLimit, horizon }: Plan): string | undefined {
+  if (measuredLimit === undefined) return undefined;
+  const { text, day } = measuredLimit;
+  const when =
+    day === horizon.from
+      ? 'The cluster is already at or over that load.'
+      : day && `The cluster reaches that load in ${formatMonth(day)}.`;
+  return joined(
+    [`The volume carries ${text}, which overrides the estimated IOPS and throughput.`, when ?? undefined],
+    ' ',
+  );
+}
+
 export function testedFact(plan: Plan): Fact {
   const { headroom } = plannedSize(plan).order;
-  return ['Tested', headroom && `The run sustained ${headroomText(headroom)}`];
+  return ['Tested', headroom ? `The run sustained ${headroomText(headroom)}` : measuredLimitText(plan)];
 }
 
 /** What the estimate leaves out, and how to include it. */
@@ -125,13 +139,15 @@ function jobsGrowth(plan: Plan): number {
 /** A summary does not repeat the pruning that is one of its steps. */
 export function jobsFact(plan: Plan, isSummary = true): Fact {
   const isRepeated = isSummary && plan.outlook.steps.some(({ id }) => id?.startsWith('prune-'));
-  const { pruning, durationS, allowed, atOnce = 0 } = plan.jobsFit ?? {};
+  const { pruning, durationS, allowed, atOnce = 0, burstFactor } = plan.jobsFit ?? {};
   const fit = jobsForRecommendedQuota(plan);
   if (fit === undefined) return ['Jobs', undefined];
   const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
   const growth = jobsGrowth(plan);
   const atHorizon = (count: number): string => formatCount(roundJobsDown(growth * count));
-  const assumption = durationS === undefined ? '' : ` (assuming ${formatSeconds(durationS)} per job)`;
+  const bursts = burstFactor && `${formatNumber(burstFactor)}× bursts`;
+  const assumption =
+    durationS === undefined ? '' : ` (assuming ${formatSeconds(durationS)} per job${bursts ? ` and ${bursts}` : ''})`;
   const quota = `${formatBytes(quotaBytes)} quota`;
   const { jobs: allowedJobs = jobs, limit = 'quota' } = allowed ?? {};
   const limitName = { quota, memory: 'memory limit', cpu: 'vCPU count', volume: 'volume' }[limit];

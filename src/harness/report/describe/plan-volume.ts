@@ -43,6 +43,8 @@ export function currentVolumeText(plan: Plan): string | undefined {
       ...order.sizing,
       volumeBytes: Math.max(first!.needs, (chosen?.sizeGiB ?? 0) * 2 ** 30),
     });
+  if (disk.reason === 'measured-limit' && plan.measuredLimit?.resource === undefined)
+    return `Move etcd to a faster volume ${when}: the cluster outgrows the measured limit of ${disk.name}.`;
   const ordered = chosen !== disk && chosen !== undefined ? usableResources(chosen) : undefined;
   if (chosen && ordered && parseVolumeName(disk.name).product === 'gp2') {
     const why =
@@ -73,7 +75,8 @@ export function probeFirstText(plan: Plan, disk: DiskOption, tiedWith: readonly 
 }
 
 /** Even on a probed disk, the workload is an estimate. */
-export function basisText({ confidence }: DiskOption): string {
+export function basisText({ confidence, reason }: DiskOption): string {
+  if (reason === 'measured-limit') return '(within its measured limit)';
   return confidence === 'measured' ? '(estimated from its probe)' : '(estimated, not measured)';
 }
 

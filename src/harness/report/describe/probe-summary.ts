@@ -18,21 +18,24 @@ import {
 import { CHECKS } from '../../judge/disk/checks.ts';
 import { isHostCheck } from '../../judge/disk/host.ts';
 import { checkNames, warningSuffix } from '../../wording/disk-checks.ts';
+import { jobLoadText } from '../../wording/load.ts';
 import { listCauses } from '../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../blocks.ts';
 import { joined, fractionOf } from './parts.ts';
 import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
 import { hostProblem, quietCallsNote } from './probe-host.ts';
+import { creditsNote, kneeTexts } from './probe-knee.ts';
 import { recipeView } from './probe-recipes.ts';
 
 export function probeSummary(
   probe: Probe,
 ): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> {
+  const [answer, ...limits] = kneeTexts(probe, 'The volume');
   return {
     verdict: probe.verdict,
-    text: probeSentence(probe),
+    text: joined([probeSentence(probe), answer], '. '),
     groups: checkGroups(probeRowsByGroup(probe)),
-    notes: [...probeNotes(probe), ...rowNotes(probe)],
+    notes: [...(limits.length > 0 ? [{ text: limits.join(' ') }] : []), ...probeNotes(probe), ...rowNotes(probe)],
     next: nextLines(probe.verdict, testedText(probe), probe.next),
   };
 }
@@ -233,6 +236,7 @@ export function probeNotes(probe: Probe): Item[] {
     ...checksWithoutRow.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
     ...[recipeView(probe).headline, neighbourText(probe)].flatMap((text) => (text === undefined ? [] : { text })),
     ...listCauses(probe).map((text) => ({ text })),
+    ...creditsNote(probe),
     ...quietCallsNote(probe),
     ...warnings
       .filter((warning) => isNoted(warning) && !isRemark(warning) && warning.text !== next)
@@ -254,11 +258,11 @@ export function testedText(
     return recipe === undefined || recipe === 'fio' ? `${tested}.` : `${tested} with the ${recipe} recipe.`;
   const rate = `${formatNumber(load.writesPerS)} writes/s`;
   const burstPerS = load.burstWritesPerS ?? plan?.burstWritesPerS;
-  const under =
-    load.name === undefined
-      ? `at ${rate}`
-      : burstPerS
-        ? `with bursts of ${formatNumber(burstPerS)} writes/s`
-        : `with ${load.name} (${rate})`;
+  const workload = load.jobLoad
+    ? jobLoadText(load.jobLoad)
+    : burstPerS
+      ? `bursts of ${formatNumber(burstPerS)} writes/s`
+      : `${load.name} (${rate})`;
+  const under = load.name === undefined ? `at ${rate}` : `with ${workload}`;
   return `${tested} ${under}${!backendCommitMs ? ', without backend commits' : compaction ? '' : ', without a compaction'}.`;
 }

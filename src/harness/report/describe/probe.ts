@@ -27,6 +27,7 @@ import { probeVerdictLine } from './probe-line.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { failureChart } from './probe-failure.ts';
+import { kneeSection, kneeTexts } from './probe-knee.ts';
 import { recipeView, fioText, recipeText } from './probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
 import { settingsPanel, settingsSection } from './settings.ts';
@@ -52,6 +53,8 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     reportOnly(answer({ ...head, about, startedAt, panel })),
     // Scripts read this line.
     terminalOnly(summary || details ? answer(head) : line(probeVerdictLine(probe))),
+    !summary && !details && terminalOnly(kneeTexts(probe, path).map((text) => line(text))),
+    kneeSection([{ name: path, probe }]),
     section('Failed check', failureChart(probe)),
     section(
       'Timeline',

@@ -23,6 +23,7 @@ import { saturationText } from './probe-answer.ts';
 import { probeText } from './probe-line.ts';
 import { commonBudgetMs } from './probe-evidence.ts';
 import { hostProblem } from './probe-host.ts';
+import { creditsNote, kneeSection, kneeTable } from './probe-knee.ts';
 import { decidingText, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
 import { settingsSection } from './settings.ts';
@@ -39,8 +40,10 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
   };
   if (disks.length === 1) return describeProbe({ ...best, history: findHistory(best) }, options);
   const latencies = disks.map((probe) => ({ label: diskLabel(probe, disks), latency: judgedLatency(probe) }));
+  const named = disks.map((probe) => ({ name: diskLabel(probe, disks), probe }));
   const head = answer({
     subject: 'Disk probes',
+    comparison: kneeTable(named),
     ...recommendDisk(disks),
     partial: disks.some(({ partial }) => partial),
   });
@@ -58,6 +61,7 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
   }));
   return [
     head,
+    kneeSection(named),
     section('Ranking', options.brief && list(answers), table(rankingTable(disks))),
     byPercentile(
       'compare-volumes',
@@ -92,7 +96,7 @@ function recommendDisk(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | '
     // A failure mark next to a recommendation would suggest that no disk passed.
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
     text: isChoice
-      ? `${count}. Recommended: ${diskLabel(best, disks)}${passed > 1 ? ' (lowest p99 latency)' : ''}`
+      ? `${count}. Recommended: ${diskLabel(best, disks)}${passed > 1 ? ` (${carriedBytesPerS(best) > carriedBytesPerS(disks[1]!) ? 'carries the most' : 'lowest p99 latency'})` : ''}`
       : count,
     checks,
     notes: perDisk(disks, listCaveats).map((text): Item => ({ mark: 'warning', text })),
@@ -107,7 +111,11 @@ function recommendDisk(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | '
 function listCaveats(probe: Probe): string[] {
   const jitter = probe.verdict === 'pass' && hostProblem(probe, probe.verdict);
   const skipped = probe.warnings.filter(({ code }) => code === 'not-measured' || code === 'fio-not-judged');
-  return [jitter ? `${capitalize(jitter)}.` : [], saturationText(probe) ?? [], skipped.map(({ text }) => text)].flat();
+  return [
+    jitter ? `${capitalize(jitter)}.` : [],
+    saturationText(probe) ?? [],
+    [...skipped, ...creditsNote(probe)].map(({ text }) => text),
+  ].flat();
 }
 
 /** Lists each distinct text once, prefixed with its disks' names unless it applies to all. */
@@ -130,11 +138,17 @@ function diskLabel({ path, environment, volume, recipe }: Probe, all: readonly P
   return isShared ? `${path} (${joined([environment?.hostName, volume.device, recipe], ', ')})` : path;
 }
 
-/** Sorts probes best first: by verdict, then by p99. */
+/** Sorts probes best first: by verdict, then by the load that they carry, and then by p99. */
 export function rankProbes(probes: readonly Probe[]): Probe[] {
   const order = { pass: 0, inconclusive: 1, fail: 2 };
   const p99 = (probe: Probe): number => judgedLatency(probe).p99 ?? Infinity;
-  return [...probes].sort((a, b) => order[a.verdict] - order[b.verdict] || p99(a) - p99(b));
+  return [...probes].sort(
+    (a, b) => order[a.verdict] - order[b.verdict] || carriedBytesPerS(b) - carriedBytesPerS(a) || p99(a) - p99(b),
+  );
+}
+
+function carriedBytesPerS({ knee }: Probe): number {
+  return knee?.writes?.walBytesPerS ?? 0;
 }
 
 function rankingTable(probes: readonly Probe[]): DataTable {

@@ -15,6 +15,7 @@ export { clusterField, formatCluster, formatClusterAssumptions, type StatedClust
 export { formatInstant, targetText } from './describe.ts';
 export { SEVERITIES, type Evidence, type Finding, type Need, type Recommendation } from './advice.ts';
 export type { HostDelays, HostSplit } from './host-delays.ts';
+export type { Headroom, JobLoad, Knee, ProbeKnee } from './knee.ts';
 export type { Sizing } from './sizing.ts';
 export { metricAt } from './metric.ts';
 export { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from './percentile.ts';

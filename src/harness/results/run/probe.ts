@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { HostDelaysSchema } from './host-delays.ts';
+import { JobLoadSchema, ProbeKneeSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
 import { SizingSchema } from './sizing.ts';
 import { storedObject } from './stored-object.ts';
@@ -173,6 +174,7 @@ const ProbeLoadSchema = storedObject({
   peakRevocationsPerS: quantity.optional(),
   /** The workload repeats at this interval. Releases up to 1.3.0 did not store it. */
   cycleS: z.number().positive().optional(),
+  jobLoad: JobLoadSchema.optional(),
   /** The user did not select a workload. */
   isDefault: z.literal(true).optional(),
   /** The mean number of writes that a client sends in sequence, each after the previous response. */
@@ -345,6 +347,7 @@ export const ProbeSchema = storedObject({
   cluster: StatedClusterSchema.optional(),
   plan: PlannedNeedsSchema.optional(),
   load: ProbeLoadSchema.optional(),
+  knee: ProbeKneeSchema.optional(),
   stalls: StallsSchema.optional(),
   /** The longest WAL stall of all steps of the recipe. `stalls` has only those of the judged step. */
   longestSync: storedObject({ durationMs: quantity, step: z.string() }).optional(),

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { ReasonSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
+import { KneeSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
 import { formatCount } from './figures.ts';
 import { PaceSchema, ThresholdSchema } from '../../workload/index.ts';
@@ -326,50 +327,6 @@ const GeneratorStatsSchema = storedObject({
     .optional(),
 });
 export type GeneratorStats = z.infer<typeof GeneratorStatsSchema>;
-
-/** The max throughput that met the SLO, and the Universal Scalability Law fitted to all trials. */
-export const KneeSchema = storedObject({
-  slo: z.string(),
-  limitMs: duration.optional(),
-  /** The headroom over the run's request rate. Absent in releases up to 1.1.0. */
-  headroom: storedObject({
-    /** The highest rate that met the SLO, as a multiple of the run's rate. 0 if no trial met it. */
-    factor: z.number().nonnegative(),
-    /** The lowest multiple that missed the SLO. */
-    missedFactor: z.number().positive().optional(),
-    /**
-     * Why that trial missed: a run's `cause`, `machine` for the test host, or `inconclusive`. `none` if every trial met
-     * the SLO.
-     */
-    limit: z.string(),
-    /** The load generator or the test host ended the search, so the target may sustain more. */
-    isLowerBound: z.boolean(),
-  }).optional(),
-  /** The search stopped early, so its result is coarser than usual, and not confirmed by repeats. */
-  isUnfinished: z.boolean().optional(),
-  maxRatePerS: z.number().nonnegative().nullable(),
-  intervalPerS: z.tuple([z.number().nonnegative(), z.number().nonnegative()]).nullable(),
-  points: z.array(
-    storedObject({
-      ratePerS: z.number().nonnegative(),
-      achievedPerS: z.number().nonnegative(),
-      p50Ms: z.number().nonnegative(),
-      p99Ms: z.number().nonnegative(),
-      held: z.boolean(),
-      /** Why the trial missed the SLO. */
-      miss: z.string().optional(),
-    }),
-  ),
-  usl: storedObject({
-    lambda: z.number(),
-    sigma: z.number(),
-    kappa: z.number(),
-    sigmaInterval: z.tuple([z.number(), z.number()]).optional(),
-    kappaInterval: z.tuple([z.number(), z.number()]).optional(),
-  }).optional(),
-});
-export type Knee = z.infer<typeof KneeSchema>;
-export type Headroom = NonNullable<Knee['headroom']>;
 
 /** The peer RTT and its source, which timeout recommendations depend on. */
 const PeerRttSchema = storedObject({

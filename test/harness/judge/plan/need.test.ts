@@ -1,7 +1,7 @@
 /** What a load needs of a volume. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { currentDiskLoad, typicalCluster } from '../../../../src/harness/capacity/index.ts';
+import { growingLoad, typicalCluster } from '../../../../src/harness/capacity/index.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
 import { diskNeed } from '../../../../src/harness/judge/plan/need.ts';
 import { predictLatency } from '../../../../src/harness/judge/plan/predicted-latency.ts';
@@ -103,7 +103,7 @@ it.each([
       members: 3,
       compaction: APISERVER_COMPACTION,
     };
-    const { iops } = diskNeed(currentDiskLoad(cluster), 1).minimum;
+    const { iops } = diskNeed(growingLoad(cluster).loadAt(1), 1).minimum;
     expect([iops > real.missedOnIops, iops <= real.heldOnIops]).toEqual([true, true]);
   },
 );

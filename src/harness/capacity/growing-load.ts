@@ -1,0 +1,50 @@
+/** The disk load of a number of jobs or nodes, which probes, plans and searches share. */
+import { KUBERNETES_LIMITS } from '../judge/plan/limits.ts';
+import type { DiskLoad, WriteLoad } from '../judge/plan/load.ts';
+import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
+import type { JobLoad } from '../results/run/index.ts';
+import { assertPlannable } from './bounds.ts';
+import { type Cluster, scaleJobs, scaleNodes } from './cluster.ts';
+import { computeOverhead } from './needs.ts';
+import { calibrateCluster } from './plan.ts';
+import { expectedGrowthUntil } from './scaling.ts';
+import { computeDiskLoad, computeWriteLoad } from './sized-workload.ts';
+
+/** A factor multiplies the cluster's jobs, or its nodes and pods if it has none. */
+export interface GrowingLoad {
+  readonly size: { readonly unit: 'jobs' | 'nodes'; readonly count: number };
+  readonly loadAt: (factor: number) => DiskLoad;
+  readonly writesAt: (factor: number) => WriteLoad;
+  /** The largest cluster that etcd's quota and Kubernetes allow. */
+  readonly largest: () => { readonly factor: number; readonly limit: 'quota' | 'kubernetes' };
+}
+
+export function growingLoad(given: Cluster): GrowingLoad {
+  assertPlannable({ cluster: given, disks: [], growthPerMonth: 0 });
+  const overhead = computeOverhead(given);
+  const cluster = calibrateCluster(given, [], overhead);
+  const { jobs, nodes, pods } = cluster;
+  const resize = jobs ? scaleJobs : scaleNodes;
+  return {
+    size: jobs ? { unit: 'jobs', count: jobs.atOnce } : { unit: 'nodes', count: nodes },
+    loadAt: (factor) => computeDiskLoad(resize(cluster, factor), overhead),
+    writesAt: (factor) => computeWriteLoad(resize(cluster, factor)),
+    largest() {
+      const byQuota = expectedGrowthUntil(cluster, overhead, MAX_DATABASE_BYTES, resize);
+      const byKubernetes = jobs
+        ? KUBERNETES_LIMITS.pods / jobs.atOnce
+        : Math.min(KUBERNETES_LIMITS.nodes / nodes, KUBERNETES_LIMITS.pods / pods);
+      return byQuota < byKubernetes
+        ? { factor: byQuota, limit: 'quota' }
+        : { factor: byKubernetes, limit: 'kubernetes' };
+    },
+  };
+}
+
+/** Returns undefined for a cluster without jobs. */
+export function jobLoadOf(cluster: Cluster): JobLoad | undefined {
+  const { jobs } = cluster;
+  return (
+    jobs && { jobs: jobs.atOnce, jobDurationS: jobs.durationS, burstFactor: computeWriteLoad(cluster).burstFactor }
+  );
+}

@@ -1,0 +1,74 @@
+/** Describes the largest load that a disk carries. */
+import { timingLimitsMs, timingOf } from '../../judge/disk/checks.ts';
+import { buildProbeLimits } from '../../judge/disk/probe.ts';
+import { stallLimitMs } from '../../judge/disk/stalls.ts';
+import type { CheckId } from '../../judge/disk/types.ts';
+import { formatSeconds, type Probe } from '../../results/run/index.ts';
+import { checkNames } from '../../wording/disk-checks.ts';
+import { carriedText, kneeSentences } from '../../wording/probe-knee.ts';
+import { type Blocks, chart, type DataTable, type Item, section } from '../blocks.ts';
+import { latencyBySizeChart } from '../charts/latency-by-size.ts';
+import { SERIES } from '../charts/draw.ts';
+import { budgetOf } from './probe-answer.ts';
+
+const OTHER_CHECKS: readonly CheckId[] = ['stall', 'backend-commit', 'write-wait'];
+
+interface NamedProbe {
+  readonly name: string;
+  readonly probe?: Probe | undefined;
+}
+
+/** The answer and what limits it, or nothing if the probe did not search. */
+export function kneeTexts({ knee, load }: Probe, subject: string): string[] {
+  return knee ? kneeSentences(knee, subject, load?.isDefault) : [];
+}
+
+/** A local drive has no burst credits. */
+export function creditsNote({ knee, volume }: Probe): Item[] {
+  if (!knee?.headroom.factor || volume.storage === 'local') return [];
+  return [
+    {
+      text: `The result is too high if the volume can burst for more than ${formatSeconds(knee.drainedS)}, as gp2 can.`,
+    },
+  ];
+}
+
+function listSearches(
+  disks: readonly NamedProbe[],
+): { label: string; probe: Probe; knee: NonNullable<Probe['knee']> }[] {
+  return disks.flatMap(({ name, probe }) => (probe?.knee ? { label: name, probe, knee: probe.knee } : []));
+}
+
+const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
+  time: 'the search time',
+  interrupted: 'an interrupt',
+  quota: 'etcd’s quota',
+  kubernetes: 'Kubernetes',
+  machine: 'this host',
+};
+
+export function kneeTable(disks: readonly NamedProbe[]): DataTable | undefined {
+  const rows = listSearches(disks).map(({ label, knee }) => [
+    label,
+    carriedText(knee),
+    (knee.headroom.isLowerBound ? SEARCH_ENDS[knee.headroom.limit] : knee.check && checkNames(knee.check).name) ?? '–',
+  ]);
+  return rows.length === 0 ? undefined : { columns: ['Disk', 'Carries', 'Limited by'], rows };
+}
+
+/** One chart for each check that decided a limit, and then one for WAL fsync. */
+export function kneeSection(disks: readonly NamedProbe[]): Blocks {
+  const all = listSearches(disks);
+  const lines = all.filter(({ knee }) => knee.size?.unit === all[0]!.knee.size?.unit).slice(0, SERIES.length);
+  if (lines.length === 0) return undefined;
+  const { probe } = lines[0]!;
+  const limitsMs = timingLimitsMs(buildProbeLimits({ ...probe, budgetMs: budgetOf(probe) }));
+  const others = OTHER_CHECKS.filter((id) => lines.some(({ knee }) => knee.check === id));
+  return section(
+    'Headroom',
+    [...others, 'wal-fsync' as const].map((id) => {
+      const timing = timingOf(id);
+      return chart(`knee-${id}`, () => latencyBySizeChart(lines, id, timing ? limitsMs[timing] : stallLimitMs()));
+    }),
+  );
+}

@@ -1,0 +1,70 @@
+/** The workloads of a run's search. A full trial has the history of one compaction interval, and compacts it. */
+import { readFreeBytes } from '../cluster/index.ts';
+import { BURST } from '../judge/disk/writes.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
+import type { JobLoad, Knee, Run } from '../results/run/index.ts';
+import { sum } from '../results/stats/index.ts';
+import { dryRun, fitProfile, measuredMs, type Profile } from '../workload/index.ts';
+import { memberDiskBytes } from './load-checks.ts';
+import type { MeasureRunOptions } from './measure-run.ts';
+
+const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
+/** Assumed: a target that is within its limits finishes the compaction in 30 s. */
+export const FULL_TRIAL_S = INTERVAL_S + 30;
+/** Assumed: covers keys, half-empty pages and the margin to the quota. */
+const STORED_BYTES_PER_BYTE = 2;
+
+/** Jobs get the bursts that a probe and a plan assume, so that their number means the same load. */
+export function shortTrialProfile(profile: Profile, durationS: number, jobs: JobLoad | undefined): Profile {
+  const fitted = fitProfile(profile, { durationS });
+  return jobs ? { ...fitted, phases: burstCycle(jobs, durationS) } : fitted;
+}
+
+/** Repeats the phases. The last cycle is shortened to fit. */
+export function fullTrialProfile(profile: Profile, jobs: JobLoad | undefined): Profile {
+  const cycle = jobs ? burstCycle(jobs, BURST.everyS) : profile.phases;
+  const cycles = (1000 * FULL_TRIAL_S) / measuredMs({ ...profile, phases: cycle });
+  const phases = Array.from({ length: Math.ceil(cycles) }, (_, i) =>
+    cycle.map((phase) => ({
+      ...phase,
+      name: `${phase.name}-${i + 1}`,
+      duration: phase.duration * Math.min(1, cycles - i),
+    })),
+  );
+  return {
+    ...profile,
+    phases: phases.flat(),
+    sources: profile.sources.filter(({ model }) => model !== 'compact'),
+    actions: [
+      ...profile.actions.filter(({ at }) => at < 1000 * INTERVAL_S),
+      { at: 1000 * INTERVAL_S, do: 'compact', for: 0 },
+    ],
+  };
+}
+
+/** The burst comes late in the cycle, so that it does not coincide with the start of a compaction. */
+function burstCycle({ burstFactor }: JobLoad, cycleS: number): Profile['phases'] {
+  const burstMs = (1000 * cycleS * BURST.lengthS) / BURST.everyS;
+  return [
+    { name: 'steady', kind: 'hold', duration: 1000 * cycleS - 2 * burstMs, level: 1 },
+    { name: 'burst', kind: 'burst', duration: burstMs, level: burstFactor },
+    { name: 'recovery', kind: 'hold', duration: burstMs, level: 1 },
+  ];
+}
+
+/** Says why the target cannot run a full trial of the workload in `short`, or returns null. `first` is the first trial. */
+export function findObstacle(
+  short: Profile,
+  first: Run,
+  { target, allowCompaction, seed }: Pick<MeasureRunOptions, 'target' | 'allowCompaction' | 'seed'>,
+): Exclude<Knee['unconfirmed'], undefined> {
+  if (!(allowCompaction ?? target.kind !== 'endpoints')) return 'no-compaction';
+  const writtenBytes = sum(dryRun({ profile: short, seed }).sources, ({ writtenBytes = NaN }) => writtenBytes);
+  if (Number.isNaN(writtenBytes)) return 'unpaced';
+  const historyBytes =
+    (STORED_BYTES_PER_BYTE * writtenBytes * 1000 * FULL_TRIAL_S) / (short.warmup + measuredMs(short));
+  const quotaBytes = first.target.settings?.quotaBackendBytes || DEFAULT_THRESHOLDS.quotaDefault.value;
+  const { dataDir } = target.members[0]!;
+  const fitsVolume = !dataDir || target.members.length * memberDiskBytes(historyBytes) < readFreeBytes(dataDir);
+  return fitsVolume && (first.server.dbSizeBytes ?? 0) + historyBytes < quotaBytes ? null : 'space';
+}

@@ -1,0 +1,135 @@
+/** Finds the largest load under which a disk passes the probe's checks. */
+import { OperationError, UsageError } from '../../common/base/errors.ts';
+import { seededRandom } from '../../common/base/random.ts';
+import { modelFromProbe } from '../assemble/disk-model.ts';
+import { type DiskTrial, probeKnee, type SearchEnd } from '../assemble/probe-knee.ts';
+import { findDiskMiss } from '../judge/disk/knee-trial.ts';
+import { nextTrial, type SearchPlan } from '../judge/knee-search.ts';
+import { growthFactor } from '../judge/plan/fit.ts';
+import { scaleWrites } from '../judge/plan/need.ts';
+import { expectedProbeS, liveEtcdAt, type ProbeOptions } from '../probe/index.ts';
+import type { Probe } from '../results/run/index.ts';
+import { loadText, trialText } from '../wording/probe-knee.ts';
+import { fitProfile, MAX_CHAINS } from '../workload/index.ts';
+import { option, toggle, withRules } from './options.ts';
+import { plannedWrites, type ProbedLoad } from './probed-load.ts';
+import { type JudgedEnvironment, runProbe } from './run-probe.ts';
+import { measuredSeconds } from './value-kinds.ts';
+
+const DEFAULT_BUDGET_S = 600;
+
+export const KNEE_OPTIONS = {
+  findKnee: toggle('--find-knee', 'Find how many CI jobs, or nodes with --nodes, the disk can carry'),
+  searchS: withRules(
+    option('--search-time', measuredSeconds, `Time limit of --find-knee per disk (default: ${DEFAULT_BUDGET_S / 60}m)`),
+    { usedWith: ['--find-knee'] },
+  ),
+};
+
+/** Lengths as shares of a full trial. Assumed: ten minutes then have room for five short trials and five full ones. */
+const [SHORT_SHARE, FIRST_DRAIN_SHARE, LATER_DRAIN_SHARE] = [1 / 4, 2 / 3, 1 / 30];
+/** Short trials leave time for this many full ones. */
+const RESERVED_FULL_TRIALS = 4;
+/** Assumed: the error of a plan's estimate, that of a short trial, and the spread of repeated full trials. */
+const STEPS = { step: 1.5, precision: 1.25, fullStep: 1.12 };
+/** The lowest load to try, as a share of the given one. */
+const MIN_SCALE = 0.02;
+/** The largest share of a probe's schedule to use, because the number of writes is random. */
+const MAX_SCHEDULE_SHARE = 0.5;
+
+export type KneeOptions = ProbeOptions & ProbedLoad & { readonly searchS?: number | undefined };
+
+export function expectedSearchS({ searchS = DEFAULT_BUDGET_S }: Pick<KneeOptions, 'searchS'>): number {
+  return searchS;
+}
+
+/** Throws UsageError if a running etcd uses the disk. */
+export function assertMaySaturate(path: string, liveEtcdAtRisk = false): void {
+  const live = liveEtcdAtRisk ? undefined : liveEtcdAt(path);
+  if (live === undefined) return;
+  throw new UsageError(
+    `${path}: ${live.evidence}, and --find-knee would saturate its volume: test an identical volume, or add --live-etcd-at-risk`,
+  );
+}
+
+/** Probes with the given load, which decides the verdict, and then searches. An interrupt keeps the finished trials. */
+export async function runProbeWithKnee(options: KneeOptions, environment: JudgedEnvironment): Promise<Probe> {
+  const { clock, signal, onProgress, onPartial } = environment;
+  const [startMs, fullS, size] = [clock.nowMs(), expectedProbeS(options), options.growing?.size];
+  const elapsedS = (): number => (clock.nowMs() - startMs) / 1000;
+  const leftS = (): number => Math.max(0, expectedSearchS(options) - elapsedS());
+  const reporter = (phase: string): Pick<JudgedEnvironment, 'onProgress'> => ({
+    onProgress: (state) => onProgress?.({ ...state, phase, leftS: leftS() }),
+  });
+  const given = await runProbe({ ...options, durationS: fullS }, { ...environment, ...reporter(loadText(1, size)) });
+  if (given.partial) return given;
+  // Burst credits can have helped this probe, so its pass confirms nothing.
+  const miss = findDiskMiss(given, true);
+  const history: DiskTrial[] = [{ scale: 1, isFull: miss !== undefined, miss, probe: given, writes: options.plan }];
+  const largest = findLargest(options, given);
+  const plan = planSearch(options, given, largest.factor);
+  const result = (end: SearchEnd): Probe => {
+    const drainedS = history.length > 1 ? FIRST_DRAIN_SHARE * fullS : 0;
+    return { ...given, knee: probeKnee(history, end, { size, drainedS, durationS: elapsedS() }) };
+  };
+  // The same writes in every trial keep chance out of their comparison.
+  const seed = environment.random.uint32();
+  let overheadS = elapsedS() - fullS;
+  for (;;) {
+    const next = nextTrial(history, plan, leftS() > RESERVED_FULL_TRIALS * (fullS + overheadS));
+    if (next === undefined) return result(largest.limit);
+    const { scale, isFull } = next;
+    const durationS = isFull ? fullS : SHORT_SHARE * fullS;
+    const drainS = fullS * (history.length === 1 ? FIRST_DRAIN_SHARE : LATER_DRAIN_SHARE);
+    const endS = elapsedS() + drainS + durationS;
+    if (endS + overheadS > expectedSearchS(options)) return result('time');
+    const phase = `${isFull ? 'full' : 'short'} trial with ${loadText(scale, size)}`;
+    const load = {
+      ...options,
+      ...scaleLoad(options, scale),
+      durationS,
+      trial: { drainS, isFull, traits: given.traits },
+    };
+    const own = {
+      ...reporter(phase),
+      random: seededRandom(seed),
+      watchBeforeMs: 0,
+      onPartial: undefined,
+      onSync: undefined,
+    };
+    const probe = await runProbe(load, { ...environment, ...own }).catch((error: unknown) => {
+      if (!signal?.aborted || !(error instanceof OperationError)) throw error;
+    });
+    if (probe === undefined || probe.partial) return { ...result('interrupted'), partial: true };
+    overheadS = Math.max(overheadS, elapsedS() - endS);
+    const trial = { ...next, miss: findDiskMiss(probe, isFull), probe, writes: load.plan };
+    history.push(trial);
+    const notice = trialText(phase, probe, trial.miss?.check);
+    onProgress?.({ path: options.path, phase, elapsedS: 0, leftS: leftS(), p99Ms: undefined, notice });
+    onPartial?.({ ...result('interrupted'), partial: true });
+  }
+}
+
+function findLargest({ growing }: KneeOptions, { load }: Probe): { factor: number; limit: SearchEnd } {
+  const factor = (MAX_SCHEDULE_SHARE * MAX_CHAINS) / (load!.writesPerS * load!.cycleS!);
+  const allowed = growing?.largest();
+  return allowed && allowed.factor < factor ? allowed : { factor, limit: 'machine' };
+}
+
+function planSearch({ growing }: KneeOptions, given: Probe, maxScale: number): SearchPlan {
+  const { objection: _objection, ...model } = modelFromProbe(given, given.path);
+  const estimate = growing && given.traits ? (growthFactor(model, growing.writesAt) ?? maxScale) : 0;
+  const nearest = (wanted: number): number => {
+    const scale = Math.min(Math.max(wanted, MIN_SCALE), Math.max(1, maxScale));
+    return growing ? Math.max(1, Math.round(scale * growing.size.count)) / growing.size.count : scale;
+  };
+  return { ...STEPS, firstScale: estimate || 1, nearest };
+}
+
+function scaleLoad({ growing, plan, profile, otherProfiles = [] }: KneeOptions, scale: number): ProbedLoad {
+  if (growing) return { plan: plannedWrites(growing.loadAt(scale)), database: undefined };
+  if (plan)
+    return { plan: { ...scaleWrites(plan, scale), databaseBytes: scale * plan.databaseBytes }, database: undefined };
+  const [first, ...others] = [profile!, ...otherProfiles].map((each) => fitProfile(each, { rateScale: scale }));
+  return { profile: first!, otherProfiles: others };
+}

@@ -1,0 +1,85 @@
+/** Messages about the largest load that a disk carries. */
+import {
+  type Check,
+  checksOf,
+  formatCount,
+  formatMs,
+  formatNumber,
+  pluralize,
+  type Probe,
+  type ProbeKnee,
+} from '../results/run/index.ts';
+import { checkNames } from './disk-checks.ts';
+import { roundDown } from './load.ts';
+
+/** Formats `350 jobs`, or `1.75× the load` for a workload that is not a cluster size. */
+export function loadText(factor: number, size: ProbeKnee['size']): string {
+  return size
+    ? pluralize(Math.round(factor * size.count), size.unit.slice(0, -1))
+    : `${formatNumber(factor)}× the load`;
+}
+
+export function trialText(trial: string, probe: Probe, missed: Check | undefined): string {
+  const { id, measured } = missed ?? checksOf(probe).find((check) => check.id === 'wal-fsync')!;
+  return `${trial}: ${missed?.verdict ?? 'pass'}${measured ? `, ${checkNames(id).name} ${formatMs(measured)}` : ''}`;
+}
+
+/** Formats `about 350 jobs` for a table. */
+export function carriedText({
+  headroom: { factor, isLowerBound },
+  size,
+}: Pick<ProbeKnee, 'headroom' | 'size'>): string {
+  if (factor === 0) return isLowerBound ? 'unknown' : 'none';
+  const count = size?.count ?? 1;
+  return `${isLowerBound ? 'at least' : 'about'} ${loadText(roundDown(factor * count) / count, size)}`;
+}
+
+const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
+  time: 'The search reached its time limit. For a closer result, raise --search-time.',
+  interrupted: 'The search was interrupted.',
+  quota: 'A larger cluster would not fit etcd’s largest recommended quota.',
+  kubernetes: 'Kubernetes supports no larger cluster.',
+  machine: 'This host could not test a higher load reliably.',
+  inconclusive: 'The probe cannot judge this volume under a higher load.',
+};
+
+const REMEDIES: Readonly<Partial<Record<string, string>>> = {
+  'more-iops': 'More IOPS would raise this.',
+  'more-throughput': 'More throughput would raise this.',
+  'faster-syncs': 'A disk with faster fsyncs would raise this.',
+  'own-disk': 'Moving the other writers off this disk may raise this.',
+};
+
+/** The answer, followed by what limits it. */
+export function kneeSentences(knee: ProbeKnee, subject: string, isDefault = false): string[] {
+  const { headroom, remedy = '' } = knee;
+  const end = headroom.isLowerBound ? SEARCH_ENDS[headroom.limit] : REMEDIES[remedy];
+  return [answerText(knee, subject, isDefault ? 'the default' : 'your'), missText(knee), end].flatMap(
+    (text) => text ?? [],
+  );
+}
+
+function answerText(knee: ProbeKnee, subject: string, whose: string): string {
+  const {
+    headroom: { factor, isLowerBound },
+    size,
+  } = knee;
+  if (factor === 0)
+    return isLowerBound ? `${subject} has no confirmed limit.` : `${subject} carries none of the tested loads.`;
+  const carried = carriedText(knee).replace(' job', ' concurrent CI job');
+  if (size === undefined) return `${subject} carries ${carried}.`;
+  const shown = roundDown(factor * size.count) / size.count;
+  const share = shown < 1 ? `${Math.round(100 * shown)}% of` : `${formatNumber(roundDown(shown))} times`;
+  return `${subject} carries ${carried}, ${share} ${whose} ${formatCount(size.count)}.`;
+}
+
+function missText({
+  headroom: { missedFactor, failedFactor, isLowerBound },
+  size,
+  points,
+}: ProbeKnee): string | undefined {
+  const at = isLowerBound ? failedFactor : missedFactor;
+  const { check, verdict } = points.findLast((point) => point.factor === at && point.verdict !== 'pass') ?? {};
+  if (check === undefined || check === 'safety') return undefined;
+  return `${checkNames(check).name} ${verdict === 'fail' ? 'exceeds' : 'reaches'} its limit at ${loadText(at!, size)}.`;
+}

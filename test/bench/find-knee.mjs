@@ -1,0 +1,80 @@
+// Measures how many CI jobs a limited volume carries, and runs a real etcd on a new such volume below and above that answer.
+//
+//   npm run bench -- find-knee [--etcd PATH] [--volumes iops,throughput] [--searches 3] [--factors 0.8,2] [--jobs ANSWER]
+//
+// A search takes up to ten minutes, and each etcd six. Needs root, and what support/stacks/README.md lists.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import process from 'node:process';
+import { parseArgs } from 'node:util';
+import { parse, stringify } from 'yaml';
+import { LIMITS_MS } from './support/etcd-health.mjs';
+import { etcdmarkOnStack } from './support/stacks.mjs';
+
+const VOLUMES = {
+  iops: { KIND: 'qemu', IOPS: 1000, BURST_IOPS: 1000 },
+  throughput: { KIND: 'qemu', MIB_PER_S: 8, BURST_MIB_PER_S: 8 },
+  'iops-no-burst': { KIND: 'qemu', IOPS: 800 },
+  'credits-xfs': { KIND: 'qemu', IOPS: 700, BURST_IOPS: 3000, BURST_S: 15, FS: 'xfs' },
+};
+
+const { values: args } = parseArgs({
+  options: {
+    etcd: { type: 'string', default: process.env.ETCD ?? 'etcd' },
+    volumes: { type: 'string', default: Object.keys(VOLUMES).join() },
+    searches: { type: 'string', default: '1' },
+    factors: { type: 'string', default: '0.8,2' },
+    jobs: { type: 'string' },
+  },
+});
+
+/** Jobs of 20 s, which start three times as often for 10 s per minute. Five minutes are measured, with a compaction of five minutes. */
+function jobsProfile(jobs) {
+  const shipped = parse(readFileSync(join(import.meta.dirname, '../../profiles/ci-200-jobs.yaml'), 'utf8'));
+  const [pods, ...others] = shipped.sources;
+  const phases = [1, 2, 3, 4, 5].flatMap((minute) => [
+    { name: `burst-${minute}`, kind: 'burst', duration: '10s', level: 3 },
+    { name: `steady-${minute}`, kind: 'hold', duration: '50s' },
+  ]);
+  return {
+    ...shipped,
+    name: 'jobs-with-bursts',
+    parameters: undefined,
+    whenSet: undefined,
+    warmup: '40s',
+    phases,
+    sources: [{ ...pods, events: 6, arrivals: { kind: 'poisson', rate: `${jobs / 20}/s` } }, ...others],
+    actions: [{ at: '260s', do: 'compact' }],
+  };
+}
+
+async function runEtcd(volume, jobs) {
+  const folder = mkdtempSync(join(tmpdir(), 'etcdmark-knee-'));
+  writeFileSync(join(folder, 'jobs.yaml'), stringify(jobsProfile(jobs)));
+  const flags = [`--etcd=${args.etcd}`, '--members=1', `--output=${folder}`, '--data-root'];
+  return etcdmarkOnStack(volume, 'run', join(folder, 'jobs.yaml'), ...flags).finally(() =>
+    rmSync(folder, { recursive: true }),
+  );
+}
+
+for (const name of args.volumes.split(',')) {
+  const answers = args.jobs ? [Number(args.jobs)] : [];
+  while (answers.length < Number(args.searches)) {
+    const { knee } = await etcdmarkOnStack(VOLUMES[name], 'probe', '--find-knee');
+    console.log(`${name}: ${JSON.stringify(knee.headroom)}`);
+    answers.push(knee.headroom.jobs);
+  }
+  if (Math.max(...answers) > 1.2 * Math.min(...answers)) process.exitCode = 1;
+  for (const factor of args.factors.split(',').map(Number)) {
+    const jobs = Math.round(factor * answers[0]);
+    const { server, total } = await runEtcd(VOLUMES[name], jobs);
+    const p99sMs = [server.walFsyncMs, server.backendCommitMs, total.responseMs].map(({ p99 }) => p99);
+    const isWithin = total.errors === 0 && p99sMs.every((ms, i) => ms < LIMITS_MS[i]);
+    const figures = ['WAL', 'commits', 'requests'].map((label, i) => `${label} ${p99sMs[i].toFixed(1)} ms`).join(', ');
+    console.log(
+      `${name}: etcd with ${jobs} jobs is ${isWithin ? 'within its limits' : 'over a limit'}: p99 of ${figures}`,
+    );
+    if (isWithin !== factor < 1) process.exitCode = 1;
+  }
+}
