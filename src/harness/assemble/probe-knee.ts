@@ -4,7 +4,7 @@ import { diskCause } from '../judge/disk/cause.ts';
 import type { CheckId } from '../judge/disk/types.ts';
 import { type DiskMiss, timingChecks } from '../judge/disk/knee-trial.ts';
 import { type Outcome, searchResult } from '../judge/knee-search.ts';
-import type { Probe, ProbeKnee } from '../results/run/index.ts';
+import { type Probe, type ProbeKnee, worstVerdict } from '../results/run/index.ts';
 
 export interface DiskTrial extends Outcome {
   readonly isFull: boolean;
@@ -50,7 +50,7 @@ export function probeKnee(
     points: history.map(({ scale, isFull, miss, probe }) => ({
       factor: scale,
       isFull,
-      verdict: miss?.check.verdict ?? 'pass',
+      verdict: miss ? worstVerdict([miss.check.verdict, 'inconclusive']) : 'pass',
       ...definedOf({ check: miss?.check.id }),
       measuredMs: Object.fromEntries(
         timingChecks(probe).flatMap(({ id, measured }) => (measured ? [[id, measured]] : [])),

@@ -38,6 +38,7 @@ interface ApiNames {
   databaseBytes: 'databaseSize';
   enduranceBytes: 'endurance';
   budgetS: 'timeBudget';
+  searchS: 'searchTime';
   sinceS: 'since';
   untilMs: 'until';
   ratePerS: 'rate';
@@ -47,7 +48,10 @@ interface ApiNames {
 }
 
 /** Options whose API type differs from the parsed value that the task receives. */
-type ApiTypes = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'since' | 'until', Quantity> &
+type ApiTypes = Record<
+  'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'searchTime' | 'since' | 'until',
+  Quantity
+> &
   Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval' | 'databaseInUse', Quantity> &
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
     plan: string | PlanInput;

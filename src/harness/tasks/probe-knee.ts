@@ -19,7 +19,11 @@ import { measuredSeconds } from './value-kinds.ts';
 const DEFAULT_BUDGET_S = 600;
 
 export const KNEE_OPTIONS = {
-  findKnee: toggle('--find-knee', 'Find how many CI jobs, or nodes with --nodes, the disk can carry'),
+  // A shared setting is meant for `run`, which had this flag first.
+  findKnee: {
+    ...toggle('--find-knee', 'Find how many CI jobs, or nodes with --nodes, the disk can carry'),
+    isUnshared: true,
+  },
   searchS: withRules(
     option('--search-time', measuredSeconds, `Time limit of --find-knee per disk (default: ${DEFAULT_BUDGET_S / 60}m)`),
     { usedWith: ['--find-knee'] },

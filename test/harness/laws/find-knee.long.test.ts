@@ -136,6 +136,16 @@ it('gives no limit that it had no time to confirm', async () => {
   expect([verdict, knee.headroom]).toEqual(['pass', { factor: 0, jobs: 0, limit: 'time', isLowerBound: true }]);
 });
 
+it('confirms nothing with trials that were slowed down for a running etcd', async () => {
+  const { knee } = await search(
+    undefined,
+    {},
+    {},
+    { liveEtcd: { evidence: 'etcd runs here' }, readMetrics: () => Promise.resolve('') },
+  );
+  expect(knee.headroom).toMatchObject({ factor: 0, limit: 'inconclusive' });
+});
+
 it('keeps its trials after an interrupt', async () => {
   const stop = new AbortController();
   const onProgress = ({ notice }) => notice?.includes('trial') && stop.abort();

@@ -8,6 +8,8 @@ export interface DiskMiss extends Miss {
   readonly check: Check;
 }
 
+const UNMEASURED = { limit: 'inconclusive', isLowerBound: true, isUnmeasured: true };
+
 export function timingChecks(probe: Probe): Check[] {
   return checksOf(probe).filter((check) => check.unit === 'ms' && !isHostCheck(check));
 }
@@ -16,6 +18,8 @@ export function timingChecks(probe: Probe): Check[] {
 export function findDiskMiss(probe: Probe, isFull: boolean): DiskMiss | undefined {
   const unsafe = checksOf(probe).find(({ id, verdict }) => id === 'safety' && verdict === 'fail');
   if (unsafe) return { check: unsafe, limit: 'disk', isLowerBound: false, isUnmeasured: true };
+  // If an etcd starts on the disk, the probe protects it by not sending the load.
+  if (probe.liveEtcd?.pacedToPerS) return { check: timingChecks(probe)[0]!, ...UNMEASURED };
   const check = timingChecks(probe).find(
     (each) => (!isFull && lacksSamples(each) ? likelyVerdict(each) : each.verdict) !== 'pass',
   );
@@ -24,5 +28,5 @@ export function findDiskMiss(probe: Probe, isFull: boolean): DiskMiss | undefine
   if (lacksSamples(check)) return { check, limit: 'disk', isLowerBound: false, isClose: true };
   return Object.values<string | undefined>(HOST_DOUBTS).includes(check.doubt)
     ? { check, limit: 'machine', isLowerBound: true }
-    : { check, limit: 'inconclusive', isLowerBound: true, isUnmeasured: true };
+    : { check, ...UNMEASURED };
 }
