@@ -3,7 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { diskCause } from '../judge/disk/cause.ts';
 import type { CheckId } from '../judge/disk/types.ts';
 import { type DiskMiss, timingChecks } from '../judge/disk/knee-trial.ts';
-import { type Outcome, searchResult } from '../judge/knee-search.ts';
+import { isClearFailure, type Outcome, searchResult } from '../judge/knee-search.ts';
 import { type Probe, type ProbeKnee, worstVerdict } from '../results/run/index.ts';
 
 export interface DiskTrial extends Outcome {
@@ -25,8 +25,8 @@ export function probeKnee(
   end: SearchEnd,
   { size, ...times }: Pick<ProbeKnee, 'size' | 'drainedS' | 'durationS'>,
 ): ProbeKnee {
-  // A pass that no full trial has confirmed is no answer.
-  const { met, deciding, headroom } = searchResult(history.filter(({ isFull, miss }) => isFull || miss));
+  // A short trial counts only if it clearly failed.
+  const { met, deciding, headroom } = searchResult(history.filter((trial) => trial.isFull || isClearFailure(trial)));
   const { factor, missedFactor = Infinity } = headroom;
   const isUnfinished = (end === 'time' || end === 'interrupted') && missedFactor / factor > MAX_BOUNDS_RATIO;
   const isOpen = deciding === undefined || isUnfinished;

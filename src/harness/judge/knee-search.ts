@@ -100,7 +100,7 @@ function findTie(history: readonly Outcome[]): number | undefined {
   return isTied ? met!.scale : undefined;
 }
 
-function isClearFailure({ miss }: Outcome): boolean {
+export function isClearFailure({ miss }: Outcome): boolean {
   return miss !== undefined && !miss.isLowerBound && !miss.isClose;
 }
 

@@ -65,10 +65,20 @@ interface Lines {
   readonly reachesMs?: number;
   /** If set, draws a point at each value with this additional encoding. */
   readonly points?: object;
+  /** Selects the values that the lines join, by index. */
+  readonly isOnLine?: (index: number) => boolean;
 }
 
 /** One line for each label, on a logarithmic axis of milliseconds. */
-export function latencyLines({ labels, values, x, budgetMs, reachesMs = 0, points }: Lines): object[] {
+export function latencyLines({
+  labels,
+  values,
+  x,
+  budgetMs,
+  reachesMs = 0,
+  points,
+  isOnLine = () => true,
+}: Lines): object[] {
   const data = values.map((value) => ({ ...value, ms: Math.max(MIN_AXIS_MS, value.ms) }));
   // The limit would be hard to see on the x axis.
   const domain = logDomain([...data.map(({ ms }) => ms), budgetMs ?? 0, 0.9 * (budgetMs ?? 0), reachesMs]);
@@ -80,7 +90,11 @@ export function latencyLines({ labels, values, x, budgetMs, reachesMs = 0, point
   const point = { type: 'point', filled: true, size: 50, opacity: 1 };
   return [
     ...horizontalLine(budgetMs, { color: COLOR.fail }),
-    layer(data, { type: 'line' }, { x, y, color, strokeDash }),
+    layer(
+      data.filter((_, i) => isOnLine(i)),
+      { type: 'line' },
+      { x, y, color, strokeDash },
+    ),
     ...(points === undefined ? [] : [layer(data, point, { x, y, color, ...points })]),
   ];
 }

@@ -42,7 +42,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
     const x = scaled('x', [0, top], { tickCount: width === 'wide' ? 10 : 4, labelExpr, labelFlush: true });
     const points = {
       shape: byValue('held', [true, false], ['circle', 'cross']),
-      size: byValue('isFull', [true, false], [130, 40]),
+      size: { ...byValue('isFull', [true, false], [130, 40]), type: 'ordinal' },
     };
     const values = trials.map(({ cells: _cells, ...value }) => value);
     const texts = marks.map((mark, i) => {
@@ -56,7 +56,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
     });
     return {
       layer: [
-        ...latencyLines({ labels, values, x, budgetMs: limitMs, points }),
+        ...latencyLines({ labels, values, x, budgetMs: limitMs, points, isOnLine: (i) => trials[i]!.isFull }),
         verticalLines(
           'x',
           marks.map((mark) => mark.x),
@@ -68,7 +68,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
   return {
     title: `${name} by ${AXES[unit]}`,
     caption:
-      'Each mark is one trial: a circle passed all checks, and a cross did not. Large marks are the full trials that decide the limit.',
+      'Each mark is one trial: a circle passed all checks, and a cross did not. The line joins the full trials that decide the limit.',
     legend: linesLegend(labels, limitMs),
     description: lines.map(({ label, knee }) => `${label}: ${carriedText(knee)}.`).join(' '),
     height: 240,

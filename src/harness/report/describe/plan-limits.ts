@@ -155,7 +155,9 @@ export function jobsFact(plan: Plan, isSummary = true): Fact {
   const roundAllowed = (factor: number): string =>
     formatCount(Math.max(roundJobsDown(factor * allowedJobs), allowedJobs >= atOnce ? atOnce : 0));
   const sentences = [
-    `The ${limitName} supports about ${roundAllowed(growth)} concurrent jobs${assumption}.`,
+    limit === 'volume' && plan.measuredLimit?.isLowerBound === false
+      ? `The volume’s measured limit is reached first${assumption}.`
+      : `The ${limitName} supports about ${roundAllowed(growth)} concurrent jobs${assumption}.`,
     growth > 1 && `To leave room for growth, run at most ${roundAllowed(1)} today.`,
     limit !== 'quota' && !isSummary && `With larger hardware, the ${quota} supports about ${atHorizon(jobs)}.`,
     leastJobs !== undefined &&

@@ -28,7 +28,7 @@ export function creditsNote({ knee, volume }: Probe): Item[] {
   if (!knee?.headroom.factor || volume.storage === 'local') return [];
   return [
     {
-      text: `The result is too high if the volume can burst for more than ${formatSeconds(knee.drainedS)}, as gp2 can.`,
+      text: `A volume with over ${formatSeconds(knee.drainedS)} of burst credits, such as gp2, carries less.`,
     },
   ];
 }

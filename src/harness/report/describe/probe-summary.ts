@@ -29,13 +29,14 @@ import { recipeView } from './probe-recipes.ts';
 
 export function probeSummary(
   probe: Probe,
-): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> {
-  const [answer, ...limits] = kneeTexts(probe, 'The volume');
+): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> & Pick<AnswerBlock, 'detail'> {
+  const [answer, ...limits] = kneeTexts(probe, probe.path);
   return {
     verdict: probe.verdict,
-    text: joined([probeSentence(probe), answer], '. '),
+    text: answer ?? probeSentence(probe),
+    ...(answer && { detail: [...limits, `With the given load, the volume ${probeOutcome(probe)}.`].join(' ') }),
     groups: checkGroups(probeRowsByGroup(probe)),
-    notes: [...(limits.length > 0 ? [{ text: limits.join(' ') }] : []), ...probeNotes(probe), ...rowNotes(probe)],
+    notes: [...probeNotes(probe), ...rowNotes(probe)],
     next: nextLines(probe.verdict, testedText(probe), probe.next),
   };
 }
