@@ -81,5 +81,5 @@ function missText({
   const at = isLowerBound ? failedFactor : missedFactor;
   const { check, verdict } = points.findLast((point) => point.factor === at && point.verdict !== 'pass') ?? {};
   if (check === undefined || check === 'safety') return undefined;
-  return `${checkNames(check).name} ${verdict === 'fail' ? 'exceeds' : 'reaches'} its limit at ${loadText(at!, size)}.`;
+  return `${checkNames(check).name} ${verdict === 'fail' ? 'exceeds' : 'is not clearly within'} its limit at ${loadText(at!, size)}.`;
 }
