@@ -153,7 +153,10 @@ describeWithPeers(['etcd'], 'a probe next to a real etcd', () => {
       const heavy = await runCli(['probe', folder, '--recipe', 'ladder']);
       expect(heavy.exitCode).toBe(2);
       expect(heavy.stderr).toMatch(/would slow it down.*--live-etcd-at-risk/);
-      expect(await runCli(['probe', folder, '--find-knee'])).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('would saturate') });
+      expect(await runCli(['probe', folder, '--find-knee'])).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining('would saturate'),
+      });
       // The data directory identifies etcd, even if its process is not visible.
       expect((await runCli(['probe', data, '--recipe', 'fio-8000'])).stderr).toContain('--live-etcd-at-risk');
     } finally {
