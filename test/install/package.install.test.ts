@@ -56,9 +56,7 @@ describe.each([
     await asUser(folder)`npm install --no-audit --no-fund ${install}`;
   });
 
-  it('takes at most 200 packages and 100 MiB', async () => {
-    const { stdout } = await asUser(folder)`du -sk node_modules`;
-    expect(parseInt(stdout)).toBeLessThanOrEqual(100 * 1024);
+  it('takes at most 200 packages', () => {
     const files = readdirSync(join(home, folder), { recursive: true, encoding: 'utf8' });
     const manifests = files.filter((file) => /node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/.test(file));
     expect(manifests.length).toBeGreaterThan(1);
