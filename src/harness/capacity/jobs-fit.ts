@@ -6,7 +6,6 @@ import { cappedHighEstimate } from '../judge/sizing.ts';
 import { scaleAll, resizeCluster, type Cluster, type ObjectKind } from './cluster.ts';
 import type { Estimate, Plan } from '../results/plan.ts';
 import { databaseSize, type Overhead } from './needs.ts';
-import { computeWriteLoad } from './sized-workload.ts';
 import { withoutSlack } from './file-parts.ts';
 
 /** Source: the shortest retention in the manual of Tekton's pruner. */
@@ -48,7 +47,6 @@ export function jobsFit(
   return {
     atOnce,
     durationS,
-    burstFactor: computeWriteLoad(cluster).burstFactor,
     quotas: [...quotas]
       .sort((a, b) => a - b)
       .map((quotaBytes) => ({

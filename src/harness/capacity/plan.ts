@@ -29,7 +29,13 @@ import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
 import { modelDatabaseSize, databaseSize, NETWORK_BYTES_PER_S, type Overhead, computeOverhead } from './needs.ts';
 import { nearestSizeLimit, recommendResources } from './order.ts';
 import { maxBy } from './covering.ts';
-import { currentBytes, MIN_BURST_FACTOR, type SizedWorkload, sizeWorkload } from './sized-workload.ts';
+import {
+  computeWriteLoad,
+  currentBytes,
+  MIN_BURST_FACTOR,
+  type SizedWorkload,
+  sizeWorkload,
+} from './sized-workload.ts';
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './sizing.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './current-state.ts';
@@ -163,6 +169,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
       contents: cluster.contents,
       jobsFit: fewestJobs && {
         ...fewestJobs,
+        burstFactor: computeWriteLoad(allPlanned.find((each) => each.cluster.jobs)!.cluster).burstFactor,
         ...(!managed && {
           allowed: allowedJobs(
             allPlanned,

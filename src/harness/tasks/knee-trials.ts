@@ -5,7 +5,6 @@ import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { dryRun, fitProfile, measuredMs, type Profile } from '../workload/index.ts';
-import { memberDiskBytes } from './load-checks.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
@@ -65,6 +64,7 @@ export function findObstacle(
     (STORED_BYTES_PER_BYTE * writtenBytes * 1000 * FULL_TRIAL_S) / (short.warmup + measuredMs(short));
   const quotaBytes = first.target.settings?.quotaBackendBytes || DEFAULT_THRESHOLDS.quotaDefault.value;
   const { dataDir } = target.members[0]!;
-  const fitsVolume = !dataDir || target.members.length * memberDiskBytes(historyBytes) < readFreeBytes(dataDir);
+  // The WAL can hold the history a second time.
+  const fitsVolume = !dataDir || target.members.length * 2 * historyBytes < readFreeBytes(dataDir);
   return fitsVolume && (first.server.dbSizeBytes ?? 0) + historyBytes < quotaBytes ? null : 'space';
 }

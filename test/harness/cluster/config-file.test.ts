@@ -186,7 +186,7 @@ it.each([
   ['# ETCD_MAX_WALS=5', 'ETCD_MAX_WALS=3', { 'max-wals': 'tested' }],
   ['ETCD_MAX_WALS=3', 'ETCD_MAX_WALS=3 # tuned', { 'comment after ETCD_MAX_WALS': 'relevant' }],
   ['ETCD_MAX_WALS=3 # old', 'ETCD_MAX_WALS=3 # new', {}],
-  ['ETCD_MAX_WALS=3', 'export ETCD_MAX_WALS=3', { 'use of export': 'relevant' }],
+  ['ETCD_MAX_WALS=3', 'export ETCD_MAX_WALS=3', {}],
   [
     'name: a\ninitial-cluster: a=http://a:1',
     'name: b\ninitial-cluster: a=http://a:1',

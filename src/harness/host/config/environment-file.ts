@@ -50,20 +50,18 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const others = directives.filter((directive) => directive !== start);
   const command = start ? splitWords(start[1]) : ['etcd', ...appended];
   const read = readCommand([...command, ...flags], variables, others.join());
-  const details = [...others, ...findShellSyntax(lines.map(({ line }) => line))];
-  return { ...read, details: [...read.details, ...details.map(([name, value]) => ({ name, value: value || '""' }))] };
-}
-
-/** Either a shell or systemd reads the file. systemd skips a line with `export`, and takes a trailing comment as part of the value. */
-function findShellSyntax(lines: readonly string[]): Entry[] {
-  const assignments = lines.filter((line) => ASSIGNMENT.test(line));
-  const plain = assignments.filter((line) => !/^export\s/.test(line));
-  const names = (some: readonly string[]): string[] => some.map((line) => ASSIGNMENT.exec(line)![1]!).sort();
-  const commented = names(plain.filter((line) => /^(ETCD_|GO|ExecStart).*\s#[^"]*$/.test(line)));
-  return [
-    ...(plain.length < assignments.length ? [['use of export', names(plain).join()] as const] : []),
-    ...commented.map((name): Entry => [`comment after ${name}`, 'set']),
-  ];
+  // Either a shell or systemd reads the file. systemd takes a trailing comment as part of the value.
+  const comments = lines.flatMap(({ line }) => /^((?:ETCD_|GO|ExecStart)\w*)=.*\s#[^"]*$/.exec(line)?.[1] ?? []);
+  const hasExports = lines.some(({ line }) => /^export\s/.test(line));
+  return {
+    ...read,
+    warnings: hasExports ? ['lines with export are applied, but systemd would skip them in an EnvironmentFile'] : [],
+    details: [
+      ...read.details,
+      ...others.map(([name, value]) => ({ name, value: value || '""' })),
+      ...comments.map((name) => ({ name: `comment after ${name}`, value: 'set' })),
+    ],
+  };
 }
 
 function unquote(value: string): string {
