@@ -20,7 +20,7 @@ export { parseBudget, WAL_BUDGETS } from './recipes/budgets.ts';
 export { RECIPES } from './recipes/index.ts';
 export type { RecipeOptions } from './recipes/recipe.ts';
 export { measureProbe, expectedProbeS } from './run-probe.ts';
-export { DEFAULT_PROFILE, LIVE_RATE_PER_S } from './recipes/member.ts';
+export { DEFAULT_PROFILE, LIVE_RATE_PER_S, MIN_COMPLETE_PROBE_S } from './recipes/member.ts';
 export { liveEtcdAt, type ProbeEnvironment, type ProbeOptions, type ProbeProgress } from './setup.ts';
 export { RUN_AS_OWNER_HINT, probedDirectory } from './scratch.ts';
 export { describeVolume } from './probe-document.ts';

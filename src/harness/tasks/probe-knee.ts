@@ -7,7 +7,7 @@ import { findDiskMiss } from '../judge/disk/knee-trial.ts';
 import { nextTrial, type SearchPlan } from '../judge/knee-search.ts';
 import { growthFactor } from '../judge/plan/fit.ts';
 import { scaleWrites } from '../judge/plan/need.ts';
-import { expectedProbeS, liveEtcdAt, type ProbeOptions } from '../probe/index.ts';
+import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } from '../probe/index.ts';
 import type { Probe } from '../results/run/index.ts';
 import { loadText, trialText } from '../wording/probe-knee.ts';
 import { fitProfile, MAX_CHAINS } from '../workload/index.ts';
@@ -59,7 +59,9 @@ export function assertMaySaturate(path: string, liveEtcdAtRisk = false): void {
 /** Probes with the given load, which decides the verdict, and then searches. An interrupt keeps the finished trials. */
 export async function runProbeWithKnee(options: KneeOptions, environment: JudgedEnvironment): Promise<Probe> {
   const { clock, signal, onProgress, onPartial } = environment;
-  const [startMs, fullS, size] = [clock.nowMs(), expectedProbeS(options), options.growing?.size];
+  const [startMs, size] = [clock.nowMs(), options.growing?.size];
+  // A trial without a compaction would confirm too high a limit.
+  const fullS = Math.max(MIN_COMPLETE_PROBE_S, expectedProbeS(options));
   const elapsedS = (): number => (clock.nowMs() - startMs) / 1000;
   const leftS = (): number => Math.max(0, expectedSearchS(options) - elapsedS());
   const reporter = (phase: string): Pick<JudgedEnvironment, 'onProgress'> => ({

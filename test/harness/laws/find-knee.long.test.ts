@@ -152,3 +152,8 @@ it('keeps its trials after an interrupt', async () => {
   const { knee } = await search(limitedTo(900), {}, {}, { signal: stop.signal, onProgress });
   expect([knee.points.length, knee.isUnfinished, knee.headroom.limit]).toEqual([2, true, 'interrupted']);
 });
+
+it('compacts in its full trials however short --duration is', async () => {
+  const { compaction } = await search(limitedTo(900), {}, { durationS: 2, searchS: 20 });
+  expect(compaction.durationS).toBeGreaterThan(0);
+});

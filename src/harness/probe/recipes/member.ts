@@ -32,7 +32,7 @@ const MINUTE_S = 60;
 /** The earliest time for an early failure. Profiles often start with a burst, whose p99 alone would be far above what etcd reports. */
 const MIN_EARLY_FAIL_S = 30;
 /** Shorter probes skip the microbenchmarks and the compaction, which would dominate them. */
-const MIN_COMPLETE_PROBE_S = 10;
+export const MIN_COMPLETE_PROBE_S = 10;
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
 const YEAR_S = 365.25 * 86_400;
 
