@@ -1,8 +1,9 @@
 // Measures how many CI jobs a limited volume carries, and runs a real etcd on a new such volume below and above that answer.
 //
-//   npm run bench -- find-knee [--etcd PATH] [--volumes iops,throughput] [--searches 3] [--factors 0.8,2] [--jobs ANSWER]
+//   npm run bench -- find-knee [--etcd PATH] [--volumes iops,throughput] [--searches 3] [--factors 0.8,2] [--jobs ANSWER] [--run]
 //
-// A search takes up to ten minutes, and each etcd six. Needs root, and what support/stacks/README.md lists.
+// A search takes up to ten minutes, and each etcd six. --run adds `run --find-knee` with etcd, which takes up to 30.
+// Needs root, and what support/stacks/README.md lists.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,6 +27,7 @@ const { values: args } = parseArgs({
     searches: { type: 'string', default: '1' },
     factors: { type: 'string', default: '0.8,2' },
     jobs: { type: 'string' },
+    run: { type: 'boolean' },
   },
 });
 
@@ -49,13 +51,18 @@ function jobsProfile(jobs) {
   };
 }
 
-async function runEtcd(volume, jobs) {
+async function runEtcd(volume, listArguments) {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-knee-'));
-  writeFileSync(join(folder, 'jobs.yaml'), stringify(jobsProfile(jobs)));
   const flags = [`--etcd=${args.etcd}`, '--members=1', `--output=${folder}`, '--data-root'];
-  return etcdmarkOnStack(volume, 'run', join(folder, 'jobs.yaml'), ...flags).finally(() =>
+  return etcdmarkOnStack(volume, 'run', ...listArguments(folder), ...flags).finally(() =>
     rmSync(folder, { recursive: true }),
   );
+}
+
+function saveProfile(folder, jobs) {
+  const path = join(folder, 'jobs.yaml');
+  writeFileSync(path, stringify(jobsProfile(jobs)));
+  return path;
 }
 
 for (const name of args.volumes.split(',')) {
@@ -66,9 +73,14 @@ for (const name of args.volumes.split(',')) {
     answers.push(knee.headroom.jobs);
   }
   if (Math.max(...answers) > 1.2 * Math.min(...answers)) process.exitCode = 1;
-  for (const factor of args.factors.split(',').map(Number)) {
+  if (args.run) {
+    const { knee } = await runEtcd(VOLUMES[name], () => ['ci-200-jobs', '--jobs=100', '--find-knee']);
+    console.log(`${name}: run --find-knee: ${JSON.stringify(knee)}`);
+    if (Math.abs(Math.log(knee.headroom.jobs / answers[0])) > Math.log(1.5)) process.exitCode = 1;
+  }
+  for (const factor of args.factors.split(',').filter(Boolean).map(Number)) {
     const jobs = Math.round(factor * answers[0]);
-    const { server, total } = await runEtcd(VOLUMES[name], jobs);
+    const { server, total } = await runEtcd(VOLUMES[name], (folder) => [saveProfile(folder, jobs)]);
     const p99sMs = [server.walFsyncMs, server.backendCommitMs, total.responseMs].map(({ p99 }) => p99);
     const isWithin = total.errors === 0 && p99sMs.every((ms, i) => ms < LIMITS_MS[i]);
     const figures = ['WAL', 'commits', 'requests'].map((label, i) => `${label} ${p99sMs[i].toFixed(1)} ms`).join(', ');

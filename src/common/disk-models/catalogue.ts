@@ -34,6 +34,10 @@ const GP2_CREDITS = 5_400_000;
 const UNMEASURED_NOTE = 'No published measurement of appends was found. Probe the disk to verify its latency.';
 const ONE_MEASUREMENT_NOTE = 'Based on a single published measurement.';
 const SAME_AS_GP3_NOTE = 'Modeled with the latency of gp3, for which there are more measurements.';
+const IO2_CLAIM =
+  'AWS claims an average under 500 µs per I/O, and ten times fewer I/Os over 800 µs than gp3. Those are not fsync measurements.';
+const IO2_CLAIM_SOURCE =
+  'AWS, design latency of io2, undated, read 2027-01: https://docs.aws.amazon.com/ebs/latest/userguide/ebs-optimization.html';
 
 /** Marks a model that covers a whole product class, and so cannot give a verdict on one product. */
 function productClassCaveat(spread = 'performance varies by product'): Pick<DiskModel, 'objection'> {
@@ -115,8 +119,12 @@ function provisionedIopsModel(kind: 'io1' | 'io2', speed: Speed = volumeWithDefa
     name: kind,
     title: `EBS ${kind}${blockExpress ? ' Block Express' : ''}, ${speed.iops.toLocaleString('en')} IOPS`,
     asOf: SOURCES_ACCESSED,
-    ...citeEvidence(kind, VOLUME_TYPES[kind].source, ...(blockExpress ? [BURST_BENCHMARK_SOURCE] : [])),
-    note: blockExpress ? SAME_AS_GP3_NOTE : UNMEASURED_NOTE,
+    ...citeEvidence(
+      kind,
+      VOLUME_TYPES[kind].source,
+      ...(blockExpress ? [BURST_BENCHMARK_SOURCE, IO2_CLAIM_SOURCE] : []),
+    ),
+    note: blockExpress ? `${SAME_AS_GP3_NOTE} ${IO2_CLAIM}` : UNMEASURED_NOTE,
     writesPerSync: DEVICE_WRITES_PER_SYNC,
     latency: CLOUD_SSD_LATENCY,
     ...buildSpeedLimits(speed),

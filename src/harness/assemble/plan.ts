@@ -1,4 +1,5 @@
 /** Builds the stored plan by adding messages to the computed rulings and remedies. */
+import { currentVolume, recommendedDisk } from '../judge/plan/chosen.ts';
 import type { ComputedPlan, JudgedDiskOption } from '../judge/plan/computed.ts';
 import type { CommandTarget } from '../results/commands.ts';
 import type { DiskOption, Plan } from '../results/plan.ts';
@@ -7,7 +8,9 @@ import { toStoredRemedy } from '../wording/remedies.ts';
 
 export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: CommandTarget): Plan {
   const { carries } = plan;
-  const because = carries.limit === 'disk' && { because: [fitText((target ?? plan).disks[0]!.ruling)] };
+  const needs = target ?? plan;
+  const disk = currentVolume(needs) ?? recommendedDisk(needs) ?? needs.disks[0];
+  const because = carries.limit === 'disk' && { because: [fitText(disk!.ruling)] };
   return {
     ...plan,
     disks: plan.disks.map(addDiskMessages),

@@ -29,7 +29,7 @@ export function maxOfEach<T extends { readonly [Key in keyof T]: number | undefi
 }
 
 /** The item that allows the least growth. A null factor means no limit. */
-export function leastGrowth<T extends { readonly growthFactor: number | null }>(items: readonly T[]): T {
+function leastGrowth<T extends { readonly growthFactor: number | null }>(items: readonly T[]): T {
   return maxBy(items, ({ growthFactor }) => -(growthFactor ?? Infinity));
 }
 

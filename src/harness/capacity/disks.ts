@@ -104,7 +104,11 @@ function enlargedGp2(fromGiB: number, load: DiskLoad): SizedDisk | undefined {
 }
 
 /** The monthly price for all members. A disk without known limits is priced at the performance in `fallbackSpeed`. */
-export function monthlyPrice(disk: SizedDisk, fallbackSpeed: Speed, { members, prices }: Demand): number | null {
+export function monthlyPrice(
+  disk: SizedDisk,
+  fallbackSpeed: Speed,
+  { members, prices }: Pick<Demand, 'members' | 'prices'>,
+): number | null {
   const { product, type } = productOfDisk(disk);
   const price = prices.disks[disk.name] ?? prices.disks[product];
   const { sizeGiB, iops, mibPerS } = disk.sized;

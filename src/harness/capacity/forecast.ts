@@ -19,7 +19,7 @@ export class Forecast {
   readonly horizonDay: string;
   private readonly cluster: Cluster;
   private readonly overhead: Overhead;
-  private readonly horizon: Horizon;
+  readonly horizon: Horizon;
 
   constructor(cluster: Cluster, overhead: Overhead, horizon: Horizon) {
     [this.cluster, this.overhead, this.horizon] = [cluster, overhead, horizon];

@@ -14,8 +14,8 @@ interface Memory {
   readonly sizes: Pick<ClusterNeeds, 'machineMemoryBytes'> &
     Pick<ClusterNeeds['order'], 'newerMemoryBytes'> &
     MemoryLimits;
-  /** The database size at which etcd reaches one of these limits. */
-  readonly maxDatabaseBytesWith: (limits: MemoryLimits) => number;
+  /** The database size at which etcd reaches this limit. */
+  readonly maxDatabaseBytesWith: (limitBytes: number, version?: string) => number;
 }
 
 /** The size of a full list of the largest resource type. */
@@ -24,26 +24,17 @@ export function largestListBytes({ kinds }: Needs): number {
 }
 
 /** An unknown version counts as etcd 3.5, which needs the most memory. */
-function memoryUsage(cluster: Cluster, overhead: Overhead): Record<'databaseBytes' | 'peakBytes', number> {
-  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, Infinity, pointEstimate);
-  const databaseBytes = needs.databaseBytes.value;
-  return { databaseBytes, peakBytes: peakMemoryBytes(needs.memoryBytes.value, databaseBytes, largestListBytes(needs)) };
-}
-
-/** The memory left under the tighter of the two limits, each with its own etcd version. */
-function spareBytes(
+export function memoryUsage(
   cluster: Cluster,
   overhead: Overhead,
-  { memoryLimitBytes = Infinity, newerMemoryLimitBytes }: MemoryLimits,
-): number {
-  const bytes = memoryLimitBytes - memoryUsage(cluster, overhead).peakBytes;
-  return newerMemoryLimitBytes === undefined
-    ? bytes
-    : Math.min(bytes, newerMemoryLimitBytes - memoryUsage({ ...cluster, version: '3.6' }, overhead).peakBytes);
-}
-
-export function exceedsMemoryLimits(cluster: Cluster, overhead: Overhead, limits: MemoryLimits): boolean {
-  return spareBytes(cluster, overhead, limits) < 0;
+): Record<'databaseBytes' | 'listBytes' | 'usedBytes' | 'peakBytes', number> {
+  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, Infinity, pointEstimate);
+  const [databaseBytes, listBytes, usedBytes] = [
+    needs.databaseBytes.value,
+    largestListBytes(needs),
+    needs.memoryBytes.value,
+  ];
+  return { databaseBytes, listBytes, usedBytes, peakBytes: peakMemoryBytes(usedBytes, databaseBytes, listBytes) };
 }
 
 /**
@@ -70,7 +61,8 @@ export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomReso
         newerMemoryBytes: newer.hostBytes,
       }),
     },
-    maxDatabaseBytesWith: (limits) =>
-      planned.databaseBytes + spareBytes(cluster, overhead, limits) / Math.max(DATABASE_COPIES, slope || 0),
+    maxDatabaseBytesWith: (bytes, version = cluster.version) =>
+      planned.databaseBytes +
+      (bytes - memoryUsage({ ...cluster, version }, overhead).peakBytes) / Math.max(DATABASE_COPIES, slope || 0),
   };
 }

@@ -1,11 +1,12 @@
 /** The recommended resources per member, with room for bursts, lists and maintenance at the horizon. */
 import { findProvider, type PriceList, type ProviderName, type Speed } from '../../common/disk-models/index.ts';
+import { definedOf } from '../../common/base/defined.ts';
 import type { ComputedNeeds } from '../judge/plan/computed.ts';
 import { chooseInstance } from '../judge/plan/instance.ts';
 import { chooseBestDisks, downgradePass } from '../judge/plan/chosen.ts';
-import { diskNeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
+import { diskNeed } from '../judge/plan/need.ts';
 import { exceedsLimit, nearestLimit, type SizeLimit } from '../judge/plan/limits.ts';
-import { shortfallsWithNeeds, maxGrowthFactor, shortfalls } from '../judge/plan/fit.ts';
+import { shortfallsWithNeeds } from '../judge/plan/fit.ts';
 import { type DiskLoad, revocationRates, writeRatesWithBursts } from '../judge/plan/load.ts';
 import { combineSizings, maxDatabaseBytes } from '../judge/sizing.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
@@ -21,16 +22,11 @@ import {
   monthlyPrice,
 } from './disks.ts';
 import { readValue } from './estimate.ts';
-import {
-  coveringNeed,
-  coveringOffer,
-  coveringUsage,
-  coveringVolume,
-  leastGrowth,
-  maxBy,
-  maxOfEach,
-} from './covering.ts';
+import { coveringNeed, coveringOffer, coveringUsage, coveringVolume, maxBy, maxOfEach } from './covering.ts';
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from './needs.ts';
+import { type Hardware, volumeGauge } from './hardware.ts';
+import { legacyVolumeLimit } from './legacy-limits.ts';
+import { type Axes, buildAxes, findEdge, findReach } from './reach.ts';
 import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../results/plan.ts';
@@ -62,11 +58,7 @@ interface OrderOptions {
 }
 
 interface WorkloadDemand extends Demand {
-  readonly nodes: number;
-  /** The load after everything has grown by `factor`. */
-  readonly grownLoad: (factor: number) => DiskLoad;
-  /** The load with `factor` times the nodes. */
-  readonly resizedLoad: (factor: number) => DiskLoad;
+  readonly loadToday: DiskLoad;
 }
 
 /** `sizing` covers all workloads of the plan. */
@@ -76,26 +68,22 @@ function describeDemand(
   { growth, prices, isStrict }: OrderOptions,
 ): WorkloadDemand {
   const { tuned, stored, overhead } = workload;
-  const loadOf = (resize: (base: Cluster) => Cluster, fixed?: Sizing): DiskLoad => ({
-    ...computeDiskLoad(resize(stored), overhead, fixed),
-    ...computeWriteLoad(resize(tuned), isStrict),
-  });
   // The quota is set today, so the volume must hold it from today on.
-  const grownLoad = (factor: number): DiskLoad =>
-    loadOf((base) => scaleAll(base, factor), factor <= growth ? sizing : undefined);
+  const grownLoad = (factor: number): DiskLoad => ({
+    ...computeDiskLoad(scaleAll(stored, factor), overhead, sizing),
+    ...computeWriteLoad(scaleAll(tuned, factor), isStrict),
+  });
   return {
     load: { ...grownLoad(growth), databaseBytes: workload.sizing.databaseBytes },
-    grownLoad,
-    resizedLoad: (factor) => loadOf((base) => scaleNodes(base, factor)),
+    loadToday: grownLoad(1),
     resizedWrites: (factor) => computeWriteLoad(scaleNodes(tuned, factor), isStrict),
-    nodes: tuned.nodes,
     members: tuned.members,
     prices,
   };
 }
 
 /** Sizes each resource for the workload that needs the most of it. */
-export function recommendResources(workloads: readonly SizedWorkload[], options: OrderOptions): ComputedNeeds {
+export function recommendResources(workloads: readonly SizedWorkload[], options: OrderOptions): Hardware {
   const { growth, disks } = options;
   const { tuned: cluster } = maxBy(workloads, currentBytes);
   const sizing = workloads.map((workload) => workload.sizing).reduce((a, b) => combineSizings([a, b]));
@@ -103,12 +91,17 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const loads = demands.map(({ load }) => load);
   const hasCurrentVolume = disks.length === 1 && describesExistingVolume(disks[0]!);
   const volumes = disks.map((disk) => coveringVolume(disk, loads, hasCurrentVolume));
-  const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, demands) : undefined;
+  const axes = buildAxes(workloads, cluster.nodes, options.isStrict);
+  const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, loads, axes) : undefined;
   const larger =
     present?.lacks.some(({ isAssumed }) => !isAssumed) &&
     loads.reduce((disk: SizedDisk | undefined, load) => disk && upgradeVolume(disk, load), volumes[0]);
   if (larger) volumes.push(larger);
-  const offers = volumes.map((disk) => coveringOffer(disk, demands));
+  const gauges = volumes.map((disk, i) => volumeGauge(disk, hasCurrentVolume && i === 0));
+  const offers = volumes.map((disk, i) => ({
+    ...coveringOffer(disk, demands),
+    carries: findReach(axes, gauges[i]!).reach,
+  }));
   const [chosen, ...tied] = chooseBestDisks(offers);
   const volume = chosen ? volumes[offers.indexOf(chosen)] : hasCurrentVolume ? volumes[0] : undefined;
   const { sizeBytes, ...need } = coveringNeed(loads, volume?.savedS);
@@ -125,14 +118,14 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const provider =
     options.provider ??
     (chosen && chosen.confidence !== 'measured' ? findProvider([chosen, ...tied].map(({ name }) => name)) : undefined);
-  // The instance does not need to sustain the volume's sub-second peaks.
-  const { iops, mibPerS } = coveringNeed(loads, MAX_BURST_BUCKET_S);
+  const { iops, mibPerS } = need;
   const host = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
   const diskName = (volume ?? volumes[0])?.name;
   const machine = provider && chooseInstance(provider, host, { ...demands[0]!, diskName, writtenBytesPerYear });
-  const addMemoryAtBytes = Math.min(...workloads.map((workload) => workload.memory.maxDatabaseBytesWith(memory)));
-  const volumeLimits =
-    disks.length === 1 ? demands.flatMap((demand) => findVolumeLimit(volumes[0]!, demand) ?? []) : [];
+  const addMemoryAt = (limitBytes = Infinity, version?: string): number | undefined => {
+    const bytes = Math.min(...workloads.map((workload) => workload.memory.maxDatabaseBytesWith(limitBytes, version)));
+    return bytes < sizing.quotaBytes ? bytes : undefined;
+  };
   const quotaVolume = hasCurrentVolume ? volumes[0] : volume;
   const { assumedSizes: sizes } =
     workloads.find(({ assumedSizes }) => assumedSizes.restsOnSizes) ?? maxBy(workloads, currentBytes);
@@ -143,10 +136,10 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
     ) ||
     (sizes.restsOnSizes ?? headroom?.isShort);
   const now = coveringNeed(
-    demands.map(({ grownLoad }) => grownLoad(1)),
+    demands.map(({ loadToday }) => loadToday),
     volume?.savedS,
   );
-  return {
+  const needs: ComputedNeeds = {
     nodes: cluster.nodes,
     pods: cluster.pods,
     ...coveringUsage(workloads.map(({ tuned, overhead }) => estimateUsage(tuned, overhead, diskBytesPerS))),
@@ -171,9 +164,12 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
       ...(present && { present }),
       ...sizes,
       ...(headroom && { headroom }),
-      ...(volumeLimits.length > 0 && { volumeLimit: leastGrowth(volumeLimits) }),
       ...memory,
-      ...(addMemoryAtBytes < sizing.quotaBytes && { addMemoryAtBytes }),
+      ...definedOf({
+        volumeLimit: disks.length === 1 ? legacyVolumeLimit(gauges[0]!, axes, cluster.nodes) : undefined,
+        addMemoryAtBytes: addMemoryAt(memory.memoryLimitBytes),
+        newerAddMemoryAtBytes: addMemoryAt(memory.newerMemoryLimitBytes, '3.6'),
+      }),
       ...computeIopsSteps(volume, demands),
       tiedWith: tied.map(({ name }) => name),
       writtenBytesPerYear,
@@ -188,6 +184,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
       ),
     },
   };
+  return { needs, volumes, axes, members: cluster.members, prices: options.prices };
 }
 
 function summarizeWorkload(
@@ -228,26 +225,23 @@ function scaleHeadroom(
 
 function assessCurrentVolume(
   disk: SizedDisk,
-  demands: readonly WorkloadDemand[],
+  loads: readonly DiskLoad[],
+  axes: Axes,
 ): NonNullable<ClusterNeeds['order']['present']> {
   // If the disk's name has no size, the recommended size is assumed.
   const sizeBytes = disk.sized.sizeGiB * GIB;
-  const all = demands.flatMap(({ load }) => shortfallsWithNeeds(disk, load, sizeBytes));
+  const all = loads.flatMap((load) => shortfallsWithNeeds(disk, load, sizeBytes));
   const lacks = [...new Set(all.map(({ resource }) => resource))].map((resource) => {
     const same = all.filter((lack) => lack.resource === resource);
     return { ...maxBy(same, ({ needs }) => needs), isAssumed: same.every(({ isAssumed }) => isAssumed) };
   });
+  const { findLack } = volumeGauge(disk, true);
   // An assumed shortfall does not set an upgrade date.
-  const mustChange = lacks.some(({ isAssumed }) => !isAssumed);
-  return {
-    isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined,
-    lacks,
-    growthFactor: maxGrowthFactor((factor) =>
-      demands
-        .flatMap(({ grownLoad }) => shortfalls(disk, grownLoad(factor), sizeBytes))
-        .every(({ isAssumed }) => isAssumed && mustChange),
-    ),
-  };
+  const { size: growthFactor } = findEdge(axes.growth, (use) => {
+    const lack = findLack(use);
+    return lack?.isUnknown && lacks.some(({ isAssumed }) => !isAssumed) ? undefined : lack;
+  });
+  return { isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined, lacks, growthFactor };
 }
 
 /** The nearest size limit. The node and pod limits do not apply without Kubernetes, and managed services set their own. */
@@ -255,25 +249,6 @@ export function nearestSizeLimit(cluster: Cluster, overhead: Overhead, sizing: S
   const { nodes, pods, hasKubernetes = true, present } = cluster;
   const size = hasKubernetes && !present?.managed ? { nodes, pods } : { nodes: 0, pods: 0 };
   return nearestLimit({ ...size, databaseBytes: expectedDatabaseBytes(cluster, overhead) }, maxDatabaseBytes(sizing));
-}
-
-/**
- * The first volume limit that a growing cluster reaches. An unspecified size is no limit. The search is over node counts, so that the
- * result does not depend on the starting size.
- */
-function findVolumeLimit(
-  disk: SizedDisk,
-  { nodes, resizedLoad }: WorkloadDemand,
-): ClusterNeeds['order']['volumeLimit'] {
-  const unit = nodes || 1;
-  let first: ReturnType<typeof shortfalls>[number] | undefined;
-  // The binary search ends next to the last failing size, so `first` holds the limiting resource.
-  const maxNodes = maxGrowthFactor((size) => {
-    const [lack] = shortfalls(disk, resizedLoad(size / unit), (disk.given?.sizeGiB ?? Infinity) * GIB);
-    first = lack ?? first;
-    return lack === undefined;
-  });
-  return maxNodes === null ? undefined : { resource: first!.resource, growthFactor: maxNodes / unit };
 }
 
 function guideFor(writesPerS: number, nodes: number): (typeof HARDWARE_GUIDE)[number] {

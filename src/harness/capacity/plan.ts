@@ -39,11 +39,13 @@ import {
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './sizing.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './current-state.ts';
-import { allowedJobs } from './allowed-jobs.ts';
+import { judgeNetwork } from '../judge/plan/network.ts';
+import { legacyAllowedJobs, legacyMeasuredLimit, legacyVolumeLimit } from './legacy-limits.ts';
 import { computeOutlook } from './outlook.ts';
 import { splitFile, withMeasuredFile } from './file-parts.ts';
 import { MONTH_S, Forecast } from './forecast.ts';
-import { forecastMeasuredLimit } from './measured-limit.ts';
+import { limitedDisk } from './hardware.ts';
+import { computeLimits, listResources } from './limits.ts';
 import { listRemedies } from './remedies.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { legacyQuotaDates } from './legacy-quota.ts';
@@ -125,14 +127,23 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const allPlanned = workloads.map((workload) => workload.planned);
   const { cluster } = maxBy(allNow, currentBytes);
   const ordering = { ...options, ...selectPrices(options), growth, tested: headroom && { cluster, headroom } };
-  const needsNow = recommendResources(allNow, ordering);
-  const needs = target ? recommendResources(allPlanned, ordering) : needsNow;
+  const hardwareNow = recommendResources(allNow, ordering);
+  const hardware = target ? recommendResources(allPlanned, ordering) : hardwareNow;
+  const [{ needs: needsNow }, { needs, axes }] = [hardwareNow, hardware];
   const { quotaBytes, currentQuotaBytes } = needs.order.sizing;
   const outlook = worstFirst(workloads.map((workload) => workload.outlook))[0]!;
+  const resources = listResources(hardware, {
+    outlook,
+    workloads,
+    tested: headroom && { headroom, writesPerS: computeWriteLoad(cluster).writesPerS },
+  });
+  const disk = limitedDisk(hardware);
+  const volumeLimit = disk && legacyVolumeLimit(disk.gauge, axes, needs.nodes);
+  const network = managed ? undefined : judgeNetwork(options.peerRttMs, cluster.members);
   // Without --nodes, each profile has its own node count, and limits in nodes are not comparable.
-  const limits = allPlanned
+  const maxSizes = allPlanned
     .filter((each) => each.cluster.nodes === needs.nodes)
-    .map((each) => maxClusterSize(each.cluster, each.overhead, needs));
+    .map((each) => maxClusterSize(each.cluster, each.overhead, needs, volumeLimit));
   const [fewestJobs] = allPlanned
     .flatMap((each) => jobsFit(each.cluster, each.overhead, growth, [needs.quotaBytes.value, quotaBytes]) ?? [])
     .sort((a, b) => a.quotas.at(-1)!.jobs - b.quotas.at(-1)!.jobs);
@@ -140,7 +151,8 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   return {
     schemaVersion: 1,
     kind: 'plan',
-    verdict: overallPlanVerdict({ ...needs, managed }, outlook),
+    verdict: overallPlanVerdict({ ...needs, managed, network }, outlook),
+    limits: computeLimits(resources, axes, forecast),
     outlook,
     current: currentState(cluster),
     file: splitFile(cluster, needsNow),
@@ -157,26 +169,25 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     inputs: mergeInputs(workloads),
     warnings: [...assumedQuotaWarnings(cluster), ...listWarnings(workloads, outlook)],
     growthPerMonth,
-    carries: maxBy(limits, ({ nodes }) => -nodes.value),
+    carries: maxBy(maxSizes, ({ nodes }) => -nodes.value),
     largest: largestKind(needs)!,
     remedies: listRemedies(planned.cluster, overhead, growth),
     curve: computeSizeCurve(planned.cluster, overhead, cluster.nodes / Math.max(1, planned.cluster.nodes)),
     ...definedOf({
       managed,
       presentQuotaBytes: currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes,
-      measuredLimit: forecastMeasuredLimit(allPlanned, options, forecast),
+      network,
+      measuredLimit: legacyMeasuredLimit(options, axes, forecast),
       leftOut: cluster.leftOut,
       contents: cluster.contents,
       jobsFit: fewestJobs && {
         ...fewestJobs,
         burstFactor: computeWriteLoad(allPlanned.find((each) => each.cluster.jobs)!.cluster).burstFactor,
         ...(!managed && {
-          allowed: allowedJobs(
-            allPlanned,
-            needs,
-            fewestJobs.quotas.findLast((fit) => fit.quotaBytes <= quotaBytes)!.jobs,
-            ordering,
-          ),
+          allowed: legacyAllowedJobs(resources, axes, {
+            growth,
+            quotaJobs: fewestJobs.quotas.findLast((fit) => fit.quotaBytes <= quotaBytes)!.jobs,
+          }),
         }),
       },
       target: target && needs,

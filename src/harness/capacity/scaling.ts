@@ -23,6 +23,7 @@ export function maxClusterSize(
   cluster: Cluster,
   overhead: Overhead,
   { order, quotaBytes }: ComputedNeeds,
+  volumeLimit: ComputedNeeds['order']['volumeLimit'],
 ): Plan['carries'] {
   const { nodes, pods } = cluster;
   const database = growthUntil(cluster, overhead, MAX_DATABASE_BYTES);
@@ -37,9 +38,9 @@ export function maxClusterSize(
     const because = ['The highest request rate at which the run met its SLOs'];
     limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
   }
-  if (order.volumeLimit !== undefined) {
+  if (volumeLimit !== undefined) {
     const spread = { value: 1, low: 1 / VOLUME_SPREAD, high: VOLUME_SPREAD, because: [] };
-    limits.push({ growth: scaleEstimate(spread, order.volumeLimit.growthFactor), limit: 'disk' });
+    limits.push({ growth: scaleEstimate(spread, volumeLimit.growthFactor), limit: 'disk' });
   }
   const { growth, limit } = limits.reduce((nearest, limit) =>
     limit.growth.value < nearest.growth.value ? limit : nearest,

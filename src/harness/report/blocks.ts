@@ -50,6 +50,8 @@ export interface DataTable {
   readonly words?: boolean;
   /** Every cell has a verdict, so the cells are aligned on their signs, and colored in HTML. */
   readonly isGrid?: boolean;
+  /** The indexes of the rows that HTML emphasizes. */
+  readonly highlighted?: readonly number[];
   /** Not shown on a terminal. */
   readonly note?: string | undefined;
 }
@@ -128,7 +130,7 @@ export interface AnswerBlock {
   readonly groups?: readonly CheckGroup[];
   /** The main settings. HTML shows them beside the checks, and an overlong summary in place of `settings`. */
   readonly panel?: FigurePanel | undefined;
-  /** Replaces `checks` and `figures` when rows have several values. */
+  /** Replaces `checks` when rows have several values. */
   readonly comparison?: DataTable | undefined;
   /** Recommended etcd settings. */
   readonly settings?: readonly Block[];

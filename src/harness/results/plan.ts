@@ -7,6 +7,7 @@ import { SizingSchema } from './run/sizing.ts';
 import { StatedClusterSchema } from './run/cluster.ts';
 import { confidence } from './documents.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
+import { LimitSchema, ReachSchema } from './plan-limits.ts';
 import { PaceSchema } from '../workload/index.ts';
 
 export const REMEDY_IDS = [
@@ -76,6 +77,8 @@ const DiskOptionSchema = object({
   /** A caveat about this disk type. */
   note: text.optional(),
   meetsOrder: flag,
+  /** Releases up to 1.5.0 did not store this. */
+  carries: ReachSchema.optional(),
   /** The code of the rule that `text` describes. Releases up to 1.2.0 stored neither this nor `recommended`. */
   reason: text.optional(),
   /** The IOPS and throughput recommended for this disk, which depend on its burst allowance. */
@@ -145,8 +148,8 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
     /** A container limit that covers etcd's peak memory. `machineMemoryBytes` adds the system and rounds up. */
     memoryLimitBytes: number.optional(),
-    /** The same two figures for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
-    ...fields(number.optional(), 'newerMemoryLimitBytes', 'newerMemoryBytes'),
+    /** The same two figures, and `addMemoryAtBytes`, for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
+    ...fields(number.optional(), 'newerMemoryLimitBytes', 'newerMemoryBytes', 'newerAddMemoryAtBytes'),
     steps: listOf(object({ ...PREDICTED_LATENCY, pricePerMonth: number.nullable() }), 1).optional(),
     byIops: listOf(object(PREDICTED_LATENCY), 1).optional(),
     /** The disks that rank equally with `disk`. */
@@ -161,6 +164,8 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
       instance: object({
         type: text,
         ...fields(number, 'cpus', 'memoryBytes'),
+        /** The disk performance that the instance sustains. */
+        ...fields(number.optional(), 'iops', 'mibPerS'),
         pricePerMonth: number.nullable(),
       }).optional(),
     }).optional(),
@@ -176,7 +181,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     volume: text.optional(),
     /** Releases up to 1.2.0 did not store the sizing. It is added when such a plan is read, so its type is not optional. */
     sizing: SizingSchema.optional() as unknown as typeof SizingSchema,
-    /** The database size that the memory limits cover, if below the quota. Releases up to 1.4.0 used the host's memory instead. */
+    /** The database size that `memoryLimitBytes` covers, if below the quota. Releases up to 1.4.0 used the host's memory instead. */
     addMemoryAtBytes: number.optional(),
     /** The minimum quota for the estimate, and the recommended quota from `sizing`. Releases up to 1.1.0 recommended `quotaBytes`. */
     quota: object({
@@ -301,12 +306,16 @@ export const PlanWithoutOrderSchema = documentSchema('plan', {
 
 export const PlanSchema = PlanWithoutOrderSchema.extend({
   ...ClusterNeedsSchema.shape,
-  /** The worse of the outlook's verdict and the disk's. It does not affect the exit code. */
+  /** The worst verdict of the outlook, the disk and the network. It does not affect the exit code. */
   verdict: verdict.optional(),
   /** Releases up to 1.3.0 did not store the outlook. It is added when such a plan is read, so its type is not optional. */
   outlook: OutlookSchema.optional() as unknown as typeof OutlookSchema,
   /** The state that the plan starts from. Releases up to 1.4.0 did not store it. */
   current: CurrentStateSchema.optional(),
+  /** The limits of the hardware, earliest first. They do not include the outlook's steps. Releases up to 1.5.0 did not store them. */
+  limits: listOf(LimitSchema, 1).optional(),
+  /** The latency that a known peer RTT adds to a write that a follower receives. */
+  network: object({ verdict, ...fields(number, 'peerRttMs', 'followerWriteMs', 'limitMs') }).optional(),
   /** The parts of today's database file. */
   file: FilePartsSchema.optional(),
   /** From --label. The label `cluster` is the cluster's name. */

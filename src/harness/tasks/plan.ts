@@ -119,7 +119,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     warnings: [
       ...warnings,
       ...oversizedObjectWarnings(args),
-      ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(peerRttMs)),
+      ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(plan)),
       ...plan.warnings,
       ...(prices ? unusedPriceWarnings(prices, planned) : []),
       ...(prices?.warnings ?? []),
@@ -160,9 +160,11 @@ function selectCandidateDisks(
   });
 }
 
-function peerRttWarnings(rttMs = 0): string[] {
+function peerRttWarnings({ network }: Plan): string[] {
+  // A failure is in the headline.
+  const rttMs = network?.verdict === 'pass' ? network.peerRttMs : 0;
   const limitMs = DEFAULT_THRESHOLDS.peerRttP99.value;
-  const text = `The peer RTT of ${formatMs(rttMs)} is at or above the ${formatMs(limitMs)} limit for etcd. Every write waits that long, and the EtcdNetworkSlow alert fires. Place the members closer together.`;
+  const text = `The peer RTT of ${formatMs(rttMs)} is at or above the ${formatMs(limitMs)} limit for etcd. Every write waits at least that long, and the EtcdNetworkSlow alert fires. Place the members closer together.`;
   return rttMs >= limitMs ? [text] : [];
 }
 

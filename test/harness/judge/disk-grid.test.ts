@@ -35,10 +35,19 @@ describe('a comparison table of simulated disks and workloads', () => {
     const result = compare(MODELS, simulated);
     expect(result).toMatchObject({ verdict: 'pass', recommended: ['gp3'] });
     expect(summary(result)).toMatch(
-      /Simulated WAL fsync p99 \(limit 10 ms\)\n +Disk +kubectl-apply-storm +event-flood +ci-200-jobs\n/,
+      /Simulated WAL fsync p99 \(limit 10 ms\)\n +Disk +kubectl-apply-storm +event-flood +ci-200-jobs +Carries\n/,
     );
     expect(summary(result)).toContain('Heartbeat interval 100 ms · Election timeout 1 s · Quota 8 GiB');
     expect((await render(result, 'html')).match(/<figure/g)).toHaveLength(3);
+  });
+
+  it('shows what each disk carries, when gp3 needs more, and no digits of host noise', async () => {
+    const result = compare(MODELS, simulated);
+    const text = summary(result).replaceAll(/\s+/g, ' ');
+    expect(text).toMatch(/✓ nvme (✓ < 4 ms ){3}at least 1,100 jobs .*✓ gp3 (✓ < 4 ms ){3}610 jobs/);
+    expect(text).toMatch(/• nvme, ssd: performance varies by product.* Above about 610 jobs .* on gp3, upgrade to/);
+    expect(text).toMatch(/io2 .* more per month .* latency of gp3.* AWS claims/);
+    expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*WAL fsync latency/);
   });
 
   it('keeps every disk and the recommendation, within 40 lines of 80 columns, despite host noise', () => {

@@ -138,6 +138,11 @@ describe('a search for the maximum rate', () => {
   it('keeps a capacity plan from passing unless the measured throughput headroom covers the planned growth', async () => {
     const plans = await Promise.all([0.25, 1.2, 2].map((factor) => planOf(byDisk(factor))));
     expect(plans.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
+    expect(plans[1].limits[0]).toMatchObject({
+      resource: 'disk',
+      isMeasured: true,
+      growthFactor: expect.closeTo(1.2, 1),
+    });
   });
 
   it('does not cap the growth in a capacity plan if the load generator was the bottleneck', async () => {

@@ -102,8 +102,9 @@ describe('volumes that are limited by IOPS', () => {
       verdict: 'fail',
       jobsFit: { allowed: { jobs: carried(600) } },
     });
-    const { verdict, measuredLimit, horizon } = await planFor(0.5, '--growth=100%/year');
+    const { verdict, measuredLimit, horizon, limits } = await planFor(0.5, '--growth=100%/year');
     expect(verdict).not.toBe('pass');
+    expect(limits[0]).toMatchObject({ resource: 'disk', isMeasured: true, jobs: carried(600), day: measuredLimit.day });
     expect((Date.parse(measuredLimit.day) - Date.parse(horizon.from)) / 86_400_000).toBeCloseTo(345, -2);
   });
 });

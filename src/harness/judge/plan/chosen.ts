@@ -7,7 +7,7 @@ import { worstVerdict } from '../../results/run/check.ts';
 import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
 
 type Needs = ClusterNeeds | ComputedNeeds;
-type PlanWithOrder = Needs & Pick<StoredPlan, 'managed'> & { readonly target?: Needs | undefined };
+type PlanWithOrder = Needs & Pick<StoredPlan, 'managed' | 'network'> & { readonly target?: Needs | undefined };
 type DiskOptionIn<Plan extends PlanWithOrder> = Plan['disks'][number];
 
 /** The estimates for the planned cluster, which is the --what-if size if one was given. */
@@ -29,7 +29,9 @@ export function currentVolume<Plan extends PlanWithOrder>(plan: Plan): DiskOptio
 }
 
 export function overallPlanVerdict(plan: PlanWithOrder, outlook: Pick<Outlook, 'verdict'>): DiskOption['verdict'] {
-  return plan.managed ? outlook.verdict : worstVerdict([outlook.verdict, planDiskVerdict(plan)]);
+  return plan.managed
+    ? outlook.verdict
+    : worstVerdict([outlook.verdict, planDiskVerdict(plan), plan.network?.verdict ?? 'pass']);
 }
 
 /** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */

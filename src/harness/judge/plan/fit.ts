@@ -162,7 +162,7 @@ export function judgeFit(
  * etcd commits revocations one at a time, with two fsyncs each, so latency limits their rate whatever the IOPS. The burst is an
  * assumption, as is the latency of some disks, and neither can fail a disk.
  */
-function judgeRevocations(model: DiskModel, load: WriteLoad): FitRuling[] {
+export function judgeRevocations(model: DiskModel, load: WriteLoad): FitRuling[] {
   const { revocationsPerS = 0, burstRevocationsPerS = 0 } = writeRatesWithBursts(load);
   const measured = 1000 / (2 * modelQuantileMs(model, 0.5));
   if (measured > burstRevocationsPerS) return [];
@@ -212,12 +212,15 @@ export function growthFactor(model: DiskModel, loadAt: (factor: number) => Write
   return maxGrowthFactor((factor) => {
     const load = loadAt(factor);
     const byLimit = judgeMeasuredLimit(model, load);
-    if (byLimit) return byLimit.verdict === 'pass';
-    if (isTooSlow || judgeRevocations(model, load).some(({ verdict }) => verdict === 'fail')) return false;
-    const terms = { savedS: model.savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict };
-    const speed = speedUnderLoad(model, load);
-    return (['iops', 'mibPerS'] as const).every((key) =>
-      passesDiskChecks(key, speed[key], writeRatesWithBursts(load), terms),
-    );
+    return byLimit ? byLimit.verdict === 'pass' : !isTooSlow && hasMinimumSpeed(model, load);
   });
+}
+
+export function hasMinimumSpeed(model: DiskModel, load: WriteLoad): boolean {
+  if (judgeRevocations(model, load).some(({ verdict }) => verdict === 'fail')) return false;
+  const terms = { savedS: model.savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict };
+  const speed = speedUnderLoad(model, load);
+  return (['iops', 'mibPerS'] as const).every((key) =>
+    passesDiskChecks(key, speed[key], writeRatesWithBursts(load), terms),
+  );
 }

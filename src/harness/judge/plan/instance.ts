@@ -20,12 +20,17 @@ const LARGE_LISTS = { bytes: 100e6, cpus: 2 };
 /** Source: etcd's hardware guide. */
 const MIN_RECOMMENDED_CPUS = 2;
 
+/** The CPUs that etcd uses in a burst, and the same with the recommended margin. */
+export function cpuUse(burstWritesPerS: number, listBytes: number): Record<'usedCpus' | 'targetCpus', number> {
+  const usedCpus = CPU.baseCpus + burstWritesPerS * CPU.secondsPerWrite;
+  return { usedCpus, targetCpus: usedCpus / BUSY_SHARE + (listBytes > LARGE_LISTS.bytes ? LARGE_LISTS.cpus : 0) };
+}
+
 /** The recommendation is rounded up to a power of two, as instance sizes are. */
 export function cpusFor(burstWritesPerS: number, listBytes: number): { minimum: number; recommended: number } {
-  const used = CPU.baseCpus + burstWritesPerS * CPU.secondsPerWrite;
-  const targetCpus = used / BUSY_SHARE + (listBytes > LARGE_LISTS.bytes ? LARGE_LISTS.cpus : 0);
+  const { usedCpus, targetCpus } = cpuUse(burstWritesPerS, listBytes);
   return {
-    minimum: Math.ceil(used),
+    minimum: Math.ceil(usedCpus),
     recommended: Math.max(MIN_RECOMMENDED_CPUS, 2 ** Math.ceil(Math.log2(targetCpus))),
   };
 }
@@ -81,6 +86,8 @@ export function chooseInstance(
         type: first.name,
         cpus: first.cpus,
         memoryBytes: first.memoryBytes,
+        iops: first.iops,
+        mibPerS: first.mibPerS,
         pricePerMonth: price && members * price,
       },
     }),

@@ -1,16 +1,34 @@
 /** The headline of a disk comparison: which disk to use, and why. */
 import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../judge/disk-grid.ts';
+import { isDriveClass } from '../../judge/plan/gauges.ts';
 import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs, pluralize, type Verdict, worstVerdict } from '../../results/run/index.ts';
 import { notMeasuredText } from '../../wording/probe.ts';
-import type { AnswerBlock } from '../blocks.ts';
+import { reachText } from '../../wording/plan-limits.ts';
+import type { AnswerBlock, Item } from '../blocks.ts';
 import { AND, joined, OR, orDash } from './parts.ts';
 import { formatMoney } from './plan-cost.ts';
+import { priceTradeoffText } from './plan-disks.ts';
+import { jobsBasisText, stepText } from './plan-limits.ts';
 import { speedText } from './plan-volume.ts';
 
-/** A disk is not shown as passed while the plan has doubts about it. */
+/** A disk is not shown as passed while the plan has doubts about it. That drives of one class vary is only a note. */
 export function rowMark(row: DiskRow): Verdict {
-  return worstVerdict([row.verdict, offerVerdict(row)]);
+  return row.offer && isDriveClass(row.offer) ? row.verdict : worstVerdict([row.verdict, offerVerdict(row)]);
+}
+
+/** When to provision more on the recommended disk, and what io2 would add to gp3. */
+export function growthNotes({ rows, best }: DiskGrid, plan: Plan): Item[] {
+  const chosen = best[0]?.offer;
+  const limit = plan.limits?.find(({ disk }) => disk !== undefined && disk === chosen?.name);
+  const io2 = rows.find(({ offer }) => offer?.name.startsWith('io2') && offer.confidence !== 'measured')?.offer;
+  const basis = jobsBasisText(plan);
+  const notes = [
+    limit?.next.id === 'upgrade-volume' &&
+      `Above about ${reachText(limit)}${basis && ` (${basis})`} on ${best[0]!.name}, ${stepText(plan, limit.next)}.`,
+    io2 && joined([(chosen && priceTradeoffText(io2, chosen, plan)) ?? `${io2.name}:`, io2.note], ' '),
+  ];
+  return notes.flatMap((text) => (text ? { text } : []));
 }
 
 const namesOf = (rows: readonly DiskRow[]): string[] => rows.map(({ name }) => name);
@@ -25,7 +43,8 @@ export function diskChoice(grid: DiskGrid, plan: Plan | undefined): Pick<AnswerB
       : { verdict: 'inconclusive', text: 'No disk can be recommended from these results.' };
   }
   // A failure mark beside a recommendation would suggest that no disk passed.
-  const verdict = rows.every((row) => rowMark(row) === 'pass') ? 'pass' : undefined;
+  const verdict =
+    rows.every((row) => rowMark(row) === 'pass') && offerVerdict(best[0]!) === 'pass' ? 'pass' : undefined;
   return { verdict, ...(plan ? plannedChoice(grid, plan) : measuredChoice(grid)) };
 }
 

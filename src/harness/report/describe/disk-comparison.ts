@@ -19,6 +19,7 @@ import {
   answer,
   type Blocks,
   type Cell,
+  chart,
   collapsed,
   type DataTable,
   type Item,
@@ -31,10 +32,12 @@ import {
   worstMarksFirst,
 } from '../blocks.ts';
 import { carriedText } from '../../wording/probe-knee.ts';
+import { reachText } from '../../wording/plan-limits.ts';
+import { slowSharesChart } from '../charts/slow-shares.ts';
 import type { ReportOptions } from '../options.ts';
 import { undersizedWorkloads } from './assessment-summary.ts';
-import { diskChoice, rowMark } from './disk-choice.ts';
-import { byPercentile, hostLabel, joined, midSentence, reproduceSection } from './parts.ts';
+import { diskChoice, growthNotes, rowMark } from './disk-choice.ts';
+import { byPercentile, hostLabel, joined, midSentence, reproduceSection, roughly } from './parts.ts';
 import { pricesText } from './plan-cost.ts';
 import { comparisonTable } from './plan-disks.ts';
 import { outlookText } from './plan-outlook.ts';
@@ -69,6 +72,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
       ...rowNotes(rows),
       ...waiverNote(result.disks.map(({ run }) => run)),
       ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
+      ...(plan ? growthNotes(grid, plan) : []),
     ],
     next: [conditionsText(grid)],
     startedAt: first.startedAt,
@@ -77,13 +81,15 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   return [
     head,
     kneeSection(rows),
-    plan && costSection(rows, plan),
     section(
-      'Request latency',
-      grid.workloads.map((name) => workloadChart(name, result.disks)),
+      'Latency',
+      grid.workloads.map((name) => walChart(name, result.disks)),
+      first.target.kind !== 'bundled' && grid.workloads.map((name) => requestChart(name, result.disks)),
       grid.workloads.map((name) => workloadResults(name, result.disks)),
-      first.target.kind === 'bundled' && note('These are the latencies of the bundled server, not those of etcd.'),
+      first.target.kind === 'bundled' &&
+        note('The request latencies are those of the bundled server, not those of etcd.'),
     ),
+    plan && costSection(rows, plan),
     hasSettings && plan ? planSettings(plan) : advice && settingsSection(advice),
     section(
       'Disk probes',
@@ -93,26 +99,35 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   ];
 }
 
-function gridTable({ workloads, rows, isSimulated }: DiskGrid): DataTable {
+function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable {
   const labels = shortenPaths(rows.map(({ name }) => name));
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
-  const hasLimits = rows.some(({ probe }) => probe?.knee);
+  const limits = rows.map(({ probe, offer }) =>
+    probe?.knee ? carriedText(probe.knee) : offer?.carries && reachText(offer.carries),
+  );
+  const hasLimits = limits.some(Boolean);
   const { neighbour } = rows[0]!.runs[0]!.target;
   const probeCell = (row: DiskRow): Cell =>
     row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
   const workloadCell = ({ cells }: DiskRow, workload: string): Cell => {
     const [cell] = worstFirst(cellsOf(workload, cells));
-    return cell ? { mark: workloadMark(cell.run, cell.verdict), text: p99Text(cell.run.server.walFsyncMs) } : '–';
+    return cell
+      ? {
+          mark: workloadMark(cell.run, cell.verdict),
+          text: (isSimulated ? simulatedP99Text : p99Text)(cell.run.server.walFsyncMs),
+        }
+      : '–';
   };
   return {
     title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
     columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Carries'] : [])],
     isGrid: true,
+    highlighted: best.map((row) => rows.indexOf(row)),
     rows: rows.map((row, i) => [
       { mark: rowMark(row), text: labels[i]! },
       ...(hasProbes ? [probeCell(row)] : []),
       ...workloads.map((workload) => workloadCell(row, workload)),
-      ...(hasLimits ? [row.probe?.knee ? carriedText(row.probe.knee) : '–'] : []),
+      ...(hasLimits ? [limits[i] ?? '–'] : []),
     ]),
   };
 }
@@ -141,20 +156,32 @@ function p99Text({ p99, buckets }: Latency): string {
   return p99 < firstMs ? `< ${formatMs(firstMs)}` : formatNearLimit(p99, LIMIT_MS, formatMs);
 }
 
-/** One note for each reason why disks did not pass. */
+/** The simulating host adds a millisecond or two, so smaller differences between disks mean nothing. The bounds are etcd's buckets. */
+const SIMULATED_BOUNDS_MS = [4, 8, LIMIT_MS];
+
+function simulatedP99Text({ p99 }: Latency): string {
+  if (p99 === null) return 'no data';
+  const boundMs = SIMULATED_BOUNDS_MS.find((ms) => p99 < ms);
+  return boundMs ? `< ${formatMs(boundMs)}` : formatMs(roughly(p99));
+}
+
+/** One note for each reason why disks did not pass, or passed with a caveat. */
 function rowNotes(rows: readonly DiskRow[]): Item[] {
   const all = worstMarksFirst(rows.map((row) => ({ name: row.name, mark: rowMark(row), reason: rowReason(row) })));
   return all.flatMap((note) => {
     const { mark, reason } = note;
     const same = all.filter((other) => other.mark === mark && other.reason === reason);
-    return reason && note === same[0] ? { mark, text: `${same.map(({ name }) => name).join(', ')}: ${reason}` } : [];
+    return reason && note === same[0]
+      ? { mark: mark === 'pass' ? undefined : mark, text: `${same.map(({ name }) => name).join(', ')}: ${reason}` }
+      : [];
   });
 }
 
 function rowReason(row: DiskRow): string | undefined {
   const { probe, offer, error, cells } = row;
   const mark = rowMark(row);
-  if (mark === 'pass' || error !== undefined) return error;
+  if (error !== undefined) return error;
+  if (mark === 'pass') return offerVerdict(row) === 'pass' ? undefined : `${offer!.text}.`;
   if (probe?.verdict === 'fail' && probe.cause) return `${probe.cause}.`;
   if (probe?.verdict === mark) return `the volume ${probeOutcome(probe)}.`;
   const reasons = [...new Set(cells.filter(({ verdict }) => verdict === mark).map(cellReason))].join('; ');
@@ -208,7 +235,12 @@ function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
   );
 }
 
-function workloadChart(workload: string, all: readonly DiskResult[]): Blocks {
+function walChart(workload: string, all: readonly DiskResult[]): Blocks {
+  const lines = cellsOf(workload, all).map(({ model, run }) => ({ label: model, latency: run.server.walFsyncMs }));
+  return chart('compare-wal', () => slowSharesChart(`WAL fsync latency: ${workload}`, lines, LIMIT_MS));
+}
+
+function requestChart(workload: string, all: readonly DiskResult[]): Blocks {
   const cells = cellsOf(workload, all);
   const lines = cells.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
   return byPercentile('compare-response', `Request latency: ${workload}`, '', lines, responseLimitMs(cells[0]!.run));
@@ -227,7 +259,11 @@ function workloadResults(workload: string, all: readonly DiskResult[]): Blocks {
     return text ? { mark: verdict, title: `${model}:`, text } : [];
   });
   return [
-    table({ title: workload, columns: ['Disk', 'p50', 'p95', 'p99', 'Max', 'Throughput', 'Errors'], rows }),
+    table({
+      title: `Request latency: ${workload}`,
+      columns: ['Disk', 'p50', 'p95', 'p99', 'Max', 'Throughput', 'Errors'],
+      rows,
+    }),
     list(reasons),
   ];
 }

@@ -17,7 +17,7 @@ import { costFigure } from './plan-cost.ts';
 import { comparesAllDisks } from './plan-disks.ts';
 import { horizonText } from './plan-growth.ts';
 import { instanceFigure } from './plan-requirements.ts';
-import { exceededLimitText, extrapolationText } from './plan-limits.ts';
+import { exceededLimitText, extrapolationText, slowNetworkText } from './plan-caveats.ts';
 import { requiredSettingsText } from './plan-settings.ts';
 import { basisText, currentVolumeText, speedText, probeFirstText } from './plan-volume.ts';
 import { outlookText, forecastMonth, isEmergency } from './plan-outlook.ts';
@@ -31,11 +31,12 @@ export function decision(plan: Plan): Decision {
   const text = currentVolumeText(plan) ?? (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
   const limit = exceededLimitText(plan);
   const outlook = outlookText(plan);
-  const isUrgent = limit !== undefined || plan.outlook.verdict !== 'pass';
+  const network = slowNetworkText(plan);
+  const isUrgent = (limit ?? network) !== undefined || plan.outlook.verdict !== 'pass';
   const caveats = [sizeCaveat(plan), extrapolationText(plan)];
   // A disk failure is reported even if the cluster also exceeds a limit.
   const sentences = isUrgent
-    ? [limit, outlook, planDiskVerdict(plan) === 'fail' && text]
+    ? [limit, outlook, network, planDiskVerdict(plan) === 'fail' && text]
     : [text, requiredSettingsText(plan), outlook, ...caveats];
   return {
     verdict: overallPlanVerdict(plan, plan.outlook),

@@ -5,6 +5,7 @@ import { isProbablySlow, isRecommendable } from '../../judge/plan/fit.ts';
 import type { DiskOption, Plan } from '../../results/plan.ts';
 import { pluralize, formatCount, formatMs } from '../../results/run/index.ts';
 import { publishedLatencyText } from '../../wording/disk-models.ts';
+import { reachText } from '../../wording/plan-limits.ts';
 import {
   type Blocks,
   type DataTable,
@@ -14,7 +15,6 @@ import {
   type Item,
   list,
   paragraph,
-  section,
   table,
 } from '../blocks.ts';
 import { AND, joined } from './parts.ts';
@@ -74,16 +74,29 @@ function verdictText(disk: DiskOption, plan: Plan): string {
   return reason === 'objection' && confidence !== 'measured' ? 'varies; probe' : 'probe first';
 }
 
-export function comparisonTable(plan: Plan, disks = shownDisks(plan)): DataTable {
+/** A summary has room for either what a disk carries or the rating of its speed. Plans up to 1.5.0 have only the rating. */
+export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary = false): DataTable {
+  const hasReach = disks.every(({ carries }) => carries);
+  const hasRating = !isSummary || !hasReach;
   return {
-    columns: ['Disk', 'Cost/mo', 'fsync p99', 'Source', 'IOPS, MiB/s', 'Verdict'],
+    columns: [
+      'Disk',
+      'Cost/mo',
+      'fsync p99',
+      'Source',
+      ...(hasRating ? ['IOPS, MiB/s'] : []),
+      ...(hasReach ? ['Carries'] : []),
+      'Verdict',
+    ],
     words: true,
+    highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
     rows: disks.map((disk) => [
       { mark: disk.verdict, text: disk.name },
       formatMoney(disk.pricePerMonth, plan),
       formatMs(disk.syncP99Ms),
       LATENCY_SOURCES[disk.confidence],
-      speedRating(disk, plan),
+      ...(hasRating ? [speedRating(disk, plan)] : []),
+      ...(hasReach ? [reachText(disk.carries!).replace('at least', '≥')] : []),
       verdictText(disk, plan),
     ]),
   };
@@ -110,7 +123,7 @@ function burstText(plan: Plan): string | undefined {
   return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${AND.format(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
 }
 
-export function planDiskSection(plan: Plan): Blocks {
+export function diskDetails(plan: Plan): Blocks {
   const { disks, order } = plannedSize(plan);
   const notes = [
     order.volume?.includes(':') && `The recommended volume is ${order.volume}.`,
@@ -136,8 +149,7 @@ export function planDiskSection(plan: Plan): Blocks {
     const names = rest.filter(({ verdict }) => verdict === mark).map(({ name }) => name);
     return names.length === 0 ? [] : { mark, text: names.join(', ') };
   });
-  return section(
-    'Disk',
+  return [
     table(volumeTable(plan)),
     table(comparisonTable(plan)),
     list(shown.map(reason)),
@@ -151,17 +163,17 @@ export function planDiskSection(plan: Plan): Blocks {
         list(rest.map(reason)),
       ]),
     ],
-  );
+  ];
 }
 
-function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {
+export function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {
   const extraCost = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
   if (!(extraCost > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
   const [chosenDurability, otherDurability] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];
   const isFaster = other.syncP99Ms < chosen.syncP99Ms;
   const isMoreDurable = otherDurability > chosenDurability;
   const sentences = [
-    `${other.name} costs ${formatMoney(extraCost, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
+    `${other.name}${other.iops && !other.name.includes(':') ? ` with ${formatCount(other.iops)} IOPS` : ''} costs ${formatMoney(extraCost, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
     isFaster && `Consider it if your ${chosen.name} volume fails the probe.`,
     isMoreDurable && `It offers ${otherDurability}% annual durability instead of ${chosenDurability}%.`,
   ];

@@ -3,7 +3,7 @@ import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatMonth } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
-import { type Blocks, chart, type Fact, type Figure, paragraph, section } from '../blocks.ts';
+import { type Blocks, chart, type Fact, type Figure, paragraph } from '../blocks.ts';
 import { monthsChart } from '../charts/growth.ts';
 import { AND, joined, roughly } from './parts.ts';
 import { forecastText } from './plan-outlook.ts';
@@ -69,7 +69,7 @@ function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later
 export function clusterLine(plan: Plan): string {
   const counts = clusterCounts(plan);
   const resized = counts.filter(({ today, planned }) => today !== planned);
-  const later = counts.length > 0 && `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
+  const later = counts.length === 1 && `to ${formatCount(counts[0]!.later)}`;
   const size = joined(
     [
       countsText(counts, 'planned') || (plan.profile === undefined && (nameText(plan) ? 'workload' : 'Workload')),
@@ -137,15 +137,14 @@ export function sizeFigures(plan: Plan): Figure[] {
   return [today, later];
 }
 
-export function growthSection(plan: Plan): Blocks {
+export function databaseGrowth(plan: Plan): Blocks {
   const { lowBytes, bytes, highBytes } = plan.byMonth.at(-1)!;
   const [low, high] = [formatBytes(lowBytes), formatBytes(highBytes)];
   const estimate =
     low !== high &&
     `The estimate for ${formatMonth(plan.horizon.until)} is ${formatBytes(bytes)}${plan.outlook.byMonth ? ' without the steps' : ''}, with a range of ${low} to ${high}.`;
-  return section(
-    'Growth',
+  return [
     paragraph(joined([forecastText(plan), estimate], ' ')),
     plan.horizon.months > 0 && chart('months-chart', () => monthsChart(plan)),
-  );
+  ];
 }

@@ -1,185 +1,157 @@
-/** The limits of a plan: what the cluster outgrows, how many CI jobs fit, what is not included, and what is extrapolated. */
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
-import { type ValidatedLimit, exceededValidatedLimit } from '../../judge/plan/limits.ts';
+/** Presents a plan's limits: what runs out first, when, and what to do then. */
+import { currentVolume, plannedSize, recommendedDisk } from '../../judge/plan/chosen.ts';
+import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
+import { SAFETY_FACTOR } from '../../judge/plan/need.ts';
+import { type Limit, MAX_MONTHS_PAST_HORIZON, type NextStep } from '../../results/plan-limits.ts';
 import type { Plan } from '../../results/plan.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatCount,
-  formatMonth,
-  formatNumber,
-  formatPercent,
-  formatSeconds,
-} from '../../results/run/index.ts';
-import { type Fact, type Blocks, paragraph, section } from '../blocks.ts';
-import { lookUpWording, type Wording } from '../../wording/wording.ts';
-import { headroomText } from '../../wording/load.ts';
-import { roughly, joined } from './parts.ts';
-import { growthFactor, hasKnownNodeCount } from './plan-growth.ts';
+import { formatBytes, formatCount, formatNumber, formatSeconds, pluralize } from '../../results/run/index.ts';
+import { reachedSize, reachText, RESOURCE_NAMES } from '../../wording/plan-limits.ts';
+import { type Blocks, chart, type DataTable, type Item, list, section } from '../blocks.ts';
+import { alertText } from '../charts/growth.ts';
+import { limitsChart, monthAfter, shareText } from '../charts/limits.ts';
+import { AND, joined } from './parts.ts';
+import { formatMoney } from './plan-cost.ts';
+import { hasKnownNodeCount } from './plan-growth.ts';
+import { forecastMonth } from './plan-outlook.ts';
+import { formatResource, speedText } from './plan-volume.ts';
 
-const EXTRAPOLATION_TEXTS: Wording<ValidatedLimit, string> = {
-  nodes: ({ needed }) => `Estimates above ${pluralize(needed, 'node')} are extrapolated.`,
-  databaseBytes: ({ needed }) => `Estimates above a database size of ${formatBytes(needed)} are extrapolated.`,
-  writesPerS: ({ needed }) => `Estimates above ${formatCount(needed)} writes/s are extrapolated.`,
-};
-
-/** Says that the plan is extrapolated. Undefined if the cluster stays within the validated sizes. */
-export function extrapolationText(plan: Plan): string | undefined {
-  const { nodes, databaseBytes, writesPerS } = plannedSize(plan);
-  const today = { nodes, databaseBytes: databaseBytes.value, writesPerS: writesPerS.value };
-  const limit = exceededValidatedLimit(today, growthFactor(plan));
-  return limit && lookUpWording(EXTRAPOLATION_TEXTS, limit, undefined);
+/** The new values of a step, such as `4,000 IOPS`. */
+function listChanges(plan: Plan, { sizeBytes, iops, mibPerS, cpus, memoryBytes, quotaBytes }: NextStep): string[] {
+  return [
+    sizeBytes && formatBytes(sizeBytes),
+    iops && `${formatCount(iops)} IOPS`,
+    mibPerS && formatResource(plan, 'mibPerS', mibPerS),
+    quotaBytes && formatBytes(quotaBytes),
+    cpus && `${cpus} vCPUs`,
+    memoryBytes && `${formatBytes(memoryBytes)} of memory`,
+  ].filter((change) => typeof change === 'string');
 }
 
-/** The action to take about a Kubernetes limit, or a measured throughput. Undefined if the cluster stays within them. */
-export function exceededLimitText(plan: Plan): string | undefined {
-  const { beyond, horizon } = plan;
-  const { headroom } = plannedSize(plan).order;
-  if (beyond === undefined && headroom?.isShort)
-    return `Test the new volume first: the run sustained ${headroomText(headroom)}, which does not cover this plan.`;
-  if (beyond === undefined || beyond.figure === 'databaseBytes') return undefined;
-  const { figure, most, day } = beyond;
-  const limit = `the ${formatCount(most)} ${figure} that Kubernetes supports`;
-  return day === horizon.from
-    ? `Split the cluster: it exceeds ${limit}.`
-    : `Split the cluster by ${formatMonth(day)}, when it exceeds ${limit}.`;
+/** An instruction that starts in lower case. */
+export function stepText(plan: Plan, step: NextStep): string {
+  const changes = AND.format(listChanges(plan, step));
+  const action = {
+    'upgrade-volume': `upgrade to ${changes}${step.instance ? `, on ${step.instance} instances` : ''}`,
+    'replace-disk': 'use a faster disk',
+    measure: 'run probe --find-knee',
+    'larger-instance': `move to ${step.instance ?? changes}`,
+    'raise-quota': `raise the quota to ${changes}`,
+    'take-steps': 'take the plan’s steps',
+    shrink: 'store less, or split the cluster',
+  }[step.id];
+  const { addedPricePerMonth: price } = step;
+  if (price === null) return action;
+  return `${action} (${price === 0 ? 'free' : `+${formatMoney(Math.ceil(price), plan, 0)}/month`})`;
 }
 
-/** Says how to replace assumed object sizes with real ones. Undefined if they matter little. */
-export function assumedSizeText(plan: Plan): string | undefined {
-  const { assumedSize, restsOnSizes } = plannedSize(plan).order;
-  // A plan for pipelines has its own warning about their sizes.
-  if (plan.jobs?.pipeline !== undefined || (assumedSize === undefined && !restsOnSizes)) return undefined;
-  const assumption = assumedSize
-    ? `${formatPercent(assumedSize.share)} of the database is ${assumedSize.kind}, at an assumed ${formatBytes(assumedSize.valueBytes)} each.`
-    : 'Object sizes are assumed.';
-  return plan.managed
-    ? `${assumption} Set --database-size to the value of apiserver_storage_size_bytes.`
-    : `${assumption} Set --database-size to the value of apiserver_storage_size_bytes, or plan from a backup with --snapshot FILE.`;
+function dateText(plan: Plan, { day, isLowerBound }: Limit): string {
+  const month = forecastMonth(plan, day);
+  if (month === 'now') return isLowerBound ? 'unknown' : month;
+  if (month !== undefined) return isLowerBound ? `after ${month}` : month;
+  return plan.growthPerMonth > 0 ? `after ${monthAfter(plan, plan.horizon.months + MAX_MONTHS_PAST_HORIZON)}` : '–';
 }
 
-function measuredLimitText({ measuredLimit, horizon }: Plan): string | undefined {
-  if (measuredLimit === undefined) return undefined;
-  const { text, day } = measuredLimit;
-  const when =
-    day === horizon.from
-      ? 'The cluster is already at or over that load.'
-      : day && `The cluster reaches that load in ${formatMonth(day)}.`;
+function carriesText(limit: Limit): string {
+  if (reachedSize(limit) === 0 && limit.failsAbove && reachedSize(limit.failsAbove)) return 'no margin';
+  return `${reachText(limit)}${limit.isMeasured ? ' (measured)' : ''}`;
+}
+
+function failureText({ failsAbove }: Limit): string {
+  if (failsAbove === undefined) return 'unknown';
+  return reachedSize(failsAbove) === 0 ? 'any load' : reachText(failsAbove);
+}
+
+function capacityText({ disk, quotaBytes, memoryBytes, cpus }: Limit): string {
+  return disk ?? (cpus ? `${cpus} vCPUs` : formatBytes(quotaBytes ?? memoryBytes ?? 0));
+}
+
+/** What a number of jobs assumes. */
+export function jobsBasisText({ jobsFit }: Plan): string {
+  const { durationS, burstFactor } = jobsFit ?? {};
   return joined(
-    [`The volume carries ${text}, which overrides the estimated IOPS and throughput.`, when ?? undefined],
-    ' ',
+    [
+      durationS !== undefined && `${formatSeconds(durationS)} jobs`,
+      burstFactor !== undefined && `${formatNumber(burstFactor)}× bursts`,
+    ],
+    ', ',
   );
 }
 
-export function testedFact(plan: Plan): Fact {
-  const { headroom } = plannedSize(plan).order;
-  return ['Tested', headroom ? `The run sustained ${headroomText(headroom)}` : measuredLimitText(plan)];
+function tableTitle(plan: Plan, limits: readonly Limit[]): string {
+  const own = limits.filter(({ hardware }) => hardware === 'current').map(({ resource }) => resource);
+  const subject =
+    own.length === 0
+      ? 'the recommended hardware'
+      : joined([`your ${AND.format(own.sort())}`, limits.length > 1 && 'the recommended host'], ' on ');
+  const basis = jobsBasisText(plan);
+  return `Limits of ${subject}${basis && ` (${basis})`}`;
 }
 
-/** What the estimate leaves out, and how to include it. */
-export function notIncludedText({ leftOut, jobs, jobsFit, managed, order }: Plan): string | undefined {
-  if (leftOut === undefined || order.sizing.isMeasured) return undefined;
-  const isPlainCi = jobsFit !== undefined && jobs?.pipeline === undefined && jobsFit.pruning === undefined;
-  const remedy = isPlainCi
-    ? 'For CI pipelines, add --set system=tekton or argo.'
-    : `To measure them, use ${managed ? '--apiserver' : '--snapshot FILE'}.`;
-  const texts = {
-    operators: 'Operators and their custom resources, which can be most of a database.',
-    'all-but-load': 'All objects outside this workload, such as custom resources.',
+/** A terminal has no room for the steps, which follow the table there. */
+export function limitsTable(plan: Plan, { hasSteps = true } = {}): DataTable | undefined {
+  const { limits, horizon } = plan;
+  if (limits === undefined) return undefined;
+  const rows = limits.map((limit) => [
+    {
+      text: hasSteps ? `${RESOURCE_NAMES[limit.resource]}: ${capacityText(limit)}` : RESOURCE_NAMES[limit.resource],
+      ...(hasSteps && limit.day !== null && limit.day <= horizon.until && { mark: 'warning' as const }),
+    },
+    shareText(limit.shareByMonth[0]),
+    carriesText(limit),
+    dateText(plan, limit),
+    failureText(limit),
+    ...(hasSteps ? [stepText(plan, limit.next)] : []),
+  ]);
+  return {
+    title: tableTitle(plan, limits),
+    columns: ['Resource', 'Limit used', 'Carries', 'Runs out', 'etcd fails at', ...(hasSteps ? ['Next step'] : [])],
+    words: true,
+    highlighted: [0],
+    rows,
+    note: `“Carries” is the limit with a safety margin. The use is ${plan.target ? 'that of the planned size' : 'today’s'}.${plan.outlook.byMonth ? ' The limits are those without the plan’s steps.' : ''}`,
   };
-  return `${texts[leftOut]} ${remedy}`;
 }
 
-/** How far the cluster can grow, and what limits it. Only the `load` limit is measured; the others are estimates. */
-export function scalingLimitText(plan: Plan): string | undefined {
-  const { nodes, pods, limit, nodesInQuota } = plan.carries;
-  if (limit === 'load') {
-    const { headroom } = plan.order;
-    return headroom && `Growth is limited by the measured throughput: the run sustained ${headroomText(headroom)}.`;
-  }
-  if (!hasKnownNodeCount(plan) || nodes.value === 0 || recommendedDisk(plan)?.verdict !== 'pass') return undefined;
-  const { order, quotaBytes } = plannedSize(plan);
-  const round = (value: number): string => formatCount(roughly(value));
-  const [low, high] = [round(nodes.low), round(nodes.high)];
-  const range = low === high ? '' : ` (range: ${low} to ${high} nodes)`;
-  const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods${range}`;
-  const resource = { sizeBytes: 'size', iops: 'IOPS', mibPerS: 'throughput' }[order.volumeLimit?.resource ?? 'iops'];
-  const bottleneck = {
-    disk: `The limiting factor is the volume’s ${resource}.`,
-    database: 'The limiting factor is etcd’s maximum recommended quota.',
-    kubernetes: 'The limiting factor is the maximum cluster size that Kubernetes supports.',
-  }[limit];
-  const isQuotaReachedFirst =
-    nodesInQuota !== undefined &&
-    Math.max(order.sizing.quotaBytes, quotaBytes.value) < DEFAULT_THRESHOLDS.quotaMax.value;
-  return isQuotaReachedFirst
-    ? `The ${formatBytes(order.sizing.quotaBytes)} quota supports about ${round(nodesInQuota)} nodes. With a larger quota and enough volume space, the cluster can grow to ${size}. ${bottleneck} These limits are estimated, not measured.`
-    : `The cluster can grow to ${size}. ${bottleneck} This limit is estimated, not measured.`;
+/** The instruction for the first limit. */
+export function firstLimitText(plan: Plan): string | undefined {
+  const [first] = plan.limits ?? [];
+  if (first === undefined) return undefined;
+  const subject = { disk: 'The disk', quota: 'The quota', memory: 'Memory', cpu: 'CPU' }[first.resource];
+  const [step, month] = [stepText(plan, first.next), forecastMonth(plan, first.day)];
+  if (first.isLowerBound) return `${subject} may run out first. To measure its limit, ${step}.`;
+  if (month === 'now') return `${subject} is already over its limit: ${step}.`;
+  return `${subject} runs out first, ${month ? `in ${month}` : `at about ${reachText(first)}`}. Then ${step}.`;
 }
 
-/** Rounds down to two significant digits, so that the printed number still fits the quota. */
-function roundJobsDown(jobs: number): number {
-  const step = 10 ** Math.max(0, String(Math.floor(jobs)).length - 2);
-  return step * Math.floor(jobs / step);
-}
-
-type QuotaJobs = NonNullable<Plan['jobsFit']>['quotas'][number];
-
-/** The job counts for the recommended quota. Undefined if that exceeds etcd's recommended maximum. */
-function jobsForRecommendedQuota(plan: Plan): QuotaJobs | undefined {
-  return plan.jobsFit?.quotas.find(({ quotaBytes }) => quotaBytes === plannedSize(plan).order.sizing.quotaBytes);
-}
-
-/** A plan stores how many jobs can run today and still fit after its growth. Plans up to 1.1.0 counted them without growth. */
-function jobsGrowth(plan: Plan): number {
-  return plan.jobsFit?.atOnce === undefined ? 1 : growthFactor(plan);
-}
-
-/** A summary does not repeat the pruning that is one of its steps. */
-export function jobsFact(plan: Plan, isSummary = true): Fact {
-  const isRepeated = isSummary && plan.outlook.steps.some(({ id }) => id?.startsWith('prune-'));
-  const { pruning, durationS, allowed, atOnce = 0, burstFactor } = plan.jobsFit ?? {};
-  const fit = jobsForRecommendedQuota(plan);
-  if (fit === undefined) return ['Jobs', undefined];
-  const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
-  const growth = jobsGrowth(plan);
-  const atHorizon = (count: number): string => formatCount(roundJobsDown(growth * count));
-  const bursts = burstFactor && `${formatNumber(burstFactor)}× bursts`;
-  const assumption =
-    durationS === undefined ? '' : ` (assuming ${formatSeconds(durationS)} per job${bursts ? ` and ${bursts}` : ''})`;
-  const quota = `${formatBytes(quotaBytes)} quota`;
-  const { jobs: allowedJobs = jobs, limit = 'quota' } = allowed ?? {};
-  const limitName = { quota, memory: 'memory limit', cpu: 'vCPU count', volume: 'volume' }[limit];
-  // Rounding must not forbid the jobs that the plan is for.
-  const roundAllowed = (factor: number): string =>
-    formatCount(Math.max(roundJobsDown(factor * allowedJobs), allowedJobs >= atOnce ? atOnce : 0));
-  const sentences = [
-    limit === 'volume' && plan.measuredLimit?.isLowerBound === false
-      ? `The volume’s measured limit is reached first${assumption}.`
-      : `The ${limitName} supports about ${roundAllowed(growth)} concurrent jobs${assumption}.`,
-    growth > 1 && `To leave room for growth, run at most ${roundAllowed(1)} today.`,
-    limit !== 'quota' && !isSummary && `With larger hardware, the ${quota} supports about ${atHorizon(jobs)}.`,
-    leastJobs !== undefined &&
-      (!isSummary || leastJobs < allowedJobs) &&
-      `In the worst case, the quota supports only ${atHorizon(leastJobs)}.`,
-    pruning &&
-      !isRepeated &&
-      (!isSummary || limit === 'quota') &&
-      `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} raises the estimate to ${atHorizon(prunedJobs)}.`,
+function limitNotes(plan: Plan, limits: readonly Limit[]): Item[] {
+  const [first] = limits as [Limit];
+  const { nodes, order } = plannedSize(plan);
+  const { instance } = order.machine ?? {};
+  const { iops = Infinity, mibPerS = Infinity } = instance ?? {};
+  const disk = currentVolume(plan) ?? recommendedDisk(plan);
+  const notes = [
+    `The margins keep the database below ${alertText(plan)}, and leave memory for peaks and half of the CPUs spare. Unless its limit was measured, the disk keeps ${SAFETY_FACTOR} times its minimum speed, and can copy the database during maintenance.`,
+    first.jobs !== undefined &&
+      hasKnownNodeCount(plan) &&
+      `The job counts are for ${pluralize(nodes, 'node')}. The dates assume that nodes and jobs both grow.`,
+    first.workload !== undefined &&
+      `The use and the dates are those of the most demanding workload: ${first.workload} for the first limit.`,
+    limits.some((limit) => (limit.nodes ?? 0) > KUBERNETES_LIMITS.nodes) &&
+      `Kubernetes itself supports up to ${pluralize(KUBERNETES_LIMITS.nodes, 'node')}.`,
+    (iops < (disk?.iops ?? 0) || mibPerS < (disk?.mibPerS ?? 0)) &&
+      `${instance!.type} sustains ${speedText(plan, { iops, mibPerS: Math.floor(mibPerS) })}, which covers this plan. Reaching the disk’s own limit can take a larger instance.`,
   ];
-  return ['Jobs', joined(sentences, ' ')];
+  return notes.flatMap((text) => (text ? { text } : []));
 }
 
-export function jobsSection(plan: Plan): Blocks {
-  const { jobsFit, jobs } = plan;
-  if (jobsFit === undefined || jobsForRecommendedQuota(plan) === undefined) return undefined;
-  const { pruning } = jobsFit;
-  const sentences = [
-    `At the job counts that the quota supports, the database can reach the alert threshold (${formatPercent(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota).`,
-    pruning && `Deleting finished runs sooner would free ${formatBytes(pruning.savesBytes)} today.`,
-    jobs?.pipeline &&
-      'Check that keep-finished matches your setup. The Tekton operator prunes once a day (keep-finished=24h). Plain Tekton and Argo keep finished runs by default, which eventually fills any quota.',
-  ];
-  return section('Concurrent jobs', paragraph(jobsFact(plan, false)[1] ?? ''), paragraph(joined(sentences, ' ')));
+export function limitsSection(plan: Plan): Blocks {
+  const { limits } = plan;
+  return (
+    limits &&
+    section(
+      'Limits',
+      chart('limits-chart', () => limitsChart(plan, limits)),
+      list(limitNotes(plan, limits)),
+    )
+  );
 }

@@ -2,15 +2,13 @@
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
+import { MAX_MONTHS_PAST_HORIZON } from '../../results/plan-limits.ts';
 import type { Plan, RemedyId } from '../../results/plan.ts';
 import { formatBytes, formatMonth, formatPercent } from '../../results/run/index.ts';
 import { fillTimeText, growthText, uncompactedText } from '../../wording/sizing.ts';
 import { type Blocks, type Fact, list, note, section } from '../blocks.ts';
 import { alertText } from '../charts/growth.ts';
 import { joined } from './parts.ts';
-
-/** A forecast beyond this many months after the horizon means little, so it gets no date. */
-const MAX_MONTHS_PAST_HORIZON = 36;
 
 /** Formats a forecast date as a month. Undefined if it is too far away. */
 export function forecastMonth({ horizon }: Plan, day: string | null | undefined): string | undefined {

@@ -1,7 +1,7 @@
 /** What a plan recommends for each member, and how to check the volume. */
 import { withOptions } from '../../../common/base/shell.ts';
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { plannedSize } from '../../judge/plan/chosen.ts';
+import { currentVolume, planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
 import { DRIVE_YEARS } from '../../judge/plan/instance.ts';
 import type { Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../results/run/index.ts';
@@ -9,7 +9,7 @@ import { type Blocks, type Fact, facts, type Figure, collapsed, line, note, past
 import { AND, ifKnown, OR, roughly, joined } from './parts.ts';
 import { speedText } from './plan-volume.ts';
 
-export function requirementsSection(plan: Plan): Blocks {
+export function hostRequirements(plan: Plan): Blocks {
   const { order, writesPerS } = plannedSize(plan);
   const { guide, writtenBytesPerYear, machine } = order;
   const { today } = plan.order;
@@ -20,19 +20,17 @@ export function requirementsSection(plan: Plan): Blocks {
     today && `Without growth, the recommended volume has ${formatBytes(today.sizeBytes)}, ${speedText(plan, today)}.`,
     `For ${pluralize(guide.nodes, 'node')}, etcd’s hardware guide suggests an entire ${guide.machine} instance (${guide.cpus} vCPUs, ${guide.memoryGB} GB, ${formatCount(guide.iops)} IOPS, ${formatCount(guide.megabytesPerS)} MB/s).`,
   ];
-  return section(
-    'Requirements per member',
+  return [
     facts([
-      memoryFact(plan),
-      ['Host', machine?.instance && hostText(plan)],
-      instanceFact(plan),
-      ['Instance types', OR.format(machine?.types ?? [])],
-      ['Drive wear', ifKnown(writtenBytesPerYear, wearText)],
+      instanceFact(plan, true),
+      memoryFact(plan, true),
+      // A cloud provider replaces worn drives.
+      ['Drive wear', machine && machine.provider !== 'metal' ? undefined : ifKnown(writtenBytesPerYear, wearText)],
       ['Workload', basis],
     ]),
     workloadTable(plan),
     collapsed('Comparison with today’s size and the etcd hardware guide', note(joined(comparisons, ' '))),
-  );
+  ];
 }
 
 export function workloadsFact(plan: Plan): Fact {
@@ -66,15 +64,19 @@ function terabytes(bytes: number): string {
 }
 
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
-export function memoryFact(plan: Plan): Fact {
-  const { memoryLimitBytes: limitBytes, newerMemoryLimitBytes: newerBytes = limitBytes } = plannedSize(plan).order;
-  const newer = newerBytes && newerBytes !== limitBytes ? ` (${formatBytes(newerBytes)} for etcd 3.6 or later)` : '';
-  const { addMemoryAtBytes } = plannedSize(plan).order;
-  const advice =
-    addMemoryAtBytes !== undefined && !isThresholdForHost(plan)
-      ? `. Add memory if the database grows beyond ${formatBytes(addMemoryAtBytes)}.`
-      : '';
-  return ['Memory', ifKnown(limitBytes, (bytes) => `${formatBytes(bytes)} as a container limit${newer}${advice}`)];
+export function memoryFact(plan: Plan, isDetailed = false): Fact {
+  const {
+    memoryLimitBytes,
+    addMemoryAtBytes,
+    newerMemoryLimitBytes = memoryLimitBytes,
+    newerAddMemoryAtBytes,
+  } = plannedSize(plan).order;
+  if (memoryLimitBytes === undefined) return ['Memory', undefined];
+  const scope = (bytes: number | undefined): string =>
+    bytes === undefined || isThresholdForHost(plan) ? '' : `, for a database of up to ${formatBytes(bytes)}`;
+  const limit = `${formatBytes(memoryLimitBytes)} as a container limit${scope(addMemoryAtBytes)}`;
+  const newer = `${formatBytes(newerMemoryLimitBytes!)} is enough for etcd 3.6 or later${scope(newerAddMemoryAtBytes)}`;
+  return ['Memory', isDetailed && newerMemoryLimitBytes !== memoryLimitBytes ? `${limit}. ${newer}.` : limit];
 }
 
 /** Releases up to 1.4.0 computed `addMemoryAtBytes` for the host's memory, which is more than the container limit. */
@@ -105,12 +107,14 @@ export function instanceFigure(plan: Plan): Figure {
     : { label: 'Host', value: `${order.cpus} vCPUs`, note: `${formatBytes(machineMemoryBytes)} of memory` };
 }
 
-export function instanceFact(plan: Plan): Fact {
+export function instanceFact(plan: Plan, isDetailed = false): Fact {
   const { addMemoryAtBytes, machine } = plannedSize(plan).order;
   const { instance } = machine ?? {};
+  const others = OR.format(machine?.types.slice(1) ?? []);
   const hasNoType = machine?.types.length === 0 && machine.enduranceBytes === undefined;
   const sentences = [
     instance ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)})` : hostText(plan),
+    isDetailed && instance && `Any type works that has ${hostText(plan)}${others && `, such as ${others}`}`,
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
     addMemoryAtBytes !== undefined &&
       isThresholdForHost(plan) &&
@@ -120,10 +124,24 @@ export function instanceFact(plan: Plan): Fact {
 }
 
 /** The commands that verify a volume. A summary prints them without a section, so that they count toward its line limit. */
-export function verificationSteps({ command = 'etcdmark plan' }: Plan, isSummary = false): Blocks {
-  const save = `${withOptions(command, { '--output': false, '--report': false, '--force': false, '--format': false, '--details': false, '--quiet': false, '--json': true })} > plan.json`;
-  const title = 'Next: verify a real volume before etcd uses it';
-  const commands = [save, 'etcdmark probe /var/lib/etcd --plan plan.json --require-mount'];
+export function verificationSteps(plan: Plan, isSummary = false): Blocks {
+  const { command = 'etcdmark plan' } = plan;
+  const bare = {
+    '--output': false,
+    '--report': false,
+    '--force': false,
+    '--format': false,
+    '--details': false,
+    '--quiet': false,
+  };
+  const needsOtherDisk = planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk');
+  const title = needsOtherDisk ? 'Next: compare other disks' : 'Next: verify a real volume before etcd uses it';
+  const commands = needsOtherDisk
+    ? [withOptions(command, { ...bare, '--disk': false, '--json': false })]
+    : [
+        `${withOptions(command, { ...bare, '--json': true })} > plan.json`,
+        'etcdmark probe /var/lib/etcd --plan plan.json --require-mount',
+      ];
   return isSummary
     ? [line(title), commands.map((text) => line(`  ${text}`))]
     : section(title, paste(commands.join('\n')));

@@ -17,6 +17,7 @@ import {
 import { type Blocks, type Fact, facts, type FigurePanel, section } from '../blocks.ts';
 import type { SettingFormat } from '../settings-text.ts';
 import { joined } from './parts.ts';
+import { slowNetworkText } from './plan-caveats.ts';
 import {
   compactionRow,
   quotaRow,
@@ -39,6 +40,10 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
   const retention = recommendedValue('auto-compaction-retention');
   const isStep = plan.outlook.steps.some(({ id }) => id === 'auto-compact' || id === 'shorter-retention');
   const { peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
+  const throughFollower =
+    plan.network && leastWriteMs
+      ? `, or ${formatMs(leastWriteMs - peerRttMs + plan.network.followerWriteMs)} through a follower`
+      : '';
   const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
   const electionMs = Number(recommendedValue('election-timeout'));
   // Only the steps that verify a volume write plan.json.
@@ -57,8 +62,8 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
     ...(savesPlan && electionMs > (current?.electionMs ?? electionDefault.value) ? [verifyRow('plan.json')] : []),
     [
       'Latency',
-      leastWriteMs
-        ? `With a peer RTT of ${formatMs(peerRttMs)}, each write takes at least ${formatMs(leastWriteMs)}.`
+      leastWriteMs && plan.network?.verdict !== 'fail'
+        ? `With a peer RTT of ${formatMs(peerRttMs)}, each write takes at least ${formatMs(leastWriteMs)}${throughFollower}.`
         : undefined,
     ],
     quotaFact(plan, isSummary),
@@ -145,7 +150,8 @@ export function settingsWarning(plan: Plan): string | undefined {
   }
   if (alarm !== undefined)
     return `These settings do not clear a ${alarm} alarm. Follow the plan’s steps to restore writes.`;
-  return plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
+  const steps = plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
+  return joined([slowNetworkText(plan), steps], ' ') || undefined;
 }
 
 function buildSnippets(plan: Plan): Snippets {
@@ -191,6 +197,7 @@ export function planSettingsPanel(plan: Plan): FigurePanel {
     isRttAssumed && roundTripText(rttAcrossZones.value, true),
     plan.outlook.verdict !== 'pass' && 'If this load never pauses, the database may outgrow the quota.',
     requiredSettingsText(plan),
+    slowNetworkText(plan),
   ];
   return {
     title: SETTINGS_TITLE,

@@ -67,6 +67,8 @@ export function currentVolumeText(plan: Plan): string | undefined {
 }
 
 export function probeFirstText(plan: Plan, disk: DiskOption, tiedWith: readonly string[] = []): string {
+  if (disk.confidence === 'measured' && tiedWith.length === 0)
+    return `Probe the volume again with this plan: ${disk.name} does not show whether it is sufficient ${horizonText(plan)}.`;
   const [subject, verb] = tiedWith.length > 0 ? ['they rank equally and', 'are'] : ['it', 'is'];
   const outlook = isProbablySlow(disk)
     ? `${verb} probably too slow for etcd`
@@ -102,21 +104,28 @@ export function volumeTable(plan: Plan): DataTable {
   const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   const { isSizeKnown = false } = order.present ?? {};
   const isDefault = !isSizeKnown && present?.confidence !== 'measured' && !present?.name.includes(':');
-  const currentTitle = present?.withCredits ? 'Current (burst)' : isDefault ? `${present?.name} default` : 'Current';
+  const provisioned =
+    chosen !== present && chosen?.iops !== null && (present || !isEmergency(plan)) ? chosen : undefined;
+  const needed = (resources: Resources): string[] => ROWS.map(([, key]) => formatResource(plan, key, resources[key]));
   const columns = [
-    ['Recommended', { ...order, sizeBytes: diskSizeBytes }] as const,
-    order.minimum && (['Minimum', order.minimum] as const),
-    present && ([currentTitle, { ...usableResources(present), ...(!isSizeKnown && { sizeBytes: null }) }] as const),
-    chosen &&
-      (present || !isEmergency(plan)) &&
-      chosen !== present &&
-      chosen.iops !== null &&
-      (['Provision', usableResources(chosen)] as const),
-  ].flatMap((column) => (column ? [column] : []));
+    ['Recommended', ...needed({ ...order, sizeBytes: diskSizeBytes })],
+    order.minimum && ['Minimum', ...needed(order.minimum)],
+    present && [isDefault ? `${present.name} default` : 'Current', ...volumeCells(plan, present, isSizeKnown)],
+    provisioned && ['Provision', ...volumeCells(plan, provisioned, true)],
+  ].filter((column) => column !== undefined);
   return {
-    columns: ['Per member', ...columns.map(([title]) => title)],
-    rows: ROWS.map(([name, key]) => [name, ...columns.map(([, figures]) => formatResource(plan, key, figures[key]))]),
+    columns: ['Per member', ...columns.map(([title]) => title!)],
+    rows: ROWS.map(([name], i) => [name, ...columns.map((cells) => cells[i + 1]!)]),
   };
+}
+
+/** A figure that needs burst credits follows its baseline. */
+function volumeCells(plan: Plan, disk: DiskOption, isSizeKnown: boolean): string[] {
+  const speeds = (['iops', 'mibPerS'] as const).map((key) => {
+    const [baseline, burst = 0] = [formatResource(plan, key, disk[key]), disk.withCredits?.[key]];
+    return burst > (disk[key] ?? Infinity) ? `${baseline} (burst ${formatCount(burst)})` : baseline;
+  });
+  return [isSizeKnown ? formatBytes(disk.sizeGiB * 2 ** 30) : '–', ...speeds];
 }
 
 /** How the volume's figures were derived. */

@@ -28,6 +28,7 @@ import {
   paste,
   section,
   table,
+  terminalOnly,
 } from '../blocks.ts';
 import { growthChart } from '../charts/growth.ts';
 import type { ResultOf } from '../../results/result.ts';
@@ -37,23 +38,18 @@ import { joined, reasonList, roughly } from './parts.ts';
 import { databaseContentsSection, largestFact } from './plan-contents.ts';
 import { costFact } from './plan-cost.ts';
 import { decision, managedDecision, managedQuotaFact } from './plan-decision.ts';
-import { comparisonTable, diskFact, shownDisks, planDiskSection } from './plan-disks.ts';
-import { clusterLine, databaseFact, growthSection, hasKnownNodeCount, nameText, sizeFigures } from './plan-growth.ts';
+import { comparisonTable, diskFact, shownDisks, diskDetails } from './plan-disks.ts';
+import { clusterLine, databaseFact, databaseGrowth, hasKnownNodeCount, nameText, sizeFigures } from './plan-growth.ts';
 import {
-  jobsFact,
-  jobsSection,
+  assumedShortfallText,
   assumedSizeText,
-  scalingLimitText,
+  mainAssumptionItem,
   notIncludedText,
   testedFact,
-} from './plan-limits.ts';
-import {
-  instanceFact,
-  memoryFact,
-  requirementsSection,
-  verificationSteps,
-  workloadsFact,
-} from './plan-requirements.ts';
+} from './plan-caveats.ts';
+import { jobsByQuota, worstCaseFact } from './plan-jobs.ts';
+import { firstLimitText, limitsSection, limitsTable } from './plan-limits.ts';
+import { instanceFact, memoryFact, hostRequirements, verificationSteps, workloadsFact } from './plan-requirements.ts';
 import { planSettings, settingsFacts } from './plan-settings.ts';
 import { volumeTable } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -65,11 +61,14 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   if (!Object.hasOwn(plan, 'order')) return describeLegacyPlan(plan);
   const { managed } = plan;
   const { figures, ...decided } = managed ? managedDecision(plan, managed) : decision(plan);
-  const header = { ...decided, subject: SUBJECT, second: { text: clusterLine(plan) } };
-  const warnings = list([assumedSizeText(plan) ?? [], plan.warnings].flat().map((text) => ({ mark: 'warning', text })));
+  const warnings = list(
+    [assumedSizeText(plan) ?? [], assumedShortfallText(plan) ?? [], plan.warnings]
+      .flat()
+      .map((text) => ({ mark: 'warning', text })),
+  );
   if (summary) {
     return [
-      answer(header),
+      answer({ ...decided, subject: SUBJECT, second: { text: clusterLine(plan) } }),
       stepsSection(plan, true),
       managed ? managedSummary(plan, managed) : planSummary(plan),
       // A long summary truncates its lists, but not its sections.
@@ -77,10 +76,18 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
       !managed && plan.outlook.state === 'fits' && verificationSteps(plan, true),
     ];
   }
-  const subject = joined([SUBJECT, nameText(plan)]);
-  const about = joined([plan.source, `planned on ${plan.horizon.from}`]);
+  const firstLimit = isEmergency(plan) ? undefined : firstLimitText(plan);
   return [
-    answer({ ...header, subject, about, figures: [...sizeFigures(plan), ...figures], isEstimate: true }),
+    answer({
+      ...decided,
+      subject: joined([SUBJECT, nameText(plan)]),
+      second: firstLimit === undefined ? undefined : { text: firstLimit },
+      about: joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]),
+      figures: [...sizeFigures(plan), ...figures],
+      comparison: isEmergency(plan) ? undefined : limitsTable(plan),
+      notes: [mainAssumptionItem(plan) ?? []].flat(),
+      isEstimate: true,
+    }),
     stepsSection(plan),
     warnings,
     managed ? managedReport(plan, managed) : fullReport(plan),
@@ -93,15 +100,17 @@ function planSummary(plan: Plan): Blocks {
   const hasChoice = fits && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
   return [
     table(volumeTable(plan)),
-    hasChoice && table(comparisonTable(plan)),
+    hasChoice && table(comparisonTable(plan, shownDisks(plan), true)),
+    !isEmergency(plan) && table(limitsTable(plan, { hasSteps: false })),
     facts([
+      ['Headroom', fits ? firstLimitText(plan) : undefined],
       workloadsFact(plan),
       databaseFact(plan),
       ['Forecast', fits && raisesQuota ? forecastText(plan) : undefined],
       fileFact(plan),
       largestFact(plan),
       testedFact(plan),
-      jobsFact(plan),
+      worstCaseFact(plan),
       ...settingsFacts(plan, true),
       ...(hasChoice || (isEmergency(plan) && !currentVolume(plan)) ? [] : [diskFact(plan)]),
       memoryFact(plan),
@@ -112,36 +121,48 @@ function planSummary(plan: Plan): Blocks {
 
 function fullReport(plan: ResultOf<'plan'>): Blocks {
   return [
-    facts([fileFact(plan), testedFact(plan), ['Not included', notIncludedText(plan)]]),
-    growthSection(plan),
-    isEmergency(plan) ? section('Volume', table(volumeTable(plan))) : planDiskSection(plan),
-    planSettings(plan),
-    section('Workload', plan.target === undefined && paragraph(paceText(plan))),
-    jobsSection(plan),
-    plan.contents && databaseContentsSection(plan.contents),
-    requirementsSection(plan),
+    !isEmergency(plan) && limitsSection(plan),
     section(
-      'Scaling limits',
+      'Hardware',
+      isEmergency(plan) ? table(volumeTable(plan)) : diskDetails(plan),
+      facts([testedFact(plan)]),
+      hostRequirements(plan),
+    ),
+    planSettings(plan),
+    section(
+      'Database',
       paragraph(databaseEstimateText(plan)),
-      paragraph(scalingLimitText(plan)),
+      facts([fileFact(plan)]),
+      databaseGrowth(plan),
+      plan.contents
+        ? [
+            databaseContentsSection(plan.contents),
+            collapsed('Objects and write rates used in the plan', table(resourceTypeTable(plan))),
+          ]
+        : aside('Database contents', table(resourceTypeTable(plan))),
+      aside('Jobs by quota', jobsByQuota(plan)),
+      aside('Maintenance', maintenanceTimes(plan)),
       plan.nodes > 0 &&
         collapsed(
           'Database size by node count',
           chart('growth-chart', () => growthChart(plan)),
         ),
     ),
-    maintenanceSection(plan),
-    plan.contents
-      ? collapsed('Objects and write rates used in the plan', table(resourceTypeTable(plan)))
-      : section('Database contents', table(resourceTypeTable(plan))),
     section(
       'Assumptions',
+      plan.target === undefined && paragraph(paceText(plan)),
+      facts([['Not included', notIncludedText(plan)]]),
       list(inputItems(plan)),
-      reportOnly(paragraph('Sources:'), sourceList(plan)),
+      collapsed('Sources', sourceList(plan)),
       collapsed('All estimates and ranges', allEstimates(plan)),
     ),
     verificationSteps(plan),
   ];
+}
+
+/** A section that a page collapses, and that --details prints. */
+function aside(title: string, blocks: Blocks): Blocks {
+  return [collapsed(title, blocks), terminalOnly(section(title, blocks))];
 }
 
 /** How many resource types a summary names. */
@@ -170,8 +191,9 @@ function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
       managedQuotaFact(plan, provider),
       databaseFact(plan),
       ['Forecast', forecastText(plan)],
-      jobsFact(plan),
+      worstCaseFact(plan),
     ]),
+    plan.jobsFit && !isEmergency(plan) && table(limitsTable(plan, { hasSteps: false })),
     table(summaryFileTable(plan)),
   ];
 }
@@ -180,9 +202,7 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
   // The network inputs do not apply, because the provider runs the members.
   const inputs = plan.inputs.filter(({ id }) => id === undefined);
   return [
-    growthSection(plan),
-    section('Database contents', table(fileTable(plan))),
-    jobsSection(plan),
+    section('Database', databaseGrowth(plan), table(fileTable(plan)), jobsByQuota(plan)),
     section(
       'Assumptions',
       facts([managedQuotaFact(plan, provider), ['Not included', notIncludedText(plan)]]),
@@ -220,12 +240,11 @@ function allEstimates(plan: ResultOf<'plan'>): Blocks {
   ];
 }
 
-function inputItems({ inputs, mainAssumption }: Plan): Item[] {
-  const byOrigin = ['Measured', 'Given', 'Assumed'].flatMap((title) => {
+function inputItems({ inputs }: Plan): Item[] {
+  return ['Measured', 'Given', 'Assumed'].flatMap((title) => {
     const names = inputs.filter(({ origin }) => origin === title.toLowerCase()).map(({ name }) => name);
     return names.length === 0 ? [] : { title: `${title}:`, text: `${names.join('; ')}.` };
   });
-  return mainAssumption ? [...byOrigin, { title: 'Largest uncertainty:', text: `${mainAssumption}.` }] : byOrigin;
 }
 
 function sourceList(plan: Plan): Blocks {
@@ -243,7 +262,7 @@ function linkItem(source: string): Item {
   return { text, href };
 }
 
-function maintenanceSection(plan: Plan): Blocks {
+function maintenanceTimes(plan: Plan): Blocks {
   const { databaseBytes, defragmentS, catchUpS, restoreS } = plannedSize(plan).order;
   const time = ({ value }: Estimate): string => formatSeconds(roughly(value));
   const network = plan.inputs.find(({ id }) => id === 'network');
@@ -251,8 +270,7 @@ function maintenanceSection(plan: Plan): Blocks {
     `Estimated for ${formatMonth(plan.horizon.until)}, with a ${formatBytes(databaseBytes.value)} database on the recommended disk.`,
     network && `The catch-up time assumes ${network.name}.`,
   ];
-  return section(
-    'Maintenance',
+  return [
     table({
       columns: ['Operation', 'Duration'],
       rows: [
@@ -262,7 +280,7 @@ function maintenanceSection(plan: Plan): Blocks {
       ],
     }),
     paragraph(joined(basis, ' ')),
-  );
+  ];
 }
 
 function rangeText({ low, high }: Estimate, format: (value: number) => string): string {

@@ -14,7 +14,7 @@ const LABEL_CHARS = 11;
 const MAX_PHONE_GRID_COLUMNS = 5;
 
 export function tableHtml(table: DataTable, label = 'Table'): Html {
-  const { columns, rows, words, note, isGrid } = table;
+  const { columns, rows, words, note, isGrid, highlighted } = table;
   const stacked = (isGrid ? columns.length <= MAX_PHONE_GRID_COLUMNS : fitsPhone(table))
     ? undefined
     : stackedAttributes(table);
@@ -32,8 +32,8 @@ export function tableHtml(table: DataTable, label = 'Table'): Html {
   };
   const head = columns.map((column, i) => html`<th scope="col" class="${align(i)}">${prose(column)}</th>`);
   const body = rows.map(
-    (row) =>
-      html`<tr>
+    (row, i) =>
+      html`<tr${highlighted?.includes(i) && html` class="highlighted"`}>
         ${row.map(cellHtml)}
       </tr>`,
   );

@@ -152,7 +152,10 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
   const { comparison } = block;
-  const results = [checksHtml(block), comparison && (comparison.isGrid ? gridHtml(comparison) : tableHtml(comparison))];
+  const results = [
+    checksHtml(block),
+    comparison && (comparison.title ? titledTableHtml(comparison) : tableHtml(comparison)),
+  ];
   const figureTiles =
     figures.length > 0 &&
     html`<ul class="tiles">
@@ -163,7 +166,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     ${chip && html`<p class="chip">${chip}${qualifier && html` <small>${qualifier}</small>`}</p>`}
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}
     ${detail && html`<p class="second">${prose(detail)}</p>`}
-    ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${!comparison && figureTiles}
+    ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${figureTiles}
     ${panel ? html`<div class="overview">${results}${figurePanelHtml(panel)}</div>` : results}
     ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
     ${settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, { ...place, within: 'Settings' })}</div>`}
@@ -171,10 +174,10 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   </header>`;
 }
 
-function gridHtml(grid: DataTable): Html {
+function titledTableHtml(table: DataTable): Html {
   return html`<div class="matrix">
-    <p class="group">${prose(grid.title ?? '')}</p>
-    ${tableHtml(grid, grid.title)}
+    <p class="group">${prose(table.title ?? '')}</p>
+    ${tableHtml(table, table.title)}
   </div>`;
 }
 

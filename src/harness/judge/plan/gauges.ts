@@ -1,0 +1,118 @@
+/** Decides whether fixed hardware carries a cluster: with the recommended margin, without it, or not at all. */
+import { type DiskModel, modelQuantileMs } from '../../../common/disk-models/index.ts';
+import type { Headroom, Resources } from '../../results/run/index.ts';
+import { judgeModel } from '../disk-models.ts';
+import { MAX_DATABASE_BYTES } from '../sizing.ts';
+import { diskSpeed, hasMinimumSpeed, isProbablySlow, judgeRevocations, shortfalls } from './fit.ts';
+import { type cpuUse, SYSTEM_BYTES } from './instance.ts';
+import type { DiskLoad } from './load.ts';
+import { judgeMeasuredLimit } from './measured-limit.ts';
+
+/** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
+export interface Use {
+  readonly databaseBytes: () => number;
+  readonly disk: () => DiskLoad;
+  readonly memory: () => Record<'usedBytes' | 'peakBytes', number>;
+  readonly cpu: () => ReturnType<typeof cpuUse>;
+}
+
+/** Why the margin is missing. `isUnknown` means that only the evidence for it is. */
+export interface Lack {
+  readonly resource?: keyof Resources | undefined;
+  readonly isUnknown?: boolean;
+  readonly isMeasured?: boolean;
+}
+
+export interface Gauge {
+  readonly findLack: (use: Use) => Lack | undefined;
+  /** Undefined if a search found the limit, but no clear failure. */
+  readonly fails: ((use: Use) => boolean) | undefined;
+  /** The use as a share of the limit. Absent if no single figure describes it. */
+  readonly share?: (use: Use) => number;
+}
+
+function shareGauge(share: (use: Use) => number, fails: Gauge['fails']): Gauge {
+  return { share, fails, findLack: (use) => (share(use) > 1 ? {} : undefined) };
+}
+
+export function quotaGauge(quotaBytes: number, alertBytes: number): Gauge {
+  return shareGauge(
+    (use) => use.databaseBytes() / alertBytes,
+    (use) => use.databaseBytes() > quotaBytes,
+  );
+}
+
+/** A container limit costs nothing to raise, so the host's memory counts. */
+export function memoryGauge(hostBytes: number): Gauge {
+  return shareGauge(
+    (use) => use.memory().peakBytes / (hostBytes - SYSTEM_BYTES),
+    (use) => use.memory().usedBytes > hostBytes - SYSTEM_BYTES,
+  );
+}
+
+export function cpuGauge(cpus: number): Gauge {
+  return shareGauge(
+    (use) => use.cpu().targetCpus / cpus,
+    (use) => use.cpu().usedCpus > cpus,
+  );
+}
+
+/** `sizeBytes` is Infinity if the size is unknown. */
+export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
+  const ownLack = findOwnLack(model);
+  const isUnsuitable = ownLack !== undefined && !ownLack.isUnknown;
+  const hasIopsLimit = Number.isFinite(diskSpeed(model).iops);
+  const { limit } = model.volume ?? {};
+  const fails = (use: Use): boolean => {
+    const load = use.disk();
+    if (sizeBytes < load.sizing.minVolumeBytes) return true;
+    const byLimit = judgeMeasuredLimit(model, load);
+    return byLimit ? byLimit.verdict === 'fail' : isUnsuitable || !hasMinimumSpeed(model, load);
+  };
+  return {
+    findLack(use) {
+      const load = use.disk();
+      const isMeasured = judgeMeasuredLimit(model, load) !== undefined;
+      // Above a search that ended early, the disk may carry more than its estimate.
+      const isAboveSearch = !isMeasured && limit?.isStrict === Boolean(load.isStrict);
+      if (!isMeasured && isUnsuitable) return { isUnknown: isAboveSearch };
+      const lacks = shortfalls(model, load, sizeBytes);
+      const { resource, isAssumed = false } = lacks.find((lack) => !lack.isAssumed) ?? lacks[0] ?? {};
+      if (resource === 'sizeBytes') return { resource };
+      if (isMeasured) return resource && { resource: limit!.resource, isMeasured };
+      if (resource) return { resource, isUnknown: isAssumed || isAboveSearch };
+      if (judgeRevocations(model, load).length > 0) return {};
+      // A drive class has no IOPS limit to reach, so its estimate ends at the largest database.
+      return ownLack ?? (hasIopsLimit || load.databaseBytes <= MAX_DATABASE_BYTES ? undefined : { isUnknown: true });
+    },
+    fails: limit && limit.failedFactor === undefined && !limit.isLowerBound ? undefined : fails,
+  };
+}
+
+/** What is wrong with a disk under any load. */
+function findOwnLack(model: DiskModel): Lack | undefined {
+  const { id: reason, verdict } = judgeModel(model);
+  if (verdict === 'fail') return {};
+  const isInDoubt =
+    isProbablySlow({ ...model, syncP99Ms: modelQuantileMs(model, 0.99) }) ||
+    (reason === 'objection' && !isDriveClass({ ...model, ...diskSpeed(model), reason }));
+  return isInDoubt ? { isUnknown: true } : undefined;
+}
+
+/** Whether the only doubt about a disk is that its model stands for many products. */
+export function isDriveClass(
+  disk: Pick<DiskModel, 'confidence'> & { readonly reason?: string | undefined; readonly iops: number | null },
+): boolean {
+  return disk.reason === 'objection' && disk.confidence !== 'measured' && !Number.isFinite(disk.iops);
+}
+
+/** Adds the limit that a run's search found. Its factors apply to `writesPerS`. */
+export function withTestedLimit(gauge: Gauge, headroom: Headroom, writesPerS: number): Gauge {
+  const { factor, failedFactor, isLowerBound } = headroom;
+  if (isLowerBound && failedFactor === undefined) return gauge;
+  const tested = { isMeasured: true, isUnknown: isLowerBound };
+  return {
+    findLack: (use) => (use.disk().writesPerS > factor * writesPerS ? tested : gauge.findLack(use)),
+    fails: failedFactor === undefined ? undefined : (use) => use.disk().writesPerS >= failedFactor * writesPerS,
+  };
+}

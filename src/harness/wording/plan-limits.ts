@@ -1,0 +1,31 @@
+/** Messages about how large a cluster a resource carries. */
+import type { Limit, Reach } from '../results/plan-limits.ts';
+import { formatNumber, pluralize } from '../results/run/index.ts';
+import { roundDown } from './load.ts';
+
+export const RESOURCE_NAMES: Readonly<Record<Limit['resource'], string>> = {
+  disk: 'Disk',
+  quota: 'Quota',
+  memory: 'Memory',
+  cpu: 'CPU',
+};
+
+type Size = Pick<Reach, 'growthFactor'> & Partial<Reach>;
+
+/** The figure to show. Null if there is no limit. */
+export function reachedSize({ jobs, nodes, growthFactor }: Size): number | null {
+  return jobs ?? nodes ?? growthFactor;
+}
+
+/** Formats `610 jobs`, `at least 1,100 nodes` or `2.5× the load`. */
+export function reachText(reach: Size): string {
+  const { jobs, nodes, isLowerBound } = reach;
+  const [size, count] = [reachedSize(reach), jobs ?? nodes];
+  if (size === null) return 'no limit';
+  if (size === 0) return isLowerBound ? 'unknown' : 'nothing';
+  const text =
+    count === undefined
+      ? `${formatNumber(roundDown(size))}× the load`
+      : pluralize(Math.round(roundDown(count)), jobs === undefined ? 'node' : 'job');
+  return isLowerBound ? `at least ${text}` : text;
+}
