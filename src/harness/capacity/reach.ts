@@ -118,6 +118,13 @@ export function findSize<Reason>(
 
 export function findReach(axes: Axes, { findLack }: Gauge): { reach: Reach; workload: string | undefined } {
   const { size, reason = {}, workload } = findSize<Lack>(axes, findLack);
-  const { isUnknown: isLowerBound = false, isMeasured = false, resource: limitedBy } = reason;
+  const { isUnknown = false, isMeasured = false, resource: limitedBy } = reason;
+  // A resource that is certainly short today needs no measurement.
+  const isLowerBound =
+    isUnknown &&
+    !axes
+      .growth(1)
+      .map(findLack)
+      .some((lack) => lack && !lack.isUnknown);
   return { reach: { ...size, isLowerBound, isMeasured, ...definedOf({ limitedBy }) }, workload };
 }

@@ -42,9 +42,10 @@ export function maxClusterSize(
     const spread = { value: 1, low: 1 / VOLUME_SPREAD, high: VOLUME_SPREAD, because: [] };
     limits.push({ growth: scaleEstimate(spread, volumeLimit.growthFactor), limit: 'disk' });
   }
-  const { growth, limit } = limits.reduce((nearest, limit) =>
+  const { growth: nearest, limit } = limits.reduce((nearest, limit) =>
     limit.growth.value < nearest.growth.value ? limit : nearest,
   );
+  const growth = { ...nearest, high: Math.min(...limits.map((each) => each.growth.high)) };
   // The quota must be raised when the high estimate reaches its alert threshold.
   const inQuota = growthUntil(cluster, overhead, DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes.value).low;
   return {

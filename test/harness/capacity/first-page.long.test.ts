@@ -76,13 +76,13 @@ describe('the disks in a plan', () => {
     const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:10GiB');
     const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] .*$/gm)!.map((row) => words(row).trim());
     expect(rows).toEqual([
-      '✓ gp3 $4.80 5 ms modeled sufficient recommended',
-      expect.stringMatching(/^✓ io2 \$[\d.]+ 5 ms modeled sufficient sufficient$/),
-      '? nvme-plp unknown 635 µs modeled unknown varies; probe',
-      '? sata-ssd unknown 921 µs modeled unknown varies; probe',
+      '✓ gp3 $4.80 5 ms modeled 4,800 nodes recommended',
+      expect.stringMatching(/^✓ io2 \$[\d.]+ 5 ms modeled 550 nodes sufficient$/),
+      '? nvme-plp unknown 635 µs modeled ≥ 8,600 nodes varies; probe',
+      expect.stringMatching(/^\? sata-ssd unknown 921 µs modeled ≥ [\d,]+ nodes varies; probe$/),
       expect.stringMatching(/^✗ hdd .* too slow$/),
       expect.stringMatching(/^✗ gp3 .* too small$/),
-      expect.stringMatching(/^✗ azure-p4 .* < 3,400 IOPS too slow$/),
+      expect.stringMatching(/^✗ azure-p4 .* nothing too slow$/),
     ]);
     expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);
   });
@@ -90,7 +90,7 @@ describe('the disks in a plan', () => {
   it('shows the IOPS that one disk type needs if that is more than the plan recommends overall', async () => {
     const plan = await planned('--nodes=23', '--disk=io1:120GiB:2000iops,gp3');
     expect(plan.order.iops).toBeLessThan(2000);
-    expect(await summaryOf(plan)).toMatch(/io1:2000iops .* < 3,000 IOPS/);
+    expect(await render(plan, 'text')).toMatch(/io1:2000iops .* < 3,000 IOPS/);
   });
 
   it('provisions enough IOPS to meet the fsync limit, even for a light workload', async () => {

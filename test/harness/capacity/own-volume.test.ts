@@ -46,7 +46,7 @@ it('lists IOPS levels, including the recommendation, with rising cost and no ris
 it('notes that a disk has no published burst allowance, and uses the provider’s throughput unit', async () => {
   const plan = await planned('--nodes=300', '--disk=azure-premium-v2');
   expect(await render(plan, 'markdown')).toMatch(/^(?=.*125\sMB\/s)(?=.*No burst allowance is published)/s);
-  expect(plan.order.sustained!.iops).toBeLessThan(plan.order.iops);
+  expect(plan.order.sustained!.iops).toBe(plan.order.iops);
 });
 
 it('recommends more IOPS with --strict-commits', async () => {

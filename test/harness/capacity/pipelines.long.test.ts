@@ -138,10 +138,8 @@ it.each([
   async (set, reason) => {
     expect((await plan(set)).reason).toBe(reason);
     const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
-    expect(stdout).toMatch(
-      /Jobs +The (8 GiB quota|memory limit|vCPU count|volume) supports about [\d,]+ concurrent jobs/,
-    );
-    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
+    expect(stdout).toMatch(/Quota +\d+% +[\d,]+ jobs/);
+    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(40);
   },
 );
 

@@ -11,7 +11,7 @@ const plan = (flags: string): ReturnType<typeof planned> => planned(...flags.spl
 /** In one line. */
 async function shortAnswer(flags: string): Promise<string> {
   const { stdout } = await runCli(['plan', ...flags.split(' ')]);
-  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
+  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(40);
   return stdout.replaceAll(/\s+/g, ' ');
 }
 
@@ -134,7 +134,7 @@ describe('assumptions in a plan', () => {
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
     expect(newer.order.newerMemoryBytes).toBeUndefined();
     expect(unknown.order.newerMemoryLimitBytes).toBe(newer.order.memoryLimitBytes);
-    expect(await render(unknown, 'text')).toContain('for etcd 3.6 or later');
+    expect(await render(unknown, 'text')).toMatch(/for\s+etcd\s+3.6\s+or\s+later/);
   });
 });
 

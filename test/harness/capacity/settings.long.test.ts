@@ -21,7 +21,7 @@ it.each([
     '--nodes=10 --disk=gp2:20GiB --months=0',
     /Resize the volume from 20 to [4-6]0 GiB now, or switch to gp3.* burst credits/,
   ],
-  ['--nodes=300 --set=jobs=200 --disk=gp3', /assuming 20 s per job/],
+  ['--nodes=300 --set=jobs=200 --disk=gp3', /20 s jobs, 3× bursts/],
   [
     '--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3',
     /50 nodes and 500 concurrent jobs \(200 concurrent jobs today\)/,
@@ -36,7 +36,7 @@ it.each([
   ['--nodes=100 --database-size=2GB --format=k3s', /^# quota-backend-bytes: at least 4294967296[^#]*higher. $/],
   ['--object=a=50:1kB --compaction-interval=5m --quota=256MiB --format=flags', /^--quota-backend-bytes=268435456 /],
   ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
-  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /supports about [\d,]+ concurrent jobs/],
+  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /Quota \d+% [\d,]+ jobs/],
 ])('prints the expected advice for plan %s', async (flags, text) => {
   const { exitCode, stdout, stderr } = await runCli(['plan', ...flags.split(' ')]);
   expect([exitCode, (stdout + stderr).replace(/\s+/g, ' ')]).toEqual([0, expect.stringMatching(text)]);
@@ -68,10 +68,10 @@ it('assumes that Argo writes a Workflow at most every ten seconds', async () => 
   expect(kinds.find(({ name }) => name.startsWith('workflows.'))!.writesPerS).toBeCloseTo(21, 0);
 });
 
-it('starts the HTML report with an "estimated" label, then growth, disks and settings', async () => {
+it('starts the HTML report with an "estimated" label, then limits, disks and settings', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
   expect(page).toMatch(
-    /estimated.*Database size by month.*fsync p99.*nvme-plp.*modeled.*8589934592.*Requirements per member/s,
+    /estimated.*Use as a share of each limit.*fsync p99.*nvme-plp.*modeled.*8589934592.*Database size by month/s,
   );
 });
 

@@ -165,6 +165,7 @@ it.each([
   ['EnvironmentFile=/etc/etcd\nExecStart=etcd --max-wals=${WALS}', []],
   ['ETCD_SSL_DIR=/ssl\nETCD_QUOTA_BACKEND_BYTES=$((8 * 1024))', []],
   ['--feature-gates=B=true\n--feature-gates=A=true', ['--feature-gates=A=true,B=true']],
+  ['[Service]\nETCD_MAX_WALS=1', []],
   ['max-wals: 1\n---\nmax-wals: 2', ['--max-wals=1']],
   ['client-transport-security: { max-wals: 1 }', []],
 ])('applies to etcd what %j would', (text, flags) => expect(apply(text).spec.flags).toEqual(flags));

@@ -95,7 +95,7 @@ it('gives the month in which a growing cluster reaches the limit', async () => {
 it.each(['hdd', 'sd-card'])('lets %s carry nothing', async (disk) => {
   const result = await plan(`--nodes=150 --jobs=1000 --growth=0 --disk=${disk}`);
   expect([result.limits[0].jobs, result.jobsFit.allowed]).toEqual([0, { jobs: 0, limit: 'volume' }]);
-  expect(await summary(result)).toMatch(/Disk – nothing now any load.* Next: compare other disks/);
+  expect(await summary(result)).toMatch(/Disk – nothing now .* Next: compare other disks/);
 });
 
 it.each(['gp3-busy', 'azure-p30'])('claims no limit for %s, whose latency is in doubt', async (disk) => {

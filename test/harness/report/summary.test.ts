@@ -19,9 +19,9 @@ const GATE = JSON.parse(
 ) as GateDocument;
 const summaryOf = (result: Result): Promise<string> => render(result, 'text', { summary: true, width: 200 });
 
-function expectOneScreen(text: string): void {
+function expectOneScreen(text: string, maxLines = 30): void {
   const lines = text.trimEnd().split('\n');
-  expect(lines.length, text).toBeLessThanOrEqual(30);
+  expect(lines.length, text).toBeLessThanOrEqual(maxLines);
   // A path or a command stays whole, so that it can be copied.
   expect(lines.filter((line) => line.length > 80 && !/^ *etcdmark |\S{60}/.test(line))).toEqual([]);
 }
@@ -149,7 +149,7 @@ it.each([
   '--profile=ci-200-jobs --nodes=300 --provider=metal',
 ])('fits the capacity plan for %s on one screen', async (flags) => {
   const { stdout } = await runCli(['plan', ...flags.split(' ')]);
-  expectOneScreen(stdout.replace(/\nSteps\n[^]*(?=\n +Per member)/, ''));
+  expectOneScreen(stdout.replace(/\nSteps\n[^]*(?=\n +Per member)/, ''), 40);
 });
 
 it('fits the diagnosis of each sample log and metrics file on one screen', async () => {

@@ -1,5 +1,5 @@
 /** Decides whether fixed hardware carries a cluster: with the recommended margin, without it, or not at all. */
-import { type DiskModel, modelQuantileMs } from '../../../common/disk-models/index.ts';
+import { type DiskModel, isUnlisted, modelQuantileMs } from '../../../common/disk-models/index.ts';
 import type { Headroom, Resources } from '../../results/run/index.ts';
 import { judgeModel } from '../disk-models.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
@@ -80,7 +80,8 @@ export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
       const { resource, isAssumed = false } = lacks.find((lack) => !lack.isAssumed) ?? lacks[0] ?? {};
       if (resource === 'sizeBytes') return { resource };
       if (isMeasured) return resource && { resource: limit!.resource, isMeasured };
-      if (resource) return { resource, isUnknown: isAssumed || isAboveSearch };
+      // More speed does not help a disk whose latency is in doubt.
+      if (resource) return { resource: ownLack ? undefined : resource, isUnknown: isAssumed || isAboveSearch };
       if (judgeRevocations(model, load).length > 0) return {};
       // A drive class has no IOPS limit to reach, so its estimate ends at the largest database.
       return ownLack ?? (hasIopsLimit || load.databaseBytes <= MAX_DATABASE_BYTES ? undefined : { isUnknown: true });
@@ -94,6 +95,7 @@ function findOwnLack(model: DiskModel): Lack | undefined {
   const { id: reason, verdict } = judgeModel(model);
   if (verdict === 'fail') return {};
   const isInDoubt =
+    (reason === 'assumed' && isUnlisted(model.name)) ||
     isProbablySlow({ ...model, syncP99Ms: modelQuantileMs(model, 0.99) }) ||
     (reason === 'objection' && !isDriveClass({ ...model, ...diskSpeed(model), reason }));
   return isInDoubt ? { isUnknown: true } : undefined;

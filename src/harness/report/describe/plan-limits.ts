@@ -52,7 +52,8 @@ function dateText(plan: Plan, { day, isLowerBound }: Limit): string {
 }
 
 function carriesText(limit: Limit): string {
-  if (reachedSize(limit) === 0 && limit.failsAbove && reachedSize(limit.failsAbove)) return 'no margin';
+  if (reachedSize(limit) === 0 && limit.limitedBy && limit.failsAbove && reachedSize(limit.failsAbove))
+    return 'no margin';
   return `${reachText(limit)}${limit.isMeasured ? ' (measured)' : ''}`;
 }
 
