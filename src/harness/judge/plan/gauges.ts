@@ -1,5 +1,5 @@
 /** Decides whether fixed hardware carries a cluster: with the recommended margin, without it, or not at all. */
-import { type DiskModel, isUnlisted, modelQuantileMs } from '../../../common/disk-models/index.ts';
+import { type DiskModel, modelQuantileMs } from '../../../common/disk-models/index.ts';
 import type { Headroom, Resources } from '../../results/run/index.ts';
 import { judgeModel } from '../disk-models.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
@@ -95,9 +95,9 @@ function findOwnLack(model: DiskModel): Lack | undefined {
   const { id: reason, verdict } = judgeModel(model);
   if (verdict === 'fail') return {};
   const isInDoubt =
-    (reason === 'assumed' && isUnlisted(model.name)) ||
-    isProbablySlow({ ...model, syncP99Ms: modelQuantileMs(model, 0.99) }) ||
-    (reason === 'objection' && !isDriveClass({ ...model, ...diskSpeed(model), reason }));
+    reason === 'assumed'
+      ? isProbablySlow({ ...model, syncP99Ms: modelQuantileMs(model, 0.99) })
+      : verdict !== 'pass' && !isDriveClass({ ...model, ...diskSpeed(model), reason });
   return isInDoubt ? { isUnknown: true } : undefined;
 }
 

@@ -97,7 +97,7 @@ export function limitsTable(plan: Plan, { hasSteps = true } = {}): DataTable | u
       text: hasSteps ? `${RESOURCE_NAMES[limit.resource]}: ${capacityText(limit)}` : RESOURCE_NAMES[limit.resource],
       ...(hasSteps && limit.day !== null && limit.day <= horizon.until && { mark: 'warning' as const }),
     },
-    shareText(limit.shareByMonth[0]),
+    shareText(limit.isLowerBound && limit.day === horizon.from ? undefined : limit.shareByMonth[0]),
     carriesText(limit),
     dateText(plan, limit),
     failureText(limit),
