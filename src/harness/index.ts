@@ -7,6 +7,7 @@ import { SETTING_FORMATS, type SettingFormat } from './report/settings-text.ts';
 import {
   withHeadline,
   render as renderOne,
+  renderCsv,
   renderJUnit,
   type Format,
   type RenderOptions,
@@ -115,11 +116,12 @@ export function diagnose(options: DiagnoseOptions = {}): Promise<DiagnoseResult>
 /** Renders a result, or a comparison of several probes or runs. For a plan, `format` can also select a configuration snippet. */
 export async function render(
   result: ResultInput | readonly ResultInput[],
-  format: Format | SettingFormat | 'junit',
+  format: Format | SettingFormat | 'junit' | 'csv',
   options?: RenderOptions,
 ): Promise<string> {
   const one = Array.isArray(result) ? combineResults(result.map(upgradeResult)) : upgradeResult(result as Result);
   if (format === 'junit') return renderJUnit(one);
+  if (format === 'csv') return renderCsv(asDiskGrid(one));
   const settings = SETTING_FORMATS.find((name) => name === format);
   if (settings === undefined) return renderOne(asDiskGrid(one), format as Format, options);
   if (one.kind !== 'plan')

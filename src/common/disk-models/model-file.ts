@@ -1,7 +1,8 @@
 /** Loads a disk model from the catalog, or from a file written by `probe --save-model`. */
 import * as z from 'zod';
 import { definedOf } from '../base/defined.ts';
-import { errorMessage, UsageError } from '../base/errors.ts';
+import { errorCode, errorMessage, UsageError } from '../base/errors.ts';
+import { shellWord } from '../base/shell.ts';
 import { mistakeText } from '../base/schema-mistakes.ts';
 import { findDiskModel } from './catalogue.ts';
 import type { DiskModel } from './model.ts';
@@ -111,6 +112,10 @@ export function readDiskModel(text: string, readText: (path: string) => string):
   try {
     content = readText(text);
   } catch (error) {
+    if (errorCode(error) === 'EISDIR')
+      throw new UsageError(
+        `${text} is a directory, not a disk model: measure it with etcdmark probe ${shellWord(text)} --save-model disk.json, and use disk.json`,
+      );
     throw new UsageError(`cannot read disk model ${text}: ${errorMessage(error)}`);
   }
   return parseModel(content, text);

@@ -129,7 +129,7 @@ export function splitFlag(word: string): { flag: string; isNegated: boolean; val
 function unknownFlagError(word: string, flags: ReadonlyMap<string, Option>, command: string): UsageError {
   // Anything after the flag name may be a password.
   const typed = word.split(/[=:\s]/)[0]!;
-  if (/^--(zones?|regions?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
+  if (/^--(zones?|regions?|rtt(-ms)?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
     return new UsageError(`unknown flag ${typed}: set the peer RTT instead, for example --peer-rtt-ms 2`);
   }
   const suggestion = nearest(typed, [...flags.keys()]);

@@ -1,15 +1,16 @@
 /** Prints results and writes report files. */
 import { dirname, join, relative } from 'node:path';
 import { printable } from '../report/formats/characters.ts';
-import { withHeadline, render, renderJUnit, type Format, type RenderOptions, type Result } from '../report/index.ts';
+import { withHeadline, render, renderCsv, renderJUnit, type RenderOptions, type Result } from '../report/index.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
 import { toggle } from '../tasks/options.ts';
 import { jsonText, type CommandContext } from './command.ts';
+import { formatForFile, misnamedFileWarning, type OutputFormat } from './output-format.ts';
 import { outputFile } from './outputs.ts';
 
 export const DETAILS_OPTION = toggle('--details', 'Print the full report instead of the summary');
 
-export const REPORT_OPTION = outputFile('--report', 'Write an HTML report to a file');
+export const REPORT_OPTION = outputFile('--report', 'Write an HTML report, or the main table to FILE.csv');
 
 /**
  * --report for commands that gained it in a later release. These ignore a shared setting, so that they do not write to
@@ -53,18 +54,36 @@ export async function print(
 export async function saveReports(
   result: Result,
   { junit, markdown, report }: Readonly<Partial<Record<'junit' | 'markdown' | 'report', string | undefined>>>,
-  { save, tryOutput, progress }: CommandContext,
+  context: CommandContext,
   { directory, ...options }: RenderOptions & { readonly directory?: string | undefined } = {},
 ): Promise<void> {
+  const { save, tryOutput, progress } = context;
   if (junit !== undefined) await tryOutput(() => save('--junit', junit, renderJUnit(result)));
   if (markdown !== undefined)
     await tryOutput(async () => save('--markdown', markdown, await render(result, 'markdown', options)));
   if (report === undefined) return;
   await tryOutput(async () => {
     const links = await linksToRuns(result, directory, report);
-    await save('--report', report, await render(result, 'html', { ...options, links }));
+    await saveReport(result, { flag: '--report', path: report }, context, { ...options, links });
     progress.note(`wrote ${report}`);
   });
+}
+
+/** Writes one report. Without `format`, the file name selects CSV or HTML. */
+export async function saveReport(
+  result: Result,
+  { flag, path, format = formatForFile(path, 'html') }: { flag: string; path: string; format?: OutputFormat },
+  { save, stderr }: CommandContext,
+  options: RenderOptions = {},
+): Promise<void> {
+  const warning = misnamedFileWarning(path, format);
+  if (warning !== undefined) stderr.write(`etcdmark: ${warning}\n`);
+  await save(flag, path, await renderOutput(result, format, options));
+}
+
+async function renderOutput(result: Result, format: OutputFormat, options: RenderOptions): Promise<string> {
+  if (format === 'json') return jsonText(withHeadline(result));
+  return format === 'csv' ? renderCsv(result) : render(result, format, options);
 }
 
 /** Links to the per-run reports in an assessment's directory, relative to the file `page`. */
@@ -77,17 +96,19 @@ export async function linksToRuns({ kind }: Result, directory: string | undefine
 /** Renders the result in `format`, and writes it to the --output file or to stdout. */
 export async function printOrSave(
   result: Result,
-  { json, format, output }: { json: boolean; format: Format; output: string | undefined },
-  { stdout, stderr, textOptions, save, tryOutput }: CommandContext,
+  { json, format: given, output }: { json: boolean; format: OutputFormat; output: string | undefined },
+  context: CommandContext,
   options: RenderOptions = {},
 ): Promise<void> {
-  const color = textOptions.color && output === undefined;
-  const text = json
-    ? jsonText(withHeadline(result))
-    : await render(result, format, { ...textOptions, color, ...options });
-  if (output === undefined) return void stdout.write(text);
+  const { stdout, stderr, textOptions, tryOutput } = context;
+  const format = json ? 'json' : given;
+  if (output === undefined) return stdout.write(await renderOutput(result, format, { ...textOptions, ...options }));
   await tryOutput(async () => {
-    await save('--output', output, text);
+    await saveReport(result, { flag: '--output', path: output, format }, context, {
+      ...textOptions,
+      color: false,
+      ...options,
+    });
     stderr.write(`wrote ${output}\n`);
   });
 }

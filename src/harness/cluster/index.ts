@@ -30,7 +30,14 @@ import { findMetricsUrl } from './metrics/source.ts';
 import { configure, loadConfigFile } from './config-file.ts';
 
 export { walSizeBytes } from './wal-size.ts';
-export { DataDirectoryError, VolumeFaultError, readFreeBytes, volumeFault, parseMemberSettings } from './spawned.ts';
+export {
+  DataDirectoryError,
+  VolumeFaultError,
+  readFreeBytes,
+  removalError,
+  volumeFault,
+  parseMemberSettings,
+} from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
 export { membersWithMetrics } from './target.ts';
 export { httpGet } from './http.ts';

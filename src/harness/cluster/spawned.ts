@@ -1,5 +1,5 @@
 /** Starts a cluster on the loopback interface. Each member has its own ports and data directory. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
@@ -9,8 +9,16 @@ import { freePorts, consecutivePorts } from './ports.ts';
 import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, fetchVersion } from './http.ts';
 import { copyData } from './copy-data.ts';
 import type { MemberData, MemberFaults, StartedSpec, Target } from './target.ts';
-import { formatBytes, type Settings, VOLUME_FAILED, VOLUME_FULL, type VolumeFault } from '../results/run/index.ts';
+import {
+  DIRECTORY_REMOVED,
+  formatBytes,
+  type Settings,
+  VOLUME_FAILED,
+  VOLUME_FULL,
+  type VolumeFault,
+} from '../results/run/index.ts';
 import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
+import { attempt } from '../host/tree.ts';
 import { makeAuth } from './auth.ts';
 import { makeCertificates } from './certificates.ts';
 import { startLinks, type Links } from './links.ts';
@@ -28,7 +36,7 @@ export type PrepareMember = (member: {
 /** The host cannot store a member's data, so a retry or a different etcd would also fail. */
 export class DataDirectoryError extends OperationError {}
 
-/** The members' volume filled up or failed. */
+/** The members' volume filled up or failed, or their directory was removed. */
 export class VolumeFaultError extends DataDirectoryError {
   readonly warningCode: VolumeFault;
 
@@ -83,6 +91,12 @@ export async function spawnCluster(
       await Promise.all(watchdogs.map((watchdog) => watchdog.release()));
       process.off('exit', onExit);
     })());
+  const inodes = new Map(directories.map(({ directory }) => [directory, statSync(directory).ino]));
+  const removedDirectory = (): string | undefined =>
+    stopped
+      ? undefined
+      : ([...inodes].find(([path, inode]) => isRemoved(path, inode))?.[0] ??
+        members.find(({ dataDir }) => isRemoved(dataDir))?.dataDir);
 
   try {
     const certificates = spec.tls || holdsSecrets ? await makeCertificates(root, clock.wallMs()) : undefined;
@@ -131,16 +145,39 @@ export async function spawnCluster(
       data: createDataControl(directories, members, awaitReady, setUp, options),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
-        return failed === undefined ? links?.failure() : (findVolumeFault(root, failed)?.message ?? failed);
+        return failed === undefined
+          ? links?.failure()
+          : ((removalError({ removedDirectory }) ?? findVolumeFault(root, failed))?.message ?? failed);
       },
+      removedDirectory,
       stop,
     };
   } catch (error) {
     const isInterrupted = signal?.aborted === true;
-    const reason = isInterrupted ? undefined : findVolumeFault(root);
+    const reason = isInterrupted ? undefined : (removalError({ removedDirectory }) ?? findVolumeFault(root));
     await stop();
     throw reason ?? error;
   }
+}
+
+/** A starting member creates a missing directory again, possibly on another volume. Only the inode shows that. */
+function isRemoved(directory: string, inode?: number): boolean {
+  try {
+    const { ino } = statSync(directory);
+    return inode !== undefined && ino !== inode;
+  } catch (error) {
+    return errorCode(error) === 'ENOENT';
+  }
+}
+
+/** Returns an error if the members' data was removed. etcd can keep running then, because its files are open. */
+export function removalError({ removedDirectory }: Pick<Target, 'removedDirectory'>): VolumeFaultError | undefined {
+  const directory = removedDirectory?.();
+  if (directory === undefined) return undefined;
+  return new VolumeFaultError(
+    DIRECTORY_REMOVED,
+    `the data directory ${directory} was removed: use a directory that no other process deletes`,
+  );
 }
 
 export function readFreeBytes(directory: string): number {
@@ -151,12 +188,12 @@ export function readFreeBytes(directory: string): number {
 
 /** Returns undefined if there is space for the next WAL segment, in which case a member failed for another reason. */
 export function fullVolumeError(directory: string): VolumeFaultError | undefined {
-  const freeBytes = readFreeBytes(directory);
-  if (freeBytes >= SEGMENT_BYTES) return undefined;
+  const freeBytes = attempt(() => readFreeBytes(directory));
+  if (freeBytes === undefined || freeBytes >= SEGMENT_BYTES) return undefined;
   return new VolumeFaultError(
     VOLUME_FULL,
     `the volume is full (${formatBytes(freeBytes)} free in ${directory}), and etcd needs ${formatBytes(SEGMENT_BYTES)} ` +
-      'for the next WAL segment: use --data-root on a larger volume, or a shorter --duration',
+      'for the next WAL segment: free up space, or use a larger volume or a shorter --duration',
   );
 }
 
@@ -188,10 +225,11 @@ function testWrite(directory: string): string | undefined {
   }
 }
 
-/** Returns an error if a full or failed volume explains why members failed. Call this before their data is removed. */
+/** Returns an error if a volume fault explains why members failed. Call this before their data is removed. */
 export function volumeFault(target: Target | undefined): VolumeFaultError | undefined {
   const directory = target?.members.find(({ dataDir }) => dataDir !== undefined)?.dataDir;
-  return directory === undefined ? undefined : findVolumeFault(dirname(directory), target?.failure());
+  if (target === undefined || directory === undefined) return undefined;
+  return removalError(target) ?? findVolumeFault(dirname(directory), target.failure());
 }
 
 function newDataDirectories(parents: readonly string[]): TempDirectory[] {

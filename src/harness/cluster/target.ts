@@ -103,6 +103,8 @@ export interface Target extends Readonly<Pick<Run['target'], Conditions>> {
   readonly data?: MemberData;
   /** Returns why a member exited unexpectedly, or undefined while all members are running. */
   failure(): string | undefined;
+  /** Returns a data directory that another process has removed. Available only for started members. */
+  readonly removedDirectory?: () => string | undefined;
   /** Stops the members and removes their data. A second call does nothing. */
   stop(): Promise<void>;
 }

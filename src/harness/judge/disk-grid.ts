@@ -55,6 +55,7 @@ export function buildGrid(input: GridInput): DiskGrid {
     const offer = offers.length === names.length ? offers[i] : offers.find((other) => other.name === target?.diskModel);
     // A simulation has no backend commits and uses up no burst credits, so it can pass a disk that the plan fails.
     if (offer?.verdict === 'fail') verdicts.push('fail');
+    const error = errors.find(({ model }) => model === name)?.text;
     return {
       name,
       cells,
@@ -62,8 +63,8 @@ export function buildGrid(input: GridInput): DiskGrid {
       probe,
       offer,
       isComplete,
-      error: errors.find(({ model }) => model === name)?.text,
-      verdict: worstVerdict([...verdicts, isComplete ? 'pass' : 'inconclusive']),
+      error,
+      verdict: worstVerdict([...verdicts, isComplete && error === undefined ? 'pass' : 'inconclusive']),
     };
   });
   const isInterrupted = rows.some(wasInterrupted);
@@ -74,6 +75,19 @@ export function buildGrid(input: GridInput): DiskGrid {
     isInterrupted,
     best: isInterrupted ? [] : plan ? chooseByPlan(rows) : chooseByResults(rows),
   };
+}
+
+/** The disks whose runs decide the settings: the recommended ones, or else the measured ones with the best verdict. */
+export function chooseAdvisedDisks({ rows, best }: DiskGrid): DiskRow[] {
+  const measured = rows.filter(({ runs }) => runs.length > 0);
+  const finished = measured.filter(({ isComplete, error }) => isComplete && error === undefined);
+  const choices = [
+    finished.filter((row) => best.includes(row)),
+    finished.filter(({ verdict }) => verdict === 'pass'),
+    finished.filter(({ verdict }) => verdict === 'inconclusive'),
+    finished,
+  ];
+  return choices.find(({ length }) => length > 0) ?? measured;
 }
 
 /** The plan's verdict on a disk. A cluster that outgrows etcd does so on any disk. */

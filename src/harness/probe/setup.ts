@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { Disk } from '../../common/base/disk.ts';
-import { UsageError } from '../../common/base/errors.ts';
+import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { Random } from '../../common/base/random.ts';
 import { findLiveEtcds, hostTree, volumeFacts, type LiveEtcd, type Tree, type VolumeFacts } from '../host/index.ts';
 import { buildProbeLimits, type MeasuredProbe } from '../judge/disk/probe.ts';
@@ -24,6 +24,8 @@ import { probedDirectory } from './scratch.ts';
 export interface ProbeOptions extends RecipeOptions {
   /** The directory for etcd's data. If it does not exist yet, its nearest existing parent is probed. */
   readonly path: string;
+  /** The path existed when the command started, so its parent is no substitute. */
+  readonly mustExist?: boolean;
   /** The name of a recipe; by default `member`. */
   readonly recipe?: string;
   /** The limit for the p99; each recipe has its default. */
@@ -107,6 +109,8 @@ export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtc
 export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironment, tree: Tree): Promise<ProbeSetup> {
   const recipe = resolveRecipe(given);
   const path = probedDirectory(given.path);
+  if (given.mustExist && !existsSync(given.path))
+    throw new OperationError(`the directory ${given.path} was removed: use a directory that no other process deletes`);
   if (given.requireMount) assertOwnMount(tree, given.path);
   const missing = `${resolve(given.path)} does not exist yet, so the probe uses ${path}. If etcd will use a dedicated volume, mount it first.`;
   const warnings = existsSync(given.path) ? [] : [{ code: 'missing-path', text: missing }];

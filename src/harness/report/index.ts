@@ -3,6 +3,7 @@
  *
  *   describe/  the content of each report, as the blocks in blocks.ts
  *   formats/   renders blocks as terminal text, Markdown and HTML; charts/ draws the HTML charts
+ *   csv/       the main table of each result, for spreadsheets
  *   junit, prometheus-text, interval-log: files for other tools
  */
 export { withHeadline } from './answer.ts';
@@ -10,11 +11,12 @@ export type { Format } from './blocks.ts';
 export { workloadLine } from './describe/run-answer.ts';
 export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
+export { renderCsv } from './csv/render.ts';
 export { renderJUnit } from './junit.ts';
 export { showProgress, type Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from '../results/result.ts';
-export { combineAdvice, buildSnippets } from './describe/settings.ts';
+export { combineAdvice, buildSnippets, resolveRecommendations } from './describe/settings.ts';
 export { snippetText } from './describe/settings-snippets.ts';
 export { planSettingsText, settingsWarning } from './describe/plan-settings.ts';
 export { rerunLine } from './describe/assessment-summary.ts';

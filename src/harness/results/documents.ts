@@ -68,6 +68,8 @@ export const AdviceSchema = documentSchema('advice', {
   recommendations: listOf(RecommendationSchema),
   findings: listOf(FindingSchema).optional(),
   sizing: SizingSchema.optional(),
+  /** For a disk comparison, the disks whose runs the advice is based on. */
+  disks: texts.optional(),
   /** The current timeouts, followed by the recommended ones if they differ. Each pair was observed for `watchS`. */
   tried: listOf(TriedSchema).optional(),
   watchS: number.optional(),

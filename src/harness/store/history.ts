@@ -11,7 +11,7 @@ import type { Result } from '../report/index.ts';
 import { runsIn } from './bundles.ts';
 import { appendLine } from './new-file.ts';
 import { parseResult } from './parse-result.ts';
-import { PROBE_FILE, readResult, readResultText, runDirectoriesIn } from './read-result.ts';
+import { COMPARISON_FILE, PROBE_FILE, readResult, readResultText, runDirectoriesIn } from './read-result.ts';
 
 interface StoredHistory {
   readonly results: readonly HistoryResult[];
@@ -29,7 +29,7 @@ const isFile = (path: string): boolean => existsSync(path) && statSync(path).isF
 /** Whether the path holds several results. An assessment's directory counts as one result. */
 export async function isHistory(path: string): Promise<boolean> {
   if (isDirectoryPath(path)) {
-    const isOneResult = ['run.json', 'report.html'].some((name) => existsSync(join(path, name)));
+    const isOneResult = ['run.json', 'report.html', COMPARISON_FILE].some((name) => existsSync(join(path, name)));
     return !isOneResult && (await listResults(path)).length > 1;
   }
   const text = await readResultText(path);

@@ -8,12 +8,12 @@ import { withHeadline, render, renderJUnit, type ResultOf } from '../report/inde
 import { renderIntervalLog } from '../report/interval-log.ts';
 import { renderPrometheusText } from '../report/prometheus-text.ts';
 import { serializeRun, type Run } from '../results/run/index.ts';
-import { describeFileError, assertDirectoryWritable } from './new-file.ts';
+import { describeFileError, assertDirectoryWritable, replaceFile } from './new-file.ts';
 import { runsIn } from './bundles.ts';
 import { partialWriter } from './partial.ts';
 import { COMPARISON_FILE, PLAN_FILE } from './read-result.ts';
 
-interface RunPaths {
+export interface RunPaths {
   readonly directory: string;
   readonly run: string;
   readonly report: string;
@@ -59,6 +59,18 @@ export async function writeComparisonPage(comparison: ResultOf<'disk-comparison'
   return page;
 }
 
+/** Stores a disk comparison, or atomically replaces its earlier state. */
+export async function writeComparisonFile(comparison: ResultOf<'disk-comparison'>, directory: string): Promise<void> {
+  const [path, text] = [join(directory, COMPARISON_FILE), `${JSON.stringify(withHeadline(comparison))}\n`];
+  try {
+    // The directory may have been removed since the previous disk.
+    makeDirectories(directory);
+    await replaceFile(path, text);
+  } catch (error) {
+    throw new OperationError(`cannot write ${path}: ${describeFileError(error)}`);
+  }
+}
+
 /** Creates a directory with one run directory per workload. Resolves to the path of the overall report. */
 export async function writeAssessmentDirectory(
   assessment: ResultOf<'assessment' | 'disk-comparison'>,
@@ -67,9 +79,9 @@ export async function writeAssessmentDirectory(
 ): Promise<string> {
   const runs = runsIn(assessment);
   const directory = created ?? (await createResultDirectory(assessment, root));
-  const [name, document] =
-    assessment.kind === 'assessment' ? [PLAN_FILE, assessment.plan] : [COMPARISON_FILE, assessment];
-  if (document) await writeNew(join(directory, name), `${JSON.stringify(withHeadline(document))}\n`);
+  if (assessment.kind === 'disk-comparison') await writeComparisonFile(assessment, directory);
+  else if (assessment.plan)
+    await writeNew(join(directory, PLAN_FILE), `${JSON.stringify(withHeadline(assessment.plan))}\n`);
   const links: string[] = [];
   for (const run of runs) links.push(relative(directory, (await writeRunDirectory(run, { root: directory })).report));
   for (const run of runs) removeIfUnused(dirname(partialRunPath(run, root)), 'run.json');

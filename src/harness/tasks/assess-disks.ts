@@ -1,7 +1,7 @@
 /** Assesses several volumes or disk models in turn. */
 import { accessSync, constants, realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { OperationError, UsageError } from '../../common/base/errors.ts';
+import { errorCode, errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
 import { readFreeBytes } from '../cluster/index.ts';
@@ -67,32 +67,42 @@ function chooseSimulationRoot({ databaseBytes, snapshot, durationS = 0 }: Assess
   return isSmall && (spareBytes ?? 0) >= MIN_SPARE_BYTES ? MEMORY_DIRECTORY : tmpdir();
 }
 
+interface GridListeners extends Omit<Listeners, 'onLoads'> {
+  /** Called after each disk, once any workload has been measured. The remaining disks are listed as not measured. */
+  readonly onDisk: (soFar: ResultOf<'disk-comparison'>) => Promise<void>;
+}
+
 /** An error on one disk does not stop the others. Rejects only if no workload was measured. */
 export function assessDisks(
   compared: readonly ComparedDisk[],
   args: AssessArguments,
   context: TaskContext,
-  listeners: Omit<Listeners, 'onLoads'>,
+  { onDisk, ...listeners }: GridListeners,
 ): Promise<ResultOf<'disk-comparison'>> {
   const { signal, progress } = context;
   return withAssessments(args, compared, context, async (assessments) => {
     const disks: DiskResult[] = [];
     const errors: { model: string; text: string }[] = [];
-    for (const [i, { name }] of compared.entries()) {
+    const names = compared.map(({ name }) => name);
+    let comparison: ResultOf<'disk-comparison'> | undefined;
+    for (const [i, name] of names.entries()) {
       if (signal.aborted) break;
       let runs: readonly Run[] = [];
       try {
         await unlessInterrupted(assessments[i]!({ ...listeners, onLoads: (soFar) => (runs = soFar.runs) }), signal);
         assertNoVolumeFault(runs);
       } catch (error) {
-        if (!(error instanceof OperationError || error instanceof UsageError)) throw error;
-        progress.note(`${name}: ${error.message}`);
-        errors.push({ model: name, text: error.message });
+        if (!(error instanceof OperationError || error instanceof UsageError || errorCode(error))) throw error;
+        const text = errorMessage(error);
+        progress.note(text.startsWith(`${name}: `) ? text : `${name}: ${text}`);
+        errors.push({ model: name, text });
       }
       disks.push(...runs.map((run) => diskResult(name, run)));
+      if (disks.length === 0) continue;
+      comparison = diskComparison({ disks, errors }, names);
+      await onDisk(comparison);
     }
-    const names = compared.map(({ name }) => name);
-    if (disks.length > 0) return diskComparison({ disks, errors }, names);
+    if (comparison !== undefined) return comparison;
     signal.throwIfAborted();
     throw new OperationError(errors[0]!.text);
   });

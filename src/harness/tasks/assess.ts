@@ -31,7 +31,13 @@ import { describedSizing, isProbeable, workloadFromPlan, probedLoad } from './pr
 import { runProbe } from './run-probe.ts';
 import { withSnapshot, resolveMemberArguments } from './started-members.ts';
 import { DEFAULT_MEMBERS, peerFacts, targetSpec } from './target-options.ts';
-import { loadSelectedProfiles, withDefaults, type ClusterArguments, WORKLOAD_FLAGS } from './your-cluster.ts';
+import {
+  loadSelectedProfiles,
+  selectProfileNames,
+  withDefaults,
+  type ClusterArguments,
+  WORKLOAD_FLAGS,
+} from './your-cluster.ts';
 
 /** The workloads that stress a control plane most: a release rollout, an event flood, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
@@ -191,13 +197,14 @@ async function prepare(
   await runPreflightChecks(profiles, specOnDisk, args);
   const scaled = profiles.map((profile) => fitProfile(profile, { rateScale: args.rateScale }));
   const { probeDurationS: durationS, enduranceBytes, requireMount } = args;
-  // With the default workloads, the probe runs the same test as `etcdmark probe`.
+  // The probe runs the same test as `etcdmark probe`, so it leaves out the default workloads that --set does not select.
   const isCustomWorkload = args.profile.length + args.set.length > 0 || (args.rateScale ?? 1) !== 1;
-  const load = plan ? workloadFromPlan(plan) : probedLoad(described, isCustomWorkload ? scaled : []);
-  const sizes = plan
-    ? { planned: load.sizing }
-    : { described: describedSizing(described, isCustomWorkload ? scaled : []) };
+  const selected = args.profile.length === 0 && args.set.length > 0 ? selectProfileNames(args, context) : undefined;
+  const probed = isCustomWorkload ? scaled.filter(({ name }) => selected?.includes(name) ?? true) : [];
+  const load = plan ? workloadFromPlan(plan) : probedLoad(described, probed);
+  const sizes = plan ? { planned: load.sizing } : { described: describedSizing(described, probed) };
   const options = {
+    mustExist: true,
     durationFlag: ASSESS_OPTIONS.probeDurationS.flag,
     ...definedOf({
       durationS,

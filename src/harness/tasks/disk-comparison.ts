@@ -1,8 +1,10 @@
 /** Runs one profile on the bundled cluster with several disk models. */
-import { UsageError } from '../../common/base/errors.ts';
+import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { unlessInterrupted } from '../../common/platform/interrupt.ts';
+import { DataDirectoryError } from '../cluster/index.ts';
 import type { ResultOf } from '../report/index.ts';
 import type { DiskResult } from '../results/documents.ts';
+import { type Run, volumeFaultText } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
 import { diskComparison, diskResult } from './disk-grid.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
@@ -13,15 +15,19 @@ import { resolveWorkload, type RunArguments, RUN_OPTIONS } from './run.ts';
 import { withSnapshot, resolveMemberArguments } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
 
+/** Receives a finished run before the next model starts. */
+type OnRun = (run: Run) => Promise<void>;
+
 export async function compareDisks(
   models: readonly string[],
   args: RunArguments,
   context: TaskContext,
+  onRun: OnRun,
 ): Promise<ResultOf<'disk-comparison'>> {
   const usable = resolveMemberArguments(RUN_OPTIONS, args, context);
   protectLiveEtcd([targetSpec(args, context)], args);
   return withLoadSetup(usable, context, (ready, live) =>
-    withSnapshot(ready, args.dataRoot, live, (checked) => compare(models, checked, live)),
+    withSnapshot(ready, args.dataRoot, live, (checked) => compare(models, checked, live, onRun)),
   );
 }
 
@@ -29,6 +35,7 @@ async function compare(
   models: readonly string[],
   args: RunArguments,
   context: TaskContext,
+  onRun: OnRun,
 ): Promise<ResultOf<'disk-comparison'>> {
   const { signal, progress } = context;
   const { profile, spec } = resolveWorkload(args, context);
@@ -39,12 +46,24 @@ async function compare(
   const steps = models.map((model) => loadSteps(model, profile, spec, args));
   progress.plan(steps.flatMap((own) => orderSteps(own)));
   const disks: DiskResult[] = [];
+  const errors: { model: string; text: string }[] = [];
   for (const [i, each] of specs.entries()) {
     if (signal.aborted) break;
     const load = { profile, spec: each, steps: steps[i]!, facts, prefix: args.prefix };
-    const run = await unlessInterrupted(measureWorkload(load, args, context), signal);
-    if (run !== undefined) disks.push(diskResult(each.diskModel, run));
+    const model = each.diskModel;
+    const run = await unlessInterrupted(measureWorkload(load, args, context), signal).catch((error: unknown) => {
+      if (!(error instanceof DataDirectoryError)) throw error;
+      errors.push({ model, text: error.message });
+    });
+    if (run === undefined) continue;
+    const fault = volumeFaultText(run);
+    if (fault !== undefined) errors.push({ model, text: fault });
+    disks.push(diskResult(model, run));
+    if (i < specs.length - 1) await onRun(run);
   }
-  if (disks.length === 0) signal.throwIfAborted();
-  return diskComparison({ disks }, models);
+  if (disks.length === 0) {
+    signal.throwIfAborted();
+    throw new OperationError(errors[0]!.text);
+  }
+  return diskComparison({ disks, errors }, models);
 }

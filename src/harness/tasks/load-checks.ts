@@ -17,6 +17,7 @@ import { prepareRunRoot } from '../store/run-directory.ts';
 import { dryRun, fitProfile, type Profile } from '../workload/index.ts';
 import { specForProfile, type LoadArguments } from './load-options.ts';
 import { checkNeighbour } from './neighbour.ts';
+import { formatChoices } from './options.ts';
 import { assertStartable } from './started-members.ts';
 import { admit } from '../cluster/admission.ts';
 import type { TaskContext } from './context.ts';
@@ -39,7 +40,7 @@ interface RemoteGenerators {
 export async function runPreflightChecks(
   profiles: readonly Profile[],
   spec: TargetSpec,
-  load: LoadArguments & RemoteGenerators,
+  load: LoadArguments & RemoteGenerators & { readonly path?: string | undefined },
 ): Promise<void> {
   const { databaseBytes = 0 } = load;
   for (const profile of profiles) assertActionsAllowed(profile, spec.kind !== 'endpoints');
@@ -65,6 +66,12 @@ export async function runPreflightChecks(
     : databaseBytes > 0
       ? 'a smaller --database-size'
       : 'a shorter --duration';
+  const remedies = [
+    // Members on another volume would not test an assessed path.
+    directory === load.path ? 'a larger volume' : 'another --data-root',
+    ...(spec.members > 1 ? ['fewer --members'] : []),
+    shrinkHint,
+  ];
   for (const profile of profiles) {
     const own = specForProfile(profile, spec, load);
     await assertStartable(own, load, '--members 3');
@@ -77,7 +84,7 @@ export async function runPreflightChecks(
     if (neededBytes <= freeBytes) continue;
     throw new OperationError(
       `${directory} has ${formatBytes(freeBytes)} free, but ${profile.name} needs about ${formatBytes(neededBytes)} ` +
-        `with ${spec.members === 1 ? '1 member' : `${spec.members} members`}: use another --data-root, fewer --members or ${shrinkHint}`,
+        `with ${spec.members === 1 ? '1 member' : `${spec.members} members`}: free up space, or use ${formatChoices(remedies)}`,
     );
   }
 }

@@ -5,6 +5,7 @@ import { capacityFacts, deriveObjects } from '../capacity/index.ts';
 
 import {
   readFreeBytes,
+  removalError,
   volumeFault,
   parseMemberSettings,
   startTarget,
@@ -148,27 +149,30 @@ async function startTargetFor(
   const members = target.members.map(({ name, clientUrl, pid, dataDir }) => ({ name, clientUrl, pid, dataDir }));
   log.info('target is ready', { kind, version, members, settings });
   if (spec.kind === 'endpoints') return { ...target, settings: { ...settings, ...toSettings(givenTimeouts(args)) } };
-  // Real etcd needs no warm-up, and a warm-up would consume the backup's free pages.
-  if (backup === undefined || kind === 'bundled') {
-    progress.update({ phase: 'warming up the members', elapsedS: 0 });
-    const failure = await warmUp(target, { clock, signal, warmUpS });
-    log.info('warmed up the members', { failure });
-    const fault = failure === undefined ? undefined : volumeFault(target);
-    if (fault !== undefined) {
-      await target.stop();
-      throw fault;
+  try {
+    // Real etcd needs no warm-up, and a warm-up would consume the backup's free pages.
+    if (backup === undefined || kind === 'bundled') {
+      progress.update({ phase: 'warming up the members', elapsedS: 0 });
+      const failure = await warmUp(target, { clock, signal, warmUpS });
+      log.info('warmed up the members', { failure });
+      const fault = failure === undefined ? undefined : volumeFault(target);
+      if (fault !== undefined) throw fault;
     }
+    const directory = realpathSync(target.members[0]!.dataDir!);
+    const { isQuotaRaised } = spec;
+    const conditions = definedOf({
+      volume: describeVolume(volumeFacts(hostTree(), directory), readFreeBytes(directory)),
+      fill: sizeBytes > 0 && backup === undefined ? { sizeBytes, isQuotaRaised } : undefined,
+      flags: args.etcdFlag.length > 0 ? flagValues(args.etcdFlag) : undefined,
+      isQuotaRaised: isQuotaRaised || undefined,
+      links: target.links && { ...target.links, ...(await timeWrites(target, clock)) },
+    });
+    return startNeighbour({ ...target, ...conditions }, args);
+  } catch (error) {
+    const removal = removalError(target);
+    await target.stop();
+    throw removal ?? error;
   }
-  const directory = realpathSync(target.members[0]!.dataDir!);
-  const { isQuotaRaised } = spec;
-  const conditions = definedOf({
-    volume: describeVolume(volumeFacts(hostTree(), directory), readFreeBytes(directory)),
-    fill: sizeBytes > 0 && backup === undefined ? { sizeBytes, isQuotaRaised } : undefined,
-    flags: args.etcdFlag.length > 0 ? flagValues(args.etcdFlag) : undefined,
-    isQuotaRaised: isQuotaRaised || undefined,
-    links: target.links && { ...target.links, ...(await timeWrites(target, clock)) },
-  });
-  return startNeighbour({ ...target, ...conditions }, args);
 }
 
 /** Times the restore, startup, compaction and defragmentation of the backup. Undefined without a backup. */
@@ -338,7 +342,7 @@ async function runOnFreshTarget(
     const probed = disk && { disk: withSizing(disk, sizing) };
     return withAdvice({ ...run, ...cluster, ...probed, warnings }, { ...capacity, sizing });
   } catch (error) {
-    throw (error instanceof OperationError ? volumeFault(target) : undefined) ?? error;
+    throw (error instanceof OperationError ? volumeFault(target) : removalError(target)) ?? error;
   } finally {
     await target.stop();
   }

@@ -1,7 +1,7 @@
 /** Runs a workload and builds the judged result. */
 import { definedOf } from '../../common/base/defined.ts';
 import { runResult } from '../assemble/run.ts';
-import { volumeFault } from '../cluster/index.ts';
+import { removalError, volumeFault } from '../cluster/index.ts';
 import { pauseCounter, startControl } from '../host/control.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import {
@@ -49,7 +49,7 @@ function buildRun(parts: RunParts, startedAt: string, options: MeasureRunOptions
   const { command, environment, facts, disk, knee, profile, seed, target } = options;
   const { saturation, ...generator } = parts.generator;
   const hasFailed = parts.total.errors > 0 || target.failure() !== undefined;
-  const volumeError = hasFailed ? volumeFault(target) : undefined;
+  const volumeError = hasFailed ? volumeFault(target) : removalError(target);
   const judged = runResult({
     schemaVersion: RUN_SCHEMA_VERSION,
     kind: 'run',

@@ -41,23 +41,18 @@ export function neighbourFlags(spec: TargetSpec, { neighbour }: NeighbourArgumen
 }
 
 /** Runs the neighbour until the returned target is stopped. If the neighbour fails, so does the run. */
-export async function startNeighbour(target: Target, { neighbour }: NeighbourArguments): Promise<Target> {
+export function startNeighbour(target: Target, { neighbour }: NeighbourArguments): Target {
   if (neighbour === undefined) return target;
   if (target.diskModel !== undefined) return { ...target, neighbour };
-  try {
-    // Create it next to the data directories, so that it is removed with them even if this process is killed.
-    const directory = mkdtempSync(join(dirname(target.members[0]!.dataDir!), 'neighbour-'));
-    const load = workerRunner(nodeDisk()).start({ ...neighbourSpec(neighbour, directory), seed: 1 }, () => undefined);
-    let failure: string | undefined;
-    const ended = load.ended.catch((error: unknown) => (failure = `${neighbour} failed: ${errorMessage(error)}`));
-    const stop = async (): Promise<void> => {
-      load.stop();
-      await ended;
-      await target.stop();
-    };
-    return { ...target, neighbour, failure: () => target.failure() ?? failure, stop };
-  } catch (error) {
+  // Create it next to the data directories, so that it is removed with them even if this process is killed.
+  const directory = mkdtempSync(join(dirname(target.members[0]!.dataDir!), 'neighbour-'));
+  const load = workerRunner(nodeDisk()).start({ ...neighbourSpec(neighbour, directory), seed: 1 }, () => undefined);
+  let failure: string | undefined;
+  const ended = load.ended.catch((error: unknown) => (failure = `${neighbour} failed: ${errorMessage(error)}`));
+  const stop = async (): Promise<void> => {
+    load.stop();
+    await ended;
     await target.stop();
-    throw error;
-  }
+  };
+  return { ...target, neighbour, failure: () => target.failure() ?? failure, stop };
 }

@@ -1,4 +1,5 @@
 /** Measures a volume and judges the result. */
+import { existsSync } from 'node:fs';
 import { OperationError } from '../../common/base/errors.ts';
 import { probeResult } from '../assemble/probe.ts';
 import {
@@ -41,12 +42,15 @@ export async function runProbes(
   probe = runProbe,
 ): Promise<Probe[]> {
   for (const path of paths) probedDirectory(path);
+  const existing = paths.filter((path) => existsSync(path));
   const probes: Probe[] = [];
   for (const [i, path] of paths.entries()) {
     if (i > 0 && environment.signal?.aborted === true) break;
     const onProgress = (progress: ProbeProgress): void => environment.onProgress?.(progress, i);
     try {
-      probes.push(await probe({ ...options, path }, { ...environment, onProgress }));
+      probes.push(
+        await probe({ ...options, path, mustExist: existing.includes(path) }, { ...environment, onProgress }),
+      );
     } catch (error) {
       if (onFailure === undefined || !(error instanceof OperationError)) throw error;
       onFailure(error);

@@ -65,14 +65,19 @@ export function selectProfileNames(
   return (nodes ?? pods) === undefined ? [] : [STEADY_PROFILE];
 }
 
-/** Loads the selected profiles, or else the command's defaults, and adds the nodes' steady-state traffic to each. */
+/**
+ * Loads the selected profiles, or else the command's defaults, and adds the nodes' steady-state traffic to each. A parameter of one
+ * default profile keeps the others.
+ */
 export function loadSelectedProfiles(
   args: ClusterArguments,
   context: Context,
   fallback: readonly string[] = [],
 ): Profile[] {
   const isChosen = args.profile.length + args.set.length > 0;
-  const names = isChosen || fallback.length === 0 ? selectProfileNames(args, context) : fallback;
+  const selected = isChosen || fallback.length === 0 ? selectProfileNames(args, context) : fallback;
+  const keepsDefaults = args.profile.length === 0 && selected.some((name) => fallback.includes(name));
+  const names = keepsDefaults ? [...new Set([...fallback, ...selected])] : selected;
   return loadProfiles(names, {
     nodes: args.nodes,
     pods: args.pods,

@@ -119,6 +119,9 @@ const LearnedSchema = z.strictObject({
   stored: z.record(NameSchema, z.strictObject({ count: PositiveSchema, size: SizeSchema }).partial()).default({}),
 });
 
+const SEVERAL_JOBS_HINT =
+  'Give one value, or find the most jobs that a disk sustains with etcdmark probe DIRECTORY --find-knee';
+
 const ProfileSchema = z.strictObject({
   schemaVersion: z.literal(PROFILE_SCHEMA_VERSION),
   name: NameSchema,
@@ -226,7 +229,9 @@ export function parseProfile(data: unknown, where: string, set?: Readonly<Record
     const place = wrong.path.join('.');
     const name = filled.names.get(place);
     const text = name === undefined ? wrong.text : wrong.text.replace(`${place}: `, '');
-    throw new UsageError(`--set${name === undefined ? '' : ` ${name}=${set![name]}`}: ${text}`);
+    if (name === undefined) throw new UsageError(`--set: ${text}`);
+    const hint = name === 'jobs' && set![name]!.includes(',') ? `. ${SEVERAL_JOBS_HINT}` : '';
+    throw new UsageError(`--set ${name}=${set![name]}: ${text}${hint}`);
   }
   const { whenSet, ...profile } = ProfileSchema.parse(filled.data);
   if (set === undefined) return profile;

@@ -43,6 +43,8 @@ export function readSlo(written: string, flag?: string): Slo | ErrorSlo | undefi
 }
 
 export function invalidSloText(written: string): string {
+  if (/wal|fsync/i.test(written))
+    return `'${written}' is not a valid SLO, because an SLO applies to requests. A run checks the WAL fsync p99 by default; to test a disk against your own limit, use etcdmark probe DIRECTORY --budget 5ms`;
   return `'${written}' is not a valid SLO: use a latency such as p99<50ms, or an error rate such as errors<1% or errors<=0%`;
 }
 

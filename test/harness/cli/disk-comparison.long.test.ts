@@ -37,6 +37,24 @@ it('assesses simulated disks without a disk probe, and stores a result that repo
   ]);
   expect(result.recommended).toEqual(['gp3']);
   expect(JSON.parse(await output(`report ${stored()[0]} --json`))).toEqual(result);
+  expect(stored()).toHaveLength(1);
+
+  const advise = `advise ${stored()[0]} --peer-rtt-ms 140`;
+  expect(JSON.parse(await output(`${advise} --json`)).disks).toEqual(['gp3']);
+  expect(await output(advise)).toContain('gp3');
+  expect(await output(`${advise} --format flags`)).toContain('--heartbeat-interval=');
+});
+
+it('keeps all default workloads with --jobs and --nodes, and probes with the jobs', async () => {
+  const { runs, disk } = JSON.parse(
+    await output(`assess ROOT/a --jobs 20 --nodes 5 --probe-duration 1s ${LIGHT} --json`),
+  );
+  expect(runs.map(({ profile, cluster }) => [profile.name, cluster.nodes, cluster.parameters])).toEqual([
+    ['kubectl-apply-storm', 5, undefined],
+    ['event-flood', 5, undefined],
+    ['ci-200-jobs', 5, { jobs: '20' }],
+  ]);
+  expect(disk.load.jobLoad).toBeDefined();
 });
 
 it('probes each path, runs the workload, and leaves nothing behind', async () => {

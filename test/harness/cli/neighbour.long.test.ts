@@ -22,7 +22,7 @@ it('delays WAL fsyncs on a simulated disk with --neighbour image-pull', async ()
 it('runs a noisy neighbor that writes to the members’ disk, and removes its files', async () => {
   const dataRoot = mkdtempSync(join(directory, 'data-'));
   const started = await startTarget({ kind: 'bundled', members: 1, dataRoot }, { clock: realClock() });
-  const target = await startNeighbour(started, { neighbour: 'log-writer' });
+  const target = startNeighbour(started, { neighbour: 'log-writer' });
   try {
     await vi.waitFor(() => {
       const log = readdirSync(dataRoot, { recursive: true, encoding: 'utf8' }).find((name) =>

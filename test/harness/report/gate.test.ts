@@ -245,6 +245,25 @@ describe('the summary of a performance regression gate', () => {
     expect(text).toMatch(/^✓ PASS No regressions beyond the margins, 1 warning\..* ! CPU time per write .* \+3\.5%/);
   });
 
+  it('states the value of an outlier, and no ratio, if the medians are below the noise floor', async () => {
+    const gate = documentOf(pairsOf(12, 1));
+    const spike = {
+      metric: 'slowWriteShare',
+      verdict: 'pass',
+      action: 'fail',
+      text: '',
+      pairs: 12,
+      baseline: 0,
+      candidate: 0,
+      smallestEffect: 1,
+      worseIn: 1,
+      worstRatio: 6,
+    };
+    const text = await markdownOf({ ...gate, results: [spike] });
+    expect(text).toMatch(/1 of 12 pairs.* 3%/);
+    expect(text).not.toContain('×');
+  });
+
   it('mentions an outlier among the paired runs even if the gate passes', async () => {
     const text = await summaryOf(documentOf(pairsWith(30, (i) => ({ readP50Ms: i === 3 ? 5 : 0.5 }))));
     expect(text).toMatch(/^✓ PASS.* ! Read latency p50 was up to 10× worse in 1 of 30 pairs\./);

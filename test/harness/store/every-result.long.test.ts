@@ -23,7 +23,7 @@ function saved(content: string | Buffer, name = 'result.json'): string {
 
 async function expectToOpen(json: string): Promise<void> {
   const file = saved(json);
-  for (const format of ['text', 'markdown', 'html']) {
+  for (const format of ['text', 'markdown', 'html', 'csv']) {
     const { stdout, stderr, exitCode } = await runCli(['report', file, '--format', format]);
     expect([exitCode, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(format === 'html' ? /^<!doctype html>/i : /\w/);

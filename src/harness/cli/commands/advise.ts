@@ -2,9 +2,10 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { strictestRecommendations, combineRunSizings } from '../../judge/assessment.ts';
+import { buildGrid, chooseAdvisedDisks } from '../../judge/disk-grid.ts';
 import { commonFindings } from '../../wording/run/findings.ts';
 import { withAdvice } from '../../assemble/run.ts';
-import { combineAdvice, buildSnippets, snippetText } from '../../report/index.ts';
+import { combineAdvice, buildSnippets, resolveRecommendations, snippetText } from '../../report/index.ts';
 import { SETTING_FORMATS } from '../../report/settings-text.ts';
 import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
@@ -75,7 +76,7 @@ export const adviseCommand = defineCommand({
     const stored = await readResult(args.run);
     const verify = async (
       observed: Observation,
-      advice: Pick<ResultOf<'advice'>, 'recommendations' | 'sizing'>,
+      advice: Pick<ResultOf<'advice'>, 'recommendations' | 'sizing' | 'disks'>,
     ): Promise<typeof EXIT.done> => {
       protectLiveEtcd([{ kind: 'bundled' }], args, 'set TMPDIR to a directory on another disk');
       const binary = args.etcd && (await resolveEtcd(args.etcd, { ...args, snapshot: undefined }, context));
@@ -97,34 +98,40 @@ export const adviseCommand = defineCommand({
         { recommendations: [] },
       );
     }
-    if (stored.kind !== 'run' && stored.kind !== 'assessment') {
+    if (stored.kind !== 'run' && stored.kind !== 'assessment' && stored.kind !== 'disk-comparison') {
       const what = stored.kind === 'probe' ? 'disk probe' : `${stored.kind} document`;
       throw new UsageError(
         `${args.run} is a ${what}: advise needs a run. With --verify, it also takes the JSON of plan, probe, fleet probe, and diagnose without --watch`,
       );
     }
     const facts = { ...(await peerFacts(args, context)), ...(timeouts && { timeouts }) };
-    const runs = runsIn(stored).map((run) => withAdvice(run, { ...facts, ...missingSizing(run) }));
+    const rows = stored.kind === 'disk-comparison' ? chooseAdvisedDisks(buildGrid(stored)) : undefined;
+    const disks = rows?.map(({ name }) => name);
+    const runs = (rows?.flatMap((row) => row.runs) ?? runsIn(stored)).map((run) =>
+      withAdvice(run, { ...facts, ...missingSizing(run) }),
+    );
     const findings = commonFindings(runs);
     const recommendations = strictestRecommendations(runs.map((run) => run.recommendations));
     const sizing = combineRunSizings(runs);
-    if (args.verify) return verify(observedInRuns(runs), { recommendations, sizing });
-    const updated = stored.kind === 'run' ? runs[0]! : bundleAssessment(runs);
+    if (args.verify) return verify(observedInRuns(runs), { recommendations, sizing, disks });
+    const advice = { schemaVersion: 1, kind: 'advice', findings, recommendations, sizing, disks } as const;
+    const combined = combineAdvice(runs);
+    // The verdict of some disks is not that of their grid, so a grid gets only the advice.
+    const updated = disks
+      ? { ...advice, recommendations: resolveRecommendations(combined) }
+      : stored.kind === 'run'
+        ? runs[0]!
+        : bundleAssessment(runs);
     const source = { resultPath: args.run, peerRttMs: facts.peerRtt?.meanMs };
     if (args.format !== undefined && !args.json) {
-      const snippets = buildSnippets(combineAdvice(runs));
+      const snippets = buildSnippets(combined);
       context.stdout.write(snippetText(snippets, args.format));
       if (args.format === 'flags' && snippets.warning) context.stderr.write(`etcdmark: ${snippets.warning}\n`);
       // No setting can fix a failing disk, so append the finding as a comment.
       const fault = findings.find(({ code, severity }) => code.startsWith('disk-') && severity === 'critical');
       if (fault !== undefined) context.stdout.write(`# ${`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')}\n`);
     } else {
-      await print(
-        args.json ? { schemaVersion: 1, kind: 'advice', findings, recommendations, sizing } : updated,
-        args,
-        context,
-        source,
-      );
+      await print(args.json ? advice : updated, args, context, source);
     }
     await saveReports(updated, args, context, source);
     return EXIT.done;

@@ -7,6 +7,7 @@ import { VolumeFaultError } from '../../cluster/index.ts';
 import { withHeadline, type ResultOf } from '../../report/index.ts';
 import { type Probe, VOLUME_FAILED } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
+import { createGridWriter } from '../../store/grid-directory.ts';
 import { createResultDirectory, writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { assessDisks, listComparedDisks } from '../../tasks/assess-disks.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
@@ -58,6 +59,7 @@ export const assessCommand = defineCommand({
     const compared = listComparedDisks(paths, args, context);
     const { signal, log } = context;
     const autosaver = createProbeAutosaver(context);
+    const gridWriter = createGridWriter(args.output, (text) => context.progress.note(text));
     const probes: Probe[] = [];
     let partialAssessment: ResultOf<'assessment'> | undefined;
     const saveAssessment = async (assessment: ResultOf<'assessment' | 'disk-comparison'>): Promise<void> => {
@@ -68,7 +70,8 @@ export const assessCommand = defineCommand({
         probes.some(({ path }) => !storedPaths.includes(path)),
       );
       // If this fails, so does storing the runs, which reports the error.
-      const resultPath = await createResultDirectory(assessment, args.output).catch(() => undefined);
+      const resultPath =
+        gridWriter.directory() ?? (await createResultDirectory(assessment, args.output).catch(() => undefined));
       // Print before storing, because the disk may be full by now.
       await print(assessment, args, context, { ...detailOptions(args), resultPath });
       let directory: string | undefined;
@@ -91,6 +94,7 @@ export const assessCommand = defineCommand({
     const listeners = {
       onPartial: autosaver.soFar,
       onProbe: (probe: Probe) => probes.push(probe),
+      onDisk: gridWriter.write,
       onLoads: (some: ResultOf<'assessment'>) => (partialAssessment = some),
     };
     const task = compared ? assessDisks(compared, args, context, listeners) : assessTask(args, context, listeners);

@@ -10,6 +10,7 @@ import { readResult } from '../../store/read-result.ts';
 import { listOption, option, required, toggle } from '../../tasks/options.ts';
 import { oneOf, text, storedResult } from '../../tasks/value-kinds.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
+import { formatForFile } from '../output-format.ts';
 import { outputFile } from '../outputs.ts';
 import { UNSHARED_REPORT_OPTION, printOrSave, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -35,7 +36,11 @@ export const compareCommand = defineCommand({
     machineChanged: toggle('--machine-changed', 'Allow different hosts, when the host is the change under test'),
     report: UNSHARED_REPORT_OPTION,
     ...UNSHARED_CI_OPTIONS,
-    format: option('--format', oneOf(['text', 'markdown', 'html']), 'Output format', 'text'),
+    format: option(
+      '--format',
+      oneOf(['text', 'markdown', 'html', 'csv']),
+      'Output format (default: text, or csv for --output FILE.csv)',
+    ),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
   },
   run: async (args, context) => {
@@ -62,7 +67,7 @@ export const compareCommand = defineCommand({
       args.history === undefined
         ? pairComparison(compareStored(runs, args.machineChanged))
         : await compareLatestRun(args.history, runs, args.machineChanged);
-    await printOrSave(comparison, args, context);
+    await printOrSave(comparison, { ...args, format: args.format ?? formatForFile(args.output, 'text') }, context);
     await saveReports(comparison, args, context);
     return verdictExitCode(comparison.verdict);
   },

@@ -1,8 +1,7 @@
 /** `etcdmark plan`: sizes etcd for a cluster and compares disks. */
-import { extname } from 'node:path';
 import { EXIT } from '../../../common/platform/process.ts';
 import { SETTING_FORMATS } from '../../report/settings-text.ts';
-import { planSettingsText, render, settingsWarning } from '../../report/index.ts';
+import { planSettingsText, settingsWarning } from '../../report/index.ts';
 import { option } from '../../tasks/options.ts';
 import { oneOf } from '../../tasks/value-kinds.ts';
 import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
@@ -17,16 +16,11 @@ import {
   printOrSave,
   printPath,
   UNSHARED_CI_OPTIONS,
+  saveReport,
   saveReports,
 } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 import { conclude } from '../../tasks/conclude.ts';
-
-const OTHER_FORMATS = new Map([
-  ['.json', 'For JSON, use --json > FILE'],
-  ['.md', 'For Markdown, use --format markdown --output FILE'],
-  ['.pdf', 'For a PDF, save it as plan.html and print it from a browser'],
-]);
 
 export const planCommand = defineCommand({
   name: 'plan',
@@ -51,15 +45,15 @@ export const planCommand = defineCommand({
     format: {
       ...option(
         '--format',
-        oneOf(['markdown', ...SETTING_FORMATS]),
-        'Print the plan as Markdown, or only the etcd settings as a snippet',
+        oneOf(['markdown', 'csv', ...SETTING_FORMATS]),
+        'Print the plan as Markdown or CSV, or only the etcd settings as a snippet',
       ),
       rules: [{ ignores: ['--details'] }],
     },
     details: DETAILS_OPTION,
     report: UNSHARED_REPORT_OPTION,
     ...UNSHARED_CI_OPTIONS,
-    output: outputFile('--output', 'Write --format markdown output to this new file; otherwise the same as --report'),
+    output: outputFile('--output', 'Write --format markdown or csv to this new file; otherwise the same as --report'),
   },
   common: [
     '--nodes',
@@ -75,11 +69,7 @@ export const planCommand = defineCommand({
   run: async (args, context) => {
     const { stdout } = context;
     const plan = await conclude(await planTask(args, context), context);
-    for (const page of args.format === 'markdown' ? [args.report] : [args.output, args.report]) {
-      const other = OTHER_FORMATS.get(extname(page ?? '').toLowerCase());
-      if (other !== undefined) context.stderr.write(`etcdmark: ${page} will contain HTML. ${other}\n`);
-    }
-    if (args.format === 'markdown') {
+    if (args.format === 'markdown' || args.format === 'csv') {
       await printOrSave(plan, { ...args, format: args.format }, context);
       await saveReports(plan, args, context);
       return EXIT.done;
@@ -91,7 +81,7 @@ export const planCommand = defineCommand({
     const { output } = args;
     if (output !== undefined) {
       await context.tryOutput(async () => {
-        await context.save('--output', output, await render(plan, 'html'));
+        await saveReport(plan, { flag: '--output', path: output }, context);
         printPath('\nReport', output, args, context);
       });
     }

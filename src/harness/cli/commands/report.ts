@@ -11,6 +11,7 @@ import { asDiskGrid } from '../../tasks/disk-grid.ts';
 import { listOption, option } from '../../tasks/options.ts';
 import { oneOf, storedResult } from '../../tasks/value-kinds.ts';
 import { defineCommand, jsonText } from '../command.ts';
+import { formatForFile } from '../output-format.ts';
 import { outputFile } from '../outputs.ts';
 import {
   DETAILS_OPTION,
@@ -31,6 +32,7 @@ export const reportCommand = defineCommand({
     ['report nights --report trend.html', 'Chart trends from a directory of runs or a gate --history file'],
     ['report history/probe-*.json --report disk.html', 'Chart one disk over time, or rank several disks'],
     ['report RUN --format markdown', 'Print a summary for a CI job'],
+    ['report RUN --format csv', 'Print the main table for a spreadsheet'],
     ['report --schema probe', 'Print the JSON Schema of probe --json'],
   ],
   options: {
@@ -44,8 +46,8 @@ export const reportCommand = defineCommand({
     ...UNSHARED_CI_OPTIONS,
     format: option(
       '--format',
-      oneOf(['html', 'markdown', 'text']),
-      'Output format (default: text on a terminal or with --details or --report, otherwise html)',
+      oneOf(['html', 'markdown', 'text', 'csv']),
+      'Output format (default: csv for --output FILE.csv, text on a terminal or with --details or --report, otherwise html)',
     ),
     output: {
       ...outputFile('--output', 'Write to a file instead of stdout'),
@@ -76,7 +78,7 @@ export const reportCommand = defineCommand({
     // `details` in the settings applies to all commands, and must not switch `report RUN > page.html` to text.
     const details = args.details && !context.presetFlags?.includes('--details');
     const prefersText = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
-    const format = args.format ?? (output === undefined && prefersText ? 'text' : 'html');
+    const format = args.format ?? formatForFile(output, output === undefined && prefersText ? 'text' : 'html');
     const links = await linksToRuns(result, paths[0], output ?? '.');
     // A pipe cannot be read again.
     const resultPath = paths.length === 1 && !/^(-|\/dev\/(stdin|fd\/\d+))$/.test(paths[0]!) ? paths[0] : undefined;

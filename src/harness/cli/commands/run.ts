@@ -1,9 +1,15 @@
 /** `etcdmark run`: runs one workload against a target and stores the result. */
+import { OperationError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { volumeFaultText } from '../../results/run/index.ts';
+import { type Run, volumeFaultText } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
-import { createResultDirectory, writeComparisonPage, writeRunDirectory } from '../../store/run-directory.ts';
+import {
+  createResultDirectory,
+  type RunPaths,
+  writeComparisonPage,
+  writeRunDirectory,
+} from '../../store/run-directory.ts';
 import { compareDisks } from '../../tasks/disk-comparison.ts';
 import { assertNoVolumeFault } from '../../tasks/load-options.ts';
 import { toggle } from '../../tasks/options.ts';
@@ -60,19 +66,25 @@ export const runCommand = defineCommand({
       return EXIT.done;
     }
     const models = args.diskModel === undefined ? [] : splitList(args.diskModel);
-    const measured = models.length > 1 ? await compareDisks(models, args, context) : await runTask(args, context);
+    const stored = new Map<Run, RunPaths | undefined>();
+    // A run that cannot be stored yet is tried again at the end, which reports the error.
+    const storeEarly = async (run: Run): Promise<void> =>
+      void stored.set(run, await writeRunDirectory(run, { root: args.output }).catch(() => undefined));
+    const measured =
+      models.length > 1 ? await compareDisks(models, args, context, storeEarly) : await runTask(args, context);
     const result = await conclude(measured, context);
     const runs = runsIn(result);
     // If this fails, so does storing the run, which reports the error.
     const resultPath =
       result.kind === 'run' ? await createResultDirectory(result, args.output).catch(() => undefined) : undefined;
     // Print before storing, because the disk may be full by now.
-    if (args.json || runs.every((run) => volumeFaultText(run) === undefined))
+    if (args.json || runs.some((run) => volumeFaultText(run) === undefined))
       await print(result, args, context, { ...detailOptions(args), resultPath });
     if (!args.json) stdout.write('\n');
     for (const run of runs) {
       await context.tryOutput(async () => {
-        const { report, directory } = await writeRunDirectory(run, { root: args.output, created: resultPath });
+        const { report, directory } =
+          stored.get(run) ?? (await writeRunDirectory(run, { root: args.output, created: resultPath }));
         log.info('stored the run', { report });
         printPath('Report', report, args, context);
         if (result.kind !== 'disk-comparison' || run !== runs.at(-1)) return;
@@ -81,6 +93,7 @@ export const runCommand = defineCommand({
     }
     await saveReports(result, args, context, { resultPath });
     assertNoVolumeFault(runs);
+    if (result.kind === 'disk-comparison' && result.errors) throw new OperationError(result.errors[0]!.text);
     return verdictExitCode(result.verdict);
   },
 });

@@ -16,17 +16,21 @@ import {
   section,
 } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { joined } from './parts.ts';
+import { AND, joined } from './parts.ts';
 import { probeRemarks } from './probe-answer.ts';
 import { settingsSection } from './settings.ts';
 import { describeTrials } from './timeout-trials.ts';
 
 export function describeAdvice(advice: ResultOf<'advice'>): Blocks {
-  const { findings = [], recommendations, sizing, tried } = advice;
+  const { findings = [], recommendations, sizing, tried, disks } = advice;
   const settings = settingsSection({ recommendations, sizing });
   if (tried !== undefined) return [describeTrials(tried, advice), reportOnly(settings)];
   return [
-    answer({ subject: 'Advice', text: `Recommendations for ${pluralize(recommendations.length, 'etcd setting')}` }),
+    answer({
+      subject: 'Advice',
+      text: `Recommendations for ${pluralize(recommendations.length, 'etcd setting')}`,
+      about: disks && `Based on the runs on ${AND.format(disks)}.`,
+    }),
     section('Findings', cards(findings.map(findingCard))),
     settings,
   ];

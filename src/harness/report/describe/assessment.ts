@@ -44,7 +44,7 @@ import type { ReportOptions } from '../options.ts';
 import { actionsFor, infoNote } from './advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { appendixSection, orderSection, runAnchor } from './handover.ts';
-import { paceText } from './pace.ts';
+import { paceSummary, paceText } from './pace.ts';
 import {
   byPercentile,
   ifKnown,
@@ -90,7 +90,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       notes: [
         ...head.notes,
         ...(head.verdict === 'pass' ? titles : []),
-        ...runs.map((run) => ({ text: paceText(run) })).filter(({ text }) => text !== ''),
+        ...runs.map((run) => ({ text: paceSummary(run) })).filter(({ text }) => text !== ''),
       ],
       next: [
         ...head.next,

@@ -39,9 +39,10 @@ export function acceptSection(gate: ResultOf<'gate'>): Blocks {
   const file = acceptedFile(gate);
   if (file === undefined) return undefined;
   const advice = 'Save this to a file, edit the reason, and rerun with --accepted FILE:';
-  const title =
-    failedMetrics(gate.results).length > 0 ? 'To accept this regression' : 'To accept the untested differences';
-  return section(title, paragraph(advice), paste(file, 'yaml'));
+  if (failedMetrics(gate.results).length === 0)
+    return section('To accept the untested differences', paragraph(advice), paste(file, 'yaml'));
+  const basis = 'Limits are the worst plausible value plus a margin, so that a rerun can pass.';
+  return section('To accept this regression', paragraph(`${basis} ${advice}`), paste(file, 'yaml'));
 }
 
 /** Assumed: about one Kubernetes release cycle. */

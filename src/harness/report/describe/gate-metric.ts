@@ -107,6 +107,7 @@ export function boundsText(result: MetricResult): string | undefined {
 export function intervalText(result: MetricResult): string | undefined {
   const { metric, pairs, worseIn, worstRatio } = result;
   if (worseIn && isClusterMetric(metric)) return `over threshold in ${worseIn} of ${pluralize(pairs, 'round')}`;
+  if (worseIn && isBelowFloor(result)) return `spiked in ${worseIn} of ${pluralize(pairs, 'pair')}`;
   if (worseIn) return `up to ${formatNumber(worstRatio ?? NaN)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}`;
   return ifKnown(boundsText(result), (bounds) => `${bounds}%`);
 }

@@ -2,7 +2,7 @@
 import { isClusterMetric, KEY_METRICS, metricOf } from '../../judge/gate/metrics.ts';
 import { findMissingEvidence } from '../../judge/gate/missing-evidence.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
-import { decidingResult, isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
+import { decidingResult, isBelowFloor, isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
 import { differInMinorVersion, UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import type { MetricResult } from '../../results/gate.ts';
 import type { ResultOf } from '../../results/result.ts';
@@ -122,7 +122,12 @@ export function warningText(result: MetricResult): string {
 }
 
 function outlierText(result: MetricResult): string {
-  const { worstRatio = NaN, worseIn, pairs } = result;
+  const { metric, worstRatio = NaN, worseIn, pairs } = result;
+  if (isBelowFloor(result)) {
+    // The ratio is relative to the noise floor, which the table does not show.
+    const peak = shownMetric(metric).format(worstRatio * metricOf(metric).floor!);
+    return `${metricLabel(result)} spiked in ${worseIn} of ${pluralize(pairs, 'pair')}, peaking at ${peak} or more. The table shows the median pair.`;
+  }
   return `${metricLabel(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}.`;
 }
 

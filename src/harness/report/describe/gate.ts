@@ -70,6 +70,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const note =
     'Baseline and Candidate are geometric means, or medians if one is below the metric’s noise floor. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
   const all = table({ columns, rows, note });
+  const coverage = gate.notes.filter((_, i) => i === gate.coverageNoteIndex);
   const labels = formatLabels(environment).join(', ');
   const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
   return [
@@ -91,11 +92,8 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
         });
       }),
       snapshotTable({ Baseline: gate.baseline.snapshot, Candidate: gate.candidate.snapshot }),
-      list(
-        [disk, ...gate.notes.filter((_, i) => i === gate.coverageNoteIndex), labels && `Labels: ${labels}`].filter(
-          Boolean,
-        ),
-      ),
+      list([disk, labels && `Labels: ${labels}`].filter(Boolean)),
+      coverage.length > 0 && [terminalOnly(list(coverage)), collapsed('Coverage', list(coverage))],
     ),
     reproduceSection(gate.command, environment),
   ];

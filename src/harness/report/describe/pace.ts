@@ -12,8 +12,18 @@ import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } fr
 import { joined, roughly } from './parts.ts';
 
 /** Returns an empty string if the workload has no rollout and no jobs. */
-export function paceText({ rollout, jobs }: Pace): string {
+export function paceSummary({ rollout, jobs }: Pace): string {
   return joined([rollout && rolloutText(rollout), jobs && jobsText(jobs)], ' ');
+}
+
+/** The summary, with the caveat that a full report adds. */
+export function paceText(pace: Pace): string {
+  return joined([paceSummary(pace), pace.jobs && rateLimitText(pace.jobs)], ' ');
+}
+
+function rateLimitText({ neededQps, controllerQps }: JobsPace): string | undefined {
+  if (controllerQps !== undefined || neededQps <= DEFAULT_CONTROLLER_QPS) return undefined;
+  return `The Job controller needs ${formatCount(Math.ceil(neededQps))} requests/s to keep up. If your cluster uses the default rate limit, add --set controller-qps=${DEFAULT_CONTROLLER_QPS}.`;
 }
 
 /** Says how much of a rollout the workload covers. Returns an empty string if it covers exactly one rollout. */
@@ -59,7 +69,7 @@ function bottleneckText({ decidedBy, controllerQps, leastReadyS, etcdWriteMs = 0
   }
 }
 
-function jobsText({ atOnce, perS, jobS, lifeS, neededQps, controllerQps, pipeline }: JobsPace): string {
+function jobsText({ atOnce, perS, jobS, lifeS, neededQps, pipeline }: JobsPace): string {
   const jobs = `${pluralize(atOnce, 'concurrent job')} (${formatSeconds(lifeS)} each)`;
   const sentences = [
     perS >= 1
@@ -69,9 +79,6 @@ function jobsText({ atOnce, perS, jobS, lifeS, neededQps, controllerQps, pipelin
       `Each job stores a pipeline run (${formatBytes(pipeline.runBytes)}) and ${pluralize(pipeline.tasks, 'task')} (${formatBytes(pipeline.taskBytes)} each) with their pods, and is deleted ${formatSeconds(pipeline.keptS)} after it finishes.`,
     lifeS > jobS &&
       `The Job controller’s rate limit (${formatCount(neededQps)} requests/s) slows the jobs down. Without it, each job takes ${formatSeconds(jobS)}.`,
-    controllerQps === undefined &&
-      neededQps > DEFAULT_CONTROLLER_QPS &&
-      `The Job controller needs ${formatCount(Math.ceil(neededQps))} requests/s to keep up. If your cluster uses the default rate limit, add --set controller-qps=${DEFAULT_CONTROLLER_QPS}.`,
   ];
   return joined(sentences, ' ');
 }

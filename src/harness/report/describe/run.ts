@@ -19,7 +19,7 @@ import {
 import { latencyBreakdownChart } from '../charts/time-spent.ts';
 import type { ReportOptions } from '../options.ts';
 import { findingCard, infoNote } from './advice.ts';
-import { coverageText, notIncludedText, paceText } from './pace.ts';
+import { coverageText, notIncludedText, paceSummary, paceText } from './pace.ts';
 import { ifKnown, joined, hostLabel, reproduceSection, speedText } from './parts.ts';
 import { isExplained, runHeadline, statedReason } from './run-answer.ts';
 import { runChecks } from './run-checks.ts';
@@ -64,7 +64,7 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
     return answer({
       ...head,
       settings: flat(settingChanges(advice)),
-      notes: [...head.notes, ...[paceText(run)].flatMap((text) => (text ? { text } : [])), ...titles],
+      notes: [...head.notes, ...[paceSummary(run)].flatMap((text) => (text ? { text } : [])), ...titles],
       next: verdict === 'pass' ? latencyHint(run) : ['Add --details for the full analysis.'],
     });
   }

@@ -68,7 +68,7 @@ function hasStartedMembers({ runs = [] }: Advice): boolean {
 }
 
 /** Resolves each recommendation to a single value, and drops current values that are not the user's. */
-function resolveRecommendations(advice: Advice): Recommendation[] {
+export function resolveRecommendations(advice: Advice): Recommendation[] {
   return advice.recommendations.map((recommendation) => {
     const isLowered = !(recommendation.setting in NEVER_LOWERED_DEFAULTS);
     if (isLowered)

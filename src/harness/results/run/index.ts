@@ -26,6 +26,7 @@ export {
   type VolumeFault,
   RUN_SCHEMA_VERSION,
   VOLUME_FAILED,
+  DIRECTORY_REMOVED,
   VOLUME_FULL,
   listViolations,
 } from './run.ts';

@@ -529,13 +529,18 @@ export const VOLUME_FULL = 'volume-full';
 /** The warning code for a data volume that became read-only or returned I/O errors, which also invalidates the run. */
 export const VOLUME_FAILED = 'volume-failed';
 
-export type VolumeFault = typeof VOLUME_FULL | typeof VOLUME_FAILED;
+/** The warning code for a data directory that was removed while its members ran, which also invalidates the run. */
+export const DIRECTORY_REMOVED = 'directory-removed';
+
+export type VolumeFault = typeof VOLUME_FULL | typeof VOLUME_FAILED | typeof DIRECTORY_REMOVED;
 
 export function volumeFaultCode({ warnings = [] }: Pick<Run, 'warnings'>): VolumeFault | undefined {
-  return ([VOLUME_FAILED, VOLUME_FULL] as const).find((fault) => warnings.some(({ code }) => code === fault));
+  return ([VOLUME_FAILED, VOLUME_FULL, DIRECTORY_REMOVED] as const).find((fault) =>
+    warnings.some(({ code }) => code === fault),
+  );
 }
 
-/** The warning's text; undefined if the volume neither filled up nor failed. */
+/** The warning's text; undefined if the run has no volume fault. */
 export function volumeFaultText({ warnings }: Pick<Run, 'warnings'>): string | undefined {
   return warnings?.find(({ code }) => code === volumeFaultCode({ warnings }))?.text;
 }

@@ -93,7 +93,7 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
   }),
   'volume-full': (_, { run }) => ({
     title: 'The volume ran out of space',
-    next: 'Rerun with --data-root on a larger volume or with a shorter --duration.',
+    next: 'Free up space, or rerun on a larger volume or with a shorter --duration.',
     because: [{ text: volumeFaultText(run)! }],
     source: 'etcd exits if it cannot write the next WAL segment',
   }),
@@ -102,6 +102,12 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
     next: REPAIR_VOLUME,
     because: [{ text: volumeFaultText(run)! }],
     source: 'etcd exits if it cannot write its WAL',
+  }),
+  'directory-removed': (_, { run }) => ({
+    title: 'The data directory was removed',
+    next: 'Rerun in a directory that no other process deletes.',
+    because: [{ text: volumeFaultText(run)! }],
+    source: 'etcd loses its data with its data directory',
   }),
   'disk-unsafe': (_, { run, unsafe }) => {
     const probed = run.disk?.warnings.find(({ isUnsafe }) => isUnsafe);

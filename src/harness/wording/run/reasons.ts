@@ -43,6 +43,7 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
     return { note: `${capitalize(why)}. The results are partial.` };
   },
   'volume-full': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
+  'directory-removed': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
   'volume-failed': (_, run) => ({
     note: `The results are not valid, because ${volumeFaultText(run)}.`,
     next: REPAIR_VOLUME,

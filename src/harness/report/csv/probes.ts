@@ -1,0 +1,57 @@
+/** The tables of probes: one row per disk. */
+import { diskFsyncMs } from '../../judge/disk/stored.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { checksOf, type Probe } from '../../results/run/index.ts';
+import type { Headroom } from '../../results/run/knee.ts';
+import { type Columns, columnsOfPart, type CsvTable, tabulate } from './table.ts';
+
+/** The value that a check judged, which can be that of the worst period, or leave out the host's delays. */
+function checkedValue(probe: Probe, checkId: string): number | undefined {
+  return checksOf(probe).find(({ id }) => id === checkId)?.measured;
+}
+
+export function probedFsyncP99Ms(probe: Probe): number | null {
+  return checkedValue(probe, 'wal-fsync') ?? diskFsyncMs(probe).p99;
+}
+
+export const HEADROOM_COLUMNS: Columns<Headroom> = {
+  'Max load (multiple)': ({ factor }) => factor,
+  'Max load (jobs)': ({ jobs }) => jobs,
+  'Max load (nodes)': ({ nodes }) => nodes,
+  'Max load is a lower bound': ({ isLowerBound }) => isLowerBound,
+};
+
+const PROBE_COLUMNS: Columns<Probe> = {
+  'Started (UTC)': ({ startedAt }) => startedAt,
+  Recipe: ({ recipe }) => recipe,
+  'fsync p50 (ms)': (probe) => diskFsyncMs(probe).p50,
+  'fsync p99 (ms)': probedFsyncP99Ms,
+  'fsync p99 limit (ms)': ({ budgetMs }) => budgetMs,
+  'fsync max (ms)': ({ walFsyncMs }) => walFsyncMs.max,
+  'Backend commit p99 (ms)': (probe) => checkedValue(probe, 'backend-commit') ?? probe.backendCommitMs?.p99,
+  'Write latency p99 (ms)': (probe) => checkedValue(probe, 'write-wait') ?? probe.writeWaitMs?.p99,
+  IOPS: ({ traits }) => traits?.iops,
+  'Throughput (MiB/s)': ({ traits }) => traits && traits.bytesPerS / 2 ** 20,
+  'Free (bytes)': ({ volume }) => volume.freeBytes,
+  Filesystem: ({ volume }) => volume.filesystem,
+  Device: ({ volume }) => volume.device,
+  ...columnsOfPart(HEADROOM_COLUMNS, ({ knee }: Probe) => knee?.headroom),
+};
+
+export function probesTable(probes: readonly Probe[]): CsvTable {
+  return tabulate(probes, {
+    Path: ({ path }) => path,
+    Host: ({ environment }) => environment?.hostName,
+    Verdict: ({ verdict }) => verdict,
+    ...PROBE_COLUMNS,
+  });
+}
+
+export function fleetTable({ hosts, storageClasses }: ResultOf<'fleet'>): CsvTable {
+  return tabulate(hosts, {
+    [storageClasses ? 'StorageClass' : 'Host']: ({ host }) => host,
+    Verdict: ({ verdict }) => verdict,
+    ...columnsOfPart(PROBE_COLUMNS, ({ probe }: (typeof hosts)[number]) => probe),
+    Error: ({ error }) => error,
+  });
+}
