@@ -156,7 +156,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     expect(fullVolumeError(volume.path)).toBeUndefined();
     const others = join(volume.path, 'others');
     writeFileSync(others, Buffer.alloc(150 * 1024 ** 2));
-    expect(fullVolumeError(volume.path)?.message).toMatch(/^the volume is full \(50 MiB free in .*--data-root/);
+    expect(fullVolumeError(volume.path)?.message).toMatch(/^the volume is full \(50 MiB free in .*larger volume/);
     // Members that cannot start are no riddle then.
     const target = startTarget({ kind: 'bundled', members: 1, dataRoot: volume.path }, { clock: realClock() });
     await expect(target).rejects.toThrow('the volume is full');
