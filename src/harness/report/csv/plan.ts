@@ -1,9 +1,38 @@
 /** The table of a plan. */
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import { type CsvTable, tabulate } from './table.ts';
+import type { Reach } from '../../results/plan-limits.ts';
+import type { Headroom } from '../../results/run/index.ts';
+import { stepText } from '../describe/plan-limits.ts';
+import { HEADROOM_COLUMNS } from './probes.ts';
+import { columnsOfPart, type CsvTable, tabulate, toPercent } from './table.ts';
 
 export function planTable(plan: Plan): CsvTable {
+  if (plan.limits === undefined) return legacyTable(plan);
+  return tabulate(plan.limits, {
+    Resource: ({ resource }) => resource,
+    Hardware: ({ hardware }) => hardware,
+    Disk: ({ disk }) => disk,
+    'Size (bytes)': ({ quotaBytes, memoryBytes }) => quotaBytes ?? memoryBytes,
+    vCPUs: ({ cpus }) => cpus,
+    'Limit used (%)': ({ shareByMonth }) => toPercent(shareByMonth[0]),
+    ...columnsOfPart(HEADROOM_COLUMNS, reachAsHeadroom),
+    Measured: ({ isMeasured }) => isMeasured,
+    'Runs out (UTC)': ({ day }) => day,
+    'Fails above (multiple)': ({ failsAbove }) => failsAbove?.growthFactor,
+    'Fails above (jobs)': ({ failsAbove }) => failsAbove?.jobs,
+    'Fails above (nodes)': ({ failsAbove }) => failsAbove?.nodes,
+    'Next step': ({ next }) => stepText(plan, { ...next, addedPricePerMonth: null }),
+    [`Added cost (${plan.prices.currency}/month)`]: ({ next }) => next.addedPricePerMonth,
+  });
+}
+
+export function reachAsHeadroom(reach: Reach | undefined): Omit<Headroom, 'limit'> | undefined {
+  return reach && { ...reach, factor: reach.growthFactor ?? Infinity };
+}
+
+/** Plans up to 1.5.0 have no limits, so their table lists the disks. */
+function legacyTable(plan: Plan): CsvTable {
   // The earliest plans have no prices.
   const currency = Object.hasOwn(plan, 'prices') ? plan.prices.currency : 'USD';
   return tabulate(plannedSize(plan).disks, {

@@ -14,7 +14,7 @@ export function probedFsyncP99Ms(probe: Probe): number | null {
   return checkedValue(probe, 'wal-fsync') ?? diskFsyncMs(probe).p99;
 }
 
-export const HEADROOM_COLUMNS: Columns<Headroom> = {
+export const HEADROOM_COLUMNS: Columns<Omit<Headroom, 'limit'>> = {
   'Max load (multiple)': ({ factor }) => factor,
   'Max load (jobs)': ({ jobs }) => jobs,
   'Max load (nodes)': ({ nodes }) => nodes,

@@ -6,6 +6,7 @@ import type { ResultOf } from '../../results/result.ts';
 import { type OperationStats, type Run, worstFirst } from '../../results/run/index.ts';
 import { percentileMs } from '../../results/run/percentile.ts';
 import { rowMark } from '../describe/disk-choice.ts';
+import { reachAsHeadroom } from './plan.ts';
 import { HEADROOM_COLUMNS, probedFsyncP99Ms } from './probes.ts';
 import { type Columns, columnsOfPart, type CsvTable, tabulate } from './table.ts';
 
@@ -74,6 +75,10 @@ export function gridTable(result: ResultOf<'disk-comparison'>): CsvTable {
     Simulated: () => isSimulated,
     ...(!isSimulated && { 'Probe fsync p99 (ms)': ({ probe }: DiskRow) => probe && probedFsyncP99Ms(probe) }),
     ...Object.fromEntries(workloads.flatMap((name) => Object.entries(workloadColumns(name)))),
+    ...columnsOfPart(
+      HEADROOM_COLUMNS,
+      ({ probe, offer }: DiskRow) => probe?.knee?.headroom ?? reachAsHeadroom(offer?.carries),
+    ),
     ...(plan?.prices && {
       [`Cost for all members (${plan.prices.currency}/month)`]: ({ offer }: DiskRow) => offer?.pricePerMonth,
     }),

@@ -7,6 +7,7 @@ import type { DiskResult } from '../../results/documents.ts';
 import type { Plan } from '../../results/plan.ts';
 import type { ResultOf } from '../../results/result.ts';
 import {
+  formatClusterAssumptions,
   formatCount,
   formatMs,
   formatNearLimit,
@@ -64,6 +65,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   const head = answer({
     subject: isSimulated ? 'Simulated disks' : joined([hostLabel(first.environment), 'Measured disks']),
     ...diskChoice(grid, plan),
+    about: formatClusterAssumptions((tested.find(({ cluster }) => cluster?.parameters) ?? first).cluster),
     isEstimate: isSimulated,
     partial: grid.isInterrupted,
     comparison: gridTable(grid),
