@@ -1,6 +1,6 @@
-// Compares the write latency that a plan predicts from the peer RTT with that of three etcd members behind delayed links.
+// Compares the latency that a plan predicts from the peer RTT with that of three etcd members behind delayed links.
 //
-//   npm run bench -- plan-network [--etcd PATH] [--rtts-ms 20,65,80,140]
+//   npm run bench -- plan-network [--etcd PATH] [--rtts-ms 20,33,45,65,80,140]
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { execaNode } from 'execa';
 const { values: args } = parseArgs({
   options: {
     etcd: { type: 'string', default: process.env.ETCD ?? 'etcd' },
-    'rtts-ms': { type: 'string', default: '20,65,80,140' },
+    'rtts-ms': { type: 'string', default: '20,33,45,65,80,140' },
   },
 });
 
@@ -31,12 +31,13 @@ for (const rttMs of args['rtts-ms'].split(',')) {
     .map(({ setting, recommended }) => `--${setting}=${recommended}`);
   const output = mkdtempSync(join(tmpdir(), 'etcdmark-network-'));
   const flags = [`--etcd=${args.etcd}`, `--link-rtt-ms=${rttMs}`, '--duration=15s', `--output=${output}`];
-  const { total } = await etcdmark('run', 'ci-200-jobs', ...flags, ...timeouts).finally(() =>
+  const { total, operations } = await etcdmark('run', 'ci-200-jobs', ...flags, ...timeouts).finally(() =>
     rmSync(output, { recursive: true }),
   );
   const { p50, p99 } = total.responseMs;
   console.log(
-    `RTT ${rttMs} ms: the plan predicts ${network.followerWriteMs} ms (${network.verdict}); etcd has p50 ${p50.toFixed(0)} ms and p99 ${p99.toFixed(0)} ms`,
+    `RTT ${rttMs} ms: the plan predicts ${network.followerWriteMs} to ${network.slowestReadMs} ms (${network.verdict}); etcd has p50 ${p50.toFixed(0)} ms and p99 ${p99.toFixed(0)} ms`,
   );
-  if (p99 < network.followerWriteMs || (network.verdict === 'pass') !== p99 < network.limitMs) process.exitCode = 1;
+  for (const [name, { responseMs }] of Object.entries(operations)) console.log(`  ${name}: p99 ${responseMs.p99} ms`);
+  if (network.verdict === (p99 < network.limitMs ? 'fail' : 'pass')) process.exitCode = 1;
 }

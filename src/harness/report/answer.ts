@@ -70,7 +70,7 @@ function planReason(plan: Plan): string {
   const { disk, present, restsOnSizes } = plannedSize(plan).order;
   if (plan.current?.alarms.value.includes('CORRUPT')) return 'corrupt';
   if (plan.isQuotaFull) return 'quota-full';
-  if (plan.network?.verdict === 'fail') return 'slow-network';
+  if (plan.network && plan.network.verdict === plan.verdict) return 'slow-network';
   if (disk === null && plan.managed === undefined) return 'no-disk';
   if (plan.beyond !== undefined) return 'beyond-limits';
   if (restsOnSizes || plan.outlook.state === 'uncertain') return 'measure-first';

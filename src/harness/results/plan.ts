@@ -314,8 +314,11 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   current: CurrentStateSchema.optional(),
   /** The limits of the hardware, earliest first. They do not include the outlook's steps. Releases up to 1.5.0 did not store them. */
   limits: listOf(LimitSchema, 1).optional(),
-  /** The latency that a known peer RTT adds to a write that a follower receives. */
-  network: object({ verdict, ...fields(number, 'peerRttMs', 'followerWriteMs', 'limitMs') }).optional(),
+  /** The latency that a known peer RTT adds to the requests that a follower receives. */
+  network: object({
+    verdict,
+    ...fields(number, 'peerRttMs', 'followerWriteMs', 'slowestReadMs', 'limitMs'),
+  }).optional(),
   /** The parts of today's database file. */
   file: FilePartsSchema.optional(),
   /** From --label. The label `cluster` is the cluster's name. */

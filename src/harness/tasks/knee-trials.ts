@@ -16,7 +16,9 @@ const STORED_BYTES_PER_BYTE = 2;
 /** Jobs get the bursts that a probe and a plan assume, so that their number means the same load. */
 export function shortTrialProfile(profile: Profile, durationS: number, jobs: JobLoad | undefined): Profile {
   const fitted = fitProfile(profile, { durationS });
-  return jobs ? { ...fitted, phases: burstCycle(jobs, durationS) } : fitted;
+  return jobs
+    ? { ...fitted, sources: fitted.sources.map(withRandomJobs), phases: burstCycle(jobs, durationS) }
+    : fitted;
 }
 
 /** Repeats the phases. The last cycle is shortened to fit. */
@@ -33,12 +35,19 @@ export function fullTrialProfile(profile: Profile, jobs: JobLoad | undefined): P
   return {
     ...profile,
     phases: phases.flat(),
-    sources: profile.sources.filter(({ model }) => model !== 'compact'),
+    sources: profile.sources.filter(({ model }) => model !== 'compact').map(withRandomJobs),
     actions: [
       ...profile.actions.filter(({ at }) => at < 1000 * INTERVAL_S),
       { at: 1000 * INTERVAL_S, do: 'compact', for: 0 },
     ],
   };
+}
+
+/** In an ordinary run, the `jobs` model starts its jobs evenly and ignores phases, so it would have no bursts. */
+function withRandomJobs(source: Profile['sources'][number]): Profile['sources'][number] {
+  return source.model === 'jobs'
+    ? { ...source, pace: 'phases', arrivals: { ...source.arrivals, kind: 'poisson' } }
+    : source;
 }
 
 /** The burst comes late in the cycle, so that it does not coincide with the start of a compaction. */

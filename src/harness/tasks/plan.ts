@@ -161,10 +161,9 @@ function selectCandidateDisks(
 }
 
 function peerRttWarnings({ network }: Plan): string[] {
-  // A failure is in the headline.
-  const rttMs = network?.verdict === 'pass' ? network.peerRttMs : 0;
+  const rttMs = network?.peerRttMs ?? 0;
   const limitMs = DEFAULT_THRESHOLDS.peerRttP99.value;
-  const text = `The peer RTT of ${formatMs(rttMs)} is at or above the ${formatMs(limitMs)} limit for etcd. Every write waits at least that long, and the EtcdNetworkSlow alert fires. Place the members closer together.`;
+  const text = `The peer RTT of ${formatMs(rttMs)} is at or above the ${formatMs(limitMs)} limit for etcd, so the EtcdNetworkSlow alert fires.`;
   return rttMs >= limitMs ? [text] : [];
 }
 

@@ -152,16 +152,17 @@ describe('the parts of an order', () => {
   });
 
   it.each([
-    ['--peer-rtt-ms=70', 'pass'],
+    ['--peer-rtt-ms=30', 'pass'],
+    ['--peer-rtt-ms=65', 'inconclusive'],
     ['--peer-rtt-ms=80', 'fail'],
     ['--peer-rtt-ms=300 --members=1', 'pass'],
-  ])('include the network: %s gives a %s', async (flags, expected) => {
+  ])('include the network: %s gives %s', async (flags, expected) => {
     const { verdict, text } = await plan(`--nodes=150 --disk=gp3 ${flags}`);
     const { stderr } = await runCli(`plan --nodes=150 --disk=gp3 --format=flags ${flags}`.split(' '));
     expect([verdict, ...[text, stderr].map((each) => each.includes('peer RTT'))]).toEqual([
       expected,
-      expected === 'fail',
-      expected === 'fail',
+      expected !== 'pass',
+      expected !== 'pass',
     ]);
   });
 });

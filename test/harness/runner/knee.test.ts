@@ -5,9 +5,9 @@ import { parseSlo } from '../../../src/harness/runner/objective.ts';
 import { KneeSchema } from '../../../src/harness/results/run/knee.ts';
 import { emptyOperationStats } from '../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
-import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { fullTrialProfile } from '../../../src/harness/tasks/knee-trials.ts';
-import { fitProfile, measuredMs } from '../../../src/harness/workload/index.ts';
+import { loadProfile, loadProfiles } from '../../../src/harness/profiles/load.ts';
+import { fullTrialProfile, shortTrialProfile } from '../../../src/harness/tasks/knee-trials.ts';
+import { dryRun, fitProfile, measuredMs } from '../../../src/harness/workload/index.ts';
 
 const BASE_PER_S = 100;
 
@@ -153,6 +153,23 @@ it.each(['ci-200-jobs', 'event-flood', 'steady-state'])(
       [{ at: 300_000, do: 'compact', for: 0 }],
     ]);
     expect(profile.sources.map(({ model }) => model)).not.toContain('compact');
+  },
+);
+
+it.each([{}, { jobs: '200' }, { jobs: '200', 'job-duration': '1m' }, { system: 'tekton' }])(
+  'sends the bursts that a search states for %j',
+  (parameters) => {
+    const [given] = loadProfiles(['ci-200-jobs'], { parameters });
+    for (const build of [(jobs) => fullTrialProfile(given, jobs), (jobs) => shortTrialProfile(given, 60, jobs)]) {
+      const [steady, bursty] = [1, 3].map((burstFactor) =>
+        dryRun({ profile: build({ burstFactor }), seed: 1 }).sources.reduce(
+          (sum, { writtenBytes }) => sum + writtenBytes,
+          0,
+        ),
+      );
+      // Three times the rate for a sixth of the time.
+      expect(bursty / steady).toBeCloseTo(4 / 3, 0.7);
+    }
   },
 );
 

@@ -50,8 +50,10 @@ export function assumedSizeText(plan: Plan): string | undefined {
 }
 
 export function slowNetworkText({ network }: Plan): string | undefined {
-  if (network?.verdict !== 'fail') return undefined;
-  const { peerRttMs, followerWriteMs, limitMs } = network;
+  if (network === undefined || network.verdict === 'pass') return undefined;
+  const { peerRttMs, followerWriteMs, slowestReadMs, limitMs } = network;
+  if (network.verdict === 'inconclusive')
+    return `With a peer RTT of ${formatMs(peerRttMs)}, a read through a follower can take ${formatMs(slowestReadMs)} (limit ${formatMs(limitMs)}). Place the members closer together, or test your workload with run --link-rtt-ms ${peerRttMs}.`;
   return `Place the members closer together: with a peer RTT of ${formatMs(peerRttMs)}, a write through a follower takes at least ${formatMs(followerWriteMs)} (limit ${formatMs(limitMs)}).`;
 }
 
