@@ -119,7 +119,7 @@ it('opens the report with the cost, the limits and the main assumption, followed
     .replaceAll(/<[^>]*>/g, '')
     .replaceAll(/\s+/g, ' ');
   expect(header).toMatch(
-    /gp3.* The disk runs out first, in \w+ \d+\. Then upgrade .*\$446.*590 jobs.*job duration of 20 s/,
+    /gp3.* Disk speed runs out first, in \w+ \d+\. Then upgrade .*\$446.*590 jobs.*job duration of 20 s/,
   );
   expect([page.match(/<h2>/g).length, page.includes('Drive wear')]).toEqual([6, false]);
   expect(page).toContain('id="limits-chart');

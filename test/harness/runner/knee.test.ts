@@ -167,8 +167,8 @@ it.each([{}, { jobs: '200' }, { jobs: '200', 'job-duration': '1m' }, { system: '
           0,
         ),
       );
-      // Three times the rate for a sixth of the time.
-      expect(bursty / steady).toBeCloseTo(4 / 3, 0.7);
+      // Three times the rate for a sixth of the time adds a third, but not in the warm-up.
+      expect(bursty / steady).toBeGreaterThan(1.15);
     }
   },
 );

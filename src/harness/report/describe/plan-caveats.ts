@@ -53,7 +53,7 @@ export function slowNetworkText({ network }: Plan): string | undefined {
   if (network === undefined || network.verdict === 'pass') return undefined;
   const { peerRttMs, followerWriteMs, slowestReadMs, limitMs } = network;
   if (network.verdict === 'inconclusive')
-    return `With a peer RTT of ${formatMs(peerRttMs)}, a read through a follower can take ${formatMs(slowestReadMs)} (limit ${formatMs(limitMs)}). Place the members closer together, or test your workload with run --link-rtt-ms ${peerRttMs}.`;
+    return `With a peer RTT of ${formatMs(peerRttMs)}, a read through a follower can take ${formatMs(slowestReadMs)} (limit ${formatMs(limitMs)}). Place the members closer together, or test your workload with etcdmark run PROFILE --link-rtt-ms ${peerRttMs} first.`;
   return `Place the members closer together: with a peer RTT of ${formatMs(peerRttMs)}, a write through a follower takes at least ${formatMs(followerWriteMs)} (limit ${formatMs(limitMs)}).`;
 }
 
@@ -97,5 +97,5 @@ export function assumedShortfallText(plan: Plan): string | undefined {
     .filter(({ isAssumed }) => isAssumed)
     .map(({ resource }) => (resource === 'iops' ? 'IOPS' : 'throughput'));
   if (assumed.length === 0 || assumed.length === lacks.length) return undefined;
-  return `The volume needs more ${assumed.join(' and ')} only if it cannot burst, which is unknown. Before you pay for that, measure an identical volume with probe --find-knee.`;
+  return `The volume needs more ${assumed.join(' and ')} only if it cannot burst, which is unknown. Before you pay for that, measure an identical volume: etcdmark probe DIRECTORY --find-knee`;
 }

@@ -173,7 +173,7 @@ export function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: P
   const isFaster = other.syncP99Ms < chosen.syncP99Ms;
   const isMoreDurable = otherDurability > chosenDurability;
   const sentences = [
-    `${other.name}${other.iops && !other.name.includes(':') ? ` with ${formatCount(other.iops)} IOPS` : ''} costs ${formatMoney(extraCost, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
+    `${other.name}${other.iops && !other.name.includes(':') ? `, sized at ${formatCount(other.iops)} IOPS for this plan,` : ''} costs ${formatMoney(extraCost, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
     isFaster && `Consider it if your ${chosen.name} volume fails the probe.`,
     isMoreDurable && `It offers ${otherDurability}% annual durability instead of ${chosenDurability}%.`,
   ];

@@ -33,7 +33,7 @@ export function stepText(plan: Plan, step: NextStep): string {
   const action = {
     'upgrade-volume': `upgrade to ${changes}${step.instance ? `, on ${step.instance} instances` : ''}`,
     'replace-disk': 'use a faster disk',
-    measure: 'run probe --find-knee',
+    measure: 'measure it: etcdmark probe DIRECTORY --find-knee',
     'larger-instance': `move to ${step.instance ?? changes}`,
     'raise-quota': `raise the quota to ${changes}`,
     'take-steps': 'take the plan’s steps',
@@ -109,7 +109,7 @@ export function limitsTable(plan: Plan, { hasSteps = true } = {}): DataTable | u
     words: true,
     highlighted: [0],
     rows,
-    note: `“Carries” is the limit with a safety margin. The use is ${plan.target ? 'that of the planned size' : 'today’s'}.${plan.outlook.byMonth ? ' The limits are those without the plan’s steps.' : ''}`,
+    note: `A resource runs out when it no longer has its safety margin. The use is ${plan.target ? 'that of the planned size' : 'today’s'}, and includes fixed overhead.${plan.outlook.byMonth ? ' The limits are those without the plan’s steps.' : ''}`,
   };
 }
 
@@ -117,9 +117,14 @@ export function limitsTable(plan: Plan, { hasSteps = true } = {}): DataTable | u
 export function firstLimitText(plan: Plan): string | undefined {
   const [first] = plan.limits ?? [];
   if (first === undefined) return undefined;
-  const subject = { disk: 'The disk', quota: 'The quota', memory: 'Memory', cpu: 'CPU' }[first.resource];
+  const subject = {
+    disk: first.limitedBy ? `Disk ${first.limitedBy === 'sizeBytes' ? 'space' : 'speed'}` : 'The disk',
+    quota: 'The quota',
+    memory: 'Memory',
+    cpu: 'CPU',
+  }[first.resource];
   const [step, month] = [stepText(plan, first.next), forecastMonth(plan, first.day)];
-  if (first.isLowerBound) return `${subject} may run out first. To measure its limit, ${step}.`;
+  if (first.isLowerBound) return `${subject} may run out first, so ${step}`;
   if (month === 'now') return `${subject} is already over its limit: ${step}.`;
   return `${subject} runs out first, ${month ? `in ${month}` : `at about ${reachText(first)}`}. Then ${step}.`;
 }

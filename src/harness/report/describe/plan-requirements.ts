@@ -102,7 +102,7 @@ export function instanceFigure(plan: Plan): Figure {
     ? {
         label: 'Instance',
         value: `${instance.cpus} vCPUs`,
-        note: `${instance.type}, ${formatBytes(instance.memoryBytes)}`,
+        note: `${plan.members} × ${instance.type}, ${formatBytes(instance.memoryBytes)}`,
       }
     : { label: 'Host', value: `${order.cpus} vCPUs`, note: `${formatBytes(machineMemoryBytes)} of memory` };
 }

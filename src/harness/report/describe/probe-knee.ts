@@ -28,7 +28,7 @@ export function creditsNote({ knee, volume }: Probe): Item[] {
   if (!knee?.headroom.factor || volume.storage === 'local') return [];
   return [
     {
-      text: `A volume with over ${formatSeconds(knee.drainedS)} of burst credits, such as gp2, carries less. To check for them, use --recipe sustained.`,
+      text: `A volume with over ${formatSeconds(knee.drainedS)} of burst credits, such as gp2, carries less. To check for them: etcdmark probe DIRECTORY --recipe sustained`,
     },
   ];
 }
