@@ -84,6 +84,8 @@ export function isMeasurement(call: string): boolean {
 const CORRECTED: Readonly<Record<string, readonly string[]>> = {
   // Expiring events are no WAL syncs, so the default volume is sufficient and no larger one is offered.
   'plan --profile event-flood --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3500iops]', 'order.present.lacks'],
+  // A container's memory limit is not a hardware limit.
+  'plan --set jobs=300 --disk gp3 --json --quiet': ['jobsFit.allowed.limit = memory'],
   // The p99 of a few commits is too little evidence for a warning.
   'advise ../2722733/assess --json --quiet': ['findings[code=slow-backend-commit]'],
   // Since 1.4.0, the disk and quota are sized for the database after the steps. The `compact` step also defragments.

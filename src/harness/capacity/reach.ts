@@ -4,6 +4,7 @@ import { maxGrowthFactor } from '../judge/plan/fit.ts';
 import type { Gauge, Lack, Use } from '../judge/plan/gauges.ts';
 import { cpuUse } from '../judge/plan/instance.ts';
 import { writeRatesWithBursts } from '../judge/plan/load.ts';
+import { minSnapshotCount } from '../judge/wal.ts';
 import type { Reach } from '../results/plan-limits.ts';
 import { firstTrue } from '../results/stats/index.ts';
 import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from './cluster.ts';
@@ -65,7 +66,9 @@ function describeUse(
     isStrict,
   }));
   const memory = cached(() => {
-    const snapshotCount = Math.max(sizing.snapshotCount, disk().sizing.snapshotCount);
+    // The recommended count stays until the write rate makes its snapshots too frequent.
+    const isOutgrown = sizing.snapshotCount < minSnapshotCount(computeWriteLoad(cluster).writesPerS);
+    const { snapshotCount } = isOutgrown ? disk().sizing : sizing;
     return memoryUsage({ ...cluster, settings: { snapshotCount } }, overhead);
   });
   return {

@@ -36,10 +36,14 @@ export function defaultSnapshotCount(version: string | undefined): number {
   return isBefore36(version) ? SNAPSHOT_COUNT_BEFORE_3_6 : DEFAULT_THRESHOLDS.snapshotCount.value;
 }
 
+export function minSnapshotCount(writesPerS: number): number {
+  return DEFAULT_THRESHOLDS.snapshotIntervalMin.value * writesPerS;
+}
+
 /** Lowers the snapshot count until the entries between two snapshots fit into the segments that etcd keeps anyway. */
 export function sizeWal(input: WalInput): Pick<Sizing, 'snapshotCount' | 'replacedSnapshotCount' | 'walBytes'> {
   const { snapshotCount: current = defaultSnapshotCount(input.version), writesPerS } = input;
-  const minCount = DEFAULT_THRESHOLDS.snapshotIntervalMin.value * writesPerS;
+  const minCount = minSnapshotCount(writesPerS);
   const counts = [current, ...SNAPSHOT_COUNTS.filter((count) => count < current && count >= minCount)];
   const snapshotCount =
     counts.find((count) => loggedBytes(count, input) <= KEPT_SEGMENTS * SEGMENT_BYTES) ?? counts.at(-1)!;

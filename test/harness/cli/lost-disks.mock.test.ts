@@ -100,9 +100,9 @@ it('keeps the first model of a run on several models', async () => {
 });
 
 it('does not pass a run whose directory was replaced, even if its member keeps running', async () => {
-  hooks.onLoad.mockImplementationOnce(() => {
+  hooks.onLoad.mockImplementationOnce(({ members }) => {
     renameSync('a', 'moved');
-    cpSync('moved', 'a', { recursive: true });
+    mkdirSync(members[0].dataDir, { recursive: true });
   });
   const { exitCode, stdout } = await call(`run event-flood --data-root a ${LIGHT}`);
   const { verdict, warnings } = JSON.parse(stdout);

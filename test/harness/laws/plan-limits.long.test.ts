@@ -74,6 +74,11 @@ it.each([
   expect(row(over, resource).jobs).toBeGreaterThan(1.5 * jobs);
 });
 
+it.each([5, 60, 300])('recommends a host that carries the %i jobs asked about', async (jobs) => {
+  const result = await plan(`--jobs=${jobs} --growth=0 --provider=metal`);
+  for (const resource of ['memory', 'cpu']) expect(row(result, resource).jobs).toBeGreaterThanOrEqual(jobs);
+});
+
 it('dates the current quota as the outlook does, and raises it for free', async () => {
   const result = await plan('--nodes=400 --disk=gp3 --quota=512MiB');
   expect(result.limits[0]).toMatchObject({

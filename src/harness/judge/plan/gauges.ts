@@ -1,5 +1,5 @@
 /** Decides whether fixed hardware carries a cluster: with the recommended margin, without it, or not at all. */
-import { type DiskModel, modelQuantileMs } from '../../../common/disk-models/index.ts';
+import { type DiskModel, isUnlisted, modelQuantileMs } from '../../../common/disk-models/index.ts';
 import type { Headroom, Resources } from '../../results/run/index.ts';
 import { judgeModel } from '../disk-models.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
@@ -94,6 +94,8 @@ export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
 function findOwnLack(model: DiskModel): Lack | undefined {
   const { id: reason, verdict } = judgeModel(model);
   if (verdict === 'fail') return {};
+  // A plan never recommends these without a probe.
+  if (model.confidence !== 'measured' && isUnlisted(model.name)) return { isUnknown: true };
   const isInDoubt =
     reason === 'assumed'
       ? isProbablySlow({ ...model, syncP99Ms: modelQuantileMs(model, 0.99) })
