@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { buildGrid } from '../../../src/harness/judge/disk-grid.ts';
 import { runCli } from '../../support/cli.ts';
 
-const hooks = vi.hoisted(() => ({ onWarmUp: vi.fn(), onLoad: vi.fn(), freeBytes: vi.fn() }));
+const hooks = vi.hoisted(() => ({ onWarmUp: vi.fn(), onLoad: vi.fn(), afterLoad: vi.fn(), freeBytes: vi.fn() }));
 vi.mock('../../../src/harness/runner/warm-up.ts', async (original) => ({
   ...(await original<object>()),
   warmUp: (target) => Promise.resolve(void hooks.onWarmUp(target)),
@@ -15,7 +15,7 @@ vi.mock('../../../src/harness/runner/run-profile.ts', async (original) => {
   const real = await original();
   const runProfile = (options, ...rest) => {
     hooks.onLoad(options.target);
-    return real.runProfile(options, ...rest);
+    return real.runProfile(options, ...rest).finally(() => hooks.afterLoad(options.target));
   };
   return { ...real, runProfile };
 });
@@ -100,7 +100,8 @@ it('keeps the first model of a run on several models', async () => {
 });
 
 it('does not pass a run whose directory was replaced, even if its member keeps running', async () => {
-  hooks.onLoad.mockImplementationOnce(({ members }) => {
+  // Any earlier, a member that is still creating its files could exit.
+  hooks.afterLoad.mockImplementationOnce(({ members }) => {
     renameSync('a', 'moved');
     mkdirSync(members[0].dataDir, { recursive: true });
   });

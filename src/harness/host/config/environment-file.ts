@@ -45,7 +45,8 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const start = directives.findLast(([name, value]) => name === 'ExecStart' && value !== '');
   const names = [...new Set(variables.map(([name]) => name))];
   const appended = names.filter((name) => ARGUMENTS_VARIABLE.test(name)).map((name) => `$${name}`);
-  const hasVariables = [...names, ...directives.map(([name]) => name)].some(variableSetting) || COMMENTED_VARIABLE.test(text);
+  const hasVariables =
+    [...names, ...directives.map(([name]) => name)].some(variableSetting) || COMMENTED_VARIABLE.test(text);
   if (!start && flags.length + appended.length === 0 && !hasVariables) return undefined;
   const others = directives.filter((directive) => directive !== start);
   const command = start ? splitWords(start[1]) : ['etcd', ...appended];
