@@ -12,6 +12,7 @@ import {
   provisionVolume,
   type SizedDisk,
   sizeDisk,
+  upgradeVolume,
 } from './disks.ts';
 
 /** The first item with the highest score. `items` must not be empty. */
@@ -61,6 +62,11 @@ export function coveringVolume(disk: Candidate, loads: readonly DiskLoad[], isCu
     ({ sized }) => sized.sizeGiB >= wanted.sizeGiB && sized.iops >= wanted.iops && sized.mibPerS >= wanted.mibPerS,
   );
   return largest ?? { ...provisionVolume(volumes[0]!, wanted)!, name: disk.name };
+}
+
+/** Undefined if the disk cannot be upgraded. */
+export function coveringUpgrade(volume: SizedDisk, loads: readonly DiskLoad[]): SizedDisk | undefined {
+  return loads.reduce((disk: SizedDisk | undefined, load) => disk && upgradeVolume(disk, load), volume);
 }
 
 /** Judges a disk by the workload that it handles worst. */

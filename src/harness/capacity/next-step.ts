@@ -7,8 +7,8 @@ import { chooseInstance } from '../judge/plan/instance.ts';
 import type { DiskLoad } from '../judge/plan/load.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { NextStep, Reach } from '../results/plan-limits.ts';
-import { coveringNeed, maxOfEach } from './covering.ts';
-import { monthlyPrice, type SizedDisk, upgradeVolume } from './disks.ts';
+import { coveringNeed, coveringUpgrade, maxOfEach } from './covering.ts';
+import { monthlyPrice, type SizedDisk } from './disks.ts';
 import { type Hardware, hostResources, limitedDisk } from './hardware.ts';
 
 /** Assumed: an upgrade should carry this many times the load, which lasts about 20 months at the default growth. */
@@ -29,7 +29,7 @@ export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {
     ...axes.growth(UPGRADE_FACTOR * Math.max(1, reach.growthFactor ?? 1)),
     ...(count ? axes[axes.unit!](UPGRADE_FACTOR * count) : []),
   ].map((use) => use.disk());
-  const larger = loads.reduce((disk: SizedDisk | undefined, load) => disk && upgradeVolume(disk, load), volume);
+  const larger = coveringUpgrade(volume, loads);
   const key = reach.limitedBy === 'sizeBytes' ? 'sizeGiB' : reach.limitedBy;
   if (larger === undefined || larger.sized[key] <= volume.sized[key]) return requirementStep(hardware, volume, loads);
   const { iops, mibPerS } = coveringNeed(loads, volume.savedS);

@@ -16,13 +16,20 @@ import {
   type Candidate,
   describesExistingVolume,
   provisionVolume,
-  upgradeVolume,
   type SizedDisk,
   type Demand,
   monthlyPrice,
 } from './disks.ts';
 import { readValue } from './estimate.ts';
-import { coveringNeed, coveringOffer, coveringUsage, coveringVolume, maxBy, maxOfEach } from './covering.ts';
+import {
+  coveringNeed,
+  coveringOffer,
+  coveringUpgrade,
+  coveringUsage,
+  coveringVolume,
+  maxBy,
+  maxOfEach,
+} from './covering.ts';
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from './needs.ts';
 import { type Hardware, volumeGauge } from './hardware.ts';
 import { legacyVolumeLimit } from './legacy-limits.ts';
@@ -93,9 +100,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const volumes = disks.map((disk) => coveringVolume(disk, loads, hasCurrentVolume));
   const axes = buildAxes(workloads, cluster.nodes, options.isStrict);
   const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, loads, axes) : undefined;
-  const larger =
-    present?.lacks.some(({ isAssumed }) => !isAssumed) &&
-    loads.reduce((disk: SizedDisk | undefined, load) => disk && upgradeVolume(disk, load), volumes[0]);
+  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) && coveringUpgrade(volumes[0]!, loads);
   if (larger) volumes.push(larger);
   const gauges = volumes.map((disk, i) => volumeGauge(disk, hasCurrentVolume && i === 0));
   const offers = volumes.map((disk, i) => ({
