@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
 import { parseProbe } from '../../../src/harness/results/run/index.ts';
-import { runCli } from '../../support/cli.ts';
+import { runCli, TextStream } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 
 let folder: string;
@@ -108,10 +108,11 @@ describe('probe', () => {
   it('prints a partial result when it is interrupted, and leaves no files', async () => {
     const path = mkdtempSync(join(folder, 'probe-'));
     const interruption = new AbortController();
-    const argv = ['probe', path, '--json', '--duration', '60s', '--recipe', 'fio-8000', '--live-etcd-at-risk'];
-    const running = runCli(argv, { signal: interruption.signal });
-    await expect.poll(() => readdirSync(path, { recursive: true }).length).toBeGreaterThan(1);
-    await sleep(1_000);
+    const argv = ['probe', path, '--json', '--duration', '1h', '--recipe', 'fio-8000', '--live-etcd-at-risk'];
+    const stderr = new TextStream();
+    const running = runCli([...argv, '--verbose'], { signal: interruption.signal, stderr });
+    // The progress has a p99 once there are fsyncs to keep.
+    await expect.poll(() => stderr.text).toContain('"p99Ms"');
     interruption.abort();
     const outcome = await running;
     expect(outcome.exitCode).toBe(130);

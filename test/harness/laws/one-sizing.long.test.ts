@@ -75,7 +75,11 @@ it('recommends the same quota and volume size throughout a plan report', async (
     const text = await textOf(result);
     const quotaBytes = Number(result.settings.find(({ setting }) => setting === 'quota-backend-bytes')!.recommended);
     // The outlook compares the database, before any step, with the current quota or the one that it needs.
-    expect([quotaBytes, result.outlook.quotaBytes].map(formatBytes)).toEqual(expect.arrayContaining(quotasIn(text)));
+    const known = [quotaBytes, result.outlook.quotaBytes];
+    // The table of limits also names the quota that follows once the recommended one has run out.
+    const { day, next } = result.limits.find(({ resource }) => resource === 'quota');
+    if (next.quotaBytes && (day === null || day > result.horizon.until)) known.push(next.quotaBytes);
+    expect(known.map(formatBytes)).toEqual(expect.arrayContaining(quotasIn(text)));
     expect(quotasIn(text)).toContain(formatBytes(quotaBytes));
 
     const charts = chartsIn(flat(describe(result, {}))).filter(({ title }) => title.startsWith('Database'));

@@ -105,9 +105,10 @@ describe('a write workload that fails during a disk probe', () => {
   });
 });
 
-/** The built command on a path; `there` settles when it writes. */
+/** The built command on a path. `there` settles when it writes, and with --verbose, `hasMeasured` when it has timed fsyncs. */
 function start(path: string, ...flags: string[]) {
-  const child = spawn(process.execPath, [MAIN, 'probe', path, '--live-etcd-at-risk', '--quiet', ...flags], {
+  const quiet = flags.includes('--verbose') ? [] : ['--quiet'];
+  const child = spawn(process.execPath, [MAIN, 'probe', path, '--live-etcd-at-risk', ...quiet, ...flags], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let stdout = '';
@@ -124,14 +125,20 @@ function start(path: string, ...flags: string[]) {
     }
     throw new Error(`the probe did not begin: ${stderr}`);
   };
-  return { child, ended, there };
+  const hasMeasured = () => expect.poll(() => stderr).toContain('"p99Ms"');
+  return { child, ended, there, hasMeasured };
 }
 
 describe('the probe command', () => {
   it('prints a partial result on SIGINT, exits with 130, and leaves no files', async () => {
-    const { child, ended, there } = start(directory, '--recipe', 'fio-2300', '--rate', '200');
-    await there();
-    await sleep(1500);
+    const { child, ended, hasMeasured } = start(
+      directory,
+      '--recipe=fio-8000',
+      '--rate=200',
+      '--duration=1h',
+      '--verbose',
+    );
+    await hasMeasured();
     child.kill('SIGINT');
     const { code, stdout } = await ended;
     expect(code).toBe(130);
