@@ -4,7 +4,8 @@ import { BURST } from '../judge/disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { dryRun, fitProfile, measuredMs, type Profile } from '../workload/index.ts';
+import { dryRun, fitProfile, measuredMs, type Profile, writeChains } from '../workload/index.ts';
+import { ObjectSchema } from '../workload/schema.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
@@ -13,20 +14,17 @@ export const FULL_TRIAL_S = INTERVAL_S + 30;
 /** Assumed: covers keys, half-empty pages and the margin to the quota. */
 const STORED_BYTES_PER_BYTE = 2;
 
-/** Jobs get the bursts that a probe and a plan assume, so that their number means the same load. */
 export function shortTrialProfile(profile: Profile, durationS: number, jobs: JobLoad | undefined): Profile {
   const fitted = fitProfile(profile, { durationS });
-  return jobs
-    ? { ...fitted, sources: fitted.sources.map(withRandomJobs), phases: burstCycle(jobs, durationS) }
-    : fitted;
+  return jobs ? withBursts(fitted, jobs, durationS) : fitted;
 }
 
 /** Repeats the phases. The last cycle is shortened to fit. */
-export function fullTrialProfile(profile: Profile, jobs: JobLoad | undefined): Profile {
-  const cycle = jobs ? burstCycle(jobs, BURST.everyS) : profile.phases;
-  const cycles = (1000 * FULL_TRIAL_S) / measuredMs({ ...profile, phases: cycle });
+export function fullTrialProfile(given: Profile, jobs: JobLoad | undefined): Profile {
+  const profile = jobs ? withBursts(given, jobs, BURST.everyS) : given;
+  const cycles = (1000 * FULL_TRIAL_S) / measuredMs(profile);
   const phases = Array.from({ length: Math.ceil(cycles) }, (_, i) =>
-    cycle.map((phase) => ({
+    profile.phases.map((phase) => ({
       ...phase,
       name: `${phase.name}-${i + 1}`,
       duration: phase.duration * Math.min(1, cycles - i),
@@ -35,7 +33,7 @@ export function fullTrialProfile(profile: Profile, jobs: JobLoad | undefined): P
   return {
     ...profile,
     phases: phases.flat(),
-    sources: profile.sources.filter(({ model }) => model !== 'compact').map(withRandomJobs),
+    sources: profile.sources.filter(({ model }) => model !== 'compact'),
     actions: [
       ...profile.actions.filter(({ at }) => at < 1000 * INTERVAL_S),
       { at: 1000 * INTERVAL_S, do: 'compact', for: 0 },
@@ -43,21 +41,42 @@ export function fullTrialProfile(profile: Profile, jobs: JobLoad | undefined): P
   };
 }
 
-/** In an ordinary run, the `jobs` model starts its jobs evenly and ignores phases, so it would have no bursts. */
-function withRandomJobs(source: Profile['sources'][number]): Profile['sources'][number] {
-  return source.model === 'jobs'
-    ? { ...source, pace: 'phases', arrivals: { ...source.arrivals, kind: 'poisson' } }
-    : source;
-}
+const BURST_NAME = 'search-burst';
+/** Assumed: enough keys that concurrent puts rarely share one. */
+const BURST_KEYS = 1000;
 
-/** The burst comes late in the cycle, so that it does not coincide with the start of a compaction. */
-function burstCycle({ burstFactor }: JobLoad, cycleS: number): Profile['phases'] {
-  const burstMs = (1000 * cycleS * BURST.lengthS) / BURST.everyS;
-  return [
-    { name: 'steady', kind: 'hold', duration: 1000 * cycleS - 2 * burstMs, level: 1 },
-    { name: 'burst', kind: 'burst', duration: burstMs, level: burstFactor },
-    { name: 'recovery', kind: 'hold', duration: burstMs, level: 1 },
-  ];
+/**
+ * Gives jobs the write bursts that a probe and a plan assume, so that their number means the same load. The extra writes are puts of
+ * the workload's mean size, because starting more jobs would spread them over the jobs' lifetime.
+ */
+function withBursts(profile: Profile, { burstFactor }: JobLoad, cycleS: number): Profile {
+  const [cycleMs, burstMs] = [1000 * cycleS, (1000 * cycleS * BURST.lengthS) / BURST.everyS];
+  const sources = profile.sources.map((source) => ({ ...source, pace: 'steady' as const }));
+  const steady: Profile = {
+    ...profile,
+    sources,
+    phases: [{ name: 'steady', kind: 'hold', duration: 1000 * BURST.everyS, level: 1 }],
+  };
+  const sizes = writeChains(steady, 1000 * BURST.everyS, 1).flatMap(({ bytes }) => bytes);
+  const arrivals = { kind: 'poisson', rate: ((burstFactor - 1) * sizes.length) / BURST.everyS } as const;
+  const size = Math.round(sum(sizes) / sizes.length);
+  return {
+    ...profile,
+    objects: {
+      ...profile.objects,
+      [BURST_NAME]: ObjectSchema.parse({ resource: 'configmaps', count: BURST_KEYS, size: `${size}B` }),
+    },
+    sources: [
+      ...sources,
+      { name: BURST_NAME, model: 'put', object: BURST_NAME, pick: 'uniform', pace: 'phases', arrivals },
+    ],
+    // The burst comes late in the cycle, so that it does not coincide with the start of a compaction.
+    phases: [
+      { name: 'steady', kind: 'hold', duration: cycleMs - 2 * burstMs, level: 0 },
+      { name: 'burst', kind: 'burst', duration: burstMs, level: 1 },
+      { name: 'recovery', kind: 'hold', duration: burstMs, level: 0 },
+    ],
+  };
 }
 
 /** Says why the target cannot run a full trial of the workload in `short`, or returns null. `first` is the first trial. */

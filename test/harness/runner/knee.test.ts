@@ -7,7 +7,10 @@ import { emptyOperationStats } from '../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { loadProfile, loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { fullTrialProfile, shortTrialProfile } from '../../../src/harness/tasks/knee-trials.ts';
-import { dryRun, fitProfile, measuredMs } from '../../../src/harness/workload/index.ts';
+import { growingLoad, jobLoadOf } from '../../../src/harness/capacity/index.ts';
+import { sum } from '../../../src/harness/results/stats/index.ts';
+import { clusterWithJobs } from '../../../src/harness/tasks/probed-load.ts';
+import { fitProfile, measuredMs, writeChains } from '../../../src/harness/workload/index.ts';
 
 const BASE_PER_S = 100;
 
@@ -157,19 +160,25 @@ it.each(['ci-200-jobs', 'event-flood', 'steady-state'])(
 );
 
 it.each([{}, { jobs: '200' }, { jobs: '200', 'job-duration': '1m' }, { system: 'tekton' }])(
-  'sends the bursts that a search states for %j',
+  'sends the usual and the burst writes of a probe in a search for %j',
   (parameters) => {
     const [given] = loadProfiles(['ci-200-jobs'], { parameters });
-    for (const build of [(jobs) => fullTrialProfile(given, jobs), (jobs) => shortTrialProfile(given, 60, jobs)]) {
-      const [steady, bursty] = [1, 3].map((burstFactor) =>
-        dryRun({ profile: build({ burstFactor }), seed: 1 }).sources.reduce(
-          (sum, { writtenBytes }) => sum + writtenBytes,
-          0,
-        ),
-      );
-      // Three times the rate for a sixth of the time adds a third, but not in the warm-up.
-      expect(bursty / steady).toBeGreaterThan(1.15);
+    const cluster = clusterWithJobs(given);
+    const [jobs, planned] = [jobLoadOf(cluster), growingLoad(cluster).writesAt(1)];
+    const chains = writeChains(shortTrialProfile(given, 60, jobs), 60_000, 1);
+    const perS = (fromS, toS, count) =>
+      sum(chains, ({ atMs, bytes }) => (atMs >= 1000 * fromS && atMs < 1000 * toS ? count(bytes) : 0)) / (toS - fromS);
+    for (const [usual, count] of [
+      [planned.writesPerS, (bytes) => bytes.length],
+      [planned.walBytesPerS, sum],
+    ]) {
+      const ratios = [perS(0, 40, count) / usual, perS(40, 50, count) / (jobs.burstFactor * usual)];
+      for (const ratio of ratios) expect(Math.abs(ratio - 1), String(ratios)).toBeLessThan(0.15);
     }
+    const bursts = fullTrialProfile(given, jobs).phases.filter(
+      ({ level, duration }) => level > 0 && duration === 10_000,
+    );
+    expect(bursts).toHaveLength(5);
   },
 );
 
