@@ -1,10 +1,12 @@
 /** What to do when a resource runs out, and what that adds to the monthly cost. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { InstanceResources } from '../../common/disk-models/index.ts';
+import { recommendedDisk } from '../judge/plan/chosen.ts';
 import type { ComputedPlan } from '../judge/plan/computed.ts';
 import { shortfallsWithNeeds } from '../judge/plan/fit.ts';
 import { chooseInstance } from '../judge/plan/instance.ts';
 import type { DiskLoad } from '../judge/plan/load.ts';
+import { withVolumeSizes } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { NextStep, Reach } from '../results/plan-limits.ts';
 import { coveringNeed, coveringUpgrade, maxOfEach } from './covering.ts';
@@ -82,15 +84,20 @@ function changeInstance(
   return { instance: instance.type, addedPricePerMonth: knownPrice(added) };
 }
 
-export function nextQuotaStep({ needs }: Hardware, quotaBytes: number, { steps }: ComputedPlan['outlook']): NextStep {
-  const { sizing } = needs.order;
+export function nextQuotaStep(hardware: Hardware, quotaBytes: number, { steps }: ComputedPlan['outlook']): NextStep {
+  const { sizing } = hardware.needs.order;
   const maxBytes = DEFAULT_THRESHOLDS.quotaMax.value;
   if (steps.some(({ id }) => id !== 'raise-quota')) return { id: 'take-steps', ...UNPRICED };
   // The recommended volume already holds the recommended quota.
   if (sizing.quotaBytes > quotaBytes)
     return { id: 'raise-quota', quotaBytes: sizing.quotaBytes, addedPricePerMonth: 0 };
   if (sizing.quotaReason === 'fixed' || quotaBytes >= maxBytes) return { id: 'shrink', ...UNPRICED };
-  return { id: 'raise-quota', quotaBytes: Math.min(maxBytes, 2 * quotaBytes), ...UNPRICED };
+  const raised = withVolumeSizes({ ...sizing, quotaBytes: Math.min(maxBytes, 2 * quotaBytes) });
+  const step = { id: 'raise-quota', quotaBytes: raised.quotaBytes } as const;
+  const planned = recommendedDisk(hardware.needs) ?? limitedDisk(hardware)?.offer;
+  return GIB * (planned?.sizeGiB ?? 0) >= raised.volumeBytes
+    ? { ...step, addedPricePerMonth: 0 }
+    : { ...step, sizeBytes: raised.volumeBytes, ...UNPRICED };
 }
 
 function knownPrice(price: number): number | null {

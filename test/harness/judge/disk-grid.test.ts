@@ -50,6 +50,18 @@ describe('a comparison table of simulated disks and workloads', () => {
     expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*WAL fsync latency/);
   });
 
+  it('shows request latencies only as bounds', () => {
+    const result = compare(['gp3', 'io2'], (disk, name) =>
+      simulated(disk, name, { total: { responseMs: latencyFromDurations(Array(1_000).fill(13.7)) } }),
+    );
+    expect(renderText(result, {}).replaceAll(/\s+/g, ' ')).toMatch(/✓ gp3 (< 16 ms ){4}/);
+  });
+
+  it('has no pass mark if the peer RTT breaks the latency limit, and says so in the headline', () => {
+    const result = compare(MODELS, (disk, name) => simulated(disk, name, { cluster: { peerRttMs: 140 } }));
+    expect(summary(result).replaceAll(/\s+/g, ' ')).toMatch(/^Recommended: gp3[^.]*\. Place the members closer/);
+  });
+
   it('keeps every disk and the recommendation, within 40 lines of 80 columns, despite host noise', () => {
     const noise = fc.constantFrom({}, BUSY, SATURATED, SLOW, { partial: true });
     const property = fc.property(fc.array(noise, { minLength: 12, maxLength: 12 }), ([...changes]) => {

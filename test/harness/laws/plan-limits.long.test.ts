@@ -171,3 +171,21 @@ describe('the parts of an order', () => {
     ]);
   });
 });
+
+it('keeps a needed volume upgrade in the headline beside an inconclusive peer RTT', async () => {
+  const { text } = await plan('--jobs=700 --growth=0 --disk=gp3 --peer-rtt-ms=45');
+  expect(text).toMatch(/peer RTT of 45 ms.* Increase the volume from 125 MiB\/s to 145 MiB\/s now/);
+});
+
+it('names the volume that a larger quota needs, on which that quota then passes', async () => {
+  const cluster = '--nodes=20 --database-size=300MB --growth=0';
+  const small = await plan(`${cluster} --quota=4GiB --disk=gp3:12GiB`);
+  const { quotaBytes, sizeBytes } = row(small, 'quota').next;
+  expect((await plan(`${cluster} --quota=${quotaBytes} --disk=gp3:12GiB`)).verdict).toBe('fail');
+  expect((await plan(`${cluster} --quota=${quotaBytes} --disk=gp3:${sizeBytes / GIB}GiB`)).verdict).toBe('pass');
+  expect(await render(small, 'text')).toMatch(/resize\s+the\s+volume\s+to\s+20\sGiB,\s+then\s+raise/);
+});
+
+it('does not call the best of several unsuitable disks the user’s own', async () => {
+  expect(await summary(await plan('--jobs=200 --disk=hdd,sd-card'))).toContain('Limits of hdd on the recommended host');
+});

@@ -7,6 +7,7 @@ import { notMeasuredText } from '../../wording/probe.ts';
 import { reachText } from '../../wording/plan-limits.ts';
 import type { AnswerBlock, Item } from '../blocks.ts';
 import { AND, joined, OR, orDash } from './parts.ts';
+import { slowNetworkText } from './plan-caveats.ts';
 import { formatMoney } from './plan-cost.ts';
 import { priceTradeoffText } from './plan-disks.ts';
 import { jobsBasisText, stepText } from './plan-limits.ts';
@@ -42,10 +43,11 @@ export function diskChoice(grid: DiskGrid, plan: Plan | undefined): Pick<AnswerB
       ? { verdict: 'fail', text: 'None of these disks meets etcd’s requirements.' }
       : { verdict: 'inconclusive', text: 'No disk can be recommended from these results.' };
   }
+  const { text, detail } = plan ? plannedChoice(grid, plan) : measuredChoice(grid);
+  const network = plan && slowNetworkText(plan);
   // A failure mark beside a recommendation would suggest that no disk passed.
-  const verdict =
-    rows.every((row) => rowMark(row) === 'pass') && offerVerdict(best[0]!) === 'pass' ? 'pass' : undefined;
-  return { verdict, ...(plan ? plannedChoice(grid, plan) : measuredChoice(grid)) };
+  const passes = rows.every((row) => rowMark(row) === 'pass') && offerVerdict(best[0]!) === 'pass' && !network;
+  return { verdict: passes ? 'pass' : undefined, text: joined([text, network], ' '), detail };
 }
 
 function plannedChoice(grid: DiskGrid, plan: Plan): Pick<AnswerBlock, 'text' | 'detail'> {

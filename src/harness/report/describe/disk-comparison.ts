@@ -13,6 +13,9 @@ import {
   formatNearLimit,
   formatRate,
   type Latency,
+  metricAt,
+  RESPONSE_METRIC,
+  type Run,
   targetText,
   worstFirst,
 } from '../../results/run/index.ts';
@@ -47,7 +50,7 @@ import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
 import { responseLimitMs, workloadMark } from './run-answer.ts';
-import { latencyCells } from './run-figures.ts';
+import { latencyCells, PERCENTILES } from './run-figures.ts';
 import { combineAdvice, settingsPanel, settingsSection } from './settings.ts';
 import { waiverNote } from './workload-rows.ts';
 
@@ -116,7 +119,9 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable 
     return cell
       ? {
           mark: workloadMark(cell.run, cell.verdict),
-          text: (isSimulated ? simulatedP99Text : p99Text)(cell.run.server.walFsyncMs),
+          text: isSimulated
+            ? simulatedText(cell.run.server.walFsyncMs.p99, LIMIT_MS)
+            : p99Text(cell.run.server.walFsyncMs),
         }
       : '–';
   };
@@ -158,13 +163,19 @@ function p99Text({ p99, buckets }: Latency): string {
   return p99 < firstMs ? `< ${formatMs(firstMs)}` : formatNearLimit(p99, LIMIT_MS, formatMs);
 }
 
-/** The simulating host adds a millisecond or two, so smaller differences between disks mean nothing. The bounds are etcd's buckets. */
-const SIMULATED_BOUNDS_MS = [4, 8, LIMIT_MS];
+/** The simulating host adds a millisecond or two, so smaller differences between disks mean nothing. */
+const MIN_SIMULATED_BOUND_MS = 4;
 
-function simulatedP99Text({ p99 }: Latency): string {
-  if (p99 === null) return 'no data';
-  const boundMs = SIMULATED_BOUNDS_MS.find((ms) => p99 < ms);
-  return boundMs ? `< ${formatMs(boundMs)}` : formatMs(roughly(p99));
+/** Shows a value within its limit only as a bound: the next of etcd's buckets, or the limit. */
+function simulatedText(ms: number | null | undefined, limitMs = Infinity): string {
+  if (ms === null || ms === undefined) return 'no data';
+  const bucketMs = Math.max(MIN_SIMULATED_BOUND_MS, 2 ** (Math.floor(Math.log2(ms)) + 1));
+  return ms < limitMs ? `< ${formatMs(Math.min(bucketMs, limitMs))}` : formatMs(roughly(ms));
+}
+
+function requestCells(run: Run): string[] {
+  if (run.target.diskModel === undefined) return latencyCells(run);
+  return PERCENTILES.map((name) => simulatedText(metricAt(run, RESPONSE_METRIC + name), responseLimitMs(run)));
 }
 
 /** One note for each reason why disks did not pass, or passed with a caveat. */
@@ -252,7 +263,7 @@ function workloadResults(workload: string, all: readonly DiskResult[]): Blocks {
   const cells = cellsOf(workload, all);
   const rows = cells.map(({ model, verdict, run }) => [
     { mark: workloadMark(run, verdict), text: model },
-    ...latencyCells(run),
+    ...requestCells(run),
     formatRate(run.total.ratePerS),
     formatCount(run.total.errors),
   ]);

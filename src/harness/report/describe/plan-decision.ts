@@ -32,12 +32,14 @@ export function decision(plan: Plan): Decision {
   const limit = exceededLimitText(plan);
   const outlook = outlookText(plan);
   const network = slowNetworkText(plan);
-  const isUrgent = (limit ?? network) !== undefined || plan.outlook.verdict !== 'pass';
-  const caveats = [sizeCaveat(plan), extrapolationText(plan)];
-  // A disk failure is reported even if the cluster also exceeds a limit.
-  const sentences = isUrgent
-    ? [limit, outlook, network, planDiskVerdict(plan) === 'fail' && text]
-    : [text, requiredSettingsText(plan), outlook, ...caveats];
+  const isTooLarge = limit !== undefined || plan.outlook.verdict !== 'pass';
+  const diskVerdict = planDiskVerdict(plan);
+  // A cluster that is too large makes every disk inconclusive, so only a failure then adds anything.
+  const hasDiskProblem = isTooLarge ? diskVerdict === 'fail' : diskVerdict !== 'pass';
+  const sentences =
+    isTooLarge || network
+      ? [limit, outlook, network, hasDiskProblem && text]
+      : [text, requiredSettingsText(plan), outlook, sizeCaveat(plan), extrapolationText(plan)];
   return {
     verdict: overallPlanVerdict(plan, plan.outlook),
     text: joined(sentences, ' '),

@@ -16,12 +16,11 @@ import { forecastMonth } from './plan-outlook.ts';
 import { formatResource, speedText } from './plan-volume.ts';
 
 /** The new values of a step, such as `4,000 IOPS`. */
-function listChanges(plan: Plan, { sizeBytes, iops, mibPerS, cpus, memoryBytes, quotaBytes }: NextStep): string[] {
+function listChanges(plan: Plan, { sizeBytes, iops, mibPerS, cpus, memoryBytes }: NextStep): string[] {
   return [
     sizeBytes && formatBytes(sizeBytes),
     iops && `${formatCount(iops)} IOPS`,
     mibPerS && formatResource(plan, 'mibPerS', mibPerS),
-    quotaBytes && formatBytes(quotaBytes),
     cpus && `${cpus} vCPUs`,
     memoryBytes && `${formatBytes(memoryBytes)} of memory`,
   ].filter((change) => typeof change === 'string');
@@ -35,7 +34,7 @@ export function stepText(plan: Plan, step: NextStep): string {
     'replace-disk': 'use a faster disk',
     measure: 'measure it: etcdmark probe DIRECTORY --find-knee',
     'larger-instance': `move to ${step.instance ?? changes}`,
-    'raise-quota': `raise the quota to ${changes}`,
+    'raise-quota': `${changes && `resize the volume to ${changes}, then `}raise the quota to ${formatBytes(step.quotaBytes ?? 0)}`,
     'take-steps': 'take the plan’s steps',
     shrink: 'store less, or split the cluster',
   }[step.id];
@@ -79,11 +78,14 @@ export function jobsBasisText({ jobsFit }: Plan): string {
 }
 
 function tableTitle(plan: Plan, limits: readonly Limit[]): string {
-  const own = limits.filter(({ hardware }) => hardware === 'current').map(({ resource }) => resource);
-  const subject =
-    own.length === 0
-      ? 'the recommended hardware'
-      : joined([`your ${AND.format(own.sort())}`, limits.length > 1 && 'the recommended host'], ' on ');
+  const fixed = limits.filter(({ hardware }) => hardware === 'current');
+  // If no candidate qualifies, the row is for the best of them, which the user need not own.
+  const candidate = currentVolume(plan) ? undefined : fixed.find(({ disk }) => disk !== undefined);
+  const own = fixed.flatMap((limit) => (limit === candidate ? [] : limit.resource)).sort();
+  const named = joined([candidate?.disk, own.length > 0 && `your ${AND.format(own)}`], ' and ');
+  const subject = named
+    ? joined([named, limits.length > 1 && 'the recommended host'], ' on ')
+    : 'the recommended hardware';
   const basis = jobsBasisText(plan);
   return `Limits of ${subject}${basis && ` (${basis})`}`;
 }
@@ -109,7 +111,7 @@ export function limitsTable(plan: Plan, { hasSteps = true } = {}): DataTable | u
     words: true,
     highlighted: [0],
     rows,
-    note: `A resource runs out when it no longer has its safety margin. The use is ${plan.target ? 'that of the planned size' : 'today’s'}, and includes fixed overhead.${plan.outlook.byMonth ? ' The limits are those without the plan’s steps.' : ''}`,
+    note: `A resource runs out when it no longer has its safety margin. “Limit used” is for ${plan.target ? 'the planned size' : 'today’s cluster'}, and includes what an idle etcd needs.${plan.outlook.byMonth ? ' The limits are those without the plan’s steps.' : ''}`,
   };
 }
 

@@ -16,7 +16,7 @@ import type { Figure } from '../blocks.ts';
 import { ifKnown, joined } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
 
-const PERCENTILES = ['p50', 'p95', 'p99', 'max'];
+export const PERCENTILES = ['p50', 'p95', 'p99', 'max'];
 
 /** The metrics whose values the figures show. */
 export const FIGURE_METRICS = [
