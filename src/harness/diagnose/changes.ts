@@ -97,6 +97,7 @@ export function sampleBetween(before: Reading, after: Reading): Omit<MemberSampl
     lateHeartbeats: values.heartbeatFailures,
     sentBytes: values.clientSentBytes,
     ranges: values.ranges,
+    puts: values.puts,
     appliedIndex: after.values.proposalsApplied,
     databaseBytes: values.dbSizeBytes,
     inUseBytes: values.dbInUseBytes,

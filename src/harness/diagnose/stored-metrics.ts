@@ -1,7 +1,7 @@
 /** Builds a timeline from Prometheus data. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { History, MemberHistory } from '../cluster/metrics/history.ts';
-import { median } from '../judge/diagnosis/context.ts';
+import { quantile } from '../judge/diagnosis/context.ts';
 import type { MemberEvent } from '../results/diagnosis/events.ts';
 import type { Gap, MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
 import { formatSeconds } from '../results/run/index.ts';
@@ -24,7 +24,15 @@ export function historyToTimeline(history: History): Timeline {
     const startT = Math.min(t, Math.max(0, toSeconds(startedAtS * 1_000) + 1));
     return isRestarted === true ? [{ kind: 'restart', member, t: startT, endT: startT, count: 1 }] : [];
   });
-  const everyS = Math.max(history.stepS, Math.round(median(samples.map(({ seconds }) => seconds))));
+  const everyS = Math.max(
+    history.stepS,
+    Math.round(
+      quantile(
+        samples.map(({ seconds }) => seconds),
+        0.5,
+      ),
+    ),
+  );
   return {
     startedAt: new Date(startMs).toISOString(),
     durationS: toSeconds(toMs),

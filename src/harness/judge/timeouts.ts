@@ -1,4 +1,5 @@
 /** Recommends the heartbeat interval and election timeout from the peer RTT and the times for which the leader was silent. */
+import { definedOf } from '../../common/base/defined.ts';
 import { isMeasured, type PeerRtt, type Probe, type Settings } from '../results/run/index.ts';
 import {
   currentSettings,
@@ -37,7 +38,10 @@ type UnknownRtt = Ruling<'one-member' | 'one-machine' | 'no-rtt'> | Ruling<'loca
 export type TimeoutEvidence =
   TimedEvidence | UnknownRtt | Ruling<'fix-disk'> | Ruling<'heartbeat' | 'election', { measured: number }>;
 
-/** The value that the measurements require, regardless of the current setting. `measured` is the duration it derives from. */
+/**
+ * The value that the measurements require, regardless of the current setting. `measured` is the duration it derives from.
+ * If that is a histogram's upper bound, `minMs` is the lower one, or 0 if unknown.
+ */
 export type TimeoutNeed = Ruling<
   | 'assumed-rtt'
   | 'rtt'
@@ -49,7 +53,7 @@ export type TimeoutNeed = Ruling<
   | 'pause'
   | 'election'
   | 'outage',
-  { needed: number; measured: number }
+  { needed: number; measured: number; minMs?: number | undefined }
 >;
 
 export type TimeoutAdvice = SettingAdvice<'heartbeat-interval' | 'election-timeout', TimeoutEvidence> & {
@@ -142,7 +146,11 @@ function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
   const heartbeat = { id: 'heartbeat-interval', need: heartbeatNeed(rtt?.measured, settings) } as const;
   const need = electionNeed(heartbeat.need.needed, facts);
   const id = need.id === 'stall' && longest.id === 'probed-pause' ? 'pause' : need.id;
-  const election = { id: 'election-timeout', need: { ...need, id } } as const;
+  const minMs = longest.id === 'members-longest' ? 0 : undefined;
+  const election = {
+    id: 'election-timeout',
+    need: { ...need, id, ...(id === 'stall' && definedOf({ minMs })) },
+  } as const;
   const electionFor = (syncMs: number): number => plannedTimeouts(0, syncMs, settings).electionMs;
   const isRaisedByDisk = electionFor(longest.measured) > electionFor(0);
   const faults: TimeoutEvidence[] = isRaisedByDisk || longest.measured > MAX_SILENCE_MS ? [longest] : [];

@@ -125,8 +125,8 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
     `this follows etcd’s tuning guide (${electionPerRtt.value}× the peer RTT of ${formatMs(measured)}) as a precaution, not because of an observed election`,
   heartbeats: ({ measured }) =>
     `the election timeout must be at least ${electionPerHeartbeat.value}× the heartbeat interval of ${formatMs(measured)}`,
-  stall: ({ measured }) =>
-    `the election timeout must cover an fsync stall of ${formatMs(measured)}; fix the disk first`,
+  stall: ({ measured, minMs }) =>
+    `the election timeout must cover an fsync stall of ${stallText(measured, minMs)}; fix the disk first`,
   pause: ({ measured }) => `the election timeout must cover a host pause of ${formatMs(measured)}; fix the host first`,
   election: ({ measured }) =>
     measured > 0
@@ -141,6 +141,12 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
 
 export function needText(need: TimeoutNeed): string {
   return lookUpWording(NEEDS, need, undefined);
+}
+
+function stallText(maxMs: number, minMs = maxMs): string {
+  if (minMs === 0) return `up to ${formatMs(maxMs)}`;
+  const [from, to] = [formatMs(minMs), formatMs(maxMs)];
+  return from === to ? to : `${from} to ${to} (etcd’s log has the exact time of any fsync over 1 s)`;
 }
 
 function silenceText(ms: number): string {

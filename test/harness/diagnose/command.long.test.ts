@@ -3,9 +3,11 @@ import { once } from 'node:events';
 import { readFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
+import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { startRealEtcd, type RealEtcd } from '../../support/real-etcd.ts';
@@ -44,6 +46,25 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
       expect.objectContaining({ name: 'room in the database', source: '--limit quotaFullShare=0.000001' }),
     );
     expect(readFileSync(report, 'utf8')).toContain('etcdmark · Diagnosis');
+  });
+
+  it('does not pass an etcd that skips fsyncs, and names the flag', async () => {
+    const unsafe = await startRealEtcd(['--unsafe-no-fsync']);
+    onTestFinished(() => unsafe.stop());
+    let isDone = false;
+    const diagnosing = runCli(['diagnose', `--endpoints=${unsafe.endpoint}`, '--for=4s', '--json']).finally(
+      () => (isDone = true),
+    );
+    await withControl({ endpoints: [unsafe.endpoint] }, async (control) => {
+      while (!isDone) await Promise.all([control.put({ key: 'a', value: Buffer.from('b') }), sleep(20)]);
+    });
+    const { exitCode, stdout } = await diagnosing;
+    // A busy host can add a cause of its own.
+    expect([3, 99]).toContain(exitCode);
+    expect(JSON.parse(stdout).checks).toContainEqual(
+      expect.objectContaining({ name: 'quick disk', verdict: expect.not.stringMatching('pass') }),
+    );
+    if (exitCode === 3) expect(stdout).toContain('--unsafe-no-fsync');
   });
 
   it('continues with a warning if the log is empty after rotation', async () => {

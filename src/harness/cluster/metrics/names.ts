@@ -10,6 +10,7 @@ export const COUNTERS = {
   /** etcd_mvcc_range_total would also count transaction compares and each chunk of a stream. */
   ranges: 'grpc_server_started_total',
   handovers: 'grpc_server_started_total',
+  puts: 'etcd_mvcc_put_total',
   putBytes: 'etcd_debugging_mvcc_total_put_size_in_bytes',
   clientSentBytes: 'etcd_network_client_grpc_sent_bytes_total',
   clientReceivedBytes: 'etcd_network_client_grpc_received_bytes_total',

@@ -16,9 +16,17 @@ import { sloBelowFsync, unreachableSlo } from './causes/slo.ts';
 import { blockedStart, earlierFailedStart, failedStart, waitingStart } from './causes/start.ts';
 import { shortTimeouts } from './causes/timeouts.ts';
 import { splitIntoEpisodes } from './episodes.ts';
-import { countOccurrences, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
+import { countOccurrences, filterByKind, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
 import { allDisksPassed, memberDisks } from './member-disk.ts';
-import { slowHandshakes, unexplainedCounts, withoutCause, type NoCause } from './without-cause.ts';
+import {
+  type NoCause,
+  skippedFsyncs,
+  slowHandshakes,
+  unexplainedCounts,
+  type UnexplainedEvents,
+  unexplainedEvents,
+  withoutCause,
+} from './without-cause.ts';
 
 /**
  * The priority of causes. Outages come first, followed by causes that slow other things down. In a run, a cause with
@@ -90,19 +98,45 @@ const ROWS: readonly Row[] = ORDER;
  */
 export type Explanation = (CauseRuling | NoCause) & {
   readonly episode?: DiagnosisContext & { readonly fromS: number };
+  /** Symptoms that no cause explains. Set only on the best explanation. */
+  readonly remainder?: UnexplainedEvents | undefined;
 };
 
 /** Returns the distinct causes, best explanation first. If there are none, returns one finding: healthy or inconclusive. */
 export function findCauses(context: DiagnosisContext): [Explanation, ...Explanation[]] {
   const whole = rankCauses(context);
   const outages = ROWS.filter(({ isOutage }) => isOutage).flatMap(({ rule }) => rule(context) ?? []);
-  const episodes = findEpisodeCauses(context).map((cause) => whole.find((all) => isSame(all, cause)) ?? cause);
+  const dated = findEpisodeCauses(context);
+  const episodes = dated.map((cause) => whole.find((all) => isSame(all, cause)) ?? cause);
   const found = [...outages, ...episodes, ...whole];
   // An inconclusive finding from one rule must not hide a definite cause from a later rule.
-  const [first = found[0] ?? withoutCause(context), ...others] = found.filter(
-    (cause, i) => causeVerdict(cause.cause) === 'fail' && found.findIndex((other) => isSame(other, cause)) === i,
+  const definite = found.filter(
+    (cause, i) => isDefinite(cause) && found.findIndex((other) => isSame(other, cause)) === i,
   );
-  return [first, ...others];
+  const [first, ...others] = definite;
+  if (first === undefined) return [found[0] ?? withoutCause(context)];
+  return [{ ...first, remainder: findRemainder(definite, dated, context) }, ...others];
+}
+
+function isDefinite({ cause }: Explanation): boolean {
+  return causeVerdict(cause) === 'fail';
+}
+
+/** A cause that shows only in some windows of a long timeline does not explain the delays in other windows. */
+function findRemainder(
+  definite: readonly Explanation[],
+  dated: readonly Explanation[],
+  context: DiagnosisContext,
+): UnexplainedEvents | undefined {
+  const { timeline, limits } = context;
+  if (!definite.every((cause) => dated.some((other) => isSame(other, cause)))) return undefined;
+  // Cumulative metrics do not say when their cause was at work.
+  const samples = timeline.samples.filter(({ source }) => source === 'saved');
+  if (rankCauses(buildDiagnosisContext({ ...timeline, samples, events: [] }, limits)).some(isDefinite))
+    return undefined;
+  const explained = new Set(dated.filter(isDefinite).flatMap(({ episode }) => episode!.events));
+  const delays = filterByKind(context.events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat');
+  return unexplainedEvents({ ...context, events: delays.filter((event) => !explained.has(event)) });
 }
 
 /** Applies all rules, and returns the distinct causes, best explanation first. */
@@ -164,7 +198,10 @@ function findEpisodeCauses({ timeline: whole, limits }: DiagnosisContext): Expla
     .sort((a, b) => b.episode.changes.length - a.episode.changes.length || b.warnings - a.warnings)
     .flatMap(({ episode }) => {
       const causes = rankCauses(episode);
-      const found = causes.length > 0 ? causes : [unexplainedCounts(episode) ?? slowHandshakes(episode) ?? []].flat();
+      const found: Explanation[] =
+        causes.length > 0
+          ? causes
+          : [skippedFsyncs(episode) ?? unexplainedCounts(episode) ?? slowHandshakes(episode) ?? []].flat();
       return found.map((cause) => ({ ...cause, episode }));
     });
 }

@@ -135,7 +135,10 @@ function observeMember(info: MemberInfo, { samples: all, machine, events = [] }:
     events: events.filter(({ member }) => member === info.name),
     syncs: addBuckets(answered.map(({ syncs }) => syncs)),
     maxDiskMs: longestMs(addBuckets(answered.flatMap(({ syncs, commits }) => [syncs, commits]))),
-    responseMedianMs: median(answered.map(({ answerMs }) => answerMs!)),
+    responseMedianMs: quantile(
+      answered.map(({ answerMs }) => answerMs!),
+      0.5,
+    ),
     responseP20Ms: quantile(
       answered.map(({ answerMs }) => answerMs!),
       0.2,
@@ -223,10 +226,6 @@ export function resolveMemberName({ members }: Timeline, id: string): string {
 export function quotaShare(sample: MemberSample | undefined): number {
   const { databaseBytes, quotaBytes } = sample ?? {};
   return databaseBytes === undefined || quotaBytes === undefined || quotaBytes <= 0 ? 0 : databaseBytes / quotaBytes;
-}
-
-export function median(values: readonly number[]): number {
-  return quantile(values, 0.5);
 }
 
 export function quantile(values: readonly number[], q: number): number {

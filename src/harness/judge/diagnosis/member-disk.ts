@@ -16,6 +16,7 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import type { DiagnosisContext, ObservedMember } from './context.ts';
 import { STALL_MS } from './causes/absence.ts';
+import { skipsFsyncs } from './skipped-fsyncs.ts';
 import {
   isNear,
   longestEvent,
@@ -118,7 +119,8 @@ function summarize(member: ObservedMember, context: DiagnosisContext): MemberDis
   }
   const fault = checks.find(({ verdict, doubt }) => verdict === 'fail' || doubt === 'shared');
   const check = fault ?? checks[0];
-  if (check === undefined) return undefined;
+  // The few fsyncs of a member that skips them say nothing about its disk.
+  if (check === undefined || (fault === undefined && skipsFsyncs(member))) return undefined;
   const deciding = checks.filter(({ verdict }) => verdict === check.verdict);
   const reportedCheck = deciding.find(({ id }) => id === 'wal-fsync') ?? check;
   return {

@@ -1,4 +1,8 @@
 /** Collects what a diagnosis saw of the peer RTT and the leader's silences, and applies the timeout rule to it. */
+import { countOccurrences } from '../../results/diagnosis/events.ts';
+import { latencyFromBuckets } from '../../results/run/buckets.ts';
+import { largest } from '../../results/stats/index.ts';
+import { type Bounds, listLatencyBins, longestMs } from '../disk/bounds.ts';
 import { isNetworkDelay } from '../peer-rtt.ts';
 import { decidingStallMs, handoverTimes, loggedSilences, sampledSilences, sampledSyncMs } from '../silences.ts';
 import { electionNeed, plannedTimeouts, type TimeoutFacts, type TimeoutNeed } from '../timeouts.ts';
@@ -37,14 +41,19 @@ function applyRule(context: DiagnosisContext): DiagnosedTimeouts {
   const faulty = memberDisks(context).filter(({ isFault }) => isFault);
   const handovers = handoverTimes(timeline.samples);
   const sampled = members.flatMap(({ answered }) => sampledSilences(answered, changes, timeoutsAt, handovers));
+  const stalls = faulty.flatMap(({ member }) => listStalls(member));
   const facts = {
     settings,
     rttMs: slowRttMs(context),
-    syncMs: decidingStallMs(faulty.flatMap(({ member }) => syncTimesMs(member))),
+    syncMs: decidingStallMs(stalls.map(([, maxMs]) => maxMs)),
     silences: [...sampled, ...loggedSilences(timeline.members, events, timeoutsAt)],
   };
   const planned = plannedTimeouts(facts.rttMs ?? 0, facts.syncMs, settings, facts.silences);
-  const need = electionNeed(planned.heartbeatMs, facts);
+  const minMs = largest(
+    stalls.flatMap(([fromMs, toMs]) => (toMs === facts.syncMs ? fromMs : [])),
+    0,
+  );
+  const need = { ...electionNeed(planned.heartbeatMs, facts), minMs };
   // A timeout that is merely below etcd's default fails its check, but nothing that was observed calls for a longer one.
   const isRaised = planned.electionMs > assumed.electionMs && !['default', 'outage'].includes(need.id);
   // All members get the new value, so it must not lower that of any.
@@ -66,7 +75,14 @@ function slowRttMs(context: DiagnosisContext): number | undefined {
   return isNetworkDelay(found.measured, localMs) ? found.measured : undefined;
 }
 
-/** A log gives exact durations, and a histogram gives an upper bound. */
-function syncTimesMs(member: ObservedMember): number[] {
-  return [...loggedSyncs(member).map(({ ms = 0 }) => ms), ...member.answered.map(sampledSyncMs)];
+/** A log gives exact durations. A histogram gives only bounds, which count unless the log has all fsyncs of its last bucket. */
+function listStalls(member: ObservedMember): Bounds[] {
+  const logged = loggedSyncs(member);
+  const sampled = member.answered.flatMap((sample): Bounds[] => {
+    const latency = sample.syncs && latencyFromBuckets(sample.syncs);
+    const last = latency && listLatencyBins(latency).at(-1);
+    const same = logged.filter(({ ms = 0 }) => last && ms > last.fromMs && ms <= last.toMs);
+    return last && countOccurrences(same) >= last.count ? [] : [[longestMs(latency)?.[0] ?? 0, sampledSyncMs(sample)]];
+  });
+  return [...logged.map(({ ms = 0 }): Bounds => [ms, ms]), ...sampled];
 }

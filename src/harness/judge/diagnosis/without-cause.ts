@@ -10,13 +10,14 @@ import {
 } from '../../results/diagnosis/events.ts';
 import type { DiskCheck } from '../disk/types.ts';
 import { sum } from '../../results/stats/index.ts';
-import { earlierChanges, isWatched, median, names, type DiagnosisContext, type ClusterFinding } from './context.ts';
+import { earlierChanges, isWatched, quantile, names, type DiagnosisContext, type ClusterFinding } from './context.ts';
 import { hasPeerTraffic, lastError, STALL_MS, unresponsiveS, type UnresponsiveMember } from './causes/absence.ts';
 import { MAX_HANDSHAKE_ROUND_TRIPS } from '../peer-rtt.ts';
 import { MIN_READS, type SlowTail, slowTails } from './causes/network.ts';
 import { type Coverage, computeCoverage } from './coverage.ts';
 import { longestMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
 import { commitWarning } from './member-disk.ts';
+import { skipsFsyncs } from './skipped-fsyncs.ts';
 import { slowCalls, type SlowCalls } from './slow-calls.ts';
 import { lastStop } from './stops.ts';
 import { successfulStarts } from './waits.ts';
@@ -40,6 +41,7 @@ export type InconclusiveFinding =
   | MissingData
   | ClusterFinding<'nothing-read' | 'hidden-members', { silent: UnresponsiveMember[] }>
   | ClusterFinding<'silent-at-the-end', { on: string[]; silent: UnresponsiveMember[] }>
+  | ClusterFinding<'no-fsyncs', { on: string[] }>
   | ClusterFinding<'too-few-reads', { on: string; silent: UnresponsiveMember[] }>
   | ClusterFinding<'slow-handshakes', { tail: SlowTail }>
   | Unexplained<'unexplained-changes', { count: number; isSinceStart: boolean }>
@@ -48,6 +50,8 @@ export type InconclusiveFinding =
   | Unexplained<'long-write', { on: string; measured: number }>
   | Unexplained<'high-count', { on: string; counter: Counter; measured: number }>
   | Unexplained<'slow-calls', { calls: SlowCalls }>;
+
+export type UnexplainedEvents = Extract<InconclusiveFinding, { id: 'unexplained-events' }>;
 
 export interface Healthy {
   readonly coverage: Coverage;
@@ -70,6 +74,7 @@ export type NoCause = (InconclusiveFinding | ClusterFinding<'healthy', Healthy>)
 
 const INCONCLUSIVE_RULES: readonly ((context: DiagnosisContext) => InconclusiveFinding | undefined)[] = [
   nothingRead,
+  skippedFsyncs,
   unresponsiveAtEnd,
   unexplainedChanges,
   unexplainedEvents,
@@ -154,6 +159,11 @@ function nothingRead({
   return { id: 'nothing-read', cause, silent: members.filter(({ samples }) => samples.length > 0).map(lastError) };
 }
 
+export function skippedFsyncs({ members }: DiagnosisContext): InconclusiveFinding | undefined {
+  const on = names(members.filter(skipsFsyncs));
+  return on.length === 0 ? undefined : { id: 'no-fsyncs', cause, on };
+}
+
 function unresponsiveAtEnd(context: DiagnosisContext): InconclusiveFinding | undefined {
   const { members, timeline } = context;
   const on = names(members.filter((member) => unresponsiveS(member, timeline) > 0 && !hasPeerTraffic(member, members)));
@@ -177,9 +187,7 @@ const HINTS = [
   ['open-files', 'open-files'],
 ] as const;
 
-function unexplainedEvents(
-  context: DiagnosisContext,
-): Extract<InconclusiveFinding, { id: 'unexplained-events' }> | undefined {
+export function unexplainedEvents(context: DiagnosisContext): UnexplainedEvents | undefined {
   const { events } = context;
   const rare = [
     ...rareKinds(context, ['slow-request', 'slow-answer'], 1),
@@ -279,7 +287,7 @@ function tooFewReads(context: DiagnosisContext): InconclusiveFinding | undefined
   const { members, timeline, limits } = context;
   const late = members.find(({ answered }) => {
     const reads = answered.flatMap(({ readMs }) => readMs ?? []);
-    return reads.length < MIN_READS && median(reads) > limits.peerRttP99.value;
+    return reads.length < MIN_READS && quantile(reads, 0.5) > limits.peerRttP99.value;
   });
   if (late === undefined || timeline.members.filter(isWatched).length < 2) return undefined;
   return { id: 'too-few-reads', cause, on: late.info.name, silent: silentMembers(context) };
@@ -292,7 +300,9 @@ function missingData({
 }: DiagnosisContext): MissingData | undefined {
   if (gaps[0] !== undefined)
     return { id: 'gap', cause, gap: gaps[0], starts: logLines > 0 ? [] : successfulStarts(events) };
-  const withoutDiskMetrics = members.filter(({ answered, syncs }) => {
+  const withoutDiskMetrics = members.filter((member) => {
+    const { answered, syncs } = member;
+    if (skipsFsyncs(member)) return false;
     if (answered.at(-1)?.metricsError !== undefined) return true;
     // A member fsyncs at startup, so cumulative metrics always have some. Only a sampled interval can have none.
     return (

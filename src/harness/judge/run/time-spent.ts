@@ -2,7 +2,7 @@
 import { spanEndS } from '../../results/merged-series.ts';
 import { metricAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
 import { longestWaitMs, type CpuWait, waitedMs, waitsByMember } from '../cpu-waits.ts';
-import { median, type Place, quantile, FASTEST_QUANTILE, type TimeSpent } from '../diagnosis/context.ts';
+import { quantile, type Place, FASTEST_QUANTILE, type TimeSpent } from '../diagnosis/context.ts';
 import { memberChecks } from './disks.ts';
 import { runWaits } from './timeline.ts';
 
@@ -26,7 +26,7 @@ export function estimateWaits(run: MeasuredRun, missed: readonly string[]): Time
   /** Takes the worst member's value in each slow second, and returns the median. */
   const medianOfWorst = (of: (metrics: RunSample['metrics']) => number | undefined): number | undefined => {
     const worst = each.flatMap((some) => maxKnown(some.map(({ metrics }) => of(metrics))) ?? []);
-    return worst.length === 0 ? undefined : median(worst);
+    return worst.length === 0 ? undefined : quantile(worst, 0.5);
   };
   const longest = (...names: string[]): number | undefined =>
     medianOfWorst((metrics) =>
@@ -121,8 +121,9 @@ function cpuWaitMs(
   const each = slow.map((second) => {
     const next = quick.findLastIndex(({ t }) => t < second.t) + 1;
     const around = quick.slice(Math.max(0, next - NEARBY_SECONDS / 2), next + NEARBY_SECONDS / 2);
-    const medianPerS = median(
+    const medianPerS = quantile(
       around.map((point) => waitedMs(waits, point.t, spanEndS(point), SCATTERED_SHORTAGES) / (point.spanS ?? 1)),
+      0.5,
     );
     const [sentS, toS] = [second.t - slowMs / 1000, spanEndS(second)];
     const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? 0;
@@ -131,9 +132,18 @@ function cpuWaitMs(
       caughtUpS < sentS ? 0 : Math.min(medianPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED_SHORTAGES));
     // In a long run, one point spans many seconds, and their waits did not all affect the same request.
     const ownMs = (waitedMs(waits, fromS, toS) - medianMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
-    return ownMs + Math.min(medianMs, median(around.map(({ responseMs }) => responseMs.p99 ?? 0)));
+    return (
+      ownMs +
+      Math.min(
+        medianMs,
+        quantile(
+          around.map(({ responseMs }) => responseMs.p99 ?? 0),
+          0.5,
+        ),
+      )
+    );
   });
-  return median(each);
+  return quantile(each, 0.5);
 }
 
 function maxKnown(values: readonly (number | null | undefined)[]): number | undefined {

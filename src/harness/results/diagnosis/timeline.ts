@@ -56,6 +56,7 @@ export interface MemberSample {
   readonly residentBytes?: number;
   readonly sentBytes?: number;
   readonly ranges?: number;
+  readonly puts?: number;
   /** The process start time, as Unix time. */
   readonly startedAtS?: number;
   /** The end of the last compaction, as Unix time. 0 if there has been none since the process started. */

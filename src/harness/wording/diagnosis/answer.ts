@@ -9,7 +9,7 @@ import { ABSENCE, DAMAGE, QUOTA, START } from './outages.ts';
 import { atText, type CauseText, changedText, nonEmptyTexts, spanText } from './phrases.ts';
 import { CLIENTS, CPU, MEMORY, NETWORK, PAUSES, TIMEOUTS } from './slowness.ts';
 import { WAITS } from './waits.ts';
-import { isNoCause, noCauseWords } from './without-cause.ts';
+import { isNoCause, noCauseWords, remainderWords } from './without-cause.ts';
 
 /** Leader changes are irrelevant if the data is damaged or a member cannot start. */
 const WITHOUT_CHANGES = { ...DAMAGE, ...QUOTA, ...START, ...WAITS };
@@ -50,10 +50,12 @@ export function explain(found: Explanation, whole: DiagnosisContext, disksPassed
   const { sentences, limit, evidence, steps } = isNoCause(found)
     ? { ...noCauseWords(found, episode ?? whole), limit: undefined }
     : causeWords(found, episode ?? whole);
+  const remainder = found.remainder && remainderWords(found.remainder, whole);
   const all = nonEmptyTexts([
     ...sentences,
     episode && episodeText(episode),
     disksPassed && found.id in SLOWNESS && cause !== 'unknown' && 'The disk is not the cause.',
+    ...(remainder?.sentences ?? []),
   ]);
   return {
     cause,
@@ -62,7 +64,7 @@ export function explain(found: Explanation, whole: DiagnosisContext, disksPassed
     headline: all[0],
     detail: all.slice(1).join(' '),
     evidence: nonEmptyTexts([limit, ...evidence]),
-    steps,
+    steps: [...steps, ...(remainder?.steps ?? [])],
   };
 }
 

@@ -70,7 +70,8 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
     return verdict === 'pass' ? 'The leader did not change.' : 'There is not enough data to determine the hourly rate.';
   },
   'election timeout': ({ member, measured }) => `The election timeout on ${member} is ${formatMs(measured)}.`,
-  'quick disk': ({ worst, commitWarning, unread = [] }, context) => {
+  'quick disk': ({ worst, commitWarning, unsynced, unread = [] }, context) => {
+    if (unsynced) return `Writes on ${namesText(unsynced)} were committed without WAL fsyncs (--unsafe-no-fsync).`;
     if (worst === undefined) return `No WAL fsync metrics are available for ${namesText(unread)}.`;
     const slowest = `${worst.member.info.name} has the slowest disk. ${diskText(worst, context)}`;
     return commitWarning ? `${slowest} ${checkText(commitWarning)}. ${COMMIT_STEP}` : slowest;

@@ -5,7 +5,7 @@ import type { DiskCause, NoisyNeighbor } from '../../judge/diagnosis/causes/disk
 import type { DiskFinding, MemberDisk } from '../../judge/diagnosis/member-disk.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import { countOver, longestMs, quantileLowerBoundMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
-import { pluralize, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { capitalize, pluralize, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
 import { checkRow, checkText, remedyText, describeCpuShortage } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { atText, beforeChangesText, type CauseText, changedText, syncTexts, timesText, toSentence } from './phrases.ts';
@@ -71,13 +71,15 @@ export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
       return { summary, because: `fsyncs on ${member} were slow`, detail, omitsChanges: true, evidence, steps };
     }
     const { length } = context.members;
+    const isOneStall = disk.finding.id === 'logged-syncs' && disk.finding.count === 1 && disk.member.syncs.count === 0;
+    const because = neighbour
+      ? `the disk on ${member} is slow, and other processes are using it`
+      : isOneStall
+        ? `the disk on ${member} stalled once`
+        : `the disk on ${member} ${isPast ? 'was' : 'is'} too slow`;
     return {
-      summary: neighbour
-        ? `The disk on ${member} is slow, and other processes are using it.`
-        : `The disk on ${member} ${isPast ? 'was' : 'is'} too slow.`,
-      because: neighbour
-        ? `the disk on ${member} is slow, and other processes are using it`
-        : `the disk on ${member} ${isPast ? 'was' : 'is'} too slow`,
+      summary: `${capitalize(because)}.`,
+      because,
       detail: neighbour ? `${writerText(neighbour)} ${detail}` : detail,
       remark: length > 1 && others.length === length - 1 && `All ${length} members are affected.`,
       evidence,

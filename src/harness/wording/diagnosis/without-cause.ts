@@ -1,7 +1,7 @@
 /** The text of a diagnosis that found no cause: the cluster is healthy, or the result is inconclusive. */
 import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { UnresponsiveMember } from '../../judge/diagnosis/causes/absence.ts';
-import type { Counter, Healthy, NoCause, Remedy } from '../../judge/diagnosis/without-cause.ts';
+import type { Counter, Healthy, NoCause, Remedy, UnexplainedEvents } from '../../judge/diagnosis/without-cause.ts';
 import { type MemberEvent, filterByKind, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
 import type { Answer } from '../../results/diagnosis/schema.ts';
 import { pluralize, formatMs, formatSeconds } from '../../results/run/index.ts';
@@ -55,6 +55,17 @@ const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
     sentences: ['Inconclusive: no member responded for long enough.'],
     evidence: silent.map(({ member, error }) => `${member}: ${error}`),
     steps: ['Watch for longer: --for 10m'],
+  }),
+  'no-fsyncs': ({ on }) => ({
+    sentences: [
+      `Inconclusive: writes on ${namesText(on)} were committed without WAL fsyncs, so the disk was not tested.`,
+      'Without fsyncs, a power failure can lose acknowledged writes and corrupt the data.',
+    ],
+    evidence: [],
+    steps: [
+      'Check whether etcd runs with --unsafe-no-fsync or ETCD_UNSAFE_NO_FSYNC.',
+      'The flag can hide a slow disk, so test the disk before you remove it: etcdmark probe /var/lib/etcd',
+    ],
   }),
   'silent-at-the-end': ({ on, silent }, { timeline }) => ({
     sentences: [`Inconclusive: ${namesText(on)} had stopped responding when the watch ended.`],
@@ -140,6 +151,16 @@ export function isNoCause(found: { readonly id: string }): found is NoCause {
 export function noCauseWords(found: NoCause, context: DiagnosisContext): Words {
   const words = lookUpWording(NO_CAUSE, found, context);
   return { ...words, steps: [...(found.missing ? noCauseWords(found.missing, context).steps : []), ...words.steps] };
+}
+
+/** Describes the symptoms that occurred far from every cause that was found. */
+export function remainderWords({ kind, count, worst, remedies }: UnexplainedEvents, context: DiagnosisContext): Words {
+  const slowest = worst.ms ? ` (max ${formatMs(worst.ms)}${atText(context.timeline, worst.t)})` : '';
+  return {
+    sentences: [`That does not explain ${pluralize(count, PROBLEM_LABELS[kind])} at other times${slowest}.`],
+    evidence: [],
+    steps: remedies.slice(0, 1).map((remedy) => remedyText(remedy, context)),
+  };
 }
 
 function startsText(starts: readonly MemberEvent[]): string {

@@ -1,7 +1,7 @@
 /** Detects members that are starved of CPU. */
 import { sum } from '../../../results/stats/index.ts';
 import type { Thresholds } from '../../thresholds.ts';
-import { isWatched, median, type DiagnosisContext, type MemberFinding, type ObservedMember } from '../context.ts';
+import { isWatched, quantile, type DiagnosisContext, type MemberFinding, type ObservedMember } from '../context.ts';
 import { countOver, quantileLowerBoundMs } from '../../../results/run/buckets.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { filterByKind } from '../../../results/diagnosis/events.ts';
@@ -115,7 +115,10 @@ export function busyHost({ members, timeline, limits }: DiagnosisContext): CpuCa
     .filter(({ info }) => info.local !== undefined)
     .map(({ info, answered }) => ({
       member: info.name,
-      readMs: median(answered.flatMap(({ readMs }) => readMs ?? [])),
+      readMs: quantile(
+        answered.flatMap(({ readMs }) => readMs ?? []),
+        0.5,
+      ),
     }))
     .sort((a, b) => b.readMs - a.readMs);
   if (slowest === undefined || share < needed || slowest.readMs < limits.slowRange.value) return undefined;

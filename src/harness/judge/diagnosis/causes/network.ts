@@ -10,9 +10,8 @@ import { linkQuantile, linkRttMs, linkRttOverMs } from '../../peer-rtt.ts';
 import type { Thresholds } from '../../thresholds.ts';
 import {
   isWatched,
-  median,
-  resolveMemberName,
   quantile,
+  resolveMemberName,
   FASTEST_QUANTILE,
   type DiagnosisContext,
   type MemberFinding,
@@ -65,7 +64,7 @@ export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined
   const links = members.map((member) => {
     const reads = member.answered.flatMap(({ readMs }) => readMs ?? []);
     const answers = member.answered.map(({ answerMs, statusMs = Infinity }) => Math.min(answerMs!, statusMs));
-    const isSteady = reads.length >= MIN_READS && member.readP5Ms > median(reads) / 2;
+    const isSteady = reads.length >= MIN_READS && member.readP5Ms > quantile(reads, 0.5) / 2;
     return { member, isSteady, delayMs: member.readP5Ms - quantile(answers, FASTEST_QUANTILE) };
   });
   const slow = links

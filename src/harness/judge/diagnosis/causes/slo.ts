@@ -2,7 +2,7 @@
 import { countOver } from '../../../results/run/buckets.ts';
 import { cpuShortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
-import { median, type DiagnosisContext, type ClusterFinding } from '../context.ts';
+import { quantile, type DiagnosisContext, type ClusterFinding } from '../context.ts';
 
 /** `needed` is the SLO. `medianMs` is set if the typical fsync exceeds it, and `slowShare` is the fraction that certainly did. */
 export type SloCause = ClusterFinding<
@@ -15,7 +15,10 @@ export function sloBelowFsync({ miss }: DiagnosisContext): SloCause | undefined 
   if (miss?.slo === undefined) return undefined;
   const { limitMs, allowedShare, writeShare } = miss.slo;
   // The median of the per-second means ignores stalls, and is precise below etcd's first bucket of 1 ms.
-  const medianMs = median((miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []));
+  const medianMs = quantile(
+    (miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []),
+    0.5,
+  );
   // etcd measures fsyncs in wall-clock time, so CPU waits stretch them, and can directly hit that fraction of them.
   const waitShare = miss.explains(miss.ms.cpu) ? (cpuShortage(miss.waits)?.share ?? 0) : 0;
   const stretchedMs = limitMs / (1 - waitShare);

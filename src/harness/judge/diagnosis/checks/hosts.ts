@@ -3,13 +3,23 @@ import type { DiskCheck } from '../../disk/types.ts';
 import { names } from '../context.ts';
 import { longestEvent, filterByKind } from '../../../results/diagnosis/events.ts';
 import { commitWarning, memberDisks, type MemberDisk } from '../member-disk.ts';
+import { skipsFsyncs } from '../skipped-fsyncs.ts';
 import { membersLacking, passesIf, type CheckRule } from './check.ts';
 
-export const diskSpeed: CheckRule<'quick disk', { worst?: MemberDisk; commitWarning?: DiskCheck | undefined }> = {
+export interface DiskFigures {
+  readonly worst?: MemberDisk;
+  readonly commitWarning?: DiskCheck | undefined;
+  /** The members that commit writes without fsyncs. */
+  readonly unsynced?: readonly string[];
+}
+
+export const diskSpeed: CheckRule<'quick disk', DiskFigures> = {
   id: 'quick disk',
   limit: 'walFsyncHealthyP99',
   check(context) {
     const [worst] = memberDisks(context);
+    const unsynced = names(context.members.filter(skipsFsyncs));
+    if (unsynced.length > 0 && worst?.verdict !== 'fail') return { verdict: 'inconclusive', unsynced };
     const unread = names(context.members.filter(({ syncs }) => syncs.count === 0));
     if (worst === undefined || (worst.verdict === 'pass' && unread.length > 0))
       return { verdict: 'inconclusive', unread };

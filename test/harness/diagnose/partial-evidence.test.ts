@@ -1,0 +1,97 @@
+/** A diagnosis claims no more than its evidence shows. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { A, fromFiles, histogram, offline, zap } from './support.ts';
+
+const ID = `etcd_server_id{server_id="${A}"} 1\n`;
+const scrape = (fsyncs, puts, commits) =>
+  ID +
+  histogram({ 1: fsyncs }) +
+  `etcd_mvcc_put_total ${puts}\n` +
+  (commits === undefined ? '' : histogram({ 2: commits }, 'etcd_disk_backend_commit_duration_seconds'));
+const stall = (atS, took) => zap(atS, 'slow fdatasync', { level: 'warn', took, 'local-member-id': A });
+const slowRequests = (fromS, count = 20) =>
+  Array.from({ length: count }, (_, i) =>
+    zap(fromS + 4 * i, 'apply request took too long', { level: 'warn', took: '700ms' }),
+  ).join('');
+
+function fromBoth(log, metrics) {
+  const directory = mkdtempSync(join(tmpdir(), 'etcdmark-files-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'm1.log'), log);
+  writeFileSync(join(directory, 'm1'), metrics);
+  return offline({ log: join(directory, 'm1.log'), metrics: join(directory, 'm1') });
+}
+
+describe('a member that commits writes without fsyncs', () => {
+  it.each([
+    ['only the fsyncs of its first start', [scrape(2, 1_700, 170)]],
+    ['a few writes', [scrape(2, 3, 8)]],
+    ['no fsyncs after a restart', [scrape(0, 1_700, 170)]],
+    ['one fsync per WAL segment', [scrape(300, 5e6, 800_000)]],
+    ['metrics that lack commits', [scrape(2, 1_700)]],
+    ['no fsyncs between two scrapes', [scrape(9_000, 9_000, 900), scrape(9_000, 9_500, 950)]],
+  ])('never passes, and the result names the flag: %s', async (_, scrapes) => {
+    const { verdict, steps } = await fromFiles('metrics', ...scrapes);
+    expect([verdict, steps[0]]).toEqual(['inconclusive', expect.stringContaining('--unsafe-no-fsync')]);
+  });
+
+  it('does not pass the disk check', async () => {
+    const { checks } = await fromFiles('metrics', scrape(2, 1_700, 170));
+    expect(checks.find(({ name }) => name === 'quick disk').verdict).toBe('inconclusive');
+  });
+
+  it.each([
+    ['is idle', [scrape(900, 0, 6), scrape(900, 0, 6)]],
+    ['shares each fsync among 500 puts', [scrape(2_000, 1e6, 1_500)]],
+    ['does so without commit metrics', [scrape(2_000, 1e6)]],
+    ['compacts while idle', [scrape(900, 900, 90), scrape(901, 900, 2_000)]],
+    ['was scraped between an fsync and its put', [scrape(900, 899, 89), scrape(900, 900, 90)]],
+  ])('is not suspected in one that %s', async (_, scrapes) => {
+    expect((await fromFiles('metrics', ...scrapes)).verdict).toBe('pass');
+  });
+});
+
+describe('one stall in a log', () => {
+  it('does not explain slow requests hours away', async () => {
+    const { cause, text, steps } = await fromFiles('log', stall(0, '1.1s') + slowRequests(5 * 3_600));
+    expect(cause).toBe('disk');
+    expect(text).toMatch(/^The disk on \S+ stalled once\..* does not explain 20 slow requests at other times/);
+    expect(steps).toContainEqual(expect.stringContaining('--metrics FILE'));
+  });
+
+  it.each([
+    [
+      'those around it',
+      () => fromFiles('log', zap(0, 'published local member') + slowRequests(7_160) + stall(7_200, '1.1s')),
+    ],
+    [
+      'any if the metrics show a slow disk',
+      () => fromBoth(stall(0, '1.1s') + slowRequests(18_000), ID + histogram({ 60: 9_000 })),
+    ],
+  ])('leaves no remainder among %s', async (_, diagnose) => {
+    const { cause, text } = await diagnose();
+    expect([cause, text.includes('does not explain')]).toEqual(['disk', false]);
+  });
+});
+
+describe('two stalls in the bucket from 4.1 to 8.19 s', () => {
+  const metrics = ID + histogram({ 30: 57_033, 5_000: 2 });
+
+  it('are stated as that range', async () => {
+    const { timeouts } = await fromFiles('metrics', metrics);
+    expect(timeouts.because).toMatch(/stall of 4\.1 s to 8\.19 s \(etcd’s log has the exact time/);
+    expect(timeouts.recommended.electionMs).toBe(12_500);
+  });
+
+  it('get their exact time from a log that has both, but not from one that lacks one', async () => {
+    const [both, one] = [
+      await fromBoth(stall(0, '4.2s') + stall(60, '4.5s'), metrics),
+      await fromBoth(stall(0, '4.2s'), metrics),
+    ];
+    expect([both.timeouts.longestFsyncMs, one.timeouts.longestFsyncMs]).toEqual([4_500, 8_192]);
+    expect(both.timeouts.because).toContain('stall of 4.5 s;');
+  });
+});
