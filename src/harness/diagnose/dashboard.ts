@@ -1,4 +1,4 @@
-/** The Grafana dashboard: etcd's own metrics with the alert thresholds, and a row for etcdmark's live metrics. */
+/** The Grafana dashboard: etcd's own metrics with the alert thresholds, and a row for etcdmark's metrics. */
 import type { Alert } from '../results/documents.ts';
 
 const PANEL = { width: 12, height: 8 };
@@ -11,8 +11,8 @@ const rate = (counter: string): string => `sum by (workload) (rate(${counter}[${
 const quantile = (q: number, histogram: string, label: string): string =>
   `histogram_quantile(${q}, sum by (${label}, le) (rate(${histogram}_bucket[${WINDOW}])))`;
 
-/** The panels for the series of `--metrics-listen`, with their queries by legend. */
-const LIVE_PANELS: readonly { title: string; unit: string; queries: Record<string, string> }[] = [
+/** The panels for the series of `--metrics-listen` and `metrics.prom`, with their queries by legend. */
+const OWN_PANELS: readonly { title: string; unit: string; queries: Record<string, string> }[] = [
   {
     title: 'Request rate',
     unit: 'reqps',
@@ -37,6 +37,16 @@ const LIVE_PANELS: readonly { title: string; unit: string; queries: Record<strin
       '{{path}}{{workload}}': `${quantile(0.99, 'etcdmark_probe_fsync_duration_seconds', 'path')} or etcdmark_wal_fsync_p99_seconds`,
     },
   },
+  {
+    title: 'WAL fsync p99 of finished runs',
+    unit: 's',
+    queries: { '{{disk}} {{workload}} ({{source}})': 'etcdmark_result_wal_fsync_seconds{quantile="0.99"}' },
+  },
+  {
+    title: 'Request latency p99 of finished runs',
+    unit: 's',
+    queries: { '{{disk}} {{workload}}': 'etcdmark_result_response_seconds{quantile="0.99"}' },
+  },
 ];
 
 function gridPosition(index: number, top = 0): Record<'x' | 'y' | 'w' | 'h', number> {
@@ -49,10 +59,10 @@ function gridPosition(index: number, top = 0): Record<'x' | 'y' | 'w' | 'h', num
 }
 
 /** Builds the etcdmark row and its panels, placed below `panelsAbove` other panels. */
-function liveRow(panelsAbove: number): object[] {
+function ownRow(panelsAbove: number): object[] {
   const top = Math.ceil(panelsAbove / 2) * PANEL.height;
   const gridPos = { x: 0, y: top, w: 2 * PANEL.width, h: 1 };
-  const panels = LIVE_PANELS.map(({ title, unit, queries }, i) => ({
+  const panels = OWN_PANELS.map(({ title, unit, queries }, i) => ({
     id: panelsAbove + 2 + i,
     type: 'timeseries',
     title,
@@ -108,6 +118,6 @@ export function dashboard(all: readonly Alert[]): object {
     refresh: '1m',
     time: { from: 'now-3h', to: 'now' },
     templating: { list: [{ name: 'datasource', type: 'datasource', query: 'prometheus', label: 'Data source' }] },
-    panels: [...etcdPanels, ...liveRow(etcdPanels.length)],
+    panels: [...etcdPanels, ...ownRow(etcdPanels.length)],
   };
 }

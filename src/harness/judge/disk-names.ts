@@ -24,7 +24,7 @@ export function nameComparedDisks(runs: readonly Run[]): string[] | undefined {
 }
 
 /** Only an assessment's disk is told apart by its host, because nightly runs often get a new host name each time. */
-function nameDisk(run: Run, hasSeveralHosts: boolean): string | undefined {
+export function nameDisk(run: Run, hasSeveralHosts = false): string | undefined {
   const { target, disk, environment } = run;
   if (target.diskModel !== undefined) return target.diskModel;
   if (disk === undefined) return target.volume?.mountPoint ?? undefined;

@@ -87,6 +87,16 @@ describe('the HdrHistogram interval log', () => {
   });
 });
 
+it('labels the result series in metrics.prom, so that different disks and workloads share none', () => {
+  const seriesOf = (diskModel, name) => {
+    const text = renderPrometheusText({ ...healthy, target: { ...healthy.target, diskModel }, profile: { name } });
+    return text.match(/^etcdmark_result_\S+/gm);
+  };
+  const all = [seriesOf('gp3', 'a'), seriesOf('gp3', 'b'), seriesOf('io2', 'a')].flat();
+  expect(all).toContain('etcdmark_result_wal_fsync_seconds{disk="io2",workload="a",source="members",quantile="0.99"}');
+  expect(new Set(all).size).toBe(all.length);
+});
+
 describeWithPeers(['promtool'], 'metrics.prom', () => {
   it.each([
     ['a healthy run', healthy],
