@@ -61,16 +61,51 @@ function bytesAt(cluster: Cluster, overhead: Overhead, growth: number): number {
   return expectedDatabaseBytes(scaleAll(cluster, growth), overhead);
 }
 
+/** The changes to what is stored and to etcd's settings. */
+interface Changes extends Readonly<Record<'enable' | 'shrink' | 'raise', readonly Remedy[]>> {
+  readonly after: Cluster;
+  /** The database is too large at this size after the changes. */
+  readonly limitBytes: number;
+}
+
+/** What to do about the file itself. */
+interface FilePlan {
+  readonly reclaim: ReturnType<typeof reclaimStep>;
+  /** At most one step, which reclaims space or only disarms the alarm. */
+  readonly steps: readonly Remedy[];
+  /** The file stays too large until the changes are made. */
+  readonly needsChanges: boolean;
+  /** Reclaiming alone may be enough, depending on what the file's unexplained part is. */
+  readonly maySuffice: boolean;
+  readonly beforeBytes: number;
+  readonly afterBytes: number;
+}
+
+/** The file's step comes first, unless it works only after the changes. If it may be enough, the changes are a fallback. */
 function chooseSteps(cluster: Cluster, overhead: Overhead, problem: Problem): Pick<Resolution, 'due' | 'after'> {
+  const changes = chooseChanges(cluster, overhead, problem);
+  const { enable, shrink, raise, after } = changes;
+  const { reclaim, steps, needsChanges, maySuffice, ...sizes } = planFile(cluster, overhead, problem, changes);
+  const fallback = [...shrink, ...raise].map((step, i, all) => ({
+    ...step,
+    isConditional: true,
+    repeatsFirst: needsChanges && i === all.length - 1,
+  }));
+  const ordered = needsChanges
+    ? [...raise, ...enable, ...shrink, ...steps]
+    : [...steps, ...enable, ...shrink, ...raise];
+  const [first = reclaim, ...rest] = maySuffice ? [reclaim, ...enable, ...fallback] : ordered;
+  return { after, due: { growth: problem.dueGrowth, steps: [first, ...rest], ...sizes } };
+}
+
+function chooseChanges(cluster: Cluster, overhead: Overhead, problem: Problem): Changes {
   const { quotaBytes, limitBytes, growth, dueGrowth, isBlocked } = problem;
   const { managed, quotaBytes: knownQuotaBytes } = cluster.present ?? {};
-  const how = { managed, disarms: isBlocked };
   // Settings take time to free space. A cluster that rejects writes cannot wait for that, so it gets a larger quota.
-  const { leavesBytes } = reclaimStep(findReclaimable(cluster, overhead, 1, true), how);
+  const { leavesBytes } = reclaimStep(findReclaimable(cluster, overhead, 1, true), { managed, disarms: isBlocked });
   const heldBytes = isBlocked && leavesBytes < problem.maxBytes ? leavesBytes : 0;
-  const { steps: changes, after } = shrinkContents(cluster, overhead, { growth, dueGrowth, heldBytes });
+  const { steps: shrink, after } = shrinkContents(cluster, overhead, { growth, dueGrowth, heldBytes });
   const sizing = sizeCluster(after, overhead, growth);
-  const newLimitBytes = alertThresholdBytes(sizing);
   const keepsQuota = managed ?? (isBlocked && !knownQuotaBytes && Math.max(sizing.peakBytes, leavesBytes) < limitBytes);
   const raise = keepsQuota
     ? []
@@ -79,41 +114,41 @@ function chooseSteps(cluster: Cluster, overhead: Overhead, problem: Problem): Pi
     cluster.measured && cluster.replacedCompaction?.mode === 'none'
       ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) }]
       : [];
+  return { enable, shrink, raise, after, limitBytes: alertThresholdBytes(sizing) };
+}
 
+function planFile(cluster: Cluster, overhead: Overhead, problem: Problem, changes: Changes): FilePlan {
+  const [{ limitBytes, growth, dueGrowth, isBlocked }, { shrink, after }] = [problem, changes];
+  const how = { managed: cluster.present?.managed, disarms: isBlocked };
   const file = findReclaimable(cluster, overhead, dueGrowth, isBlocked || after.replacedCompaction !== undefined);
   const reclaim = reclaimStep(file, how);
   const remainingBytes = reclaim.leavesBytes + file.unexplainedBytes;
-  const contentBytes = bytesAt(withoutSlack(after), overhead, dueGrowth);
-  // The changes free pages, but only a defragmentation after them takes the file below the threshold.
-  const shrinksLast =
-    !managed && dueGrowth === 1 && remainingBytes >= newLimitBytes && changes.some(({ savesBytes }) => savesBytes > 0);
-  const isNeeded = file.fileBytes >= newLimitBytes && remainingBytes < newLimitBytes && reclaim.savesBytes > 0;
+  const isNeeded =
+    file.fileBytes >= changes.limitBytes && remainingBytes < changes.limitBytes && reclaim.savesBytes > 0;
   // A file below the threshold reuses its own space, but only a compaction shows what its unexplained part is.
   const helps = file.fileBytes >= limitBytes || file.unexplainedBytes > 0;
   const reclaims = isNeeded || (helps && isWorthwhile(reclaim.savesBytes, Math.max(file.fileBytes, limitBytes)));
-  const disarm: Remedy[] = isBlocked ? [{ id: 'disarm', savesBytes: 0 }] : [];
-  const unblock = reclaims ? [reclaim] : disarm;
-  const staysBlocked = isBlocked && remainingBytes >= limitBytes;
-  const maySuffice =
-    reclaims && reclaim.isUpperBound && bytesAt({ ...after, unexplained: undefined }, overhead, growth) < limitBytes;
-
-  let steps: Remedy[];
-  if (maySuffice) {
-    const fallback = [...changes, ...raise].map((step, i, all) => ({
-      ...step,
-      isConditional: true,
-      repeatsFirst: (shrinksLast || staysBlocked) && i === all.length - 1,
-    }));
-    steps = [reclaim, ...enable, ...fallback];
-  } else if (shrinksLast) {
-    const historyBytes = Math.max(0, file.fileBytes - file.freeBytes - contentBytes);
-    steps = [...raise, ...enable, ...changes, reclaimStep({ ...file, historyBytes, unexplainedBytes: 0 }, how)];
-  } else if (staysBlocked) steps = [...raise, ...enable, ...changes, ...unblock];
-  else steps = [...unblock, ...enable, ...changes, ...raise];
-
-  const [first = reclaim, ...rest] = steps;
+  const contentBytes = bytesAt(withoutSlack(after), overhead, dueGrowth);
   const beforeBytes = file.fileBytes || bytesAt(cluster, overhead, dueGrowth);
-  const keptBytes = reclaims ? remainingBytes : beforeBytes;
-  const afterBytes = changes.length > 0 ? Math.min(contentBytes, keptBytes) : keptBytes;
-  return { after, due: { growth: dueGrowth, steps: [first, ...rest], beforeBytes, afterBytes } };
+  const plan = {
+    reclaim,
+    maySuffice:
+      reclaims &&
+      Boolean(reclaim.isUpperBound) &&
+      bytesAt({ ...after, unexplained: undefined }, overhead, growth) < limitBytes,
+    beforeBytes,
+    afterBytes: Math.min(shrink.length > 0 ? contentBytes : Infinity, reclaims ? remainingBytes : beforeBytes),
+  };
+  // The changes free pages, but only a defragmentation after them takes the file below the threshold.
+  if (
+    !how.managed &&
+    dueGrowth === 1 &&
+    remainingBytes >= changes.limitBytes &&
+    shrink.some(({ savesBytes }) => savesBytes > 0)
+  ) {
+    const historyBytes = Math.max(0, file.fileBytes - file.freeBytes - contentBytes);
+    return { ...plan, steps: [reclaimStep({ ...file, historyBytes, unexplainedBytes: 0 }, how)], needsChanges: true };
+  }
+  const disarm: Remedy[] = isBlocked ? [{ id: 'disarm', savesBytes: 0 }] : [];
+  return { ...plan, steps: reclaims ? [reclaim] : disarm, needsChanges: isBlocked && remainingBytes >= limitBytes };
 }

@@ -68,29 +68,45 @@ export function sampledSilences(
 ): (Silence & { readonly endT: number })[] {
   const found = samples.slice(1).flatMap((after, i) => {
     const before = samples[i]!;
-    const isDeposed = before.isLeader === true && after.isLeader === false;
-    const hadChange = before.isLeader === true && changes.some((t) => t > before.t && t <= after.t + SAMPLE_SKEW_S);
-    if (!isDeposed && !hadChange) return [];
-    if (handovers.some((t) => t >= before.t - SAMPLE_SKEW_S && t <= after.t + 2 * SAMPLE_SKEW_S)) return [];
-    const timeouts = timeoutsAt(before.t);
+    const hadChange = changes.some((t) => t > before.t && t <= after.t + SAMPLE_SKEW_S);
+    if (before.isLeader !== true || (after.isLeader !== false && !hadChange)) return [];
     const near = samples.filter(({ t }) => t >= before.t - SAMPLE_SKEW_S && t <= after.t + NEAR_ELECTION_S);
-    if (near.some(({ t, isRestarted }) => isRestarted && t > before.t && t <= after.t + 2 * SAMPLE_SKEW_S)) return [];
-    // A read that was lost in an election waits on, although the member already hears its peers.
-    const rejoined = near.find(
-      ({ t, hasLeader, isLeader, leaderChanges }) => t >= after.t && hasLeader && (!isLeader || leaderChanges),
-    );
-    const during = near.filter(({ t, isRestarted }) => !isRestarted && t <= (rejoined?.t ?? Infinity));
-    const [longest] = during
-      .filter(({ leaderSilentMs }) => leaderSilentMs !== undefined)
-      .sort((a, b) => b.leaderSilentMs! - a.leaderSilentMs!);
-    if ((longest?.leaderSilentMs ?? Infinity) < minSilenceMs(timeouts)) return [];
-    const ms = silenceLengthMs(longest, largest(during.map(sampledSyncMs), 0), minSilenceMs(timeouts));
-    // Without a measured wait, only a member that was deposed and kept running is known to have been silent.
-    const keptRunning = isDeposed && !near.some(({ isRestarted }) => isRestarted);
-    if ((ms === UNSEEN_MS || longest === undefined) && !keptRunning) return [];
-    return { ms, electionMs: timeouts.electionMs, endT: (longest ?? after).t };
+    const election = { before, after, near };
+    return wasPlanned(election, handovers) ? [] : (measureSilence(election, timeoutsAt(before.t)) ?? []);
   });
   return [...new Map(found.map((silence) => [silence.endT, silence])).values()];
+}
+
+/** The samples of a leader on either side of an election, and all those close to it. */
+interface Election extends Readonly<Record<'before' | 'after', MemberSample>> {
+  readonly near: readonly MemberSample[];
+}
+
+function wasPlanned({ before, after, near }: Election, handovers: readonly number[]): boolean {
+  const lastT = after.t + 2 * SAMPLE_SKEW_S;
+  return (
+    handovers.some((t) => t >= before.t - SAMPLE_SKEW_S && t <= lastT) ||
+    near.some(({ t, isRestarted }) => isRestarted && t > before.t && t <= lastT)
+  );
+}
+
+/** Returns undefined unless the samples show that the leader was silent. */
+function measureSilence({ after, near }: Election, timeouts: Timeouts): (Silence & { endT: number }) | undefined {
+  // A read that was lost in an election waits on, although the member already hears its peers.
+  const rejoined = near.find(
+    ({ t, hasLeader, isLeader, leaderChanges }) => t >= after.t && hasLeader && (!isLeader || leaderChanges),
+  );
+  const during = near.filter(({ t, isRestarted }) => !isRestarted && t <= (rejoined?.t ?? Infinity));
+  const [longest] = during
+    .filter(({ leaderSilentMs }) => leaderSilentMs !== undefined)
+    .sort((a, b) => b.leaderSilentMs! - a.leaderSilentMs!);
+  const minMs = minSilenceMs(timeouts);
+  if ((longest?.leaderSilentMs ?? Infinity) < minMs) return undefined;
+  const ms = silenceLengthMs(longest, largest(during.map(sampledSyncMs), 0), minMs);
+  // Without a measured wait, only a member that was deposed and kept running is known to have been silent.
+  const keptRunning = after.isLeader === false && !near.some(({ isRestarted }) => isRestarted);
+  const isKnown = keptRunning || (longest !== undefined && ms !== UNSEEN_MS);
+  return isKnown ? { ms, electionMs: timeouts.electionMs, endT: (longest ?? after).t } : undefined;
 }
 
 /** A read also waits for etcdmark's own process and for the election. An fsync that explains most of the wait is more exact. */

@@ -79,15 +79,15 @@ function findSustainedBurst({ sustained, deviceUse }: UnjudgedProbe): DiskCause 
   return { id: 'burst-credits', measured, burstPerS, counted: 'fsyncs', provision, remedy: 'more-iops' };
 }
 
-/** Returns the first disk characteristic that explains a large part of `missedMs`. */
+/** Returns the first disk characteristic that explains a large part of `missedMs`: its latency, its waking up, or a limit. */
 function findSlowTrait(
   probe: Characterized,
   check: MissedCheck,
   missedMs: number,
   activity: DiskActivity | undefined,
 ): DiskCause | undefined {
-  const { traits, load, deviceUse, budgetMs, durationS = 0, volume } = probe;
-  const { busySyncMs, idleSyncMs, bytesPerS, iops = Infinity } = traits;
+  const { traits, load, deviceUse, budgetMs } = probe;
+  const { busySyncMs, idleSyncMs, iops = Infinity } = traits;
   const [busyMs, idleMs] = [busySyncMs.p50 ?? 0, idleSyncMs.p50 ?? 0];
   // Each lease revocation has its own commit. They queue up without bound if one takes longer than the gap between two.
   const gapMs = check.id === 'write-wait' ? 1000 / (load.peakRevocationsPerS ?? 0) : Infinity;
@@ -103,20 +103,44 @@ function findSlowTrait(
   if (!explains(busyMs) && explains(Math.min(idleMs - busyMs, (idleSyncMs.min ?? 0) - (busySyncMs.min ?? 0))))
     return { id: 'wakes-up', measured: idleMs - busyMs, remedy: 'no-power-saving' };
 
-  // Either limit slows both microbenchmarks down. The one that binds is the one that takes longer for the largest commit.
+  const limit = findBindingLimit(probe);
+  const isSlow = syncMs >= targetMs;
+  // On a disk that is slow but not throttled, the commit's time is part of that slowness.
+  const isOnlySlow = isSlow && limit.cgroup === undefined && !isThrottled(traits);
+  if (!explains(limit.commitMs + (isOnlySlow ? syncMs : 0))) return undefined;
+  return (isOnlySlow ? undefined : limitCause(probe, limit, check, activity)) ?? (isSlow ? slowSync : undefined);
+}
+
+interface BindingLimit extends Pick<LimitFigures, 'cgroup'> {
+  readonly isIops: boolean;
+  /** How long the largest commit takes at that limit. */
+  readonly commitMs: number;
+}
+
+/** Either limit slows both microbenchmarks down. The one that binds is the one that takes longer for the largest commit. */
+function findBindingLimit({ traits, load, volume }: Characterized): BindingLimit {
   const [batch, backlog] = [RECENT_BATCH_SIZES.at(-1)!, commitSize(load.peakBytesPerS ?? load.bytesPerS)];
-  const byIopsMs = (1000 * (batch.writes + backlog.writes)) / iops;
-  const byThroughputMs = (1000 * (batch.pages + backlog.pages) * PAGE_BYTES) / bytesPerS;
-  const [isIops, commitMs] = [byIopsMs >= byThroughputMs, Math.max(byIopsMs, byThroughputMs)];
+  const byIopsMs = (1000 * (batch.writes + backlog.writes)) / (traits.iops ?? Infinity);
+  const byThroughputMs = (1000 * (batch.pages + backlog.pages) * PAGE_BYTES) / traits.bytesPerS;
+  const isIops = byIopsMs >= byThroughputMs;
   const reached = reachedLimits(volume.ioLimits ?? [], traits);
   const cgroup = reached.find((limit) => (isIops ? limit.writesPerS : limit.writeBytesPerS))?.cgroup;
-  const isLimited = cgroup !== undefined || isThrottled(traits);
-  if (syncMs >= targetMs && !isLimited) return explains(syncMs + commitMs) ? slowSync : undefined;
-  if (!explains(commitMs)) return undefined;
-  const provision = sizeProvision(probe, isIops, check);
-  if (provision === undefined) return syncMs >= targetMs ? slowSync : undefined;
+  return { isIops, commitMs: Math.max(byIopsMs, byThroughputMs), cgroup };
+}
 
-  const [measured, counted] = isIops ? [iops, 'writes' as const] : [bytesPerS, 'writtenBytes' as const];
+/** Returns undefined if raising the limit would not help. */
+function limitCause(
+  probe: Characterized,
+  { isIops, cgroup }: BindingLimit,
+  check: MissedCheck,
+  activity: DiskActivity | undefined,
+): DiskCause | undefined {
+  const provision = sizeProvision(probe, isIops, check);
+  if (provision === undefined) return undefined;
+  const { traits, durationS = 0 } = probe;
+  const [measured, counted] = isIops
+    ? [traits.iops ?? Infinity, 'writes' as const]
+    : [traits.bytesPerS, 'writtenBytes' as const];
   const limit = { measured, provision, cgroup, remedy: isIops ? 'more-iops' : 'more-throughput' } as const;
   const burstPerS =
     activity && cgroup === undefined ? findBurstRate(activity, counted, measured, durationS) : undefined;
