@@ -1,19 +1,12 @@
 #!/usr/bin/env node
 /** The program: `serve` goes to the server, every other command to the harness. Each loads only its own code. */
-import { existsSync } from 'node:fs';
+import { bundledEntry, unbundledEntry } from './common/platform/bundled.ts';
 import type * as Harness from './harness/cli/own-process.ts';
 
-if (process.argv[2] === 'serve') await runServer();
-else await runHarness();
+// Only the compiled files have source maps, which give stack traces their source files and lines.
+const isDebug = process.argv.includes('--debug');
+if (isDebug) process.setSourceMapsEnabled(true);
+const load = (compiled: string): Promise<unknown> => import((isDebug ? unbundledEntry : bundledEntry)(compiled).href);
 
-async function runHarness(): Promise<void> {
-  const { bundledEntry } = await import('./common/platform/bundled.ts');
-  const { runAsProcess } = (await import(bundledEntry('harness/cli/own-process.js').href)) as typeof Harness;
-  await runAsProcess();
-}
-
-async function runServer(): Promise<void> {
-  const program = new URL('../dist/bundle/server/serve-process.cjs', import.meta.url);
-  if (existsSync(program)) await import(program.href);
-  else process.exitCode = await (await import('./server/serve.ts')).main();
-}
+if (process.argv[2] === 'serve') await load('server/serve-process.js');
+else await ((await load('harness/cli/own-process.js')) as typeof Harness).runAsProcess();

@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { brotliCompressSync, constants } from 'node:zlib';
 import { rolldown } from 'rolldown';
+import { readLicenses } from './licenses.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 /** Threads start from these files. */
@@ -14,16 +14,10 @@ const THREADS = [
   'harness/runner/worker/pacer-worker.js',
 ];
 
+const chunks = [];
 for (const thread of THREADS) write(thread, await bundle(thread, 'es'));
-// These two are needed only to build an executable. Uncompressed, they would take a tenth of an install.
-write('main.cjs.br', compress(await bundle('harness/cli/executable-main.js', 'cjs')));
-write('postject.cjs.br', compress(readFileSync(at('node_modules/postject/dist/api.js'))));
-write('postject.LICENSE', readFileSync(at('node_modules/postject/LICENSE')));
-
-/** The default quality is many times slower. */
-function compress(content) {
-  return brotliCompressSync(content, { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } });
-}
+write('main.cjs', await bundle('harness/cli/executable-main.js', 'cjs'));
+write('LICENSES', `${readLicenses(chunks)}\n${readFileSync(at('dist/harness/vendor/LICENSES'), 'utf8')}`);
 
 /** Replaces the file atomically, because several commands can build an executable at once. */
 function write(name, content) {
@@ -41,6 +35,7 @@ async function bundle(entry, format) {
   const transform = { define: format === 'cjs' ? { 'import.meta.resolve': 'require.resolve' } : {} };
   const input = at(`dist/${entry}`);
   const build = await rolldown({ input, platform: 'node', resolve, transform, checks: { eval: false } });
-  const { output } = await build.generate({ format, codeSplitting: false, minify: true });
+  const { output } = await build.generate({ format, codeSplitting: false, comments: { jsdoc: false } });
+  chunks.push(...output);
   return output[0].code;
 }

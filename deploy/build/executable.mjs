@@ -6,8 +6,8 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { brotliDecompressSync } from 'node:zlib';
+import { fileURLToPath } from 'node:url';
+import { inject } from 'postject';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const filesIn = (folder, end) => fs.readdirSync(at(folder), { recursive: true }).filter((file) => file.endsWith(end));
@@ -30,6 +30,7 @@ const assets = Object.fromEntries([
     file,
     at(file),
   ]),
+  ['LICENSES', at('dist/executable/LICENSES')],
   ...filesIn('dist/executable', '.js').map((thread) => [thread, at(`dist/executable/${thread}`)]),
 ]);
 
@@ -42,12 +43,7 @@ try {
     assets[name] = join(folder, name.replace('/', '-'));
     fs.writeFileSync(assets[name], filesIn(name, '.yaml').join('\n'));
   }
-  const unpack = (name) => {
-    fs.writeFileSync(join(folder, name), brotliDecompressSync(fs.readFileSync(at(`dist/executable/${name}.br`))));
-    return join(folder, name);
-  };
-  const main = unpack('main.cjs');
-  const { inject } = await import(pathToFileURL(unpack('postject.cjs')).href);
+  const main = at('dist/executable/main.cjs');
   fs.writeFileSync(config, JSON.stringify({ main, output: blob, assets, disableExperimentalSEAWarning: true }));
   execFileSync(process.execPath, ['--experimental-sea-config', config], { stdio: 'pipe' });
   fs.writeFileSync(file, node, { mode: 0o755 });

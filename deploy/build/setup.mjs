@@ -48,7 +48,8 @@ run(process.execPath, [compiler, '-b', 'src', '--noCheck']);
 
 const changedMs = (path) => statSync(join(root, 'dist', path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
 const compiledMs = Math.max(...['common', 'server', 'harness'].map((part) => changedMs(`${part}.tsbuildinfo`)));
-if (changedMs('bundle/server/serve-process.cjs') <= compiledMs) {
+// This file is the last that the bundler writes.
+if (changedMs('bundle/server/LICENSES') <= compiledMs) {
   run(process.execPath, [join(root, 'deploy', 'build', 'bundle.mjs')]);
 }
 if (isPrepare) run(process.execPath, [join(root, 'deploy', 'build', 'bundle-executable.mjs')]);

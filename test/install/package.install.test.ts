@@ -93,6 +93,21 @@ describe.each([
     await expect.poll(() => readdirSync(join(hosts.folder, 'tmp'))).toEqual([]);
   });
 
+  it('shows source files and lines with --debug', async () => {
+    const { stderr } = await etcdmark('plan', '--debug');
+    expect(stderr).toMatch(/at resolveInputSource .*src\/harness\/tasks\/plan-cluster\.ts:\d+/);
+  });
+
+  it('has a declaration for every module, and the licenses of what is bundled', () => {
+    const dist = join(home, folder, 'node_modules/etcdmark/dist');
+    const files = new Set(readdirSync(dist, { recursive: true, encoding: 'utf8' }));
+    const modules = [...files].filter((file) => /^(common|harness|server)\/.*\.js$/.test(file));
+    expect(modules.filter((file) => !files.has(file.replace(/js$/, 'd.ts')))).toEqual([]);
+    for (const bundle of ['bundle/harness', 'executable'])
+      expect(readFileSync(join(dist, bundle, 'LICENSES'), 'utf8')).toMatch(/^== .*\bvega\b[^]*^== .*\bzod\b/m);
+    expect(readFileSync(join(dist, 'harness/vendor/LICENSES'), 'utf8')).toContain('@stdlib/');
+  });
+
   it('can be imported', async () => {
     const code = "import { plan } from 'etcdmark'; console.log((await plan({ nodes: 7 })).nodes)";
     expect((await asUser(folder)`node --input-type=module -e ${code}`).stdout).toBe('7');

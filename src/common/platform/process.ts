@@ -7,6 +7,7 @@ import { basename } from 'node:path';
 import * as sea from 'node:sea';
 import { errorMessage, UsageError } from '../base/errors.ts';
 import { withoutSecrets } from '../base/secrets.ts';
+import { unbundledEntry } from './bundled.ts';
 
 /** Exit codes of every command; docs/results.md explains them. */
 export const EXIT = {
@@ -75,8 +76,7 @@ export function compiledEntry(path: string): URL {
   // The standalone executable (deploy/build/executable.mjs) embeds the worker scripts as assets.
   if (sea.isSea()) return new URL(`data:text/javascript;base64,${Buffer.from(sea.getAsset(path)).toString('base64')}`);
   if (typeof IS_BUNDLE !== 'undefined') return new URL(basename(path), import.meta.url);
-  // This relative path works from both src/common/platform and dist/common/platform.
-  return new URL(`../../../dist/${path}`, import.meta.url);
+  return unbundledEntry(path);
 }
 
 /** The text of a file that comes with the program, such as `package.json`. */

@@ -10,7 +10,6 @@ import { EXIT, processContext, projectText } from '../../common/platform/process
 import { describeFileError } from '../store/new-file.ts';
 import { COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
 import { runProgram } from './program.ts';
-import { withV8Tuning } from './v8-tuning.ts';
 import { hostTree, attempt } from '../host/tree.ts';
 
 /** Runs the program and sets the exit code. Call it only once, because it installs signal handlers. */
@@ -38,7 +37,7 @@ export async function runAsProcess(commands: CommandLoaders = COMMAND_LOADERS): 
       if (code !== EXIT.interrupted) process.exitCode = EXIT.operationError;
     });
   });
-  process.exitCode = await runProgram(context.argv, { ...context, stdout, signal }, withV8Tuning(commands));
+  process.exitCode = await runProgram(context.argv, { ...context, stdout, signal }, commands);
 }
 
 /** A stream that fails on short writes to a file, which `process.stdout` silently ignores. */

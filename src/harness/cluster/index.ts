@@ -5,12 +5,11 @@
  * members listen only on the loopback interface. They and their data are removed by `stop`, after a failed start, and
  * when this process exits for any reason.
  */
-import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ApiError } from '../../common/api/index.ts';
 import { formatAddress } from '../../common/base/network.ts';
-import { compiledEntry } from '../../common/platform/process.ts';
+import { bundledEntry } from '../../common/platform/bundled.ts';
 import { isModelFile, readDiskModel } from '../../common/disk-models/model-file.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
 import { assertExecutable } from './member-process.ts';
@@ -61,7 +60,8 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
     return connectToEndpoints(given.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS, true);
   const { spec } = await configure(loadConfigFile(given));
   if (spec.kind === 'etcd') return spawnCluster([spec.binary], spec, options);
-  const program = [process.execPath, SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS, memberProgram(), 'serve'] as const;
+  const entry = fileURLToPath(bundledEntry('server/serve-process.js'));
+  const program = [process.execPath, SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS, entry, 'serve'] as const;
   const { diskModel, flags = [] } = spec;
   if (diskModel === undefined) return spawnCluster(program, spec, options);
   // Read the model here too, to reject an invalid one before anything starts and to record its name in the Run.
@@ -73,12 +73,6 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
     diskModelConfidence: confidence,
     ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
   };
-}
-
-/** Prefers the server bundle, which starts faster than `main.js`. */
-function memberProgram(): string {
-  const program = compiledEntry('bundle/server/serve-process.cjs');
-  return fileURLToPath(existsSync(program) ? program : compiledEntry('main.js'));
 }
 
 /**

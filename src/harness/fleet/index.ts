@@ -18,5 +18,5 @@ export { admissionText, MOUNT, standaloneJob } from './manifest.ts';
 export { parseNodeSelector } from './nodes.ts';
 export { probeClasses } from './probe-classes.ts';
 export { probeFleet } from './probe-fleet.ts';
-export { compressExecutable, readExecutable, startOverSsh, type AgentExecutable } from './ssh.ts';
+export { readExecutable, startOverSsh, type AgentExecutable } from './ssh.ts';
 export { watchDisk } from './watch-disk.ts';

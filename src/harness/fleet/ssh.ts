@@ -60,12 +60,8 @@ const ELF = Buffer.from('\x7fELF', 'latin1');
 /** `e_machine` in the header of an ELF file. Source: elf(5). */
 const ELF_PLATFORMS: Readonly<Record<number, string>> = { 62: 'Linux x86_64', 183: 'Linux aarch64' };
 
-export function compressExecutable(bytes: Buffer): Promise<Buffer> {
-  return promisify(gzip)(bytes, { level: 1 });
-}
-
 /** Reads and compresses the executable once for all hosts. */
-export async function readExecutable(path: string, compress = compressExecutable): Promise<AgentExecutable> {
+export async function readExecutable(path: string): Promise<AgentExecutable> {
   let bytes: Buffer;
   try {
     bytes = await readFile(path);
@@ -76,7 +72,7 @@ export async function readExecutable(path: string, compress = compressExecutable
   if (machine === undefined)
     throw new UsageError(`${path} is not a Linux executable: build one with npm run build:executable`);
   return {
-    zipped: await compress(bytes),
+    zipped: await promisify(gzip)(bytes, { level: 1 }),
     sha256: createHash('sha256').update(bytes).digest('hex'),
     machine,
   };

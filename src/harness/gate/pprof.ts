@@ -1,6 +1,6 @@
 /** Converts between Go's pprof format and call stacks. Source: profile.proto in google/pprof. */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { Profile, StringTable } from '../vendor/pprof.ts';
+import { Profile, StringTable } from 'pprof-format';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
 import type { Stack } from '../judge/gate/growth.ts';

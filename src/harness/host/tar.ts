@@ -3,7 +3,8 @@
  * used, because it drops sparse files and everything after the first of several concatenated archives.
  */
 import { dirname, relative } from 'node:path/posix';
-import { Header, type HeaderData, Pax } from '../vendor/tar.ts';
+import { Header, type HeaderData } from 'tar/header';
+import { Pax } from 'tar/pax';
 import { ByteReader } from './byte-reader.ts';
 
 export type TarEntry = { readonly name: string } & (

@@ -35,10 +35,12 @@ export type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
 export type PartialTimeouts = { readonly [Name in keyof Timeouts]?: number | undefined };
 export type TimeoutState = Pick<CurrentState, keyof Timeouts | 'distribution'>;
 
-/** Defaults above etcd's. Source: k3s pkg/etcd/etcd.go, which RKE2 uses too; kubespray roles/etcd_defaults/defaults/main.yml. */
+/** Source: k3s pkg/etcd/etcd.go, which RKE2 uses too. */
+export const K3S_TIMEOUTS: Timeouts = { heartbeatMs: 500, electionMs: 5_000 };
+/** Defaults above etcd's. Source: kubespray roles/etcd_defaults/defaults/main.yml. */
 const DISTRIBUTION_TIMEOUTS: Readonly<Record<string, Timeouts>> = {
-  k3s: { heartbeatMs: 500, electionMs: 5_000 },
-  rke2: { heartbeatMs: 500, electionMs: 5_000 },
+  k3s: K3S_TIMEOUTS,
+  rke2: K3S_TIMEOUTS,
   kubespray: { heartbeatMs: 250, electionMs: 5_000 },
 };
 

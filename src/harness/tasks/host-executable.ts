@@ -1,18 +1,15 @@
 /** Finds or builds the executable that is copied to remote hosts. */
 import { statSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
-import { crc32 } from 'node:zlib';
 import { execa } from 'execa';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { compiledEntry } from '../../common/platform/process.ts';
-import { compressExecutable, readExecutable, type AgentExecutable } from '../fleet/index.ts';
+import { readExecutable, type AgentExecutable } from '../fleet/index.ts';
 import type { TaskContext } from './context.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
-import { replaceFile } from '../store/new-file.ts';
 
 export async function hostExecutable(named: string | undefined, context: TaskContext): Promise<AgentExecutable> {
   if (named !== undefined) return readExecutable(named);
@@ -27,7 +24,7 @@ export async function hostExecutable(named: string | undefined, context: TaskCon
   if (compiledMs > 0) {
     const isCurrent = modifiedMs('etcdmark') > Math.max(compiledMs, modifiedMs('common.tsbuildinfo'));
     if (!isCurrent) await build(compiledPath('etcdmark'), context);
-    return readExecutable(compiledPath('etcdmark'), (bytes) => compressWithCache(bytes, compiledPath('etcdmark.gz')));
+    return readExecutable(compiledPath('etcdmark'));
   }
   // The directory of an installed package may belong to another user.
   const temp = makeTempDirectory(tmpdir());
@@ -38,20 +35,6 @@ export async function hostExecutable(named: string | undefined, context: TaskCon
   } finally {
     temp.remove();
   }
-}
-
-/** A gzip file ends with the CRC-32 and the length of its content. Source: RFC 1952. */
-const GZIP_TRAILER_BYTES = 8;
-
-/** Compressing takes seconds, so this reuses `cacheFile` if it has the same content. */
-export async function compressWithCache(bytes: Buffer, cacheFile: string): Promise<Buffer> {
-  const cached = await readFile(cacheFile).catch(() => Buffer.alloc(0));
-  const trailerAt = cached.length - GZIP_TRAILER_BYTES;
-  if (trailerAt > 0 && cached.readUInt32LE(trailerAt) === crc32(bytes)) return cached;
-  const zipped = await compressExecutable(bytes);
-  // The checkout may be read-only.
-  await replaceFile(cacheFile, zipped).catch(() => undefined);
-  return zipped;
 }
 
 async function build(file: string, { progress, signal }: TaskContext): Promise<void> {

@@ -1,5 +1,6 @@
 /** Reads the etcd settings in the configurations of kubeadm, k3s, RKE2 and Talos. */
 import { UsageError } from '../../../common/base/errors.ts';
+import { K3S_TIMEOUTS } from '../../judge/settings.ts';
 import {
   assertCommandSize,
   asList,
@@ -42,8 +43,8 @@ const KUBEADM_DEFAULTS: Defaults = [
 /** Source: k3s pkg/etcd/etcd.go, which RKE2 uses too. */
 const RANCHER_DEFAULTS: Defaults = [
   ...KUBEADM_DEFAULTS,
-  [['heartbeat-interval', '500']],
-  [['election-timeout', '5000']],
+  [['heartbeat-interval', String(K3S_TIMEOUTS.heartbeatMs)]],
+  [['election-timeout', String(K3S_TIMEOUTS.electionMs)]],
 ];
 
 /** A k3s or RKE2 configuration has no header, and need not mention etcd. */
