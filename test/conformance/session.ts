@@ -2,14 +2,8 @@
 import type { Message, MethodName, MessageName, MethodsThat } from '../../src/common/api/index.ts';
 import { METHODS } from '../../src/common/api/index.ts';
 import { realClock } from '../../src/common/platform/clock.ts';
-import {
-  ClientPool,
-  Metadata,
-  PreparedMethod,
-  tcpNetwork,
-  whenReady,
-  type GrpcError,
-} from '../../src/common/wire/index.ts';
+import { ClientPool, Metadata, PreparedMethod, tcpNetwork, type GrpcError } from '../../src/common/wire/index.ts';
+import { whenReady } from '../common/wire/support/pool-promises.ts';
 import { codecs, type Codec } from '../../src/common/wire/messages/index.ts';
 import { normalize, type NameOf, type Normal } from './normal-form.ts';
 import { WatchLog } from './watch-log.ts';

@@ -17,7 +17,8 @@ import { AuthStore } from '../../src/server/auth/auth-store.ts';
 import { checkRequest } from '../../src/server/auth/permissions.ts';
 import { SimpleTokens } from '../../src/server/auth/simple-tokens.ts';
 import type { Caller } from '../../src/server/mvcc/index.ts';
-import { ENTRY_NORMAL, type Entry } from '../../src/server/raft/index.ts';
+import { type Entry } from '../../src/server/raft/index.ts';
+import { ENTRY_NORMAL } from '../../src/server/raft/types.ts';
 import {
   codecs,
   raftRequestMessage,

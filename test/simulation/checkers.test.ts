@@ -1,7 +1,7 @@
 /** Tests of the checkers for leaders, watches and leases: what they must accept, and what they must report. */
 import { describe, expect, it } from 'vitest';
 import { EventType, type Event } from '../../src/common/api/index.ts';
-import { ENTRY_NORMAL } from '../../src/server/raft/index.ts';
+import { ENTRY_NORMAL } from '../../src/server/raft/types.ts';
 import {
   codecs,
   raftRequestSize,

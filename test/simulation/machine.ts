@@ -1,7 +1,8 @@
 /** A machine: a disk, the backend's storage, and a member that is started again after each crash. */
 import { type Disk, type DiskFile, DiskError } from '../../src/common/base/disk.ts';
 import type { Random } from '../../src/common/base/random.ts';
-import { DEFAULT_LESSOR_OPTIONS, DEFAULT_STORE_OPTIONS } from '../../src/server/mvcc/index.ts';
+import { DEFAULT_STORE_OPTIONS } from '../../src/server/mvcc/index.ts';
+import { DEFAULT_LESSOR_OPTIONS } from '../../src/server/mvcc/lessor.ts';
 import { RAFT_DEFAULTS, RaftNode, type MemberId, type Raft, type RaftConfig } from '../../src/server/raft/index.ts';
 import type { FirstStart } from '../../src/server/start/first-start.ts';
 import { openLog } from '../../src/server/start/open-log.ts';

@@ -3,7 +3,8 @@
  * worse than TCP on purpose: raft must not rely on the transport.
  */
 import type { Random } from '../../src/common/base/random.ts';
-import { decodeMessage, encodeMessage, type MemberId } from '../../src/server/raft/index.ts';
+import { decodeMessage, type MemberId } from '../../src/server/raft/index.ts';
+import { encodeMessage } from '../server/raft/helpers.ts';
 import type { OutgoingSnapshot, PeerHandlers, PeerTransport } from '../../src/server/peer/transport.ts';
 import type { MachineClock } from './machine-clock.ts';
 import type { Scheduler } from './scheduler.ts';

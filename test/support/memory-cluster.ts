@@ -3,12 +3,12 @@ import type { Disk } from '../../src/common/base/disk.ts';
 import { seededRandom } from '../../src/common/base/random.ts';
 import {
   decodeMessage,
-  encodeMessage,
   RAFT_DEFAULTS,
   RaftNode,
   type MemberId,
   type SnapshotMetadata,
 } from '../../src/server/raft/index.ts';
+import { encodeMessage } from '../server/raft/helpers.ts';
 import { firstEntries, initialClusterId, initialMembers } from '../../src/server/start/first-start.ts';
 import { openLog } from '../../src/server/start/open-log.ts';
 import { memberMetrics } from '../../src/server/metrics/member-metrics.ts';

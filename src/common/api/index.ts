@@ -3,18 +3,7 @@
  * of a key (`key-value.ts`). The codecs are in `wire/messages`; they import `protobuf.ts` directly.
  */
 export { API_ERRORS, ApiError, apiError, apiErrorFrom, GrpcCode, type ApiErrorName } from './errors.ts';
-export {
-  createRevisionOf,
-  decodeKeyValue,
-  encodeKeyValue,
-  keyOf,
-  keyValueSize,
-  leaseOf,
-  modRevisionOf,
-  valueOf,
-  versionOf,
-  writeKeyValue,
-} from './key-value.ts';
+export { createRevisionOf, keyOf, valueOf } from './key-value.ts';
 export { DEFAULT_MAX_REQUEST_BYTES, MESSAGE_OVERHEAD_BYTES } from './limits.ts';
 export { METHODS, type Method, type MethodName, type MethodsThat, type Streaming } from './methods.ts';
 export { DecodeError } from './protobuf.ts';

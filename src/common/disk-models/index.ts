@@ -20,7 +20,7 @@ export {
   type InstanceResources,
   type ProviderName,
 } from './providers.ts';
-export { pricePerMonth, sizedVolume, smallestVolume, type PriceList, type Speed, type Volume } from './volume-types.ts';
-export { modelledVolume, modelQuantileMs, type ModelledVolume } from './modelled-volume.ts';
+export { pricePerMonth, sizedVolume, type PriceList, type Speed, type Volume } from './volume-types.ts';
+export { modelQuantileMs, type ModelledVolume } from './modelled-volume.ts';
 export { modelledDisk, type ModelledDisk, type ModelledDiskOptions } from './modelled-disk.ts';
-export { parseModel, serializeModel } from './model-file.ts';
+export { serializeModel } from './model-file.ts';

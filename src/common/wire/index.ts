@@ -25,12 +25,12 @@ export type {
   UnaryDone,
 } from './grpc/client-call.ts';
 export type { ClientConnection } from './grpc/client-connection.ts';
-export { callUnary, ClientPool, whenReady, type PoolOptions } from './grpc/client-pool.ts';
+export { ClientPool, type PoolOptions } from './grpc/client-pool.ts';
 export { Metadata } from './grpc/metadata.ts';
 export { GrpcServer, type CallObserver, type ServerOptions } from './grpc/server.ts';
-export { GrpcError, statusName } from './grpc/status.ts';
-export { DEFAULT_LIMITS, type ConnectionLimits } from './http2/limits.ts';
+export { GrpcError } from './grpc/status.ts';
+export type { ConnectionLimits } from './http2/limits.ts';
 export { memoryPair } from './transport/memory-duplex.ts';
-export { listen, type Port, type PortOptions } from './transport/port.ts';
+export type { Port, PortOptions } from './transport/port.ts';
 export { tcpNetwork } from './transport/sockets.ts';
 export { tlsNetwork, type ClientTlsFiles, type RejectedConnection, type ServerTlsFiles } from './transport/tls.ts';

@@ -15,8 +15,6 @@ export interface NetworkFaults {
   readonly lossRatio: number;
 }
 
-export const NO_FAULTS: NetworkFaults = { delayMs: 0, jitterMs: 0, lossRatio: 0 };
-
 export function hasFaults(faults: NetworkFaults): boolean {
   return faults.delayMs > 0 || faults.jitterMs > 0 || faults.lossRatio > 0;
 }

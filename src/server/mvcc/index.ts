@@ -11,21 +11,19 @@
  *
  * Keys are ByteStrings. Stored keys and values stay encoded as mvccpb.KeyValue, so that a response can copy the bytes.
  */
-export { Alarms, type AlarmMember } from './alarms.ts';
+export type { AlarmMember } from './alarms.ts';
 export { ANONYMOUS, type Applier, type AuthResponse, type Caller, type StoreResponse } from './appliers.ts';
 export {
   checkDeleteRangeRequest,
   checkPutRequest,
   checkRangeRequest,
   checkTxnRequest,
-  DEFAULT_MAX_TXN_OPS,
   KeyIntervals,
 } from './check-request.ts';
 export type { RevisionEvents, StoreEvent } from './revision-store.ts';
 export type { HashKV } from './hash-kv.ts';
-export { keyRange, type KeyRange } from './key-index.ts';
+export type { KeyRange } from './key-index.ts';
 export {
-  DEFAULT_LESSOR_OPTIONS,
   MAX_LEASE_TTL_S,
   type Checkpoint,
   type LeaseTimes,
@@ -33,7 +31,7 @@ export {
   type LessorOptions,
   type Renewal,
 } from './lessor.ts';
-export { DEFAULT_QUOTA_BYTES, requestCost, type CostlyRequest } from './quota.ts';
+export { DEFAULT_QUOTA_BYTES, type CostlyRequest } from './quota.ts';
 export { hasFilters, isPointRead, type OpenedRange, type RangeEnd } from './range.ts';
 export { OpenedTxn, type TxnPieces, type TxnSink } from './read-txn.ts';
 export { DEFAULT_STORE_OPTIONS, Store, type Applied, type Guard, type StoreOptions } from './store.ts';

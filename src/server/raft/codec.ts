@@ -67,16 +67,6 @@ export function encodeMessageParts(message: Message): readonly Uint8Array[] {
   return block === undefined || block.bytes.length === 0 ? [head] : [head, block.bytes];
 }
 
-/** The bytes of a message in one piece. This copies the entries once more. */
-export function encodeMessage(message: Message): Uint8Array {
-  const [head, block] = encodeMessageParts(message);
-  if (block === undefined) return head!;
-  const bytes = new Uint8Array(head!.length + block.length);
-  bytes.set(head!);
-  bytes.set(block, head!.length);
-  return bytes;
-}
-
 function blockOf(message: Message): Block | undefined {
   if (message.type === 'append') return entryBlockOf(message.entries);
   return message.type === 'propose' ? dataBlockOf(message.data) : undefined;

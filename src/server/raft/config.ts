@@ -38,7 +38,7 @@ export const RAFT_DEFAULTS = {
   maxPendingReads: 65_536,
 } as const;
 
-/** What a member reads from its disk at its start. A new member uses `bootstrapState` or `joiningState`. */
+/** What a member reads from its disk at its start. */
 export interface RestoredState {
   readonly hardState: HardState;
   /** The membership after the entry at `applied`. */

@@ -18,19 +18,16 @@
  *
  * The next Ready may be taken while an earlier one is written. Writes must be persisted in order.
  */
-export { CODEC_VERSION, decodeMessage, encodeMessage, encodeMessageParts } from './codec.ts';
+export { decodeMessage, encodeMessageParts } from './codec.ts';
 export { RAFT_DEFAULTS, type RaftConfig, type RestoredState } from './config.ts';
 export {
-  bootstrapState,
   CONF_ADD_LEARNER,
   CONF_ADD_VOTER,
   CONF_REMOVE,
   CONF_UPDATE,
   confChangeIn,
-  decodeConfChange,
   encodeConfChange,
   NO_CHANGE,
-  joiningState,
   type ConfChange,
   type ConfChangeType,
 } from './membership.ts';
@@ -40,7 +37,6 @@ export type { ProgressStatus } from './progress.ts';
 export type { ProposeResult, ReadState, Ready, SoftState } from './ready.ts';
 export {
   ENTRY_CONF_CHANGE,
-  ENTRY_NORMAL,
   NOBODY,
   type ConfState,
   type Entry,

@@ -4,10 +4,9 @@
  * etcd's own tools can read the log.
  */
 import { assert } from '../../common/base/errors.ts';
-import type { RestoredState } from './config.ts';
 import { Progress } from './progress.ts';
 import type { RaftState } from './state.ts';
-import { ENTRY_CONF_CHANGE, NOBODY, type ConfState, type MemberId } from './types.ts';
+import { NOBODY, type ConfState, type MemberId } from './types.ts';
 
 /** raftpb.ConfChangeType. */
 export const CONF_ADD_VOTER = 0;
@@ -30,33 +29,6 @@ export interface ConfChange {
   readonly member: MemberId;
   /** The server's description of the member. Raft does not read it. */
   readonly context: Uint8Array;
-}
-
-const NO_MEMBERS: ConfState = { voters: [], learners: [] };
-
-/**
- * The initial state of a founding member of a new cluster. The log begins with one committed change per founding
- * member, so that later members learn the membership from the log. Every founding member must get the same changes in
- * the same order, and must write these entries and this hard state to its log before it starts.
- */
-export function bootstrapState(changes: readonly ConfChange[]): RestoredState {
-  return {
-    hardState: { term: 1, vote: NOBODY, commit: changes.length },
-    confState: NO_MEMBERS,
-    snapshot: { index: 0, term: 0, confState: NO_MEMBERS },
-    entries: changes.map((change, i) => ({
-      type: ENTRY_CONF_CHANGE,
-      term: 1,
-      index: i + 1,
-      data: encodeConfChange(change),
-    })),
-    applied: 0,
-  };
-}
-
-/** The initial state of a member that joins a running cluster. It learns the membership from the log or a snapshot. */
-export function joiningState(): RestoredState {
-  return { ...bootstrapState([]), hardState: { term: 0, vote: NOBODY, commit: 0 } };
 }
 
 /** The membership after `change`. A change that is in effect already gives an equal state. */

@@ -5,7 +5,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers';
 import { CompareTarget, METHODS } from '../../../dist/common/api/index.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
-import { ClientPool, Metadata, PreparedMethod, tcpNetwork, whenReady } from '../../../dist/common/wire/index.js';
+import { ClientPool, Metadata, PreparedMethod, tcpNetwork } from '../../../dist/common/wire/index.js';
 import { codecs } from '../../../dist/common/wire/messages/index.js';
 
 const { host, port } = JSON.parse(process.argv[2]);
@@ -245,5 +245,5 @@ const jobs = {
 
 process.on('message', async ({ job, ...options }) => process.send(await jobs[job](options)));
 process.on('disconnect', () => process.exit(0));
-await whenReady(pool);
+await new Promise((resolve) => pool.onceReady(resolve));
 process.send({ ready: true });

@@ -12,7 +12,7 @@ import { connect as connectTls } from 'node:tls';
 import { Buffer } from 'node:buffer';
 import * as grpc from '@grpc/grpc-js';
 import { realClock } from '../../../dist/common/platform/clock.js';
-import { ClientPool, PreparedMethod, tcpNetwork, tlsNetwork, whenReady } from '../../../dist/common/wire/index.js';
+import { ClientPool, PreparedMethod, tcpNetwork, tlsNetwork } from '../../../dist/common/wire/index.js';
 
 const { kind, port, connections, callers, tls } = JSON.parse(process.argv[2]);
 const PATH = '/etcdserverpb.KV/Put';
@@ -44,7 +44,7 @@ const makers = {
       network: tls === undefined ? tcpNetwork() : tlsNetwork({ ...tls, trustedCaFile: tls.caFile }),
       secure: tls !== undefined,
     });
-    await whenReady(pool);
+    await new Promise((resolve) => pool.onceReady(resolve));
     const method = new PreparedMethod(PATH);
     const message = { size: MESSAGE_BYTES, write: (into, offset) => writePut(into, offset, key++) };
     return (done) => void pool.unary(method, message, undefined, done);

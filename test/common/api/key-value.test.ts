@@ -1,19 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { DecodeError, createRevisionOf, keyOf, valueOf, type KeyValue } from '../../../src/common/api/index.ts';
 import {
-  DecodeError,
-  createRevisionOf,
   decodeKeyValue,
   encodeKeyValue,
-  keyOf,
   keyValueSize,
   leaseOf,
   modRevisionOf,
-  valueOf,
   versionOf,
   writeKeyValue,
-  type KeyValue,
-} from '../../../src/common/api/index.ts';
+} from '../../../src/common/api/key-value.ts';
 
 const byteString = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
 const int64 = fc.oneof(

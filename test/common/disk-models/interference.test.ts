@@ -1,13 +1,8 @@
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import {
-  type DiskModel,
-  findDiskModel,
-  flatLimit,
-  modelledVolume,
-  parseModel,
-  serializeModel,
-} from '../../../src/common/disk-models/index.ts';
+import { type DiskModel, findDiskModel, flatLimit, serializeModel } from '../../../src/common/disk-models/index.ts';
+import { modelledVolume } from '../../../src/common/disk-models/modelled-volume.ts';
+import { parseModel } from '../../../src/common/disk-models/model-file.ts';
 import { INSTANT_BYTES_PER_S, lognormal } from '../../../src/common/disk-models/model.ts';
 import { withNeighbour } from '../../../src/common/disk-models/neighbours.ts';
 

@@ -7,12 +7,12 @@ import { readDiskModel } from '../../../src/common/disk-models/model-file.ts';
 import {
   DISK_MODELS,
   findDiskModel,
-  modelledVolume,
   modelQuantileMs,
-  parseModel,
   serializeModel,
   type DiskModel,
 } from '../../../src/common/disk-models/index.ts';
+import { modelledVolume } from '../../../src/common/disk-models/modelled-volume.ts';
+import { parseModel } from '../../../src/common/disk-models/model-file.ts';
 import { lognormal } from '../../../src/common/disk-models/model.ts';
 import { tokenBucket } from '../../../src/common/disk-models/modelled-volume.ts';
 

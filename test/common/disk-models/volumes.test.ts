@@ -9,10 +9,10 @@ import {
   parseVolumeName,
   PROVIDERS,
   sizedVolume,
-  smallestVolume,
   throughputText,
   type Volume,
 } from '../../../src/common/disk-models/index.ts';
+import { smallestVolume } from '../../../src/common/disk-models/volume-types.ts';
 import { isModelFile, readDiskModel } from '../../../src/common/disk-models/model-file.ts';
 import { VOLUME_TYPES } from '../../../src/common/disk-models/volume-types.ts';
 

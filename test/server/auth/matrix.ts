@@ -13,7 +13,8 @@ import {
   type MethodName,
 } from '../../../src/common/api/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
-import { ClientPool, Metadata, PreparedMethod, statusName, tcpNetwork } from '../../../src/common/wire/index.ts';
+import { ClientPool, Metadata, PreparedMethod, tcpNetwork } from '../../../src/common/wire/index.ts';
+import { statusName } from '../../../src/common/wire/grpc/status.ts';
 import { codecs, type Codec } from '../../../src/common/wire/messages/index.ts';
 
 type RequestOf<M extends MethodName> = MessageInput<(typeof METHODS)[M]['request']>;

@@ -4,10 +4,10 @@ import {
   CONF_ADD_VOTER,
   CONF_REMOVE,
   ENTRY_CONF_CHANGE,
-  ENTRY_NORMAL,
   encodeConfChange,
   type EntryType,
 } from '../../../src/server/raft/index.ts';
+import { ENTRY_NORMAL } from '../../../src/server/raft/types.ts';
 import { MemberRemovedError, memberToJson } from '../../../src/server/peer/membership.ts';
 import type { MemberServices } from '../../../src/server/start/services.ts';
 import { codecs } from '../../../src/common/wire/messages/index.ts';

@@ -1,7 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { AlarmAction, AlarmType } from '../../../src/common/api/index.ts';
 import type { InternalRaftRequest } from '../../../src/common/api/types.ts';
-import { requestCost, type Applied } from '../../../src/server/mvcc/index.ts';
+import { type Applied } from '../../../src/server/mvcc/index.ts';
+import { requestCost } from '../../../src/server/mvcc/quota.ts';
 import { alarmRequest, deleteRequest, opOf, putRequest, rangeRequest, txnRequest } from './requests.ts';
 import { TestStore } from './test-store.ts';
 

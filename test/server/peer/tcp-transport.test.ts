@@ -6,7 +6,6 @@ import { realClock } from '../../../src/common/platform/clock.ts';
 import { silentLogger } from '../../../src/common/platform/log.ts';
 import { MetricsRegistry } from '../../../src/server/metrics/registry.ts';
 import { ConnectionLimit } from '../../../src/common/wire/transport/connection-limit.ts';
-import { NO_FAULTS } from '../../../src/server/config/experiments.ts';
 import { parseUrl, type MemberUrl } from '../../../src/server/config/values.ts';
 import type { PeerHandlers } from '../../../src/server/peer/transport.ts';
 import { TcpTransport } from '../../../src/server/peer/tcp-transport.ts';
@@ -84,7 +83,7 @@ function transportOf(id: bigint, listenUrls: readonly MemberUrl[] = []): TcpTran
     clientTls: undefined,
     allowed: { commonNames: [], hostnames: [] },
     connectionLimit: new ConnectionLimit(10, { count: 0 }, () => undefined),
-    faults: NO_FAULTS,
+    faults: { delayMs: 0, jitterMs: 0, lossRatio: 0 },
     clock: realClock(),
     random: seededRandom(1),
     log: silentLogger,

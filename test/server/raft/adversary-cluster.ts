@@ -2,9 +2,7 @@
 import type { Random } from '../../../src/common/base/random.ts';
 import {
   CONF_REMOVE,
-  decodeConfChange,
   ENTRY_CONF_CHANGE,
-  joiningState,
   NOBODY,
   RAFT_DEFAULTS,
   RaftNode,
@@ -16,6 +14,8 @@ import {
   type RestoredState,
   type SnapshotMetadata,
 } from '../../../src/server/raft/index.ts';
+import { decodeConfChange } from '../../../src/server/raft/membership.ts';
+import { joiningState } from './helpers.ts';
 import { checkLogMatching, Chosen } from './adversary-checks.ts';
 import { append, ensure, recordsOf, termAt, write, type Durable, type Log } from './adversary-log.ts';
 import { Wire } from './adversary-wire.ts';

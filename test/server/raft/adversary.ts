@@ -5,7 +5,6 @@
  */
 import { seededRandom, type Random } from '../../../src/common/base/random.ts';
 import {
-  bootstrapState,
   CONF_ADD_LEARNER,
   CONF_ADD_VOTER,
   CONF_REMOVE,
@@ -13,6 +12,7 @@ import {
   type MemberId,
 } from '../../../src/server/raft/index.ts';
 import { AdversaryCluster, type Member } from './adversary-cluster.ts';
+import { bootstrapState } from './helpers.ts';
 
 export interface AdversaryOptions {
   readonly seed: number;

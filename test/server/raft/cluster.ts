@@ -4,9 +4,7 @@
  */
 import { seededRandom } from '../../../src/common/base/random.ts';
 import {
-  decodeConfChange,
   ENTRY_CONF_CHANGE,
-  joiningState,
   RAFT_DEFAULTS,
   RaftNode,
   type ConfState,
@@ -17,6 +15,8 @@ import {
   type ReadState,
   type RestoredState,
 } from '../../../src/server/raft/index.ts';
+import { decodeConfChange } from '../../../src/server/raft/membership.ts';
+import { joiningState } from './helpers.ts';
 
 export type TestConfig = Partial<Omit<RaftConfig, 'id' | 'random'>>;
 

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
-import { decodeMessage, encodeMessage, encodeMessageParts, type Message } from '../../../src/server/raft/index.ts';
+import { decodeMessage, encodeMessageParts, type Message } from '../../../src/server/raft/index.ts';
+import { encodeMessage } from './helpers.ts';
 
 const number = fc.maxSafeNat();
 const id = fc.bigInt({ min: 1n, max: (1n << 64n) - 1n });

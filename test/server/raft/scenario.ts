@@ -11,19 +11,18 @@
  *     isolate N... · heal · status [N...]
  */
 import {
-  bootstrapState,
   CONF_ADD_LEARNER,
   CONF_ADD_VOTER,
   CONF_REMOVE,
-  decodeConfChange,
   ENTRY_CONF_CHANGE,
-  joiningState,
   type ConfChangeType,
   type Entry,
   type Message,
   type ProposeResult,
   type Ready,
 } from '../../../src/server/raft/index.ts';
+import { decodeConfChange } from '../../../src/server/raft/membership.ts';
+import { bootstrapState, joiningState } from './helpers.ts';
 import { apply, bytes, TestCluster } from './cluster.ts';
 
 const CHANGES: Readonly<Record<string, ConfChangeType>> = {

@@ -1,14 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import {
-  bootstrapState,
   CONF_ADD_LEARNER,
   CONF_ADD_VOTER,
   CONF_REMOVE,
-  joiningState,
   type ConfChange,
   type ConfChangeType,
   type ProposeResult,
 } from '../../../src/server/raft/index.ts';
+import { bootstrapState, joiningState } from './helpers.ts';
 import { appliedTexts, bytes, TestCluster } from './cluster.ts';
 
 function change(type: ConfChangeType, member: bigint): ConfChange {

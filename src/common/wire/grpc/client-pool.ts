@@ -307,23 +307,3 @@ class Backoff {
     return delayMs * (1 + jitter * (2 * this.random.float() - 1));
   }
 }
-
-/** `ClientPool.unary` as a promise, which resolves to a copy of the response or rejects with GrpcError. */
-export function callUnary(
-  pool: ClientPool,
-  method: PreparedMethod,
-  message: OutgoingMessage,
-  options?: CallOptions,
-): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    pool.unary(method, message, options, (error, response) => {
-      if (error === undefined) resolve(Buffer.from(response));
-      else reject(error);
-    });
-  });
-}
-
-/** Resolves when every connection of the pool is ready. */
-export function whenReady(pool: ClientPool): Promise<void> {
-  return new Promise((resolve) => pool.onceReady(resolve));
-}

@@ -1,6 +1,7 @@
 /** Known attacks of a client on an HTTP/2 server. The server must survive all of them. */
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_LIMITS, memoryPair } from '../../../../src/common/wire/index.ts';
+import { memoryPair } from '../../../../src/common/wire/index.ts';
+import { DEFAULT_LIMITS } from '../../../../src/common/wire/http2/limits.ts';
 import type { UnaryCall } from '../../../../src/common/wire/index.ts';
 import {
   CLIENT_HELLO,

@@ -1,7 +1,8 @@
 /** Our client against a real etcd, with messages built by hand. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { GrpcCode } from '../../../../src/common/api/index.ts';
-import { callUnary, PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { callUnary } from '../support/pool-promises.ts';
 import { describeWithPeers } from '../../../support/peers.ts';
 import { startRealEtcd } from '../../../support/real-etcd.ts';
 import type { RealEtcd } from '../../../support/real-etcd.ts';

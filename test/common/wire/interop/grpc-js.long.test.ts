@@ -3,7 +3,8 @@ import { setTimeout } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { GrpcCode } from '../../../../src/common/api/index.ts';
-import { callUnary, Metadata, PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { Metadata, PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { callUnary } from '../support/pool-promises.ts';
 import { livePool, liveServer, readyPool } from '../support/live.ts';
 
 const same = (bytes: Buffer): Buffer => bytes;

@@ -2,7 +2,8 @@
 import * as http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { callUnary, Metadata, PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { Metadata, PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { callUnary } from '../support/pool-promises.ts';
 import { grpcMessage } from '../support/frames.ts';
 import { liveServer, readyPool } from '../support/live.ts';
 

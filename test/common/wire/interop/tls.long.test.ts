@@ -1,7 +1,8 @@
 /** Our client and our port over TLS, with and without client certificates. */
 import { copyFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { callUnary, PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { PreparedMethod } from '../../../../src/common/wire/index.ts';
+import { callUnary } from '../support/pool-promises.ts';
 import type { RejectedConnection } from '../../../../src/common/wire/index.ts';
 import { describeWithPeers } from '../../../support/peers.ts';
 import { makeCertificates } from '../support/certificates.ts';

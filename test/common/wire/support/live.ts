@@ -2,14 +2,9 @@
 import { onTestFinished } from 'vitest';
 import type { RequestListener } from 'node:http';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import {
-  ClientPool,
-  GrpcServer,
-  listen,
-  tcpNetwork,
-  tlsNetwork,
-  whenReady,
-} from '../../../../src/common/wire/index.ts';
+import { ClientPool, GrpcServer, tcpNetwork, tlsNetwork } from '../../../../src/common/wire/index.ts';
+import { listen } from '../../../../src/common/wire/transport/port.ts';
+import { whenReady } from './pool-promises.ts';
 import type {
   ClientTlsFiles,
   PoolOptions,
