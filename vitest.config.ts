@@ -8,8 +8,8 @@ const ALL = 'test/**/*.test.ts';
 const LONG = 'test/**/*.long.test.ts';
 /** Long tests that use `vi.mock`. Each file needs its own process. */
 const MOCK = 'test/**/*.mock.test.ts';
-/** Long tests that measure a real volume. They run after the others, which would disturb them. */
-const ALONE = 'test/harness/probe/stacks.long.test.ts';
+/** Long tests that time a real volume or real elections. They run one at a time, after the others. */
+const ALONE = 'test/**/*.alone.test.ts';
 /** Tests that install the last commit, so they need git and the npm registry. */
 const INSTALL = 'test/**/*.install.test.ts';
 
@@ -25,12 +25,12 @@ function pureTests(): string[] {
  * share their processes, and restore what they change there.
  */
 const MODES: Record<string, { name: string; include: string[]; exclude?: string[]; isolate?: boolean }[]> = {
-  fast: [{ name: 'fast', include: pureTests(), exclude: [LONG, MOCK], isolate: false }],
-  short: [{ name: 'short', include: [ALL], exclude: [LONG, MOCK, INSTALL], isolate: false }],
+  fast: [{ name: 'fast', include: pureTests(), exclude: [LONG, MOCK, ALONE], isolate: false }],
+  short: [{ name: 'short', include: [ALL], exclude: [LONG, MOCK, ALONE, INSTALL], isolate: false }],
   long: [
     { name: 'mock', include: [MOCK] },
-    { name: 'long', include: [LONG], exclude: [ALONE], isolate: false },
-    { name: 'alone', include: [ALONE] },
+    { name: 'long', include: [LONG], isolate: false },
+    { name: 'alone', include: [ALONE], isolate: false },
   ],
   install: [{ name: 'install', include: [INSTALL] }],
 };
@@ -84,10 +84,11 @@ export default defineConfig(({ mode }) => ({
     maxWorkers: WORKERS[mode] ?? 2,
     projects: (MODES[mode] ?? [{ name: 'any', include: [ALL] }]).map((files) => ({
       // Their scripts build first. `vi.mock` works only on the sources.
-      plugins: ['short', 'long'].includes(files.name) ? [fromCompiled] : [],
+      plugins: ['short', 'long', 'alone'].includes(files.name) ? [fromCompiled] : [],
       test: {
         ...files,
         sequence: { groupOrder: files.name === 'alone' ? 2 : 1 },
+        ...(files.name === 'alone' && { maxWorkers: 1 }),
         server: { deps: { external: [/\/dist\/(common|harness|server)\//] } },
         setupFiles: ['test/support/property-seed.ts'],
         // Ends a test that hangs, but not one that is slow on a busy machine.

@@ -19,7 +19,8 @@ import { httpGet, startTarget } from '../../dist/harness/cluster/index.js';
 import { ascending, nearestRank } from '../../dist/harness/results/stats/index.js';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { nodeDisk } from '../../dist/common/platform/node-disk.js';
-import { findDiskModel, modelledDisk, modelledVolume } from '../../dist/common/disk-models/index.js';
+import { findDiskModel, modelledDisk } from '../../dist/common/disk-models/index.js';
+import { modelledVolume } from '../../dist/common/disk-models/modelled-volume.js';
 
 const [mode = 'both', secondsText = '10', ...rest] = process.argv.slice(2);
 const root = rest.find((argument) => argument.startsWith('/')) ?? tmpdir();

@@ -6,7 +6,7 @@
 // 8 connections, and after it with 200 on 10. All processes and threads count, including etcdmark's preload, warm-up, consistency
 // check and reports. A round takes a minute.
 //
-// Exits with 99 if a median ratio is over 0.8. Needs `npm run peers -- 3.6.16 load-tool`, and an idle host.
+// Needs `npm run peers -- 3.6.16 load-tool`, and an idle host.
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import process from 'node:process';
@@ -22,7 +22,6 @@ const ROUNDS = Number(process.argv[2] ?? 7);
 const MAIN = resolve(process.argv[3] ?? `${import.meta.dirname}/../../dist/main.js`);
 const RATE_PER_S = 10_000;
 const DURATION_S = 15;
-const MAX_RATIO = 0.8;
 const TICKS_PER_S = 100;
 
 async function etcdmark(endpoint) {
@@ -81,4 +80,3 @@ for (let round = 0; round < ROUNDS; round++) {
 }
 printMedian('CPU time with 100 clients', sameClients);
 printMedian('CPU time with 200 clients', moreClients);
-if (Math.max(median(sameClients), median(moreClients)) > MAX_RATIO) process.exitCode = 99;

@@ -8,8 +8,8 @@ const EXIT_CODES = { pass: 0, fail: 99, inconclusive: 3 };
 const HEADLINES = { pass: /^(✓|PASS)/, fail: /^(✗|FAIL)/, inconclusive: /^(\?|INCONCLUSIVE)/ };
 
 /** The verdict in the JSON of a command, after a check that its exit code and headline say the same. */
-export async function agreedVerdict(argv: readonly string[], { withPage = false } = {}): Promise<Verdict> {
-  const { stdout, stderr, exitCode } = await runCli([...argv, '--json']);
+export async function agreedVerdict(argv: readonly string[], { withPage = false, ...options } = {}): Promise<Verdict> {
+  const { stdout, stderr, exitCode } = await runCli([...argv, '--json'], options);
   expect(stdout, stderr).not.toBe('');
   const result = parseResult(stdout, 'stdout') as ResultOf<'run' | 'probe' | 'assessment'>;
   expect(exitCode).toBe(EXIT_CODES[result.verdict]);

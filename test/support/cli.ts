@@ -2,6 +2,7 @@
 import { Writable } from 'node:stream';
 import { runProgram } from '../../src/harness/cli/program.ts';
 import type { SuiteTimes } from '../../src/harness/results/run/index.ts';
+import type { Measurers } from '../../src/harness/tasks/context.ts';
 
 export interface CliOutcome {
   readonly exitCode: number;
@@ -18,6 +19,7 @@ export async function runCli(
     stdout?: TextStream;
     stderr?: TextStream;
     timeCpu?: () => SuiteTimes;
+    measurers?: Measurers;
   } = {},
 ): Promise<CliOutcome> {
   const stdout = Object.assign(options.stdout ?? new TextStream(), { isTTY: options.isTerminal === true });
@@ -30,6 +32,7 @@ export async function runCli(
     env: options.env ?? {},
     timeCpu: options.timeCpu ?? (() => ({ meanMs: 0.51, p50Ms: 0.5, stdDevMs: 0.05 })),
     warmUpS: 0.2,
+    measurers: options.measurers,
     signal: options.signal ?? new AbortController().signal,
   });
   return { exitCode, stdout: stdout.text, stderr: stderr.text };

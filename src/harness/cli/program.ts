@@ -18,7 +18,7 @@ import { parseArgv, splitFlag } from './command-line.ts';
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
   argv: readonly string[],
-  context: CliContext & Pick<TaskContext, 'timeCpu' | 'warmUpS'>,
+  context: CliContext & Pick<TaskContext, 'timeCpu' | 'warmUpS' | 'measurers'>,
   commands: CommandLoaders = COMMAND_LOADERS,
 ): Promise<number> {
   // Arguments added by environment variables and etcdmark.yaml.

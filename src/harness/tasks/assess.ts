@@ -295,6 +295,7 @@ function probe(
 ): Promise<Probe> {
   const { clock, signal, progress } = context;
   return (options.searchS === undefined ? runProbe : runProbeWithKnee)(options, {
+    ...context.measurers?.probe?.(),
     clock,
     random: seededRandom(seed),
     signal,

@@ -4,12 +4,24 @@ import { endsWithSecretFlag, withoutSecrets } from '../../common/base/secrets.ts
 import { shellWord, withOptions } from '../../common/base/shell.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import type { CliContext } from '../../common/platform/process.ts';
+import type { ProbeEnvironment } from '../probe/index.ts';
 import type { Result } from '../report/index.ts';
 import type { LiveMetrics } from '../report/live-metrics.ts';
 import type { ProgressReporter } from '../results/progress.ts';
-import type { SuiteTimes } from '../results/run/index.ts';
+import type { Probe, Run, SuiteTimes } from '../results/run/index.ts';
+import type { Profile } from '../workload/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { CommandTarget } from '../results/commands.ts';
+
+/** Replacements for the real measurements, so that whole commands can be tested on simulated evidence. */
+export interface Measurers {
+  /** Returns the host and the disk of the next probe. */
+  readonly probe?: () => Pick<ProbeEnvironment, 'tree' | 'runner'>;
+  readonly workload?: (
+    load: { readonly profile: Profile; readonly disk?: Probe | undefined },
+    options: { readonly strictCommits?: boolean | undefined },
+  ) => Promise<Run>;
+}
 
 export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'> {
   /** Flags set only by `etcdmark.yaml` or a variable, and individual list entries such as `--set jobs`. */
@@ -21,6 +33,7 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
   readonly timeCpu?: () => SuiteTimes;
   /** Shortens the warm-up of started members, for tests that do not depend on performance. */
   readonly warmUpS?: number;
+  readonly measurers?: Measurers | undefined;
   readonly log: Logger;
   readonly progress: ProgressReporter;
   /** Set only with `--metrics-listen`. */

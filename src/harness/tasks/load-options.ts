@@ -255,7 +255,8 @@ interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote'> 
  * not mistaken for a slow host.
  */
 export async function measureWorkload(load: Load, args: LoadArguments, context: TaskContext): Promise<Run> {
-  const { timeCpu = timeCpuSuite, signal } = context;
+  const { timeCpu = timeCpuSuite, signal, measurers } = context;
+  if (measurers?.workload) return measurers.workload(load, args);
   for (const { text } of profileWarnings({ ...args, profile: load.profile })) context.progress.note(text);
   context.progress.begin(load.steps.start);
   const before = timeCpu();

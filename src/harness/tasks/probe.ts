@@ -224,6 +224,7 @@ async function measure(
       confidence: args.confidence,
     }),
     {
+      ...context.measurers?.probe?.(),
       clock,
       random: seededRandom(args.seed),
       signal,

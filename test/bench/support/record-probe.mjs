@@ -3,10 +3,12 @@ import process from 'node:process';
 import { seededRandom } from '../../../dist/common/base/random.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 import { measureProbe } from '../../../dist/harness/probe/index.js';
+import { parseBudget } from '../../../dist/harness/probe/recipes/budgets.js';
 import { probedLoad } from '../../../dist/harness/tasks/probed-load.js';
 
-const { durationS, nodes } = JSON.parse(process.argv[2]);
-const options = { path: process.argv[3], durationS, ...probedLoad({ nodes, profile: [], set: [] }, []) };
+const { durationS, nodes, budgetMs } = JSON.parse(process.argv[2]);
+const budget = budgetMs && parseBudget(`${budgetMs}ms`);
+const options = { path: process.argv[3], durationS, budget, ...probedLoad({ nodes, profile: [], set: [] }, []) };
 const measured = await measureProbe(options, { clock: realClock(), random: seededRandom(1) });
 const UNUSED = [
   'result',

@@ -24,6 +24,26 @@ export const STACKS = {
   ceph: { settings: { KIND: 'ceph' }, cause: 'slow-sync' },
 };
 
+const clearFault = (name, changes, options) => [
+  name,
+  { ...STACKS[name], settings: { ...STACKS[name].settings, ...changes }, durationS: 10, ...options },
+];
+
+/** Faults that are clear within a short probe, on a fast host too. */
+export const CLEAR_FAULTS = Object.fromEntries([
+  clearFault('qemu-500', { IOPS: 300 }),
+  clearFault('blkio-300'),
+  clearFault('qemu-6mib'),
+  clearFault('qemu-burst', { BURST_S: 1 }, { durationS: 15 }),
+  clearFault(
+    'qemu-tar',
+    { MIB_PER_S: 60, BURST_MIB_PER_S: 60, NEIGHBOR_MIB: 200, NEIGHBOR_PAUSE_S: 5 },
+    { durationS: 25 },
+  ),
+  clearFault('nbdkit-1ms', { DELAY_MS: 4 }),
+  clearFault('ceph', {}, { budgetMs: 2 }),
+]);
+
 /** Runs a command with the path of a new volume as its last argument, and returns the JSON that it prints. */
 export async function onStack({ KIND, ...settings }, ...command) {
   const env = { BACKING: 'memory', ...settings };

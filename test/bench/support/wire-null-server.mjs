@@ -6,7 +6,8 @@ import { Buffer } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import * as grpc from '@grpc/grpc-js';
 import { realClock } from '../../../dist/common/platform/clock.js';
-import { GrpcServer, listen } from '../../../dist/common/wire/index.js';
+import { GrpcServer } from '../../../dist/common/wire/index.js';
+import { listen } from '../../../dist/common/wire/transport/port.js';
 
 const { kind, tls } = JSON.parse(process.argv[2]);
 const PATH = '/etcdserverpb.KV/Put';

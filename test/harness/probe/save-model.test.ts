@@ -4,7 +4,8 @@ import { emptyLatency, type Probe } from '../../../src/harness/results/run/index
 import { nearestRank } from '../../../src/harness/results/stats/index.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
-import { modelledVolume, modelQuantileMs } from '../../../src/common/disk-models/index.ts';
+import { modelQuantileMs } from '../../../src/common/disk-models/index.ts';
+import { modelledVolume } from '../../../src/common/disk-models/modelled-volume.ts';
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { judgeModel } from '../../../src/harness/judge/disk-models.ts';
 import { fitText } from '../../../src/harness/wording/disk-models.ts';

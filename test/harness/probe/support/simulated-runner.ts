@@ -1,6 +1,7 @@
 /** Loads that run in no time: samples come from a model or a function, on a clock of their own. */
 import type { Random } from '../../../../src/common/base/random.ts';
-import { type DiskModel, modelledVolume } from '../../../../src/common/disk-models/index.ts';
+import { type DiskModel } from '../../../../src/common/disk-models/index.ts';
+import { modelledVolume } from '../../../../src/common/disk-models/modelled-volume.ts';
 
 import type { LoadSpec, TimedSample } from '../../../../src/harness/probe/load/load.ts';
 import type { WorkerRunner } from '../../../../src/harness/probe/load/worker-runner.ts';

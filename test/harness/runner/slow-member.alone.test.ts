@@ -28,12 +28,10 @@ async function startMembers(slowVolume: string) {
 }
 
 describeWithPeers(['etcd'], 'one of three real members on a slow volume (needs root and FUSE)', () => {
-  // Beside other tests, the members' waits for a CPU can explain the slow syncs, and the answer is then inconclusive.
   it.skipIf(!hasVolumes)(
     'makes `run` and `diagnose` fail and name the slow member, whether one endpoint or all are given',
-    { retry: 2 },
     () =>
-      withSlowVolume({ SYNC_MS: 70 }, async (volume) => {
+      withSlowVolume({ SYNC_MS: 150 }, async (volume) => {
         const out = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
         onTestFinished(() => rmSync(out, { recursive: true }));
         const members = await startMembers(volume);

@@ -3,37 +3,26 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it, vi } from 'vitest';
-import { hostTree } from '../../../src/harness/host/index.ts';
+import { afterAll, describe, expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { RECIPES } from '../../../src/harness/probe/index.ts';
-import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
-import { measureWorkload } from '../../../src/harness/tasks/load-options.ts';
 import { agreedVerdict } from '../../support/agreed-verdict.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
 import { simulatedRunner } from '../probe/support/simulated-runner.ts';
 
-vi.mock('../../../src/harness/probe/load/worker-runner.ts', { spy: true });
-vi.mock('../../../src/harness/tasks/load-options.ts', { spy: true });
-vi.mock('../../../src/harness/host/index.ts', { spy: true });
-// Drawing the charts of each stored run would take a third of the time.
-vi.mock('../../../src/harness/report/charts/draw.ts', async (original) => ({
-  ...(await original<object>()),
-  draw: () => Promise.resolve('<svg></svg>'),
-}));
-vi.mocked(hostTree).mockReturnValue(recordedTree({ files: {}, links: {} }));
+const tree = recordedTree({ files: {}, links: {} });
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const useDisk = (syncMs: number) => vi.mocked(workerRunner).mockReturnValue(simulatedRunner(() => syncMs));
+const onDisk = (syncMs: number) => () => ({ tree, runner: simulatedRunner(() => syncMs) });
 
 describe.each(RECIPES)('probe --recipe $name', ({ name }) => {
   const probed = (syncMs: number, duration = '64s') => {
-    useDisk(syncMs);
-    return agreedVerdict(['probe', folder, '--recipe', name, '--duration', duration]);
+    const measurers = { probe: onDisk(syncMs) };
+    return agreedVerdict(['probe', folder, '--recipe', name, '--duration', duration], { measurers });
   };
 
   it('passes a healthy disk and fails a slow one', async () => {
@@ -56,12 +45,14 @@ describe.each([
       first.reduce<SimulatedMember>((all, one) => ({ ...all, ...one }), HEALTHY_MEMBER),
       ...Array<SimulatedMember>(healthy).fill(HEALTHY_MEMBER),
     ];
-    useDisk(3);
-    vi.mocked(measureWorkload).mockImplementation(({ disk }, { strictCommits }) => {
+    const workload = ({ disk }, { strictCommits }) => {
       const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members, disk });
       return Promise.resolve(strictCommits ? runResult({ ...run, facts: { isStrict: true } }) : run);
+    };
+    return agreedVerdict([...argv, ...flags, '--output', folder], {
+      withPage,
+      measurers: { probe: onDisk(3), workload },
     });
-    return agreedVerdict([...argv, ...flags, '--output', folder], { withPage });
   };
 
   it.each([

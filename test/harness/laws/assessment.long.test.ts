@@ -3,17 +3,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { hostTree } from '../../../src/harness/host/index.ts';
-import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { renderText } from '../../../src/harness/report/index.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { schemaWarning, VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
 import { diskComparison, diskResult } from '../../../src/harness/tasks/disk-grid.ts';
-import { measureWorkload } from '../../../src/harness/tasks/load-options.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { formulaRunner, freezing } from '../judge/disk/formula-disk.ts';
@@ -21,18 +18,15 @@ import { exactly } from '../judge/loaded.ts';
 import { readingsOf, runOn } from './commands.ts';
 import { during, freezingWhile, onTime } from './virtual-probe.ts';
 
-vi.mock('../../../src/harness/probe/load/worker-runner.ts', { spy: true });
-vi.mock('../../../src/harness/tasks/load-options.ts', { spy: true });
-vi.mock('../../../src/harness/host/index.ts', { spy: true });
-vi.mock('../../../src/harness/report/charts/draw.ts', async (original) => ({
-  ...(await original()),
-  draw: () => Promise.resolve('<svg></svg>'),
-}));
-vi.mocked(hostTree).mockReturnValue(recordedTree({ files: {}, links: {} }));
+const tree = recordedTree({ files: {}, links: {} });
 
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
-process.chdir(directory);
-afterAll(() => rmSync(directory, { recursive: true }));
+const started = process.cwd();
+beforeAll(() => process.chdir(directory));
+afterAll(() => {
+  process.chdir(started);
+  rmSync(directory, { recursive: true });
+});
 
 const healthy = () => 3;
 
@@ -52,7 +46,7 @@ async function assess(
 ) {
   const loads = [];
   let formula = healthy;
-  vi.mocked(workerRunner).mockImplementation(() => {
+  const probe = () => {
     const runner = formulaRunner({ wal: formula, host });
     const start = (spec, onBatch) => {
       if (spec.shape.kind !== 'neighbour') return runner.start(spec, onBatch);
@@ -60,9 +54,9 @@ async function assess(
       let stop;
       return { ended: new Promise((resolve) => (stop = resolve)), stop };
     };
-    return { ...runner, start };
-  });
-  vi.mocked(measureWorkload).mockImplementation(({ profile: { name, thresholds }, disk }) => {
+    return { tree, runner: { ...runner, start } };
+  };
+  const workload = ({ profile: { name, thresholds }, disk }) => {
     formula = wal;
     const trace = { syncs: timeCalls(wal, memberHost, 5), commits: timeCalls(healthy, memberHost, 100) };
     const run = runOn(readingsOf(trace, lost), {}, disk);
@@ -73,16 +67,12 @@ async function assess(
       samples: run.samples.map((sample) => ({ ...sample, metrics: { ...sample.metrics, ...metrics } })),
     };
     return Promise.resolve(runResult({ ...run, ...changes }));
-  });
+  };
   const profile = flags.some((flag) => flag.startsWith('--profile')) ? [] : ['--profile=kubectl-apply-storm'];
-  const { stdout, stderr } = await runCli([
-    'assess',
-    ...profile,
-    '--members=1',
-    '--probe-duration=40s',
-    '--json',
-    ...flags,
-  ]);
+  const { stdout, stderr } = await runCli(
+    ['assess', ...profile, '--members=1', '--probe-duration=40s', '--json', ...flags],
+    { measurers: { probe, workload } },
+  );
   return { ...JSON.parse(stdout), progress: stderr, loads };
 }
 

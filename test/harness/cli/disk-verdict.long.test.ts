@@ -2,15 +2,12 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
-import { hostTree } from '../../../src/harness/host/index.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
-import { measureWorkload } from '../../../src/harness/tasks/load-options.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
@@ -18,30 +15,24 @@ import { planned } from '../capacity/planned.ts';
 import { type FormulaDisk, freezing, formulaRunner } from '../judge/disk/formula-disk.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 
-vi.mock('../../../src/harness/probe/load/worker-runner.ts', { spy: true });
-vi.mock('../../../src/harness/tasks/load-options.ts', { spy: true });
-vi.mock('../../../src/harness/host/index.ts', { spy: true });
-// Drawing the charts of each stored run would take a third of the time.
-vi.mock('../../../src/harness/report/charts/draw.ts', async (original) => ({
-  ...(await original<object>()),
-  draw: () => Promise.resolve('<svg></svg>'),
-}));
-vi.mocked(hostTree).mockReturnValue(recordedTree({ files: {}, links: {} }));
+const tree = recordedTree({ files: {}, links: {} });
 
 const LOADS = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
 
+const measurers = {};
+
 function useDisk(disk: FormulaDisk): void {
-  vi.mocked(workerRunner).mockImplementation(() => formulaRunner(disk));
+  measurers.probe = () => ({ tree, runner: formulaRunner(disk) });
 }
 
 function useMember(member: SimulatedMember, failingLoad?: string): void {
-  vi.mocked(measureWorkload).mockImplementation(({ profile: { name }, disk }) => {
+  measurers.workload = ({ profile: { name }, disk }) => {
     if (name === failingLoad) return Promise.reject(new OperationError('a member did not start'));
     const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members: [member], disk });
     const startedAt = new Date(Date.parse(run.startedAt) + 60_000 * LOADS.indexOf(name)).toISOString();
     const target = { ...run.target, kind: 'etcd' as const };
     return Promise.resolve(runResult({ ...run, startedAt, target, profile: { ...run.profile, name } }));
-  });
+  };
 }
 
 // Results are stored under the working directory.
@@ -58,12 +49,12 @@ afterEach(() => {
 });
 
 async function said(...argv: string[]): Promise<{ exitCode: number; text: string }> {
-  const { exitCode, stdout } = await runCli(argv);
+  const { exitCode, stdout } = await runCli(argv, { measurers });
   return { exitCode, text: stdout.replaceAll(/\s+/g, ' ') };
 }
 
 async function json<Result>(...argv: string[]): Promise<Result> {
-  return JSON.parse((await runCli([...argv, '--json'])).stdout) as Result;
+  return JSON.parse((await runCli([...argv, '--json'], { measurers })).stdout) as Result;
 }
 
 const checkOf = ({ checks }: Probe, wanted: string) => checks!.find(({ id }) => id === wanted);
@@ -146,7 +137,7 @@ describe('an assessment that ends early', () => {
   it('prints and stores the partial probe after a SIGTERM during the probe', async () => {
     const interruption = new AbortController();
     useDisk({ wal: (atMs) => (atMs > 20_000 && interruption.abort('SIGTERM'), 1) });
-    const { exitCode, stdout, stderr } = await runCli(['assess'], { signal: interruption.signal });
+    const { exitCode, stdout, stderr } = await runCli(['assess'], { measurers, signal: interruption.signal });
     expect(exitCode).toBe(130);
     expect(stdout).toMatch(/stopped early[^]*WAL fsync p99 +1 ms/);
     expect(stderr).not.toContain('before anything was measured');
@@ -160,14 +151,14 @@ describe('an assessment that ends early', () => {
 
   it('stores the probe after an error in the first workload', async () => {
     useMember(HEALTHY_MEMBER, LOADS[0]);
-    const { exitCode, stderr } = await runCli(['assess']);
+    const { exitCode, stderr } = await runCli(['assess'], { measurers });
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a member did not start')]);
     expect(readdirSync('reports/probes')).toHaveLength(1);
   });
 
   it('stores two workloads after an error in the third, and is inconclusive in every output', async () => {
     useMember(HEALTHY_MEMBER, LOADS[2]);
-    const { exitCode, stdout, stderr } = await runCli(['assess']);
+    const { exitCode, stdout, stderr } = await runCli(['assess'], { measurers });
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a member did not start')]);
     expect(stdout).toMatch(/^\? Inconclusive: not all workloads were measured[^]*ended before running ci-200-jobs/);
     const folder = `reports/runs/${readdirSync('reports/runs')[0]}`;
