@@ -28,6 +28,7 @@ function fromBoth(log, metrics) {
 describe('a member that commits writes without fsyncs', () => {
   it.each([
     ['only the fsyncs of its first start', [scrape(2, 1_700, 170)]],
+    ['two slow fsyncs at its start', [`${histogram({ 30: 2 })}etcd_mvcc_put_total 1700\n`]],
     ['a few writes', [scrape(2, 3, 8)]],
     ['no fsyncs after a restart', [scrape(0, 1_700, 170)]],
     ['one fsync per WAL segment', [scrape(300, 5e6, 800_000)]],

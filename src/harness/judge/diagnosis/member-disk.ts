@@ -120,7 +120,7 @@ function summarize(member: ObservedMember, context: DiagnosisContext): MemberDis
   const fault = checks.find(({ verdict, doubt }) => verdict === 'fail' || doubt === 'shared');
   const check = fault ?? checks[0];
   // The few fsyncs of a member that skips them say nothing about its disk.
-  if (check === undefined || (fault === undefined && skipsFsyncs(member))) return undefined;
+  if (check === undefined || skipsFsyncs(member)) return undefined;
   const deciding = checks.filter(({ verdict }) => verdict === check.verdict);
   const reportedCheck = deciding.find(({ id }) => id === 'wal-fsync') ?? check;
   return {
