@@ -59,7 +59,9 @@ describe('one stall in a log', () => {
   it('does not explain slow requests hours away', async () => {
     const { cause, text, steps } = await fromFiles('log', stall(0, '1.1s') + slowRequests(5 * 3_600));
     expect(cause).toBe('disk');
-    expect(text).toMatch(/^The disk on \S+ stalled once\..* does not explain 20 slow requests at other times/);
+    expect(text).toMatch(
+      /^The disk on \S+ stalled once\..* does not explain 20 slow requests at other times.* add metrics/,
+    );
     expect(steps).toContainEqual(expect.stringContaining('--metrics FILE'));
   });
 

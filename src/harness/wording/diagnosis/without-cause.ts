@@ -58,7 +58,7 @@ const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
   }),
   'no-fsyncs': ({ on }) => ({
     sentences: [
-      `Inconclusive: writes on ${namesText(on)} were committed without WAL fsyncs, so the disk was not tested.`,
+      `Inconclusive: etcd (${namesText(on)}) committed writes without WAL fsyncs, so the disk was not tested.`,
       'Without fsyncs, a power failure can lose acknowledged writes and corrupt the data.',
     ],
     evidence: [],
@@ -157,7 +157,10 @@ export function noCauseWords(found: NoCause, context: DiagnosisContext): Words {
 export function remainderWords({ kind, count, worst, remedies }: UnexplainedEvents, context: DiagnosisContext): Words {
   const slowest = worst.ms ? ` (max ${formatMs(worst.ms)}${atText(context.timeline, worst.t)})` : '';
   return {
-    sentences: [`That does not explain ${pluralize(count, PROBLEM_LABELS[kind])} at other times${slowest}.`],
+    sentences: nonEmptyTexts([
+      `That does not explain ${pluralize(count, PROBLEM_LABELS[kind])} at other times${slowest}.`,
+      remedies.includes('add-metrics') && 'To find their cause, add metrics with --prometheus URL or --metrics FILE.',
+    ]),
     evidence: [],
     steps: remedies.slice(0, 1).map((remedy) => remedyText(remedy, context)),
   };
