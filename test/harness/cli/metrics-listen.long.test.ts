@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -118,6 +119,17 @@ describeWithPeers(['prometheus'], 'a real Prometheus', () => {
     const { panels } = dashboard([]) as { panels: { targets?: { expr: string }[] }[] };
     const exprs = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
     const results = await Promise.all(exprs.map((expr) => query(expr.replaceAll('$__rate_interval', '30s'), gaugeAtS)));
-    expect(results.map((values) => values.filter(Number.isFinite).length)).toEqual([1, 1, 1, 1, 1, 1]);
+    expect(results.map((values) => values.filter(Number.isFinite).length)).toEqual([1, 1, 1, 1, 1, 1, 0, 0]);
+
+    // The last two panels are for the finished run's metrics.prom.
+    const stored = readdirSync(directory).find((name) => name.includes('mixed-read-write'));
+    const exporter = createHttpServer((_, response) =>
+      response.setHeader('content-type', 'text/plain').end(readFileSync(join(directory, stored, 'metrics.prom'))),
+    );
+    exporter.listen(Number(target.address.split(':')[1]), '127.0.0.1');
+    onTestFinished(() => void exporter.close().closeAllConnections());
+    await expect
+      .poll(() => Promise.all(exprs.slice(-2).map((expr) => query(expr))))
+      .toEqual([[expect.any(Number)], [expect.closeTo(total.responseMs.p99 / 1_000, 5)]]);
   });
 });

@@ -137,7 +137,7 @@ it.each(WATCH_FAULTS)('the watch model test detects an injected bug: %s', async 
 });
 
 it('the model tests pass without an injected bug', async () => {
-  const copy = await plant('server/mvcc/index.js', 'export { Alarms', '/* */ export { Alarms');
+  const copy = await plant('server/mvcc/index.js', 'export { ANONYMOUS', '/* */ export { ANONYMOUS');
   expect(copy.Store).not.toBe(SOURCE.Store);
   fc.assert(storeProperty(copy), { numRuns: 20 });
   fc.assert(watchProperty(copy), { numRuns: 20 });
