@@ -30,7 +30,7 @@ for (const [i, { profile }] of pairs[0].etcd.entries()) {
     const [own, real] = ['bundled', 'etcd'].map((side) => pairs.map((pair) => read(pair[side][i])));
     const ratios = own.map((value, n) => value / real[n]);
     const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-    const cells = [median(own).toPrecision(3), median(real).toPrecision(3), median(ratios).toFixed(2), range];
+    const cells = [median(own).toFixed(1), median(real).toFixed(1), median(ratios).toFixed(2), range];
     console.log(`| ${profile.name} | ${title} | ${cells.join(' | ')} |`);
   }
 }
