@@ -11,6 +11,7 @@ import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { parse, stringify } from 'yaml';
 import { LIMITS_MS } from './support/etcd-health.mjs';
+import { etcdmark } from './support/etcdmark.mjs';
 import { etcdmarkOnStack } from './support/stacks.mjs';
 
 const VOLUMES = {
@@ -31,23 +32,32 @@ const { values: args } = parseArgs({
   },
 });
 
-/** Jobs of 20 s, which start three times as often for 10 s per minute. Five minutes are measured, with a compaction of five minutes. */
-function jobsProfile(jobs) {
+/** Five and a half minutes with the probe's writes: three times as many for 10 s per minute, and a compaction of the first 290 s. */
+async function jobsProfile(jobs) {
   const shipped = parse(readFileSync(join(import.meta.dirname, '../../profiles/ci-200-jobs.yaml'), 'utf8'));
   const [pods, ...others] = shipped.sources;
-  const phases = [1, 2, 3, 4, 5].flatMap((minute) => [
-    { name: `burst-${minute}`, kind: 'burst', duration: '10s', level: 3 },
-    { name: `steady-${minute}`, kind: 'hold', duration: '50s' },
+  const { load } = await etcdmark('probe', `--jobs=${jobs}`, '--duration=1s', '--live-etcd-at-risk');
+  const minutes = [1, 2, 3, 4, 5].flatMap((minute) => [
+    { name: `steady-${minute}`, kind: 'hold', duration: '40s', level: 0 },
+    { name: `burst-${minute}`, kind: 'burst', duration: '10s', level: 1 },
+    { name: `recovery-${minute}`, kind: 'hold', duration: '10s', level: 0 },
   ]);
+  const burst = { kind: 'poisson', rate: `${(2 / 3) * load.burstWritesPerS}/s` };
+  const size = `${Math.round(load.bytesPerS / load.writesPerS)}B`;
   return {
     ...shipped,
     name: 'jobs-with-bursts',
+    warmup: '0s',
+    objects: { ...shipped.objects, burst: { resource: 'configmaps', count: 1000, size } },
     parameters: undefined,
     whenSet: undefined,
-    warmup: '40s',
-    phases,
-    sources: [{ ...pods, events: 6, arrivals: { kind: 'poisson', rate: `${jobs / 20}/s` } }, ...others],
-    actions: [{ at: '260s', do: 'compact' }],
+    phases: [...minutes, { name: 'compaction', kind: 'hold', duration: '30s', level: 0 }],
+    sources: [
+      { ...pods, events: 6, pace: 'steady', arrivals: { kind: 'poisson', rate: `${jobs / 20}/s` } },
+      ...others,
+      { name: 'burst', model: 'put', object: 'burst', pick: 'uniform', arrivals: burst },
+      { name: 'compactor', model: 'compact', arrivals: { kind: 'recorded', offsets: ['290s', '300s'] } },
+    ],
   };
 }
 
@@ -59,9 +69,9 @@ async function runEtcd(volume, listArguments) {
   );
 }
 
-function saveProfile(folder, jobs) {
+function saveProfile(folder, profile) {
   const path = join(folder, 'jobs.yaml');
-  writeFileSync(path, stringify(jobsProfile(jobs)));
+  writeFileSync(path, stringify(profile));
   return path;
 }
 
@@ -80,12 +90,14 @@ for (const name of args.volumes.split(',')) {
   }
   for (const factor of args.factors.split(',').filter(Boolean).map(Number)) {
     const jobs = Math.round(factor * answers[0]);
-    const { server, total } = await runEtcd(VOLUMES[name], (folder) => [saveProfile(folder, jobs)]);
+    const profile = await jobsProfile(jobs);
+    const { server, total } = await runEtcd(VOLUMES[name], (folder) => [saveProfile(folder, profile)]);
+    const compacted = `${Math.round(100 - (100 * server.dbInUseBytes) / server.dbSizeBytes)}% of the database compacted`;
     const p99sMs = [server.walFsyncMs, server.backendCommitMs, total.responseMs].map(({ p99 }) => p99);
     const isWithin = total.errors === 0 && p99sMs.every((ms, i) => ms < LIMITS_MS[i]);
     const figures = ['WAL', 'commits', 'requests'].map((label, i) => `${label} ${p99sMs[i].toFixed(1)} ms`).join(', ');
     console.log(
-      `${name}: etcd with ${jobs} jobs is ${isWithin ? 'within its limits' : 'over a limit'}: p99 of ${figures}`,
+      `${name}: etcd with ${jobs} jobs is ${isWithin ? 'within its limits' : 'over a limit'}: p99 of ${figures}; ${compacted}`,
     );
     if (isWithin !== factor < 1) process.exitCode = 1;
   }

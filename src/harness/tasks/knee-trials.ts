@@ -11,6 +11,8 @@ import type { MeasureRunOptions } from './measure-run.ts';
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
 /** Assumed: a target that is within its limits finishes the compaction in 30 s. */
 export const FULL_TRIAL_S = INTERVAL_S + 30;
+/** The compaction leaves this much history. Assumed: enough for the watches and lists that are in progress. */
+const KEPT_HISTORY_S = 10;
 /** Assumed: covers keys, half-empty pages and the margin to the quota. */
 const STORED_BYTES_PER_BYTE = 2;
 
@@ -19,8 +21,8 @@ export function shortTrialProfile(profile: Profile, durationS: number, jobs: Job
   return jobs ? withBursts(fitted, jobs, durationS) : fitted;
 }
 
-/** Repeats the phases. The last cycle is shortened to fit. */
-export function fullTrialProfile(given: Profile, jobs: JobLoad | undefined): Profile {
+/** Repeats the phases, and shortens the last cycle to fit. The result must run with the given `rateScale`. */
+export function fullTrialProfile(given: Profile, jobs: JobLoad | undefined, rateScale: number): Profile {
   const profile = jobs ? withBursts(given, jobs, BURST.everyS) : given;
   const cycles = (1000 * FULL_TRIAL_S) / measuredMs(profile);
   const phases = Array.from({ length: Math.ceil(cycles) }, (_, i) =>
@@ -30,14 +32,16 @@ export function fullTrialProfile(given: Profile, jobs: JobLoad | undefined): Pro
       duration: phase.duration * Math.min(1, cycles - i),
     })),
   );
+  // A compactor compacts to the revision of its previous round. The rate scale will divide these times.
+  const offsets = [INTERVAL_S - KEPT_HISTORY_S, INTERVAL_S].map((atS) => rateScale * (profile.warmup + 1000 * atS));
   return {
     ...profile,
     phases: phases.flat(),
-    sources: profile.sources.filter(({ model }) => model !== 'compact'),
-    actions: [
-      ...profile.actions.filter(({ at }) => at < 1000 * INTERVAL_S),
-      { at: 1000 * INTERVAL_S, do: 'compact', for: 0 },
+    sources: [
+      ...profile.sources.filter(({ model }) => model !== 'compact'),
+      { name: 'search-compactor', model: 'compact', pace: 'steady', arrivals: { kind: 'recorded', offsets } },
     ],
+    actions: profile.actions.filter(({ at }) => at < 1000 * INTERVAL_S),
   };
 }
 

@@ -177,7 +177,7 @@ export function searchKnee({
         : 'duration';
     const own = unconfirmed
       ? { profile: short, durationS: trialS }
-      : { profile: fullTrialProfile(profile, jobLoad), durationS: FULL_TRIAL_S };
+      : { profile: fullTrialProfile(profile, jobLoad, rateScale), durationS: FULL_TRIAL_S };
     const result = await runTrial({ ...options, ...own, rateScale }, onRun);
     hasPassed ||= result.miss === undefined;
     return { ...result, unconfirmed };

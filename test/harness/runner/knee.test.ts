@@ -147,17 +147,17 @@ it('steps down if a trial with a full compaction fails, and names the check', as
   expect([knee.headroom.jobs > 480 / 1.42, knee.headroom.jobs <= 480]).toEqual([true, true]);
 });
 
-it.each(['ci-200-jobs', 'event-flood', 'steady-state'])(
-  'compacts five minutes of history once in a full trial of %s',
-  (name) => {
-    const profile = fullTrialProfile(loadProfile(name), undefined);
-    expect([measuredMs(profile), profile.actions]).toEqual([
-      expect.closeTo(330_000),
-      [{ at: 300_000, do: 'compact', for: 0 }],
-    ]);
-    expect(profile.sources.map(({ model }) => model)).not.toContain('compact');
-  },
-);
+it.each([
+  ['ci-200-jobs', 0.5],
+  ['event-flood', 1],
+  ['steady-state', 3],
+])('schedules one compaction of almost five minutes in a full trial of %s at %d times its rate', (name, rateScale) => {
+  const profile = fitProfile(fullTrialProfile(loadProfile(name), undefined, rateScale), { rateScale });
+  const compactors = profile.sources.filter(({ model }) => model === 'compact');
+  expect([measuredMs(profile), ...compactors.flatMap(({ arrivals }) => arrivals.offsets)]).toEqual(
+    [330_000, profile.warmup + 290_000, profile.warmup + 300_000].map((ms) => expect.closeTo(ms)),
+  );
+});
 
 it.each([{}, { jobs: '200' }, { jobs: '200', 'job-duration': '1m' }, { system: 'tekton' }])(
   'sends the usual and the burst writes of a probe in a search for %j',
@@ -175,7 +175,7 @@ it.each([{}, { jobs: '200' }, { jobs: '200', 'job-duration': '1m' }, { system: '
       const ratios = [perS(0, 40, count) / usual, perS(40, 50, count) / (jobs.burstFactor * usual)];
       for (const ratio of ratios) expect(Math.abs(ratio - 1), String(ratios)).toBeLessThan(0.15);
     }
-    const bursts = fullTrialProfile(given, jobs).phases.filter(
+    const bursts = fullTrialProfile(given, jobs, 1).phases.filter(
       ({ level, duration }) => level > 0 && duration === 10_000,
     );
     expect(bursts).toHaveLength(5);

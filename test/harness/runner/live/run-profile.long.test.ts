@@ -17,6 +17,7 @@ import { metricAt } from '../../../../src/harness/results/run/index.ts';
 import { RunSchema } from '../../../../src/harness/results/run/run.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
+import { fullTrialProfile } from '../../../../src/harness/tasks/knee-trials.ts';
 import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
 
 const clock = realClock();
@@ -69,6 +70,15 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
     expect(profile.thresholds[0]!.value).toBe(2 ** 20);
     expect(file).toBeGreaterThanOrEqual(inUse!);
     expect(wal).toBeGreaterThanOrEqual(64_000_000);
+  });
+
+  it('compacts the workload’s own writes in a full trial of a search, also on a running cluster', async () => {
+    // At a hundredth of its rate scale and duration, the trial takes 3.3 s.
+    const profile = fullTrialProfile(fewPods({}), undefined, 0.01);
+    const running = await startTarget({ kind: 'endpoints', connection: target.connection }, { clock });
+    const before = (await control.status({})).header!.revision;
+    await run('steady-state', { profile, target: running, durationS: 3.3, allowCompaction: true });
+    await expect(control.range({ key: 'a', revision: before + 5 })).rejects.toThrow('compacted');
   });
 
   /** Jobs of half a second instead of twenty seconds. */
