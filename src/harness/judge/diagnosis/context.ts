@@ -1,7 +1,7 @@
 /** Prepares a timeline for the rules that look for a cause. */
 import { instantMs } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { sum } from '../../results/stats/index.ts';
+import { median, sum } from '../../results/stats/index.ts';
 import type { MeasuredRun, RunSample } from '../../results/run/index.ts';
 import type { CpuWait } from '../cpu-waits.ts';
 import type { DiskCheck } from '../disk/types.ts';
@@ -135,9 +135,9 @@ function observeMember(info: MemberInfo, { samples: all, machine, events = [] }:
     events: events.filter(({ member }) => member === info.name),
     syncs: addBuckets(answered.map(({ syncs }) => syncs)),
     maxDiskMs: longestMs(addBuckets(answered.flatMap(({ syncs, commits }) => [syncs, commits]))),
-    responseMedianMs: quantile(
+    responseMedianMs: median(
       answered.map(({ answerMs }) => answerMs!),
-      0.5,
+      0,
     ),
     responseP20Ms: quantile(
       answered.map(({ answerMs }) => answerMs!),

@@ -9,8 +9,8 @@ import {
   type ProblemKind,
 } from '../../results/diagnosis/events.ts';
 import type { DiskCheck } from '../disk/types.ts';
-import { sum } from '../../results/stats/index.ts';
-import { earlierChanges, isWatched, quantile, names, type DiagnosisContext, type ClusterFinding } from './context.ts';
+import { median, sum } from '../../results/stats/index.ts';
+import { earlierChanges, isWatched, names, type DiagnosisContext, type ClusterFinding } from './context.ts';
 import { hasPeerTraffic, lastError, STALL_MS, unresponsiveS, type UnresponsiveMember } from './causes/absence.ts';
 import { MAX_HANDSHAKE_ROUND_TRIPS } from '../peer-rtt.ts';
 import { MIN_READS, type SlowTail, slowTails } from './causes/network.ts';
@@ -287,7 +287,7 @@ function tooFewReads(context: DiagnosisContext): InconclusiveFinding | undefined
   const { members, timeline, limits } = context;
   const late = members.find(({ answered }) => {
     const reads = answered.flatMap(({ readMs }) => readMs ?? []);
-    return reads.length < MIN_READS && quantile(reads, 0.5) > limits.peerRttP99.value;
+    return reads.length < MIN_READS && median(reads, 0) > limits.peerRttP99.value;
   });
   if (late === undefined || timeline.members.filter(isWatched).length < 2) return undefined;
   return { id: 'too-few-reads', cause, on: late.info.name, silent: silentMembers(context) };

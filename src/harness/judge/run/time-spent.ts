@@ -1,4 +1,5 @@
 /** Estimates where a run's slow requests spent their time. Excuses, causes and the latency breakdown chart share these estimates. */
+import { median } from '../../results/stats/index.ts';
 import { spanEndS } from '../../results/merged-series.ts';
 import { metricAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
 import { longestWaitMs, type CpuWait, waitedMs, waitsByMember } from '../cpu-waits.ts';
@@ -26,7 +27,7 @@ export function estimateWaits(run: MeasuredRun, missed: readonly string[]): Time
   /** Takes the worst member's value in each slow second, and returns the median. */
   const medianOfWorst = (of: (metrics: RunSample['metrics']) => number | undefined): number | undefined => {
     const worst = each.flatMap((some) => maxKnown(some.map(({ metrics }) => of(metrics))) ?? []);
-    return worst.length === 0 ? undefined : quantile(worst, 0.5);
+    return worst.length === 0 ? undefined : median(worst);
   };
   const longest = (...names: string[]): number | undefined =>
     medianOfWorst((metrics) =>
@@ -121,9 +122,9 @@ function cpuWaitMs(
   const each = slow.map((second) => {
     const next = quick.findLastIndex(({ t }) => t < second.t) + 1;
     const around = quick.slice(Math.max(0, next - NEARBY_SECONDS / 2), next + NEARBY_SECONDS / 2);
-    const medianPerS = quantile(
+    const medianPerS = median(
       around.map((point) => waitedMs(waits, point.t, spanEndS(point), SCATTERED_SHORTAGES) / (point.spanS ?? 1)),
-      0.5,
+      0,
     );
     const [sentS, toS] = [second.t - slowMs / 1000, spanEndS(second)];
     const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? 0;
@@ -136,14 +137,14 @@ function cpuWaitMs(
       ownMs +
       Math.min(
         medianMs,
-        quantile(
+        median(
           around.map(({ responseMs }) => responseMs.p99 ?? 0),
-          0.5,
+          0,
         ),
       )
     );
   });
-  return quantile(each, 0.5);
+  return median(each);
 }
 
 function maxKnown(values: readonly (number | null | undefined)[]): number | undefined {

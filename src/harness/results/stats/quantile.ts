@@ -27,8 +27,9 @@ export function interpolatedQuantile(sorted: ArrayLike<number>, q: number): numb
   return low === high ? low : low + (high - low) * (position - below);
 }
 
-export function median(values: ArrayLike<number>): number {
-  return interpolatedQuantile(ascending(values), 0.5);
+/** Without `ifEmpty`, there must be at least one value. */
+export function median(values: ArrayLike<number>, ifEmpty?: number): number {
+  return values.length === 0 && ifEmpty !== undefined ? ifEmpty : interpolatedQuantile(ascending(values), 0.5);
 }
 
 /** The median absolute deviation, scaled so that it estimates the standard deviation of normal noise. */

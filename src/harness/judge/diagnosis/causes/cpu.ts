@@ -1,7 +1,7 @@
 /** Detects members that are starved of CPU. */
-import { sum } from '../../../results/stats/index.ts';
+import { median, sum } from '../../../results/stats/index.ts';
 import type { Thresholds } from '../../thresholds.ts';
-import { isWatched, quantile, type DiagnosisContext, type MemberFinding, type ObservedMember } from '../context.ts';
+import { isWatched, type DiagnosisContext, type MemberFinding, type ObservedMember } from '../context.ts';
 import { countOver, quantileLowerBoundMs } from '../../../results/run/buckets.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { filterByKind } from '../../../results/diagnosis/events.ts';
@@ -115,9 +115,9 @@ export function busyHost({ members, timeline, limits }: DiagnosisContext): CpuCa
     .filter(({ info }) => info.local !== undefined)
     .map(({ info, answered }) => ({
       member: info.name,
-      readMs: quantile(
+      readMs: median(
         answered.flatMap(({ readMs }) => readMs ?? []),
-        0.5,
+        0,
       ),
     }))
     .sort((a, b) => b.readMs - a.readMs);

@@ -24,7 +24,7 @@ import {
   quantileLowerBoundMs,
   quantileUpperBoundMs,
 } from '../../../results/run/buckets.ts';
-import { largest } from '../../../results/stats/index.ts';
+import { median, largest } from '../../../results/stats/index.ts';
 import { handoverTimes, sampledSilences } from '../../silences.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
@@ -64,7 +64,7 @@ export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined
   const links = members.map((member) => {
     const reads = member.answered.flatMap(({ readMs }) => readMs ?? []);
     const answers = member.answered.map(({ answerMs, statusMs = Infinity }) => Math.min(answerMs!, statusMs));
-    const isSteady = reads.length >= MIN_READS && member.readP5Ms > quantile(reads, 0.5) / 2;
+    const isSteady = reads.length >= MIN_READS && member.readP5Ms > median(reads) / 2;
     return { member, isSteady, delayMs: member.readP5Ms - quantile(answers, FASTEST_QUANTILE) };
   });
   const slow = links

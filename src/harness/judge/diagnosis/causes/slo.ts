@@ -1,8 +1,9 @@
 /** Detects a latency SLO that writes cannot meet, because each write waits for a WAL fsync that takes longer. */
+import { median } from '../../../results/stats/index.ts';
 import { countOver } from '../../../results/run/buckets.ts';
 import { cpuShortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
-import { quantile, type DiagnosisContext, type ClusterFinding } from '../context.ts';
+import { type DiagnosisContext, type ClusterFinding } from '../context.ts';
 
 /** `needed` is the SLO. `medianMs` is set if the typical fsync exceeds it, and `slowShare` is the fraction that certainly did. */
 export type SloCause = ClusterFinding<
@@ -15,9 +16,9 @@ export function sloBelowFsync({ miss }: DiagnosisContext): SloCause | undefined 
   if (miss?.slo === undefined) return undefined;
   const { limitMs, allowedShare, writeShare } = miss.slo;
   // The median of the per-second means ignores stalls, and is precise below etcd's first bucket of 1 ms.
-  const medianMs = quantile(
+  const medianMs = median(
     (miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []),
-    0.5,
+    0,
   );
   // etcd measures fsyncs in wall-clock time, so CPU waits stretch them, and can directly hit that fraction of them.
   const waitShare = miss.explains(miss.ms.cpu) ? (cpuShortage(miss.waits)?.share ?? 0) : 0;
