@@ -1,8 +1,7 @@
 /** Runs an etcdmark command in this process and returns its output. */
 import { Writable } from 'node:stream';
 import { runProgram } from '../../src/harness/cli/program.ts';
-import type { SuiteTimes } from '../../src/harness/results/run/index.ts';
-import type { Measurers } from '../../src/harness/tasks/context.ts';
+import type { Substitutes } from '../../src/harness/tasks/context.ts';
 
 export interface CliOutcome {
   readonly exitCode: number;
@@ -12,14 +11,12 @@ export interface CliOutcome {
 
 export async function runCli(
   argv: readonly string[],
-  options: {
+  options: Substitutes & {
     env?: Record<string, string>;
     signal?: AbortSignal;
     isTerminal?: boolean;
     stdout?: TextStream;
     stderr?: TextStream;
-    timeCpu?: () => SuiteTimes;
-    measurers?: Measurers;
   } = {},
 ): Promise<CliOutcome> {
   const stdout = Object.assign(options.stdout ?? new TextStream(), { isTTY: options.isTerminal === true });
@@ -32,6 +29,8 @@ export async function runCli(
     env: options.env ?? {},
     timeCpu: options.timeCpu ?? (() => ({ meanMs: 0.51, p50Ms: 0.5, stdDevMs: 0.05 })),
     warmUpS: 0.2,
+    clock: options.clock,
+    preloadRetryMs: options.preloadRetryMs,
     measurers: options.measurers,
     signal: options.signal ?? new AbortController().signal,
   });

@@ -9,7 +9,7 @@ import { printable } from '../report/formats/characters.ts';
 import { showProgress, type Progress, type TextOptions } from '../report/index.ts';
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
-import { formatCommandLine, type TaskContext } from '../tasks/context.ts';
+import { formatCommandLine, type Substitutes, type TaskContext } from '../tasks/context.ts';
 import { isPositional, type OptionTable, type Values, type Option } from '../tasks/options.ts';
 import { parseRawValues, parseValues } from './command-line.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
@@ -136,12 +136,11 @@ const DEFAULT_WIDTH = 100;
 function createContext(
   name: string,
   args: Values<typeof GLOBAL_OPTIONS>,
-  context: CliContext,
+  context: CliContext & Substitutes,
   inputs: readonly Input[],
   deferredErrors: unknown[],
 ): CommandContext {
-  const { stdout, stderr, env } = context;
-  const clock = realClock();
+  const { stdout, stderr, env, clock = realClock() } = context;
   // https://no-color.org
   const color = args.color && (env['NO_COLOR'] ?? '') === '' && stdout.isTTY === true;
   const write = (line: string): void => void stderr.write(withoutSecrets(line));

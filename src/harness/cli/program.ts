@@ -9,7 +9,7 @@ import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { resolveSubcommand } from './group.ts';
 import { commandHelp, programHelp } from './help.ts';
-import type { TaskContext } from '../tasks/context.ts';
+import type { Substitutes } from '../tasks/context.ts';
 import { formatChoices } from '../tasks/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
 import { SETTINGS_FILE, resolveSettings, dropOverridden } from './settings.ts';
@@ -18,7 +18,7 @@ import { parseArgv, splitFlag } from './command-line.ts';
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
   argv: readonly string[],
-  context: CliContext & Pick<TaskContext, 'timeCpu' | 'warmUpS' | 'measurers'>,
+  context: CliContext & Substitutes,
   commands: CommandLoaders = COMMAND_LOADERS,
 ): Promise<number> {
   // Arguments added by environment variables and etcdmark.yaml.

@@ -11,15 +11,16 @@ const RETRY_AFTER_MS = 100;
 export interface RetryOptions {
   readonly clock: Clock;
   readonly signal: Interrupt;
+  readonly retryForMs?: number | undefined;
 }
 
 /** `attempt` must be safe to repeat. Rejects with its last error. */
 export async function retryWhile<T>(
   mayRetry: (error: unknown) => boolean,
   attempt: () => Promise<T>,
-  { clock, signal }: RetryOptions,
+  { clock, signal, retryForMs = RETRY_FOR_MS }: RetryOptions,
 ): Promise<T> {
-  const untilMs = clock.nowMs() + RETRY_FOR_MS;
+  const untilMs = clock.nowMs() + retryForMs;
   for (;;) {
     try {
       return await attempt();

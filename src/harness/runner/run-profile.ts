@@ -88,6 +88,7 @@ export interface RunProfileOptions extends GeneratorPlacement {
   readonly signal: Interrupt;
   /** Extends the grace period after an interrupt, for tests that must not depend on performance. */
   readonly graceMs?: number;
+  readonly preloadRetryMs?: number | undefined;
   /** Called at the start of the workload, every second, and at its end. */
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
@@ -272,7 +273,7 @@ class ProfileRun {
 
   private async prepare(): Promise<Generators> {
     const { options, control, profile, prefix } = this;
-    const { target, seed, clock, client, signal } = options;
+    const { target, seed, clock, client, signal, preloadRetryMs } = options;
     const connect = { ...(await buildConnectOptions(target, control, client)), streamsLists: true };
     const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
     const { remote, workers = remote ? undefined : chooseGeneratorCount([profile]) } = options;
@@ -288,7 +289,7 @@ class ProfileRun {
       },
     );
     await this.generators.prepareLoad(
-      { connect, profile, seed, prefix, mayCompact, mostInFlight: MAX_IN_FLIGHT },
+      { connect, profile, seed, prefix, mayCompact, preloadRetryMs, mostInFlight: MAX_IN_FLIGHT },
       signal,
     );
     await this.generators.openWatches(control, target.version, signal);

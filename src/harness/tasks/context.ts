@@ -23,17 +23,24 @@ export interface Measurers {
   ) => Promise<Run>;
 }
 
-export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'> {
+/** What a test can pass to `runProgram`, so that a command depends less on the host and on real time. */
+export interface Substitutes {
+  readonly clock?: Clock | undefined;
+  /** Replaces the CPU benchmark suite, which takes a quarter of a second. */
+  readonly timeCpu?: () => SuiteTimes;
+  /** Shortens the warm-up of started members. */
+  readonly warmUpS?: number;
+  /** Shortens the time for which a failed write of a preload is repeated. */
+  readonly preloadRetryMs?: number | undefined;
+  readonly measurers?: Measurers | undefined;
+}
+
+export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'>, Substitutes {
   /** Flags set only by `etcdmark.yaml` or a variable, and individual list entries such as `--set jobs`. */
   readonly presetFlags?: readonly string[];
   /** Result objects that an API caller passed instead of files, keyed by the names that replace them in the options. */
   readonly results?: ReadonlyMap<string, Result>;
   readonly clock: Clock;
-  /** Replaces the CPU benchmark suite, which takes a quarter of a second. */
-  readonly timeCpu?: () => SuiteTimes;
-  /** Shortens the warm-up of started members, for tests that do not depend on performance. */
-  readonly warmUpS?: number;
-  readonly measurers?: Measurers | undefined;
   readonly log: Logger;
   readonly progress: ProgressReporter;
   /** Set only with `--metrics-listen`. */

@@ -282,6 +282,7 @@ async function runOnFreshTarget(
     ...load,
     clock,
     signal,
+    preloadRetryMs: context.preloadRetryMs,
     seed: args.seed,
     client: args.client,
     workers: args.generators,

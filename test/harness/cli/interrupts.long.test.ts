@@ -276,10 +276,12 @@ it.each([1, 2])('stores an inconclusive run after losing one of %i load generato
   writeFileSync(join(words.OUTPUT, 'small.yaml'), JSON.stringify(profile));
   // Other tests can slow this disk, which would rightly fail the run.
   const line = `run OUTPUT/small.yaml --endpoints ENDPOINT --output OUTPUT/runs --duration 1h --generators ${count} --only-thresholds`;
-  const { exitCode, stdout, stderr } = await run(line, undefined, ({ msg }) => {
-    const generators = msg.endsWith(': hold') ? children(/load-process/) : [];
-    if (generators.length === count) setTimeout(() => process.kill(generators.at(-1)!, 'SIGKILL'), 1_000);
-  });
+  const revision = async () => (await countKeys()).header!.revision;
+  const before = await revision();
+  const outcome = run(line);
+  await expect.poll(revision).toBeGreaterThan(before + 100);
+  process.kill(children(/load-process/)[count - 1]!, 'SIGKILL');
+  const { exitCode, stdout, stderr } = await outcome;
   expect(exitCode, stderr + stdout).toBe(3);
   const { partial, audit, warnings } = JSON.parse(stdout);
   expect([partial, audit]).toEqual([true, undefined]);

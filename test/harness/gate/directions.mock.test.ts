@@ -1,6 +1,6 @@
 /** The real gate fails each metric in which a simulated candidate is worse, and passes it if the candidate is better. */
 import { describe, expect, it, vi } from 'vitest';
-import { gate } from '../../../src/harness/index.ts';
+import { realClock } from '../../../src/common/platform/clock.ts';
 import { METRIC_NAMES } from '../../../src/harness/judge/gate/metrics.ts';
 import type { ResultOf } from '../../../src/harness/results/result.ts';
 import { SliceTarget } from '../../../src/harness/runner/index.ts';
@@ -9,11 +9,8 @@ import { fileSaver } from '../capacity/planned.ts';
 import { CUSTOM_METRICS, SimulatedServer } from './simulated-server.ts';
 import { DataDirectoryError } from '../../../src/harness/cluster/spawned.ts';
 
-const time = vi.hoisted(() => ({ nowMs: 0 }));
-vi.mock(import('../../../src/common/platform/clock.ts'), async (load) => {
-  const real = await load();
-  return { ...real, realClock: () => ({ ...real.realClock(), nowMs: () => time.nowMs }) };
-});
+const time = { nowMs: 0 };
+const clock = { ...realClock(), nowMs: () => time.nowMs };
 vi.mock('../../../src/harness/cluster/index.ts', async (load) => ({
   ...(await load<object>()),
   startTarget: () => ({}),
@@ -42,8 +39,9 @@ async function runGate(metric: string, worseSide: 'baseline' | 'candidate') {
   vi.spyOn(SliceTarget, 'connect').mockImplementation(async (_, prefix) => {
     return new SimulatedServer(prefix.endsWith(worseSide) ? metric : undefined, time) as unknown as SliceTarget;
   });
-  const profile = CUSTOM_METRICS.includes(metric) ? ['event-flood'] : [];
-  const { verdict, results } = await gate({ baseline: side, candidate: side, profile, rules, explain: false });
+  const profile = CUSTOM_METRICS.includes(metric) ? ['--profile=event-flood'] : [];
+  const flags = [`--baseline=${side}`, `--candidate=${side}`, ...profile, `--rules=${rules}`, '--no-explain', '--json'];
+  const { verdict, results } = JSON.parse((await runCli(['gate', ...flags], { clock })).stdout) as ResultOf<'gate'>;
   const result = results.find((one) => one.metric === metric);
   expect(result, `${metric} is declared, but was not measured`).toBeDefined();
   const isHigher = result!.candidate! > result!.baseline!;
@@ -92,7 +90,10 @@ describe('several candidates', () => {
       if (isCandidate) onStart(started, stop);
       return new SimulatedServer(isCandidate ? worse[started++] : undefined, time) as unknown as SliceTarget;
     });
-    const { exitCode, stdout } = await runCli([...args, ...worse.map(() => `--candidate=${side}`)], stop);
+    const { exitCode, stdout } = await runCli([...args, ...worse.map(() => `--candidate=${side}`)], {
+      signal: stop.signal,
+      clock,
+    });
     const result = JSON.parse(stdout) as ResultOf<'gates'>;
     return { ...result, exitCode, verdicts: result.documents.map(({ verdict }) => verdict) };
   }

@@ -1,7 +1,7 @@
 /** What goes wrong in the middle of a probe: on disk doubles, on real mounts where this machine lets us make them, and by signals. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -205,9 +205,10 @@ describe.skipIf(refusal !== undefined)(`a small real filesystem${refusal === und
     execFileSync('truncate', ['-s', '96M', image]);
     execFileSync('mkfs.ext4', ['-q', '-O', '^has_journal', image]);
     mount('-o', 'loop', image);
-    const { ended, there } = start(mounted, '--recipe', 'fio-2300', '--rate', '500');
-    await there();
-    await sleep(500);
+    const { ended } = start(mounted, '--recipe', 'fio-2300', '--rate', '500');
+    const files = () => readdirSync(mounted, { recursive: true }).map((name) => join(mounted, name));
+    const hasRecords = (path) => statSync(path).isFile() && readFileSync(path).findLastIndex(Boolean) > 100_000;
+    await expect.poll(() => files().some(hasRecords)).toBe(true);
     mount('-o', 'remount,abort');
     const { code, stderr } = await ended;
     expect(code).toBe(1);

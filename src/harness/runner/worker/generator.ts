@@ -19,6 +19,8 @@ export interface LoadTaskConfig {
   readonly seed: number;
   /** Overrides `seed` for the schedule only, to get a different schedule on the same keys. */
   readonly planSeed?: number;
+  /** How long to repeat a failed write of the preload. */
+  readonly preloadRetryMs?: number | undefined;
   /** The ledgers of the earlier tasks that wrote the preload. */
   readonly preloaded?: readonly LedgerReport[] | undefined;
   readonly prefix: ByteString;

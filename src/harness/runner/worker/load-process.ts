@@ -132,11 +132,11 @@ class LoadTask {
   }
 
   async prepare(): Promise<void> {
-    const { profile, seed, shard, shards, preloaded } = this.config;
+    const { profile, seed, shard, shards, preloaded, preloadRetryMs: retryForMs } = this.config;
     const writers = writingShards(profile, shards);
     const isMine = (object: number): boolean => object % writers === shard;
     if (preloaded === undefined)
-      await preload(this.client, this.context, isMine, { clock, signal: this.closing.signal });
+      await preload(this.client, this.context, isMine, { clock, signal: this.closing.signal, retryForMs });
     else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
     // Plan before the start, because planning a large rollout takes seconds.
     this.plan = selectShard(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);

@@ -21,8 +21,8 @@ const GAP_MS = 4_000;
 const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-timeouts-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-async function json<Result>(...args: string[]): Promise<Result> {
-  const { stdout, stderr } = await runCli([...args, '--json', '--quiet']);
+async function json<Result>(args: string[], substitutes = {}): Promise<Result> {
+  const { stdout, stderr } = await runCli([...args, '--json', '--quiet'], substitutes);
   if (stdout === '') throw new Error(stderr);
   return JSON.parse(stdout) as Result;
 }
@@ -37,16 +37,19 @@ async function withCluster<T>(
 }
 
 const diagnose = ({ endpoints }: StallingCluster, seconds: number) =>
-  json<Diagnosis>('diagnose', `--endpoints=${endpoints}`, `--for=${seconds}s`);
-const run = ({ endpoints }: StallingCluster, nodes = 5) =>
+  json<Diagnosis>(['diagnose', `--endpoints=${endpoints}`, `--for=${seconds}s`]);
+const run = ({ endpoints }: StallingCluster, nodes = 5, substitutes = {}) =>
   json<Run>(
-    'run',
-    'steady-state',
-    `--nodes=${nodes}`,
-    '--duration=60s',
-    `--endpoints=${endpoints}`,
-    `--output=${scratch}`,
-    '--live-etcd-at-risk',
+    [
+      'run',
+      'steady-state',
+      `--nodes=${nodes}`,
+      '--duration=60s',
+      `--endpoints=${endpoints}`,
+      `--output=${scratch}`,
+      '--live-etcd-at-risk',
+    ],
+    substitutes,
   );
 
 /** Waits until a new cluster has applied this many writes. */
@@ -99,9 +102,10 @@ describeWithPeers(['etcd'], 'leader stalls and election timeout advice on a real
     'a run that stalls while writing its initial keys returns a partial result that records the leader change',
     async ({ expect }) => {
       const result = await withCluster(1_000, async (cluster) => {
-        const running = run(cluster, 1_000);
+        const running = run(cluster, 1_000, { preloadRetryMs: 0 });
         await Promise.race([running, written(cluster, 100)]);
-        await cluster.stall('freeze', 35_000);
+        // Twice etcd's request timeout.
+        await cluster.stall('freeze', 14_000);
         return running;
       });
       expect(result).toMatchObject({ partial: true, total: { completed: 0 } });
@@ -116,9 +120,9 @@ describeWithPeers(['etcd'], 'leader stalls and election timeout advice on a real
       const log = join(scratch, 'stall.log');
       writeFileSync(log, '2026-03-03 10:15:11.402113 W | wal: sync duration of 1.9s, expected less than 1s\n');
       const file = join(scratch, 'diagnosis.json');
-      writeFileSync(file, JSON.stringify(await json('diagnose', '--offline', `--log=${log}`)));
+      writeFileSync(file, JSON.stringify(await json(['diagnose', '--offline', `--log=${log}`])));
       const args = ['advise', file, '--verify', `--etcd=${peerPath('etcd')}`, '--peer-rtt-ms=5', '--live-etcd-at-risk'];
-      const { tried = [], alternatives = [], replay } = await json<ResultOf<'advice'>>(...args);
+      const { tried = [], alternatives = [], replay } = await json<ResultOf<'advice'>>(args);
       const [current, recommended] = tried;
       expect([...tried, ...alternatives].map(({ electionMs }) => electionMs)).toEqual([1_000, 3_000, 2_000, 4_500]);
       expect(replay).toMatchObject({ server: 'etcd', rounds: 10, silencesMs: [1_900], peerRttMs: 5 });
