@@ -63,7 +63,14 @@ async function jobsProfile(jobs) {
 
 async function runEtcd(volume, listArguments) {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-knee-'));
-  const flags = [`--etcd=${args.etcd}`, '--members=1', `--output=${folder}`, '--data-root'];
+  // Some hosts evict idle pages. A compaction would then read the history from the volume, which the probe does not model.
+  const flags = [
+    `--etcd=${args.etcd}`,
+    '--etcd-flag=--memory-mlock',
+    '--members=1',
+    `--output=${folder}`,
+    '--data-root',
+  ];
   return etcdmarkOnStack(volume, 'run', ...listArguments(folder), ...flags).finally(() =>
     rmSync(folder, { recursive: true }),
   );
@@ -84,7 +91,8 @@ for (const name of args.volumes.split(',')) {
   }
   if (Math.max(...answers) > 1.2 * Math.min(...answers)) process.exitCode = 1;
   if (args.run) {
-    const { knee } = await runEtcd(VOLUMES[name], () => ['ci-200-jobs', '--jobs=100', '--find-knee']);
+    const quota = `--etcd-flag=--quota-backend-bytes=${8 * 2 ** 30}`;
+    const { knee } = await runEtcd(VOLUMES[name], () => ['ci-200-jobs', '--jobs=100', '--find-knee', quota]);
     console.log(`${name}: run --find-knee: ${JSON.stringify(knee)}`);
     if (Math.abs(Math.log(knee.headroom.jobs / answers[0])) > Math.log(1.5)) process.exitCode = 1;
   }

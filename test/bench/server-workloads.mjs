@@ -1,36 +1,43 @@
 // Compares the bundled server's CPU time per request and request p99 with etcd's, under the three workloads of `assess`.
 //
-//   npm run bench -- server-workloads [pairs, 7]
+//   npm run bench -- server-workloads [--pairs 7] [--node PATH]...
 //
-// The two sides alternate, and a pair takes 100 s. The bundled server runs on the Node.js that runs this benchmark.
+// The sides take turns, and each turn takes 50 s. Each --node adds a bundled server on that Node.js.
 // Needs `npm run peers -- 3.6.16` (or ETCD=path), and an idle host.
+import { execFileSync } from 'node:child_process';
 import process from 'node:process';
-import { ETCD, etcdmark } from './support/etcdmark.mjs';
+import { parseArgs } from 'node:util';
+import { ETCD, etcdmarkOn } from './support/etcdmark.mjs';
 import { median } from './support/load.mjs';
 
-const PAIRS = Number(process.argv[2] ?? 7);
-const SIDES = { bundled: [], etcd: [`--etcd=${ETCD}`] };
+const { values: args } = parseArgs({
+  options: { pairs: { type: 'string', default: '7' }, node: { type: 'string', multiple: true, default: [] } },
+});
 const FIGURES = {
   'CPU time per request (µs)': ({ server }) => server.cpuUsPerOp,
   'request p99 (ms)': ({ total }) => total.responseMs.p99,
 };
 
-const pairs = [];
-for (let i = 0; i < PAIRS; i++) {
-  const pair = {};
-  for (const side of i % 2 === 0 ? ['bundled', 'etcd'] : ['etcd', 'bundled'])
-    pair[side] = (await etcdmark('assess', '--probe-duration=1s', '--members=1', ...SIDES[side])).runs;
-  pairs.push(pair);
+const etcd = { node: process.execPath, flags: [`--etcd=${ETCD}`], rounds: [] };
+const bundled = [process.execPath, ...args.node].map((node) => ({ node, flags: [], rounds: [] }));
+// etcd runs between the first two bundled servers, so that it is next to both.
+const sides = bundled.toSpliced(1, 0, etcd);
+for (let i = 0; i < Number(args.pairs); i++) {
+  for (const { node, flags, rounds } of i % 2 === 0 ? sides : sides.toReversed())
+    rounds.push((await etcdmarkOn(node, 'assess', '--probe-duration=1s', '--members=3', ...flags)).runs);
 }
 
-console.log(`Medians of ${PAIRS} pairs on Node.js ${process.versions.node}\n`);
-console.log('| Workload | Figure | Bundled | etcd | Ratio | Range |\n|-|-|-|-|-|-|');
-for (const [i, { profile }] of pairs[0].etcd.entries()) {
-  for (const [title, read] of Object.entries(FIGURES)) {
-    const [own, real] = ['bundled', 'etcd'].map((side) => pairs.map((pair) => read(pair[side][i])));
-    const ratios = own.map((value, n) => value / real[n]);
-    const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-    const cells = [median(own).toFixed(1), median(real).toFixed(1), median(ratios).toFixed(2), range];
-    console.log(`| ${profile.name} | ${title} | ${cells.join(' | ')} |`);
+for (const { node, rounds } of bundled) {
+  const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
+  console.log(`\nMedians of ${rounds.length} pairs on Node.js ${version}\n`);
+  console.log('| Workload | Figure | Bundled | etcd | Ratio | Range |\n|-|-|-|-|-|-|');
+  for (const [i, { profile }] of rounds[0].entries()) {
+    for (const [title, read] of Object.entries(FIGURES)) {
+      const [own, real] = [rounds, etcd.rounds].map((side) => side.map((runs) => read(runs[i])));
+      const ratios = own.map((value, n) => value / real[n]);
+      const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
+      const cells = [median(own).toFixed(1), median(real).toFixed(1), median(ratios).toFixed(2), range];
+      console.log(`| ${profile.name} | ${title} | ${cells.join(' | ')} |`);
+    }
   }
 }

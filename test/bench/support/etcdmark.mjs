@@ -16,9 +16,12 @@ process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
  * @param {string[]} words
  * @returns {Promise<any>} the result, whatever its verdict
  */
-export async function etcdmark(...words) {
+export const etcdmark = (...words) => etcdmarkOn(process.execPath, ...words);
+
+/** Like `etcdmark`, on the Node.js at the path `node`. */
+export async function etcdmarkOn(node, ...words) {
   const command = [join(DIST, 'main.js'), ...words, '--json', '--quiet'];
-  const { stdout, stderr } = await execa(process.execPath, command, { reject: false, cwd: scratch });
+  const { stdout, stderr } = await execa(node, command, { reject: false, cwd: scratch });
   if (stdout === '') throw new Error(stderr);
   return JSON.parse(stdout);
 }
