@@ -24,7 +24,8 @@ const MISSES: Readonly<Partial<Record<string, string>>> = {
 
 export function missText({ reason, limit }: Miss): string {
   if (limit === 'generator') return 'the load generator was saturated';
-  return reason.row ? rowText(reason.row) : (MISSES[reason.metric] ?? 'the trial did not pass');
+  if (reason.row === undefined) return MISSES[reason.metric] ?? 'the trial did not pass';
+  return limit === 'inconclusive' ? `${rowText(reason.row)}, which is inconclusive` : rowText(reason.row);
 }
 
 const BOTTLENECK_SENTENCES: Readonly<Partial<Record<string, string>>> = {

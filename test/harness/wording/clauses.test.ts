@@ -19,4 +19,6 @@ it('says why a request rate was not sustained', () => {
   const reason = { metric: 'audit', verdict: 'fail', text: '' } as const;
   expect(missText({ reason, limit: 'generator', isLowerBound: true })).toBe('the load generator was saturated');
   expect(missText({ reason, limit: 'etcd', isLowerBound: false })).toBe('the consistency check failed');
+  const row = { name: 'Backend commit p99', value: '74 ms', limit: 'must be below 100 ms' };
+  expect(missText({ reason: { ...reason, row }, limit: 'inconclusive', isLowerBound: true })).toMatch(/inconclusive$/);
 });
