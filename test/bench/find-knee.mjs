@@ -3,7 +3,7 @@
 //   npm run bench -- find-knee [--etcd PATH] [--volumes iops,throughput] [--searches 3] [--factors 0.8,2] [--jobs ANSWER] [--run]
 //
 // A search takes up to ten minutes, and each etcd six. --run adds `run --find-knee` with etcd, which takes up to 30.
-// Needs root, and what support/stacks/README.md lists.
+// Needs root, etcd 3.6 or later, and what support/stacks/README.md lists.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
