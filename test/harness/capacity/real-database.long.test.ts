@@ -173,6 +173,8 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
         withEtcd([], async (client, { endpoint }) => {
           await put(client, { prefix: '/app/documents/', count: 1_000, bytes: 20_000 });
           await put(client, { prefix, count: 30, bytes: 200 });
+          // The file's size caps the estimate, and lags until the backend has committed the last writes.
+          await expect.poll(async () => (await client.status({})).dbSizeInUse).toBeGreaterThan(20e6);
           const { contents } = await planned('--endpoints', endpoint);
           expect(contents!.liveBytes / 20e6).toBeCloseTo(1, 1);
         }),
