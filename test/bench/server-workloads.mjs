@@ -24,7 +24,7 @@ const bundled = [process.execPath, ...args.node].map((node) => ({ node, flags: [
 const sides = bundled.toSpliced(1, 0, etcd);
 for (let i = 0; i < Number(args.pairs); i++) {
   for (const { node, flags, rounds } of i % 2 === 0 ? sides : sides.toReversed())
-    rounds.push((await etcdmarkOn(node, 'assess', '--probe-duration=1s', '--members=3', ...flags)).runs);
+    rounds.push((await etcdmarkOn(node, 'assess', '--probe-duration=1s', ...flags)).runs);
 }
 
 for (const { node, rounds } of bundled) {
