@@ -39,6 +39,43 @@ describe('a member that commits writes without fsyncs', () => {
     expect([verdict, steps[0]]).toEqual(['inconclusive', expect.stringContaining('--unsafe-no-fsync')]);
   });
 
+  const running = (...args) => zap(0, 'Running: ', { args: ['etcd', '--name=m1', ...args] });
+  const variable = (value) =>
+    zap(0, 'recognized and used environment variable', {
+      'variable-name': 'ETCD_UNSAFE_NO_FSYNC',
+      'variable-value': value,
+    });
+  const start = (atS) =>
+    zap(atS, 'starting an etcd server', { name: 'm1' }) +
+    zap(atS + 1, `raft.node: ${A} elected leader ${A} at term ${Math.ceil(atS) + 1}`);
+
+  it.each([
+    ['the flag', running('--unsafe-no-fsync'), 'inconclusive'],
+    ['the flag with one dash and a value', running('-unsafe-no-fsync=True'), 'inconclusive'],
+    ['the variable', variable('1'), 'inconclusive'],
+    ['a flag that is false', running('--unsafe-no-fsync=false'), 'pass'],
+    ['a variable that is false', variable('false'), 'pass'],
+    ['a flag that a configuration file overrides', running('--unsafe-no-fsync', '--config-file', 'etcd.yaml'), 'pass'],
+  ])('judges a log that starts with %s', async (_, line, expected) => {
+    const { verdict, steps } = await fromFiles('log', line + start(0.1));
+    expect([verdict, steps.join().includes('--unsafe-no-fsync')]).toEqual([expected, expected !== 'pass']);
+  });
+
+  it.each([
+    ['a minute', 60, '', 'none'],
+    ['a day, which stays untested', 86_400, '', 'unknown'],
+    ['a day, and then has slow fsyncs', 86_400, stall(86_500, '3s') + stall(86_520, '2s'), 'disk'],
+  ])('judges a log in which the member restarts without the flag after %s', async (_, atS, later, expected) => {
+    const stop = zap(atS - 1, 'received signal; shutting down');
+    const { cause } = await fromFiles('log', running('--unsafe-no-fsync') + start(0.1) + stop + start(atS) + later);
+    expect(cause).toBe(expected);
+  });
+
+  it('trusts metrics with fsyncs over an older log with the flag', async () => {
+    const { verdict } = await fromBoth(running('--unsafe-no-fsync') + start(0.1), scrape(900, 900, 90));
+    expect(verdict).toBe('pass');
+  });
+
   it('does not pass the disk check', async () => {
     const { checks } = await fromFiles('metrics', scrape(2, 1_700, 170));
     expect(checks.find(({ name }) => name === 'quick disk').verdict).toBe('inconclusive');

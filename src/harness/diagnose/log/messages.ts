@@ -57,6 +57,7 @@ const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
     'no-leader',
   ],
   [/received MsgTimeoutNow from (\w+)|starts to transfer leadership/, (_, [, peer]) => ({ kind: 'transfer', peer })],
+  [/^Running: *$|^recognized and used environment variable(?: (.*))?/, fsyncSetting],
   [/^starting an etcd server|^etcd Version: /, 'start'],
   [
     /^(?:(?:re)?starting (?:local )?member|starting etcd server|newRaft |published (?:local member|\{)|ready to serve client)/,
@@ -138,6 +139,16 @@ export function classifyEntry(whole: Entry): LogEvent | undefined {
       ? /fail|error|cannot|timed out|rejected c|overloaded|too long/i.test(text)
       : !'indt'.includes(level);
   return isWarning && !HARMLESS.some((pattern) => pattern.test(text)) ? { kind: 'warning', text } : undefined;
+}
+
+/** etcd logs the variables that it uses, and from 3.5 its arguments. With a configuration file, it ignores the other arguments. */
+function fsyncSetting({ fields }: Entry, [, variable]: RegExpExecArray): LogEvent | undefined {
+  const words: unknown[] = Array.isArray(fields['args'])
+    ? fields['args']
+    : [variable ?? [fields['variable-name'], fields['variable-value']].map(asString).join('=')];
+  const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(asString(word) ?? ''));
+  const isOff = has(/^(?:--?unsafe-no-fsync|ETCD_UNSAFE_NO_FSYNC)(?:=(?:1|t|true))?$/i) && !has(/^--?config-file\b/);
+  return isOff ? { kind: 'fsync-off' } : undefined;
 }
 
 /** Up to etcd 3.6, the message starts with the trace ID. etcd 3.7 has a field for it. */

@@ -1,4 +1,5 @@
 /** Detects members that commit writes without WAL fsyncs, as etcd does with --unsafe-no-fsync. */
+import { filterByKind, type MemberEvent } from '../../results/diagnosis/events.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { ObservedMember } from './context.ts';
 
@@ -11,15 +12,18 @@ const MIN_BATCHES = 2;
  * flag leaves.
  */
 const MAX_BATCHES_PER_FSYNC = 20;
+/** Assumed: etcd logs its start this soon after its arguments, because it opens no data in between. */
+const START_AFTER_ARGUMENTS_S = 5;
 
 /**
  * Puts alone would overcount batches, because concurrent ones share an fsync. So would backend commits, because a compaction has many.
  * The lower count is used.
  */
-export function skipsFsyncs({ answered }: ObservedMember): boolean {
+export function skipsFsyncs({ answered, events }: ObservedMember): boolean {
   const samples = answered.filter(({ syncs, puts }) => syncs !== undefined && puts !== undefined);
   const starts = samples.filter(({ source, isRestarted }) => source === 'saved' || isRestarted).length;
   const fsyncs = sum(samples, ({ syncs }) => syncs!.count) - FSYNCS_AT_START * starts;
+  if (fsyncs <= 0 && lastStartedWithoutFsync(events)) return true;
   const commits = samples.some((sample) => sample.commits)
     ? sum(samples, (each) => each.commits?.count ?? 0)
     : MIN_BATCHES;
@@ -28,4 +32,11 @@ export function skipsFsyncs({ answered }: ObservedMember): boolean {
     sum(samples, ({ puts }) => puts!),
   );
   return batches >= MIN_BATCHES && batches > MAX_BATCHES_PER_FSYNC * fsyncs;
+}
+
+function lastStartedWithoutFsync(events: readonly MemberEvent[]): boolean {
+  const last = filterByKind(events, 'fsync-off').at(-1);
+  return (
+    last !== undefined && filterByKind(events, 'start').every(({ endT }) => endT <= last.endT + START_AFTER_ARGUMENTS_S)
+  );
 }

@@ -71,7 +71,7 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
   },
   'election timeout': ({ member, measured }) => `The election timeout on ${member} is ${formatMs(measured)}.`,
   'quick disk': ({ worst, commitWarning, unsynced, unread = [] }, context) => {
-    if (unsynced) return `Writes on ${namesText(unsynced)} were committed without WAL fsyncs (--unsafe-no-fsync).`;
+    if (unsynced) return `etcd (${namesText(unsynced)}) ran without WAL fsyncs (--unsafe-no-fsync).`;
     if (worst === undefined) return `No WAL fsync metrics are available for ${namesText(unread)}.`;
     const slowest = `${worst.member.info.name} has the slowest disk. ${diskText(worst, context)}`;
     return commitWarning ? `${slowest} ${checkText(commitWarning)}. ${COMMIT_STEP}` : slowest;

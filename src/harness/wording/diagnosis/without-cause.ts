@@ -58,7 +58,7 @@ const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
   }),
   'no-fsyncs': ({ on }) => ({
     sentences: [
-      `Inconclusive: etcd (${namesText(on)}) committed writes without WAL fsyncs, so the disk was not tested.`,
+      `Inconclusive: etcd (${namesText(on)}) ran without WAL fsyncs, so the disk was not tested.`,
       'Without fsyncs, a power failure can lose acknowledged writes and corrupt the data.',
     ],
     evidence: [],
