@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { loadProfile, warmUp, type RunParts, type RunProfileOptions } from '../../../../src/harness/runner/index.ts';
 import { Generators } from '../../../../src/harness/runner/generators.ts';
@@ -10,7 +10,7 @@ import { runTrial } from '../../../../src/harness/tasks/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import { compactHistory } from '../../../../src/harness/runner/safety.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
-import { DEFAULT_COMMAND_TIMEOUT_MS } from '../../../../src/harness/cluster/control/settings.ts';
+import { Caller } from '../../../../src/harness/cluster/control/caller.ts';
 import { startTarget, type Target } from '../../../../src/harness/cluster/index.ts';
 import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/workload/index.ts';
 import { metricAt } from '../../../../src/harness/results/run/index.ts';
@@ -170,13 +170,22 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
 
   it('repeats the consistency check if one of its reads times out', async () => {
     const { name } = target.members[0]!;
-    const spy = vi.spyOn(Generators.prototype, 'finish').mockImplementationOnce(async function (signal) {
+    const unary = vi.spyOn(Caller.prototype, 'unary');
+    const finish = vi.spyOn(Generators.prototype, 'finish');
+    onTestFinished(() => [unary, finish].forEach((spy) => spy.mockRestore()));
+    const onFailure = vi.fn((error) => Promise.reject(error));
+    finish.mockImplementationOnce(async function (signal) {
       const reports = await this.finish(signal);
       target.faults!.pause(name);
-      setTimeout(() => target.faults!.resume(name), DEFAULT_COMMAND_TIMEOUT_MS + 1_000);
+      unary.mockImplementationOnce(function (method, request) {
+        return this.unary(method, request, { timeoutMs: 50 })
+          .catch(onFailure)
+          .finally(() => target.faults!.resume(name));
+      });
       return reports;
     });
-    const parts = await run('steady-state', { profile: fewPods({}), durationS: 0.5 }).finally(() => spy.mockRestore());
+    const parts = await run('steady-state', { profile: fewPods({}), durationS: 0.5 });
+    expect(onFailure).toHaveBeenCalledOnce();
     expect(parts).toMatchObject({ partial: false, audit: { lostWrites: 0, violations: [] } });
   });
 
