@@ -56,7 +56,7 @@ describe.each([
 
 it.each(['jobs', 'nodes'])('never gives a better disk fewer %s', async (unit) => {
   const iops = Array.from({ length: 12 }, () => between(500, 8000)).sort((a, b) => a - b);
-  const { disks } = await plan(`--${unit}=50 --disk=${iops.map((each) => `io2:100GiB:${each}iops`)}`);
+  const { disks } = await plan(`--${unit}=50 --disk=${iops.map((each) => `io2:100GiB:${each}iops`).join()}`);
   const counts = disks.map(({ carries }) => carries[unit]);
   expect(counts).toEqual(counts.toSorted((a, b) => a - b));
   expect(new Set(counts).size).toBeGreaterThan(6);

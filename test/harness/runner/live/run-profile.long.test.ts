@@ -173,7 +173,7 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
     const unary = vi.spyOn(Caller.prototype, 'unary');
     const finish = vi.spyOn(Generators.prototype, 'finish');
     onTestFinished(() => [unary, finish].forEach((spy) => spy.mockRestore()));
-    const onFailure = vi.fn((error) => Promise.reject(error));
+    const onFailure = vi.fn((error: Error) => Promise.reject(error));
     finish.mockImplementationOnce(async function (signal) {
       const reports = await this.finish(signal);
       target.faults!.pause(name);
