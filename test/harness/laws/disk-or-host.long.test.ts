@@ -61,6 +61,8 @@ it('fails a disk that is over the limit by more than the host can have added', a
   const property = fc.asyncProperty(fc.constantFrom('always', 'pulls'), noises, async (period, noise) => {
     // Each fsync includes at least 15 ms in which the host ran.
     const ms = noise.everyMs * Math.ceil(15 / (noise.everyMs * (1 - noise.frozenShare)));
+    // Longer fsyncs are so few during the pulls that they are under 1% of all fsyncs, and the p99 is within its limit.
+    fc.pre(period === 'always' || ms < 150);
     expect(await diskVerdict({ period, ms, share: 1 }, { ...noise, isBlocking: false })).toBe('fail');
   });
   await fc.assert(property, { numRuns: 6 });
