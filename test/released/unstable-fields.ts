@@ -33,7 +33,8 @@ const UNSTABLE_IN_SHORT_PROBE = [
   // A slow disk may not finish a commit in one second.
   ...['backendCommitMs', 'checks[id=backend-commit]', 'checks[id=write-wait]', 'hostDelays.split.net'],
   // A busy host may never be quiet, and not every kernel has these counters.
-  ...['split.quiet', 'stealByCpu', 'throttledShare'].map((field) => `hostDelays.${field}`),
+  ...['split.quiet', 'split.representative', 'split.delayOnsets'].map((field) => `hostDelays.${field}`),
+  ...['stealByCpu', 'throttledShare', 'saturatedShare'].map((field) => `hostDelays.${field}`),
   // These depend on the volume, and on other processes that use it.
   ...['checks[id=size]', 'liveEtcd'],
 ];
