@@ -218,6 +218,8 @@ export function buildDeleteCommand(
 
 async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): Promise<void> {
   const range = { key: `${prefix}/`, rangeEnd: prefixEnd(`${prefix}/`) };
+  // A stopped generator's last writes may still wait for the disk. A read would overtake them, but a write queues behind them.
+  await control.deleteRange({ key: range.key });
   const leases = new Set<bigint>();
   for (;;) {
     // Do not use keysOnly, because etcd 3.7 then omits the leases too.

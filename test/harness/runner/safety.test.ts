@@ -59,7 +59,7 @@ function clusterOf(keys: string[]): { control: ControlClient; revoked: bigint[] 
   const revoked: bigint[] = [];
   const control = {
     range: () => Promise.resolve({ kvs: keys.slice(0, 1).map((key) => ({ key, lease: 7n })) }),
-    deleteRange: () => Promise.resolve(void keys.shift()),
+    deleteRange: ({ rangeEnd }) => Promise.resolve(void (rangeEnd && keys.shift())),
     leaseRevoke: ({ id }: { id: bigint }) => Promise.resolve(void revoked.push(id)),
   } as unknown as ControlClient;
   return { control, revoked };
