@@ -115,7 +115,7 @@ function start(path: string, ...flags: string[]) {
   let stderr = '';
   child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()));
   child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
-  const ended = once(child, 'exit').then(([code]) => ({ code: code as number | null, stdout, stderr }));
+  const ended = once(child, 'close').then(([code]) => ({ code: code as number | null, stdout, stderr }));
   const there = async (): Promise<void> => {
     for (let tries = 0; tries < 600; tries++) {
       const scratch = readdirSync(path).find((name) => /^\.etcdmark-probe-\w+$/.test(name));

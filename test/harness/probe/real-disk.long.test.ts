@@ -68,7 +68,7 @@ describe('a probe of the real disk', () => {
       errors += chunk.toString();
       rmSync(directory, { recursive: true, force: true });
     });
-    const [code] = (await once(child, 'exit')) as [number];
+    const [code] = (await once(child, 'close')) as [number];
     expect(code).not.toBe(0);
     expect(errors).toMatch(/OperationError: .*the directory was removed during the probe/);
     expect(existsSync(directory)).toBe(false);
