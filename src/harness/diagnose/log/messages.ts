@@ -3,6 +3,7 @@ import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { describeKey } from '../../cluster/resource-counts.ts';
 import { detectDistribution, type DistributionId } from '../../host/distributions.ts';
 import type { EventKind, LogEvent, StartFailure } from '../../results/diagnosis/events.ts';
+import { flagValues } from '../../results/run/member-flags.ts';
 import { asString } from './fields.ts';
 import type { Entry } from './formats.ts';
 
@@ -57,7 +58,7 @@ const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
     'no-leader',
   ],
   [/received MsgTimeoutNow from (\w+)|starts to transfer leadership/, (_, [, peer]) => ({ kind: 'transfer', peer })],
-  [/^Running: *$|^recognized and used environment variable(?: (.*))?/, fsyncSetting],
+  [/^Running: *$|^recognized and used environment variable(?: ETCD_UNSAFE_NO_FSYNC=(.*))?/, fsyncSetting],
   [/^starting an etcd server|^etcd Version: /, 'start'],
   [
     /^(?:(?:re)?starting (?:local )?member|starting etcd server|newRaft |published (?:local member|\{)|ready to serve client)/,
@@ -142,12 +143,12 @@ export function classifyEntry(whole: Entry): LogEvent | undefined {
 }
 
 /** etcd logs the variables that it uses, and from 3.5 its arguments. With a configuration file, it ignores the other arguments. */
-function fsyncSetting({ fields }: Entry, [, variable]: RegExpExecArray): LogEvent | undefined {
-  const words: unknown[] = Array.isArray(fields['args'])
-    ? fields['args']
-    : [variable ?? [fields['variable-name'], fields['variable-value']].map(asString).join('=')];
-  const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(asString(word) ?? ''));
-  const isOff = has(/^(?:--?unsafe-no-fsync|ETCD_UNSAFE_NO_FSYNC)(?:=(?:1|t|true))?$/i) && !has(/^--?config-file\b/);
+function fsyncSetting({ fields }: Entry, [, plainValue]: RegExpExecArray): LogEvent | undefined {
+  const { args, 'variable-name': name, 'variable-value': value } = fields;
+  const flags = flagValues(Array.isArray(args) ? args.flatMap((word) => asString(word) ?? []) : []);
+  const fromVariable = name === 'ETCD_UNSAFE_NO_FSYNC' ? asString(value) : undefined;
+  const setting = flags['--unsafe-no-fsync'] ?? fromVariable ?? plainValue ?? '';
+  const isOff = /^(?:1|t|true)$/i.test(setting) && !('--config-file' in flags);
   return isOff ? { kind: 'fsync-off' } : undefined;
 }
 
