@@ -62,6 +62,17 @@ describe('a member that commits writes without fsyncs', () => {
   });
 
   it.each([
+    ['member/snap/db', true, 'inconclusive'],
+    ['member/snap/db', false, 'pass'],
+    ['member/snap/db.tmp.123', true, 'pass'],
+  ])('judges a log with a configuration file, in which %s opens with NoSync: %s', async (file, isOff, expected) => {
+    const options = `{Timeout: 0s, NoGrowSync: ${isOff}, NoFreelistSync: true, PageSize: 0, NoSync: ${isOff}, Mlock: false}`;
+    const opening = `Opening db file (/var/lib/etcd/${file}) with mode -rw------- and with options: ${options}`;
+    const { verdict } = await fromFiles('log', running('--config-file=etcd.yaml') + start(0.1) + zap(1.2, opening));
+    expect(verdict).toBe(expected);
+  });
+
+  it.each([
     ['a minute', 60, '', 'none'],
     ['a day, which stays untested', 86_400, '', 'unknown'],
     ['a day, and then has slow fsyncs', 86_400, stall(86_500, '3s') + stall(86_520, '2s'), 'disk'],

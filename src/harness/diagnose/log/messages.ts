@@ -59,6 +59,8 @@ const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
   ],
   [/received MsgTimeoutNow from (\w+)|starts to transfer leadership/, (_, [, peer]) => ({ kind: 'transfer', peer })],
   [/^Running: *$|^recognized and used environment variable(?: ETCD_UNSAFE_NO_FSYNC=(.*))?/, fsyncSetting],
+  // From etcd 3.6, bbolt logs the setting in force, which can also come from a configuration file.
+  [/^Opening db file \(.*\bsnap[/\\]db\) .* NoSync: true\b/, () => ({ kind: 'fsync-off' })],
   [/^starting an etcd server|^etcd Version: /, 'start'],
   [
     /^(?:(?:re)?starting (?:local )?member|starting etcd server|newRaft |published (?:local member|\{)|ready to serve client)/,

@@ -39,7 +39,7 @@ export type ProblemKind = keyof typeof PROBLEM_LABELS;
  * file, with the time for which the journal continues. `launch`: k3s or RKE2 begins its startup. `waiting`, `ready`:
  * k3s, RKE2 or Talos is waiting for something, or has it. `state-end`: the last Talos line, up to which the last state
  * holds. `cache-check`: a fast large read that kube-apiserver sends by itself. `election-timeout`: the value that a member
- * logs at its start. `fsync-off`: a member is about to start with --unsafe-no-fsync.
+ * logs at its start. `fsync-off`: a member starts with --unsafe-no-fsync.
  */
 type OrdinaryKind =
   | 'start'

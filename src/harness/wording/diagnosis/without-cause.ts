@@ -208,7 +208,7 @@ function healthy(found: Healthy, context: DiagnosisContext): Words {
       found.withoutCommits.length > 0 &&
         `Incomplete data: to check backend commits on ${namesText(found.withoutCommits)}, add etcd_disk_backend_commit_duration_seconds_bucket.`,
       timeline.samples.length === 0 &&
-        'Logs show neither WAL fsyncs under 1 s nor quota usage. Add metrics to check both.',
+        'Logs show only WAL fsyncs over 1 s. Add metrics to check that fsyncs are enabled and fast, and to see quota usage.',
     ]),
     steps: nonEmptyTexts([commitWarning && COMMIT_STEP, distributionText('watch', timeline)]),
   };
