@@ -2,10 +2,11 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { hostTree } from '../../../src/harness/host/tree.ts';
 import { runsIn } from '../../../src/harness/store/bundles.ts';
 import { loadRun, readResult } from '../../../src/harness/store/read-result.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
@@ -23,6 +24,19 @@ beforeEach(() => void (cwd = mkdtempSync(join(tmpdir(), 'own-process-'))));
 afterEach(() => rmSync(cwd, { recursive: true }));
 
 const shell = (line: string) => execa(peerPath('bash'), ['-c', line], { cwd, reject: false, detached: true });
+
+/** Returns how often the Ctrl-C watchdog and its reader have gone to sleep, or 0 unless both are asleep now. */
+function countWatchdogWaits() {
+  const tree = hostTree();
+  const asleep = tree
+    .names('/proc')
+    .filter((pid) => tree.text(`/proc/${pid}/cmdline`)?.includes('trap : INT'))
+    .filter((pid) => tree.link(`/proc/${pid}/cwd`)?.endsWith(basename(cwd)))
+    .flatMap(
+      (pid) => /^State:\sS.*^voluntary_ctxt_switches:\s(\d+)/ms.exec(tree.text(`/proc/${pid}/status`))?.[1] ?? [],
+    );
+  return asleep.length === 2 ? Number(asleep[0]) + Number(asleep[1]) : 0;
+}
 
 describeWithPeers(['bash'], 'the etcdmark process', () => {
   it('still exits with 99 on a failed check if its output pipe is closed', async () => {
@@ -53,7 +67,11 @@ describeWithPeers(['bash'], 'the etcdmark process', () => {
       const terminal = shell(`script -qec 'exec ${ETCDMARK} probe --from-fio silent ${redirections}' /dev/null`);
       // It opens once the program reads.
       const pipe = await open(join(cwd, 'silent'), 'w');
-      for (let i = 0; i < 2; i++) await sleep(1_500).then(() => terminal.stdin.write('\x03'));
+      // Two signals count as one if the second arrives before the watchdog waits again.
+      const waits = await vi.waitUntil(countWatchdogWaits, PATIENT);
+      terminal.stdin.write('\x03');
+      await vi.waitUntil(() => countWatchdogWaits() > waits, PATIENT);
+      terminal.stdin.write('\x03');
       expect((await terminal).exitCode).toBe(137);
       await pipe.close();
     },
