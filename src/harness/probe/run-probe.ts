@@ -186,7 +186,7 @@ function usedBytes(dir: string): number {
   return sum(names, (name) => BLOCK_BYTES * (attempt(() => lstatSync(join(dir, name)).blocks) ?? 0));
 }
 
-/** Measures the disk's utilization before the probe starts. */
+/** Measures the disk's utilization before the probe starts. Also waits if the disk has no counters, because the control needs that time. */
 async function measureBackgroundLoad(
   tree: Tree,
   names: readonly string[],
@@ -194,8 +194,8 @@ async function measureBackgroundLoad(
   watchMs: number,
   signal: Interrupt,
 ): Promise<{ busyShare: number; writesPerS: number } | undefined> {
+  if (watchMs === 0) return undefined;
   const first = diskCounters(tree, names);
-  if (first === undefined || watchMs === 0) return undefined;
   const startMs = clock.nowMs();
   await pause(clock, watchMs, signal);
   const use = countersBetween(first, diskCounters(tree, names));

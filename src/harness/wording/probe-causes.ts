@@ -41,7 +41,12 @@ export function causeText(cause: Cause): string {
   return lookUpWording(CAUSES, cause, undefined);
 }
 
+/** This rate leaves gaps between fsyncs of up to 200 ms. */
+const RULE_OUT_DISK =
+  'Most delays began during disk I/O, so the disk may be stopping the host. To check, run etcdmark probe with --rate 5. Unless the disk fails that test, the host is the likely cause.';
+
 export function causeRemedyText(cause: Cause): string {
+  if ('mayBeDisk' in cause && cause.mayBeDisk) return `${RULE_OUT_DISK} ${remedyText(cause.remedy)}`;
   if (cause.id === 'slow-sync')
     return `Use storage that completes a small fsync in under ${formatMs(cause.targetMs)}, such as a local SSD with power-loss protection.`;
   if (!('provision' in cause)) return remedyText(cause.remedy);

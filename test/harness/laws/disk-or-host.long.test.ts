@@ -30,16 +30,30 @@ const noises = fc.record({
   isBlocking: fc.constantFrom(false, false, true),
 });
 
+/** Probes again if the first probe asks for a lower rate. That can fail the disk, but is too light a load to pass it. */
 async function diskVerdict({ period, ms, share }, noise = undefined) {
   const { frozenShare, everyMs, isCorrelated, isBlocking } = noise ?? {};
   const host = noise && freezingWhile(isCorrelated ? PERIODS[period] : always, frozenShare * everyMs, everyMs);
   const disk = slowWhile(PERIODS[period], ms, share);
-  return (await virtualProbe({ disk, host, isBlocking }, { durationS: 60 })).diskVerdict;
+  const probe = (ratePerS) => virtualProbe({ disk, host, isBlocking }, { durationS: 60, ratePerS });
+  const first = await probe(undefined);
+  const rate = /--rate (\d+)/.exec(first.next)?.[1];
+  return rate && (await probe(Number(rate))).diskVerdict === 'fail' ? 'fail' : first.diskVerdict;
 }
 
-it('never gives a slower disk a better verdict', async () => {
+/** A minute of fsyncs does not separate a lower share from the 1% that a p99 allows. */
+const CLEARLY_SLOW_SHARE = 0.015;
+
+async function slowShareOnQuietHost({ period, ms, share }) {
+  const probe = await virtualProbe({ disk: slowWhile(PERIODS[period], ms, share) }, { durationS: 60 });
+  return probe.overBudget.samples / probe.effectiveSamples;
+}
+
+it('never gives a slower disk a better verdict if its p99 is clearly over the limit', async () => {
   const property = fc.asyncProperty(faults, noises, fc.boolean(), async (fault, noise, isMoreOften) => {
     const slower = isMoreOften ? { ...fault, share: 3 * fault.share } : { ...fault, ms: 2 * fault.ms };
+    // Longer fsyncs each commit more writes. A slow period then has fewer of them, which can improve the p99, as it does in etcd.
+    fc.pre((await slowShareOnQuietHost(slower)) >= CLEARLY_SLOW_SHARE);
     const [before, after] = [await diskVerdict(fault, noise), await diskVerdict(slower, noise)];
     expect(VERDICTS.indexOf(after), `${before} became ${after}`).toBeLessThanOrEqual(VERDICTS.indexOf(before));
   });
@@ -123,6 +137,29 @@ it.each([
 ])('gives the cause %s the remedy %s', async (cause, next, host) => {
   const probe = await virtualProbe(host, { durationS: 30 });
   expect([probe.causeCode, probe.next]).toEqual([cause, expect.stringMatching(next)]);
+});
+
+it.each(['always', 'pulls', 'burst'])(
+  'suspects a disk whose every flush stops the host (%s), and fails it at the advised rate',
+  async (period) => {
+    const host = { disk: slowWhile(PERIODS[period], 40), isBlocking: true };
+    expect(await virtualProbe(host, { durationS: 60 })).toMatchObject({
+      diskVerdict: 'inconclusive',
+      next: expect.stringMatching(/--rate 5\b/),
+    });
+    expect((await virtualProbe(host, { durationS: 60, ratePerS: 5 })).diskVerdict).toBe('fail');
+  },
+);
+
+it('does not fail a healthy disk at the advised rate if its host is frozen during a burst', async () => {
+  const host = { host: freezingWhile(burst, 19, 21) };
+  expect((await virtualProbe(host, { durationS: 60 })).next).toMatch(/--rate 5\b.* Find what pauses/);
+  expect((await virtualProbe(host, { durationS: 60, ratePerS: 5 })).diskVerdict).not.toBe('fail');
+});
+
+it('fails a disk in a ten-minute probe if it is slow each minute, at the time of the first compaction', async () => {
+  const host = { disk: slowWhile(PERIODS.compaction, 14, 0.3), host: freezingWhile(PERIODS.compaction, 62, 103) };
+  expect((await virtualProbe(host, { durationS: 600 })).diskVerdict).toBe('fail');
 });
 
 it('drops no sample on a quiet host', async () => {

@@ -100,12 +100,13 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
     nowMs: () => nowMs,
     preparation: () => 'fallocate',
     startControl() {
-      const wakesAt = control ?? runsAt;
-      let dueMs = 0;
+      // As in a real probe, the control starts a second before the I/O. The host is then as it is in its first second.
+      const wakesAt = (atMs) => (atMs < 0 ? (control ?? host)(atMs + 1000) - 1000 : (control ?? runsAt)(atMs));
+      let dueMs = -1000;
+      const nextDueMs = (wokeMs) => (dueMs < 0 ? Math.min(0, wokeMs + 2) : wokeMs + 2 + 0.15 * random.float());
       const read = () => {
         const wakeUps = [];
-        for (let wokeMs; (wokeMs = wakesAt(dueMs)) <= nowMs; dueMs = wokeMs + 2 + 0.15 * random.float())
-          wakeUps.push({ dueMs, wokeMs });
+        for (let wokeMs; (wokeMs = wakesAt(dueMs)) <= nowMs; dueMs = nextDueMs(wokeMs)) wakeUps.push({ dueMs, wokeMs });
         return { wakeUps, next: { dueMs, wokeMs: nowMs } };
       };
       return Promise.resolve({ read, stop: () => Promise.resolve() });

@@ -1,6 +1,6 @@
 /** The rule for individually timed calls: decides whether the disk or the host made a latency check miss its limit. */
 import type { Onsets } from '../../results/run/host-delays.ts';
-import type { Latency } from '../../results/run/index.ts';
+import type { HostSplit, Latency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { slowCount } from './bounds.ts';
 import { ALLOWED_SLOW_SHARE, judgeCount } from './percentile.ts';
@@ -49,11 +49,11 @@ export function judgeWithoutHost(measured: RuleResult, window: Window, check: Ti
     return { ...measured, isWarning: judge(net).isWarning && quiet && judge(quiet).isWarning };
   }
 
-  const [surelyByIo, likelyByIo] = shareCausedByIo(split.delayOnsets?.[timing]);
+  const byIo = shareCausedByIo(split.delayOnsets?.[timing]);
   const ownSlowCount = (latency: Latency): number => countUnexplained(latency, limitMs, split.unseenMs);
   const [quietSlow, quietCount] = quiet ? [ownSlowCount(quiet), quiet.count] : [0, 0];
   const whenQuiet = judgeCount([quietSlow, quietSlow], quietCount, undefined, measured.sampleWeight);
-  const blockingCalls = surelyByIo >= dominantShare.value ? surelyByIo * ownSlowCount(all) : 0;
+  const blockingCalls = byIo.surely >= dominantShare.value ? byIo.surely * ownSlowCount(all) : 0;
   if (whenQuiet.verdict === 'fail' || isOverLimit(Math.max(ownSlowCount(net), blockingCalls))) return measured;
 
   // No call is left out if the host was quiet, or if its delays make no difference.
@@ -62,7 +62,7 @@ export function judgeWithoutHost(measured: RuleResult, window: Window, check: Ti
     return measured.verdict === 'fail' ? inDoubt : measured;
   const alone = kept && judge(kept);
   if (alone?.verdict !== 'pass') return inDoubt;
-  const slowShare = alone.slowShare! + likelyByIo * (measured.slowShare! - alone.slowShare!);
+  const slowShare = alone.slowShare! + byIo.likely * (measured.slowShare! - alone.slowShare!);
   if (slowShare > ALLOWED_SLOW_SHARE) return inDoubt;
   return { ...alone, quietShare: Math.min(1, kept!.count / net.count), withHost: measured };
 }
@@ -71,16 +71,33 @@ export function judgeWithoutHost(measured: RuleResult, window: Window, check: Ti
 const UNOBSERVED_DELAYS = 3;
 
 /**
- * Returns a lower bound and an estimate for the share of the delays during I/O that the I/O itself caused, as when a flush stops the whole
- * guest. The host's own delays also begin while the probe does no I/O.
+ * The share of the delays during I/O that the I/O itself caused, as when a flush stops the whole guest. The host's own delays also begin
+ * while the probe does no I/O.
  */
-function shareCausedByIo(onsets: Onsets | undefined): [number, number] {
-  if (!onsets?.duringIo) return [0, 0];
+interface CausedByIo {
+  readonly likely: number;
+  /** A lower bound, if the host is equally noisy throughout the probe. */
+  readonly onSteadyHost: number;
+  /** A lower bound on any host. Delays in a period of uninterrupted I/O, such as a burst, prove nothing against the disk. */
+  readonly surely: number;
+}
+
+/** Whether the host's delays followed the I/O, but that I/O had too few gaps to prove that it caused them. */
+export function mayIoCauseDelays({ delayOnsets }: HostSplit): boolean {
+  const { onSteadyHost, surely } = shareCausedByIo(delayOnsets?.walFsyncMs);
+  return onSteadyHost >= dominantShare.value && surely < dominantShare.value;
+}
+
+function shareCausedByIo(onsets: Onsets | undefined): CausedByIo {
+  if (!onsets?.duringIo) return { likely: 0, onSteadyHost: 0, surely: 0 };
   const { duringIo, withoutIo, ioShare, nearbyIoShare } = onsets;
   const beyondHost = (delays: number, share: number): number =>
     delays === 0 ? 1 : Math.max(0, 1 - (delaysDuringIo.value * delays * share) / (1 - share) / duringIo);
-  // Delays in a period of uninterrupted I/O, such as a burst, prove nothing against the disk.
-  return [beyondHost(withoutIo + UNOBSERVED_DELAYS, Math.max(ioShare, nearbyIoShare)), beyondHost(withoutIo, ioShare)];
+  return {
+    likely: beyondHost(withoutIo, ioShare),
+    onSteadyHost: beyondHost(withoutIo + UNOBSERVED_DELAYS, ioShare),
+    surely: beyondHost(withoutIo + UNOBSERVED_DELAYS, Math.max(ioShare, nearbyIoShare)),
+  };
 }
 
 /** Counts the slow calls that delays on other CPUs cannot explain, because the calls are too slow or too many. */

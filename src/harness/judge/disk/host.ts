@@ -12,10 +12,10 @@ const { dominantShare, freeCpus } = DEFAULT_THRESHOLDS;
 /** Average use of the CPUs that are available to the probe. */
 export type CpuUse = Readonly<Record<'idleCpus' | 'ownCpus' | 'otherCpus' | 'allCpus', number>>;
 
-/** `measured` is a fraction of the time. */
+/** `measured` is a fraction of the time. `mayBeDisk` means that the disk's flushes may be what stops the host. */
 export type HostCause = Ruling<
   'host-quota' | 'host-steal' | 'host-busy' | 'host-paused',
-  { remedy: HostRemedy; measured: number }
+  { remedy: HostRemedy; measured: number; mayBeDisk?: boolean }
 >;
 
 /** The doubt that names each cause of the host's delays. */

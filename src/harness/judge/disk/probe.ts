@@ -15,6 +15,7 @@ import {
   judgeControl,
   judgeJitter,
 } from './host.ts';
+import { mayIoCauseDelays } from './host-split.ts';
 import { classifyBand, confidentVerdict } from './percentile.ts';
 import type { DiskCheck, HostCheck, UnjudgedProbe } from './types.ts';
 import { longestProbedMs } from './stored.ts';
@@ -169,9 +170,11 @@ function withRemedy(check: DiskCheck, measured: MeasuredProbe, writer: DiskCause
   const { document, observations } = measured;
   if (check.doubt === 'host-delays') {
     const host = hostCause(document.hostDelays!, observations.cpuUse);
+    // A flush can show up as steal time or as a busy CPU, but it does not use up a CPU limit.
+    const mayBeDisk = host.id !== 'host-quota' && mayIoCauseDelays(document.hostDelays!.split);
     return {
       ...check,
-      cause: writer ?? host,
+      cause: writer ?? { ...host, mayBeDisk },
       doubt: HOST_DOUBTS[host.id],
       remedy: writer?.remedy ?? HOST_DOUBTS[host.id],
     };
