@@ -206,7 +206,7 @@ it.each([
 it.each([
   [6.5, undefined],
   [7.5, true],
-])('warns about a thin margin only within 20%% of the limit (%d ms more per fsync)', async (ms, isWarning) => {
+])('warns about a thin margin only within a fifth of the limit (%d ms more per fsync)', async (ms, isWarning) => {
   const { verdict, checks } = await virtualProbe({ disk: slowWhile(always, ms, 0.05) });
   expect([verdict, checks.find(({ id }) => id === 'wal-fsync').isWarning]).toEqual(['pass', isWarning]);
 });
