@@ -6,6 +6,9 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, it } from 'vitest';
 import type { ResultOf } from '../../src/harness/report/index.ts';
 import type { Probe, Run } from '../../src/harness/results/run/index.ts';
+import { runProbeWithKnee } from '../../src/harness/tasks/probe-knee.ts';
+import { describedLoad } from '../../src/harness/tasks/probed-load.ts';
+import { virtualProbe } from '../harness/laws/virtual-probe.ts';
 import { runCli } from '../support/cli.ts';
 import { filesIn, lostFields, readJson, RELEASES, without } from './fields.ts';
 import { OF_PROBES_MACHINE, OF_RUNS_MACHINE } from './unstable-fields.ts';
@@ -56,19 +59,27 @@ it('new results of the run, assess and probe commands have every field that an e
   // A workload without Kubernetes gets a retention, and one with lists names their method.
   const plain = await made<ResultOf<'assessment'>>(
     'assess --members 1 --profile lease-churn --duration 1s --rate-scale 0.05 --probe-duration 1s',
-    ...[scratch, ...output],
+    ...['--profile', join(RELEASES, '876e679/profiles/rates.yaml'), scratch, ...output],
   );
-  const listing = await made<Run>('run steady-state --nodes 5 --members 1 --duration 3s', ...output);
+  const listing = await made<Run>(
+    'run steady-state --nodes 5 --members 1 --duration 3s --heartbeat-interval 250 --election-timeout 2500',
+    ...['--etcd-flag=--backend-batch-limit=1000', '--etcd-flag=--snapshot-count=10000', ...output],
+  );
+  const jobs = describedLoad({ profile: [], set: [['jobs', '100']] }, {});
   // Only a probe of ten seconds or more compacts, and times the traits of the disk.
   const probes = [
     assessment.disk,
     plain.disk,
     await made<Probe>('probe --duration 12s --live-etcd-at-risk --label=rack=3', scratch),
+    // A real host may never be quiet, a real disk may never fail, and a search depends on both.
+    await virtualProbe({ disk: () => 20 }, { durationS: 12 }),
+    await virtualProbe({}, { ...jobs, durationS: 3, searchS: 5 }, runProbeWithKnee),
   ];
   for (const flags of [
     ['--plan', at('plan.json'), '--strict-commits', '--endurance=600TB'],
     ['--profile', join(at('profiles'), 'parameters.yaml'), '--set=writes=50/s', '--database-size=100MB'],
     ['--nodes=50'],
+    ['--jobs=100', '--strict-host'],
     ['--recipe=together', '--neighbour=log-writer'],
     ...['fio-2300', 'backend', 'ladder', 'sustained'].map((recipe) => [`--recipe=${recipe}`]),
   ]) {

@@ -50,7 +50,7 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
   it.each(['run', 'assess', 'history', ...present('recipes')])(
     'reads the results stored in %s/ without losing a value',
     async (folder) => {
-      const stored = filesIn(at(folder), '.json').map(readJson) as Stored[];
+      const stored = filesIn(at(folder), folder === 'assess' ? 'run.json' : '.json').map(readJson) as Stored[];
       const answer = JSON.parse(await outputOf('report', at(folder), '--json')) as Stored;
       const read = answer.runs ?? answer.probes ?? [answer];
       expect(read).toHaveLength(stored.length);
@@ -69,12 +69,17 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
 
   // The same figures on every machine, so even the fields that only a slow run has can be compared.
   it('keeps every stored field when its runs are re-evaluated', async () => {
-    const files = ['run', 'assess'].flatMap((folder) => filesIn(at(folder), '.json'));
+    const files = ['run', 'assess'].flatMap((folder) => filesIn(at(folder), 'run.json'));
     const runs = (await Promise.all(files.map(readResult))) as Run[];
     const judged = runs.map((run) => withHeadline(runResult(unjudged(run))));
     // The only warnings in these releases' runs came from the p99 of at most 20 commits, which is too little evidence.
     const corrected = ['2722733', '9d54da1'].includes(release) ? ['.reasons[].isWarning boolean'] : [];
     expect(lostFields(files.map(readJson), judged)).toEqual(corrected);
+  });
+
+  it.each(present('assess/assessed-plan.json'))('reads the plan in %s without losing a value', async (name) => {
+    const { plan } = JSON.parse(await outputOf('report', at('assess'), '--json'));
+    expect(lostValues(readJson(at(name)), plan)).toEqual([]);
   });
 
   it('keeps the verdict shown in the stored assessment report', async () => {

@@ -5,14 +5,14 @@ import { isCode, without } from './fields.ts';
 const OF_MACHINE = ['warnings', 'stalls', 'environment.virtualization', 'environment.os'];
 export const OF_RUNS_MACHINE = [
   ...OF_MACHINE,
-  ...['events', 'samples[].spanS', 'target.volume', 'generator.because'],
+  ...['events', 'samples[].spanS', 'samples[].metrics.cpuPausedPercent', 'target.volume', 'generator.because'],
   ...['rollout.readyS', 'rollout.etcdWriteMs', 'rollout.decidedBy', 'rollout.leastReadyS', 'rollout.sentShare'],
 ];
 export const OF_PROBES_MACHINE = [
   ...OF_MACHINE,
   ...['volume', 'host', 'deviceUse', 'database.roomBytes', 'database.advisedQuotaBytes', 'traits.coldRead'],
   ...['longestSync', 'hiccups', 'maxRateWithinBudgetPerS', 'p99IntervalMs', 'secondsToDecide', 'decidedBy', 'next'],
-  ...['checks[].isWarning', 'checks[].doubt', 'checks[].because', 'checks[].next'],
+  ...['checks[].isWarning', 'checks[].doubt', 'checks[].because', 'checks[].next', 'hostDelays.throttledShare'],
 ];
 
 const UNSTABLE_IN_SHORT_RUN = [
@@ -34,7 +34,7 @@ const UNSTABLE_IN_SHORT_PROBE = [
   ...['backendCommitMs', 'checks[id=backend-commit]', 'checks[id=write-wait]', 'hostDelays.split.net'],
   // A busy host may never be quiet, and not every kernel has these counters.
   ...['split.quiet', 'split.representative', 'split.delayOnsets'].map((field) => `hostDelays.${field}`),
-  ...['stealByCpu', 'throttledShare', 'saturatedShare'].map((field) => `hostDelays.${field}`),
+  ...['stealByCpu', 'saturatedShare'].map((field) => `hostDelays.${field}`),
   // These depend on the volume, and on other processes that use it.
   ...['checks[id=size]', 'liveEtcd'],
 ];
