@@ -140,6 +140,12 @@ describe('a disk that slows down after its probe', () => {
 describe('a healthy disk under a workload that is short of CPU', () => {
   const starved = { memberHost: freezing(25, 83), lost: { waitShare: 0.4 }, responseMs: 200 };
 
+  it('stays inconclusive if the second probe was paced to protect a running etcd', async () => {
+    const [run] = (await assess(starved)).runs;
+    const verdictWith = (liveEtcd) => runResult({ ...run, workloadProbe: { ...run.workloadProbe, liveEtcd } }).verdict;
+    expect([verdictWith(undefined), verdictWith({ pacedToPerS: 30 })]).toEqual(['pass', 'inconclusive']);
+  });
+
   it('passes with the same warning in every output', async () => {
     const result = await assess(starved, '--output=stored', '--report=stored.html');
     const [run] = result.runs;
