@@ -37,16 +37,21 @@ const CAUSES: Wording<Cause, string> = {
   'host-paused': ({ measured }) => `the host froze the probe ${formatPercent(measured)} of the time`,
 };
 
+function mayBeDisk(cause: Cause): boolean {
+  return 'mayBeDisk' in cause && cause.mayBeDisk;
+}
+
 export function causeText(cause: Cause): string {
-  return lookUpWording(CAUSES, cause, undefined);
+  const text = lookUpWording(CAUSES, cause, undefined);
+  return mayBeDisk(cause) ? `${text}, mostly during disk I/O, so the disk may be stopping the host` : text;
 }
 
 /** This rate leaves gaps between fsyncs of up to 200 ms. */
 const RULE_OUT_DISK =
-  'Most delays began during disk I/O, so the disk may be stopping the host. To check, run etcdmark probe with --rate 5. Unless the disk fails that test, the host is the likely cause.';
+  'To rule out the disk, run etcdmark probe with --rate 5 (fsyncs/s). If the disk passes or stays inconclusive, the host is the likely cause.';
 
 export function causeRemedyText(cause: Cause): string {
-  if ('mayBeDisk' in cause && cause.mayBeDisk) return `${RULE_OUT_DISK} ${remedyText(cause.remedy)}`;
+  if (mayBeDisk(cause)) return `${RULE_OUT_DISK} ${remedyText(cause.remedy)}`;
   if (cause.id === 'slow-sync')
     return `Use storage that completes a small fsync in under ${formatMs(cause.targetMs)}, such as a local SSD with power-loss protection.`;
   if (!('provision' in cause)) return remedyText(cause.remedy);

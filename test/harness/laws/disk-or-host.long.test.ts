@@ -145,6 +145,7 @@ it.each(['always', 'pulls', 'burst'])(
     const host = { disk: slowWhile(PERIODS[period], 40), isBlocking: true };
     expect(await virtualProbe(host, { durationS: 60 })).toMatchObject({
       diskVerdict: 'inconclusive',
+      cause: expect.stringContaining('the disk may be'),
       next: expect.stringMatching(/--rate 5\b/),
     });
     expect((await virtualProbe(host, { durationS: 60, ratePerS: 5 })).diskVerdict).toBe('fail');

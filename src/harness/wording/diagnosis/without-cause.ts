@@ -63,7 +63,7 @@ const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
     ],
     evidence: [],
     steps: [
-      'Check whether etcd runs with --unsafe-no-fsync or ETCD_UNSAFE_NO_FSYNC.',
+      'Check whether etcd runs with --unsafe-no-fsync, as a flag, a variable or in its configuration file.',
       'The flag can hide a slow disk, so test the disk before you remove it: etcdmark probe /var/lib/etcd',
     ],
   }),
@@ -208,7 +208,7 @@ function healthy(found: Healthy, context: DiagnosisContext): Words {
       found.withoutCommits.length > 0 &&
         `Incomplete data: to check backend commits on ${namesText(found.withoutCommits)}, add etcd_disk_backend_commit_duration_seconds_bucket.`,
       timeline.samples.length === 0 &&
-        'Logs show only WAL fsyncs over 1 s. Add metrics to check that fsyncs are enabled and fast, and to see quota usage.',
+        'etcd does not log WAL fsyncs under 1 s or quota usage. To check the quota, and that fsyncs are enabled and fast, add --metrics FILE.',
     ]),
     steps: nonEmptyTexts([commitWarning && COMMIT_STEP, distributionText('watch', timeline)]),
   };
