@@ -46,7 +46,7 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
   const pixels = (field: string): object => ({ field, type: 'quantitative', scale: null });
   return {
     title: `Flame graph: ${what} in the candidate`,
-    caption: `Callers are on top, and width is the share of the total. A darker color means a larger change from the baseline. A function that the baseline lacks stays gray unless its caller grew, because it may only have been renamed or moved.`,
+    caption: `Callers are on top, and width is the share of the total. A stronger color means a larger change from the baseline. A function that the baseline lacks stays gray unless its caller grew, because it may only have been renamed or moved.`,
     description: 'The candidate’s call stacks. The table below has the same data.',
     legend: [
       { label: '▲ increased', mark: 'area', colorName: 'fail' },
