@@ -9,7 +9,7 @@ import { failoverCostText } from '../../wording/settings.ts';
 
 export const SETTINGS_TITLE = 'Recommended etcd settings';
 
-const { heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
+const { heartbeatDefault, electionDefault, quotaMax } = DEFAULT_THRESHOLDS;
 
 type Sentence = string | false | undefined;
 
@@ -47,7 +47,10 @@ export function quotaRow(quotaBytes: number, currentBytes: number | null | undef
     : currentBytes < quotaBytes
       ? `Raise from ${formatBytes(currentBytes)} to ${quota}.`
       : `Keep ${quota}.`;
-  return ['Quota', joined([action, ...reasons], ' ')];
+  const excess =
+    quotaBytes > quotaMax.value &&
+    `etcd recommends at most ${formatBytes(quotaMax.value)}, which needs a smaller volume.`;
+  return ['Quota', joined([action, excess, ...reasons], ' ')];
 }
 
 export function compactionRow(retention: string, sizing: Sizing | undefined, hasReason = false): Fact {
