@@ -6,10 +6,12 @@ import { shellWord } from '../base/shell.ts';
 import { mistakeText } from '../base/schema-mistakes.ts';
 import { findDiskModel } from './catalogue.ts';
 import type { DiskModel } from './model.ts';
+import { upgradeModel } from './upgrade-model.ts';
 
 const positive = z.number().positive();
 const amount = z.number().nonnegative();
 const share = z.number().min(0).max(1);
+const resource = z.enum(['iops', 'mibPerS']).optional();
 
 const DISK_MODEL_VERSION = 1;
 
@@ -46,7 +48,12 @@ const ModelFileSchema = z.strictObject({
   episodes: z.strictObject({ everyS: positive, lengthS: positive, factor: positive }).optional(),
   stalls: z.strictObject({ everyS: positive, lengthMs: positive }).optional(),
   objection: z
-    .strictObject({ verdict: z.enum(['fail', 'inconclusive']), text: z.string(), profile: z.string().optional() })
+    .strictObject({
+      verdict: z.enum(['fail', 'inconclusive']),
+      text: z.string(),
+      profile: z.string().optional(),
+      kind: z.enum(['load', 'durability']).optional(),
+    })
     .optional(),
   volume: z
     .strictObject({
@@ -66,8 +73,25 @@ const ModelFileSchema = z.strictObject({
         failedFactor: positive.optional(),
         isLowerBound: z.boolean(),
         isStrict: z.boolean(),
-        resource: z.enum(['iops', 'mibPerS']).optional(),
+        resource,
+        conditions: z
+          .strictObject({
+            trialS: positive.optional(),
+            databaseBytes: amount,
+            jobDurationS: amount.optional(),
+            syncP99Ms: amount.optional(),
+            drainedS: amount.optional(),
+          })
+          .optional(),
       }),
+      failedAt: z.strictObject({
+        text: z.string(),
+        writesPerS: positive,
+        walBytesPerS: positive,
+        isStrict: z.boolean(),
+        resource,
+      }),
+      wakeUpMs: positive,
     })
     .partial()
     .optional(),
@@ -95,7 +119,7 @@ export function parseModel(text: string, name: string): DiskModel {
     );
   }
   const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, volume, ...model } = result.data;
-  return { ...model, ...definedOf({ note, episodes, stalls, objection, volume }) };
+  return upgradeModel({ ...model, ...definedOf({ note, episodes, stalls, objection, volume }) });
 }
 
 const THROUGHPUT = /:[\d\s.,]+[a-z]*\s*\/\s*s(ec)?\s*(?=:|$)/gi;

@@ -38,6 +38,8 @@ export interface DiskModel {
     readonly text: string;
     /** The workload that revealed the problem. */
     readonly profile?: string | undefined;
+    /** `load` means that the probe only exceeded the volume's measured limit. Any other objection applies under every load. */
+    readonly kind?: 'load' | 'durability' | undefined;
   };
   /**
    * Volume properties recorded by `etcdmark probe`. `sizeBytes` is the space available to etcd. `probedFor` is the
@@ -53,6 +55,9 @@ export interface DiskModel {
     readonly unthrottledSyncMs?: number | undefined;
     readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
     readonly limit?: MeasuredLimit | undefined;
+    readonly failedAt?: FailedLoad | undefined;
+    /** The latency of an fsync after a rest. Set only if that is over the limit. */
+    readonly wakeUpMs?: number | undefined;
   };
   /** I/O from another process that competes for the volume's rate limits. Set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
@@ -71,6 +76,24 @@ export interface MeasuredLimit {
   readonly isStrict: boolean;
   /** What the volume needs more of, if the probe found out. */
   readonly resource?: 'iops' | 'mibPerS' | undefined;
+  /** Release 1.6.0 did not store these. */
+  readonly conditions?: LimitConditions | undefined;
+}
+
+/** The trial that confirmed a limit. */
+export interface LimitConditions {
+  readonly trialS?: number | undefined;
+  readonly databaseBytes: number;
+  readonly jobDurationS?: number | undefined;
+  readonly syncP99Ms?: number | undefined;
+  /** How long the search used up burst credits. Absent for a local drive, which has none. */
+  readonly drainedS?: number | undefined;
+}
+
+/** The lowest load that clearly failed in a search, whether or not that search confirmed a limit. */
+export interface FailedLoad extends Pick<MeasuredLimit, 'text' | 'isStrict' | 'resource'> {
+  readonly writesPerS: number;
+  readonly walBytesPerS: number;
 }
 
 export type LatencyModel = LognormalLatency | MeasuredLatencies;

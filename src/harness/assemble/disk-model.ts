@@ -9,13 +9,15 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
+import { slowWakeUpMs } from '../judge/disk/cause.ts';
+import { isOnlyOverloaded } from '../judge/disk/load-dependence.ts';
 import { diskFsyncMs, findBlockingCheck } from '../judge/disk/stored.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
-import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
+import { checksOf, isMeasured, type Latency, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
-import { INSTANT_BYTES_PER_S, type MeasuredLimit } from '../../common/disk-models/model.ts';
+import { type FailedLoad, INSTANT_BYTES_PER_S, type MeasuredLimit } from '../../common/disk-models/model.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { carriedText } from '../wording/probe-knee.ts';
+import { carriedText, loadText } from '../wording/probe-knee.ts';
 import { toStoredCheck } from '../wording/disk-checks.ts';
 
 const QUANTILE_LEVELS = [
@@ -64,15 +66,20 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       iops: probe.traits?.iops,
       unthrottledSyncMs: unthrottledSyncMs(probe),
       limit: measuredLimit(probe),
+      failedAt: failedLoad(probe),
+      wakeUpMs: slowWakeUpMs(probe.traits, ETCD_BUDGET_MS),
       // A probe without `traits` was interrupted, or was rate-limited to protect a running etcd.
       probedFor: probe.traits && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
   };
 }
 
+const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
+
 /** A limit for another --budget says nothing about etcd's. */
-function measuredLimit({ knee, budgetMs, isStrict }: Probe): MeasuredLimit | undefined {
-  if (knee?.writes === undefined || budgetMs !== DEFAULT_THRESHOLDS.walFsyncHealthyP99.value) return undefined;
+function measuredLimit({ knee, budgetMs, isStrict, volume }: Probe): MeasuredLimit | undefined {
+  if (knee?.writes === undefined || budgetMs !== ETCD_BUDGET_MS) return undefined;
+  const drainedS = volume.storage === 'local' ? undefined : knee.drainedS;
   const { factor, failedFactor, isLowerBound } = knee.headroom;
   const { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS = 0 } = knee.writes;
   return {
@@ -81,8 +88,21 @@ function measuredLimit({ knee, budgetMs, isStrict }: Probe): MeasuredLimit | und
     failedFactor: failedFactor && failedFactor / factor,
     isLowerBound,
     isStrict: isStrict === true,
-    resource: knee.remedy === 'more-iops' ? 'iops' : knee.remedy === 'more-throughput' ? 'mibPerS' : undefined,
+    resource: limitingResource(knee),
+    conditions: knee.confirmedBy && { ...knee.confirmedBy, jobDurationS: knee.size?.jobDurationS, drainedS },
   };
+}
+
+/** A failure with a looser --budget is one with etcd's too. */
+function failedLoad({ knee, budgetMs = ETCD_BUDGET_MS, isStrict }: Probe): FailedLoad | undefined {
+  if (knee?.failedWrites === undefined || budgetMs < ETCD_BUDGET_MS) return undefined;
+  const { writesPerS, walBytesPerS } = knee.failedWrites;
+  const text = `less than ${loadText(knee.headroom.failedFactor!, knee.size)}`;
+  return { text, writesPerS, walBytesPerS, isStrict: isStrict === true, resource: limitingResource(knee) };
+}
+
+function limitingResource({ remedy }: ProbeKnee): MeasuredLimit['resource'] {
+  return remedy === 'more-iops' ? 'iops' : remedy === 'more-throughput' ? 'mibPerS' : undefined;
 }
 
 function unthrottledSyncMs({ causeCode, traits }: Probe): number | undefined {
@@ -148,11 +168,22 @@ function extractQuantiles(latency: Latency, share = 1): QuantilePoint[] {
   ];
 }
 
+function objectionKind(probe: Probe): NonNullable<DiskModel['objection']>['kind'] {
+  if (checksOf(probe).some(({ id, verdict }) => id === 'safety' && verdict !== 'pass')) return 'durability';
+  return measuredLimit(probe) && isOnlyOverloaded(probe) ? 'load' : undefined;
+}
+
 function modelObjection(probe: Probe): DiskModel['objection'] {
   const check = findBlockingCheck(probe);
   if (check === undefined) return undefined;
   const { verdict, because, text } = 'text' in check ? check : toStoredCheck(check);
-  if (verdict === 'inconclusive') return { verdict, text: `inconclusive when probed, because ${because}` };
+  const kind = definedOf({ kind: objectionKind(probe) });
+  if (verdict === 'inconclusive') return { verdict, ...kind, text: `inconclusive when probed, because ${because}` };
   const profile = probe.load?.name;
-  return { verdict: 'fail', profile, text: profile === undefined ? text : `${text} with the ${profile} workload` };
+  return {
+    verdict: 'fail',
+    ...kind,
+    profile,
+    text: profile === undefined ? text : `${text} with the ${profile} workload`,
+  };
 }

@@ -2,17 +2,11 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { diskCause } from '../judge/disk/cause.ts';
 import type { CheckId } from '../judge/disk/types.ts';
-import { type DiskMiss, timingChecks } from '../judge/disk/knee-trial.ts';
-import { isClearFailure, type Outcome, searchResult } from '../judge/knee-search.ts';
-import { type Probe, type ProbeKnee, worstVerdict } from '../results/run/index.ts';
-
-export interface DiskTrial extends Outcome {
-  readonly isFull: boolean;
-  readonly miss: DiskMiss | undefined;
-  readonly probe: Probe;
-  /** The planned rates. Undefined if the trial replayed a profile. */
-  readonly writes: ProbeKnee['writes'];
-}
+import { combineChecks, diskSearchResult, type DiskTrial, timingChecks } from '../judge/disk/knee-trial.ts';
+import { findOpenStall, isClearFailure } from '../judge/knee-search.ts';
+import { type Probe, type ProbeKnee, type Warning, worstVerdict } from '../results/run/index.ts';
+import { unclearStallText } from '../wording/probe-knee.ts';
+import { withChecks, withDoubt } from './probe.ts';
 
 /** What stops a search if no miss does. */
 export type SearchEnd = 'time' | 'interrupted' | 'quota' | 'kubernetes' | 'machine';
@@ -20,13 +14,66 @@ export type SearchEnd = 'time' | 'interrupted' | 'quota' | 'kubernetes' | 'machi
 /** Assumed: bounds that are this close give the limit, even if the search had more trials to run. */
 const MAX_BOUNDS_RATIO = 1.3;
 
-export function probeKnee(
-  history: readonly DiskTrial[],
-  end: SearchEnd,
-  { size, ...times }: Pick<ProbeKnee, 'size' | 'drainedS' | 'durationS'>,
-): ProbeKnee {
-  // A short trial counts only if it clearly failed.
-  const { met, deciding, headroom } = searchResult(history.filter((trial) => trial.isFull || isClearFailure(trial)));
+type SearchFacts = Pick<ProbeKnee, 'size' | 'drainedS' | 'durationS' | 'error'>;
+
+/** Returns the probe with the given load, which is the first trial, and all that the search adds to it. */
+export function searchedProbe(history: readonly DiskTrial[], end: SearchEnd, facts: SearchFacts): Probe {
+  const { size, error, ...times } = facts;
+  const given = history[0]!.probe;
+  let checks = combineChecks(history);
+  if (findOpenStall(history)) checks = withDoubt(checks, 'stall', 'unclear-stall');
+  if (error !== undefined) checks = withDoubt(checks, 'wal-fsync', 'search-error');
+  const knee = {
+    ...(history.at(-1)!.fault ? describeFault(history.at(-1)!, size) : describeLimit(history, end, size)),
+    ...times,
+    ...definedOf({ size, error }),
+    points: history.map(toPoint),
+  };
+  return {
+    ...withChecks(given, checks),
+    ...(end === 'interrupted' && { partial: true }),
+    warnings: [...given.warnings, ...listWarnings(history, facts)],
+    knee,
+  };
+}
+
+function listWarnings([given, ...trials]: readonly DiskTrial[], { size, error }: SearchFacts): Warning[] {
+  const { fault, probe } = trials.at(-1) ?? {};
+  if (fault) {
+    const isNew = ({ code }: Warning): boolean => !given!.probe.warnings.some((known) => known.code === code);
+    return probe!.warnings.filter((warning) => (warning.isUnsafe ?? warning.rulesOutVerdict) && isNew(warning));
+  }
+  const [unclear] = trials
+    .filter((trial) => trial.unclearStallMs)
+    .sort((a, b) => b.unclearStallMs! - a.unclearStallMs!);
+  return [
+    ...(unclear ? [{ code: 'stall', text: unclearStallText(unclear.unclearStallMs!, unclear.scale, size) }] : []),
+    ...(error === undefined ? [] : [{ code: 'not-measured', text: `The search stopped early: ${error}.` }]),
+  ];
+}
+
+type Answer = Omit<ProbeKnee, keyof SearchFacts | 'points'>;
+
+/** A disk that failed sustains no load. Otherwise the fault leaves its limit unknown. */
+function describeFault({ fault, scale }: DiskTrial, size: ProbeKnee['size']): Answer {
+  const { id, check } = fault!;
+  const isLowerBound = check.verdict !== 'fail';
+  return {
+    headroom: {
+      factor: 0,
+      ...(size && { [size.unit]: 0 }),
+      ...(!isLowerBound && { missedFactor: scale, failedFactor: scale }),
+      limit: isLowerBound ? 'inconclusive' : 'disk',
+      isLowerBound,
+    },
+    fault: id,
+    ...definedOf({ check: check.id, remedy: check.remedy }),
+  };
+}
+
+function describeLimit(history: readonly DiskTrial[], end: SearchEnd, size: ProbeKnee['size']): Answer {
+  const { met, deciding, headroom } = diskSearchResult(history);
+  const failed = history.find((trial) => trial.scale === headroom.failedFactor && isClearFailure(trial));
   const { factor, missedFactor = Infinity } = headroom;
   const isUnfinished = (end === 'time' || end === 'interrupted') && missedFactor / factor > MAX_BOUNDS_RATIO;
   const isOpen = deciding === undefined || isUnfinished;
@@ -45,21 +92,31 @@ export function probeKnee(
       ...(isOpen && { limit: end, isLowerBound: true }),
     },
     ...(isUnfinished && { isUnfinished }),
-    ...times,
-    ...definedOf({ size, check: check?.id, remedy, writes: met && carriedWrites(met) }),
-    points: history.map(({ scale, isFull, miss, probe }) => ({
-      factor: scale,
-      isFull,
-      verdict: miss ? worstVerdict([miss.check.verdict, 'inconclusive']) : 'pass',
-      ...definedOf({ check: miss?.check.id }),
-      measuredMs: Object.fromEntries(
-        timingChecks(probe).flatMap(({ id, measured }) => (measured ? [[id, measured]] : [])),
-      ),
-    })),
+    ...definedOf({ check: check?.id, remedy, failedWrites: failed && trialWrites(failed) }),
+    ...(met && {
+      writes: trialWrites(met),
+      confirmedBy: {
+        trialS: met.probe.durationS!,
+        databaseBytes: met.probe.database!.sizeBytes,
+        syncP99Ms: toPoint(met).measuredMs['wal-fsync']!,
+      },
+    }),
   };
 }
 
-function carriedWrites({ writes, probe }: DiskTrial): ProbeKnee['writes'] {
+function toPoint({ scale, isFull, miss, probe }: DiskTrial): ProbeKnee['points'][number] {
+  return {
+    factor: scale,
+    isFull,
+    verdict: miss ? worstVerdict([miss.check.verdict, 'inconclusive']) : 'pass',
+    ...definedOf({ check: miss?.check.id }),
+    measuredMs: Object.fromEntries(
+      timingChecks(probe).flatMap(({ id, measured }) => (measured ? [[id, measured]] : [])),
+    ),
+  };
+}
+
+function trialWrites({ writes, probe }: DiskTrial): ProbeKnee['writes'] {
   const load = probe.load!;
   return {
     writesPerS: writes?.writesPerS ?? load.writesPerS,

@@ -3,6 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { judgeDisk } from '../judge/disk/checks.ts';
 import { isHostCheck } from '../judge/disk/host.ts';
 import { judgeProbe, type MeasuredProbe, type ProbeCheck, volumeFigures } from '../judge/disk/probe.ts';
+import type { CheckId, DoubtCode } from '../judge/disk/types.ts';
 import { findDurabilityProblem } from '../judge/disk/warnings.ts';
 import { type Check, checksOf, type Probe, type Sizing, worstFirst } from '../results/run/index.ts';
 import { checkText, doubtText, remedyText, toStoredCheck } from '../wording/disk-checks.ts';
@@ -65,20 +66,36 @@ function causeFields(cause: ProbeCheck['cause']): Pick<Check, 'cause' | 'causeCo
 export function markInterrupted(probe: Probe, notMeasured: readonly string[]): Probe {
   const warning = { code: 'not-measured', text: notMeasuredText(notMeasured) };
   if (probe.verdict !== 'pass') return { ...probe, partial: true, warnings: [...probe.warnings, warning] };
-  const doubt = 'interrupted';
-  const [because, next] = [doubtText(doubt), remedyText(doubt)];
-  const checks = checksOf(probe).map((check): Check =>
-    check.id === 'wal-fsync' ? { ...check, verdict: 'inconclusive', doubt, remedy: doubt, because, next } : check,
-  );
   return {
-    ...probe,
+    ...withChecks(probe, withDoubt(checksOf(probe), 'wal-fsync', 'interrupted')),
     partial: true,
-    verdict: 'inconclusive',
-    ...partVerdicts(checks),
-    checks: worstFirst(checks),
-    next,
     warnings: [...probe.warnings, { ...warning, rulesOutVerdict: true }],
-    // Clear the fields that described the pass.
+  };
+}
+
+/** Makes a passed check inconclusive. */
+export function withDoubt(checks: readonly Check[], id: CheckId, doubt: DoubtCode): Check[] {
+  const open = { doubt, remedy: doubt, because: doubtText(doubt), next: remedyText(doubt), isWarning: undefined };
+  return checks.map((check) =>
+    check.id === id && check.verdict === 'pass' ? { ...check, ...open, verdict: 'inconclusive' } : check,
+  );
+}
+
+/** Replaces a probe's checks by ones that are no better, and updates the fields that follow from the deciding one. */
+export function withChecks(probe: Probe, all: readonly Check[]): Probe {
+  const checks = worstFirst(all);
+  const { id, verdict, cause, causeCode } = checks[0]!;
+  const updated = { ...probe, ...partVerdicts(checks), checks };
+  if (verdict === 'pass' || checks[0] === checksOf(probe)[0]) return updated;
+  return {
+    ...updated,
+    verdict,
+    decidedBy: id === 'wal-fsync' ? undefined : id,
+    cause,
+    causeCode,
+    next: nextAfterMiss(checks),
+    // Clear the fields that described the earlier verdict.
+    secondsToDecide: undefined,
     text: undefined,
     reason: undefined,
   };

@@ -46,7 +46,7 @@ function productOfDisk({ name, confidence }: DiskModel): ReturnType<typeof parse
  * too slow does not count, because no upgrade would help.
  */
 export function describesExistingVolume(disk: Candidate): boolean {
-  if (judgeModel(disk).verdict === 'fail') return disk.volume?.limit !== undefined;
+  if (judgeModel(disk).verdict === 'fail') return disk.objection?.kind === 'load';
   if (disk.confidence === 'measured') return true;
   const { type } = productOfDisk(disk);
   const hasDefault = type ? type.ratios !== undefined && type.base.iops > 0 : disk.limits.length > 0;

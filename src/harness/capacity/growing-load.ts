@@ -2,7 +2,7 @@
 import { KUBERNETES_LIMITS } from '../judge/plan/limits.ts';
 import type { DiskLoad, WriteLoad } from '../judge/plan/load.ts';
 import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
-import type { JobLoad } from '../results/run/index.ts';
+import type { JobLoad, ProbeKnee } from '../results/run/index.ts';
 import { assertPlannable } from './bounds.ts';
 import { type Cluster, scaleJobs, scaleNodes } from './cluster.ts';
 import { computeOverhead } from './needs.ts';
@@ -12,7 +12,7 @@ import { computeDiskLoad, computeWriteLoad } from './sized-workload.ts';
 
 /** A factor multiplies the cluster's jobs, or its nodes and pods if it has none. */
 export interface GrowingLoad {
-  readonly size: { readonly unit: 'jobs' | 'nodes'; readonly count: number };
+  readonly size: NonNullable<ProbeKnee['size']>;
   readonly loadAt: (factor: number) => DiskLoad;
   readonly writesAt: (factor: number) => WriteLoad;
   /** The largest cluster that etcd's quota and Kubernetes allow. */
@@ -26,7 +26,7 @@ export function growingLoad(given: Cluster): GrowingLoad {
   const { jobs, nodes, pods } = cluster;
   const resize = jobs ? scaleJobs : scaleNodes;
   return {
-    size: jobs ? { unit: 'jobs', count: jobs.atOnce } : { unit: 'nodes', count: nodes },
+    size: jobs ? { unit: 'jobs', count: jobs.atOnce, jobDurationS: jobs.durationS } : { unit: 'nodes', count: nodes },
     loadAt: (factor) => computeDiskLoad(resize(cluster, factor), overhead),
     writesAt: (factor) => computeWriteLoad(resize(cluster, factor)),
     largest() {

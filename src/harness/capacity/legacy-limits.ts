@@ -1,25 +1,35 @@
 /** Fills the fields that `limits` has replaced, from the same gauges. Programs still read them from a plan's JSON. */
-import type { Gauge } from '../judge/plan/gauges.ts';
-import { judgeMeasuredLimit } from '../judge/plan/measured-limit.ts';
+import type { Gauge, Lack } from '../judge/plan/gauges.ts';
+import { diskState } from '../judge/plan/disk-state.ts';
 import type { Plan } from '../results/plan.ts';
 import type { Candidate } from './disks.ts';
 import type { Forecast } from './forecast.ts';
 import type { Resource } from './hardware.ts';
 import { type Axes, findEdge } from './reach.ts';
 
+type AllowedJobs = NonNullable<NonNullable<Plan['jobsFit']>['allowed']>;
+
 export function legacyAllowedJobs(
   resources: readonly Resource[],
   axes: Axes,
-  { growth, quotaJobs }: Record<'growth' | 'quotaJobs', number>,
-): NonNullable<Plan['jobsFit']>['allowed'] {
+  { growth, quotaJobs, givenJobs }: Record<'growth' | 'quotaJobs' | 'givenJobs', number>,
+): AllowedJobs {
   const hardware = resources.filter(({ fields }) => fields.resource !== 'quota');
-  const { size, reason } = findEdge(
-    axes.jobsAfter(growth),
-    (use) => hardware.find(({ gauge }) => gauge.findLack(use))?.fields.resource,
-    { isWhole: true },
-  );
-  if (size === null || size >= quotaJobs) return { jobs: quotaJobs, limit: 'quota' };
-  return { jobs: size, limit: reason === 'disk' ? 'volume' : reason! };
+  const axis = axes.jobsAfter(growth);
+  const findAllowed = (counts: (lack: Lack | undefined) => boolean): AllowedJobs => {
+    const { size, reason } = findEdge(
+      axis,
+      (use) => hardware.find(({ gauge }) => counts(gauge.findLack(use)))?.fields.resource,
+      { isWhole: true },
+    );
+    if (size === null || size >= quotaJobs) return { jobs: quotaJobs, limit: 'quota' };
+    return { jobs: size, limit: reason === 'disk' ? 'volume' : reason! };
+  };
+  const known = findAllowed((lack) => lack !== undefined);
+  if (known.jobs > 0) return known;
+  // A script that sets the CI concurrency from this must not stop all jobs for lack of evidence.
+  const jobs = Math.min(givenJobs, findAllowed((lack) => lack !== undefined && !lack.isUnknown).jobs);
+  return jobs > 0 ? { ...known, jobs, isUnverified: true } : known;
 }
 
 /** Counts nodes, even in a plan for jobs. */
@@ -42,7 +52,12 @@ export function legacyMeasuredLimit(
 ): Plan['measuredLimit'] {
   const limit = other ? undefined : disk?.volume?.limit;
   if (limit?.isStrict !== isStrict) return undefined;
-  const { size } = findEdge(axes.growth, (use) => judgeMeasuredLimit(disk!, use.disk())?.verdict !== 'pass');
-  const { text, isLowerBound, resource } = limit;
-  return { text, isLowerBound, resource, growthFactor: size, day: forecast.distantDay(size ?? Infinity) };
+  const { size } = findEdge(axes.growth, (use) => {
+    const { basis, ruling } = diskState(disk!, use.disk());
+    return basis !== 'measured' || ruling.verdict !== 'pass';
+  });
+  const { text, isLowerBound, resource, conditions } = limit;
+  const isUnknown = size === 0 || (isLowerBound && (size ?? 1) < 1);
+  const day = isUnknown ? null : forecast.distantDay(size ?? Infinity);
+  return { text, isLowerBound, resource, conditions, growthFactor: size === 0 ? null : size, day };
 }

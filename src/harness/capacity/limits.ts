@@ -2,7 +2,7 @@
 import type { ComputedPlan } from '../judge/plan/computed.ts';
 import { cpuGauge, type Gauge, memoryGauge, quotaGauge, withTestedLimit } from '../judge/plan/gauges.ts';
 import { alertThresholdBytes } from '../judge/sizing.ts';
-import { type Limit, MAX_MONTHS_PAST_HORIZON, type Reach } from '../results/plan-limits.ts';
+import { isUnknownToday, type Limit, MAX_MONTHS_PAST_HORIZON, type Reach } from '../results/plan-limits.ts';
 import type { Headroom } from '../results/run/index.ts';
 import type { Forecast } from './forecast.ts';
 import { type Hardware, hostResources, limitedDisk, type Resource } from './hardware.ts';
@@ -76,14 +76,17 @@ export function computeLimits(resources: readonly Resource[], axes: Axes, foreca
     return {
       ...fields,
       ...reach,
-      day: day ?? forecast.distantDay(reach.growthFactor ?? Infinity),
+      day: isUnknownToday(reach) ? null : (day ?? forecast.distantDay(reach.growthFactor ?? Infinity)),
       ...(axes.growth(1).length > 1 && { workload }),
       ...(typeof failsAbove?.growthFactor === 'number' && { failsAbove }),
       shareByMonth,
       next: nextStep(reach, shareByMonth[0]),
     };
   });
-  const month = ({ day }: Limit): number => (day === null ? Infinity : Date.parse(day.slice(0, 7)));
+  const month = (limit: Limit): number => {
+    const day = isUnknownToday(limit) ? forecast.today : limit.day;
+    return day === null ? Infinity : Date.parse(day.slice(0, 7));
+  };
   const factor = ({ growthFactor }: Limit): number => growthFactor ?? Infinity;
   // Equal limits can round into different months.
   return limits.sort((a, b) => (factor(a) === factor(b) ? 0 : month(a) - month(b) || factor(a) - factor(b)));

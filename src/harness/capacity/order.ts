@@ -129,7 +129,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const machine = provider && chooseInstance(provider, host, { ...demands[0]!, diskName, writtenBytesPerYear });
   const addMemoryAt = (limitBytes = Infinity, version?: string): number | undefined => {
     const bytes = Math.min(...workloads.map((workload) => workload.memory.maxDatabaseBytesWith(limitBytes, version)));
-    return bytes < sizing.quotaBytes ? bytes : undefined;
+    return Number.isFinite(bytes) ? bytes : undefined;
   };
   const quotaVolume = hasCurrentVolume ? volumes[0] : volume;
   const { assumedSizes: sizes } =

@@ -40,6 +40,7 @@ import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, ret
 import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './current-state.ts';
 import { judgeNetwork } from '../judge/plan/network.ts';
+import { isUnknownToday } from '../results/plan-limits.ts';
 import { legacyAllowedJobs, legacyMeasuredLimit, legacyVolumeLimit } from './legacy-limits.ts';
 import { computeOutlook } from './outlook.ts';
 import { splitFile, withMeasuredFile } from './file-parts.ts';
@@ -186,6 +187,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
         ...(!managed && {
           allowed: legacyAllowedJobs(resources, axes, {
             growth,
+            givenJobs: Math.round(fewestJobs.atOnce!),
             quotaJobs: fewestJobs.quotas.findLast((fit) => fit.quotaBytes <= quotaBytes)!.jobs,
           }),
         }),
@@ -261,7 +263,8 @@ function forecastLimits(
   // A quota below the maximum is sufficient only while the high estimate stays under its alert threshold.
   const untilQuota = alertBytes < MAX_DATABASE_BYTES ? forecast.growthTo(alertBytes).low : Infinity;
   const untilFirst = isQuotaFull ? 1 : Math.min(present.growthFactor ?? Infinity, untilQuota, untilLimit);
-  return definedOf({ beyond, isQuotaFull, enoughUntil: forecast.distantDay(untilFirst) });
+  const isUnknown = !isQuotaFull && isUnknownToday(needs.disks[0]!.carries!);
+  return definedOf({ beyond, isQuotaFull, enoughUntil: isUnknown ? null : forecast.distantDay(untilFirst) });
 }
 
 /** Sizes the cluster for the default horizon and growth rate. */

@@ -52,7 +52,7 @@ export function maxClusterSize(
     nodes: scaleEstimate(growth, nodes),
     pods: scaleEstimate(growth, pods),
     limit,
-    ...(inQuota < growth.value && { nodesInQuota: inQuota * nodes }),
+    ...(inQuota < database.value && { nodesInQuota: inQuota * nodes }),
   };
 }
 

@@ -72,6 +72,8 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
     diskModel: name,
     diskModelConfidence: confidence,
     ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
+    ...(objection?.verdict === 'inconclusive' &&
+      objection.kind === 'durability' && { diskModelFault: { text: objection.text, isDurabilityUnknown: true } }),
   };
 }
 

@@ -62,7 +62,8 @@ export function missingWorkloadReasons(runs: readonly Run[]): Reason[] {
 
 /** True if a probe was within its limits but had too few samples, and members on the same disk supplied enough. */
 function isResolvedByWorkloads(probe: Probe, runs: readonly Run[]): boolean {
-  if (probe.verdict !== 'inconclusive' || probe.partial) return false;
+  // A search has then put the disk's limit below this load.
+  if (probe.verdict !== 'inconclusive' || probe.partial || probe.knee) return false;
   const isWithin = checksOf(probe).every(
     (check) => check.verdict === 'pass' || (lacksSamples(check) && likelyVerdict(check) === 'pass'),
   );

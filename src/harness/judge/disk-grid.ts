@@ -38,6 +38,8 @@ export function listDiskNames({ disks, notMeasured = [] }: GridInput): string[] 
   return [...new Set([...disks.map(({ model }) => model), ...notMeasured])];
 }
 
+const PROBED_REASONS: readonly (string | undefined)[] = ['objection', 'measured-limit', 'larger-database', 'sleeps'];
+
 export function buildGrid(input: GridInput): DiskGrid {
   const { disks, plan, errors = [] } = input;
   const workloads = [...new Set(disks.map(({ run }) => run.profile.name))];
@@ -55,6 +57,8 @@ export function buildGrid(input: GridInput): DiskGrid {
     const offer = offers.length === names.length ? offers[i] : offers.find((other) => other.name === target?.diskModel);
     // A simulation has no backend commits and uses up no burst credits, so it can pass a disk that the plan fails.
     if (offer?.verdict === 'fail') verdicts.push('fail');
+    // Nor can it settle what a probe of the real disk left open.
+    if (offer?.confidence === 'measured' && PROBED_REASONS.includes(offer.reason)) verdicts.push(offer.verdict);
     const error = errors.find(({ model }) => model === name)?.text;
     return {
       name,

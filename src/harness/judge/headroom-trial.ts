@@ -1,7 +1,8 @@
 /** Decides whether a trial of the headroom search met the SLO. A trial is judged like any run, and only a pass counts. */
 import { membersSharingDisk } from '../results/run/describe.ts';
-import type { Reason, Run } from '../results/run/index.ts';
-import type { Miss as SearchMiss } from './knee-search.ts';
+import type { Reason, Run, Verdict } from '../results/run/index.ts';
+import { isClearFailure, type Miss as SearchMiss, type Outcome, searchResult } from './knee-search.ts';
+import { DISK_METRICS } from './run/disks.ts';
 import { isMiss } from './run/reasons.ts';
 
 export interface Miss extends SearchMiss {
@@ -30,4 +31,26 @@ export function whyMissed(run: Run): Miss | undefined {
   if (reason.doubt !== undefined || isShortOfCpu || isOnSharedDisk)
     return { reason, limit: 'machine', isLowerBound: true };
   return { reason, limit, isLowerBound: false };
+}
+
+/** Assumed: a queue does not grow from within all limits to a stall with this little more load. */
+const SIMILAR_LOAD_RATIO = 1.12;
+
+/**
+ * Returns the miss that the run after the search cannot overrule: a limit below the normal rate, or a stall at a load that a comparable
+ * trial sustained. etcd's histograms do not show what caused that stall, so it is inconclusive.
+ */
+export function findMissAtNormalRate(
+  history: readonly (Outcome & { readonly miss: Miss | undefined })[],
+): { verdict: Verdict; factor: number; miss: Miss } | undefined {
+  const { factor } = searchResult(history).headroom;
+  const failures = history.filter(isClearFailure).sort((a, b) => b.scale - a.scale);
+  const overLimit = failures.find(({ scale }) => factor < scale && scale <= 1);
+  const stalled = failures.find(
+    ({ miss, scale, isFull }) =>
+      miss!.reason.metric === DISK_METRICS['stall'] &&
+      history.some((other) => !other.miss && SIMILAR_LOAD_RATIO * other.scale >= scale && (!isFull || other.isFull)),
+  );
+  const found = overLimit ?? stalled;
+  return found && { verdict: overLimit ? 'fail' : 'inconclusive', factor: found.scale, miss: found.miss! };
 }

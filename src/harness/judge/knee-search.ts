@@ -9,6 +9,11 @@ import type { Headroom } from '../results/run/index.ts';
 const MAX_STEP = 2;
 /** Per stage. Assumed: enough for a headroom of 1,000 or 0.001 times. */
 export const MAX_TRIALS = 14;
+/**
+ * Trials without a compaction can be three times too high (docs/validation.md). From this share of their result, four more trials bound
+ * any limit between a tenth of it and all of it.
+ */
+const COMPACTED_SHARE = 0.35;
 /** Allows for the rounding of loads. */
 const TOLERANCE = 1.01;
 
@@ -24,6 +29,10 @@ export interface Outcome {
   readonly scale: number;
   readonly isFull?: boolean;
   readonly miss: Miss | undefined;
+  /** Set if the trial found a fault that no load avoids, which ends the search. */
+  readonly fault?: object;
+  /** Set if the trial had a stall that its load may not explain. */
+  readonly unclearStallMs?: number;
 }
 
 /**
@@ -73,21 +82,39 @@ export function nextScale(trials: readonly Outcome[], range: Range): number | un
 export interface SearchPlan extends Range {
   /** The first step and the precision of the full trials. */
   readonly fullStep: number;
+  /** Only the full trials have a compaction. They then start far below the short ones' result, and take the largest steps. */
+  readonly onlyFullCompacts?: boolean;
 }
 
 export type NextTrial = Required<Pick<Outcome, 'scale' | 'isFull'>>;
 
 /** `history` is in the order of time, and its first trial also bounds the short ones. Without `hasSpareTime`, those end early. */
 export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpareTime: boolean): NextTrial | undefined {
+  if (history.some(({ fault }) => fault)) return undefined;
   const short = history.filter(({ isFull }, i) => !isFull || i === 0);
   const rough = hasSpareTime && short.length === history.length ? nextScale(short, plan) : undefined;
   if (rough !== undefined) return { scale: rough, isFull: false };
   const { met, missed } = findBounds(short);
-  const firstScale = (met ?? missed)?.scale ?? plan.firstScale;
+  const firstScale = met
+    ? (plan.onlyFullCompacts ? COMPACTED_SHARE : 1) * met.scale
+    : (missed?.scale ?? plan.firstScale);
   const full = history.filter(({ isFull }) => isFull);
-  const scale = nextScale(full, { ...plan, firstScale, step: plan.fullStep, precision: plan.fullStep });
+  const step = plan.onlyFullCompacts ? MAX_STEP : plan.fullStep;
+  const scale = nextScale(full, { ...plan, firstScale, step, precision: plan.fullStep });
   const next = scale ?? findTie(history) ?? findFailureScale(history, plan);
+  // The given load's pass is in doubt once the limit may be below it.
+  const isGivenOpen = (next ?? 1) < 1 && !history[0]!.miss && !full.some((trial) => trial.scale === 1);
+  if (isGivenOpen || findOpenStall(history)) return { scale: 1, isFull: true };
   return next === undefined ? undefined : { scale: next, isFull: true };
+}
+
+/** Returns the first trial with an unclear stall, if the given load has passed, but has not been measured since. */
+export function findOpenStall<Trial extends Outcome>(history: readonly Trial[]): Trial | undefined {
+  const first = history.findIndex(({ unclearStallMs }) => unclearStallMs !== undefined);
+  const isSettled = history.some(
+    ({ scale, isFull, miss }, i) => scale === 1 && isFull && (miss !== undefined || i >= first),
+  );
+  return isSettled ? undefined : history[first];
 }
 
 /** A single pass does not overrule a clear failure at the same or a lower load, so it is repeated. */

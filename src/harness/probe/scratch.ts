@@ -1,7 +1,7 @@
 /** The hidden temporary directory with a probe's files. */
 import { mkdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Disk } from '../../common/base/disk.ts';
+import { type Disk, DiskError } from '../../common/base/disk.ts';
 import { OperationError, UsageError, errorCode } from '../../common/base/errors.ts';
 import { formatBytes } from '../results/run/index.ts';
 import { makeTempDirectory, removeStaleDirectories, type TempDirectory } from '../host/temp-directory.ts';
@@ -55,7 +55,11 @@ export function makeScratch(path: string, neededBytes: number, disk: Disk): Scra
     ...temp,
     nextDirectory() {
       const one = join(temp.directory, `load-${loads++}`);
-      mkdirSync(one, { mode: 0o700 });
+      try {
+        mkdirSync(one, { mode: 0o700 });
+      } catch (error) {
+        throw new DiskError('create', one, errorCode(error) ?? 'UNKNOWN');
+      }
       return one;
     },
   };

@@ -18,6 +18,11 @@ export const ReachSchema = object({
 });
 export type Reach = z.infer<typeof ReachSchema>;
 
+/** Whether the evidence does not even cover today's cluster. Such a resource has no date. */
+export function isUnknownToday({ isLowerBound, growthFactor }: Reach): boolean {
+  return isLowerBound && (growthFactor ?? Infinity) < 1;
+}
+
 const NextStepSchema = object({
   id: z.enum(['upgrade-volume', 'replace-disk', 'measure', 'larger-instance', 'raise-quota', 'take-steps', 'shrink']),
   /** The volume in `--disk` syntax, and the instance type. */
@@ -36,7 +41,7 @@ export const LimitSchema = ReachSchema.extend({
   /** What the row is for. Each resource has one of these. */
   disk: text.optional(),
   ...fields(number.optional(), 'quotaBytes', 'memoryBytes', 'cpus'),
-  /** When the cluster reaches the limit. Null without growth. */
+  /** When the cluster reaches the limit. Null without growth, or if unknown. */
   day: text.nullable(),
   /** The workload that reaches it first. Set only in a plan for several. */
   workload: text.optional(),

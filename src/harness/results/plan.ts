@@ -344,11 +344,15 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   isQuotaFull: z.literal(true).optional(),
   /** The last day on which the current volume meets the recommendation, and neither the quota nor another limit is reached. */
   enoughUntil: text.nullish(),
-  /** The limit that `probe --find-knee` measured on the only disk, and the day on which the cluster reaches it. Null without growth. */
+  /** The limit that `probe --find-knee` measured on the only disk, and the day on which the cluster reaches it. Null without growth, or if unknown. */
   measuredLimit: object({
     text,
     isLowerBound: flag,
     resource: z.enum(['iops', 'mibPerS']).optional(),
+    conditions: object({
+      databaseBytes: number,
+      ...fields(number.optional(), 'trialS', 'jobDurationS', 'syncP99Ms', 'drainedS'),
+    }).optional(),
     growthFactor: number.nullable(),
     day: text.nullable(),
   }).optional(),
@@ -369,8 +373,12 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
       object({ ...fields(number, 'quotaBytes', 'jobs'), ...fields(number.optional(), 'leastJobs', 'prunedJobs') }),
       1,
     ),
-    /** How many jobs can run today until the first limit of the recommendation is reached at the horizon. */
-    allowed: object({ jobs: number, limit: z.enum(['quota', 'memory', 'cpu', 'volume']) }).optional(),
+    /** How many jobs can run today until the first limit of the recommendation is reached at the horizon. If the disk is `isUnverified` for any number, this is at most the given one. */
+    allowed: object({
+      jobs: number,
+      isUnverified: flag.optional(),
+      limit: z.enum(['quota', 'memory', 'cpu', 'volume']),
+    }).optional(),
     pruning: object(fields(number, 'keptS', 'prunedS', 'savesBytes')).optional(),
   }).optional(),
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),

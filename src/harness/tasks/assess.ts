@@ -1,6 +1,6 @@
 /** Probes a disk, then runs the most demanding workloads against a target on that disk. */
 import { definedOf } from '../../common/base/defined.ts';
-import { UsageError } from '../../common/base/errors.ts';
+import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import type { TargetSpec } from '../cluster/index.ts';
@@ -249,6 +249,7 @@ async function prepare(
     if (disk !== undefined) {
       progress.note(probeLine(disk));
       onProbe?.(disk);
+      if (disk.knee?.error !== undefined) throw new OperationError(disk.knee.error);
     }
     signal.throwIfAborted();
     // Reruns would make a grid of simulated disks take several times as long, and cannot change its recommendation.

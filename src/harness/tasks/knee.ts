@@ -10,16 +10,25 @@ import { CleanupError } from '../../common/platform/interrupt.ts';
 import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isNearQuota } from '../judge/sizing.ts';
-import { type LoadShare, MAX_TRIALS, nextTrial, type NextTrial, searchResult } from '../judge/knee-search.ts';
-import { type Miss, whyMissed } from '../judge/headroom-trial.ts';
+import { type LoadShare, MAX_TRIALS, type NextTrial, searchResult } from '../judge/knee-search.ts';
+import { findMissAtNormalRate, type Miss, whyMissed } from '../judge/headroom-trial.ts';
 import { missText } from '../wording/load.ts';
-import { formatMs, formatRate, listViolations, type JobLoad, type Knee, type Run } from '../results/run/index.ts';
+import {
+  formatMs,
+  formatRate,
+  listViolations,
+  volumeFaultText,
+  type JobLoad,
+  type Knee,
+  type Run,
+} from '../results/run/index.ts';
 import { fitScalabilityLaw, sum } from '../results/stats/index.ts';
 import { fitProfile, measuredMs, type Profile, dryRun } from '../workload/index.ts';
 import { type Slo, withSlo } from '../runner/objective.ts';
 import { compactHistory } from '../runner/safety.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { findObstacle, FULL_TRIAL_S, fullTrialProfile, shortTrialProfile } from './knee-trials.ts';
+import { runSearch, type SearchState } from './search.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { GENERATOR_LOST } from '../results/run/run.ts';
 import { etcdmarkCommand } from '../results/commands.ts';
@@ -33,6 +42,8 @@ export interface Trial {
   /** Why a trial that should have had a full compaction did not. */
   readonly unconfirmed?: Knee['unconfirmed'];
 }
+
+type TimedTrial = Trial & NextTrial & { readonly tookS: number };
 
 interface KneeProgress {
   /** The number of trials so far. */
@@ -59,7 +70,7 @@ interface KneeOptions {
 }
 
 /** The ratio between the bounds at the end. Trials of several minutes take larger steps. */
-const [PRECISION, LONG_TRIAL_STEP] = [1.1, 1.4];
+const [PRECISION, LONG_TRIAL_STEP] = [1.1, 1.42];
 const MAX_LONG_TRIALS = 4;
 /** Assumed: a trial takes at most twice as long as an earlier one, because its rate is at most twice as high. */
 const SLOWDOWN = 2;
@@ -76,28 +87,42 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
     step: 2,
     precision: PRECISION,
     fullStep: fullS ? LONG_TRIAL_STEP : PRECISION,
+    onlyFullCompacts: fullS > 0,
     loadShare,
   };
-  const history: (Trial & NextTrial & { tookS: number })[] = [];
-  for (let current = { scale: 1, isFull: false }; ;) {
-    const { scale, isFull } = current;
+  const run = async (next: NextTrial): Promise<TimedTrial> => {
     const startMs = clock.nowMs();
-    const last = { ...(await trial(scale, isFull)), ...current, tookS: (clock.nowMs() - startMs) / 1_000 };
-    history.push(last);
-    const leftS = searchBudgetS(history[0]!.tookS, fullS) - sum(history, ({ tookS }) => tookS);
-    const shortS = SLOWDOWN * Math.max(...history.filter((each) => !each.isFull).map(({ tookS }) => tookS));
-    const wanted = nextTrial(history, plan, leftS > MAX_LONG_TRIALS * fullS + shortS);
-    const next = leftS >= fullS + shortS ? wanted : undefined;
-    const nextPerS = next && last.ratePerS * (next.scale < scale ? loadShare(next.scale, scale) : next.scale / scale);
-    const soFar = { ...toKnee(history, options), ...(wanted && { isUnfinished: true }) };
-    onTrial?.({ count: history.length, last: toKneePoint(last), nextPerS, maxLeftS: next ? leftS : 0, soFar });
-    if (next === undefined) return { ...soFar, ...fitUsl(soFar.points, seed) };
-    current = next;
-  }
+    return { ...(await trial(next.scale, next.isFull)), ...next, tookS: (clock.nowMs() - startMs) / 1_000 };
+  };
+  const leftS = (history: readonly TimedTrial[]): number =>
+    searchBudgetS(history[0]!.tookS, fullS) - sum(history, ({ tookS }) => tookS);
+  const shortS = (history: readonly TimedTrial[]): number =>
+    SLOWDOWN * Math.max(...history.filter(({ isFull }) => !isFull).map(({ tookS }) => tookS));
+  const end = await runSearch(await run({ scale: 1, isFull: false }), {
+    plan,
+    run,
+    hasSpareTime: (history) => leftS(history) > MAX_LONG_TRIALS * fullS + shortS(history),
+    hasTimeFor: (_, history) => leftS(history) >= fullS + shortS(history),
+    onTrial(state) {
+      const { history, next } = state;
+      const last = history.at(-1)!;
+      const share = next && (next.scale < last.scale ? loadShare(next.scale, last.scale) : next.scale / last.scale);
+      onTrial?.({
+        count: history.length,
+        last: toKneePoint(last),
+        nextPerS: share && share * last.ratePerS,
+        maxLeftS: next ? leftS(history) : 0,
+        soFar: toKnee(state, options),
+      });
+    },
+  });
+  const knee = toKnee(end, options);
+  return { ...knee, ...fitUsl(knee.points, seed) };
 }
 
-function toKnee(history: readonly (Trial & NextTrial)[], { slo, jobLoad }: KneeOptions): Knee {
+function toKnee({ history, isFinished }: SearchState<TimedTrial>, { slo, jobLoad }: KneeOptions): Knee {
   const { met, missed, deciding, headroom } = searchResult(history);
+  const finding = findMissAtNormalRate(history);
   const lastByRate = [...new Map(history.map((trial) => [trial.scale, trial])).values()];
   return {
     slo: slo.text,
@@ -105,6 +130,8 @@ function toKnee(history: readonly (Trial & NextTrial)[], { slo, jobLoad }: KneeO
     headroom: { ...headroom, ...(jobLoad && { jobs: Math.round(headroom.factor * jobLoad.jobs) }) },
     ...definedOf({ jobLoad, miss: deciding?.miss && missText(deciding.miss) }),
     ...(met && { unconfirmed: met.isFull ? (met.unconfirmed ?? null) : 'time' }),
+    ...(finding && { finding: { ...finding, miss: missText(finding.miss) } }),
+    ...(!isFinished && { isUnfinished: true }),
     maxRatePerS: met?.ratePerS ?? null,
     intervalPerS: met && missed ? [met.ratePerS, missed.ratePerS] : null,
     points: lastByRate.sort((a, b) => a.scale - b.scale).map(toKneePoint),
@@ -247,6 +274,8 @@ export async function runTrial(
   const leftover = warnings.find(({ code }) => code === 'keys-left');
   if (leftover && signal?.aborted) throw new CleanupError(leftover.text);
   signal?.throwIfAborted();
+  const fault = volumeFaultText(run);
+  if (fault !== undefined) throw new OperationError(fault);
   if (warnings.some(({ code }) => code === GENERATOR_LOST))
     throw new LostGeneratorError('a load generator was lost during the max throughput search');
   const ratePerS = run.schedule?.plannedPerS ?? total.scheduled / durationS;

@@ -328,7 +328,7 @@ async function runOnFreshTarget(
     });
   };
   try {
-    const run = await measure().catch((error: unknown) => keepSearch(searched, error, signal));
+    const run = await measure().catch((error: unknown) => keepSearch(searched, error, target, signal));
     // A shortened run represents the same workload, so apply only the rate scale.
     const profile = fitProfile(load.profile, { rateScale: args.rateScale });
     const warnings = [
@@ -350,13 +350,20 @@ async function runOnFreshTarget(
   }
 }
 
-/** Returns the trials so far as a partial run if an interrupt or a lost generator caused `error`, and otherwise throws it. */
-function keepSearch(searched: Run | undefined, error: unknown, signal: AbortSignal): Run {
-  const stopReason = signal.aborted ? INTERRUPTED : error instanceof LostGeneratorError && error.message;
+/** Returns the trials so far as a partial run if an interrupt, a lost generator or a fault of the volume caused `error`, and otherwise throws it. */
+function keepSearch(searched: Run | undefined, error: unknown, target: Target, signal: AbortSignal): Run {
+  const fault = searched && !signal.aborted && error instanceof OperationError ? volumeFault(target) : undefined;
+  const stopReason = signal.aborted
+    ? INTERRUPTED
+    : (fault?.message ?? (error instanceof LostGeneratorError && error.message));
   if (searched === undefined || !stopReason) throw error;
   if (searched.partial) return searched;
-  const leftovers = error instanceof CleanupError ? [{ code: 'keys-left', text: error.message }] : [];
-  return stoppedRun({ ...searched, warnings: [...(searched.warnings ?? []), ...leftovers] }, stopReason);
+  const warnings = [
+    ...(fault ? [{ code: fault.warningCode, text: fault.message }] : []),
+    ...(searched.warnings ?? []),
+    ...(error instanceof CleanupError ? [{ code: 'keys-left', text: error.message }] : []),
+  ];
+  return stoppedRun({ ...searched, warnings }, stopReason);
 }
 
 function shortRunWarnings(profile: Profile, durationS = Infinity): Warning[] {

@@ -2,9 +2,9 @@
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { modelFromProbe } from '../assemble/disk-model.ts';
-import { type DiskTrial, probeKnee, type SearchEnd } from '../assemble/probe-knee.ts';
-import { findDiskMiss } from '../judge/disk/knee-trial.ts';
-import { nextTrial, type SearchPlan } from '../judge/knee-search.ts';
+import { type SearchEnd, searchedProbe } from '../assemble/probe-knee.ts';
+import { type DiskTrial, judgeTrial } from '../judge/disk/knee-trial.ts';
+import type { NextTrial, SearchPlan } from '../judge/knee-search.ts';
 import { growthFactor } from '../judge/plan/fit.ts';
 import { scaleWrites } from '../judge/plan/need.ts';
 import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } from '../probe/index.ts';
@@ -14,6 +14,7 @@ import { fitProfile, MAX_CHAINS } from '../workload/index.ts';
 import { option, toggle, withRules } from './options.ts';
 import { plannedWrites, type ProbedLoad } from './probed-load.ts';
 import { type JudgedEnvironment, runProbe } from './run-probe.ts';
+import { runSearch } from './search.ts';
 import { measuredSeconds } from './value-kinds.ts';
 
 const DEFAULT_BUDGET_S = 600;
@@ -56,7 +57,7 @@ export function assertMaySaturate(path: string, liveEtcdAtRisk = false): void {
   );
 }
 
-/** Probes with the given load, which decides the verdict, and then searches. An interrupt keeps the finished trials. */
+/** Probes with the given load, and then searches. An interrupt or an I/O error keeps the finished trials. */
 export async function runProbeWithKnee(options: KneeOptions, environment: JudgedEnvironment): Promise<Probe> {
   const { clock, signal, onProgress, onPartial } = environment;
   const [startMs, size] = [clock.nowMs(), options.growing?.size];
@@ -69,50 +70,57 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
   });
   const given = await runProbe({ ...options, durationS: fullS }, { ...environment, ...reporter(loadText(1, size)) });
   if (given.partial) return given;
-  // Burst credits can have helped this probe, so its pass confirms nothing.
-  const miss = findDiskMiss(given, true);
-  const history: DiskTrial[] = [{ scale: 1, isFull: miss !== undefined, miss, probe: given, writes: options.plan }];
+  const first = judgeTrial({ scale: 1, isFull: true, probe: given, writes: options.plan });
   const largest = findLargest(options, given);
-  const plan = planSearch(options, given, largest.factor);
-  const result = (end: SearchEnd): Probe => {
-    const drainedS = history.length > 1 ? FIRST_DRAIN_SHARE * fullS : 0;
-    return { ...given, knee: probeKnee(history, end, { size, drainedS, durationS: elapsedS() }) };
-  };
+  const trialS = (isFull: boolean): number => (isFull ? fullS : SHORT_SHARE * fullS);
+  const drainS = ({ length }: readonly DiskTrial[]): number =>
+    fullS * (length === 1 ? FIRST_DRAIN_SHARE : LATER_DRAIN_SHARE);
+  const phaseOf = ({ scale, isFull }: NextTrial): string =>
+    `${isFull ? 'full' : 'short'} trial with ${loadText(scale, size)}`;
   // The same writes in every trial keep chance out of their comparison.
   const seed = environment.random.uint32();
   let overheadS = elapsedS() - fullS;
-  for (;;) {
-    const next = nextTrial(history, plan, leftS() > RESERVED_FULL_TRIALS * (fullS + overheadS));
-    if (next === undefined) return result(largest.limit);
-    const { scale, isFull } = next;
-    const durationS = isFull ? fullS : SHORT_SHARE * fullS;
-    const drainS = fullS * (history.length === 1 ? FIRST_DRAIN_SHARE : LATER_DRAIN_SHARE);
-    const endS = elapsedS() + drainS + durationS;
-    if (endS + overheadS > expectedSearchS(options)) return result('time');
-    const phase = `${isFull ? 'full' : 'short'} trial with ${loadText(scale, size)}`;
+  const run = async (next: NextTrial, history: readonly DiskTrial[]): Promise<DiskTrial> => {
     const load = {
       ...options,
-      ...scaleLoad(options, scale),
-      durationS,
-      trial: { drainS, isFull, traits: given.traits },
+      ...scaleLoad(options, next.scale),
+      durationS: trialS(next.isFull),
+      trial: { drainS: drainS(history), isFull: next.isFull, traits: given.traits },
     };
-    const own = {
-      ...reporter(phase),
-      random: seededRandom(seed),
-      watchBeforeMs: 0,
-      onPartial: undefined,
-      onSync: undefined,
-    };
-    const probe = await runProbe(load, { ...environment, ...own }).catch((error: unknown) => {
-      if (!signal?.aborted || !(error instanceof OperationError)) throw error;
-    });
-    if (probe === undefined || probe.partial) return { ...result('interrupted'), partial: true };
+    const own = { random: seededRandom(seed), watchBeforeMs: 0, onPartial: undefined, onSync: undefined };
+    const endS = elapsedS() + load.trial.drainS + load.durationS;
+    const probe = await runProbe(load, { ...environment, ...reporter(phaseOf(next)), ...own });
     overheadS = Math.max(overheadS, elapsedS() - endS);
-    const trial = { ...next, miss: findDiskMiss(probe, isFull), probe, writes: load.plan };
-    history.push(trial);
-    const notice = trialText(phase, probe, trial.miss?.check);
+    const trial = judgeTrial({ ...next, probe, writes: load.plan });
+    if (probe.partial && trial.fault?.check.verdict !== 'fail') throw new OperationError('the trial was interrupted');
+    const [phase, notice] = [phaseOf(next), trialText(phaseOf(next), probe, trial.miss?.check)];
     onProgress?.({ path: options.path, phase, elapsedS: 0, leftS: leftS(), p99Ms: undefined, notice });
-    onPartial?.({ ...result('interrupted'), partial: true });
+    return trial;
+  };
+  let finished: readonly DiskTrial[] = [];
+  const result = (end: SearchEnd, error?: string): Probe => {
+    const drainedS = finished.length > 1 ? FIRST_DRAIN_SHARE * fullS : 0;
+    return searchedProbe(finished, end, { size, drainedS, durationS: elapsedS(), error });
+  };
+  try {
+    // Burst credits can have helped the first probe, so its pass confirms nothing.
+    const { isFinished } = await runSearch(
+      { ...first, isFull: first.miss !== undefined },
+      {
+        plan: { ...planSearch(options, given, largest.factor), onlyFullCompacts: trialS(false) < MIN_COMPLETE_PROBE_S },
+        run,
+        hasSpareTime: () => leftS() > RESERVED_FULL_TRIALS * (fullS + overheadS),
+        hasTimeFor: ({ isFull }, history) => drainS(history) + trialS(isFull) + overheadS <= leftS(),
+        onTrial({ history }) {
+          finished = history;
+          onPartial?.(result('interrupted'));
+        },
+      },
+    );
+    return result(isFinished ? largest.limit : 'time');
+  } catch (error) {
+    if (!(error instanceof OperationError)) throw error;
+    return result('interrupted', signal?.aborted ? undefined : error.message);
   }
 }
 

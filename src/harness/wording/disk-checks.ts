@@ -108,6 +108,11 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   'coarse-clock': ['the host’s clock resolution is too low', 'Switch to a high-resolution clock source.'],
   unfinished: ['the probe had not finished', 'Run the probe again.'],
   interrupted: ['the test was interrupted', 'Run the command again, and let it finish.'],
+  'search-error': ['an error ended the search', 'Fix the error, and run the command again.'],
+  'unclear-stall': [
+    'the disk stalled during the search, which ended before it could test the given load again',
+    'Run the command again with a longer --search-time.',
+  ],
   'cpu-wait': ['the probe was waiting for CPU', 'Stop other processes on this host, then run the probe again.'],
   'steal-time': ['CPU steal time was high', DEDICATED_CPUS],
   'host-delays': ['the host’s delays cannot be told apart from the disk’s', FIND_PAUSES],

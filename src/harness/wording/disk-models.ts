@@ -2,8 +2,9 @@
 import { type PublishedMeasurement, withoutOverwrites } from '../../common/disk-models/index.ts';
 import type { SlowerDisk } from '../judge/disk-models.ts';
 import type { FitRuling } from '../judge/plan/fit.ts';
-import { formatCheck, formatCount, formatMs } from '../results/run/index.ts';
+import { formatBytes, formatCheck, formatCount, formatMs } from '../results/run/index.ts';
 import { checkText } from './disk-checks.ts';
+import { jobDurationSuffix } from './probe-knee.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 
 const FIT: Wording<FitRuling, string> = {
@@ -20,7 +21,10 @@ const FIT: Wording<FitRuling, string> = {
   'below-recommended': ({ measured, needed, unit }) =>
     `${formatCheck(measured, unit)} is below the recommended ${formatCheck(needed, unit)}`,
   'measured-limit': ({ verdict, limit }) =>
-    `the planned load is ${verdict === 'pass' ? 'within' : 'over'} the measured limit of ${limit.text}`,
+    `the planned load is ${verdict === 'pass' ? 'within' : 'over'} the measured limit of ${limit.text}${jobDurationSuffix(limit.conditions?.jobDurationS)}`,
+  'larger-database': ({ measured }) =>
+    `the measured limit covers a database of only ${formatBytes(measured)}, so repeat the search with --database-size`,
+  sleeps: ({ measured }) => `an fsync takes ${formatMs(measured)} after a rest, and this load may let the disk rest`,
   'slow-revocations': ({ measured, needed }) =>
     `fsync latency allows about ${formatCount(measured)} lease revocations/s, but the workload reaches ${formatCount(needed)}/s`,
   'unknown-savings': ({ measured, needed, unit }) =>

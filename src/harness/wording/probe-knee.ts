@@ -5,6 +5,7 @@ import {
   formatCount,
   formatMs,
   formatNumber,
+  formatSeconds,
   pluralize,
   type Probe,
   type ProbeKnee,
@@ -24,15 +25,35 @@ export function trialText(trial: string, probe: Probe, missed: Check | undefined
   return `${trial}: ${missed?.verdict ?? 'pass'}${measured ? `, ${checkNames(id).name} ${formatMs(measured)}` : ''}`;
 }
 
-/** Formats `about 350 jobs` for a table. */
-export function carriedText({
-  headroom: { factor, isLowerBound },
-  size,
-}: Pick<ProbeKnee, 'headroom' | 'size'>): string {
-  if (factor === 0) return isLowerBound ? 'unknown' : 'none';
-  const count = size?.count ?? 1;
-  return `${isLowerBound ? 'at least' : 'about'} ${loadText(roundDown(factor * count) / count, size)}`;
+export function unclearStallText(stallMs: number, factor: number, size: ProbeKnee['size']): string {
+  return `The disk stalled for ${formatMs(stallMs)} during the search (trial with ${loadText(factor, size)}). The search’s own writes may have caused that. To check for stalls under your load, probe for 30 min without --find-knee.`;
 }
+
+type Limit = Pick<ProbeKnee, 'headroom' | 'size'>;
+
+/** Rounds the limit down, but not below a given load that passed. */
+function shownFactor({ headroom: { factor }, size }: Limit): number {
+  const count = size?.count ?? 1;
+  return Math.max(roundDown(factor * count) / count, factor >= 1 ? 1 : 0);
+}
+
+/** Formats `about 350 jobs` for a table. */
+export function carriedText(limit: Limit): string {
+  const { factor, isLowerBound } = limit.headroom;
+  if (factor === 0) return isLowerBound ? 'unknown' : 'none';
+  return `${isLowerBound ? 'at least' : 'about'} ${loadText(shownFactor(limit), limit.size)}`;
+}
+
+/** Follows a number of jobs. Empty for other loads. */
+export function jobDurationSuffix(jobDurationS: number | undefined): string {
+  return jobDurationS === undefined ? '' : ` of ${formatSeconds(jobDurationS)} each`;
+}
+
+const FAULTS: Readonly<Record<NonNullable<ProbeKnee['fault']>, string>> = {
+  durability: 'The search reports no limit, because the data may not be durable under any load.',
+  sleep: 'The search reports no limit, because this disk is too slow after a rest, so a lighter load can fail.',
+  stall: 'The search reports no limit, because the disk stalls regardless of its load.',
+};
 
 const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
   time: 'The search reached its time limit. For a closer result, raise --search-time.',
@@ -52,7 +73,8 @@ const REMEDIES: Readonly<Partial<Record<string, string>>> = {
 
 /** The answer, followed by what limits it. */
 export function kneeSentences(knee: ProbeKnee, subject: string, isDefault = false): string[] {
-  const { headroom, remedy = '' } = knee;
+  const { headroom, remedy = '', fault } = knee;
+  if (fault) return [FAULTS[fault]];
   const end = headroom.isLowerBound ? SEARCH_ENDS[headroom.limit] : REMEDIES[remedy];
   return [answerText(knee, subject, isDefault ? 'the default' : 'your'), missText(knee), end].flatMap(
     (text) => text ?? [],
@@ -68,9 +90,10 @@ function answerText(knee: ProbeKnee, subject: string, whose: string): string {
     return isLowerBound ? `${subject} has no confirmed limit.` : `${subject} carries none of the tested loads.`;
   const carried = carriedText(knee).replace(' job', ' concurrent CI job');
   if (size === undefined) return `${subject} carries ${carried}.`;
-  const shown = roundDown(factor * size.count) / size.count;
-  const share = shown < 1 ? `${Math.round(100 * shown)}% of` : `${formatNumber(roundDown(shown))} times`;
-  return `${subject} carries ${carried}, ${share} ${whose} ${formatCount(size.count)}.`;
+  const [shown, answer] = [shownFactor(knee), `${subject} carries ${carried}${jobDurationSuffix(size.jobDurationS)}`];
+  if (roundDown(shown) === 1) return `${answer}, enough for ${whose} ${formatCount(size.count)}.`;
+  const share = shown < 1 ? `${Math.floor(100 * shown + 1e-9)}% of` : `${formatNumber(roundDown(shown))} times`;
+  return `${answer}, ${share} ${whose} ${formatCount(size.count)}.`;
 }
 
 function missText({

@@ -58,7 +58,7 @@ describe('volumes that are limited by IOPS', () => {
     for (const { knee } of Object.values(probes)) expect(knee.durationS).toBeLessThanOrEqual(600);
   });
 
-  it('keep the verdict of the given load', () => {
+  it('pass the given load only if it is within their limit', () => {
     expect([probes[600].verdict, probes[1500].verdict]).toEqual(['fail', 'pass']);
     expect(probes[600].knee).toMatchObject({ remedy: 'more-iops', headroom: { limit: 'disk', isLowerBound: false } });
   });
@@ -78,7 +78,7 @@ describe('volumes that are limited by IOPS', () => {
 
   it('do not count burst credits that run out', async () => {
     const { verdict, knee } = await search(limitedTo(300, 100_000));
-    expect([verdict, knee.headroom.factor < 1]).toEqual(['pass', true]);
+    expect([verdict, knee.headroom.factor < 1]).toEqual(['fail', true]);
   });
 
   it('share one table and their charts in a report', async () => {

@@ -32,7 +32,7 @@ export function limitedTo(iops, credits = iops) {
 }
 
 interface VirtualHost {
-  /** What an fsync takes on top of about 1 ms. */
+  /** What an fsync takes on top of about 1 ms. With -Infinity, it is as fast as memory. */
   readonly disk?: (call: {
     atMs: number;
     restMs: number;
@@ -72,7 +72,7 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
         writes,
       });
       writes = 0;
-      const endMs = atMs + 0.7 + 0.6 * random.float() + extraMs;
+      const endMs = atMs + Math.max(0.005, 0.7 + 0.6 * random.float() + extraMs);
       if (isBlocking && extraMs > 0 && blocked.push([atMs, endMs]) > 50) blocked.shift();
       lastIoMs = Math.max(lastIoMs, endMs);
       thread.atMs = runsAt(endMs);

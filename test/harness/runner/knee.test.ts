@@ -147,6 +147,36 @@ it('steps down if a trial with a full compaction fails, and names the check', as
   expect([knee.headroom.jobs > 480 / 1.42, knee.headroom.jobs <= 480]).toEqual([true, true]);
 });
 
+describe('a search whose full trials take five and a half minutes', () => {
+  const search = (truth: (isFull: boolean) => number) => {
+    let nowS = 0;
+    const trial = (scale, isFull) => server(truth(isFull))(scale).finally(() => (nowS += isFull ? 335 : 15));
+    const clock = { nowMs: () => 1000 * nowS };
+    return findKnee({ slo: parseSlo('p99<50ms'), ...steady(), clock, fullS: 330, trial });
+  };
+
+  it.each([1, 1.5, 3, 5, 8])('confirms a limit if the short trials are %d times too high', async (ratio) => {
+    const knee = await search((isFull) => 20 + 1500 / (isFull ? ratio : 1));
+    expect([knee.unconfirmed, knee.finding]).toEqual([null, undefined]);
+    expect([knee.maxRatePerS > 1500 / ratio / 1.45, knee.maxRatePerS <= 1500 / ratio]).toEqual([true, true]);
+  });
+
+  it('fails the normal rate if only a short trial sustains it', async () => {
+    expect((await search((isFull) => (isFull ? 110 : 250))).finding).toMatchObject({ verdict: 'fail', factor: 1 });
+  });
+});
+
+it('keeps a stall at a rate that other trials sustain', async () => {
+  let count = 0;
+  const reason = { metric: 'server.walFsyncMs.max', verdict: 'fail', text: 'stalled' };
+  const trial = async (scale) => ({
+    ...(await server(1_500)(scale)),
+    ...(++count === 3 && { miss: { reason, limit: 'disk', isLowerBound: false } }),
+  });
+  const { finding } = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial });
+  expect(finding).toMatchObject({ verdict: 'inconclusive', factor: 4 });
+});
+
 it.each([
   ['ci-200-jobs', 0.5],
   ['event-flood', 1],

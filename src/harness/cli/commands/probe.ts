@@ -113,7 +113,9 @@ export const probeCommand = defineCommand({
         if (!args.quiet) stderr.write(`wrote ${saveModel}\n`);
       });
     }
-    if (failures.length > 0) return EXIT.operationError;
+    const searchErrors = probes.flatMap(({ knee }) => knee?.error ?? []);
+    searchErrors.forEach(warn);
+    if (failures.length + searchErrors.length > 0) return EXIT.operationError;
     return verdictExitCode(result.verdict);
   },
 });

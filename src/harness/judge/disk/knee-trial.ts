@@ -1,11 +1,20 @@
-/** Decides whether a disk carried the load of one trial. Free space and the host's own checks do not depend on that load. */
-import { type Check, checksOf, type Probe } from '../../results/run/index.ts';
-import type { Miss } from '../knee-search.ts';
+/** Judges the trials of a probe's search. Free space and the host's own checks do not depend on their load. */
+import { type Check, checksOf, type Probe, type ProbeKnee, VERDICTS } from '../../results/run/index.ts';
+import { isClearFailure, type Miss, type Outcome, searchResult, type SearchResult } from '../knee-search.ts';
 import { lacksSamples, likelyVerdict } from './checks.ts';
 import { HOST_DOUBTS, isHostCheck } from './host.ts';
+import { isLongestCallStall, judgeLoadDependence, type LoadFindings } from './load-dependence.ts';
 
 export interface DiskMiss extends Miss {
   readonly check: Check;
+}
+
+export interface DiskTrial extends Omit<Outcome, 'fault'>, LoadFindings {
+  readonly isFull: boolean;
+  readonly miss: DiskMiss | undefined;
+  readonly probe: Probe;
+  /** The planned rates. Undefined if the trial replayed a profile. */
+  readonly writes: ProbeKnee['writes'];
 }
 
 const UNMEASURED = { limit: 'inconclusive', isLowerBound: true, isUnmeasured: true };
@@ -16,8 +25,8 @@ export function timingChecks(probe: Probe): Check[] {
 
 /** A short trial has too few samples for confidence, so its measured values decide. */
 export function findDiskMiss(probe: Probe, isFull: boolean): DiskMiss | undefined {
-  const unsafe = checksOf(probe).find(({ id, verdict }) => id === 'safety' && verdict === 'fail');
-  if (unsafe) return { check: unsafe, limit: 'disk', isLowerBound: false, isUnmeasured: true };
+  const unsafe = checksOf(probe).find(({ id, verdict }) => id === 'safety' && verdict !== 'pass');
+  if (unsafe) return { check: unsafe, ...UNMEASURED };
   // If an etcd starts on the disk, the probe protects it by not sending the load.
   if (probe.liveEtcd?.pacedToPerS) return { check: timingChecks(probe)[0]!, ...UNMEASURED };
   const check = timingChecks(probe).find(
@@ -29,4 +38,40 @@ export function findDiskMiss(probe: Probe, isFull: boolean): DiskMiss | undefine
   return Object.values<string | undefined>(HOST_DOUBTS).includes(check.doubt)
     ? { check, limit: 'machine', isLowerBound: true }
     : { check, ...UNMEASURED };
+}
+
+export function judgeTrial(trial: Pick<DiskTrial, 'scale' | 'isFull' | 'probe' | 'writes'>): DiskTrial {
+  const { probe, isFull, scale } = trial;
+  return { ...trial, miss: findDiskMiss(probe, isFull), ...judgeLoadDependence(probe, isFull && scale <= 1) };
+}
+
+/** A short trial counts only if it clearly failed. */
+export function diskSearchResult(history: readonly DiskTrial[]): SearchResult<DiskTrial> {
+  return searchResult(history.filter((trial) => trial.isFull || isClearFailure(trial)));
+}
+
+/**
+ * Returns the checks of the given load, which is the first trial. A worse check of a later trial replaces one if it does not depend on the
+ * load, or if that trial's load was no higher.
+ */
+export function combineChecks(history: readonly DiskTrial[]): Check[] {
+  const limitScale = diskSearchResult(history).headroom.factor;
+  const later = history.slice(1).flatMap((trial) => {
+    const { scale, isFull, miss, fault, probe } = trial;
+    const isWithinGiven = limitScale < scale && scale <= 1 && (isFull || isClearFailure(trial));
+    const isUnderAnyLoad = ({ id, verdict }: Check): boolean =>
+      id === 'host-pause' ? verdict === 'fail' : id === 'stall' && verdict === 'pass' && isLongestCallStall(probe);
+    return checksOf(probe)
+      .filter((check) => check === fault?.check || (isWithinGiven && check === miss?.check) || isUnderAnyLoad(check))
+      .map((check): Check => ({ ...check, trialFactor: scale }));
+  });
+  const rank = ({ verdict }: Check): number => VERDICTS.indexOf(verdict);
+  const worst = new Map(checksOf(history[0]!.probe).map((check) => [check.id, check]));
+  for (const check of later) {
+    const known = worst.get(check.id);
+    const isLonger = check.id === 'stall' && check.verdict === known?.verdict && check.measured! > known.measured!;
+    if (known === undefined || rank(check) < rank(known) || isLonger) worst.set(check.id, check);
+  }
+  const faultId = history.at(-1)!.fault?.check.id;
+  return [...worst.values()].sort((a, b) => rank(a) - rank(b) || Number(b.id === faultId) - Number(a.id === faultId));
 }

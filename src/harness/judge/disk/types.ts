@@ -24,6 +24,8 @@ export type DoubtCode =
   | 'coarse-clock'
   | 'unfinished'
   | 'interrupted'
+  | 'search-error'
+  | 'unclear-stall'
   | 'cpu-wait'
   | 'steal-time'
   | 'host-delays'

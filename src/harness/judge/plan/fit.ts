@@ -4,14 +4,14 @@ import { modelQuantileMs, type DiskModel, type Speed } from '../../../common/dis
 import { INSTANT_BYTES_PER_S } from '../../../common/disk-models/model.ts';
 import { type Resources, type Verdict, worstFirst } from '../../results/run/index.ts';
 import { firstTrue } from '../../results/stats/index.ts';
-import { judgeModel, type ModelRuling } from '../disk-models.ts';
+import { judgeModel } from '../disk-models.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Doubt } from '../disk/types.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { predictLatency } from './predicted-latency.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
-import { judgeMeasuredLimit, type LimitRuling } from './measured-limit.ts';
+import { diskState, type DiskState } from './disk-state.ts';
 import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S } from './need.ts';
 import { BACKEND_COMMITS_PER_S } from '../disk/writes.ts';
 
@@ -49,8 +49,7 @@ interface Shortfall {
 }
 
 export type FitRuling =
-  | ModelRuling
-  | LimitRuling
+  | DiskState['ruling']
   | Ruling<'beyond-limits', { verdict: Verdict }>
   | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
   | Ruling<
@@ -93,11 +92,11 @@ export function shortfalls(
   const isProbed = model.confidence === 'measured';
   const isVerified = isProbed && wasProbedFor(model, load);
   const { savedS: maxSavedS = MAX_BURST_BUCKET_S } = model;
-  const measured = judgeMeasuredLimit(model, load);
+  const { basis, ruling } = diskState(model, load);
   return RESOURCES.flatMap((resource) => {
     const has = resources[resource] ?? Infinity;
-    if (measured && resource !== 'sizeBytes')
-      return measured.verdict !== 'pass' && resource === (measured.limit.resource ?? 'iops')
+    if (basis !== 'estimated' && resource !== 'sizeBytes')
+      return basis === 'measured' && ruling.verdict !== 'pass' && resource === (ruling.limit.resource ?? 'iops')
         ? { resource, has, isAssumed: false }
         : [];
     const hasMargin = !isVerified && !(isProbed && resource === 'sizeBytes');
@@ -112,13 +111,13 @@ export function shortfallsWithNeeds(model: DiskModel, load: DiskLoad, sizeBytes:
     ...shortfall,
     // A volume can reach its measured limit although it has what the estimate asks for.
     needs:
-      model.volume?.limit && need[shortfall.resource] <= shortfall.has
+      (model.volume?.limit ?? model.volume?.failedAt) && need[shortfall.resource] <= shortfall.has
         ? Math.ceil(SAFETY_FACTOR * shortfall.has)
         : need[shortfall.resource],
   }));
 }
 
-/** Judges a disk against a load. A disk below the minimum fails. A measured limit replaces every estimate but that of the size. */
+/** Judges a disk against a load. A disk below the minimum fails. */
 export function judgeFit(
   model: DiskModel,
   load: DiskLoad,
@@ -128,12 +127,13 @@ export function judgeFit(
   const isProbed = model.confidence === 'measured';
   const has = knownResources(model, speed, sizeBytes);
   const { minimum } = diskNeed(load, model.savedS);
-  const byLimit = judgeMeasuredLimit(model, load);
+  const { basis, ruling: own } = diskState(model, load);
+  const isEstimated = basis === 'estimated';
   const checks = judgeDisk([{ has, minimum, doubts: isProbed ? probeDoubts(model) : [] }]).filter(
-    ({ id }) => !byLimit || id === 'size',
+    ({ id }) => isEstimated || id === 'size',
   );
   const lacks = shortfallsWithNeeds(model, load, sizeBytes, speed);
-  const others: FitRuling[] = byLimit ? [] : judgeRevocations(model, load);
+  const others: FitRuling[] = isEstimated ? judgeRevocations(model, load) : [];
   for (const check of checks) {
     // The checks allow for a probe's measurement error, but a product's limits are exact.
     const verdict = !isProbed && (check.measured ?? Infinity) < (check.needed ?? 0) ? 'fail' : check.verdict;
@@ -145,10 +145,10 @@ export function judgeFit(
     others.push({ id, verdict: 'inconclusive', measured, needed, unit: UNITS[resource] });
   }
   // The probe's own finding takes precedence.
-  const own = byLimit ?? judgeModel(model);
-  const all = isProbed && (byLimit ?? model.objection) ? [own, ...others] : [...others, own];
+  const all = isProbed && (!isEstimated || model.objection) ? [own, ...others] : [...others, own];
   const ruling = worstFirst(all)[0]!;
-  const syncP99Ms = Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speed.iops);
+  const atLimitMs = basis === 'measured' && own.verdict === 'pass' ? own.limit.conditions?.syncP99Ms : undefined;
+  const syncP99Ms = atLimitMs ?? Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speed.iops);
   return {
     verdict: ruling.verdict,
     // A report shows one fsync p99 per disk, which includes the wait for its IOPS limit.
@@ -208,15 +208,20 @@ export function maxGrowthFactor(isSupported: (factor: number) => boolean): numbe
 
 /** How much the cluster can grow before the disk is too slow. `loadAt` returns the load at a given growth factor. */
 export function growthFactor(model: DiskModel, loadAt: (factor: number) => WriteLoad): number | null {
-  const isTooSlow = judgeModel(model).verdict === 'fail';
   return maxGrowthFactor((factor) => {
     const load = loadAt(factor);
-    const byLimit = judgeMeasuredLimit(model, load);
-    return byLimit ? byLimit.verdict === 'pass' : !isTooSlow && hasMinimumSpeed(model, load);
+    const { basis, ruling } = diskState(model, load);
+    return basis === 'measured' ? ruling.verdict === 'pass' : !isTooSlow(model, load);
   });
 }
 
-export function hasMinimumSpeed(model: DiskModel, load: WriteLoad): boolean {
+/** Whether the disk fails under this load, whatever its size. */
+export function isTooSlow(model: DiskModel, load: WriteLoad): boolean {
+  const { basis, ruling } = diskState(model, load);
+  return ruling.verdict === 'fail' || (basis === 'estimated' && !hasMinimumSpeed(model, load));
+}
+
+function hasMinimumSpeed(model: DiskModel, load: WriteLoad): boolean {
   if (judgeRevocations(model, load).some(({ verdict }) => verdict === 'fail')) return false;
   const terms = { savedS: model.savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict };
   const speed = speedUnderLoad(model, load);

@@ -3,10 +3,10 @@ import { type DiskModel, isUnlisted, modelQuantileMs } from '../../../common/dis
 import type { Headroom, Resources } from '../../results/run/index.ts';
 import { judgeModel } from '../disk-models.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
-import { diskSpeed, hasMinimumSpeed, isProbablySlow, judgeRevocations, shortfalls } from './fit.ts';
+import { diskSpeed, isProbablySlow, isTooSlow, judgeRevocations, shortfalls } from './fit.ts';
 import { type cpuUse, SYSTEM_BYTES } from './instance.ts';
 import type { DiskLoad } from './load.ts';
-import { judgeMeasuredLimit } from './measured-limit.ts';
+import { diskState } from './disk-state.ts';
 
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
 export interface Use {
@@ -60,26 +60,28 @@ export function cpuGauge(cpus: number): Gauge {
 /** `sizeBytes` is Infinity if the size is unknown. */
 export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
   const ownLack = findOwnLack(model);
-  const isUnsuitable = ownLack !== undefined && !ownLack.isUnknown;
   const hasIopsLimit = Number.isFinite(diskSpeed(model).iops);
   const { limit } = model.volume ?? {};
-  const fails = (use: Use): boolean => {
-    const load = use.disk();
-    if (sizeBytes < load.sizing.minVolumeBytes) return true;
-    const byLimit = judgeMeasuredLimit(model, load);
-    return byLimit ? byLimit.verdict === 'fail' : isUnsuitable || !hasMinimumSpeed(model, load);
-  };
+  const fails = (use: Use): boolean => sizeBytes < use.disk().sizing.minVolumeBytes || isTooSlow(model, use.disk());
   return {
     findLack(use) {
       const load = use.disk();
-      const isMeasured = judgeMeasuredLimit(model, load) !== undefined;
-      // Above a search that ended early, the disk may carry more than its estimate.
-      const isAboveSearch = !isMeasured && limit?.isStrict === Boolean(load.isStrict);
-      if (!isMeasured && isUnsuitable) return { isUnknown: isAboveSearch };
+      const { basis, ruling } = diskState(model, load);
+      if (basis === 'estimated' && ruling.verdict === 'fail') return {};
       const lacks = shortfalls(model, load, sizeBytes);
       const { resource, isAssumed = false } = lacks.find((lack) => !lack.isAssumed) ?? lacks[0] ?? {};
       if (resource === 'sizeBytes') return { resource };
-      if (isMeasured) return resource && { resource: limit!.resource, isMeasured };
+      if (basis === 'untested') return { isUnknown: true };
+      if (basis === 'measured')
+        return (
+          resource && {
+            resource: ruling.limit.resource,
+            isMeasured: true,
+            isUnknown: ruling.verdict !== 'fail' && limit!.isLowerBound,
+          }
+        );
+      // Above a search that ended early, the disk may carry more than its estimate.
+      const isAboveSearch = limit?.isStrict === Boolean(load.isStrict);
       // More speed does not help a disk whose latency is in doubt.
       if (resource) return { resource: ownLack ? undefined : resource, isUnknown: isAssumed || isAboveSearch };
       if (judgeRevocations(model, load).length > 0) return {};

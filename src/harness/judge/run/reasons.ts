@@ -47,6 +47,7 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
       ? []
       : workloadAndDiskRulings(run).map((ruling) => settleByProbe(ruling, run))),
     !fault && diskModelRuling(run),
+    run.knee?.finding && { id: 'search-miss', metric: 'knee.finding', verdict: run.knee.finding.verdict },
   ];
   const [first, ...others] = worstFirst(all.filter((ruling) => typeof ruling === 'object'));
   return [first ?? NOTHING_MEASURED, ...others];

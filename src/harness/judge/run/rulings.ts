@@ -13,7 +13,7 @@ interface Confounded {
 /** `metric` is the path of the value in the run result. */
 export type RunRuling = Readonly<Pick<Reason, 'metric' | 'verdict' | 'isWarning' | 'isSettledByProbe'>> &
   (
-    | Ruling<'nothing-measured' | VolumeFault | 'audit' | 'modelled-fault' | 'no-fsyncs'>
+    | Ruling<'nothing-measured' | VolumeFault | 'audit' | 'modelled-fault' | 'search-miss' | 'no-fsyncs'>
     | Ruling<'cut-short', { shutDown: readonly string[] }>
     | Ruling<'probe' | 'workload-probe', { doubt: Check['doubt'] }>
     | Ruling<'unsafe-volume', { unsafe: DurabilityProblem }>

@@ -3,6 +3,7 @@ import { countBatchWrites } from '../../judge/disk/writes.ts';
 import { sum } from '../../results/stats/index.ts';
 import { type WeightedLatency, createWeightedLatency } from './compaction-weight.ts';
 import type { Compaction, OnCall, SampleBatch } from './load.ts';
+import { slowStepLog, type SlowStepLog } from './slow-steps.ts';
 
 /** The compactions of an hour. More would hide the curve of a chart. */
 const MAX_PERIODS = 12;
@@ -15,6 +16,7 @@ export interface CommitLog {
   compactions(): { count: number; totalMs: number };
   /** When the compactions ran. Undefined if there were too many. */
   periods(): Period[] | undefined;
+  readonly slow: SlowStepLog;
   count(): number;
   bytes(weight: number): number;
 }
@@ -24,14 +26,16 @@ export function commitLog(compaction: Compaction | undefined, onCommit: OnCall):
   const usual = { commits: 0, bytes: 0 };
   const compacting = { commits: 0, bytes: 0, totalMs: 0 };
   const periods: Period[] = [];
+  const slow = slowStepLog();
   let compactedAtMs: number | undefined;
   return {
     add(batch) {
-      for (const { atMs: toMs, syncMs, writeMs, bytes, isCompacting, isForced } of batch) {
+      for (const { atMs: toMs, syncMs, writeMs, bytes, writes = 1, isCompacting, isForced } of batch) {
         const ms = syncMs + writeMs;
         const part = isCompacting ? compacting : usual;
         latency.add(ms, part === compacting);
         onCommit(toMs, ms, part === compacting);
+        slow.add({ durationMs: ms, bytes, writes });
         part.commits += 1;
         part.bytes += bytes;
         if (part === compacting) {
@@ -48,6 +52,7 @@ export function commitLog(compaction: Compaction | undefined, onCommit: OnCall):
       totalMs: compacting.totalMs,
     }),
     periods: () => (periods.length > MAX_PERIODS ? undefined : [...periods]),
+    slow,
     count: () => usual.commits + compacting.commits,
     bytes: (weight) => usual.bytes + weight * compacting.bytes,
   };

@@ -43,7 +43,7 @@ export function commitsLoad(
     file.datasync();
     const syncMs = nowMs() - writtenMs;
     Atomics.store(backend, COMMITTING, 0);
-    return { writeMs: writtenMs - startMs, syncMs, switchMs: 0, bytes };
+    return { writeMs: writtenMs - startMs, syncMs, switchMs: 0, bytes, writes: pages.length + batch.length + 1 };
   };
   return {
     dueMs(atMs) {

@@ -108,6 +108,8 @@ export interface Sample {
   /** The time of a switch to the next segment in this sample; 0 if there was none. */
   readonly switchMs: number;
   readonly bytes: number;
+  /** The number of separate writes in a commit. */
+  readonly writes?: number;
   readonly isCompacting?: boolean;
   /** A lease revocation forced this commit. */
   readonly isForced?: boolean;

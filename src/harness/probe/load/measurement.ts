@@ -74,6 +74,7 @@ export interface Measurement {
   /** The latency of the concurrent backend commits. */
   readonly besideMs: Latency;
   readonly commits: number;
+  readonly slowCommits: NonNullable<Probe['slowCommits']>;
   readonly compaction: Probe['compaction'];
   /** The write throughput of the WAL and the backend together, in whole pages. */
   readonly writtenBytesPerS: number;
@@ -228,6 +229,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       switchMs: latencyFrom(switches),
       besideMs: commits.latency.weighed(weight),
       commits: commits.count(),
+      slowCommits: commits.slow.list(),
       compaction:
         share === 0
           ? undefined

@@ -59,7 +59,7 @@ export const member: Recipe = {
     // A probe runs the plan's burst every minute, but real bursts are too rare to add to the revision history.
     const { writesPerS } = plan ?? load;
     const commits = isWalOnly ? undefined : await commitsShape(context, schedule, databaseBytes, writesPerS);
-    if (commits && trial) await drainCredits(context, commits.directory, trial.drainS);
+    const slowDrainSteps = commits && trial && (await drainCredits(context, commits.directory, trial.drainS));
     const wal = { ...walShape(context), schedule: { ...schedule, backend: commits?.backend } };
     const extractTimings = ({ syncMs, besideMs, writeWaitMs }: Measurement): Partial<Probe> => ({
       walFsyncMs: syncMs,
@@ -105,6 +105,7 @@ export const member: Recipe = {
         ...(commits && {
           database: { sizeBytes: databaseBytes, quotaBytes: minQuotaFor(databaseBytes), isGiven: false },
           hiccups: countSlowCommits(main.besideMs),
+          slowCommits: main.slowCommits,
           ...definedOf({ compaction: main.compaction }),
         }),
         ...(commits &&
@@ -114,7 +115,7 @@ export const member: Recipe = {
               ...definedOf({ enduranceBytes: options.enduranceBytes }),
             },
           }),
-        ...definedOf({ traits: traits?.found ?? trial?.traits }),
+        ...definedOf({ traits: traits?.found ?? trial?.traits, slowDrainSteps }),
       },
     };
   },

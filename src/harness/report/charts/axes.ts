@@ -95,9 +95,12 @@ export function latencyLines({
       { type: 'line' },
       { x, y, color, strokeDash },
     ),
-    ...(points === undefined ? [] : [layer(data, point, { x, y, color, ...points })]),
+    ...(points === undefined ? [] : [layer(data, point, { x, y, color: { ...color, condition: MISSED }, ...points })]),
   ];
 }
+
+/** A point that did not pass has the color of the limit. */
+const MISSED = { test: 'datum.held === false', value: COLOR.fail };
 
 /** The legend of `latencyLines`. */
 export function linesLegend(labels: readonly string[], budgetMs?: number): LegendEntry[] {

@@ -68,7 +68,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
   return {
     title: `${name} by ${AXES[unit]}`,
     caption:
-      'Each mark is one trial: a circle passed all checks, and a cross did not. The line joins the full trials that decide the limit.',
+      'Each mark is one trial: a circle passed all checks, and a red cross did not. The line joins the full trials that decide the limit.',
     legend: linesLegend(labels, limitMs),
     description: lines.map(({ label, knee }) => `${label}: ${carriedText(knee)}.`).join(' '),
     height: 240,

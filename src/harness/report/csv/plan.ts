@@ -1,7 +1,7 @@
 /** The table of a plan. */
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import type { Reach } from '../../results/plan-limits.ts';
+import { isUnknownToday, type Reach } from '../../results/plan-limits.ts';
 import type { Headroom } from '../../results/run/index.ts';
 import { stepText } from '../describe/plan-limits.ts';
 import { HEADROOM_COLUMNS } from './probes.ts';
@@ -15,10 +15,10 @@ export function planTable(plan: Plan): CsvTable {
     Disk: ({ disk }) => disk,
     'Size (bytes)': ({ quotaBytes, memoryBytes }) => quotaBytes ?? memoryBytes,
     vCPUs: ({ cpus }) => cpus,
-    'Limit used (%)': ({ shareByMonth }) => toPercent(shareByMonth[0]),
+    'Limit used (%)': (limit) => (isUnknownToday(limit) ? undefined : toPercent(limit.shareByMonth[0])),
     ...columnsOfPart(HEADROOM_COLUMNS, reachAsHeadroom),
     Measured: ({ isMeasured }) => isMeasured,
-    'Runs out (UTC)': ({ day }) => day,
+    'Runs out (UTC)': (limit) => (isUnknownToday(limit) ? undefined : limit.day),
     'Fails above (multiple)': ({ failsAbove }) => failsAbove?.growthFactor,
     'Fails above (jobs)': ({ failsAbove }) => failsAbove?.jobs,
     'Fails above (nodes)': ({ failsAbove }) => failsAbove?.nodes,

@@ -14,12 +14,18 @@ export function probedFsyncP99Ms(probe: Probe): number | null {
   return checkedValue(probe, 'wal-fsync') ?? diskFsyncMs(probe).p99;
 }
 
-export const HEADROOM_COLUMNS: Columns<Omit<Headroom, 'limit'>> = {
-  'Max load (multiple)': ({ factor }) => factor,
-  'Max load (jobs)': ({ jobs }) => jobs,
-  'Max load (nodes)': ({ nodes }) => nodes,
-  'Max load is a lower bound': ({ isLowerBound }) => isLowerBound,
-};
+type MaxLoad = Omit<Headroom, 'limit'>;
+
+/** A lower bound of 0 means that the max load is unknown. */
+export const HEADROOM_COLUMNS = columnsOfPart<MaxLoad, MaxLoad>(
+  {
+    'Max load (multiple)': ({ factor }) => factor,
+    'Max load (jobs)': ({ jobs }) => jobs,
+    'Max load (nodes)': ({ nodes }) => nodes,
+    'Max load is a lower bound': ({ isLowerBound }) => isLowerBound,
+  },
+  (load) => (load.isLowerBound && (load.jobs ?? load.nodes ?? load.factor) === 0 ? undefined : load),
+);
 
 const PROBE_COLUMNS: Columns<Probe> = {
   'Started (UTC)': ({ startedAt }) => startedAt,

@@ -2,10 +2,20 @@
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { type ValidatedLimit, exceededValidatedLimit } from '../../judge/plan/limits.ts';
 import type { Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth, formatMs, formatPercent } from '../../results/run/index.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatMs,
+  formatPercent,
+  formatSeconds,
+} from '../../results/run/index.ts';
 import type { Fact, Item } from '../blocks.ts';
 import { lookUpWording, type Wording } from '../../wording/wording.ts';
 import { headroomText } from '../../wording/load.ts';
+import { jobDurationSuffix } from '../../wording/probe-knee.ts';
+import { joined } from './parts.ts';
 import { growthFactor } from './plan-growth.ts';
 
 const EXTRAPOLATION_TEXTS: Wording<ValidatedLimit, string> = {
@@ -59,10 +69,21 @@ export function slowNetworkText({ network }: Plan): string | undefined {
 
 export function testedFact(plan: Plan): Fact {
   const { headroom } = plannedSize(plan).order;
-  const probed =
-    plan.measuredLimit &&
-    `The volume carries ${plan.measuredLimit.text}, which overrides the estimated IOPS and throughput.`;
-  return ['Tested', headroom ? `The run sustained ${headroomText(headroom)}` : probed];
+  return ['Tested', headroom ? `The run sustained ${headroomText(headroom)}` : measuredLimitText(plan)];
+}
+
+/** Undefined if the disk has no measured limit, or has a fault that the limit does not replace. */
+function measuredLimitText({ measuredLimit }: Plan): string | undefined {
+  if (!measuredLimit?.growthFactor) return undefined;
+  const { jobDurationS, databaseBytes, drainedS } = measuredLimit.conditions ?? {};
+  return joined(
+    [
+      `The volume carries ${measuredLimit.text}${jobDurationSuffix(jobDurationS)}, which overrides the estimated IOPS and throughput.`,
+      databaseBytes !== undefined && `That limit applies to a database of up to about ${formatBytes(databaseBytes)}.`,
+      drainedS !== undefined && `Burst credits that last over ${formatSeconds(drainedS)} would make it too high.`,
+    ],
+    ' ',
+  );
 }
 
 /** The database size decides the memory, the instance and the volume, so its largest uncertainty is also that of the cost. */

@@ -74,7 +74,7 @@ function recommendationText(plan: Plan, chosen: DiskOption): string {
   const { tiedWith = [] } = plannedSize(plan).order;
   if (chosen.verdict !== 'pass') return probeFirstText(plan, chosen, tiedWith);
   const scope = comparesAllDisks(plan) && /^(gp|io)\d/.test(chosen.name) ? ' on AWS' : '';
-  return `Recommended${scope}: ${OR.format([chosen.name, ...tiedWith])}, sufficient ${horizonText(plan)} ${basisText(chosen)}.`;
+  return `Recommended${scope}: ${OR.format([chosen.name, ...tiedWith])}, sufficient ${horizonText(plan)} ${basisText(plan, chosen)}.`;
 }
 
 function sizeCaveat(plan: Plan): string | undefined {

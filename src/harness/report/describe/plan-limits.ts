@@ -2,7 +2,7 @@
 import { currentVolume, plannedSize, recommendedDisk } from '../../judge/plan/chosen.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import { SAFETY_FACTOR } from '../../judge/plan/need.ts';
-import { type Limit, MAX_MONTHS_PAST_HORIZON, type NextStep } from '../../results/plan-limits.ts';
+import { isUnknownToday, type Limit, MAX_MONTHS_PAST_HORIZON, type NextStep } from '../../results/plan-limits.ts';
 import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatCount, formatNumber, formatSeconds, pluralize } from '../../results/run/index.ts';
 import { reachedSize, reachText, RESOURCE_NAMES } from '../../wording/plan-limits.ts';
@@ -43,7 +43,9 @@ export function stepText(plan: Plan, step: NextStep): string {
   return `${action} (${price === 0 ? 'free' : `+${formatMoney(Math.ceil(price), plan, 0)}/month`})`;
 }
 
-function dateText(plan: Plan, { day, isLowerBound }: Limit): string {
+function dateText(plan: Plan, limit: Limit): string {
+  if (isUnknownToday(limit)) return 'unknown';
+  const { day, isLowerBound } = limit;
   const month = forecastMonth(plan, day);
   if (month === 'now') return isLowerBound ? 'unknown' : month;
   if (month !== undefined) return isLowerBound ? `after ${month}` : month;
@@ -97,9 +99,10 @@ export function limitsTable(plan: Plan, { hasSteps = true } = {}): DataTable | u
   const rows = limits.map((limit) => [
     {
       text: hasSteps ? `${RESOURCE_NAMES[limit.resource]}: ${capacityText(limit)}` : RESOURCE_NAMES[limit.resource],
-      ...(hasSteps && limit.day !== null && limit.day <= horizon.until && { mark: 'warning' as const }),
+      ...(hasSteps &&
+        (limit.day === null ? isUnknownToday(limit) : limit.day <= horizon.until) && { mark: 'warning' as const }),
     },
-    shareText(limit.isLowerBound && limit.day === horizon.from ? undefined : limit.shareByMonth[0]),
+    shareText(isUnknownToday(limit) ? undefined : limit.shareByMonth[0]),
     carriesText(limit),
     dateText(plan, limit),
     failureText(limit),

@@ -70,10 +70,13 @@ export function memoryFact(plan: Plan, isDetailed = false): Fact {
     addMemoryAtBytes,
     newerMemoryLimitBytes = memoryLimitBytes,
     newerAddMemoryAtBytes,
+    sizing,
   } = plannedSize(plan).order;
   if (memoryLimitBytes === undefined) return ['Memory', undefined];
   const scope = (bytes: number | undefined): string =>
-    bytes === undefined || isThresholdForHost(plan) ? '' : `, for a database of up to ${formatBytes(bytes)}`;
+    bytes === undefined || bytes >= sizing.quotaBytes || isThresholdForHost(plan)
+      ? ''
+      : `, for a database of up to ${formatBytes(bytes)}`;
   const limit = `${formatBytes(memoryLimitBytes)} as a container limit${scope(addMemoryAtBytes)}`;
   const newer = `${formatBytes(newerMemoryLimitBytes!)} is enough for etcd 3.6 or later${scope(newerAddMemoryAtBytes)}`;
   return ['Memory', isDetailed && newerMemoryLimitBytes !== memoryLimitBytes ? `${limit}. ${newer}.` : limit];

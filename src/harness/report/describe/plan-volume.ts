@@ -5,10 +5,19 @@ import { isProbablySlow } from '../../judge/plan/fit.ts';
 import { SAFETY_FACTOR } from '../../judge/plan/need.ts';
 import { SYNC_MS, UNTHROTTLED_MS } from '../../judge/plan/predicted-latency.ts';
 import type { DiskOption, Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth, formatMs, type Resources } from '../../results/run/index.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatSeconds,
+  formatMs,
+  type Resources,
+} from '../../results/run/index.ts';
 import { smallVolumeText } from '../../wording/sizing.ts';
 import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
+import { MIN_FULL_PROBE_S } from './probe-summary.ts';
 import { AND, joined, roughly, OR } from './parts.ts';
 import { formatMoney } from './plan-cost.ts';
 import { horizonText } from './plan-growth.ts';
@@ -33,7 +42,7 @@ export function currentVolumeText(plan: Plan): string | undefined {
   const { lacks } = order.present;
   if (lacks.every(({ isAssumed }) => isAssumed)) {
     if (disk.verdict === 'fail') return undefined;
-    if (disk.verdict === 'pass') return `${disk.name} is sufficient ${horizonText(plan)} ${basisText(disk)}.`;
+    if (disk.verdict === 'pass') return `${disk.name} is sufficient ${horizonText(plan)} ${basisText(plan, disk)}.`;
     return probeFirstText(plan, disk);
   }
   const when = dueText(plan, order.present.growthFactor ?? Infinity);
@@ -77,7 +86,10 @@ export function probeFirstText(plan: Plan, disk: DiskOption, tiedWith: readonly 
 }
 
 /** Even on a probed disk, the workload is an estimate. */
-export function basisText({ confidence, reason }: DiskOption): string {
+export function basisText({ measuredLimit }: Plan, { confidence, reason }: DiskOption): string {
+  const { trialS = Infinity } = measuredLimit?.conditions ?? {};
+  if (reason === 'measured-limit' && trialS < MIN_FULL_PROBE_S)
+    return `(provisional: its limit was measured with trials of only ${formatSeconds(Math.round(trialS))})`;
   if (reason === 'measured-limit') return '(within its measured limit)';
   return confidence === 'measured' ? '(estimated from its probe)' : '(estimated, not measured)';
 }

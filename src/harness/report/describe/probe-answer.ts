@@ -79,7 +79,7 @@ export function probeReasons(probe: Probe): Item[] {
   const checks = checksOf(probe).map((check): Item => ({
     mark: checkMark(check),
     text:
-      check.id === 'wal-fsync' && check.quietShare === undefined
+      check.id === 'wal-fsync' && (check.quietShare ?? check.trialFactor) === undefined
         ? `${p99CheckText(check, p99Name(probe))}${interval}.`
         : `${check.text}.`,
     aside: `Source: ${check.source}.`,

@@ -1,11 +1,12 @@
 /** Describes the largest load that a disk carries. */
 import { timingLimitsMs, timingOf } from '../../judge/disk/checks.ts';
+import { timingChecks } from '../../judge/disk/knee-trial.ts';
 import { buildProbeLimits } from '../../judge/disk/probe.ts';
 import { stallLimitMs } from '../../judge/disk/stalls.ts';
 import type { CheckId } from '../../judge/disk/types.ts';
-import { formatSeconds, type Probe } from '../../results/run/index.ts';
+import { checksOf, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { checkNames } from '../../wording/disk-checks.ts';
-import { carriedText, kneeSentences } from '../../wording/probe-knee.ts';
+import { carriedText, jobDurationSuffix, kneeSentences, loadText } from '../../wording/probe-knee.ts';
 import { type Blocks, chart, type DataTable, type Item, section } from '../blocks.ts';
 import { latencyBySizeChart } from '../charts/latency-by-size.ts';
 import { SERIES } from '../charts/draw.ts';
@@ -21,6 +22,22 @@ interface NamedProbe {
 /** The answer and what limits it, or nothing if the probe did not search. */
 export function kneeTexts({ knee, load }: Probe, subject: string): string[] {
   return knee ? kneeSentences(knee, subject, load?.isDefault) : [];
+}
+
+/** Whether the limit can be the headline: it covers a load that passed, or is below one whose latency did not. */
+export function isExplainedByLimit(probe: Probe): boolean {
+  const factor = probe.knee?.headroom.factor ?? 0;
+  if (probe.verdict === 'pass') return factor >= 1;
+  return factor > 0 && factor < 1 && timingChecks(probe).includes(checksOf(probe)[0]);
+}
+
+/** Names the rows that are not from the first probe. */
+export function trialNotes(probe: Probe): Item[] {
+  return checksOf(probe).flatMap(({ id, trialFactor }) =>
+    trialFactor === undefined
+      ? []
+      : { text: `${checkNames(id).name} is from a later trial with ${loadText(trialFactor, probe.knee?.size)}.` },
+  );
 }
 
 /** A local drive has no burst credits. */
@@ -50,8 +67,10 @@ const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
 export function kneeTable(disks: readonly NamedProbe[]): DataTable | undefined {
   const rows = listSearches(disks).map(({ label, knee }) => [
     label,
-    carriedText(knee),
-    (knee.headroom.isLowerBound ? SEARCH_ENDS[knee.headroom.limit] : knee.check && checkNames(knee.check).name) ?? '–',
+    carriedText(knee) + (knee.headroom.factor > 0 ? jobDurationSuffix(knee.size?.jobDurationS) : ''),
+    (knee.headroom.isLowerBound && !knee.fault
+      ? SEARCH_ENDS[knee.headroom.limit]
+      : knee.check && checkNames(knee.check).name) ?? '–',
   ]);
   return rows.length === 0 ? undefined : { columns: ['Disk', 'Carries', 'Limited by'], rows };
 }

@@ -24,21 +24,27 @@ import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type Ro
 import { joined, fractionOf } from './parts.ts';
 import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
 import { hostProblem, quietCallsNote } from './probe-host.ts';
-import { creditsNote, kneeTexts } from './probe-knee.ts';
+import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
 import { recipeView } from './probe-recipes.ts';
 
 export function probeSummary(
   probe: Probe,
 ): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> & Pick<AnswerBlock, 'detail'> {
-  const [answer, ...limits] = kneeTexts(probe, probe.path);
   return {
     verdict: probe.verdict,
-    text: answer ?? probeSentence(probe),
-    ...(answer && { detail: [...limits, `With the given load, the volume ${probeOutcome(probe)}.`].join(' ') }),
+    ...probeHeadline(probe),
     groups: checkGroups(probeRowsByGroup(probe)),
     notes: [...probeNotes(probe), ...rowNotes(probe)],
     next: nextLines(probe.verdict, testedText(probe), probe.next),
   };
+}
+
+function probeHeadline(probe: Probe): Pick<AnswerBlock, 'text' | 'detail'> {
+  if (probe.knee === undefined) return { text: probeSentence(probe) };
+  if (!isExplainedByLimit(probe))
+    return { text: probeSentence(probe), detail: kneeTexts(probe, 'The volume').join(' ') };
+  const [answer, ...limits] = kneeTexts(probe, probe.path);
+  return { text: answer!, detail: [...limits, `With the given load, the volume ${probeOutcome(probe)}.`].join(' ') };
 }
 
 /** Puts the next step on its own line, unless the probe passed. */
@@ -90,7 +96,7 @@ function requirementsText({ plan, budget }: Probe): string {
 }
 
 /** The default duration of a probe, less a margin for rounding. */
-const MIN_FULL_PROBE_S = 59;
+export const MIN_FULL_PROBE_S = 59;
 
 /** A probe shorter than the default can miss stalls and compactions. A recipe with several steps stores the duration of only one. */
 function shortProbeText(probe: Probe): string | undefined {
@@ -237,6 +243,7 @@ export function probeNotes(probe: Probe): Item[] {
     ...checksWithoutRow.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
     ...[recipeView(probe).headline, neighbourText(probe)].flatMap((text) => (text === undefined ? [] : { text })),
     ...listCauses(probe).map((text) => ({ text })),
+    ...trialNotes(probe),
     ...creditsNote(probe),
     ...quietCallsNote(probe),
     ...warnings

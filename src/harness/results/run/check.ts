@@ -58,6 +58,8 @@ export const CheckSchema = storedObject({
   provision: storedObject({ iops: quantity.optional(), mibPerS: quantity.optional() }).optional(),
   /** Set if `measured` leaves out calls that the host delayed: the share of the remaining ones. */
   quietShare: quantity.optional(),
+  /** Set if the check is that of a trial of --find-knee: its load, as a multiple of the given one. */
+  trialFactor: quantity.optional(),
 });
 export type Check = z.infer<typeof CheckSchema>;
 

@@ -9,6 +9,18 @@ const quantity = z.number().nonnegative();
 export const JobLoadSchema = storedObject({ jobs: quantity, jobDurationS: quantity.optional(), burstFactor: quantity });
 export type JobLoad = z.infer<typeof JobLoadSchema>;
 
+/** A slow commit or write, and how long it would have taken at the speed of the next one. */
+export const SlowStepSchema = storedObject({ durationMs: quantity, expectedMs: quantity });
+export type SlowStep = z.infer<typeof SlowStepSchema>;
+
+const WritesSchema = storedObject({
+  writesPerS: quantity,
+  walBytesPerS: quantity,
+  burstWritesPerS: quantity,
+  burstWalBytesPerS: quantity,
+  burstRevocationsPerS: quantity.optional(),
+});
+
 const HeadroomSchema = storedObject({
   /** The highest load that passed, as a multiple of the given load. 0 if no trial passed. */
   factor: quantity,
@@ -32,7 +44,11 @@ const HeadroomSchema = storedObject({
 export const ProbeKneeSchema = storedObject({
   headroom: HeadroomSchema,
   /** The given load as a cluster size. Absent for other workloads. */
-  size: storedObject({ unit: z.enum(['jobs', 'nodes']), count: quantity }).optional(),
+  size: storedObject({
+    unit: z.enum(['jobs', 'nodes']),
+    count: quantity,
+    jobDurationS: quantity.optional(),
+  }).optional(),
   /** The time limit or an interrupt ended the search before its bounds were close. */
   isUnfinished: z.boolean().optional(),
   durationS: quantity,
@@ -41,14 +57,15 @@ export const ProbeKneeSchema = storedObject({
   /** The id of the check that a higher load missed, and the code of its remedy. */
   check: z.string().optional(),
   remedy: z.string().optional(),
-  /** The writes of the highest load that passed. */
-  writes: storedObject({
-    writesPerS: quantity,
-    walBytesPerS: quantity,
-    burstWritesPerS: quantity,
-    burstWalBytesPerS: quantity,
-    burstRevocationsPerS: quantity.optional(),
-  }).optional(),
+  /** A finding that no lighter load avoids. Such a disk has no limit. */
+  fault: z.enum(['durability', 'sleep', 'stall']).optional(),
+  /** The error that ended the search, such as a full volume. */
+  error: z.string().optional(),
+  /** The writes of the highest load that passed, and of the lowest that clearly failed. */
+  writes: WritesSchema.optional(),
+  failedWrites: WritesSchema.optional(),
+  /** The trial that confirmed the limit. */
+  confirmedBy: storedObject({ trialS: quantity, databaseBytes: quantity, syncP99Ms: quantity }).optional(),
   /** All trials in the order in which they ran, starting with the given load. */
   points: z.array(
     storedObject({
@@ -75,6 +92,8 @@ export const KneeSchema = storedObject({
   unconfirmed: z.enum(['duration', 'no-compaction', 'unpaced', 'space', 'time']).nullable().optional(),
   /** The check that a higher rate missed, with its value. */
   miss: z.string().optional(),
+  /** A trial's miss that also applies to the normal rate, and so to the run's verdict. */
+  finding: storedObject({ verdict: VerdictSchema, factor: quantity, miss: z.string() }).optional(),
   /** The trials had these bursts instead of the profile's phases. */
   jobLoad: JobLoadSchema.optional(),
   /** The search stopped early, so its result is coarser than usual, and not confirmed by repeats. */

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { HostDelaysSchema } from './host-delays.ts';
-import { JobLoadSchema, ProbeKneeSchema } from './knee.ts';
+import { JobLoadSchema, ProbeKneeSchema, SlowStepSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
 import { SizingSchema } from './sizing.ts';
 import { storedObject } from './stored-object.ts';
@@ -357,6 +357,10 @@ export const ProbeSchema = storedObject({
   compaction: CompactionSchema.optional(),
   /** The commits that took a heartbeat interval or longer, and those that reached their limit. */
   hiccups: storedObject({ count: z.int().nonnegative(), slowedCommits: z.int().nonnegative() }).optional(),
+  /** The worst of those commits. Releases up to 1.6.0 did not store them. */
+  slowCommits: z.array(SlowStepSchema).optional(),
+  /** The same for the writes that use up burst credits before a trial of --find-knee. */
+  slowDrainSteps: z.array(SlowStepSchema).optional(),
   database: ProbedDatabaseSchema.optional(),
   /** The sizing that free space is checked against. Releases up to 1.2.0 did not store it. */
   sizing: SizingSchema.optional(),

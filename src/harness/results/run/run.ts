@@ -79,7 +79,11 @@ const TargetSchema = storedObject({
   /** How reliable the disk model's latencies are. */
   diskModelConfidence: z.enum(['measured', 'high', 'medium', 'low']).optional(),
   /** Why the real disk behind the model failed its probe, and under which profile. */
-  diskModelFault: storedObject({ text: z.string(), profile: z.string().optional() }).optional(),
+  diskModelFault: storedObject({
+    text: z.string(),
+    profile: z.string().optional(),
+    isDurabilityUnknown: z.boolean().optional(),
+  }).optional(),
   /** The noisy neighbor that shared the members' disk or disk model. */
   neighbour: z.string().optional(),
   /** The members run on one host, so their peer RTT does not reflect a real network. */

@@ -8,6 +8,7 @@ import {
   pluralize,
   formatCount,
   formatMs,
+  formatNumber,
   formatQuantity,
   formatPercent,
 } from '../../results/run/index.ts';
@@ -67,8 +68,21 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
     };
   },
   'modelled-fault': ({ verdict }, { target }) => ({
-    note: `The disk behind this model failed its probe: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
+    note: target.diskModelFault!.isDurabilityUnknown
+      ? `The disk behind this model may not store data durably: ${target.diskModelFault!.text}.`
+      : `The disk behind this model failed its probe: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
   }),
+  'search-miss': ({ verdict }, { knee }) => {
+    const { factor, miss } = knee!.finding!;
+    if (verdict === 'fail')
+      return {
+        note: `The workload is over the measured limit. A trial at ${formatNumber(factor)}× its request rate failed: ${miss}.`,
+      };
+    return {
+      note: `A trial at ${formatNumber(factor)}× the request rate stalled, although a similar load passed: ${miss}.`,
+      next: 'To check the disk for stalls, run: etcdmark probe DIRECTORY --duration 30m',
+    };
+  },
   'unsafe-volume': ({ unsafe }) => ({
     note: `${describeDurabilityProblem(unsafe).text}.`,
     next: describeDurabilityProblem(unsafe).next,

@@ -1,0 +1,61 @@
+/** Adds the fields that models up to 1.6.0 lack. Those kept their findings only as text. */
+import { definedOf } from '../base/defined.ts';
+import type { DiskModel, MeasuredLimit } from './model.ts';
+
+const DURABILITY_DOUBT = /filesystem$|cache flushes|does not reach the disk|cache acknowledges/;
+/** A latency failure took the place of the doubt about these volume classes. */
+const VOLATILE_CLASS =
+  /^(tmpfs|ramfs|ram-disk|overlay|nfs|cifs|smb3?|9p|virtiofs|fuse\S*|ceph|glusterfs|lustre|beegfs|gpfs|afs) at /;
+const LOAD_MISS = /^(WAL fsync|Backend commit|Write latency) p99|too close to|too few samples|was interrupted/;
+
+/** Assumed: the search covered etcd's default quota, or 20 minutes of its writes, which is about twice their history. */
+const [MIN_DATABASE_BYTES, DATABASE_WRITES_S] = [2 * 2 ** 30, 1200];
+/** A failing probe could stop after this long, so a longer one says nothing about the trials. */
+const EARLY_STOP_S = 29;
+
+const UNKNOWN_END = {
+  verdict: 'inconclusive',
+  text: 'this model from etcdmark 1.6.0 does not show whether a stall ended its search, so repeat probe --find-knee',
+} as const;
+
+export function upgradeModel(model: DiskModel): DiskModel {
+  const { objection, volume } = model;
+  const isDoubted = objection?.verdict === 'inconclusive' && DURABILITY_DOUBT.test(objection.text);
+  const known: DiskModel = isDoubted ? { ...model, objection: { ...objection, kind: 'durability' } } : model;
+  if (volume?.limit === undefined || volume.limit.conditions) return known;
+  const { limit } = volume;
+  const { text, isStrict, resource, failedFactor, writes } = limit;
+  const databaseBytes = Math.max(MIN_DATABASE_BYTES, DATABASE_WRITES_S * writes.walBytesPerS);
+  const failedAt =
+    failedFactor === undefined
+      ? undefined
+      : {
+          text,
+          isStrict,
+          resource,
+          writesPerS: failedFactor * writes.writesPerS,
+          walBytesPerS: failedFactor * writes.walBytesPerS,
+        };
+  return {
+    ...known,
+    ...definedOf({ objection: upgradeObjection(known, limit) }),
+    volume: { ...volume, failedAt, limit: { ...limit, conditions: { databaseBytes, trialS: deriveTrialS(model) } } },
+  };
+}
+
+/** A failure was the load's only if the search named the resource that ran out. */
+function upgradeObjection(
+  { objection, title }: DiskModel,
+  { resource, failedFactor }: MeasuredLimit,
+): DiskModel['objection'] {
+  if (resource === undefined && failedFactor !== undefined) return objection ?? UNKNOWN_END;
+  const isLoad = objection && LOAD_MISS.test(objection.text) && !VOLATILE_CLASS.test(title);
+  return isLoad ? { ...objection, kind: 'load' } : objection;
+}
+
+/** Full trials took as long as the first probe. */
+function deriveTrialS({ sources, latency, objection }: DiskModel): number | undefined {
+  const samples = Number(/(\d+) samples$/.exec(sources[0] ?? '')?.[1]);
+  const probedS = latency.kind === 'measured' ? samples / latency.tables[0]!.ratePerS : NaN;
+  return probedS < (objection?.verdict === 'fail' ? EARLY_STOP_S : Infinity) ? probedS : undefined;
+}

@@ -1,0 +1,73 @@
+/** What a disk's model says about one load. The verdict, the shortfalls and the limits all start from this state. */
+import type { DiskModel } from '../../../common/disk-models/index.ts';
+import type { MeasuredLimit } from '../../../common/disk-models/model.ts';
+import type { Verdict } from '../../results/run/index.ts';
+import { judgeModel, type ModelRuling } from '../disk-models.ts';
+import type { Ruling } from '../ruling.ts';
+import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
+
+/** Allows for rounding, so that the measured cluster itself is within its limit. */
+const RATE_TOLERANCE = 1.001;
+/** Assumed: the database only lengthens compactions, and a limit is no more precise than this. */
+const DATABASE_TOLERANCE = 1.2;
+/** Below 30 random writes/s, over 1% of fsyncs follow a rest of 100 ms. This has a plan's safety factor. */
+const MIN_AWAKE_WRITES_PER_S = 60;
+
+export type LimitRuling = Ruling<
+  'measured-limit',
+  { verdict: Verdict; limit: Pick<MeasuredLimit, 'text' | 'resource' | 'conditions'> }
+>;
+export type UntestedRuling = Ruling<'larger-database' | 'sleeps', { verdict: 'inconclusive'; measured: number }>;
+
+export type DiskState =
+  /** A search decides, and replaces the estimates of IOPS and throughput. */
+  | { readonly basis: 'measured'; readonly ruling: LimitRuling }
+  /** The probe did not cover this load, and no estimate can. */
+  | { readonly basis: 'untested'; readonly ruling: UntestedRuling }
+  /** The ruling applies under any load, and the estimates can only make it worse. */
+  | { readonly basis: 'estimated'; readonly ruling: ModelRuling };
+
+type Load = WriteLoad & Partial<Pick<DiskLoad, 'databaseBytes'>>;
+
+export function diskState(model: DiskModel, load: Load): DiskState {
+  const own = judgeModel(model);
+  const searched = compareWithSearch(model, load);
+  // Without an objection, the model's latencies are those of a load that the search has judged.
+  const dependsOnLoad = model.objection ? model.objection.kind === 'load' : own.id !== 'stall';
+  if (searched && (dependsOnLoad || (searched.ruling.verdict === 'fail' && own.verdict !== 'fail'))) return searched;
+  const { wakeUpMs } = model.volume ?? {};
+  if (own.verdict === 'pass' && wakeUpMs !== undefined && load.writesPerS < MIN_AWAKE_WRITES_PER_S)
+    return { basis: 'untested', ruling: { id: 'sleeps', verdict: 'inconclusive', measured: wakeUpMs } };
+  return { basis: 'estimated', ruling: own };
+}
+
+/**
+ * A load fails if its writes and bytes both reach a clear failure, and passes if nothing exceeds the confirmed limit. Returns undefined if
+ * the search says nothing about the load.
+ */
+function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load: Load): DiskState | undefined {
+  const { isStrict = false, databaseBytes = 0 } = load;
+  const measured = (verdict: Verdict): DiskState => ({
+    basis: 'measured',
+    ruling: { id: 'measured-limit', verdict, limit: limit ?? failedAt! },
+  });
+  const failure = isStrict || !failedAt?.isStrict ? failedAt : undefined;
+  if (
+    failure &&
+    (['writesPerS', 'walBytesPerS'] as const).every((rate) => RATE_TOLERANCE * load[rate] >= failure[rate])
+  )
+    return measured('fail');
+  if (limit === undefined) return undefined;
+
+  const writes = writeRatesWithBursts(load);
+  const rates = Object.keys(limit.writes) as (keyof MeasuredLimit['writes'])[];
+  if (rates.some((rate) => (writes[rate] ?? 0) > RATE_TOLERANCE * limit.writes[rate])) {
+    const isOpen = (limit.isLowerBound && !failure) || (limit.isStrict && !isStrict);
+    return isOpen ? undefined : measured('inconclusive');
+  }
+  if (isStrict && !limit.isStrict) return undefined;
+  const testedBytes = limit.conditions?.databaseBytes ?? Infinity;
+  if (databaseBytes <= DATABASE_TOLERANCE * testedBytes) return measured('pass');
+  if (limit.isLowerBound && !failure) return undefined;
+  return { basis: 'untested', ruling: { id: 'larger-database', verdict: 'inconclusive', measured: testedBytes } };
+}

@@ -1,0 +1,201 @@
+/** Follows one simulated disk through the probe, the search, the saved model, the plan, the grid and the CSV. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, describe, expect, it } from 'vitest';
+import { DiskError } from '../../../src/common/base/disk.ts';
+import { serializeModel } from '../../../src/common/disk-models/index.ts';
+import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
+import { buildGrid } from '../../../src/harness/judge/disk-grid.ts';
+import { planTable } from '../../../src/harness/report/csv/plan.ts';
+import { probesTable } from '../../../src/harness/report/csv/probes.ts';
+import { probeSummary } from '../../../src/harness/report/describe/probe-summary.ts';
+import { runProbeWithKnee } from '../../../src/harness/tasks/probe-knee.ts';
+import { describedLoad } from '../../../src/harness/tasks/probed-load.ts';
+import { runCli } from '../../support/cli.ts';
+import { RUN } from '../judge/gate/runs.ts';
+import { limitedTo, virtualProbe } from './virtual-probe.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'etcdmark-evidence-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const search = (disk, jobs = 100, options = {}) => {
+  const load = describedLoad({ profile: [], set: [['jobs', String(jobs)]] }, {});
+  return virtualProbe({ disk }, { ...load, durationS: 15, searchS: 180, ...options }, runProbeWithKnee);
+};
+
+async function plan(model, jobs, ...words) {
+  const file = join(directory, 'model.json');
+  writeFileSync(file, serializeModel(model));
+  return JSON.parse(
+    (await runCli(['plan', '--json', `--jobs=${jobs}`, '--months=0', `--disk=${file}`, ...words])).stdout,
+  );
+}
+
+const save = (probe) => modelFromProbe(probe, 'model.json');
+const rowsOf = ([header, ...rows]) => rows.map((row) => Object.fromEntries(header.map((name, i) => [name, row[i]])));
+const diskRow = (planned) => rowsOf(planTable(planned)).find(({ Resource }) => Resource === 'disk');
+
+/** The grid's verdict after a simulated run that passed. */
+function gridVerdict(planned) {
+  const run = { ...RUN, target: { ...RUN.target, diskModel: 'model.json' } };
+  return buildGrid({ disks: [{ model: 'model.json', verdict: 'pass', run }], plan: planned }).rows[0].verdict;
+}
+
+const stalling =
+  (fromS, everyS, lengthMs = 2000) =>
+  ({ atMs }) =>
+    atMs < 1000 * fromS ? 0 : Math.max(0, lengthMs - ((atMs - 1000 * fromS) % (1000 * everyS)));
+const FAULTS = {
+  none: () => () => 0,
+  stall: (fromS) => stalling(fromS, 37),
+  sleep: (fromS) => (call) => (call.atMs >= 250 * fromS && call.restMs > 110 ? 40 : 0),
+  durability: (fromS) => (call) => (call.atMs >= 1000 * fromS ? -Infinity : 0),
+};
+
+const DISKS = fc.record({
+  fromS: fc.integer({ min: 0, max: 45 }),
+  iops: fc.constantFrom(700, 1000, 1500, 3000),
+  creditsS: fc.constantFrom(1, 5, 15),
+  jobs: fc.constantFrom(60, 100, 200),
+});
+
+it.each(Object.keys(FAULTS))('passes no load that an earlier step failed (fault: %s)', (fault) =>
+  fc.assert(
+    fc.asyncProperty(fc.noShrink(DISKS), async ({ fromS, iops, creditsS, jobs }) => {
+      const [limit, extra] = [limitedTo(iops, creditsS * iops), FAULTS[fault](fromS)];
+      const probe = await search((call) => limit(call) + extra(call), jobs);
+      const { headroom, points } = probe.knee;
+      const [row] = rowsOf(probesTable([probe]));
+      expect([probe.knee.fault ?? 'none', headroom.jobs > 0]).toEqual([fault, fault === 'none']);
+      if (probe.verdict === 'pass') {
+        expect(['none', 'sleep']).toContain(fault);
+        expect(points[0].verdict).toBe('pass');
+        expect(row['Max load (jobs)'] ?? jobs).toBeGreaterThanOrEqual(jobs);
+      }
+      const model = save(probe);
+      expect(model.objection?.kind === 'durability').toBe(fault === 'durability');
+      const failedJobs = points.flatMap(({ factor, isFull, verdict }) =>
+        isFull && verdict !== 'pass' ? Math.round(factor * jobs) : [],
+      );
+      const rejectedJobs = Math.min(...failedJobs, fault === 'none' ? Infinity : 10);
+      if (Number.isFinite(rejectedJobs)) {
+        const planned = await plan(model, rejectedJobs);
+        expect([planned.verdict, gridVerdict(planned)]).not.toContain('pass');
+        expect(diskRow(planned)['Max load (jobs)'] ?? 0).toBeLessThan(rejectedJobs);
+      }
+      if (fault !== 'none') return;
+      const planned = await plan(model, headroom.jobs);
+      expect([planned.verdict, gridVerdict(planned)]).toEqual(['pass', 'pass']);
+    }),
+    { numRuns: 5 },
+  ),
+);
+
+it.each([5, 45])('fails a disk that stalls every 180 s from second %i, and shows that stall', async (fromS) => {
+  const probe = await search(stalling(fromS, 180));
+  expect(probe).toMatchObject({ verdict: 'fail', decidedBy: 'stall', knee: { headroom: { jobs: 0 } } });
+  expect(probe.checks[0].measured).toBeGreaterThan(1900);
+  expect((await plan(save(probe), 30)).verdict).toBe('fail');
+});
+
+it('shows a stall within the limit that only a later trial saw', async () => {
+  const { verdict, checks } = await search(stalling(45, 1000, 700));
+  expect(verdict).toBe('pass');
+  expect(checks.find(({ id }) => id === 'stall')).toMatchObject({ isWarning: true, trialFactor: expect.any(Number) });
+});
+
+describe('a stall while the search saturates the disk', () => {
+  it('is followed by a trial with the given load', async () => {
+    const { verdict, warnings, knee } = await search(stalling(21, 1000));
+    expect([verdict, knee.points.filter(({ factor }) => factor === 1).length]).toEqual(['pass', 2]);
+    expect(warnings.map(({ code }) => code)).toContain('stall');
+  });
+
+  it('is inconclusive without time for that trial', async () => {
+    const { checks } = await search(stalling(21, 1000), 400, { searchS: 50 });
+    expect(checks[0]).toMatchObject({ verdict: 'inconclusive', doubt: 'unclear-stall' });
+  });
+});
+
+it('takes a long queue at a rate limit for no stall', async () => {
+  const { checks, knee } = await search(limitedTo(150), 1500, { searchS: 30 });
+  expect([checks[0].id, checks[0].verdict, knee.fault]).toEqual(['stall', 'fail', undefined]);
+});
+
+it.each(['ENOSPC', 'EIO'])('keeps the finished trials after %s, and passes nothing', async (code) => {
+  const probe = await search(({ atMs }) => {
+    if (atMs > 40_000) throw new DiskError('write', 'wal', code);
+    return 0;
+  });
+  expect(probe).toMatchObject({
+    verdict: 'inconclusive',
+    partial: true,
+    knee: { error: expect.stringContaining(code) },
+  });
+  expect(probe.knee.points.length).toBeGreaterThan(1);
+  expect((await plan(save(probe), 30)).verdict).toBe('inconclusive');
+});
+
+it('exports an unknown limit as neither 0 nor today', async () => {
+  const probe = await search(() => -Infinity);
+  const planned = await plan(save(probe), 200);
+  expect(rowsOf(probesTable([probe]))[0]['Max load (jobs)']).toBeUndefined();
+  expect(diskRow(planned)).toMatchObject({ 'Max load (jobs)': undefined, 'Runs out (UTC)': undefined });
+  expect(planned).toMatchObject({ enoughUntil: null, jobsFit: { allowed: { jobs: 200, isUnverified: true } } });
+  expect(planned.limits[0]).toMatchObject({ resource: 'disk', day: null });
+});
+
+it('keeps the conditions of a limit', async () => {
+  const probe = await search(limitedTo(900));
+  expect(probeSummary(probe).text).toContain('CI jobs of 20 s each');
+  expect((await plan(save(probe), 50)).measuredLimit.conditions).toMatchObject({
+    trialS: expect.closeTo(15, 0),
+    jobDurationS: 20,
+  });
+  expect((await plan(save(probe), 50, '--database-size=5GiB')).disks[0]).toMatchObject({
+    verdict: 'inconclusive',
+    reason: 'larger-database',
+  });
+});
+
+describe('a model that 1.6.0 saved', async () => {
+  const { volume, ...model } = save(await search(limitedTo(900)));
+  const saved = (objection, limit, title = model.title) => ({
+    ...model,
+    title,
+    objection,
+    volume: {
+      ...volume,
+      failedAt: undefined,
+      limit: { ...volume.limit, conditions: undefined, failedFactor: 1.2, ...limit },
+    },
+  });
+  const failed = (text) => ({ verdict: 'fail', text });
+  const open = (because) => ({ verdict: 'inconclusive', text: `inconclusive when probed, because ${because}` });
+  const overloaded = failed('Backend commit p99: 180 ms (must be below 100 ms)');
+
+  it.each([
+    ['a rate limit', saved(overloaded), 'pass'],
+    ['a RAM disk', saved(open('the directory is on an in-memory filesystem')), 'inconclusive'],
+    ['a busy host', saved(open('the probe was waiting for CPU')), 'inconclusive'],
+    ['a slow network filesystem', saved(overloaded, {}, 'nfs at /mnt, measured'), 'fail'],
+    [
+      'a stall in its probe',
+      saved(failed('Longest stall: 2 s (must be below 900 ms)'), { resource: undefined }),
+      'fail',
+    ],
+    ['a failed trial without a cause', saved(undefined, { resource: undefined }), 'inconclusive'],
+  ])('gets the verdict for %s', async (_, old, verdict) => expect((await plan(old, 30)).verdict).toBe(verdict));
+});
+
+it.each([
+  ['--profile=event-flood'],
+  ['--nodes=100', '--disk=hdd'],
+  ['--jobs=200', '--what-if=jobs=400'],
+  ['--jobs=2000'],
+])('has the optional fields of 1.5.0 in a plan for %s', async (...words) => {
+  const { carries, order } = JSON.parse((await runCli(['plan', '--json', ...words])).stdout);
+  expect([carries.nodesInQuota, order.addMemoryAtBytes]).toEqual([expect.any(Number), expect.any(Number)]);
+});
