@@ -55,9 +55,9 @@ describeWithPeers(['go', 'etcd'], 'the Go client library', () => {
     if (unreachable !== undefined) skip(unreachable);
   };
 
-  it('passes the conformance checks against a real etcd', { timeout: RUN_MS }, async (context) => {
+  it('passes the conformance checks against three real etcd members', { timeout: RUN_MS }, async (context) => {
     needModules(context);
-    allRight(await runOn([await bench.member({ program: 'etcd' })]));
+    allRight(await runOn(await bench.cluster(3, { program: 'etcd' })));
   });
 
   it('passes the conformance checks against a single bundled server', { timeout: RUN_MS }, async (context) => {

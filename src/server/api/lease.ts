@@ -175,7 +175,8 @@ function renewal(member: Member): PeerOperation<'LeaseKeepAliveRequest', 'LeaseK
     response: 'LeaseKeepAliveResponse',
     answer: ({ id }, done) => {
       const begin = catchApiErrors(done, () => renew(id, done, false));
-      member.assurance.whenRecent(done, begin);
+      if (isBehind(member)) member.assurance.confirm(done, begin);
+      else member.assurance.whenRecent(done, begin);
     },
   };
 }
@@ -188,7 +189,7 @@ function timeToLive(member: Member): PeerOperation<'LeaseTimeToLiveRequest', 'Le
   ): void => {
     const { lessor } = member.store;
     const times = lessor.timesOf(id, member.parts.clock.nowMs());
-    if (times === undefined && !isConfirmed) {
+    if ((times === undefined || isBehind(member)) && !isConfirmed) {
       member.assurance.confirm(
         done,
         catchApiErrors(done, () => reply({ id, keys }, done, true)),
@@ -209,6 +210,14 @@ function timeToLive(member: Member): PeerOperation<'LeaseTimeToLiveRequest', 'Le
     response: 'LeaseTimeToLiveResponse',
     answer: (request, done) => reply(request, done, false),
   };
+}
+
+/**
+ * Followers with faster disks can commit and acknowledge a revocation before the leader applies it. A confirmation waits for that.
+ * Source: etcd, waitAppliedIndex in LeaseRenew and LeaseTimeToLive.
+ */
+function isBehind(member: Member): boolean {
+  return member.unappliedEntries > 0;
 }
 
 function withoutHeader<M extends MessageName>(message: Message<M>): Omit<Message<M>, 'header'> {

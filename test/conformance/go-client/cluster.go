@@ -13,14 +13,15 @@ func checkCluster(s *session) {
 	s.must(err, "member list")
 	s.check(len(members.Members) == len(s.endpoints), "%d members at %d endpoints", len(members.Members), len(s.endpoints))
 	revision := s.put(s.key("a"), "1")
+	s.settle()
 	var hashes []uint32
 	for _, endpoint := range s.endpoints {
 		status, err := s.client.Status(s.ctx, endpoint)
 		s.must(err, "status of "+endpoint)
 		s.check(status.Leader != 0 && status.DbSize > 0 && status.RaftTerm > 0 && len(status.Errors) == 0, "status %v", status)
-		hash, err := s.hashAt(endpoint, revision)
+		hash, err := s.client.HashKV(s.ctx, endpoint, revision)
 		s.must(err, "hash of "+endpoint)
-		hashes = append(hashes, hash)
+		hashes = append(hashes, hash.Hash)
 		_, err = s.client.Defragment(s.ctx, endpoint)
 		s.must(err, "defragment "+endpoint)
 	}
@@ -30,20 +31,6 @@ func checkCluster(s *session) {
 	s.check(len(alarms.Alarms) == 0, "alarms are on: %v", alarms.Alarms)
 	if len(s.endpoints) > 1 {
 		s.checkMoveLeader(members.Members)
-	}
-}
-
-// hashAt waits until the member has come to the revision.
-func (s *session) hashAt(endpoint string, revision int64) (uint32, error) {
-	for tries := 0; ; tries++ {
-		hash, err := s.client.HashKV(s.ctx, endpoint, revision)
-		if err == nil {
-			return hash.Hash, nil
-		}
-		if tries == 100 {
-			return 0, err
-		}
-		time.Sleep(50 * time.Millisecond)
 	}
 }
 

@@ -88,7 +88,10 @@ func (s *session) checkKeepAlive() {
 	}
 }
 
+// lists reports whether the lease is listed. A member answers from its own state (etcd, EtcdServer.LeaseLeases), whereas the
+// leader answers TimeToLive and KeepAlive after it has applied every committed entry.
 func (s *session) lists(id clientv3.LeaseID) bool {
+	s.settle()
 	all, err := s.client.Leases(s.ctx)
 	s.must(err, "listing leases")
 	for _, lease := range all.Leases {

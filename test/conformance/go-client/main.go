@@ -72,6 +72,7 @@ func (s *session) runGroup(each group) {
 	// An earlier run may have left something.
 	_, err := s.client.Delete(ctx, s.key(""), clientv3.WithPrefix())
 	s.must(err, "clearing the group's keys")
+	s.settle()
 	began := time.Now()
 	each.run(s)
 	fmt.Printf("%s: right, %d ms\n", each.name, time.Since(began).Milliseconds())
@@ -90,7 +91,7 @@ func (s *session) connect(endpoints ...string) *clientv3.Client {
 }
 
 // settle waits until every member has applied what was answered: the balancer sends each call to another one, and serializable
-// reads and watches get what that one has.
+// reads, watches, lease lists, statuses and hashes get what that one has.
 func (s *session) settle() {
 	for _, endpoint := range s.endpoints {
 		client := s.connect(endpoint)

@@ -116,3 +116,27 @@ describe('a stream of lease renewals', () => {
     expect(renewals.end).toBe('ok');
   });
 });
+
+describe('a leader whose disk is slower than those of its followers', () => {
+  it('neither renews nor reports a lease whose revocation a follower has acknowledged', () => {
+    const cluster = new MemoryCluster(3);
+    const leader = cluster.elect();
+    const follower = [0, 1].map((i) => cluster.services(i)).find((services) => services !== leader)!;
+    const client = new MemberClient(follower, cluster.clock);
+    client.unary('leaseGrant', { id: OLD_LEASE, ttl: 60 });
+    cluster.clock.advance(50);
+    client.keepAlive(OLD_LEASE);
+    cluster.clock.advance(50);
+    const { wal } = leader.member.parts;
+    const save = wal.save.bind(wal);
+    wal.save = (request, saved) => save(request, () => cluster.clock.after(200, saved));
+
+    const revoked = client.unary('leaseRevoke', { id: OLD_LEASE });
+    cluster.clock.advance(50);
+    expect(revoked.answer).toBeDefined();
+    expect(leader.member.store.lessor.has(OLD_LEASE)).toBe(true);
+    const [renewal, times] = [client.keepAlive(OLD_LEASE), client.unary('leaseTimeToLive', { id: OLD_LEASE })];
+    cluster.clock.advance(500);
+    expect([renewal.answers[0]?.ttl, times.answer?.ttl]).toEqual([0, -1]);
+  });
+});
