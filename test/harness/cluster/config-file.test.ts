@@ -292,3 +292,11 @@ describe('filtering user settings for a member that etcdmark starts', () => {
     expect([admitted.flags, admitted.env]).toEqual([[], {}]);
   });
 });
+
+it.each(['ETCD_SNAPSHOT_COUNT', 'GOGC'])('warns about a bare %s only under [Service]', (name) => {
+  const warnings = (text: string) => readConfigFile(write(text)).warnings;
+  const unit = '[Service]\nRestart=always\nEnvironment=ETCD_MAX_WALS=4\n';
+  expect(warnings(`${unit}${name}=50`)).toEqual([expect.stringContaining(`Environment=${name}=`)]);
+  expect(warnings(`${unit}Environment=${name}=50`)).toEqual([]);
+  expect(warnings(`[Member]\nETCD_MAX_WALS=4\n${name}=50`)).toEqual([]);
+});

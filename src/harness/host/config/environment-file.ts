@@ -2,7 +2,7 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { parseAssignments, readCommand, splitWords } from './command.ts';
 import { assertCommandSize, type Entry, type EtcdConfig } from './config.ts';
-import { variableSetting } from './setting-names.ts';
+import { isRuntimeVariable, variableSetting } from './setting-names.ts';
 
 const ASSIGNMENT = /^(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(.*)$/;
 const FLAGS = /^--?[a-z]/;
@@ -53,10 +53,17 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const read = readCommand([...command, ...flags], variables, others.join());
   // Either a shell or systemd reads the file. systemd takes a trailing comment as part of the value.
   const comments = lines.flatMap(({ line }) => /^((?:ETCD_|GO|ExecStart)\w*)=.*\s#[^"]*$/.exec(line)?.[1] ?? []);
-  const hasExports = lines.some(({ line }) => /^export\s/.test(line));
+  const hasExports = lines.some(({ line, section }) => section !== 'Service' && /^export\s/.test(line));
+  const bare = new Set(others.map(([name]) => name).filter((name) => variableSetting(name) || isRuntimeVariable(name)));
   return {
     ...read,
-    warnings: hasExports ? ['lines with export are applied, but systemd would skip them in an EnvironmentFile'] : [],
+    warnings: [
+      ...(hasExports ? ['lines with export are applied, but systemd would skip them in an EnvironmentFile'] : []),
+      ...[...bare].map(
+        (name) =>
+          `${name} is not applied, because systemd ignores a bare variable under [Service]: write Environment=${name}=VALUE`,
+      ),
+    ],
     details: [
       ...read.details,
       ...others.map(([name, value]) => ({ name, value: value || '""' })),
