@@ -164,13 +164,19 @@ export function loggedSilences(
 export function runSilences(run: MeasuredRun): Silence[] {
   const { events = [], target } = run;
   if (events.some(({ kind }) => kind === 'fault')) return [];
-  const changes = events.flatMap(({ kind, t }) => (kind === 'leader-change' ? t : []));
-  if (changes.length === 0) return [];
+  // A member also reports a change if it loses contact with the leader and finds it again. The run's count excludes those.
+  const reports = events.filter(({ kind }) => kind === 'leader-change');
+  if (reports.length === 0 || run.server.leaderChanges === 0) return [];
   const samples = runSamples(run);
   const timeouts = timeoutsOf(target.settings ?? {});
   const handovers = handoverTimes(samples);
   const found = [...new Set(samples.map(({ member }) => member))].flatMap((name) => {
     const own = samples.filter(({ member, answerMs }) => member === name && answerMs !== null);
+    // A follower's report concerns this leader only if another member took over.
+    const rivals = samples.filter(({ member, isLeader }) => isLeader && member !== name);
+    const changes = reports.flatMap(({ t, member = name }) =>
+      member === name || rivals.some((rival) => Math.abs(rival.t - t) <= SAMPLE_SKEW_S) ? t : [],
+    );
     return sampledSilences(own, changes, () => timeouts, handovers).filter(({ ms }) => ms !== UNSEEN_MS);
   });
   const isExplained =

@@ -166,7 +166,8 @@ export function stopReason(
     if (hasLeader === 0) return `${member}: no leader`;
     const before = first.find((reading) => reading.member === member)?.values.leaderChanges;
     if (leaderChanges !== undefined && before !== undefined && leaderChanges > before) {
-      return `${member}: unexpected leader change`;
+      // The counter also rises if the member finds the same leader again.
+      return `${member}: lost its leader`;
     }
   }
   return undefined;

@@ -131,7 +131,7 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
   election: ({ measured }) =>
     measured > 0
       ? `${silenceText(measured)}; fix the cause first`
-      : 'this value is a first guess: a running leader was replaced, but the length of its silence was not seen',
+      : 'this value is a first guess: a silent leader caused an election, but the length of its silence was not seen',
   outage: ({ measured }) => `a stall lasted over ${formatMs(measured)}, and no timeout should cover such an outage`,
   quota: ({ sizing }) => uncapitalize(QUOTA_REASONS[sizing.quotaReason]),
   uncompacted: ({ sizing }) =>
@@ -151,8 +151,8 @@ function stallText(maxMs: number, minMs = maxMs): string {
 
 function silenceText(ms: number): string {
   return ms > 0
-    ? `the leader was replaced after it was silent for ${formatMs(ms)}`
-    : 'a running leader was replaced, so it was silent for longer than the timeout, unless it was moved on purpose';
+    ? `an election began after the leader was silent for ${formatMs(ms)}`
+    : 'an election began while the leader was running, so it was silent for longer than the timeout, unless it was moved on purpose';
 }
 
 /** Evidence types whose numeric value is stored alongside the text. */

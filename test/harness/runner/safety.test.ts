@@ -15,7 +15,7 @@ describe('stopReason', () => {
       'm1: the database uses 90% of its quota',
     ],
     ['no leader', 'etcd_server_has_leader 0\n', 'm1: no leader'],
-    ['a new leader', 'etcd_server_leader_changes_seen_total 4\n', 'm1: unexpected leader change'],
+    ['a new leader', 'etcd_server_leader_changes_seen_total 4\n', 'm1: lost its leader'],
   ])('stops a run for %s', (_, text, trouble) => {
     expect(stopReason(healthy, at(text))).toBe(trouble);
   });
@@ -32,7 +32,7 @@ describe('monitoring a cluster without metrics', () => {
   const healthy = { errors: [], leader: 1n, dbSize: 1, dbSizeQuota: 100 };
   it.each([
     [healthy, []],
-    [{ ...healthy, leader: 2n }, ['the cluster: unexpected leader change']],
+    [{ ...healthy, leader: 2n }, ['the cluster: lost its leader']],
     [{ ...healthy, dbSize: 90 }, ['the cluster: the database uses 90% of its quota']],
     [undefined, ['no member has responded for 6 s']],
   ])(

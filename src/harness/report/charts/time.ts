@@ -142,11 +142,17 @@ export interface TimeMark {
   readonly detail?: string;
 }
 
+/** In a run without an election, the members that reported a leader change had only lost contact with the leader. */
+export function eventMark(kind: RunEvent['kind'], server: Run['server']): (typeof EVENT_MARKS)[typeof kind] {
+  const mark = EVENT_MARKS[kind];
+  return kind === 'leader-change' && server.leaderChanges === 0 ? { ...mark, label: 'leader unreachable' } : mark;
+}
+
 /** More phases than these share one legend entry. */
 const MAX_NUMBERED_PHASES = 6;
 
 /** Marks the warm-up, the phases and the events. Omits slow fsyncs: there can be hundreds, and they have their own chart. */
-export function runMarks({ series, warmup, phases = [], events = [] }: Run): TimeMark[] {
+export function runMarks({ series, warmup, server, phases = [], events = [] }: Run): TimeMark[] {
   const phaseMarks = phases.map(({ name, startS, durationS }, i) => ({
     t: startS,
     endT: startS + durationS,
@@ -157,8 +163,8 @@ export function runMarks({ series, warmup, phases = [], events = [] }: Run): Tim
     .filter(({ kind }) => kind !== 'slow-fsync')
     .map(({ t, kind, member, durationMs }) => ({
       t,
-      ...EVENT_MARKS[kind],
-      detail: [EVENT_MARKS[kind].label, member, durationMs && formatMs(durationMs)].filter(Boolean).join(' · '),
+      ...eventMark(kind, server),
+      detail: [eventMark(kind, server).label, member, durationMs && formatMs(durationMs)].filter(Boolean).join(' · '),
     }));
   return [
     ...(warmup ? [{ t: 0, endT: warmup.durationS, shade: 'text', letter: 'W', label: 'warm-up' } as const] : []),

@@ -28,7 +28,7 @@ import {
 import { kneeChart } from '../charts/latency-by-rate.ts';
 import { heatMapChart, latencyChart, createSlicer, throughputChart } from '../charts/run-over-time.ts';
 import { walFsyncChart } from '../charts/run-syncs.ts';
-import { EVENT_MARKS, timeText } from '../charts/time.ts';
+import { eventMark, timeText } from '../charts/time.ts';
 import { byPercentile, ifKnown, orDash, percentiles } from './parts.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { snapshotTable } from './snapshot.ts';
@@ -134,7 +134,7 @@ function stallsTable({ stalls = [] }: Run): Blocks {
   return table({ title: 'Longest stalls', columns: ['Time', 'UTC', 'Latency'], rows });
 }
 
-function eventCounts({ events = [] }: Run): Blocks {
+function eventCounts({ server, events = [] }: Run): Blocks {
   const groups = new Map<string, RunEvent[]>();
   for (const event of events) {
     const key = `${event.kind} ${event.member}`;
@@ -144,7 +144,7 @@ function eventCounts({ events = [] }: Run): Blocks {
     const { kind, member = '–', t } = group[0]!;
     const longestMs = Math.max(0, ...group.map(({ durationMs = 0 }) => durationMs));
     return [
-      `${EVENT_MARKS[kind].letter} ${EVENT_MARKS[kind].label}`,
+      `${eventMark(kind, server).letter} ${eventMark(kind, server).label}`,
       member,
       formatCount(group.length),
       timeText(t),
@@ -156,12 +156,12 @@ function eventCounts({ events = [] }: Run): Blocks {
 
 const MAX_EVENTS = 100;
 
-function eventsTable({ events = [] }: Run): Blocks {
+function eventsTable({ server, events = [] }: Run): Blocks {
   const rows = events
     .slice(0, MAX_EVENTS)
     .map(({ t, kind, member, durationMs, text }) => [
       timeText(t),
-      `${EVENT_MARKS[kind].letter} ${EVENT_MARKS[kind].label}`,
+      `${eventMark(kind, server).letter} ${eventMark(kind, server).label}`,
       member ?? '–',
       durationMs === undefined ? '–' : formatMs(durationMs),
       text,

@@ -105,7 +105,11 @@ export class MemberLog {
   }
 
   events(): RunEvent[] {
-    return [...this.eventsByKind.values()].flat().sort((a, b) => a.t - b.t);
+    const events = [...this.eventsByKind.values()].flat().sort((a, b) => a.t - b.t);
+    if (this.elections() !== 0) return events;
+    return events.map((event) =>
+      event.kind === 'leader-change' ? { ...event, text: 'lost contact with the leader' } : event,
+    );
   }
 
   samples(): RunSample[] {
