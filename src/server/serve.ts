@@ -4,12 +4,12 @@
  */
 // Not execa: loading it would slow every member's start.
 import { spawn } from 'node:child_process';
-import { createWriteStream, readFileSync } from 'node:fs';
+import { createWriteStream, openSync, readFileSync, type WriteStream } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { randomBytes } from 'node:crypto';
 import type * as Yaml from 'yaml';
-import { errorMessage, OperationError, firstLine } from '../common/base/errors.ts';
+import { errorCode, errorMessage, OperationError, firstLine } from '../common/base/errors.ts';
 import { seededRandom } from '../common/base/random.ts';
 import { backgroundTimers, realClock } from '../common/platform/clock.ts';
 import {
@@ -92,6 +92,7 @@ export async function serve(argv: readonly string[], context: CliContext, ownVer
       ownVersion,
       networkFaults: faults,
       diskModel,
+      onConverted: (original) => warnOfConversion(config, original, context),
       onFatal: (error) => fail(error),
       routes: ({ grpc, member: { access } }) => {
         const maxBodyBytes = gatewayBodyBytes(config);
@@ -188,11 +189,32 @@ function readConfigFile(path: string): unknown {
   }
 }
 
+/** Writes to stderr whatever the log settings are, because the user may have expected etcd's directory to stay as it was. */
+function warnOfConversion(config: MemberConfig, original: string, context: CliContext): void {
+  openLogger({ ...config, logLevel: 'warn', logOutputs: ['stderr'] }, context).warn(
+    `etcd can no longer use ${config.dataDir}, because its database was converted. To go back, run 'etcdctl snapshot save FILE' ` +
+      "against this server, then 'etcdutl snapshot restore FILE --data-dir NEW', and start etcd on NEW",
+    { 'original-database': original },
+  );
+}
+
+/** As in etcd, a log that cannot be opened prevents the start, and one that fails later does not stop the member. */
+function openLogFile(path: string, { stderr }: CliContext): WriteStream {
+  try {
+    return createWriteStream(path, { fd: openSync(path, 'a', 0o600) }).on('error', (error) =>
+      stderr.write(`cannot write to the log file ${path}: ${error.message}\n`),
+    );
+  } catch (error) {
+    const reason = errorCode(error) === 'ENOENT' ? 'its directory does not exist' : errorMessage(error);
+    throw new OperationError(`--log-outputs: cannot open ${path}: ${reason}`);
+  }
+}
+
 function openLogger(config: MemberConfig, context: CliContext): Logger {
   const outputs = config.logOutputs.map((output) => {
     if (output === 'default' || output === 'stderr') return context.stderr;
     if (output === 'stdout') return context.stdout;
-    return createWriteStream(output, { flags: 'a', mode: 0o600 });
+    return openLogFile(output, context);
   });
   return jsonLogger({
     level: config.logLevel,

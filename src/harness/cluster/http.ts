@@ -27,10 +27,14 @@ export interface ReadyOptions {
 /** A member ended itself before it became healthy. */
 export class MemberExitError extends OperationError {
   readonly log: string;
+  readonly member: string;
+  readonly reason: string | undefined;
 
   constructor(member: MemberProcess) {
     super(member.failure);
     this.log = member.logText();
+    this.member = member.name;
+    this.reason = member.exitReason();
   }
 }
 

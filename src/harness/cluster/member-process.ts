@@ -156,6 +156,11 @@ export class MemberProcess implements Member {
     return `log: ${[...new Set(shown)].join(' | ')}`;
   }
 
+  /** The message with which the bundled server exited. */
+  exitReason(): string | undefined {
+    return this.command.holdsSecrets ? undefined : /^etcdmark: (.+)$/m.exec(this.log.join(''))?.[1];
+  }
+
   private keep(text: string): void {
     this.log.push(text);
     if (this.log.length > KEPT_LOG_CHUNKS) this.log.splice(0, this.log.length - KEPT_LOG_CHUNKS);

@@ -124,6 +124,10 @@ export const ClusterSchema = documentSchema('cluster', {
   members: listOf(object({ name: text, clientUrl: text, pid: number.optional() })),
   /** Set if the data outlives the cluster. */
   dataDir: text.optional(),
+  /** Set if the WAL outlives the cluster in a directory of its own. */
+  walDir: text.optional(),
+  /** The directory of which `dataDir` is a copy. */
+  copyOf: text.optional(),
 });
 
 /**

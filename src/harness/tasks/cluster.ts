@@ -1,6 +1,8 @@
 /** Starts a local cluster of bundled members. */
-import { UsageError } from '../../common/base/errors.ts';
+import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { startTarget } from '../cluster/index.ts';
+import { MemberExitError } from '../cluster/http.ts';
+import { type KeptData, openKeptData, recordDetachment } from '../cluster/kept-data.ts';
 import { isLocalFlag, withLocalFlags } from '../cluster/local-cluster.ts';
 import { joinFlags, parseFlags } from '../host/config/command.ts';
 import type { ResultOf } from '../report/index.ts';
@@ -56,21 +58,44 @@ export async function clusterTask(
     { kind: 'bundled', members, flags, ...definedOf({ dataRoot: dataDir, firstPort: port }) },
     context,
   );
-  const keptDir = new Map(parseFlags(local)).get('data-dir') || undefined;
-  const target = await startTarget(await configureMembers(loaded, context), {
+  const spec = await configureMembers(loaded, context);
+  const typed = (name: string): string | undefined => new Map(parseFlags(local)).get(name) || undefined;
+  const kept = await openKeptData({ dataDir: typed('data-dir'), walDir: typed('wal-dir') }, members, signal);
+  noteCopy(kept, context);
+  const target = await startTarget(spec, {
     clock,
     signal,
     // Kept data can have an alarm, which only a running member can disarm.
     allowsNoSpace: true,
-    launch: (planned, member) => withLocalFlags(planned, member, local),
+    launch: (planned, member) => withLocalFlags(planned, member, local, kept),
+  }).catch((error: unknown) => {
+    if (!(error instanceof MemberExitError) || error.reason === undefined) throw error;
+    throw new OperationError(`${error.member} cannot start: ${error.reason}`);
   });
+  try {
+    recordDetachment(kept);
+  } catch (error) {
+    await target.stop();
+    throw error;
+  }
   const started = target.members.map(({ name, clientUrl, pid }) => ({ name, clientUrl, pid }));
   return {
     schemaVersion: 1,
     kind: 'cluster',
     endpoints: target.endpoints,
     members: started,
-    ...definedOf({ dataDir: keptDir }),
+    ...definedOf({ dataDir: kept.dataDir, walDir: kept.walDir, copyOf: kept.copy?.original }),
     stop: () => target.stop(),
   };
+}
+
+function noteCopy({ copy, mustDetach }: KeptData, { progress }: TaskContext): void {
+  if (copy === undefined) return;
+  const { original, directory, earlier } = copy;
+  progress.note(`leaving ${original} unchanged, so that etcd can use it: the cluster runs on a copy in ${directory}`);
+  if (earlier.length > 0)
+    progress.note(
+      `${original} has changed since it was first copied: what was written to earlier copies is only in ${earlier.join(', ')}`,
+    );
+  if (mustDetach) progress.note(`${original} is one member of a larger cluster: the copy runs without the others`);
 }

@@ -4,7 +4,7 @@ import { createServer as createHttps } from 'node:https';
 import { createServer as createTcp, type Server as TcpServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { OperationError } from '../../common/base/errors.ts';
+import { errorCode, OperationError } from '../../common/base/errors.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import type { ConnectionLimit } from '../../common/wire/transport/connection-limit.ts';
 import { guardListener, type RequestFailureListener } from '../../common/wire/transport/http-requests.ts';
@@ -75,7 +75,10 @@ export async function assertPortsFree(urls: readonly MemberUrl[]): Promise<void>
 
 function listenOn(server: TcpServer, { host, port, href }: MemberUrl): Promise<void> {
   return new Promise((resolve, reject) => {
-    server.once('error', (error) => reject(new OperationError(`cannot listen on ${href}: ${error.message}`)));
+    server.once('error', (error) => {
+      const reason = errorCode(error) === 'EADDRINUSE' ? 'address already in use' : error.message;
+      reject(new OperationError(`cannot listen on ${href}: ${reason}`));
+    });
     listenAt(server, host, port, resolve);
   });
 }

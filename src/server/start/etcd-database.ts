@@ -40,6 +40,8 @@ export interface EtcdDatabaseOptions {
   readonly firstMembers: readonly Member[] | undefined;
   readonly openImport: (directory: string) => ImportTarget;
   readonly log: Logger;
+  /** Called as soon as etcd can no longer use the directory, with the new path of its database. */
+  readonly onConverted?: ((original: string) => void) | undefined;
 }
 
 /** Imports etcd's database, if the directory has one. After a crash, the next start repeats or finishes the import. */
@@ -48,6 +50,7 @@ export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promis
   const database = join(snapDirectory, 'db');
   const [imported, original] = [`${database}.import`, `${database}.etcd`];
   const adopt = (): void => {
+    options.onConverted?.(original);
     disk.rename(imported, database);
     disk.syncDirectory(snapDirectory);
   };
@@ -82,7 +85,7 @@ export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promis
   disk.rename(database, original);
   disk.syncDirectory(snapDirectory);
   adopt();
-  log.info('imported the database of etcd, which is no longer needed', { 'kept-as': original });
+  log.info('imported the database of etcd', { 'kept-as': original });
 }
 
 /**

@@ -24,7 +24,7 @@ import { exportProcessMetrics, maxOpenFiles } from '../metrics/process-metrics.t
 import { assertPortsFree } from '../peer/http-port.ts';
 import { hexId, Membership, MemberRemovedError } from '../peer/membership.ts';
 import { TcpTransport } from '../peer/tcp-transport.ts';
-import { takeOverEtcdDatabase } from './etcd-database.ts';
+import { type EtcdDatabaseOptions, takeOverEtcdDatabase } from './etcd-database.ts';
 import { initialMembers, planFirstStart } from './first-start.ts';
 import { compareWithPeers } from './initial-check.ts';
 import { openMemberLog, type OpenedLog } from './open-log.ts';
@@ -41,6 +41,7 @@ export interface StartOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly ownVersion: string;
+  readonly onConverted?: EtcdDatabaseOptions['onConverted'];
   readonly networkFaults: NetworkFaults;
   /** The disk model that throttles the write-ahead log. With a model, Raft blocks on the disk, as in etcd. */
   readonly diskModel?: DiskModel | undefined;
@@ -110,6 +111,7 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
     firstMembers,
     openImport,
     log,
+    onConverted: options.onConverted,
   });
   disk.makeDirectory(databaseDirectory);
   const backend = openLmdbBackend(databaseDirectory, { nowMs: () => clock.nowMs() });

@@ -1,14 +1,16 @@
 /** The member flags that `etcdmark cluster` takes from its command line. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { makeCertificates } from '../../../src/harness/cluster/certificates.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { httpGet } from '../../../src/harness/cluster/index.ts';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
 import { clusterTask } from '../../../src/harness/tasks/cluster.ts';
+import { type BenchMember, ready, Workbench } from '../../server/e2e/clusters/support/workbench.ts';
+import { describeWithPeers } from '../../support/peers.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-local-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -30,10 +32,10 @@ it.each([1, 3])('keeps the data of a %i-member cluster, and refuses another size
   await expect(withCluster(4 - members, flags, put)).rejects.toThrow(`use --members ${members}`);
 });
 
-it('does not disturb a running cluster whose directory it is given', async () => {
-  const flags = [`--data-dir=${folder}/busy`];
-  await withCluster(1, flags, async (cluster) => {
-    await expect(withCluster(1, flags, put)).rejects.toThrow('exited');
+it.each([1, 3])('does not disturb a running %i-member cluster whose directory it is given', async (members) => {
+  const flags = [`--data-dir=${folder}/busy-${members}`];
+  await withCluster(members, flags, async (cluster) => {
+    await expect(withCluster(members, flags, put)).rejects.toThrow(`busy-${members} is in use`);
     expect(await put(cluster)).toBe(2);
   });
 });
@@ -53,4 +55,74 @@ it('serves another client URL and metrics, and appends to a log', async () => {
     expect((await httpGet(`http://127.0.0.1:${metrics}/metrics`, 10_000, {})).status).toBe(200);
   });
   expect(readFileSync(log, 'utf8')).toMatch(/^earlier\n./);
+});
+
+it('names a log file that cannot be opened', () =>
+  expect(withCluster(1, [`--log-outputs=${folder}/missing/x.log`], put)).rejects.toThrow(
+    /^member-1 cannot start: .*missing\/x.log: its directory does not exist$/,
+  ));
+
+it('reports a WAL that is kept without its database, and replays it', async () => {
+  const walDir = join(folder, 'only-wal');
+  const start = () =>
+    withCluster(1, [`--wal-dir=${walDir}`], async (cluster) => [cluster.walDir ?? cluster.copyOf, await put(cluster)]);
+  for (const revision of [2, 3, 4]) expect(await start()).toEqual([walDir, revision]);
+});
+
+describeWithPeers(['etcd'], 'on the directory of a real etcd', () => {
+  let bench: Workbench;
+  beforeEach(() => void (bench = new Workbench()));
+  afterEach(() => bench.close());
+
+  const putTo = ({ endpoint }: BenchMember) => put({ endpoints: [endpoint] });
+  const listChanges = (directory: string) =>
+    ['', ...readdirSync(directory, { recursive: true })].map((name) => [name, statSync(join(directory, name)).ctimeMs]);
+
+  it.each([false, true])('keeps a copy, and etcd starts again with its keys (separate WAL: %s)', async (isSeparate) => {
+    const wals = isSeparate ? [join(bench.root, 'wal')] : [];
+    const walFlags = wals.map((path) => `--wal-dir=${path}`);
+    const etcd = await bench.member({ program: 'etcd', flags: walFlags });
+    const flags = [`--data-dir=${etcd.dataDir}`, ...walFlags];
+    await withControl({ endpoints: [etcd.endpoint] }, (control) => control.put({ key: 'original' }));
+    await expect(withCluster(1, flags, put)).rejects.toThrow('a running etcd');
+    await etcd.process.terminate();
+    const before = [etcd.dataDir, ...wals].map(listChanges);
+
+    await expect(withCluster(3, flags, put)).rejects.toThrow('use --members 1');
+    for (const revision of [3, 4]) expect(await withCluster(1, flags, put)).toBe(revision);
+    if (isSeparate) expect(await withCluster(1, walFlags, put)).toBe(3);
+    expect([etcd.dataDir, ...wals].map(listChanges)).toEqual(before);
+
+    etcd.process.start();
+    await ready(etcd);
+    const { kvs } = await withControl({ endpoints: [etcd.endpoint] }, (control) =>
+      control.range({ key: 'a', rangeEnd: 'z' }),
+    );
+    expect(kvs.map(({ key }) => key)).toEqual(['original']);
+    expect(await putTo(etcd)).toBe(3);
+    await etcd.process.terminate();
+    // The first copy is out of date, and would answer 5.
+    expect(await withCluster(1, flags, put)).toBe(4);
+  });
+
+  it('runs one member of a larger cluster without its peers', async () => {
+    const members = await bench.cluster(2, { program: 'etcd' });
+    await putTo(members[0]);
+    for (const member of members) await member.process.terminate();
+    for (const revision of [3, 4])
+      expect(await withCluster(1, [`--data-dir=${members[0].dataDir}`], put)).toBe(revision);
+  });
+
+  it('uses a directory in place once `serve` has converted it, which `serve` reports at any log level', async () => {
+    const etcd = await bench.member({ program: 'etcd' });
+    await putTo(etcd);
+    await etcd.process.terminate();
+    const served = bench.spawnable([...etcd.process.args, `--log-outputs=${bench.root}/log`, '--log-level=error']);
+    served.start();
+    await served.waitForLine(/etcd can no longer use .*snapshot restore/);
+    await served.terminate();
+    await withCluster(1, [`--data-dir=${etcd.dataDir}`], async (cluster) => {
+      expect([cluster.dataDir, await put(cluster)]).toEqual([etcd.dataDir, 3]);
+    });
+  });
 });
