@@ -310,8 +310,8 @@ export interface StartSchedule {
 }
 
 interface RoundKeys {
-  readonly arrivals: { readonly kind: 'constant' | 'poisson'; readonly rate: number };
-  readonly pace: 'steady' | 'phases';
+  readonly arrivals: { readonly kind: 'constant'; readonly rate: number };
+  readonly pace: 'steady';
   readonly per?: undefined;
 }
 
