@@ -186,6 +186,11 @@ const PROBE_THRESHOLDS = {
     unit: 'of the WAL fsync limit',
     source: 'benchmark fio-parity: two tests of one disk differ by up to 1.25',
   },
+  slowFsyncTime: {
+    value: 0.02,
+    unit: 'of the time',
+    source: 'derived: the default probe stops passing at about 127 fsyncs of 10 ms per minute',
+  },
   bulkStall: {
     value: 6000,
     unit: 'ms',

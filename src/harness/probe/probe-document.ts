@@ -4,6 +4,7 @@ import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import { reachedLimits } from '../judge/disk/activity.ts';
 import { slowWakeUpMs } from '../judge/disk/cause.ts';
+import { isCompactionThrottled } from '../judge/disk/hidden-slowness.ts';
 import { worstStealShare } from '../judge/disk/host.ts';
 import { judgeP99 } from '../judge/disk/percentile.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
@@ -95,6 +96,10 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     truncated: parts.preparation === 'truncate',
     platform: process.platform,
     live: liveEtcd,
+    needsCompactionWeight: main.unweightedMisses.length > 0 && !isCompactionThrottled(document, main.unweightedMisses),
+    // Without a workload, fsyncs follow each other at once, so their share of the time says nothing about etcd's writes.
+    slowTimeShare: rest.load && main.slowTimeShare,
+    durationFlag: flag,
     wakeUpMs: slowWakeUpMs(rest.traits, budget.p99Ms),
     cpuWaitShare: parts.hostDelays?.lateShare ?? 0,
     stolenShare: worstStealShare(parts.hostDelays),

@@ -279,7 +279,7 @@ export function warningSuffix(
 }
 
 export function checkRow(check: CheckFigures, name = NAMES[check.id].name): NonNullable<Reason['row']> {
-  const { id, member, fromS, toS = 0, measured, needed = 0, unit, slowShare, bound, isTarget } = check;
+  const { id, member, fromS, toS = 0, measured, needed = 0, unit, slowShare, bound, isTarget, failsAtMs } = check;
   const format = (value: number): string => formatCheck(value, unit);
   const where =
     (member ? ` of ${member}` : '') +
@@ -288,11 +288,12 @@ export function checkRow(check: CheckFigures, name = NAMES[check.id].name): NonN
     const value = `${bound ? `${bound} ` : ''}${formatPercent(slowShare!)} of the time`;
     return { name: `Disk wait over ${format(needed)}${where}`, value, limit: 'must be at most 1%' };
   }
+  const hardLimit = failsAtMs === undefined ? '' : `, fails at ${format(failsAtMs)}`;
   const figure = measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format);
   return {
     name: name + where,
     value: id === 'stall' && bound ? `${bound} ${figure}` : figure,
-    limit: `${isTarget ? 'should' : 'must'} be ${unit === 'ms' ? 'below' : 'at least'} ${format(needed)}${warningSuffix(check)}`,
+    limit: `${isTarget ? 'should' : 'must'} be ${unit === 'ms' ? 'below' : 'at least'} ${format(needed)}${hardLimit}${warningSuffix(check)}`,
   };
 }
 

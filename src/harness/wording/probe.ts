@@ -14,6 +14,7 @@ import {
   type Warning,
   checksOf,
 } from '../results/run/index.ts';
+import { joinSentences } from './sentences.ts';
 import { checkNames, flushesText, describeDurabilityProblem, remedyText } from './disk-checks.ts';
 
 export function untestedText(directory: string): string {
@@ -32,8 +33,8 @@ export function nextAfterPass(
   measured: MeasuredProbe,
 ): string | undefined {
   const afterWarnings = [...new Set(checks.flatMap(({ next }) => next ?? []))];
-  if (unseen === 'commits') return [...afterWarnings, untestedText(shellWord(measured.document.path))].join(' ');
-  if (afterWarnings.length > 0) return afterWarnings.join(' ');
+  if (unseen === 'commits') return joinSentences([...afterWarnings, untestedText(shellWord(measured.document.path))]);
+  if (afterWarnings.length > 0) return joinSentences(afterWarnings);
   return unseen && `To catch rare stalls, probe for longer: ${measured.duration.flag} ${LONG_PROBE_S / 60}m`;
 }
 
@@ -42,7 +43,7 @@ export function nextAfterMiss(checks: readonly Check[]): string | undefined {
   const missed = checks.filter(
     ({ verdict, unit, cause }, i) => i === 0 || (verdict === 'fail' && (unit !== 'ms' || cause !== undefined)),
   );
-  return [...new Set(missed.flatMap(({ next }) => next ?? []))].join(' ') || undefined;
+  return joinSentences([...new Set(missed.map(({ next }) => next))]) || undefined;
 }
 
 /** Returns one sentence per cause. If the failed timing checks have different causes, each sentence names its checks. */
@@ -113,6 +114,10 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
       `The disk hung for ${formatMs(bulkHangMs!)} under heavy writes. A hang this long during a snapshot or defragmentation can trigger a leader election.`,
     'slow-wake-up': ({ wakeUpMs }) =>
       `An fsync takes ${formatMs(wakeUpMs!)} after the disk was idle, which is too slow for a cluster that writes rarely.`,
+    'slow-fsync-time': ({ slowTimeShare }) =>
+      `The WAL spent ${formatPercent(slowTimeShare!)} of the time in fsyncs over the limit. The p99 hides this, because a slow fsync counts once however many writes wait for it.`,
+    'compaction-weight': ({ durationFlag = '--duration' }) =>
+      `The disk was slow during a compaction, and passes only if the compaction was the cause. Use ${durationFlag} 5m to rule out a slow period that recurs more often.`,
     'cgroup-limit': ({ reachedLimits = [] }) =>
       reachedLimits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
         const caps = [writesPerS && `${writesPerS} write IOPS`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];

@@ -2,11 +2,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
-import { VERDICTS } from '../../../src/harness/results/run/index.ts';
-import { probedLoad } from '../../../src/harness/tasks/probed-load.ts';
+import { probeNotes } from '../../../src/harness/report/describe/probe-summary.ts';
+import { describedLoad, probedLoad } from '../../../src/harness/tasks/probed-load.ts';
 import { assertWithDefaultCases } from '../../support/property-seed.ts';
 import { freezing } from '../judge/disk/formula-disk.ts';
-import { during, freezingWhile, onTime, slowWhile, virtualProbe } from './virtual-probe.ts';
+import { during, freezingWhile, limitedTo, onTime, slowWhile, virtualProbe } from './virtual-probe.ts';
 
 const PERIODS = {
   always: () => true,
@@ -30,34 +30,44 @@ const noises = fc.record({
   isBlocking: fc.constantFrom(false, false, true),
 });
 
-/** Probes again if the first probe asks for a lower rate. That can fail the disk, but is too light a load to pass it. */
-async function diskVerdict({ period, ms, share }, noise = undefined) {
+function probeFor({ period, ms, share }, noise = undefined) {
   const { frozenShare, everyMs, isCorrelated, isBlocking } = noise ?? {};
   const host = noise && freezingWhile(isCorrelated ? PERIODS[period] : always, frozenShare * everyMs, everyMs);
-  const disk = slowWhile(PERIODS[period], ms, share);
-  const probe = (ratePerS) => virtualProbe({ disk, host, isBlocking }, { durationS: 60, ratePerS });
-  const first = await probe(undefined);
-  const rate = /--rate (\d+)/.exec(first.next)?.[1];
-  return rate && (await probe(Number(rate))).diskVerdict === 'fail' ? 'fail' : first.diskVerdict;
+  return virtualProbe({ disk: slowWhile(PERIODS[period], ms, share), host, isBlocking }, { durationS: 60 });
 }
 
-/** A minute of fsyncs does not separate a lower share from the 1% that a p99 allows. */
-const CLEARLY_SLOW_SHARE = 0.015;
+const diskVerdict = async (fault, noise = undefined) => (await probeFor(fault, noise)).diskVerdict;
+const warningsOf = ({ warnings }) => warnings.map(({ code }) => code);
 
-async function slowShareOnQuietHost({ period, ms, share }) {
-  const probe = await virtualProbe({ disk: slowWhile(PERIODS[period], ms, share) }, { durationS: 60 });
-  return probe.overBudget.samples / probe.effectiveSamples;
+/** A warning about commits or about the host does not count. */
+function isUnwarnedPass(probe) {
+  const isWarned =
+    probe.checks.find(({ id }) => id === 'wal-fsync').isWarning ||
+    warningsOf(probe).some((code) => code === 'slow-fsync-time' || code === 'compaction-weight');
+  return probe.diskVerdict === 'pass' && !isWarned;
 }
 
-it('never gives a slower disk a better verdict if its p99 is clearly over the limit', async () => {
-  const property = fc.asyncProperty(faults, noises, fc.boolean(), async (fault, noise, isMoreOften) => {
-    const slower = isMoreOften ? { ...fault, share: 3 * fault.share } : { ...fault, ms: 2 * fault.ms };
-    // Longer fsyncs each commit more writes. A slow period then has fewer of them, which can improve the p99, as it does in etcd.
-    fc.pre((await slowShareOnQuietHost(slower)) >= CLEARLY_SLOW_SHARE);
-    const [before, after] = [await diskVerdict(fault, noise), await diskVerdict(slower, noise)];
-    expect(VERDICTS.indexOf(after), `${before} became ${after}`).toBeLessThanOrEqual(VERDICTS.indexOf(before));
+it('never gives a slower disk an unwarned pass where a faster one does not pass', async () => {
+  const hosts = fc.option(noises, { nil: undefined, freq: 3 });
+  const property = fc.asyncProperty(faults, hosts, fc.constantFrom('ms', 'share'), async (fault, noise, field) => {
+    const slower = { ...fault, [field]: { ms: 2, share: 3 }[field] * fault[field] };
+    if (isUnwarnedPass(await probeFor(slower, noise))) expect(await diskVerdict(fault, noise)).toBe('pass');
   });
   await fc.assert(property, CASES);
+});
+
+it.each([
+  ['burst', 11, 'fail', []],
+  ['burst', 25, 'fail', []],
+  ['burst', 40, 'inconclusive', []],
+  ['burst', 60, 'pass', ['slow-fsync-time']],
+  ['burst', 160, 'fail', ['slow-fsync-time']],
+  ['compaction', 80, 'pass', ['slow-fsync-time', 'compaction-weight']],
+])('gives a disk whose fsyncs in a %s often take %i ms the verdict %s', async (period, ms, verdict, warnings) => {
+  const probe = await probeFor({ period, ms, share: 0.3 });
+  expect([probe.verdict, warningsOf(probe)]).toEqual([verdict, warnings]);
+  const notes = probeNotes(probe).map(({ text }) => text);
+  for (const { text } of probe.warnings) expect(notes).toContain(text);
 });
 
 it('never passes a disk on a noisy host that fails on a quiet one', async () => {
@@ -75,9 +85,9 @@ it('fails a disk that is over the limit by more than the host can have added', a
   const property = fc.asyncProperty(fc.constantFrom('always', 'pulls'), noises, async (period, noise) => {
     // Each fsync includes at least 15 ms in which the host ran.
     const ms = noise.everyMs * Math.ceil(15 / (noise.everyMs * (1 - noise.frozenShare)));
-    // Longer fsyncs are so few during the pulls that they are under 1% of all fsyncs, and the p99 is within its limit.
-    fc.pre(period === 'always' || ms < 150);
-    expect(await diskVerdict({ period, ms, share: 1 }, { ...noise, isBlocking: false })).toBe('fail');
+    const probe = await probeFor({ period, ms, share: 1 }, { ...noise, isBlocking: false });
+    // The longest fsyncs can be so few during the pulls that the p99 is within its limit even with the host's delays.
+    expect(probe.walFsyncMs.p99 < 10 ? ['fail', 'inconclusive'] : ['fail']).toContain(probe.diskVerdict);
   });
   await fc.assert(property, { numRuns: 6 });
 });
@@ -163,6 +173,33 @@ it('fails a disk in a ten-minute probe if it is slow each minute, at the time of
   expect((await virtualProbe(host, { durationS: 600 })).diskVerdict).toBe('fail');
 });
 
+it.each([
+  ['around', { disk: slowWhile(PERIODS.compaction, 14, 0.3), host: freezingWhile(PERIODS.compaction, 62, 103) }],
+  ['within', { disk: slowWhile((atMs) => during(5, 60)(atMs + 25_000), 11) }],
+])('extends, and fails a disk that is slow each minute %s the first compaction', async (_, host) => {
+  expect(await virtualProbe(host)).toMatchObject({ diskVerdict: 'fail', durationS: expect.closeTo(120, 0) });
+  const fixed = await virtualProbe(host, { durationS: 60 });
+  expect(fixed.warnings).toContainEqual({ code: 'compaction-weight', text: expect.stringContaining('--duration 5m') });
+  expect((await virtualProbe(host, { durationS: 300 })).diskVerdict).toBe('fail');
+});
+
+it.each([
+  [3000, 60],
+  [1500, 120],
+])('passes a volume with %i IOPS after %i s, although it compacts slowly', async (iops, durationS) => {
+  const probe = await virtualProbe({ disk: limitedTo(iops) }, probedLoad({ profile: [], set: [] }, []));
+  expect([probe.verdict, Math.round(probe.durationS), warningsOf(probe)]).toEqual(['pass', durationS, []]);
+});
+
+it('doubts the slow compaction of a probe with a fixed duration only if no rate limit explains it', async () => {
+  const options = { ...describedLoad({ profile: [], set: [['jobs', '100']] }, {}), durationS: 60 };
+  const throttled = await virtualProbe({ disk: limitedTo(1000) }, options);
+  expect([throttled.verdict, warningsOf(throttled)]).toEqual(['pass', []]);
+  const [limit, slow] = [limitedTo(3000), slowWhile((atMs) => atMs > 30_000 && atMs < 34_000, 11)];
+  const both = await virtualProbe({ disk: (call) => limit(call) + slow(call) }, options);
+  expect([both.verdict, warningsOf(both)]).toEqual(['pass', ['compaction-weight']]);
+});
+
 it('drops no sample on a quiet host', async () => {
   const probe = await virtualProbe(
     { disk: slowWhile(always, 12, 0.0075), host: freezing(12, 1301) },
@@ -180,8 +217,6 @@ it('does not pass a disk whose flushes stop a host that also has its own jitter'
   const host = { disk: slowWhile(always, 40, 0.02), isBlocking: true, host: freezing(12, 151) };
   expect((await virtualProbe(host, { durationS: 60 })).diskVerdict).not.toBe('pass');
 });
-
-const warningsOf = ({ warnings }) => warnings.map(({ code }) => code);
 
 it('fails a sleeping disk for a small cluster, and warns about it for a busy one', async () => {
   const sleepy = (idleMs) => ({ disk: ({ restMs }) => (restMs > idleMs ? 40 : 0) });

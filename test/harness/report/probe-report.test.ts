@@ -5,6 +5,8 @@ import { emptyLatency, type Probe } from '../../../src/harness/results/run/index
 import { render } from '../../../src/harness/report/index.ts';
 import { pageOf, probesOf } from '../../support/reports.ts';
 import { downsampleSeconds, probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
+import { fsyncChart } from '../../../src/harness/report/charts/distribution.ts';
+import { splitWords } from '../../../src/harness/report/formats/characters.ts';
 import { rankProbes } from '../../../src/harness/report/describe/probes.ts';
 import { probeVerdictLine } from '../../../src/harness/report/describe/probe-line.ts';
 import { probeReasons } from '../../../src/harness/report/describe/probe-answer.ts';
@@ -253,3 +255,21 @@ it.each([
     expect(caption.includes('Individual seconds may exceed it')).toBe(isExplained);
   },
 );
+
+it('draws a slow fsync that the low weight of its compaction rounds away', () => {
+  const chart = fsyncChart(latencyFromDurations([1, 1]), 10, { whileCompacting: latencyFromDurations([1, 45]) });
+  expect(chart.table.rows.map(([, count]) => count)).toEqual(['2', '1']);
+  expect(chart.description).toContain('max 45 ms');
+});
+
+it('breaks no line within a bound', () => {
+  expect(splitWords('p99 < 4 ms for 3 members > file')).toEqual(['p99', '< 4 ms', 'for', '3', 'members', '>', 'file']);
+});
+
+it('ends a command before the next sentence of the --quiet line', () => {
+  const warnings = ['Run: etcdmark probe --recipe sustained', 'tmpfs is small.'].map((text) => ({
+    code: 'stall',
+    text,
+  }));
+  expect(probeVerdictLine(probe('/a', 1, { warnings }))).toContain('--recipe sustained. tmpfs is small. ');
+});

@@ -30,7 +30,7 @@ it.each<[Window, string]>([
     { member: 'b', fromS: 300, toS: 600, walFsyncMs: timed(3000, 90, 12) },
     'WAL fsync p99 of b from 5 min to 10 min: 12 ms (must be below 10 ms)',
   ],
-  [{ backendCommitMs: timed(600, 60, 40) }, 'Backend commit p99: 40 ms (should be below 25 ms)'],
+  [{ backendCommitMs: timed(600, 60, 40) }, 'Backend commit p99: 40 ms (should be below 25 ms, fails at 100 ms)'],
 ])('states the value and limit of a check, and its member and time range if any (%#)', (window, text) => {
   expect(worded(window).text).toBe(text);
 });

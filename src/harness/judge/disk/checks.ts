@@ -183,7 +183,8 @@ function judgeCommits(subject: Subject, limits: Limits): RuleResult | undefined 
     (found.measured >= needed &&
       !isPoolWithin([backendCommitMs, ...otherCommitsMs], needed) &&
       isCertainMiss('backend-commit', subject, checkP99(backendCommitMs, needed, limits.confidence)));
-  return { isTarget: true, ...found, verdict: 'pass', needed, ...(isWarning && { isWarning }) };
+  const limit = (found.measured ?? 0) >= needed && { failsAtMs: commitLimitMs(limits) };
+  return { isTarget: true, ...found, verdict: 'pass', needed, ...limit, ...(isWarning && { isWarning }) };
 }
 
 /** A warning needs the same evidence as a failure: the check fails at the warning's threshold, and no doubt explains that. */

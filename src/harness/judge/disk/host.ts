@@ -103,12 +103,17 @@ export function judgeJitter(checks: readonly DiskCheck[], isStrictHost: boolean 
 }
 
 /** Whether more samples are unlikely to change the verdict on the disk or on the host. */
-export function isProbeSettled(window: Window, hostWindows: readonly Window[], limits: DiskLimits): boolean {
+export function isProbeSettled(
+  window: Window & { readonly needsCompactionWeight?: boolean },
+  hostWindows: readonly Window[],
+  limits: DiskLimits,
+): boolean {
   const disk = judgeDisk([window], limits);
   const verdicts = [...disk, ...judgeDisk(hostWindows, limits), ...judgeJitter(disk, false)].map(
     ({ verdict }) => verdict,
   );
-  return isSettled(window, limits) && worstVerdict(verdicts) !== 'inconclusive';
+  const verdict = worstVerdict(verdicts);
+  return isSettled(window, limits) && (verdict === 'fail' || (verdict === 'pass' && !window.needsCompactionWeight));
 }
 
 export function asWarning(check: HostCheck): HostCheck {

@@ -92,11 +92,17 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const worst = checks[0]!;
   const isSlowAnyway = counted.some(({ id, verdict }) => verdict === 'fail' && id !== 'safety' && id !== 'size');
   const { measured: p99Ms = 0, verdict: walVerdict } = checks.find(({ id }) => id === 'wal-fsync')!;
+  // These warnings qualify a pass.
+  const isMoot: Partial<Record<ProbeWarning['id'], boolean>> = {
+    // On a disk that is also slow under load, the few fsyncs after a rest can have met a slow period.
+    'slow-wake-up': walVerdict !== 'pass',
+    'slow-fsync-time': walVerdict !== 'pass',
+    'compaction-weight': counted.some(({ unit, verdict }) => unit === 'ms' && verdict !== 'pass'),
+  };
   return {
     checks: [worst, ...checks.slice(1)],
-    // On a disk that is also slow under load, the few fsyncs after a rest can have met a slow period.
     warnings: warnings
-      .filter(({ id }) => id !== 'slow-wake-up' || walVerdict === 'pass')
+      .filter(({ id }) => !isMoot[id])
       .map((warning) => (warning.id === 'cpu-wait' && isSlowAnyway ? { id: 'some-cpu-wait' } : warning)),
     band: classifyBand(p99Ms, hasOwnBudget ? thresholdsFor(document.budgetMs) : DEFAULT_THRESHOLDS),
     // If an external factor makes the verdict inconclusive, the cause of a lesser check would be mistaken for its reason.

@@ -92,6 +92,8 @@ export interface RuleResult extends Pick<Ruling, 'measured' | 'needed'> {
   readonly isWarning?: true | undefined;
   /** `needed` is a target, not a hard limit. */
   readonly isTarget?: boolean;
+  /** The hard limit. Set if the value misses its target. */
+  readonly failsAtMs?: number;
   readonly isSure?: boolean;
   /** The fraction of samples, or of time, over the limit. */
   readonly slowShare?: number;

@@ -37,6 +37,12 @@ export interface Observations {
   readonly bulkHangMs?: number;
   /** Set if fsyncs exceed the limit only after a rest. */
   readonly wakeUpMs?: number | undefined;
+  /** The disk misses a limit unless the samples during a compaction have their low weight, and no rate limit explains them. */
+  readonly needsCompactionWeight?: boolean;
+  /** The share of the time that a workload spent in fsyncs over the limit. */
+  readonly slowTimeShare?: number | undefined;
+  /** The flag that sets the probe's duration. */
+  readonly durationFlag?: string;
   /** The cgroup limits that the probe reached. */
   readonly reachedLimits?: Volume['ioLimits'];
   readonly activity?: DiskActivity | undefined;
@@ -130,6 +136,8 @@ const WARNINGS = {
   'steal-time': { role, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
   'bulk-hang': { applies: ({ bulkHangMs = 0 }) => bulkHangMs >= stallLimitMs() },
   'slow-wake-up': { applies: ({ wakeUpMs }) => wakeUpMs },
+  'slow-fsync-time': { applies: ({ slowTimeShare = 0 }) => slowTimeShare >= LIMITS.slowFsyncTime.value },
+  'compaction-weight': { applies: ({ needsCompactionWeight }) => needsCompactionWeight },
   'cgroup-limit': { applies: ({ reachedLimits }) => reachedLimits?.length },
   'live-etcd': { role, applies: ({ live }) => live },
   'live-etcd-stalled': {

@@ -31,6 +31,15 @@ export function compactionWeight(
   return { share, weight: (Math.max(0, probedMs - totalMs) * share) / (1 - share) / totalMs };
 }
 
+/**
+ * Returns the weight at which one of the compactions counts in full, as a slow period that recurs every minute would. The others ran at
+ * other times of the minute. Undefined if no compaction has too low a weight for that.
+ */
+export function recurringWeight(count: number, probedMs: number): number | undefined {
+  if (count === 0 || probedMs >= INTERVAL_MS - 1000) return undefined;
+  return Math.min(1, probedMs / 60_000) / Math.ceil(count);
+}
+
 export interface WeightedLatency {
   add(ms: number, isCompacting: boolean): void;
   weighed(weight: number): Latency;

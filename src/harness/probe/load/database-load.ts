@@ -10,7 +10,7 @@ import {
   PAGE_BYTES,
 } from '../../judge/disk/writes.ts';
 import { COMMITTING, COMPACTING, REVOCATIONS, UNCOMMITTED_BYTES } from './load.ts';
-import type { CommitsSpec, DatabaseSpec, Load, Sample } from './load.ts';
+import type { CommitsSpec, Compaction, DatabaseSpec, Load, Sample } from './load.ts';
 import { type LoadContext, randomWriter } from './member-load.ts';
 
 const MIB = 1 << 20;
@@ -30,7 +30,7 @@ export function commitsLoad(
   const pauseMs = 1000 / BACKEND_COMMITS_PER_S;
   let [nextMs, compactAtMs] = [pauseMs, compaction?.firstAtMs ?? Infinity];
   const length = compaction ? compaction.batches + compaction.rewrites : 0;
-  let left = 0;
+  let [left, finished] = [0, 0];
   const isRevoking = (): boolean => hasRevocations && Atomics.load(backend, REVOCATIONS) > 0;
   const commit = (batch: readonly number[] = []): Sample => {
     const startMs = nowMs();
@@ -68,13 +68,23 @@ export function commitsLoad(
       nextMs = endMs + (batch ? BATCH_SLEEP_MS : pauseMs);
       if (batch && left === 0) {
         Atomics.store(backend, COMPACTING, 0);
-        // Leave time for the normal workload, however long the compaction took.
-        compactAtMs = Math.max(compactAtMs + compaction!.everyMs, endMs + compaction!.firstAtMs);
+        compactAtMs = nextCompactionMs(compaction!, ++finished, compactAtMs, endMs);
       }
       return { ...sample, isCompacting: !!batch };
     },
     close: () => file.close(),
   };
+}
+
+function nextCompactionMs(
+  { firstAtMs, everyMs, shifts }: Compaction,
+  finished: number,
+  lastStartMs: number,
+  lastEndMs: number,
+): number {
+  const shiftMs = shifts ? Math.min(shifts.byMs[finished - 1] ?? 0, shifts.endWithinMs - (lastEndMs - lastStartMs)) : 0;
+  // Leave time for the normal workload, however long the compaction took.
+  return Math.max(firstAtMs + finished * everyMs + Math.max(0, shiftMs), lastEndMs + firstAtMs);
 }
 
 /** Returns a function that writes each run of pages at a random offset, or at `page`, and returns the bytes written. */

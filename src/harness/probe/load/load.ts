@@ -46,6 +46,8 @@ export interface CommitsSpec {
 
 export interface Compaction extends CompactionSize {
   readonly firstAtMs: number;
+  /** Postpones the later compactions in turn, as far as each can still end within `endWithinMs` of its regular start. */
+  readonly shifts?: { readonly byMs: readonly number[]; readonly endWithinMs: number };
   readonly everyMs: number;
 }
 

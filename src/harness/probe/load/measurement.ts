@@ -6,9 +6,11 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError } from '../../../common/base/errors.ts';
+import { listLikelyMisses, slowTimeShare } from '../../judge/disk/hidden-slowness.ts';
 import { isStall } from '../../judge/disk/stalls.ts';
 import { p99IntervalMs, confidentVerdict } from '../../judge/disk/percentile.ts';
 import { type DiskLimits, judgeDisk } from '../../judge/disk/checks.ts';
+import type { DiskCheck } from '../../judge/disk/types.ts';
 import type { Timing, Window } from '../../judge/disk/windows.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
@@ -17,7 +19,7 @@ import type { HostDelays, HostSplit, Latency, Probe, Verdict } from '../../resul
 import { ascending, nearestRank } from '../../results/stats/index.ts';
 import type { HostLog } from '../host-log.ts';
 import { commitLog } from './commit-log.ts';
-import { compactionWeight, createWeightedLatency } from './compaction-weight.ts';
+import { compactionWeight, createWeightedLatency, recurringWeight } from './compaction-weight.ts';
 import type { CommitsSpec, LoadRunner, LoadSpec, OnBatch, OnCall, RunningLoad } from './load.ts';
 import { sampleStore } from './sample-store.ts';
 import { splitLog } from './split-log.ts';
@@ -76,6 +78,10 @@ export interface Measurement {
   readonly commits: number;
   readonly slowCommits: NonNullable<Probe['slowCommits']>;
   readonly compaction: Probe['compaction'];
+  /** The limits that are missed if a compaction has coincided with a slow period that recurs every minute. */
+  readonly unweightedMisses: readonly DiskCheck[];
+  /** The share of the time spent in judged calls over the budget, in the worst window. */
+  readonly slowTimeShare: number;
   /** The write throughput of the WAL and the backend together, in whole pages. */
   readonly writtenBytesPerS: number;
   readonly stalls: NonNullable<Probe['stalls']>;
@@ -211,23 +217,39 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   split?.finish();
   return measured(partial);
 
+  function weighed(weight: number): Window & Record<Timing, Latency> {
+    return {
+      walFsyncMs: judgedLatency.weighed(weight),
+      backendCommitMs: commits.latency.weighed(weight),
+      writeWaitMs: log.writeWaitMs(weight),
+      hostSplit: split && { ...split.weighed(weight), ...host.evidence(durationMs / 1000) },
+    };
+  }
+
   function measured(partial: boolean): Measurement {
     const compactions = commits.compactions();
     const { share, weight } = compactionWeight(compactions, durationMs);
-    const judgedMs = judgedLatency.weighed(weight);
+    const whole = weighed(weight);
+    const { walFsyncMs: judgedMs, hostSplit } = whole;
     const weighedS = (durationMs - (1 - weight) * compactions.totalMs) / 1000;
-    const hostSplit = split && { ...split.weighed(weight), ...host.evidence(durationMs / 1000) };
+    const fullWeight = recurringWeight(compactions.count, durationMs) ?? weight;
+    const worst = windows.worst(durationMs / 1000);
     const [check] = judgeDisk([{ walFsyncMs: judgedMs, hostSplit }], { ...limits, isForecast: true });
     return {
       judgedMs,
-      windows: windows.worst(durationMs / 1000),
+      windows: worst,
+      unweightedMisses: fullWeight > weight ? listLikelyMisses(weighed(fullWeight), limits) : [],
+      slowTimeShare: Math.max(
+        slowTimeShare(whole, weighedS, options.budgetMs),
+        ...worst.map((window) => slowTimeShare(window, window.toS! - window.fromS!, options.budgetMs)),
+      ),
       hostSplit,
       hostSeries: (hostSeries ?? []).filter(({ t }) => t < durationMs / 1000),
       originMs: mainDelays.originMs(),
       syncMs: syncs === judgedLatency ? judgedMs : syncs.weighed(weight),
       writeMs: latencyFrom(writes),
       switchMs: latencyFrom(switches),
-      besideMs: commits.latency.weighed(weight),
+      besideMs: whole.backendCommitMs,
       commits: commits.count(),
       slowCommits: commits.slow.list(),
       compaction:
@@ -244,7 +266,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       // Each fsync rewrites the page in which the previous one ended.
       writtenBytesPerS: (1000 * (bytes + samples * PAGE_BYTES)) / durationMs + commits.bytes(weight) / weighedS,
       stalls: log.stalls(),
-      writeWaitMs: log.writeWaitMs(weight),
+      writeWaitMs: whole.writeWaitMs,
       p99IntervalMs: p99IntervalMs(judgedMs, limits.confidence),
       verdict: check!.verdict,
       diskP99Ms: check!.measured,

@@ -34,6 +34,14 @@ const MIN_EARLY_FAIL_S = 30;
 /** Shorter probes skip the microbenchmarks and the compaction, which would dominate them. */
 export const MIN_COMPLETE_PROBE_S = 10;
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
+/**
+ * Assumed: few periodic jobs repeat after a prime number of seconds. A shifted compaction ends two seconds before the next burst, because
+ * both at once would be a heavier load.
+ */
+const COMPACTION_SHIFTS = {
+  byMs: [23_000, 17_000, 19_000, 13_000],
+  endWithinMs: 1000 * (MINUTE_S / 2 + BURST.fromS - 2),
+};
 const YEAR_S = 365.25 * 86_400;
 
 export const member: Recipe = {
@@ -69,7 +77,11 @@ export const member: Recipe = {
     const shouldExtend = (soFar: Measurement): boolean =>
       soFar.durationS + durationS <= WINDOW_S &&
       !isProbeSettled(
-        { ...extractTimings(soFar), hostSplit: soFar.hostSplit },
+        {
+          ...extractTimings(soFar),
+          hostSplit: soFar.hostSplit,
+          needsCompactionWeight: soFar.unweightedMisses.length > 0,
+        },
         context.measureContext.host?.windows() ?? [],
         limits,
       );
@@ -139,6 +151,7 @@ async function commitsShape(
     ...estimateCompaction(databaseBytes, writesPerS),
     firstAtMs: (1000 * Math.min(durationS, MINUTE_S)) / 2,
     everyMs: 1000 * (durationS > INTERVAL_S ? INTERVAL_S : MINUTE_S),
+    ...(durationS <= INTERVAL_S && { shifts: COMPACTION_SHIFTS }),
   };
   return {
     kind: 'commits',

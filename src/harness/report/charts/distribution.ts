@@ -8,21 +8,28 @@ const RANGES_PER_DECADE = 10;
 /** Height of a row of labels above the plot. */
 const LABEL_ROW = 16;
 
-const WAL = { title: 'WAL fsync latency distribution', calls: 'fsyncs' } as const;
+interface HistogramOptions {
+  readonly title?: string;
+  readonly calls?: string;
+  /** All calls during compactions. The weighted latency has only a sample of them, which can lack the slowest. */
+  readonly whileCompacting?: Latency | undefined;
+}
 
 /** Draws a latency histogram with the limit. Counts are logarithmic so that rare slow operations are visible. */
 export function fsyncChart(
   latency: Latency,
   budgetMs: number,
-  { title, calls }: { readonly title: string; readonly calls: string } = WAL,
+  { title = 'WAL fsync latency distribution', calls = 'fsyncs', whileCompacting }: HistogramOptions = {},
 ): Chart | undefined {
   if (!isMeasured(latency) || latency.hdr === null) return undefined;
-  const bounds = rangeBounds(
-    logDomain([Math.max(0.01, latency.min), latency.max, budgetMs / 2, budgetMs * 2]),
-    budgetMs,
-  );
+  const maxMs = Math.max(latency.max, whileCompacting?.max ?? 0);
+  const bounds = rangeBounds(logDomain([Math.max(0.01, latency.min), maxMs, budgetMs / 2, budgetMs * 2]), budgetMs);
   const domain: [number, number] = [bounds[0]!, bounds.at(-1)!];
-  const counts = countPerBin(histogramFrom(latency), bounds);
+  const compacting = whileCompacting?.hdr ? countPerBin(histogramFrom(whileCompacting), bounds) : undefined;
+  const counts = countPerBin(histogramFrom(latency), bounds).map(
+    (count, i) => count || Math.sign(compacting?.[i] ?? 0),
+  );
+  const weighting = compacting ? ' Counts are scaled to one compaction every five minutes.' : '';
   const cells = counts.map((count, i) => ({ low: bounds[i]!, high: bounds[i + 1]!, count, base: 0.5 }));
   const bars = cells.filter(({ count }) => count > 0).map((bar) => ({ ...bar, late: bar.low >= budgetMs * 0.999 }));
   const late = sum(bars, (bar) => (bar.late ? bar.count : 0));
@@ -46,13 +53,13 @@ export function fsyncChart(
   ];
   return {
     title,
-    caption: `Number of ${calls} by latency. Up to 1% may exceed the ${formatMs(budgetMs)} limit. Both axes are logarithmic.`,
+    caption: `Number of ${calls} by latency. Up to 1% may exceed the ${formatMs(budgetMs)} limit.${weighting} Both axes are logarithmic.`,
     legend: [
       { label: 'within the limit', mark: 'area', colorName: 'accent' },
       { label: 'over the limit', mark: 'area', colorName: 'fail' },
       { label: 'p99', mark: 'line', colorName: 'text', dash: [5, 4] },
     ],
-    description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(latency.max)}. ${formatPercent(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
+    description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(maxMs)}. ${formatPercent(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
     height: 180,
     top: 2 * LABEL_ROW + 6,
     spec: (width) => {

@@ -1,6 +1,7 @@
 /** Describes findings and their next steps, for `advise` and as part of other reports. */
 import { isActionable } from '../../judge/findings.ts';
 import { pluralize, type Finding, type Probe } from '../../results/run/index.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 import {
   answer,
   type Blocks,
@@ -16,7 +17,7 @@ import {
   section,
 } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { AND, joined } from './parts.ts';
+import { AND } from './parts.ts';
 import { probeRemarks } from './probe-answer.ts';
 import { settingsSection } from './settings.ts';
 import { describeTrials } from './timeout-trials.ts';
@@ -56,7 +57,7 @@ export function findingCard({ severity, title, text, because, settle, source }: 
 /** A note with the informational findings, which need no action. */
 export function infoNote(findings: readonly Finding[], disk: Probe | undefined): Blocks {
   const notes = findings.filter(({ severity }) => severity === 'info').map(({ title, text }) => `${title}. ${text}`);
-  return note(joined([...notes, probeRemarks(disk)], ' '));
+  return note(joinSentences([...notes, probeRemarks(disk)]));
 }
 
 const MAX_ACTIONS = 3;

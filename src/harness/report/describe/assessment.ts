@@ -195,7 +195,9 @@ function diskSection(probe: Probe): Blocks {
     failureChart(probe),
     chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
     chart('disk-host', () => hostDelayChart(probe)),
-    chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
+    chart('disk-fsync', () =>
+      fsyncChart(probe.walFsyncMs, budgetOf(probe), { whileCompacting: probe.compaction?.walFsyncMs }),
+    ),
     collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'host', 'fsync'])),
   );
 }

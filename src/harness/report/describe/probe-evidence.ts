@@ -45,7 +45,9 @@ export function probeEvidence(probe: Probe): Blocks {
     chart('series', () => probeLatencyChart(probe, budgetMs)),
     chart('host', () => hostDelayChart(probe)),
     chart('rate', () => probeRateChart(probe)),
-    chart('fsync', () => fsyncChart(judgedLatency(probe), budgetMs, naming)),
+    chart('fsync', () =>
+      fsyncChart(judgedLatency(probe), budgetMs, naming ?? { whileCompacting: probe.compaction?.walFsyncMs }),
+    ),
     byPercentile('disk-percentiles', 'Disk latency by percentile', '', latencies),
     latencyTable(probe, latencies),
     paragraph(fioText(probe)),

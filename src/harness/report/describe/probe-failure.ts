@@ -16,9 +16,16 @@ export function failureChart(probe: Probe): Blocks {
 function checkChart(probe: Probe, check: Check): Chart | undefined {
   const { id, measured, needed, fromS } = check;
   if (measured === undefined || needed === undefined) return undefined;
-  const distribution = (latency: Latency | undefined, title: string, calls: string): Chart | undefined => {
+  const distribution = (
+    latency: Latency | undefined,
+    title: string,
+    calls: string,
+    whileCompacting?: Latency,
+  ): Chart | undefined => {
     // A long probe fails by its worst period, even if its overall p99 is within the limit.
-    const drawn = isMeasured(latency) ? fsyncChart({ ...latency, p99: measured }, needed, { title, calls }) : undefined;
+    const drawn = isMeasured(latency)
+      ? fsyncChart({ ...latency, p99: measured }, needed, { title, calls, whileCompacting })
+      : undefined;
     if (drawn === undefined || fromS === undefined) return drawn;
     return {
       ...drawn,
@@ -30,7 +37,12 @@ function checkChart(probe: Probe, check: Check): Chart | undefined {
       return stallChart(probe, measured, needed);
     case 'host-backend-commit':
     case 'backend-commit':
-      return distribution(probe.backendCommitMs, 'Backend commit latency distribution', 'commits');
+      return distribution(
+        probe.backendCommitMs,
+        'Backend commit latency distribution',
+        'commits',
+        probe.compaction?.backendCommitMs,
+      );
     case 'host-write-wait':
     case 'write-wait':
       return distribution(probe.writeWaitMs, 'Write latency distribution (with queueing)', 'writes');

@@ -2,6 +2,7 @@
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import { formatClusterAssumptions, formatRate, type Probe } from '../../results/run/index.ts';
 import { rowText } from '../../wording/disk-checks.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 import { formatLabels, ifKnown, joined, orDash } from './parts.ts';
 import { intervalText, samplesText } from './probe-answer.ts';
 import { capacityParts } from './probe-capacity.ts';
@@ -34,5 +35,5 @@ export function probeText(probe: Probe): string {
     formatClusterAssumptions(probe.cluster),
     testedText(probe),
   ];
-  return joined(sentences, ' ');
+  return joinSentences(sentences);
 }

@@ -15,14 +15,14 @@ import {
   type Verdict,
   worstFirst,
 } from '../../results/run/index.ts';
-import { CHECKS } from '../../judge/disk/checks.ts';
+import { CHECKS, commitLimitMs, thresholdsFor } from '../../judge/disk/checks.ts';
 import { isHostCheck } from '../../judge/disk/host.ts';
 import { checkNames, warningSuffix } from '../../wording/disk-checks.ts';
 import { jobLoadText } from '../../wording/load.ts';
 import { listCauses } from '../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../blocks.ts';
 import { joined, fractionOf } from './parts.ts';
-import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
+import { budgetOf, checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
 import { hostProblem, quietCallsNote } from './probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
 import { recipeView } from './probe-recipes.ts';
@@ -194,11 +194,15 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
   const format = (value: number): string => formatCheck(value, unit);
   const word =
     unit !== 'ms' ? 'needs' : id === 'backend-commit' && verdict === 'pass' && !probe.isStrict ? 'target' : 'limit';
+  const missesTarget = word === 'target' && (measured ?? 0) >= needed;
+  const hardLimit = missesTarget
+    ? `, limit ${format(commitLimitMs({ thresholds: thresholdsFor(budgetOf(probe)) }))}`
+    : '';
   return {
     mark: checkMark(check),
     name,
     value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
-    limit: `${word} ${format(needed)}${limitSuffix}`,
+    limit: `${word} ${format(needed)}${hardLimit}${limitSuffix}`,
     share: fractionOf(measured, needed),
   };
 }
@@ -208,6 +212,8 @@ const SUMMARY_WARNINGS = [
   'stall',
   'bulk-hang',
   'slow-wake-up',
+  'slow-fsync-time',
+  'compaction-weight',
   'not-linux',
   'small-volume',
   'missing-path',

@@ -18,6 +18,7 @@ import {
   type Verdict,
   pluralize,
 } from '../../results/run/index.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 import { type Headline, MARKS } from '../blocks.ts';
 import { joined } from './parts.ts';
 
@@ -92,7 +93,7 @@ export function runHeadline(run: Run): Headline {
     : headroomSentences(run);
   const [text, ...rest] = [...opening, outcomeText(run)];
   const reason = statedReason(run);
-  return { text, detail: joined([...rest, reason && withNext(reason), conditionsText(run)], ' ') };
+  return { text, detail: joinSentences([...rest, reason && withNext(reason), conditionsText(run)]) };
 }
 
 function outcomeText(run: Run): string {

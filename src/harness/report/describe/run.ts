@@ -3,6 +3,7 @@ import { isSecondaryFinding } from '../../judge/findings.ts';
 import { fellBehind } from '../../judge/run/schedule.ts';
 import { causeText } from '../../wording/run/findings.ts';
 import { uncapitalize, formatSeconds, type Run, targetText, volumeFaultCode } from '../../results/run/index.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 import {
   answer,
   type Blocks,
@@ -40,7 +41,9 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
   // A terminal shows only the text of a card.
   const secondaryCards = findings
     .filter((finding) => isSecondaryFinding(finding) && finding.text !== action)
-    .map(({ settle, ...one }) => findingCard({ ...one, text: joined([one.text, settle !== one.text && settle], ' ') }));
+    .map(({ settle, ...one }) =>
+      findingCard({ ...one, text: joinSentences([one.text, settle !== one.text && settle]) }),
+    );
   const head = {
     subject,
     verdict,

@@ -15,9 +15,9 @@ export function pasteable(text: string): string {
 }
 
 const UNIT = String.raw`(?:[µm]?s|min|h|[kKMGT]?i?B|IOPS|CPUs?|UTC)\b`;
-const BREAK = new RegExp(String.raw`(?<!\d) | (?!${UNIT})`);
+const BREAK = new RegExp(String.raw`(?<![\d<>≤≥]) |(?<=\d) (?!${UNIT})|(?<=[<>≤≥]) (?!\d)`);
 
-/** Splits at the spaces where a line may break: a number and its unit are one word. */
+/** Splits at the spaces where a line may break: a number, its unit and a sign such as `<` are one word. */
 export function splitWords(text: string): string[] {
   return printable(text).split(BREAK);
 }
