@@ -195,7 +195,7 @@ it('doubts the slow compaction of a probe with a fixed duration only if no rate 
   const options = { ...describedLoad({ profile: [], set: [['jobs', '100']] }, {}), durationS: 60 };
   const throttled = await virtualProbe({ disk: limitedTo(1000) }, options);
   expect([throttled.verdict, warningsOf(throttled)]).toEqual(['pass', []]);
-  const [limit, slow] = [limitedTo(3000), slowWhile((atMs) => atMs > 30_000 && atMs < 34_000, 11)];
+  const [limit, slow] = [limitedTo(3000), slowWhile((atMs) => atMs > 30_000 && atMs < 32_500, 11)];
   const both = await virtualProbe({ disk: (call) => limit(call) + slow(call) }, options);
   expect([both.verdict, warningsOf(both)]).toEqual(['pass', ['compaction-weight']]);
 });
