@@ -1,6 +1,7 @@
 /** Adds the fields that models up to 1.6.0 lack. Those kept their findings only as text. */
 import { definedOf } from '../base/defined.ts';
 import type { DiskModel, MeasuredLimit } from './model.ts';
+import { modelQuantileMs } from './modelled-volume.ts';
 
 const DURABILITY_DOUBT = /filesystem$|cache flushes|does not reach the disk|cache acknowledges/;
 /** A latency failure took the place of the doubt about these volume classes. */
@@ -12,6 +13,9 @@ const LOAD_MISS = /^(WAL fsync|Backend commit|Write latency) p99|too close to|to
 const [MIN_DATABASE_BYTES, DATABASE_WRITES_S] = [2 * 2 ** 30, 1200];
 /** A failing probe could stop after this long, so a longer one says nothing about the trials. */
 const EARLY_STOP_S = 29;
+
+/** The p99.9 as a share of the longest fsync. Fitted: a saturated volume with 8 MiB/s had 0.3. */
+const MIN_QUEUE_TAIL_SHARE = 0.2;
 
 const UNKNOWN_END = {
   verdict: 'inconclusive',
@@ -44,13 +48,18 @@ export function upgradeModel(model: DiskModel): DiskModel {
 }
 
 /** A failure was the load's only if the search named the resource that ran out. */
-function upgradeObjection(
-  { objection, title }: DiskModel,
-  { resource, failedFactor }: MeasuredLimit,
-): DiskModel['objection'] {
+function upgradeObjection(model: DiskModel, { resource, failedFactor }: MeasuredLimit): DiskModel['objection'] {
+  const { objection, title } = model;
   if (resource === undefined && failedFactor !== undefined) return objection ?? UNKNOWN_END;
-  const isLoad = objection && LOAD_MISS.test(objection.text) && !VOLATILE_CLASS.test(title);
+  if (objection === undefined || VOLATILE_CLASS.test(title)) return objection;
+  const isLoad = objection.text.startsWith('Longest stall') ? hasQueueTail(model) : LOAD_MISS.test(objection.text);
   return isLoad ? { ...objection, kind: 'load' } : objection;
+}
+
+/** A queue grows gradually, so many fsyncs come near the longest one. A stall hits only one. */
+function hasQueueTail(model: DiskModel): boolean {
+  const longestMs = Math.max(model.stalls?.lengthMs ?? 0, modelQuantileMs(model, 1));
+  return modelQuantileMs(model, 0.999) >= MIN_QUEUE_TAIL_SHARE * longestMs;
 }
 
 /** Full trials took as long as the first probe. */

@@ -9,6 +9,7 @@ import { type Check, checksOf, type Probe, type Sizing, worstFirst } from '../re
 import { checkText, doubtText, remedyText, toStoredCheck } from '../wording/disk-checks.ts';
 import { causeText, causeRemedyText } from '../wording/probe-causes.ts';
 import { nextAfterMiss, nextAfterPass, notMeasuredText, toStoredWarnings } from '../wording/probe.ts';
+import { joinSentences } from '../wording/sentences.ts';
 
 export function probeResult(measured: MeasuredProbe): Probe {
   const { document, observations, duration } = measured;
@@ -114,7 +115,7 @@ export function withSizing(probe: Probe, sizing: Sizing | undefined): Probe {
   return {
     ...sized,
     checks: all,
-    ...(after.next !== before.next && { next: [...new Set(steps)].join(' ') || undefined }),
+    ...(after.next !== before.next && { next: joinSentences([...new Set(steps)]) || undefined }),
   };
 }
 

@@ -174,18 +174,21 @@ describe('a model that 1.6.0 saved', async () => {
   });
   const failed = (text) => ({ verdict: 'fail', text });
   const open = (because) => ({ verdict: 'inconclusive', text: `inconclusive when probed, because ${because}` });
+  const stalled = failed('Longest stall: 2 s (must be below 900 ms)');
   const overloaded = failed('Backend commit p99: 180 ms (must be below 100 ms)');
 
   it.each([
     ['a rate limit', saved(overloaded), 'pass'],
+    [
+      'a long queue',
+      { ...saved(stalled), latency: save(await search(limitedTo(150), 1500, { searchS: 30 })).latency },
+      'pass',
+    ],
+    ['a stall beside a rate limit', { ...saved(stalled), stalls: { everyS: 60, lengthMs: 2000 } }, 'fail'],
     ['a RAM disk', saved(open('the directory is on an in-memory filesystem')), 'inconclusive'],
     ['a busy host', saved(open('the probe was waiting for CPU')), 'inconclusive'],
     ['a slow network filesystem', saved(overloaded, {}, 'nfs at /mnt, measured'), 'fail'],
-    [
-      'a stall in its probe',
-      saved(failed('Longest stall: 2 s (must be below 900 ms)'), { resource: undefined }),
-      'fail',
-    ],
+    ['a stall in its probe', saved(stalled, { resource: undefined }), 'fail'],
     ['a failed trial without a cause', saved(undefined, { resource: undefined }), 'inconclusive'],
   ])('gets the verdict for %s', async (_, old, verdict) => expect((await plan(old, 30)).verdict).toBe(verdict));
 });
