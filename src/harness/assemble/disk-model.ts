@@ -50,6 +50,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     asOf: probe.startedAt?.slice(0, 10) ?? 'unknown',
     sources: [`etcdmark probe ${probe.path} --recipe ${probe.recipe ?? 'wal'}: ${probe.walFsyncMs.count} samples`],
     confidence: 'measured',
+    ...definedOf({ note: probe.knee && probe.warnings.find(({ code }) => code === 'stall')?.text }),
     writesPerSync,
     // The latencies already include the size of the probe's records.
     bytesPerS: INSTANT_BYTES_PER_S,

@@ -3,6 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { diskCause } from '../judge/disk/cause.ts';
 import type { CheckId } from '../judge/disk/types.ts';
 import { combineChecks, diskSearchResult, type DiskTrial, timingChecks } from '../judge/disk/knee-trial.ts';
+import { areStallsSuspect } from '../judge/disk/load-dependence.ts';
 import { findOpenStall, isClearFailure } from '../judge/knee-search.ts';
 import { type Probe, type ProbeKnee, type Warning, worstVerdict } from '../results/run/index.ts';
 import { unclearStallText } from '../wording/probe-knee.ts';
@@ -21,10 +22,12 @@ export function searchedProbe(history: readonly DiskTrial[], end: SearchEnd, fac
   const { size, error, ...times } = facts;
   const given = history[0]!.probe;
   let checks = combineChecks(history);
-  if (findOpenStall(history)) checks = withDoubt(checks, 'stall', 'unclear-stall');
+  const faulty = history.findLast(({ fault }) => fault);
+  if (findOpenStall(history) ?? (!history[0]!.miss && areStallsSuspect(history)))
+    checks = withDoubt(checks, 'stall', 'unclear-stall');
   if (error !== undefined) checks = withDoubt(checks, 'wal-fsync', 'search-error');
   const knee = {
-    ...(history.at(-1)!.fault ? describeFault(history.at(-1)!, size) : describeLimit(history, end, size)),
+    ...(faulty ? describeFault(faulty, size) : describeLimit(history, end, size)),
     ...times,
     ...definedOf({ size, error }),
     points: history.map(toPoint),
@@ -32,16 +35,19 @@ export function searchedProbe(history: readonly DiskTrial[], end: SearchEnd, fac
   return {
     ...withChecks(given, checks),
     ...(end === 'interrupted' && { partial: true }),
+    ...(faulty?.fault!.id === 'sleep' && { traits: faulty.probe.traits }),
     warnings: [...given.warnings, ...listWarnings(history, facts)],
     knee,
   };
 }
 
 function listWarnings([given, ...trials]: readonly DiskTrial[], { size, error }: SearchFacts): Warning[] {
-  const { fault, probe } = trials.at(-1) ?? {};
+  const { fault, probe } = trials.findLast((trial) => trial.fault) ?? {};
   if (fault) {
     const isNew = ({ code }: Warning): boolean => !given!.probe.warnings.some((known) => known.code === code);
-    return probe!.warnings.filter((warning) => (warning.isUnsafe ?? warning.rulesOutVerdict) && isNew(warning));
+    return probe!.warnings.filter(
+      (warning) => (warning.isUnsafe ?? warning.rulesOutVerdict ?? warning.code === 'slow-wake-up') && isNew(warning),
+    );
   }
   const [unclear] = trials
     .filter((trial) => trial.unclearStallMs)

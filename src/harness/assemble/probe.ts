@@ -74,12 +74,13 @@ export function markInterrupted(probe: Probe, notMeasured: readonly string[]): P
   };
 }
 
-/** Makes a passed check inconclusive. */
+/** Makes a check the first inconclusive one, unless it has failed. */
 export function withDoubt(checks: readonly Check[], id: CheckId, doubt: DoubtCode): Check[] {
   const open = { doubt, remedy: doubt, because: doubtText(doubt), next: remedyText(doubt), isWarning: undefined };
-  return checks.map((check) =>
-    check.id === id && check.verdict === 'pass' ? { ...check, ...open, verdict: 'inconclusive' } : check,
-  );
+  const check = checks.find((each) => each.id === id && each.verdict !== 'fail');
+  return check
+    ? [{ ...check, ...open, verdict: 'inconclusive' }, ...checks.filter((each) => each !== check)]
+    : [...checks];
 }
 
 /** Replaces a probe's checks by ones that are no better, and updates the fields that follow from the deciding one. */

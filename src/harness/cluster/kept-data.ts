@@ -1,6 +1,6 @@
 /** The directories in which `etcdmark cluster` keeps its data for the next start. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { errorCode, errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import type { Interrupt } from '../../common/platform/interrupt.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
@@ -10,6 +10,8 @@ import { type Directories, hasWal, openWorkingCopy, type WorkingCopy } from './w
 
 /** In the data directory of several members, this file has their --initial-cluster, because each must keep its peer URL. */
 const PEERS_FILE = 'initial-cluster';
+/** The --wal-dir of a data directory. Any other one may be etcd's, whose files look the same. */
+const WAL_PATH_FILE = 'wal-path';
 /** Marks a copy that has dropped the original's peers. Doing that again would discard writes whose commit the WAL has not recorded. */
 const DETACHED_FILE = 'detached';
 
@@ -26,10 +28,15 @@ export async function openKeptData(given: Directories, members: number, signal: 
   const names = members === 1 ? [''] : Array.from({ length: members }, (_, i) => `member-${i + 1}`);
   for (const directory of [given.dataDir, given.walDir]) if (directory) assertSize(directory, members);
   const peers = readPeers(given.dataDir ?? given.walDir);
-  const copy = await openWorkingCopy(given, names, signal);
+  const walPath = given.dataDir && given.walDir && relative(given.dataDir, given.walDir);
+  const isOtherWal = (readRecord(given.dataDir, WAL_PATH_FILE) ?? walPath) !== walPath;
+  const copy = await openWorkingCopy({ ...given, isOtherWal }, names, signal);
   const dataDir = copy?.directory ?? given.dataDir;
   if (dataDir !== undefined) assertUnused(dataDir, names);
-  if (copy === undefined) return { ...given, peers };
+  if (copy === undefined) {
+    if (walPath) record(dataDir!, WAL_PATH_FILE, walPath);
+    return { ...given, peers };
+  }
   const stored = membersInDirectory(join(copy.original, names[0]!));
   const localPeers = stored.flatMap(({ name, peerUrls: [url = ''] }) =>
     members > 1 && names.includes(name) && /^http:\/\/(127\.0\.0\.1|localhost):/.test(url) ? `${name}=${url}` : [],
@@ -63,7 +70,11 @@ function record(directory: string, name: string, text: string): void {
 }
 
 function readPeers(directory: string | undefined): string | undefined {
-  const file = directory && join(directory, PEERS_FILE);
+  return readRecord(directory, PEERS_FILE);
+}
+
+function readRecord(directory: string | undefined, name: string): string | undefined {
+  const file = directory && join(directory, name);
   return file && existsSync(file) ? readFileSync(file, 'utf8').trim() : undefined;
 }
 

@@ -34,10 +34,10 @@ export function hasWal(directory: string | undefined): boolean {
 
 /**
  * Returns the copy of the directories in their present state, and creates it if necessary. Returns undefined if they hold nothing
- * that can belong to etcd. `subdirectories` has one name for each member.
+ * that can belong to etcd. `subdirectories` has one name for each member. `isOtherWal` means that the data was used with another WAL.
  */
 export async function openWorkingCopy(
-  { dataDir, walDir }: Directories,
+  { dataDir, walDir, isOtherWal }: Directories & { readonly isOtherWal?: boolean },
   subdirectories: readonly string[],
   signal: Interrupt,
 ): Promise<WorkingCopy | undefined> {
@@ -46,7 +46,7 @@ export async function openWorkingCopy(
     dataDir: dataDir && join(dataDir, name),
     walDir: walDir && join(walDir, name),
   }));
-  if (!members.some(mayBelongToEtcd)) return undefined;
+  if (!members.some(mayBelongToEtcd) && !(isOtherWal && members.some((own) => hasWal(own.walDir)))) return undefined;
   const original = members.some((own) => own.dataDir && existsSync(join(own.dataDir, 'member'))) ? dataDir! : walDir!;
   const parent = chooseParent(realpathSync(original));
   const sources = members.flatMap((own) => listSources(own).map(([from, to]): Source => [from, join(own.name, to)]));
@@ -108,8 +108,8 @@ function listFiles([from, to]: Source): Source[] {
 function nameCopy(sources: readonly Source[]): string {
   const hash = createHash('sha256');
   for (const [from, to] of sources.flatMap(listFiles)) {
-    const { size, ctimeMs } = statSync(from);
-    hash.update(`${to} ${size} ${ctimeMs}\n`);
+    const { size, mtimeMs } = statSync(from);
+    hash.update(`${to} ${size} ${mtimeMs}\n`);
   }
   return `copy-${hash.digest('hex').slice(0, 8)}`;
 }

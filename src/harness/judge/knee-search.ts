@@ -33,6 +33,8 @@ export interface Outcome {
   readonly fault?: object;
   /** Set if the trial had a stall that its load may not explain. */
   readonly unclearStallMs?: number;
+  /** The trial failed, and no measured limit explains that. */
+  readonly isUnexplained?: boolean;
 }
 
 /**
@@ -88,9 +90,13 @@ export interface SearchPlan extends Range {
 
 export type NextTrial = Required<Pick<Outcome, 'scale' | 'isFull'>>;
 
+const GIVEN_LOAD = { scale: 1, isFull: true };
+
 /** `history` is in the order of time, and its first trial also bounds the short ones. Without `hasSpareTime`, those end early. */
 export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpareTime: boolean): NextTrial | undefined {
-  if (history.some(({ fault }) => fault)) return undefined;
+  const isGivenOpen = !history[0]!.miss && !history.some(({ scale, isFull }) => isFull && scale === 1);
+  // A disk that sleeps can pass the given load, but not on its burst credits.
+  if (history.some(({ fault }) => fault)) return isGivenOpen && !history.at(-1)!.miss ? GIVEN_LOAD : undefined;
   const short = history.filter(({ isFull }, i) => !isFull || i === 0);
   const rough = hasSpareTime && short.length === history.length ? nextScale(short, plan) : undefined;
   if (rough !== undefined) return { scale: rough, isFull: false };
@@ -102,9 +108,12 @@ export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpar
   const step = plan.onlyFullCompacts ? MAX_STEP : plan.fullStep;
   const scale = nextScale(full, { ...plan, firstScale, step, precision: plan.fullStep });
   const next = scale ?? findTie(history) ?? findFailureScale(history, plan);
-  // The given load's pass is in doubt once the limit may be below it.
-  const isGivenOpen = (next ?? 1) < 1 && !history[0]!.miss && !full.some((trial) => trial.scale === 1);
-  if (isGivenOpen || findOpenStall(history)) return { scale: 1, isFull: true };
+  // The given load is in doubt if the limit may be below it, or if the disk may have changed since its last pass.
+  const mayHaveChanged = history
+    .slice(next === undefined ? -1 : -2)
+    .every((trial) => trial.isUnexplained && trial.scale > 1);
+  if ((isGivenOpen && (next ?? 1) < 1) || (mayHaveChanged && !history[0]!.miss) || findOpenStall(history))
+    return GIVEN_LOAD;
   return next === undefined ? undefined : { scale: next, isFull: true };
 }
 

@@ -81,11 +81,14 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
   const seed = environment.random.uint32();
   let overheadS = elapsedS() - fullS;
   const run = async (next: NextTrial, history: readonly DiskTrial[]): Promise<DiskTrial> => {
+    // The first full trial measures the disk again, now without its burst credits.
+    const isFirstFull = next.isFull && !history.slice(1).some(({ isFull }) => isFull);
+    const traits = isFirstFull ? undefined : history.at(-1)!.probe.traits;
     const load = {
       ...options,
       ...scaleLoad(options, next.scale),
       durationS: trialS(next.isFull),
-      trial: { drainS: drainS(history), isFull: next.isFull, traits: given.traits },
+      trial: { drainS: drainS(history), isFull: next.isFull, traits },
     };
     const own = { random: seededRandom(seed), watchBeforeMs: 0, onPartial: undefined, onSync: undefined };
     const endS = elapsedS() + load.trial.drainS + load.durationS;

@@ -110,8 +110,8 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   interrupted: ['the test was interrupted', 'Run the command again, and let it finish.'],
   'search-error': ['an error ended the search', 'Fix the error, and run the command again.'],
   'unclear-stall': [
-    'the disk stalled during the search, which ended before it could test the given load again',
-    'Run the command again with a longer --search-time.',
+    'the disk stalled during the search, which could not tell whether its own load was the cause',
+    'To check for stalls under your load, probe for 30 min without --find-knee.',
   ],
   'cpu-wait': ['the probe was waiting for CPU', 'Stop other processes on this host, then run the probe again.'],
   'steal-time': ['CPU steal time was high', DEDICATED_CPUS],

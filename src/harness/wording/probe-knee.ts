@@ -26,7 +26,7 @@ export function trialText(trial: string, probe: Probe, missed: Check | undefined
 }
 
 export function unclearStallText(stallMs: number, factor: number, size: ProbeKnee['size']): string {
-  return `The disk stalled for ${formatMs(stallMs)} during the search (trial with ${loadText(factor, size)}). The search’s own writes may have caused that. To check for stalls under your load, probe for 30 min without --find-knee.`;
+  return `The disk stalled for ${formatMs(stallMs)} during the search (trial with ${loadText(factor, size)}). The search’s own writes may have caused that.`;
 }
 
 type Limit = Pick<ProbeKnee, 'headroom' | 'size'>;
@@ -55,6 +55,9 @@ const FAULTS: Readonly<Record<NonNullable<ProbeKnee['fault']>, string>> = {
   stall: 'The search reports no limit, because the disk stalls regardless of its load.',
 };
 
+export const ONE_OFF_MISS =
+  'No rate limit explains that miss, so the disk may be slow at times under any load. Repeat the search before you rely on this limit.';
+
 const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
   time: 'The search reached its time limit. For a closer result, raise --search-time.',
   interrupted: 'The search was interrupted.',
@@ -65,17 +68,17 @@ const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
 };
 
 const REMEDIES: Readonly<Partial<Record<string, string>>> = {
-  'more-iops': 'More IOPS would raise this.',
-  'more-throughput': 'More throughput would raise this.',
-  'faster-syncs': 'A disk with faster fsyncs would raise this.',
-  'own-disk': 'Moving the other writers off this disk may raise this.',
+  'more-iops': 'More IOPS would allow a higher load.',
+  'more-throughput': 'More throughput would allow a higher load.',
+  'faster-syncs': 'A disk with faster fsyncs would allow a higher load.',
+  'own-disk': 'Moving the other writers off this disk may allow a higher load.',
 };
 
 /** The answer, followed by what limits it. */
 export function kneeSentences(knee: ProbeKnee, subject: string, isDefault = false): string[] {
   const { headroom, remedy = '', fault } = knee;
   if (fault) return [FAULTS[fault]];
-  const end = headroom.isLowerBound ? SEARCH_ENDS[headroom.limit] : REMEDIES[remedy];
+  const end = knee.error ? undefined : headroom.isLowerBound ? SEARCH_ENDS[headroom.limit] : REMEDIES[remedy];
   return [answerText(knee, subject, isDefault ? 'the default' : 'your'), missText(knee), end].flatMap(
     (text) => text ?? [],
   );

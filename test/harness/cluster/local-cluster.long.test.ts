@@ -91,6 +91,12 @@ describeWithPeers(['etcd'], 'on the directory of a real etcd', () => {
     await expect(withCluster(3, flags, put)).rejects.toThrow('use --members 1');
     for (const revision of [3, 4]) expect(await withCluster(1, flags, put)).toBe(revision);
     if (isSeparate) expect(await withCluster(1, walFlags, put)).toBe(3);
+    if (isSeparate) {
+      const bundled = `--data-dir=${bench.root}/bundled`;
+      await withCluster(1, [bundled, `--wal-dir=${bench.root}/bundled-wal`], () => Promise.resolve());
+      // The database and the WAL do not belong together, so the start may fail.
+      await Promise.allSettled([withCluster(1, [bundled, ...walFlags], put)]);
+    }
     expect([etcd.dataDir, ...wals].map(listChanges)).toEqual(before);
 
     etcd.process.start();

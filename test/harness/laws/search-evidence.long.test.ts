@@ -20,9 +20,9 @@ import { limitedTo, virtualProbe } from './virtual-probe.ts';
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-evidence-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const search = (disk, jobs = 100, options = {}) => {
+const search = (disk, jobs = 100, options = {}, environment = {}) => {
   const load = describedLoad({ profile: [], set: [['jobs', String(jobs)]] }, {});
-  return virtualProbe({ disk }, { ...load, durationS: 15, searchS: 180, ...options }, runProbeWithKnee);
+  return virtualProbe({ disk }, { ...load, durationS: 15, searchS: 180, ...options }, runProbeWithKnee, environment);
 };
 
 async function plan(model, jobs, ...words) {
@@ -50,7 +50,7 @@ const stalling =
 const FAULTS = {
   none: () => () => 0,
   stall: (fromS) => stalling(fromS, 37),
-  sleep: (fromS) => (call) => (call.atMs >= 250 * fromS && call.restMs > 110 ? 40 : 0),
+  sleep: (fromS) => (call) => (call.atMs >= 1000 * fromS && call.restMs > 110 ? 40 : 0),
   durability: (fromS) => (call) => (call.atMs >= 1000 * fromS ? -Infinity : 0),
 };
 
@@ -113,10 +113,30 @@ describe('a stall while the search saturates the disk', () => {
     expect(warnings.map(({ code }) => code)).toContain('stall');
   });
 
-  it('is inconclusive without time for that trial', async () => {
-    const { checks } = await search(stalling(21, 1000), 400, { searchS: 50 });
+  it('is inconclusive if the search ends before that trial', async () => {
+    const stop = new AbortController();
+    const onProgress = ({ notice }) => notice?.includes('trial') && stop.abort();
+    const { checks } = await search(stalling(21, 1000), 100, {}, { signal: stop.signal, onProgress });
     expect(checks[0]).toMatchObject({ verdict: 'inconclusive', doubt: 'unclear-stall' });
   });
+});
+
+it('does not pass a disk that stalls whenever the search saturates it', async () => {
+  const { checks } = await search(({ work, count }) => (work === 'scattered writes' && count === 3 ? 2000 : 0));
+  expect(checks[0]).toMatchObject({ verdict: 'inconclusive', doubt: 'unclear-stall' });
+});
+
+it.each([
+  ['turns slow during the search', ({ atMs, draw }) => (atMs > 65_000 && draw < 0.05 ? 40 : 0)],
+  ['is slow only in the first probe', ({ atMs, draw }) => (atMs < 20_000 && draw < 0.05 ? 40 : 0)],
+])('passes no load on a disk that %s', async (_, disk) => {
+  const probe = await search(disk, 60, { searchS: 140 });
+  expect([probe.verdict, (await plan(save(probe), 30)).verdict]).toEqual(['fail', 'fail']);
+});
+
+it('does not pass a disk that sleeps on its burst credits', async () => {
+  const [limit, sleep] = [limitedTo(300, 40_000), FAULTS.sleep(0)];
+  expect((await search((call) => limit(call) + sleep(call), 200)).verdict).toBe('fail');
 });
 
 it('takes a long queue at a rate limit for no stall', async () => {

@@ -3,7 +3,7 @@ import { type Check, checksOf, type Probe, type ProbeKnee, VERDICTS } from '../.
 import { isClearFailure, type Miss, type Outcome, searchResult, type SearchResult } from '../knee-search.ts';
 import { lacksSamples, likelyVerdict } from './checks.ts';
 import { HOST_DOUBTS, isHostCheck } from './host.ts';
-import { isLongestCallStall, judgeLoadDependence, type LoadFindings } from './load-dependence.ts';
+import { isLimitRemedy, isLongestCallStall, judgeLoadDependence, type LoadFindings } from './load-dependence.ts';
 
 export interface DiskMiss extends Miss {
   readonly check: Check;
@@ -42,7 +42,9 @@ export function findDiskMiss(probe: Probe, isFull: boolean): DiskMiss | undefine
 
 export function judgeTrial(trial: Pick<DiskTrial, 'scale' | 'isFull' | 'probe' | 'writes'>): DiskTrial {
   const { probe, isFull, scale } = trial;
-  return { ...trial, miss: findDiskMiss(probe, isFull), ...judgeLoadDependence(probe, isFull && scale <= 1) };
+  const miss = findDiskMiss(probe, isFull);
+  const isUnexplained = isFull && miss?.check.verdict === 'fail' && !isLimitRemedy(miss.check.remedy);
+  return { ...trial, miss, isUnexplained, ...judgeLoadDependence(probe, isFull && scale <= 1) };
 }
 
 /** A short trial counts only if it clearly failed. */
@@ -62,7 +64,12 @@ export function combineChecks(history: readonly DiskTrial[]): Check[] {
     const isUnderAnyLoad = ({ id, verdict }: Check): boolean =>
       id === 'host-pause' ? verdict === 'fail' : id === 'stall' && verdict === 'pass' && isLongestCallStall(probe);
     return checksOf(probe)
-      .filter((check) => check === fault?.check || (isWithinGiven && check === miss?.check) || isUnderAnyLoad(check))
+      .filter(
+        (check) =>
+          (check === fault?.check && (fault.id !== 'sleep' || scale <= 1)) ||
+          (isWithinGiven && check === miss?.check) ||
+          isUnderAnyLoad(check),
+      )
       .map((check): Check => ({ ...check, trialFactor: scale }));
   });
   const rank = ({ verdict }: Check): number => VERDICTS.indexOf(verdict);
@@ -72,6 +79,6 @@ export function combineChecks(history: readonly DiskTrial[]): Check[] {
     const isLonger = check.id === 'stall' && check.verdict === known?.verdict && check.measured! > known.measured!;
     if (known === undefined || rank(check) < rank(known) || isLonger) worst.set(check.id, check);
   }
-  const faultId = history.at(-1)!.fault?.check.id;
+  const faultId = history.findLast(({ fault }) => fault)?.fault!.check.id;
   return [...worst.values()].sort((a, b) => rank(a) - rank(b) || Number(b.id === faultId) - Number(a.id === faultId));
 }

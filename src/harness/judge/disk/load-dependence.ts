@@ -55,7 +55,27 @@ export function isOnlyOverloaded(probe: Probe): boolean {
   const { knee } = probe;
   const check = findBlockingCheck(probe);
   if (knee === undefined || (knee.fault ?? knee.error) !== undefined || check === undefined) return false;
-  return check.verdict === 'fail' || lacksSamples(check) || check.doubt === 'interrupted';
+  if (check.verdict === 'fail') return !isOneOffMiss(knee);
+  // Beyond the disk's own limit, it does not matter whether the host added to the latency.
+  const isBeyondLimit = !knee.headroom.isLowerBound && knee.headroom.factor < 1 && isLimitRemedy(knee.remedy);
+  return lacksSamples(check) || check.doubt === 'interrupted' || (isBeyondLimit && check.id !== 'stall');
+}
+
+/** Whether a remedy is for a measured property of the disk, which limits the load at all times. */
+export function isLimitRemedy(remedy: string | undefined): boolean {
+  return remedy === 'more-iops' || remedy === 'more-throughput' || remedy === 'faster-syncs';
+}
+
+/** Whether a slow period would explain a limit below the given load: no cause is known, and no trial missed after one had passed. */
+export function isOneOffMiss({ headroom: { factor }, remedy, points }: ProbeKnee): boolean {
+  const passes = points.slice(1).map(({ verdict }) => verdict === 'pass');
+  return factor > 0 && factor < 1 && !isLimitRemedy(remedy) && passes.lastIndexOf(false) < passes.indexOf(true);
+}
+
+/** A trial with the given load can rule out one unclear stall over the limit, but not a second, or one that no load could cause. */
+export function areStallsSuspect(trials: readonly LoadFindings[]): boolean {
+  const stallsMs = trials.map(({ unclearStallMs = 0 }) => unclearStallMs).filter((ms) => ms >= stallLimitMs());
+  return stallsMs.length > 1 || stallsMs.some((ms) => ms >= DEFAULT_THRESHOLDS.bulkStall.value);
 }
 
 /** Whether the probe's longest call is clearly a stall, even if it is within the limit. */

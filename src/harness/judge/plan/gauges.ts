@@ -72,14 +72,7 @@ export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
       const { resource, isAssumed = false } = lacks.find((lack) => !lack.isAssumed) ?? lacks[0] ?? {};
       if (resource === 'sizeBytes') return { resource };
       if (basis === 'untested') return { isUnknown: true };
-      if (basis === 'measured')
-        return (
-          resource && {
-            resource: ruling.limit.resource,
-            isMeasured: true,
-            isUnknown: ruling.verdict !== 'fail' && limit!.isLowerBound,
-          }
-        );
+      if (basis === 'measured') return resource && { resource: ruling.limit.resource, isMeasured: true };
       // Above a search that ended early, the disk may carry more than its estimate.
       const isAboveSearch = limit?.isStrict === Boolean(load.isStrict);
       // More speed does not help a disk whose latency is in doubt.

@@ -95,7 +95,7 @@ export const member: Recipe = {
       isUneven: true,
     });
     // Only the microbenchmarks test the rests of a light workload.
-    const needsTraits = trial === undefined || (trial.isFull && restMs !== undefined);
+    const needsTraits = trial?.traits === undefined || (trial.isFull && restMs !== undefined);
     const traits =
       commits && needsTraits && durationS >= MIN_COMPLETE_PROBE_S
         ? await measureTraits(context, commits.directory, restMs)

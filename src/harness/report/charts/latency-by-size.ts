@@ -31,7 +31,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
   if (trials.length < 2) return undefined;
   const labels = lines.map(({ label }) => label);
   const marks = [
-    { x: lines[0]!.knee.size?.count ?? 1, label: 'today' },
+    { x: lines[0]!.knee.size?.count ?? 1, label: 'given load' },
     ...lines
       .filter(({ knee }) => knee.headroom.factor > 0)
       .map(({ knee }) => ({ x: knee.headroom.factor * (knee.size?.count ?? 1), label: `limit: ${carriedText(knee)}` })),
@@ -68,7 +68,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
   return {
     title: `${name} by ${AXES[unit]}`,
     caption:
-      'Each mark is one trial: a circle passed all checks, and a red cross did not. The line joins the full trials that decide the limit.',
+      'Each mark is one trial: a circle passed all checks, and a red cross missed one, which the data table names. The line joins the full trials that decide the limit.',
     legend: linesLegend(labels, limitMs),
     description: lines.map(({ label, knee }) => `${label}: ${carriedText(knee)}.`).join(' '),
     height: 240,
