@@ -47,10 +47,11 @@ export function upgradeModel(model: DiskModel): DiskModel {
   };
 }
 
-/** A failure was the load's only if the search named the resource that ran out. */
+/** A failure was the load's only if the search or its first probe found a rate limit. */
 function upgradeObjection(model: DiskModel, { resource, failedFactor }: MeasuredLimit): DiskModel['objection'] {
   const { objection, title } = model;
-  if (resource === undefined && failedFactor !== undefined) return objection ?? UNKNOWN_END;
+  if ((resource ?? model.volume?.unthrottledSyncMs) === undefined && failedFactor !== undefined)
+    return objection ?? UNKNOWN_END;
   if (objection === undefined || VOLATILE_CLASS.test(title)) return objection;
   const isLoad = objection.text.startsWith('Longest stall') ? hasQueueTail(model) : LOAD_MISS.test(objection.text);
   return isLoad ? { ...objection, kind: 'load' } : objection;

@@ -3,7 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { diskCause } from '../judge/disk/cause.ts';
 import type { CheckId } from '../judge/disk/types.ts';
 import { combineChecks, diskSearchResult, type DiskTrial, timingChecks } from '../judge/disk/knee-trial.ts';
-import { areStallsSuspect } from '../judge/disk/load-dependence.ts';
+import { areStallsSuspect, isLimitRemedy } from '../judge/disk/load-dependence.ts';
 import { findOpenStall, isClearFailure } from '../judge/knee-search.ts';
 import { type Probe, type ProbeKnee, type Warning, worstVerdict } from '../results/run/index.ts';
 import { unclearStallText } from '../wording/probe-knee.ts';
@@ -85,12 +85,14 @@ function describeLimit(history: readonly DiskTrial[], end: SearchEnd, size: Prob
   const isOpen = deciding === undefined || isUnfinished;
   const check = deciding?.miss?.check;
   // A probe names no cause for a check that is close to its limit.
-  const remedy =
+  const ownRemedy =
     check &&
     (check.causeCode
       ? check.remedy
       : diskCause({ ...deciding.probe, budgetMs: deciding.probe.budgetMs! }, { ...check, id: check.id as CheckId })
           ?.remedy);
+  // A close miss can have no cause, or the host's, where the clear failure above it has one.
+  const remedy = [ownRemedy, failed?.miss!.check.remedy].find(isLimitRemedy) ?? ownRemedy;
   return {
     headroom: {
       ...headroom,

@@ -94,7 +94,8 @@ const GIVEN_LOAD = { scale: 1, isFull: true };
 
 /** `history` is in the order of time, and its first trial also bounds the short ones. Without `hasSpareTime`, those end early. */
 export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpareTime: boolean): NextTrial | undefined {
-  const isGivenOpen = !history[0]!.miss && !history.some(({ scale, isFull }) => isFull && scale === 1);
+  const hasGivenPassed = history[0]?.scale === 1 && !history[0].miss;
+  const isGivenOpen = hasGivenPassed && !history.some(({ scale, isFull }) => isFull && scale === 1);
   // A disk that sleeps can pass the given load, but not on its burst credits.
   if (history.some(({ fault }) => fault)) return isGivenOpen && !history.at(-1)!.miss ? GIVEN_LOAD : undefined;
   const short = history.filter(({ isFull }, i) => !isFull || i === 0);
@@ -112,7 +113,7 @@ export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpar
   const mayHaveChanged = history
     .slice(next === undefined ? -1 : -2)
     .every((trial) => trial.isUnexplained && trial.scale > 1);
-  if ((isGivenOpen && (next ?? 1) < 1) || (mayHaveChanged && !history[0]!.miss) || findOpenStall(history))
+  if ((isGivenOpen && (next ?? 1) < 1) || (mayHaveChanged && hasGivenPassed) || findOpenStall(history))
     return GIVEN_LOAD;
   return next === undefined ? undefined : { scale: next, isFull: true };
 }

@@ -189,6 +189,7 @@ describe('a model that 1.6.0 saved', async () => {
     volume: {
       ...volume,
       failedAt: undefined,
+      unthrottledSyncMs: undefined,
       limit: { ...volume.limit, conditions: undefined, failedFactor: 1.2, ...limit },
     },
   });
