@@ -1,7 +1,8 @@
 /** Each provider's disks, list prices and instance types, with the disk performance that the instances sustain without burst credits. */
 import type { PriceList, Volume } from './volume-types.ts';
+import { instanceTypesOf } from './instance-types.ts';
 import { parseVolumeName } from './volume-names.ts';
-import { AWS_PRICES, MIB_PER_MB, MIB_PER_UNIT, roundedUp } from './volume-types.ts';
+import { AWS_PRICES, MIB_PER_UNIT, roundedUp } from './volume-types.ts';
 
 export const PROVIDER_NAMES = ['aws', 'gcp', 'azure', 'metal'] as const;
 export type ProviderName = (typeof PROVIDER_NAMES)[number];
@@ -30,25 +31,23 @@ interface Provider {
    * it.
    */
   readonly familiesWith?: ReadonlyMap<string, Provider['families']>;
-  readonly source?: string;
+  readonly source?: string | undefined;
 }
 
-type Row = readonly [size: string | number, cpus: number, iops: number, throughput: number];
+/** Plans recommend only these sizes, each twice the one before. */
+const RECOMMENDED_CPUS = [2, 4, 8, 16, 32, 64];
 
-/** Builds an instance family. All listed types have 4 GiB of memory per vCPU. */
-function family(
-  nameOf: (size: Row[0]) => string,
-  mibPerUnit: number,
-  rows: readonly Row[],
-): Provider['families'][number] {
-  return rows.map(([size, cpus, iops, throughput]) => ({
-    name: nameOf(size),
-    family: nameOf('').replace(/\W$/, ''),
-    cpus,
-    memoryBytes: cpus * 4 * 2 ** 30,
-    iops,
-    mibPerS: throughput * mibPerUnit,
-  }));
+function family(name: string, diskName?: string): Instance[] {
+  return instanceTypesOf(name, diskName)
+    .filter(({ cpus }) => RECOMMENDED_CPUS.includes(cpus))
+    .map(({ type, cpus, memoryBytes, iops, mibPerS }) => ({
+      name: type,
+      family: name,
+      cpus,
+      memoryBytes,
+      iops,
+      mibPerS,
+    }));
 }
 
 const NO_PRICES: PriceList = { currency: 'USD', sources: [], disks: {} };
@@ -59,13 +58,8 @@ export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
     pattern: /^(gp\d|io\d|instance-nvme)/,
     disks: ['gp3', 'io2'],
     prices: AWS_PRICES,
-    source:
-      'moto 5.2.7, baselines of EC2 types, read 2026-12: https://github.com/getmoto/moto/blob/master/moto/ec2/resources/instance_types.json',
-    // prettier-ignore
-    families: [
-      family((size) => `m7i.${size}`, MIB_PER_MB, [['large', 2, 3600, 81.25], ['xlarge', 4, 6000, 156.25], ['2xlarge', 8, 12_000, 312.5], ['4xlarge', 16, 20_000, 625], ['8xlarge', 32, 40_000, 1250], ['16xlarge', 64, 80_000, 2500]]),
-      family((size) => `m6in.${size}`, MIB_PER_MB, [['large', 2, 6250, 195.3], ['xlarge', 4, 12_500, 390.6], ['2xlarge', 8, 25_000, 781.2], ['4xlarge', 16, 50_000, 1562.5], ['8xlarge', 32, 100_000, 3125]]),
-    ],
+    source: instanceTypesOf('m7i')[0]?.source,
+    families: [family('m7i'), family('m6in')],
     // Neither family above has an instance store. AWS marks families that have one with a `d`, as in m6id.
     familiesWith: new Map([['instance-nvme', []]]),
   },
@@ -83,33 +77,22 @@ export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
       perCpuHour: { 'n2-standard': 0.048559 },
       disks: { 'pd-balanced': { perGiB: 0.1 }, 'pd-ssd': { perGiB: 0.17 }, 'pd-standard': { perGiB: 0.04 } },
     },
-    source:
-      'Google, write limits of N2 with pd-balanced and pd-ssd, read 2026-12: https://github.com/GoogleCloudPlatform/gcpdiag/blob/9f84bc0ab7fd/gcpdiag/runbook/gce/disk_performance_benchmark/n-family.json',
-    // prettier-ignore
-    families: [
-      family((size) => `n2-standard-${size}`, 1, [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 20_000, 1200], [32, 32, 50_000, 1200], [64, 64, 80_000, 1200]]),
-    ],
+    source: instanceTypesOf('n2-standard')[0]?.source,
+    families: [family('n2-standard')],
     // Hyperdisk Balanced is documented for C3 and N4, not for N2. Source: openshift/openshift-docs#86517.
-    // prettier-ignore
-    familiesWith: new Map([['hyperdisk-balanced', []], ['pd-ssd', [
-      family((size) => `n2-standard-${size}`, 1, [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 25_000, 1200], [32, 32, 60_000, 1200], [64, 64, 100_000, 1200]]),
-    ]]]),
+    familiesWith: new Map([
+      ['hyperdisk-balanced', []],
+      ['pd-ssd', [family('n2-standard', 'pd-ssd')]],
+    ]),
   },
   azure: {
     title: 'Azure',
     pattern: /^azure-/,
     disks: ['azure-premium-v2', 'azure-p20', 'azure-p30'],
     prices: NO_PRICES,
-    source:
-      'Microsoft, uncached limits of Dsv6 with Premium SSD and Premium SSD v2, 2024-07: https://github.com/MicrosoftDocs/azure-compute-docs/blob/1dc6d3b8a934/articles/virtual-machines/sizes/general-purpose/dsv6-series.md',
-    // prettier-ignore
-    families: [
-      family((size) => `Standard_D${size}s_v6`, MIB_PER_MB, [[2, 2, 3750, 106], [4, 4, 6400, 212], [8, 8, 12_800, 424], [16, 16, 25_600, 848], [32, 32, 51_200, 1696], [64, 64, 102_400, 3392]]),
-    ],
-    // prettier-ignore
-    familiesWith: new Map([['azure-premium-v2', [
-      family((size) => `Standard_D${size}s_v6`, MIB_PER_MB, [[2, 2, 4167, 124], [4, 4, 8333, 248], [8, 8, 16_667, 496], [16, 16, 33_333, 992], [32, 32, 66_667, 1984], [64, 64, 133_333, 3969]]),
-    ]]]),
+    source: instanceTypesOf('Standard_Ds_v6')[0]?.source,
+    families: [family('Standard_Ds_v6')],
+    familiesWith: new Map([['azure-premium-v2', [family('Standard_Ds_v6', 'azure-premium-v2')]]]),
   },
   metal: { title: 'bare metal', pattern: /^(nvme-|sata-|hdd)/, disks: ['nvme-plp'], prices: NO_PRICES, families: [] },
 };
