@@ -2,7 +2,7 @@
 import type { PriceList, Volume } from './volume-types.ts';
 import { instanceTypesOf } from './instance-types.ts';
 import { parseVolumeName } from './volume-names.ts';
-import { AWS_PRICES, MIB_PER_UNIT, roundedUp } from './volume-types.ts';
+import { AWS_PRICES, MIB_PER_UNIT, roundedDown, roundedUp } from './volume-types.ts';
 
 export const PROVIDER_NAMES = ['aws', 'gcp', 'azure', 'metal'] as const;
 export type ProviderName = (typeof PROVIDER_NAMES)[number];
@@ -103,10 +103,12 @@ export function findProvider(diskNames: readonly string[]): ProviderName | undef
   return PROVIDER_NAMES.find((provider) => diskNames.every((name) => PROVIDERS[provider].pattern.test(name)));
 }
 
-/** Formats a throughput in the unit that the provider sells, rounded up so that an order is never too small. */
-export function throughputText(diskName: string, mibPerS: number): string {
+/** Formats a throughput in the unit that the provider sells. An order is rounded up, and what is available down. */
+export function throughputText(diskName: string, mibPerS: number, isAvailable = false): string {
   const unit = findProvider([parseVolumeName(diskName).product]) === 'azure' ? 'MB/s' : 'MiB/s';
-  return `${roundedUp(mibPerS / MIB_PER_UNIT[unit]).toLocaleString('en')} ${unit}`;
+  const value = mibPerS / MIB_PER_UNIT[unit];
+  const steps = value < 10 ? 10 : 1;
+  return `${(isAvailable ? roundedDown(steps * value) / steps : roundedUp(value)).toLocaleString('en')} ${unit}`;
 }
 
 /**

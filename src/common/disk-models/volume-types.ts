@@ -143,7 +143,7 @@ export const AWS_PRICES: PriceList = {
 /** Tolerance for floating-point error in products such as 0.28 × 25. */
 const EPSILON = 1e-9;
 export const roundedUp = (value: number): number => Math.ceil(value - EPSILON);
-const roundedDown = (value: number): number => Math.floor(value + EPSILON);
+export const roundedDown = (value: number): number => Math.floor(value + EPSILON);
 const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(max, value));
 
 /** Returns the IOPS needed for a throughput, on a type whose performance is provisioned separately from size. */

@@ -26,6 +26,7 @@ const NEEDED_LABELS = Object.fromEntries([
   ...[...NAMES.objects, ...NAMES.objectBytes, ...NAMES.fetched].map((name) => [name, 'resource'] as const),
   ...NAMES.requests.map((name) => [name, 'operation'] as const),
 ]);
+const RESIDENT = 'process_resident_memory_bytes';
 const STARTED = 'process_start_time_seconds';
 /** Go collects garbage at least every two minutes, so this metric dates a saved file. */
 const LAST_GC = 'go_memstats_last_gc_time_seconds';
@@ -42,17 +43,19 @@ function findSamples(metrics: Metrics, what: keyof typeof NAMES): NonNullable<Re
 
 /** `target` is the URL of a kube-apiserver, or the path of a kubeconfig or of saved metrics. */
 export async function observeApiserver(target: string, nowMs: number, access: ApiserverAccess): Promise<Observed> {
-  const names = [...NAMES.objects, ...NAMES.objectBytes, ...NAMES.requests, ...NAMES.fileBytes, STARTED, LAST_GC];
+  const names = [...NAMES.objects, ...NAMES.objectBytes, ...NAMES.requests, ...NAMES.fileBytes, STARTED, LAST_GC, RESIDENT];
   const { metrics, isSaved, context, warnings } = await scrapeApiserver(
     target,
     { names, neededLabels: NEEDED_LABELS },
     access,
   );
+  const residentBytes = sumMetric(metrics, RESIDENT) ?? 0;
   const savedS = sumMetric(metrics, LAST_GC);
   const observed = observeMetrics(metrics, isSaved ? savedS && 1000 * savedS : nowMs);
   assertWithin(INPUT_LIMITS.kinds, observed.kinds.length, '--apiserver');
   return {
     ...observed,
+    ...(residentBytes > 0 && residentBytes <= Number.MAX_SAFE_INTEGER && { apiserverBytes: residentBytes }),
     kinds: mergeSmallKinds(observed.kinds),
     source: context === undefined ? observed.source : `${observed.source} (context ${context})`,
     warnings: [...warnings, ...(observed.warnings ?? [])],

@@ -137,6 +137,7 @@ export function evaluateDisk(disk: SizedDisk, demand: Demand): JudgedDiskOption 
     confidence,
     sources,
     note: disk.note,
+    ...(disk.objection?.kind === 'durability' && { isDurabilityInDoubt: true }),
     verdict,
     ruling,
     ...fit,

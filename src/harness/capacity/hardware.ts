@@ -25,11 +25,15 @@ export interface Resource {
   readonly day?: string | null;
 }
 
-/** A size counts if it is known, or if the plan tells the user to provision it. */
-export function volumeGauge(volume: SizedDisk, isCurrent: boolean): Gauge {
+/** A size counts if it is known, or if the plan tells the user to provision it. Otherwise, it is Infinity. */
+export function volumeBytes(volume: SizedDisk, isCurrent: boolean): number {
   const isProvisioned = !isCurrent && volume.confidence !== 'measured' && parseVolumeName(volume.name).type;
   const hasSize = volume.given?.sizeGiB ?? volume.volume?.sizeBytes ?? isProvisioned;
-  return diskGauge(volume, hasSize ? volume.sized.sizeGiB * 2 ** 30 : Infinity);
+  return hasSize ? volume.sized.sizeGiB * 2 ** 30 : Infinity;
+}
+
+export function volumeGauge(volume: SizedDisk, isCurrent: boolean): Gauge {
+  return diskGauge(volume, volumeBytes(volume, isCurrent));
 }
 
 /** If no disk qualifies, this is the one that carries the most. Undefined for a managed cluster. */

@@ -5,7 +5,7 @@ import type { Plan } from '../results/plan.ts';
 import type { Candidate } from './disks.ts';
 import type { Forecast } from './forecast.ts';
 import type { Resource } from './hardware.ts';
-import { type Axes, findEdge } from './reach.ts';
+import { type Axes, findEdge, findGrowth } from './reach.ts';
 
 type AllowedJobs = NonNullable<NonNullable<Plan['jobsFit']>['allowed']>;
 
@@ -52,7 +52,7 @@ export function legacyMeasuredLimit(
 ): Plan['measuredLimit'] {
   const limit = other ? undefined : disk?.volume?.limit;
   if (limit?.isStrict !== isStrict) return undefined;
-  const { size } = findEdge(axes.growth, (use) => {
+  const { size } = findGrowth(axes, (use) => {
     const { basis, ruling } = diskState(disk!, use.disk());
     return basis !== 'measured' || ruling.verdict !== 'pass';
   });

@@ -1,15 +1,17 @@
 /** A plan's table of limits: how large a cluster each resource carries, and when it runs out. */
 import type { ComputedPlan } from '../judge/plan/computed.ts';
-import { cpuGauge, type Gauge, memoryGauge, quotaGauge, withTestedLimit } from '../judge/plan/gauges.ts';
+import { cappedGauge, type Gauge, quotaGauge, withTestedLimit } from '../judge/plan/gauges.ts';
 import { alertThresholdBytes } from '../judge/sizing.ts';
 import { isUnknownToday, type Limit, MAX_MONTHS_PAST_HORIZON, type Reach } from '../results/plan-limits.ts';
 import type { Headroom } from '../results/run/index.ts';
 import type { Forecast } from './forecast.ts';
-import { type Hardware, hostResources, limitedDisk, type Resource } from './hardware.ts';
-import { nextDiskStep, nextHostStep, nextQuotaStep } from './next-step.ts';
+import { type Hardware, limitedDisk, type Resource } from './hardware.ts';
+import type { PlannedHost } from './host.ts';
+import { nextDiskStep, nextGivenHostStep, nextHostStep, nextQuotaStep } from './next-step.ts';
 import { type Axes, findReach, findSize } from './reach.ts';
 
 interface LimitInput {
+  readonly host: PlannedHost;
   /** The worst outlook of the workloads. */
   readonly outlook: ComputedPlan['outlook'];
   readonly workloads: readonly { readonly forecast: Forecast; readonly outlook: ComputedPlan['outlook'] }[];
@@ -19,27 +21,32 @@ interface LimitInput {
 
 /** A managed cluster has only its quota. */
 export function listResources(hardware: Hardware, input: LimitInput): Resource[] {
-  const [{ needs }, { tested }] = [hardware, input];
+  const [{ needs }, { tested, host }] = [hardware, input];
   const [quota, disk] = [quotaResource(hardware, input), limitedDisk(hardware)];
   if (disk === undefined) return [quota];
-  const { cpus, memoryBytes } = hostResources(needs);
+  const { cpus, memoryBytes, gauges, isGiven } = host;
+  const owner = isGiven ? 'current' : 'recommended';
+  const hostStep = (key: 'cpus' | 'memoryBytes'): Resource['nextStep'] => (reach, share) =>
+    isGiven ? nextGivenHostStep(hardware, host, reach) : nextHostStep(hardware, key, share);
+  const isCapped = ({ growthFactor }: Reach): boolean =>
+    host.speed.iops !== undefined && (growthFactor ?? Infinity) < (disk.offer.carries!.growthFactor ?? Infinity);
   const isCurrent = needs.order.present !== undefined || needs.order.disk === null;
   const resources: Resource[] = [
     quota,
     {
       fields: { resource: 'disk', hardware: isCurrent ? 'current' : 'recommended', disk: disk.offer.name },
-      gauge: disk.gauge,
-      nextStep: (reach) => nextDiskStep(hardware, reach),
+      gauge: cappedGauge(disk.gauge, gauges.disk),
+      nextStep: (reach) => isCapped(reach) ? nextGivenHostStep(hardware, host, reach) : nextDiskStep(hardware, reach),
     },
     {
-      fields: { resource: 'memory', hardware: 'recommended', memoryBytes },
-      gauge: memoryGauge(memoryBytes),
-      nextStep: (_, share) => nextHostStep(hardware, 'memoryBytes', share),
+      fields: { resource: 'memory', hardware: owner, memoryBytes },
+      gauge: gauges.memory,
+      nextStep: hostStep('memoryBytes'),
     },
     {
-      fields: { resource: 'cpu', hardware: 'recommended', cpus },
-      gauge: cpuGauge(cpus),
-      nextStep: (_, share) => nextHostStep(hardware, 'cpus', share),
+      fields: { resource: 'cpu', hardware: owner, cpus },
+      gauge: gauges.cpu,
+      nextStep: hostStep('cpus'),
     },
   ];
   // A run that was limited by something else, such as its network, says nothing about these resources.

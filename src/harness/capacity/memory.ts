@@ -1,5 +1,5 @@
 /** The recommended memory for a member, and the database size up to which it is sufficient. */
-import { memorySizes, peakMemoryBytes, SYSTEM_BYTES } from '../judge/plan/instance.ts';
+import { instanceSize, memoryToReserve, peakMemoryBytes, SYSTEM_BYTES } from '../judge/plan/instance.ts';
 import { DATABASE_COPIES } from '../judge/sizing.ts';
 import { isBefore36 } from '../judge/wal.ts';
 import type { ClusterNeeds, Needs } from '../results/plan.ts';
@@ -19,7 +19,7 @@ interface Memory {
 }
 
 /** The size of a full list of the largest resource type. */
-export function largestListBytes({ kinds }: Needs): number {
+function largestListBytes({ kinds }: Needs): number {
   return Math.max(...kinds.map(({ count, valueBytes }) => count * valueBytes));
 }
 
@@ -42,13 +42,13 @@ export function memoryUsage(
  * its host can spare.
  */
 export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomResources: boolean): Memory {
-  const sizesFor = (peakBytes: number): ReturnType<typeof memorySizes> => {
-    const sizes = memorySizes(peakBytes);
-    return omitsCustomResources ? { ...sizes, limitBytes: sizes.hostBytes - SYSTEM_BYTES } : sizes;
+  const sizesFor = (usage: ReturnType<typeof memoryUsage>): Record<'limitBytes' | 'hostBytes', number> => {
+    const hostBytes = instanceSize(memoryToReserve(usage) + SYSTEM_BYTES);
+    return { hostBytes, limitBytes: omitsCustomResources ? hostBytes - SYSTEM_BYTES : memoryToReserve(usage) };
   };
   const planned = memoryUsage(cluster, overhead);
-  const { limitBytes, hostBytes } = sizesFor(planned.peakBytes);
-  const newer = sizesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead).peakBytes);
+  const { limitBytes, hostBytes } = sizesFor(planned);
+  const newer = sizesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead));
   // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
   const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll(withoutSlack(cluster), factor), overhead));
   const slope = (double!.peakBytes - single!.peakBytes) / (double!.databaseBytes - single!.databaseBytes);

@@ -12,6 +12,7 @@ import type { NextStep, Reach } from '../results/plan-limits.ts';
 import { coveringNeed, coveringUpgrade, maxOfEach } from './covering.ts';
 import { monthlyPrice, type SizedDisk } from './disks.ts';
 import { type Hardware, hostResources, limitedDisk } from './hardware.ts';
+import { largerHost, type PlannedHost } from './host.ts';
 
 /** Assumed: an upgrade should carry this many times the load, which lasts about 20 months at the default growth. */
 const UPGRADE_FACTOR = 1.5;
@@ -26,10 +27,10 @@ export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {
   const planned = needs.order.present && needs.disks[1];
   // The plan's own upgrade is sized for the horizon.
   if (planned && planned.carries!.growthFactor! > reach.growthFactor!) return upgradeStep(hardware, volumes[1]!, {});
-  const count = reach.jobs ?? reach.nodes;
+  const count = axes.hasOnlyJobs && reach.jobs;
   const loads = [
     ...axes.growth(UPGRADE_FACTOR * Math.max(1, reach.growthFactor ?? 1)),
-    ...(count ? axes[axes.unit!](UPGRADE_FACTOR * count) : []),
+    ...(count ? axes.jobs(UPGRADE_FACTOR * count) : []),
   ].map((use) => use.disk());
   const larger = coveringUpgrade(volume, loads);
   const key = reach.limitedBy === 'sizeBytes' ? 'sizeGiB' : reach.limitedBy;
@@ -67,6 +68,13 @@ function requirementStep({ needs }: Hardware, volume: SizedDisk, loads: readonly
 export function nextHostStep(hardware: Hardware, key: 'cpus' | 'memoryBytes', share = 1): NextStep {
   const larger = { [key]: hostResources(hardware.needs)[key] * 2 ** Math.max(1, Math.ceil(Math.log2(share))) };
   return { id: 'larger-instance', ...larger, ...changeInstance(hardware, larger) };
+}
+
+/** A host that runs out within the horizon is replaced by one that lasts through it. */
+export function nextGivenHostStep(hardware: Hardware, host: PlannedHost, { growthFactor }: Reach): NextStep {
+  const [{ horizon }, factor] = [hardware.axes, growthFactor ?? 0];
+  const { type, ...size } = largerHost(hardware, host, factor < horizon ? horizon : UPGRADE_FACTOR * factor);
+  return { id: 'larger-instance', ...size, ...definedOf({ instance: type }), ...UNPRICED };
 }
 
 function changeInstance(

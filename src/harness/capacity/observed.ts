@@ -45,6 +45,8 @@ export interface Observed extends Pick<
   Cluster,
   'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS'
 > {
+  /** kube-apiserver's resident memory. */
+  readonly apiserverBytes?: number | undefined;
   /** Defaults to `measured`. */
   readonly origin?: Origin;
   /** The origin of the write rates, if it differs from `origin`. */

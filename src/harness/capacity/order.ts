@@ -33,7 +33,7 @@ import {
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from './needs.ts';
 import { type Hardware, volumeGauge } from './hardware.ts';
 import { legacyVolumeLimit } from './legacy-limits.ts';
-import { type Axes, buildAxes, findEdge, findReach } from './reach.ts';
+import { type Axes, buildAxes, findGrowth, findReach } from './reach.ts';
 import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../results/plan.ts';
@@ -98,7 +98,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const loads = demands.map(({ load }) => load);
   const hasCurrentVolume = disks.length === 1 && describesExistingVolume(disks[0]!);
   const volumes = disks.map((disk) => coveringVolume(disk, loads, hasCurrentVolume));
-  const axes = buildAxes(workloads, cluster.nodes, options.isStrict);
+  const axes = buildAxes(workloads, cluster.nodes, growth, options.isStrict);
   const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, loads, axes) : undefined;
   const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) && coveringUpgrade(volumes[0]!, loads);
   if (larger) volumes.push(larger);
@@ -242,7 +242,7 @@ function assessCurrentVolume(
   });
   const { findLack } = volumeGauge(disk, true);
   // An assumed shortfall does not set an upgrade date.
-  const { size: growthFactor } = findEdge(axes.growth, (use) => {
+  const { size: growthFactor } = findGrowth(axes, (use) => {
     const lack = findLack(use);
     return lack?.isUnknown && lacks.some(({ isAssumed }) => !isAssumed) ? undefined : lack;
   });

@@ -47,6 +47,8 @@ import { splitFile, withMeasuredFile } from './file-parts.ts';
 import { MONTH_S, Forecast } from './forecast.ts';
 import { limitedDisk } from './hardware.ts';
 import { computeLimits, listResources } from './limits.ts';
+import { assessHost, type HostOptions, resolveHost } from './host.ts';
+import { listRequirements } from './requirements.ts';
 import { listRemedies } from './remedies.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { legacyQuotaDates } from './legacy-quota.ts';
@@ -59,6 +61,7 @@ export interface PlanOptions {
   readonly source: string;
   readonly objects?: readonly GivenObjects[];
   readonly disks: readonly Candidate[];
+  readonly host?: HostOptions;
   readonly provider?: ProviderName | undefined;
   /** The service that runs this etcd. `cluster.present` then has its quota. */
   readonly managed?: ManagedProvider | undefined;
@@ -133,11 +136,15 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const [{ needs: needsNow }, { needs, axes }] = [hardwareNow, hardware];
   const { quotaBytes, currentQuotaBytes } = needs.order.sizing;
   const outlook = worstFirst(workloads.map((workload) => workload.outlook))[0]!;
+  const plannedHost = resolveHost(hardware, options.host);
+  const host = needs.disks[0] && assessHost(hardware, plannedHost, allPlanned, forecast);
   const resources = listResources(hardware, {
+ host: plannedHost,
     outlook,
     workloads,
     tested: headroom && { headroom, writesPerS: computeWriteLoad(cluster).writesPerS },
   });
+  const limits = computeLimits(resources, axes, forecast);
   const disk = limitedDisk(hardware);
   const volumeLimit = disk && legacyVolumeLimit(disk.gauge, axes, needs.nodes);
   const network = managed ? undefined : judgeNetwork(options.peerRttMs, cluster.members);
@@ -152,8 +159,9 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   return {
     schemaVersion: 1,
     kind: 'plan',
-    verdict: overallPlanVerdict({ ...needs, managed, network }, outlook),
-    limits: computeLimits(resources, axes, forecast),
+    verdict: overallPlanVerdict({ ...needs, managed, network, host }, outlook),
+    limits,
+requirements: listRequirements(hardware, plannedHost, limits, forecast),
     outlook,
     current: currentState(cluster),
     file: splitFile(cluster, needsNow),
@@ -178,6 +186,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
       managed,
       presentQuotaBytes: currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes,
       network,
+host,
       measuredLimit: legacyMeasuredLimit(options, axes, forecast),
       leftOut: cluster.leftOut,
       contents: cluster.contents,

@@ -23,6 +23,12 @@ export type Axis = (size: number) => readonly WorkloadUse[];
 export interface Axes {
   /** What the user counts. Undefined for a workload that has neither. */
   readonly unit: 'jobs' | 'nodes' | undefined;
+  /** Today's number of them, or 1. */
+  readonly count: number;
+  /** The plan has nothing but jobs. Its node count is a placeholder, which a number of jobs must not depend on. */
+  readonly hasOnlyJobs: boolean;
+  /** The growth factor at the horizon. */
+  readonly horizon: number;
   readonly growth: Axis;
   readonly nodes: Axis;
   readonly jobs: Axis;
@@ -37,9 +43,9 @@ function cached<Value, Key = void>(compute: (key: Key) => Value): (key: Key) => 
 }
 
 /** `nodes` is the plan's node count. A workload with another count is scaled by the same factor. */
-export function buildAxes(workloads: readonly SizedWorkload[], nodes: number, isStrict: boolean | undefined): Axes {
+export function buildAxes(workloads: readonly SizedWorkload[], nodes: number, horizon: number, isStrict: boolean | undefined): Axes {
   const axis = (subjects: readonly SizedWorkload[], resize: (cluster: Cluster, size: number) => Cluster): Axis =>
-    cached((size) => subjects.map((subject) => describeUse(resize(subject.tuned, size), subject, isStrict)));
+    cached((size) => subjects.map((subject) => describeUse((cluster) => resize(cluster, size), subject, isStrict)));
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
   const jobsAfter = (factor: number): Axis =>
     axis(withJobs, (cluster, jobs) => scaleAll(scaleJobs(withoutSlack(cluster), jobs / cluster.jobs!.atOnce), factor));
@@ -48,6 +54,9 @@ export function buildAxes(workloads: readonly SizedWorkload[], nodes: number, is
   );
   return {
     unit: withJobs.length > 0 ? 'jobs' : hasNodes ? 'nodes' : undefined,
+    count: withJobs[0]?.tuned.jobs!.atOnce ?? (hasNodes ? nodes : 1),
+    hasOnlyJobs: withJobs.some(({ tuned }) => isWorkloadOnly(tuned) && !tuned.unexplained?.bytes),
+    horizon,
     growth: axis(workloads, scaleAll),
     nodes: axis(workloads, (cluster, size) => scaleNodes(withoutSlack(cluster), size / (nodes || 1))),
     jobs: jobsAfter(1),
@@ -55,30 +64,38 @@ export function buildAxes(workloads: readonly SizedWorkload[], nodes: number, is
   };
 }
 
+/** As in the order, the hardware holds the database after the outlook's steps, and takes the writes before them. */
 function describeUse(
-  cluster: Cluster,
-  { overhead, sizing, cluster: given }: SizedWorkload,
+  resize: (cluster: Cluster) => Cluster,
+  { tuned, stored, space, overhead, sizing, cluster: given }: SizedWorkload,
   isStrict: boolean | undefined,
 ): WorkloadUse {
+  const cluster = resize(tuned);
+  const kept = space.after === given ? cluster : resize(stored);
   // A plan for this size would choose its own snapshot count.
   const disk = cached(() => ({
-    ...computeDiskLoad({ ...cluster, settings: given.settings ?? {} }, overhead),
-    isStrict,
+    ...computeDiskLoad({ ...kept, settings: given.settings ?? {} }, overhead),
+    ...computeWriteLoad(cluster, isStrict),
   }));
   const memory = cached(() => {
     // The recommended count stays until the write rate makes its snapshots too frequent.
     const isOutgrown = sizing.snapshotCount < minSnapshotCount(computeWriteLoad(cluster).writesPerS);
     const { snapshotCount } = isOutgrown ? disk().sizing : sizing;
-    return memoryUsage({ ...cluster, settings: { snapshotCount } }, overhead);
+    return memoryUsage({ ...kept, settings: { snapshotCount } }, overhead);
   });
   return {
     workload: cluster.workload,
+    nodes: isWorkloadOnly(cluster) ? 0 : cluster.nodes,
     databaseBytes: () => expectedDatabaseBytes(cluster, overhead),
     disk,
     memory,
-    cpu: () => cpuUse(writeRatesWithBursts(computeWriteLoad(cluster)).burstWritesPerS, memory().listBytes),
+    cpu: () => cpuUse(writeRatesWithBursts(computeWriteLoad(cluster)).burstWritesPerS),
   };
 }
+
+/** `maxGrowthFactor` has steps of under 1%. */
+const MAX_STEP = 1.01;
+const ROUNDING = 1 + 1e-9;
 
 export interface Edge<Reason> {
   /** Null if no size has a reason against it. */
@@ -103,9 +120,21 @@ export function findEdge<Reason>(
     });
   const rough = maxGrowthFactor((size) => !isRejected(isWhole ? Math.ceil(size) : size));
   if (!isWhole || !rough) return { size: rough, ...nearest };
-  // That search has steps of under 1%.
-  const size = firstTrue(Math.ceil(rough), Math.ceil(1.01 * rough), (count) => isRejected(count + 1));
+  const size = firstTrue(Math.ceil(rough), Math.ceil(MAX_STEP * rough), (count) => isRejected(count + 1));
   return { size, ...nearest };
+}
+
+/** The growth factor from which a row's count, share and date follow. It is exact for today and for the horizon. */
+export function findGrowth<Reason>(
+  { growth, count, horizon }: Axes,
+  findReason: (use: Use) => Reason | false | undefined,
+): Edge<Reason> {
+  const edge = findEdge((size) => growth(size / count), findReason);
+  if (!edge.size) return edge;
+  const rough = edge.size / count;
+  const exact = [horizon, 1].find((factor) => factor > rough && factor < MAX_STEP * rough && !growth(factor).some(findReason));
+  // An edge at the horizon must not be dated a day before it.
+  return { ...edge, size: exact === undefined ? rough : exact * ROUNDING };
 }
 
 /** The largest cluster without a reason against it, as a growth factor and in the user's unit. */
@@ -113,9 +142,11 @@ export function findSize<Reason>(
   axes: Axes,
   findReason: (use: Use) => Reason | false | undefined,
 ): Omit<Edge<Reason>, 'size'> & { readonly size: Pick<Reach, 'growthFactor' | 'jobs' | 'nodes'> } {
-  const grown = findEdge(axes.growth, findReason);
-  const counted = axes.unit && findEdge(axes[axes.unit], findReason, { isWhole: true });
-  const count = counted && definedOf({ [axes.unit]: counted.size ?? undefined });
+  const grown = findGrowth(axes, findReason);
+  const counted = axes.hasOnlyJobs
+    ? findEdge(axes.jobs, findReason, { isWhole: true })
+    : { size: grown.size && Math.floor(grown.size * axes.count) };
+  const count = axes.unit && definedOf({ [axes.unit]: counted.size ?? undefined });
   return { ...grown, ...counted, workload: grown.workload, size: { growthFactor: grown.size, ...count } };
 }
 

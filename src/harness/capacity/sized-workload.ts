@@ -6,7 +6,7 @@ import type { Sizing } from '../results/run/index.ts';
 import { checkAssumedSizes } from './assumed-size.ts';
 import { type Cluster, scaleAll } from './cluster.ts';
 import { readValue } from './estimate.ts';
-import { largestListBytes, planMemory } from './memory.ts';
+import { planMemory } from './memory.ts';
 import { estimateUsage, expectedDatabaseBytes, modelWalWrites, type Overhead, revocationRate } from './needs.ts';
 import { type Resolution, resolveSpace } from './space.ts';
 import { expectedGrowthUntil } from './scaling.ts';
@@ -44,6 +44,7 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
   );
   const uses = estimateUsage(storedAtHorizon, overhead);
   const sizing = withVolumeSizes({ ...needed, databaseBytes: uses.databaseBytes.value });
+  const memory = planMemory(storedAtHorizon, overhead, sizing.isKubernetes && !sizing.isMeasured);
   const atHorizon = scaleAll(tuned, growth);
   const usesWithoutSteps = space.after === cluster ? uses : estimateUsage(atHorizon, overhead);
   return {
@@ -54,8 +55,8 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
     stored,
     storedAtHorizon,
     sizing,
-    memory: planMemory(storedAtHorizon, overhead, sizing.isKubernetes && !sizing.isMeasured),
-    cpus: cpusFor(writeRatesWithBursts(computeWriteLoad(atHorizon)).burstWritesPerS, largestListBytes(uses)),
+memory,
+    cpus: cpusFor(writeRatesWithBursts(computeWriteLoad(atHorizon)).burstWritesPerS, memory.sizes.machineMemoryBytes),
     assumedSizes: checkAssumedSizes(tuned, usesWithoutSteps, maxDatabaseBytes(sizing)),
   };
 }

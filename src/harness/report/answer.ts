@@ -71,10 +71,12 @@ function planReason(plan: Plan): string {
   if (plan.current?.alarms.value.includes('CORRUPT')) return 'corrupt';
   if (plan.isQuotaFull) return 'quota-full';
   if (plan.network && plan.network.verdict === plan.verdict) return 'slow-network';
+  if (plan.host?.verdict === 'fail') return 'raise-host';
   if (disk === null && plan.managed === undefined) return 'no-disk';
   if (plan.beyond !== undefined) return 'beyond-limits';
   if (restsOnSizes || plan.outlook.state === 'uncertain') return 'measure-first';
   if (plan.outlook.verdict !== 'pass') return 'shrink-database';
+  if (plan.host && plan.host.verdict === plan.verdict) return 'raise-host';
   return present?.lacks.some(({ isAssumed }) => !isAssumed) ? 'raise-disk' : 'probe-first';
 }
 

@@ -1,11 +1,11 @@
 /** How far a plan's hardware lets the cluster grow. */
 import * as z from 'zod';
-import { fields, flag, listOf, number, object, text } from './run/fields.ts';
+import { fields, flag, listOf, number, object, text, verdict } from './run/fields.ts';
 import { ResourcesSchema } from './run/probe.ts';
 
 /**
- * A cluster size. `growthFactor` scales the whole cluster, as its growth does, and is null if there is no limit. `jobs` scales only the
- * jobs, and `nodes` only the nodes and their pods. A plan for other workloads has neither.
+ * A cluster size. `growthFactor` scales the whole cluster, as its growth does, and is null if there is no limit. `jobs` or `nodes` is
+ * the count at that size. A plan for other workloads has neither.
  */
 const SIZE = { growthFactor: number.nullable(), ...fields(number.optional(), 'jobs', 'nodes') };
 
@@ -55,3 +55,43 @@ export type Limit = z.infer<typeof LimitSchema>;
 
 /** A forecast beyond this many months after the horizon means little, so reports give it no date. */
 export const MAX_MONTHS_PAST_HORIZON = 36;
+
+/** A row of a plan's main table. The amounts are in the unit of `resource`, and the needs include their margins. */
+export const RequirementSchema = object({
+  resource: z.enum(['quotaBytes', 'sizeBytes', 'iops', 'mibPerS', 'writesPerS', 'memoryBytes']),
+  /** Null if unknown. */
+  has: number.nullable(),
+  /** `instance`: the instance's limit is below the volume's. `burst`: with burst credits. */
+  basis: z.enum(['current', 'recommended', 'instance', 'burst', 'measured']),
+  ...fields(number, 'today', 'atHorizon'),
+  /** Null unless the resource runs out within the horizon. */
+  day: text.nullable(),
+});
+export type Requirement = z.infer<typeof RequirementSchema>;
+
+const HOST_SIZE = fields(number, 'cpus', 'memoryBytes');
+export type HostSize = Readonly<Record<keyof typeof HOST_SIZE, number>>;
+
+/** The user's host, or else the one that is recommended for etcd alone. */
+export const HostSchema = object({
+  ...HOST_SIZE,
+  type: text.optional(),
+  ...fields(flag, 'isGiven', 'isShared'),
+  verdict,
+  /** The memory to reserve for etcd at the horizon, and the database sizes that the reservation and the host cover. */
+  ...fields(number, 'reserveBytes', 'reserveCoversBytes', 'hostCoversBytes'),
+  /** The reservation is too small with the current snapshot count. */
+  needsSnapshotCount: flag,
+  /** What a given host runs out of within the horizon, earliest first. */
+  shortfalls: listOf(object({ resource: z.enum(['memory', 'cpu', 'disk']), day: text, verdict })),
+  /** The host that lasts through the horizon. Set only if there are shortfalls. */
+  next: object({ ...HOST_SIZE, type: text.optional() }).optional(),
+  /** The smallest host for the whole control plane at the horizon, and its evidence. Absent if etcd is known to run alone. */
+  controlPlane: object({
+    ...HOST_SIZE,
+    nodes: number,
+    apiserverBytes: number.optional(),
+    published: listOf(object({ ...HOST_SIZE, name: text, source: text, isBeyondTable: flag })),
+  }).optional(),
+});
+export type Host = z.infer<typeof HostSchema>;

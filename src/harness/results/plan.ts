@@ -7,7 +7,7 @@ import { SizingSchema } from './run/sizing.ts';
 import { StatedClusterSchema } from './run/cluster.ts';
 import { confidence } from './documents.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
-import { LimitSchema, ReachSchema } from './plan-limits.ts';
+import { HostSchema, LimitSchema, ReachSchema, RequirementSchema } from './plan-limits.ts';
 import { PaceSchema } from '../workload/index.ts';
 
 export const REMEDY_IDS = [
@@ -77,6 +77,8 @@ const DiskOptionSchema = object({
   /** A caveat about this disk type. */
   note: text.optional(),
   meetsOrder: flag,
+  /** The probe could not confirm that fsync reaches stable storage. */
+  isDurabilityInDoubt: z.literal(true).optional(),
   /** Releases up to 1.5.0 did not store this. */
   carries: ReachSchema.optional(),
   /** The code of the rule that `text` describes. Releases up to 1.2.0 stored neither this nor `recommended`. */
@@ -146,7 +148,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     restsOnSizes: z.literal(true).optional(),
     /** The custom resource that is most of the database, if its size was assumed. */
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
-    /** A container limit that covers etcd's peak memory. `machineMemoryBytes` adds the system and rounds up. */
+    /** Covers etcd's peak memory, but not a full quota; reports show `host.reserveBytes`. `machineMemoryBytes` adds the system and rounds up. */
     memoryLimitBytes: number.optional(),
     /** The same two figures, and `addMemoryAtBytes`, for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
     ...fields(number.optional(), 'newerMemoryLimitBytes', 'newerMemoryBytes', 'newerAddMemoryAtBytes'),
@@ -306,14 +308,17 @@ export const PlanWithoutOrderSchema = documentSchema('plan', {
 
 export const PlanSchema = PlanWithoutOrderSchema.extend({
   ...ClusterNeedsSchema.shape,
-  /** The worst verdict of the outlook, the disk and the network. It does not affect the exit code. */
+  /** The worst verdict of the outlook, the disk, the host and the network. It does not affect the exit code. */
   verdict: verdict.optional(),
   /** Releases up to 1.3.0 did not store the outlook. It is added when such a plan is read, so its type is not optional. */
   outlook: OutlookSchema.optional() as unknown as typeof OutlookSchema,
   /** The state that the plan starts from. Releases up to 1.4.0 did not store it. */
   current: CurrentStateSchema.optional(),
-  /** The limits of the hardware, earliest first. They do not include the outlook's steps. Releases up to 1.5.0 did not store them. */
+  /** The limits of the hardware, earliest first. The quota's is without the outlook's steps. Releases up to 1.5.0 did not store them. */
   limits: listOf(LimitSchema, 1).optional(),
+  /** Releases up to 1.6.0 stored neither of these. A managed plan has no host. */
+  requirements: listOf(RequirementSchema, 1).optional(),
+  host: HostSchema.optional(),
   /** The latency that a known peer RTT adds to the requests that a follower receives. */
   network: object({
     verdict,

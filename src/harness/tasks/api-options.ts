@@ -52,7 +52,7 @@ type ApiTypes = Record<
   'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'searchTime' | 'since' | 'until',
   Quantity
 > &
-  Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval' | 'databaseInUse', Quantity> &
+  Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval' | 'databaseInUse' | 'memory', Quantity> &
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
     plan: string | PlanInput;
     disk: string | Probe | readonly (string | Probe)[];

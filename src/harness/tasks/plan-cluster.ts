@@ -53,6 +53,7 @@ import { storedObjects } from '../store/capacity-inputs.ts';
 
 /** The cluster model, and any other measurements from its source. */
 interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
+  readonly apiserverBytes?: number | undefined;
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
   readonly growthPerMonth?: number | undefined;
@@ -145,6 +146,7 @@ export async function describeCluster(
       version,
     },
     version,
+    apiserverBytes: seen?.apiserverBytes,
     growthPerMonth: trend?.growthPerMonth,
   };
 }

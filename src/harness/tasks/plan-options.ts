@@ -28,6 +28,7 @@ import {
   inputFile,
   storedResult,
 } from './value-kinds.ts';
+import { HOST_OPTIONS } from './plan-host.ts';
 import { PROMETHEUS_OPTIONS } from './prometheus-options.ts';
 import { CONNECTION_OPTIONS, memberCount, connectionOptions } from './target-options.ts';
 import { TIMEOUT_OPTIONS } from './timeout-options.ts';
@@ -121,6 +122,8 @@ const NEEDS_PROMETHEUS: Rule = { requires: ['--prometheus'], error: (flag) => `$
 
 export const PLAN_OPTIONS = {
   ...YOUR_CLUSTER,
+  jobs: { ...YOUR_CLUSTER.jobs, help: 'Concurrent CI jobs; each lasts 20 s unless you add --set job-duration=6m' },
+  ...HOST_OPTIONS,
   ...TIMEOUT_OPTIONS,
   ...grouped('Existing cluster (choose one source)', {
     apiserver: source(
@@ -202,7 +205,7 @@ export const PLAN_OPTIONS = {
     ),
     ...MANAGED_PROVIDERS.map((name) => ({
       with: `--provider ${name}`,
-      ignores: ['--disk', '--prices', '--strict-commits', '--heartbeat-interval', '--election-timeout'],
+      ignores: ['--disk', '--prices', '--strict-commits', '--heartbeat-interval', '--election-timeout', ...Object.values(HOST_OPTIONS).map(({ flag }) => flag)],
     })),
   ),
   disk: option(

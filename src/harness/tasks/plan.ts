@@ -47,15 +47,20 @@ import { readPrices, unusedPriceWarnings } from './price-file.ts';
 import { connectionSettings } from './target-options.ts';
 import { statedCluster } from './your-cluster.ts';
 
+/** These distributions set etcd 3.6's default snapshot count for every version. */
+const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);
+
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<ResultOf<'plan'>> {
   const args = resolveInputSource(given, context);
   const managed = isManagedProvider(args.provider) ? args.provider : undefined;
   const provider = isManagedProvider(args.provider) ? undefined : args.provider;
   const named = managed ? [] : selectCandidateDisks(args.disk, provider, context);
+  const { instance, cpus, memory, distribution } = args;
+  if (instance && !managed) assertSameProvider(instance, provider, named);
   const prices = args.prices === undefined || managed ? undefined : readPrices(args.prices);
   const { loads, warnings } = selectPlannedProfiles(args, context);
   const profiles = loads.map(({ profile }) => profile);
-  const { disk, ...known } = await describeCluster(args, profiles[0], context);
+  const { disk, apiserverBytes, ...known } = await describeCluster(args, profiles[0], context);
   const others = await Promise.all(profiles.slice(1).map((profile) => describeCluster(args, profile, context)));
   const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
   const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
@@ -76,6 +81,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
       ...(managed && { present: managedDatabase(cluster, managed, args.quota) }),
       settings: {
+        ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
         ...cluster.settings,
         ...definedOf({ heartbeatIntervalMs: args.heartbeatInterval, electionTimeoutMs: args.electionTimeout }),
       },
@@ -97,7 +103,13 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     cluster: clusters[0]!,
     otherWorkloads: clusters.slice(1),
     objects: args.object,
-    disks: named ?? (disk === undefined ? DISK_MODELS : [disk]),
+    disks: named ?? (disk === undefined ? (selectCandidateDisks(undefined, instance?.provider, context) ?? DISK_MODELS) : [disk]),
+    host: {
+      given: instance ?? (cpus && memory ? { cpus, memoryBytes: memory } : undefined),
+      isDedicated: args.dedicatedHost,
+      distribution,
+      apiserver: apiserverBytes ? { bytes: apiserverBytes, nodes: known.cluster.nodes } : undefined,
+    },
     provider,
     managed,
     prices,
@@ -120,6 +132,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...warnings,
       ...oversizedObjectWarnings(args),
       ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(plan)),
+      ...(instance?.isBurstable && !managed ? [`${instance.type} is burstable. The plan assumes that it never runs out of CPU credits, so use unlimited mode.`] : []),
       ...plan.warnings,
       ...(prices ? unusedPriceWarnings(prices, planned) : []),
       ...(prices?.warnings ?? []),
@@ -158,6 +171,14 @@ function selectCandidateDisks(
     }
     return candidate;
   });
+}
+
+function assertSameProvider(instance: NonNullable<PlanArguments['instance']>, provider: ProviderName | undefined, disks: readonly Candidate[] = []): void {
+  const providers = disks.map(({ name, confidence }) => (confidence === 'measured' ? undefined : findProvider([name])));
+  if ([provider, ...providers].every((each) => each === undefined || each === instance.provider)) return;
+  throw new UsageError(
+    `${instance.type} is only available on ${PROVIDERS[instance.provider].title}: change ${provider ? '--provider' : '--disk'}, or describe the host with --cpus and --memory`,
+  );
 }
 
 function peerRttWarnings({ network }: Plan): string[] {

@@ -1,19 +1,13 @@
 /** Messages about how large a cluster a resource carries. */
-import type { Limit, Reach } from '../results/plan-limits.ts';
+import { KUBERNETES_LIMITS, VALIDATED_SIZES } from '../judge/plan/limits.ts';
+import type { Reach } from '../results/plan-limits.ts';
 import { formatNumber, pluralize } from '../results/run/index.ts';
 import { roundDown } from './load.ts';
-
-export const RESOURCE_NAMES: Readonly<Record<Limit['resource'], string>> = {
-  disk: 'Disk',
-  quota: 'Quota',
-  memory: 'Memory',
-  cpu: 'CPU',
-};
 
 type Size = Pick<Reach, 'growthFactor'> & Partial<Reach>;
 
 /** The figure to show. Null if there is no limit. */
-export function reachedSize({ jobs, nodes, growthFactor }: Size): number | null {
+function reachedSize({ jobs, nodes, growthFactor }: Size): number | null {
   return jobs ?? nodes ?? growthFactor;
 }
 
@@ -23,9 +17,11 @@ export function reachText(reach: Size): string {
   const [size, count] = [reachedSize(reach), jobs ?? nodes];
   if (size === null) return 'no limit';
   if (size === 0) return isLowerBound ? 'unknown' : 'nothing';
+  if ((nodes ?? 0) > KUBERNETES_LIMITS.nodes || (jobs ?? 0) > KUBERNETES_LIMITS.pods) return 'Kubernetes’ maximum (extrapolated)';
+  const mark = (nodes ?? 0) > VALIDATED_SIZES.nodes ? ' (extrapolated)' : '';
   const text =
     count === undefined
       ? `${formatNumber(roundDown(size))}× the load`
       : pluralize(Math.round(roundDown(count)), jobs === undefined ? 'node' : 'job');
-  return isLowerBound ? `at least ${text}` : text;
+  return isLowerBound ? `at least ${text}${mark}` : text + mark;
 }

@@ -19,9 +19,9 @@ describe('the plan summary and its options', () => {
     const plan = await planned('--nodes=400', '--disk=gp3', '--label=prod-eu');
     const summary = await summaryOf(plan);
     expect(summary).toContain('prod-eu: 400 nodes growing to 640 at 2% per month, 3 members');
-    expect(summary).toContain('m7i.xlarge (4 vCPUs, 16 GiB)');
-    expect(summary).toContain('$446 per month: $441 for instances, $5 for storage');
-    expect(await pageText(plan)).toMatch(/Capacity plan · prod-eu.* 400 nodes.* 640 nodes.*Monthly cost \$446/);
+    expect(summary).toContain('m7i.large (2 vCPUs, 8 GiB), for etcd alone');
+    expect(summary).toContain('$226 per month: $221 for instances, $5 for storage');
+    expect(await pageText(plan)).toMatch(/Capacity plan · prod-eu.* 400 nodes.* 640 nodes.*Monthly cost \$226/);
   });
 
   it('escapes a label in HTML and quotes it in commands', async () => {
@@ -76,13 +76,13 @@ describe('the disks in a plan', () => {
     const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:10GiB');
     const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] .*$/gm)!.map((row) => words(row).trim());
     expect(rows).toEqual([
-      '✓ gp3 $4.80 5 ms modeled 4,800 nodes recommended',
-      expect.stringMatching(/^✓ io2 \$[\d.]+ 5 ms modeled 550 nodes sufficient$/),
-      '? nvme-plp unknown 635 µs modeled ≥ 8,600 nodes varies; probe',
-      expect.stringMatching(/^\? sata-ssd unknown 921 µs modeled ≥ [\d,]+ nodes varies; probe$/),
+      '✓ gp3 3,000 $4.80 5 ms modeled recommended',
+      expect.stringMatching(/^✓ io2 1,\d00 \$[\d.]+ 5 ms modeled sufficient$/),
+      '? nvme-plp – unknown 635 µs modeled varies; probe',
+      expect.stringMatching(/^\? sata-ssd – unknown 921 µs modeled varies; probe$/),
       expect.stringMatching(/^✗ hdd .* too slow$/),
       expect.stringMatching(/^✗ gp3 .* too small$/),
-      expect.stringMatching(/^✗ azure-p4 .* nothing too slow$/),
+      expect.stringMatching(/^✗ azure-p4 .* too slow$/),
     ]);
     expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);
   });

@@ -87,13 +87,13 @@ it('recommends under 3,000 IOPS for one node, and caps capacity at the Kubernete
 });
 
 it.each([
-  [400, 1e6, 1, 2],
-  [400, 2e8, 1, 4],
-  [5000, 1e6, 2, 4],
-  [7000, 2e9, 2, 8],
+  [400, 8, 1, 2],
+  [400, 16, 1, 4],
+  [5000, 8, 2, 4],
+  [9000, 32, 2, 8],
 ])(
-  'bursts of %i writes/s and list responses of %i bytes need at least %i CPUs, with %i recommended',
-  (writesPerS, listBytes, minimum, recommended) => {
-    expect(cpusFor(writesPerS, listBytes)).toEqual({ minimum, recommended });
+  'bursts of %i writes/s and %i GiB of memory need at least %i CPUs, with %i recommended',
+  (writesPerS, memoryGiB, minimum, recommended) => {
+    expect(cpusFor(writesPerS, memoryGiB * 2 ** 30)).toEqual({ minimum, recommended });
   },
 );

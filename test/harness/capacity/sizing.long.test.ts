@@ -63,8 +63,7 @@ describe('a plan', () => {
   it('reports the database size at which to add memory, unless memory covers a full quota', async () => {
     const small = await planned('--nodes=400', '--disk=gp3');
     expect(small.order.addMemoryAtBytes).toBeGreaterThan(small.order.databaseBytes.value);
-    // The container limit applies, although the named instance has more memory.
-    expect([small.machineMemoryBytes, small.order.machine!.instance!.memoryBytes]).toEqual([8 * GIB, 16 * GIB]);
+    expect([small.machineMemoryBytes, small.order.machine!.instance!.memoryBytes]).toEqual([8 * GIB, 8 * GIB]);
     expect(small.order.addMemoryAtBytes).toBeLessThan(small.order.newerMemoryLimitBytes! / 2);
     const unnamed = await planned('--nodes=400', '--provider=metal');
     expect(unnamed.order.addMemoryAtBytes).toBeLessThan(unnamed.machineMemoryBytes / 2);

@@ -68,7 +68,7 @@ const VALUES = new Map(
     --accepted=@accepted.yaml --executable=@program --object=secrets=7000:7kB --what-if=nodes=70 --provider=gcp
     --until=2020-01-01T00:00:00Z --selector=job=seven --add=e7=http://${address} --format=markdown --turn=0
     --auto-compaction-mode=revision --auto-compaction-retention=1m --growth=7% plan--label=seven
-    --heartbeat-interval=700 --election-timeout=7000
+    --heartbeat-interval=700 --election-timeout=7000 --instance=m6i.large
     alerts--format=grafana advise--format=flags report--format=text`).map((pair): [string, string] => {
     const [, name, value] = /^(NAME=VALUE|[^=]+)=(.*)$/.exec(pair)!;
     return [name!, value!];

@@ -6,7 +6,7 @@ it.each(['gp3:1GiB,gp3:40GiB', 'gp3:40GiB,gp3:1GiB', 'gp3:80GiB,gp3:40GiB'])(
   async (disks) => {
     const { stdout } = await runCli(['plan', '--nodes=5', `--disk=${disks}`]);
     expect(stdout).toMatch(/^✓ Recommended: gp3/);
-    expect(stdout).toMatch(/^ +Volume .* 40 GiB$/m);
+    expect(stdout).toMatch(/^ +Volume +40 GiB /m);
     const json = await runCli(['plan', '--nodes=5', `--disk=${disks}`, '--json']);
     expect(JSON.parse(json.stdout)).toMatchObject({ verdict: 'pass' });
   },

@@ -27,6 +27,7 @@ export const planCommand = defineCommand({
   summary: SUMMARIES.plan,
   examples: [
     ['plan --nodes 500 --provider aws', 'Size the volume and instance for a new cluster, with costs'],
+    ['plan --nodes 120 --instance m6i.large --disk gp3,io2', 'Check your host, and whether io2 would help'],
     ['plan --nodes 300 --growth 30%/year --label prod-eu --report plan.html', 'Write an HTML report to share'],
     ['plan --apiserver ~/.kube/config --provider eks', 'Forecast when a managed cluster fills its quota'],
     ['plan --apiserver ~/.kube/config', 'Plan from kube-apiserver metrics'],
@@ -57,6 +58,10 @@ export const planCommand = defineCommand({
   },
   common: [
     '--nodes',
+    '--jobs',
+'--instance',
+'--cpus',
+'--memory',
     '--growth',
     '--provider',
     '--disk',

@@ -7,7 +7,7 @@ import { worstVerdict } from '../../results/run/check.ts';
 import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
 
 type Needs = ClusterNeeds | ComputedNeeds;
-type PlanWithOrder = Needs & Pick<StoredPlan, 'managed' | 'network'> & { readonly target?: Needs | undefined };
+type PlanWithOrder = Needs & Pick<StoredPlan, 'managed' | 'network' | 'host'> & { readonly target?: Needs | undefined };
 type DiskOptionIn<Plan extends PlanWithOrder> = Plan['disks'][number];
 
 /** The estimates for the planned cluster, which is the --what-if size if one was given. */
@@ -31,7 +31,7 @@ export function currentVolume<Plan extends PlanWithOrder>(plan: Plan): DiskOptio
 export function overallPlanVerdict(plan: PlanWithOrder, outlook: Pick<Outlook, 'verdict'>): DiskOption['verdict'] {
   return plan.managed
     ? outlook.verdict
-    : worstVerdict([outlook.verdict, planDiskVerdict(plan), plan.network?.verdict ?? 'pass']);
+    : worstVerdict([outlook.verdict, planDiskVerdict(plan), plan.network?.verdict ?? 'pass', plan.host?.verdict ?? 'pass']);
 }
 
 /** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */

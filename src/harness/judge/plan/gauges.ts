@@ -4,15 +4,17 @@ import type { Headroom, Resources } from '../../results/run/index.ts';
 import { judgeModel } from '../disk-models.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
 import { diskSpeed, isProbablySlow, isTooSlow, judgeRevocations, shortfalls } from './fit.ts';
-import { type cpuUse, SYSTEM_BYTES } from './instance.ts';
+import type { cpuUse } from './instance.ts';
 import type { DiskLoad } from './load.ts';
 import { diskState } from './disk-state.ts';
 
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
 export interface Use {
+  /** Zero if unknown. */
+  readonly nodes: number;
   readonly databaseBytes: () => number;
   readonly disk: () => DiskLoad;
-  readonly memory: () => Record<'usedBytes' | 'peakBytes', number>;
+  readonly memory: () => Record<'usedBytes' | 'databaseBytes' | 'listBytes', number>;
   readonly cpu: () => ReturnType<typeof cpuUse>;
 }
 
@@ -31,30 +33,20 @@ export interface Gauge {
   readonly share?: (use: Use) => number;
 }
 
-function shareGauge(share: (use: Use) => number, fails: Gauge['fails']): Gauge {
-  return { share, fails, findLack: (use) => (share(use) > 1 ? {} : undefined) };
-}
-
 export function quotaGauge(quotaBytes: number, alertBytes: number): Gauge {
-  return shareGauge(
-    (use) => use.databaseBytes() / alertBytes,
-    (use) => use.databaseBytes() > quotaBytes,
-  );
+  return {
+    share: (use) => use.databaseBytes() / alertBytes,
+    findLack: (use) => (use.databaseBytes() > alertBytes ? {} : undefined),
+    fails: (use) => use.databaseBytes() > quotaBytes,
+  };
 }
 
-/** A container limit costs nothing to raise, so the host's memory counts. */
-export function memoryGauge(hostBytes: number): Gauge {
-  return shareGauge(
-    (use) => use.memory().peakBytes / (hostBytes - SYSTEM_BYTES),
-    (use) => use.memory().usedBytes > hostBytes - SYSTEM_BYTES,
-  );
-}
-
-export function cpuGauge(cpus: number): Gauge {
-  return shareGauge(
-    (use) => use.cpu().targetCpus / cpus,
-    (use) => use.cpu().usedCpus > cpus,
-  );
+/** Whichever of the two is reached first. */
+export function cappedGauge({ findLack, fails }: Gauge, cap: Gauge): Gauge {
+  return {
+    findLack: (use) => findLack(use) ?? cap.findLack(use),
+    fails: fails && ((use) => fails(use) || cap.fails!(use)),
+  };
 }
 
 /** `sizeBytes` is Infinity if the size is unknown. */

@@ -15,23 +15,23 @@ import type { ClusterNeeds } from '../../results/plan.ts';
 const CPU = { baseCpus: 0.13, secondsPerWrite: 0.0002 };
 /** Assumed: the other half is for compaction and the garbage collector. */
 const BUSY_SHARE = 0.5;
-/** Assumed: a list of this size keeps a CPU busy for long enough to delay writes, and two apiservers list at once. */
-const LARGE_LISTS = { bytes: 100e6, cpus: 2 };
 /** Source: etcd's hardware guide. */
-const MIN_RECOMMENDED_CPUS = 2;
+export const MIN_RECOMMENDED_CPUS = 2;
+/** Source: every size in etcd's hardware guide has this ratio. */
+const MEMORY_BYTES_PER_CPU = 4 * 2 ** 30;
 
 /** The CPUs that etcd uses in a burst, and the same with the recommended margin. */
-export function cpuUse(burstWritesPerS: number, listBytes: number): Record<'usedCpus' | 'targetCpus', number> {
+export function cpuUse(burstWritesPerS: number): Record<'usedCpus' | 'targetCpus', number> {
   const usedCpus = CPU.baseCpus + burstWritesPerS * CPU.secondsPerWrite;
-  return { usedCpus, targetCpus: usedCpus / BUSY_SHARE + (listBytes > LARGE_LISTS.bytes ? LARGE_LISTS.cpus : 0) };
+  return { usedCpus, targetCpus: usedCpus / BUSY_SHARE };
 }
 
 /** The recommendation is rounded up to a power of two, as instance sizes are. */
-export function cpusFor(burstWritesPerS: number, listBytes: number): { minimum: number; recommended: number } {
-  const { usedCpus, targetCpus } = cpuUse(burstWritesPerS, listBytes);
+export function cpusFor(burstWritesPerS: number, hostBytes: number): { minimum: number; recommended: number } {
+  const { usedCpus, targetCpus } = cpuUse(burstWritesPerS);
   return {
     minimum: Math.ceil(usedCpus),
-    recommended: Math.max(MIN_RECOMMENDED_CPUS, 2 ** Math.ceil(Math.log2(targetCpus))),
+    recommended: Math.max(MIN_RECOMMENDED_CPUS, hostBytes / MEMORY_BYTES_PER_CPU, instanceSize(targetCpus)),
   };
 }
 
@@ -52,11 +52,16 @@ export function peakMemoryBytes(usedBytes: number, databaseBytes: number, listBy
   return peakBytes + Math.max(LIST_COPIES * listBytes, databaseBytes);
 }
 
-/** The memory limit for etcd's container, and the memory of its host, which is a power of two as instance sizes are. */
-export function memorySizes(peakBytes: number): Record<'limitBytes' | 'hostBytes', number> {
+/** The memory to reserve for etcd: its peak, rounded up. `usedBytes` includes the memory-mapped database. */
+export function memoryToReserve({ usedBytes, databaseBytes, listBytes = 0 }: Readonly<{ usedBytes: number; databaseBytes: number; listBytes?: number }>): number {
+  const peakBytes = peakMemoryBytes(usedBytes, databaseBytes, listBytes);
   const stepBytes = peakBytes < 2 ** 30 ? 2 ** 27 : 2 ** 29;
-  const limitBytes = stepBytes * Math.ceil(peakBytes / stepBytes);
-  return { limitBytes, hostBytes: 2 ** Math.ceil(Math.log2(limitBytes + SYSTEM_BYTES)) };
+  return stepBytes * Math.ceil(peakBytes / stepBytes);
+}
+
+/** Instance sizes are powers of two. */
+export function instanceSize(needed: number): number {
+  return 2 ** Math.ceil(Math.log2(needed));
 }
 
 /** Assumed: the typical warranty period of a drive. */

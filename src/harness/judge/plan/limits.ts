@@ -9,7 +9,7 @@ export const KUBERNETES_LIMITS = {
 };
 
 /** The largest node count, database size and average write rate that were validated on real systems. Source: docs/validation.md. */
-const VALIDATED_SIZES = { nodes: 1000, databaseBytes: 3 * 2 ** 30, writesPerS: 500 };
+export const VALIDATED_SIZES = { nodes: 1000, databaseBytes: 3 * 2 ** 30, writesPerS: 500 };
 
 /** `measured` is the current value, and `needed` is its limit. */
 type Limit<Id extends string> = Ruling<Id, { measured: number; needed: number }>;

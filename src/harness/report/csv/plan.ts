@@ -1,14 +1,16 @@
 /** The table of a plan. */
-import { plannedSize } from '../../judge/plan/chosen.ts';
+import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
 import { isUnknownToday, type Reach } from '../../results/plan-limits.ts';
-import type { Headroom } from '../../results/run/index.ts';
+import { type Headroom, worstVerdict } from '../../results/run/index.ts';
+import { monthlyCosts } from '../describe/plan-cost.ts';
 import { stepText } from '../describe/plan-limits.ts';
 import { HEADROOM_COLUMNS } from './probes.ts';
 import { columnsOfPart, type CsvTable, tabulate, toPercent } from './table.ts';
 
 export function planTable(plan: Plan): CsvTable {
   if (plan.limits === undefined) return legacyTable(plan);
+  const { storage, instances } = monthlyCosts(plan);
   return tabulate(plan.limits, {
     Resource: ({ resource }) => resource,
     Hardware: ({ hardware }) => hardware,
@@ -24,6 +26,14 @@ export function planTable(plan: Plan): CsvTable {
     'Fails above (nodes)': ({ failsAbove }) => failsAbove?.nodes,
     'Next step': ({ next }) => stepText(plan, { ...next, addedPricePerMonth: null }),
     [`Added cost (${plan.prices.currency}/month)`]: ({ next }) => next.addedPricePerMonth,
+    Verdict: ({ resource }) =>
+      worstVerdict([
+        resource === 'quota' ? plan.outlook.verdict : resource === 'disk' ? planDiskVerdict(plan) : 'pass',
+        plan.host?.shortfalls.find((each) => each.resource === resource)?.verdict ?? 'pass',
+      ]),
+    'Plan verdict': () => plan.verdict,
+    [`Storage cost (${plan.prices.currency}/month)`]: () => storage,
+    [`Total cost (${plan.prices.currency}/month)`]: () => (storage === null || instances === null ? null : storage + instances),
   });
 }
 

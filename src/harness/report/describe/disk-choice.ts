@@ -1,6 +1,7 @@
 /** The headline of a disk comparison: which disk to use, and why. */
 import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../judge/disk-grid.ts';
 import { isDriveClass } from '../../judge/plan/gauges.ts';
+import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs, pluralize, type Verdict, worstVerdict } from '../../results/run/index.ts';
 import { notMeasuredText } from '../../wording/probe.ts';
@@ -9,7 +10,7 @@ import type { AnswerBlock, Item } from '../blocks.ts';
 import { AND, joined, OR, orDash } from './parts.ts';
 import { slowNetworkText } from './plan-caveats.ts';
 import { formatMoney } from './plan-cost.ts';
-import { priceTradeoffText } from './plan-disks.ts';
+import { io2Text } from './plan-disks.ts';
 import { jobsBasisText, stepText } from './plan-limits.ts';
 import { speedText } from './plan-volume.ts';
 
@@ -19,15 +20,14 @@ export function rowMark(row: DiskRow): Verdict {
 }
 
 /** When to provision more on the recommended disk, and what io2 would add to gp3. */
-export function growthNotes({ rows, best }: DiskGrid, plan: Plan): Item[] {
+export function growthNotes({ best }: DiskGrid, plan: Plan): Item[] {
   const chosen = best[0]?.offer;
   const limit = plan.limits?.find(({ disk }) => disk !== undefined && disk === chosen?.name);
-  const io2 = rows.find(({ offer }) => offer?.name.startsWith('io2') && offer.confidence !== 'measured')?.offer;
   const basis = jobsBasisText(plan);
   const notes = [
-    limit?.next.id === 'upgrade-volume' &&
+    limit?.next.id === 'upgrade-volume' && (limit.nodes ?? 0) <= KUBERNETES_LIMITS.nodes &&
       `Above about ${reachText(limit)}${basis && ` (${basis})`} on ${best[0]!.name}, ${stepText(plan, limit.next)}.`,
-    io2 && joined([(chosen && priceTradeoffText(io2, chosen, plan)) ?? `${io2.name}:`, io2.note], ' '),
+    io2Text(plan),
   ];
   return notes.flatMap((text) => (text ? { text } : []));
 }

@@ -11,10 +11,15 @@ export function formatMoney(amount: number | null, { prices: { currency } }: Pla
   return currency === 'USD' ? `$${digits}` : `${digits} ${currency}`;
 }
 
+/** Null if unknown. Only a recommended instance has a price. */
+export function monthlyCosts(plan: Plan): Record<'storage' | 'instances', number | null> {
+  const instance = plan.host?.isGiven ? undefined : plannedSize(plan).order.machine?.instance;
+  return { storage: recommendedDisk(plan)?.pricePerMonth ?? null, instances: instance?.pricePerMonth ?? null };
+}
+
 /** The cost of all members, or only the storage cost if the instance price is unknown. */
 export function costFigure(plan: Plan): Figure {
-  const storage = recommendedDisk(plan)?.pricePerMonth ?? null;
-  const instances = plannedSize(plan).order.machine?.instance?.pricePerMonth ?? null;
+  const { storage, instances } = monthlyCosts(plan);
   if (storage === null || instances === null) {
     const note = storage === null ? '' : `per month for ${pluralize(plan.members, 'volume')}, instances not included`;
     return { label: 'Storage cost', value: formatMoney(storage, plan), note };
@@ -30,7 +35,7 @@ export function costFigure(plan: Plan): Figure {
 
 export function costFact(plan: Plan): Fact {
   const { value, note } = costFigure(plan);
-  const hasInstances = typeof plannedSize(plan).order.machine?.instance?.pricePerMonth === 'number';
+  const hasInstances = monthlyCosts(plan).instances !== null;
   if (note === '') return ['Cost', undefined];
   return hasInstances ? ['Cost', `${value} per month: ${note}`] : ['Storage', `${value} ${note}`];
 }

@@ -15,10 +15,11 @@ import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { joined, OR } from './parts.ts';
 import { costFigure } from './plan-cost.ts';
 import { comparesAllDisks } from './plan-disks.ts';
+import { smallHostText } from './plan-host.ts';
 import { horizonText } from './plan-growth.ts';
 import { instanceFigure } from './plan-requirements.ts';
 import { exceededLimitText, extrapolationText, slowNetworkText } from './plan-caveats.ts';
-import { requiredSettingsText } from './plan-settings.ts';
+import { defaultQuotaText, requiredSettingsText } from './plan-settings.ts';
 import { basisText, currentVolumeText, speedText, probeFirstText } from './plan-volume.ts';
 import { outlookText, forecastMonth, isEmergency } from './plan-outlook.ts';
 
@@ -28,23 +29,32 @@ type Decision = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'figures'>>;
 
 export function decision(plan: Plan): Decision {
   const chosen = recommendedDisk(plan);
-  const text = currentVolumeText(plan) ?? (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
+  const text = durabilityText(plan) ?? currentVolumeText(plan) ?? (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
   const limit = exceededLimitText(plan);
   const outlook = outlookText(plan);
   const network = slowNetworkText(plan);
+  const smallHost = smallHostText(plan);
+  const goodHost = plan.host?.isGiven && `${plan.host.type ?? 'Your host'} is large enough.`;
   const isTooLarge = limit !== undefined || plan.outlook.verdict !== 'pass';
   const diskVerdict = planDiskVerdict(plan);
-  // A cluster that is too large makes every disk inconclusive, so only a failure then adds anything.
-  const hasDiskProblem = isTooLarge ? diskVerdict === 'fail' : diskVerdict !== 'pass';
+  // A cluster that is too large makes every disk inconclusive, so only the disk's own faults then add anything.
+  const needsUpgrade = plan.outlook.state === 'uncertain' && currentVolume(plan)?.reason === 'below-recommended';
+  const hasDiskProblem = isTooLarge && !needsUpgrade && !durabilityText(plan) ? diskVerdict === 'fail' : diskVerdict !== 'pass';
   const sentences =
-    isTooLarge || network
-      ? [limit, outlook, network, hasDiskProblem && text]
-      : [text, requiredSettingsText(plan), outlook, sizeCaveat(plan), extrapolationText(plan)];
+    isTooLarge || network || smallHost
+      ? [limit, outlook, network, smallHost, hasDiskProblem && text, defaultQuotaText(plan), !isTooLarge && requiredSettingsText(plan)]
+      : [text, goodHost, defaultQuotaText(plan), requiredSettingsText(plan), outlook, sizeCaveat(plan), extrapolationText(plan)];
   return {
     verdict: overallPlanVerdict(plan, plan.outlook),
     text: joined(sentences, ' '),
     figures: isEmergency(plan) ? [] : [volumeFigure(plan), instanceFigure(plan), costFigure(plan)],
   };
+}
+
+/** No load test can remove this doubt. */
+function durabilityText(plan: Plan): string | undefined {
+  const disk = currentVolume(plan) ?? recommendedDisk(plan);
+  return disk?.isDurabilityInDoubt && `${disk.name} may lose data in a power failure: its probe could not confirm that fsync reaches stable storage. Put etcd on durable storage.`;
 }
 
 /** A drive class has no provisioned performance, so the figure shows the recommended values. */
@@ -56,7 +66,7 @@ function volumeFigure(plan: Plan): Figure {
   return {
     label: 'Volume',
     value: formatBytes(sizeGiB * 2 ** 30),
-    note: joined([product, speedText(plan, iops === null || mibPerS === null ? order : { iops, mibPerS })], ', '),
+    note: joined([product, speedText(plan, iops === null || mibPerS === null ? order : { iops, mibPerS: product ? mibPerS : Math.floor(mibPerS) })], ', '),
   };
 }
 

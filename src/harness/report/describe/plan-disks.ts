@@ -5,7 +5,6 @@ import { isProbablySlow, isRecommendable } from '../../judge/plan/fit.ts';
 import type { DiskOption, Plan } from '../../results/plan.ts';
 import { pluralize, formatCount, formatMs } from '../../results/run/index.ts';
 import { publishedLatencyText } from '../../wording/disk-models.ts';
-import { reachText } from '../../wording/plan-limits.ts';
 import {
   type Blocks,
   type DataTable,
@@ -68,35 +67,34 @@ function verdictText(disk: DiskOption, plan: Plan): string {
   const { minVolumeBytes } = plannedSize(plan).order.sizing;
   if (verdict === 'pass') return disk === recommendedDisk(plan) ? 'recommended' : 'sufficient';
   if (verdict === 'fail') return sizeGiB * 2 ** 30 < minVolumeBytes ? 'too small' : 'too slow';
+  if (disk.isDurabilityInDoubt) return 'may lose data';
   if (reason === 'beyond-limits') return 'fast enough';
   if (isProbablySlow(disk)) return 'likely too slow';
   if (reason === 'below-recommended') return 'low headroom';
   return reason === 'objection' && confidence !== 'measured' ? 'varies; probe' : 'probe first';
 }
 
-/** A summary has room for either what a disk carries or the rating of its speed. Plans up to 1.5.0 have only the rating. */
+/** Shows the IOPS that each price is for. A summary has no room for the rating of the speed. */
 export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary = false): DataTable {
-  const hasReach = disks.every(({ carries }) => carries);
-  const hasRating = !isSummary || !hasReach;
   return {
     columns: [
       'Disk',
+      'IOPS',
       'Cost/mo',
       'fsync p99',
       'Source',
-      ...(hasRating ? ['IOPS, MiB/s'] : []),
-      ...(hasReach ? ['Carries'] : []),
+      ...(isSummary ? [] : ['Speed']),
       'Verdict',
     ],
     words: true,
     highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
     rows: disks.map((disk) => [
       { mark: disk.verdict, text: disk.name },
+      disk.iops === null ? '–' : formatCount(disk.iops),
       formatMoney(disk.pricePerMonth, plan),
       formatMs(disk.syncP99Ms),
       LATENCY_SOURCES[disk.confidence],
-      ...(hasRating ? [speedRating(disk, plan)] : []),
-      ...(hasReach ? [reachText(disk.carries!).replace('at least', '≥')] : []),
+      ...(isSummary ? [] : [speedRating(disk, plan)]),
       verdictText(disk, plan),
     ]),
   };
@@ -166,7 +164,18 @@ export function diskDetails(plan: Plan): Blocks {
   ];
 }
 
-export function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {
+/** Answers whether io2 would help. Undefined unless the plan compares it with gp3. */
+export function io2Text(plan: Plan): string | undefined {
+  const [gp3, io2] = ['gp3', 'io2'].map((product) => shownDisks(plan).find(({ name, confidence }) => confidence !== 'measured' && name.split(':')[0] === product));
+  if (!gp3 || !io2) return undefined;
+  if (plan.host?.shortfalls.some(({ resource }) => resource === 'disk')) return 'io2 would not help: the instance limits the speed of any volume.';
+  if (isRecommendable(gp3)) return 'io2 would not help: gp3 covers this load, and both are modeled with the same fsync latency.';
+  return isRecommendable(io2)
+    ? 'io2 would help, but only because it is provisioned with more than this gp3 volume.'
+    : 'io2 would not help as provisioned: it also falls short of this load.';
+}
+
+function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {
   const extraCost = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
   if (!(extraCost > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
   const [chosenDurability, otherDurability] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];

@@ -1,7 +1,7 @@
 /** The size of the planned cluster and its database, today and at the horizon. */
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatSeconds } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
 import { type Blocks, chart, type Fact, type Figure, paragraph } from '../blocks.ts';
 import { monthsChart } from '../charts/growth.ts';
@@ -79,9 +79,11 @@ export function clusterLine(plan: Plan): string {
     ' ',
   );
   const parameters = Object.entries(plan.cluster?.parameters ?? {}).filter(([name]) => name !== 'jobs');
+  const { durationS } = plan.jobsFit ?? {};
   const parts = [
-    plan.workloads === undefined && plan.profile,
+    plan.workloads === undefined && plan.cluster?.parameters?.['jobs'] === undefined && plan.profile,
     size,
+    durationS !== undefined && !parameters.some(([name]) => name === 'job-duration') && `${formatSeconds(durationS)} per job`,
     ...parameters.map((pair) => pair.join('=')),
     plan.managed === undefined && pluralize(plan.members, 'member'),
   ];

@@ -1,29 +1,48 @@
 /** How the quota and the retention of finished runs change the number of CI jobs that fit. */
 import { plannedSize } from '../../judge/plan/chosen.ts';
+import { exceededValidatedLimit } from '../../judge/plan/limits.ts';
 import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatSeconds } from '../../results/run/index.ts';
 import { reachText } from '../../wording/plan-limits.ts';
-import { type Blocks, type Fact, paragraph, table } from '../blocks.ts';
+import { type Blocks, type Fact, line, paragraph, table } from '../blocks.ts';
 import { joined } from './parts.ts';
 import { growthFactor, horizonText } from './plan-growth.ts';
 
 const jobsText = (jobs: number): string => reachText({ jobs: Math.floor(jobs), growthFactor: null });
 
-/** Assumed object sizes can be far too low, so a summary warns if their high end would make the quota the first limit. */
-export function worstCaseFact(plan: Plan): Fact {
-  const { quotaBytes } = plannedSize(plan).order.sizing;
-  const { leastJobs = Infinity } = plan.jobsFit?.quotas.find((fit) => fit.quotaBytes === quotaBytes) ?? {};
-  const jobs = growthFactor(plan) * leastJobs;
-  const isFirst = jobs < (plan.limits?.[0]!.jobs ?? Infinity);
-  return ['Jobs', isFirst ? `In the worst case, the quota carries ${jobsText(jobs)}.` : undefined];
+/** The concurrency to allow today. A measured limit has its own row, and a plan with other problems has no count to rely on. */
+export function jobsFact(plan: Plan): Fact {
+  const { order, writesPerS, databaseBytes } = plannedSize(plan);
+  const { quotas, allowed, durationS, atOnce } = plan.jobsFit ?? {};
+  const fit = quotas?.findLast(({ quotaBytes }) => quotaBytes <= order.sizing.quotaBytes);
+  const jobs = (allowed ?? fit)?.jobs;
+  if (!jobs || !atOnce || !durationS || allowed?.isUnverified || plan.measuredLimit || plan.outlook.steps.length > 0) return ['Jobs', undefined];
+  const today = { nodes: 0, writesPerS: writesPerS.value, databaseBytes: databaseBytes.value };
+  const mark = exceededValidatedLimit(today, (growthFactor(plan) * jobs) / atOnce) ? ' (extrapolated)' : '';
+  const { leastJobs = Infinity } = fit ?? {};
+  const sentences = [
+    `Up to ${jobsText(jobs)} of ${formatSeconds(durationS)} fit${growthFactor(plan) > 1 ? ' today, plus growth' : ''}${mark}.`,
+    leastJobs < jobs && `In the worst case, the quota carries ${jobsText(leastJobs)}.`,
+  ];
+  return ['Jobs', joined(sentences, ' ')];
+}
+
+const PIPELINE_PARAMETERS = { 'job-duration': 'DURATION', tasks: 'N', 'keep-finished': 'DURATION', 'run-size': 'SIZE', 'task-size': 'SIZE', 'pod-size': 'SIZE' };
+
+/** Names every pipeline parameter that is still assumed, so that one more plan settles the question. */
+export function pipelineSteps({ jobs, cluster, outlook, command }: Plan): Blocks {
+  const open = Object.entries(PIPELINE_PARAMETERS).filter(([name]) => cluster?.parameters?.[name] === undefined);
+  if (!jobs?.pipeline || !command || outlook.state !== 'uncertain' || open.length === 0) return undefined;
+  return [line('Next: plan again with the values of your pipelines'), line(`  ${command} ${open.map((pair) => `--set ${pair.join('=')}`).join(' ')}`)];
 }
 
 export function jobsByQuota(plan: Plan): Blocks {
   if (plan.jobsFit === undefined) return undefined;
-  const { quotas, pruning, atOnce } = plan.jobsFit;
+  const { quotas, pruning, atOnce, durationS } = plan.jobsFit;
   // Plans up to 1.1.0 counted the jobs without growth.
   const hasGrowth = atOnce !== undefined && growthFactor(plan) > 1;
   const notes = [
+ durationS !== undefined && `Each job lasts ${formatSeconds(durationS)}.`,
     pruning &&
       `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} would free ${formatBytes(pruning.savesBytes)} today.`,
     plan.jobs?.pipeline &&

@@ -1,19 +1,14 @@
-/** Presents a plan's limits: what runs out first, when, and what to do then. */
-import { currentVolume, plannedSize, recommendedDisk } from '../../judge/plan/chosen.ts';
-import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
-import { SAFETY_FACTOR } from '../../judge/plan/need.ts';
-import { isUnknownToday, type Limit, MAX_MONTHS_PAST_HORIZON, type NextStep } from '../../results/plan-limits.ts';
+/** Presents a plan's main table, and the step to take at a limit. */
+import { currentVolume, recommendedDisk } from '../../judge/plan/chosen.ts';
+import type { NextStep, Requirement } from '../../results/plan-limits.ts';
 import type { Plan } from '../../results/plan.ts';
-import { formatBytes, formatCount, formatNumber, formatSeconds, pluralize } from '../../results/run/index.ts';
-import { reachedSize, reachText, RESOURCE_NAMES } from '../../wording/plan-limits.ts';
-import { type Blocks, chart, type DataTable, type Item, list, section } from '../blocks.ts';
-import { alertText } from '../charts/growth.ts';
-import { limitsChart, monthAfter, shareText } from '../charts/limits.ts';
+import { formatBytes, formatCount, formatMonth, formatNumber, formatSeconds } from '../../results/run/index.ts';
+import type { DataTable } from '../blocks.ts';
 import { AND, joined } from './parts.ts';
 import { formatMoney } from './plan-cost.ts';
-import { hasKnownNodeCount } from './plan-growth.ts';
+import { growthFactor } from './plan-growth.ts';
 import { forecastMonth } from './plan-outlook.ts';
-import { formatResource, speedText } from './plan-volume.ts';
+import { formatAvailable, formatResource } from './plan-volume.ts';
 
 /** The new values of a step, such as `4,000 IOPS`. */
 function listChanges(plan: Plan, { sizeBytes, iops, mibPerS, cpus, memoryBytes }: NextStep): string[] {
@@ -43,30 +38,6 @@ export function stepText(plan: Plan, step: NextStep): string {
   return `${action} (${price === 0 ? 'free' : `+${formatMoney(Math.ceil(price), plan, 0)}/month`})`;
 }
 
-function dateText(plan: Plan, limit: Limit): string {
-  if (isUnknownToday(limit)) return 'unknown';
-  const { day, isLowerBound } = limit;
-  const month = forecastMonth(plan, day);
-  if (month === 'now') return isLowerBound ? 'unknown' : month;
-  if (month !== undefined) return isLowerBound ? `after ${month}` : month;
-  return plan.growthPerMonth > 0 ? `after ${monthAfter(plan, plan.horizon.months + MAX_MONTHS_PAST_HORIZON)}` : '–';
-}
-
-function carriesText(limit: Limit): string {
-  if (reachedSize(limit) === 0 && limit.limitedBy && limit.failsAbove && reachedSize(limit.failsAbove))
-    return 'no margin';
-  return `${reachText(limit)}${limit.isMeasured ? ' (measured)' : ''}`;
-}
-
-function failureText({ failsAbove }: Limit): string {
-  if (failsAbove === undefined) return 'unknown';
-  return reachedSize(failsAbove) === 0 ? 'any load' : reachText(failsAbove);
-}
-
-function capacityText({ disk, quotaBytes, memoryBytes, cpus }: Limit): string {
-  return disk ?? (cpus ? `${cpus} vCPUs` : formatBytes(quotaBytes ?? memoryBytes ?? 0));
-}
-
 /** What a number of jobs assumes. */
 export function jobsBasisText({ jobsFit }: Plan): string {
   const { durationS, burstFactor } = jobsFit ?? {};
@@ -79,90 +50,46 @@ export function jobsBasisText({ jobsFit }: Plan): string {
   );
 }
 
-function tableTitle(plan: Plan, limits: readonly Limit[]): string {
-  const fixed = limits.filter(({ hardware }) => hardware === 'current');
-  // If no candidate qualifies, the row is for the best of them, which the user need not own.
-  const candidate = currentVolume(plan) ? undefined : fixed.find(({ disk }) => disk !== undefined);
-  const own = fixed.flatMap((limit) => (limit === candidate ? [] : limit.resource)).sort();
-  const named = joined([candidate?.disk, own.length > 0 && `your ${AND.format(own)}`], ' and ');
-  const subject = named
-    ? joined([named, limits.length > 1 && 'the recommended host'], ' on ')
-    : 'the recommended hardware';
-  const basis = jobsBasisText(plan);
-  return `Limits of ${subject}${basis && ` (${basis})`}`;
+const ROW_NAMES: Readonly<Record<Requirement['resource'], string>> = {
+  quotaBytes: 'Quota',
+  sizeBytes: 'Volume',
+  iops: 'IOPS',
+  mibPerS: 'Throughput',
+  writesPerS: 'Writes/s',
+  memoryBytes: 'Host memory',
+};
+
+function amountText(plan: Plan, { resource }: Requirement, value: number, format = formatResource): string {
+  if (resource === 'writesPerS') return formatCount(value);
+  return resource === 'iops' || resource === 'mibPerS' ? format(plan, resource, value) : formatBytes(value);
 }
 
-/** A terminal has no room for the steps, which follow the table there. */
-export function limitsTable(plan: Plan, { hasSteps = true } = {}): DataTable | undefined {
-  const { limits, horizon } = plan;
-  if (limits === undefined) return undefined;
-  const rows = limits.map((limit) => [
-    {
-      text: hasSteps ? `${RESOURCE_NAMES[limit.resource]}: ${capacityText(limit)}` : RESOURCE_NAMES[limit.resource],
-      ...(hasSteps &&
-        (limit.day === null ? isUnknownToday(limit) : limit.day <= horizon.until) && { mark: 'warning' as const }),
-    },
-    shareText(isUnknownToday(limit) ? undefined : limit.shareByMonth[0]),
-    carriesText(limit),
-    dateText(plan, limit),
-    failureText(limit),
-    ...(hasSteps ? [stepText(plan, limit.next)] : []),
-  ]);
+/** Undefined for plans up to 1.6.0. */
+export function requirementsTable(plan: Plan): DataTable | undefined {
+  const { requirements, horizon } = plan;
+  if (requirements === undefined) return undefined;
+  const isNew = requirements.every(({ basis }) => basis === 'recommended');
+  const [grows, runsOut] = [growthFactor(plan) > 1, requirements.some(({ day }) => day !== null)];
+  // If no candidate qualifies, the rows are for the best of them, which the user need not own.
+  const candidate = (currentVolume(plan) ?? recommendedDisk(plan)) ? undefined : plan.limits?.find(({ disk }) => disk)?.disk;
+  const until = formatMonth(horizon.until);
+  const hasText = (row: Requirement): string =>
+    row.has === null
+      ? 'unknown'
+      : joined([amountText(plan, row, row.has, formatAvailable), !isNew && row.basis !== 'current' && `(${row.basis})`], ' ');
+  const dayText = (day: string | null): string => (plan.target && day === horizon.from ? 'as planned' : (forecastMonth(plan, day) ?? '–'));
   return {
-    title: tableTitle(plan, limits),
-    columns: ['Resource', 'Limit used', 'Carries', 'Runs out', 'etcd fails at', ...(hasSteps ? ['Next step'] : [])],
+    ...(grows && !runsOut && plan.verdict === 'pass' && { title: `Nothing runs out by ${until}` }),
+    columns: ['Per member', isNew ? 'Provision' : candidate ? `With ${candidate}` : 'You have', plan.target ? 'Planned need' : 'Needed today', ...(grows ? [`By ${until}`] : []), ...(runsOut ? ['Runs out'] : [])],
     words: true,
-    highlighted: [0],
-    rows,
-    note: `A resource runs out when it no longer has its safety margin. “Limit used” is for ${plan.target ? 'the planned size' : 'today’s cluster'}, and includes what an idle etcd needs.${plan.outlook.byMonth ? ' The limits are those without the plan’s steps.' : ''}`,
+    highlighted: requirements.flatMap(({ day }, i) => (day === null ? [] : i)),
+    rows: requirements.map((row) => [
+      ROW_NAMES[row.resource],
+      hasText(row),
+      amountText(plan, row, row.today),
+      ...(grows ? [amountText(plan, row, row.atHorizon)] : []),
+      ...(runsOut ? [dayText(row.day)] : []),
+    ]),
+    note: `The needs include safety margins, so etcd still works when a resource runs out.${plan.outlook.byMonth ? ' The quota is shown without the plan’s steps, and the hardware with them.' : ''}`,
   };
-}
-
-/** The instruction for the first limit. */
-export function firstLimitText(plan: Plan): string | undefined {
-  const [first] = plan.limits ?? [];
-  if (first === undefined) return undefined;
-  const subject = {
-    disk: first.limitedBy ? `Disk ${first.limitedBy === 'sizeBytes' ? 'space' : 'speed'}` : 'The disk',
-    quota: 'The quota',
-    memory: 'Memory',
-    cpu: 'CPU',
-  }[first.resource];
-  const [step, month] = [stepText(plan, first.next), forecastMonth(plan, first.day)];
-  if (first.isLowerBound) return `${subject} may run out first, so ${step}`;
-  if (month === 'now') return `${subject} is already over its limit: ${step}.`;
-  return `${subject} runs out first, ${month ? `in ${month}` : `at about ${reachText(first)}`}. Then ${step}.`;
-}
-
-function limitNotes(plan: Plan, limits: readonly Limit[]): Item[] {
-  const [first] = limits as [Limit];
-  const { nodes, order } = plannedSize(plan);
-  const { instance } = order.machine ?? {};
-  const { iops = Infinity, mibPerS = Infinity } = instance ?? {};
-  const disk = currentVolume(plan) ?? recommendedDisk(plan);
-  const notes = [
-    `The margins keep the database below ${alertText(plan)}, and leave memory for peaks and half of the CPUs spare. Unless its limit was measured, the disk keeps ${SAFETY_FACTOR} times its minimum speed, and can copy the database during maintenance.`,
-    first.jobs !== undefined &&
-      hasKnownNodeCount(plan) &&
-      `The job counts are for ${pluralize(nodes, 'node')}. The dates assume that nodes and jobs both grow.`,
-    first.workload !== undefined &&
-      `The use and the dates are those of the most demanding workload: ${first.workload} for the first limit.`,
-    limits.some((limit) => (limit.nodes ?? 0) > KUBERNETES_LIMITS.nodes) &&
-      `Kubernetes itself supports up to ${pluralize(KUBERNETES_LIMITS.nodes, 'node')}.`,
-    (iops < (disk?.iops ?? 0) || mibPerS < (disk?.mibPerS ?? 0)) &&
-      `${instance!.type} sustains ${speedText(plan, { iops, mibPerS: Math.floor(mibPerS) })}, which covers this plan. Reaching the disk’s own limit can take a larger instance.`,
-  ];
-  return notes.flatMap((text) => (text ? { text } : []));
-}
-
-export function limitsSection(plan: Plan): Blocks {
-  const { limits } = plan;
-  return (
-    limits &&
-    section(
-      'Limits',
-      chart('limits-chart', () => limitsChart(plan, limits)),
-      list(limitNotes(plan, limits)),
-    )
-  );
 }

@@ -34,7 +34,13 @@ export function outlookText(plan: Plan): string | undefined {
   const { currentQuotaBytes, autoCompaction, isMeasured } = order.sizing;
   const quota = currentQuotaBytes ? `the ${formatBytes(quotaBytes)} quota` : `a quota of ${formatBytes(quotaBytes)}`;
   if (state === 'fits') return undefined;
-  if (state === 'uncertain') return `Check the ${assumption} first: the database could already fill ${quota}.`;
+  if (state === 'uncertain') {
+    const fullDay = plan.outlook.forecast?.full.low;
+    if (databaseBytes.high >= quotaBytes) return `Check the ${assumption} first: the database could already fill ${quota}.`;
+    return fullDay && fullDay <= plan.horizon.until
+      ? `Check the ${assumption} first: the database could fill ${quota} by ${formatMonth(fullDay)}.`
+      : `Check the ${assumption} first: the database could become too large for ${quota}.`;
+  }
   const actions = { ...ACTIONS, 'raise-quota': `Raise the quota to ${formatBytes(order.sizing.quotaBytes)}` };
   const action = actions[steps[0]?.id ?? 'fewer-objects'] ?? 'Shrink the database';
   const { alarms } = plan.current ?? {};

@@ -7,6 +7,7 @@ import type { Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../results/run/index.ts';
 import { type Blocks, type Fact, facts, type Figure, collapsed, line, note, paste, section, table } from '../blocks.ts';
 import { AND, ifKnown, OR, roughly, joined } from './parts.ts';
+import { controlPlaneFact, givenHostFact, reserveText } from './plan-host.ts';
 import { speedText } from './plan-volume.ts';
 
 export function hostRequirements(plan: Plan): Blocks {
@@ -23,6 +24,7 @@ export function hostRequirements(plan: Plan): Blocks {
   return [
     facts([
       instanceFact(plan, true),
+      controlPlaneFact(plan),
       memoryFact(plan, true),
       // A cloud provider replaces worn drives.
       ['Drive wear', machine && machine.provider !== 'metal' ? undefined : ifKnown(writtenBytesPerYear, wearText)],
@@ -65,21 +67,12 @@ function terabytes(bytes: number): string {
 
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
 export function memoryFact(plan: Plan, isDetailed = false): Fact {
-  const {
-    memoryLimitBytes,
-    addMemoryAtBytes,
-    newerMemoryLimitBytes = memoryLimitBytes,
-    newerAddMemoryAtBytes,
-    sizing,
-  } = plannedSize(plan).order;
-  if (memoryLimitBytes === undefined) return ['Memory', undefined];
-  const scope = (bytes: number | undefined): string =>
-    bytes === undefined || bytes >= sizing.quotaBytes || isThresholdForHost(plan)
-      ? ''
-      : `, for a database of up to ${formatBytes(bytes)}`;
-  const limit = `${formatBytes(memoryLimitBytes)} as a container limit${scope(addMemoryAtBytes)}`;
-  const newer = `${formatBytes(newerMemoryLimitBytes!)} is enough for etcd 3.6 or later${scope(newerAddMemoryAtBytes)}`;
-  return ['Memory', isDetailed && newerMemoryLimitBytes !== memoryLimitBytes ? `${limit}. ${newer}.` : limit];
+  const { order, machineMemoryBytes } = plannedSize(plan);
+  const { memoryLimitBytes, addMemoryAtBytes = Infinity, newerMemoryBytes = Infinity, sizing } = order;
+  const newer = isDetailed && newerMemoryBytes < machineMemoryBytes && `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`;
+  if (plan.host) return ['Memory', joined([reserveText(plan, plan.host), newer], ' ')];
+  const scope = addMemoryAtBytes < sizing.quotaBytes && !isThresholdForHost(plan) && `That covers a database of ${formatBytes(addMemoryAtBytes)}.`;
+  return ['Memory', ifKnown(memoryLimitBytes, (bytes) => joined([`Reserve ${formatBytes(bytes)} for etcd.`, scope, newer], ' '))];
 }
 
 /** Releases up to 1.4.0 computed `addMemoryAtBytes` for the host's memory, which is more than the container limit. */
@@ -99,24 +92,27 @@ function hostText(plan: Plan): string {
 }
 
 export function instanceFigure(plan: Plan): Figure {
+  const { host } = plan;
+  if (host?.isGiven) return { label: 'Your host', value: pluralize(host.cpus, 'vCPU'), note: joined([host.type, formatBytes(host.memoryBytes), host.isShared ? 'shared' : 'for etcd alone'], ', ') };
   const { order, machineMemoryBytes } = plannedSize(plan);
   const { instance } = order.machine ?? {};
   return instance
     ? {
-        label: 'Instance',
+        label: 'Instance for etcd alone',
         value: `${instance.cpus} vCPUs`,
         note: `${plan.members} × ${instance.type}, ${formatBytes(instance.memoryBytes)}`,
       }
-    : { label: 'Host', value: `${order.cpus} vCPUs`, note: `${formatBytes(machineMemoryBytes)} of memory` };
+    : { label: 'Host for etcd alone', value: `${order.cpus} vCPUs`, note: `${formatBytes(machineMemoryBytes)} of memory` };
 }
 
 export function instanceFact(plan: Plan, isDetailed = false): Fact {
+  if (plan.host?.isGiven) return givenHostFact(plan.host);
   const { addMemoryAtBytes, machine } = plannedSize(plan).order;
   const { instance } = machine ?? {};
   const others = OR.format(machine?.types.slice(1) ?? []);
   const hasNoType = machine?.types.length === 0 && machine.enduranceBytes === undefined;
   const sentences = [
-    instance ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)})` : hostText(plan),
+    instance ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for etcd alone` : `For etcd alone: ${hostText(plan)}`,
     isDetailed && instance && `Any type works that has ${hostText(plan)}${others && `, such as ${others}`}`,
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
     addMemoryAtBytes !== undefined &&
@@ -129,6 +125,7 @@ export function instanceFact(plan: Plan, isDetailed = false): Fact {
 /** The commands that verify a volume. A summary prints them without a section, so that they count toward its line limit. */
 export function verificationSteps(plan: Plan, isSummary = false): Blocks {
   const { command = 'etcdmark plan' } = plan;
+  if (currentVolume(plan)?.isDurabilityInDoubt) return undefined;
   const bare = {
     '--output': false,
     '--report': false,

@@ -3,10 +3,10 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import type { Timeouts } from '../../judge/settings.ts';
-import { configuredQuota, highestTestedQuota, keepTestedQuota, minVolumeFor } from '../../judge/sizing.ts';
+import { configuredQuota, highestTestedQuota, isNearQuota, keepTestedQuota, minVolumeFor } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Plan } from '../../results/plan.ts';
-import { formatBytes, formatMs, type Run, type Sizing } from '../../results/run/index.ts';
+import { formatBytes, formatMonth, formatMs, type Run, type Sizing } from '../../results/run/index.ts';
 import {
   CUSTOM_RESOURCES_SOURCE,
   QUOTA_REASONS,
@@ -30,7 +30,7 @@ import {
 import { settingFigure } from './settings.ts';
 import { type Snippets, snippetsSection, snippetText } from './settings-snippets.ts';
 
-const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
+const { electionDefault, quotaDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
 /** A summary leaves out the caveats. */
 export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
@@ -125,13 +125,23 @@ function quotaFact(plan: Plan, isSummary: boolean): Fact {
   return quotaRow(quotaBytes, currentQuotaBytes, `${reasons[outlook.state]}.`, keep);
 }
 
+/** Says when the database outgrows etcd's default quota. Undefined if the quota is known, or if a step already raises it. */
+export function defaultQuotaText(plan: Plan): string | undefined {
+  const { currentQuotaBytes, quotaBytes } = plannedSize(plan).order.sizing;
+  const { steps, byMonth = plan.byMonth } = plan.outlook;
+  const due = byMonth.find(({ bytes }) => isNearQuota(bytes, quotaDefault.value));
+  if (!due || currentQuotaBytes || quotaBytes <= quotaDefault.value || steps.some(({ id }) => id === 'raise-quota')) return undefined;
+  const when = due === byMonth[0] ? 'is too small' : `runs out by ${formatMonth(`${due.month}-01`)}`;
+  return `This requires a quota of ${formatBytes(quotaBytes)}: etcd’s default of ${formatBytes(quotaDefault.value)} ${when}.`;
+}
+
 /** Headline sentences for the settings that the plan depends on. */
 export function requiredSettingsText(plan: Plan): string | undefined {
-  const { autoCompaction, replacedSnapshotCount, quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
+  const { autoCompaction, replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
   const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
   const sentences = [
     autoCompaction && 'This requires auto-compaction, so enable it first.',
-    replacedSnapshotCount && wouldOverflow && 'This requires a lower snapshot count, so set that first.',
+    replacedSnapshotCount && (wouldOverflow || plan.host?.needsSnapshotCount) && (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value ? 'This requires a lower snapshot count, so set that first.' : 'This requires a lower snapshot count before etcd 3.6.'),
   ];
   return joined(sentences, ' ') || undefined;
 }

@@ -30,6 +30,12 @@ export function formatResource(plan: Plan, resource: keyof Resources, value: num
   return resource === 'iops' ? formatCount(value) : formatBytes(value);
 }
 
+/** Formats what the hardware has. Unlike a requirement, a measured or sustained throughput is rounded down. */
+export function formatAvailable(...[plan, resource, value]: Parameters<typeof formatResource>): string {
+  if (resource !== 'mibPerS' || !value) return formatResource(plan, resource, value);
+  return throughputText((recommendedDisk(plan) ?? currentVolume(plan))?.name ?? '', value, true);
+}
+
 export function speedText(plan: Plan, { iops, mibPerS }: Omit<Resources, 'sizeBytes'>): string {
   return `${formatCount(iops)} IOPS and ${formatResource(plan, 'mibPerS', mibPerS)}`;
 }
@@ -63,7 +69,7 @@ export function currentVolumeText(plan: Plan): string | undefined {
     return `Resize the volume from ${formatCount(disk.sizeGiB)} to ${formatCount(chosen.sizeGiB)} GiB ${when}, or switch to gp3. ${why}`;
   }
   const changes = lacks.map(({ resource, has, needs }) => {
-    const [from, to] = [has, ordered?.[resource] ?? needs].map((value) => formatResource(plan, resource, value));
+    const [from, to] = [formatAvailable(plan, resource, has), formatResource(plan, resource, ordered?.[resource] ?? needs)];
     const unit = resource === 'iops' ? ' IOPS' : '';
     return { increase: `from ${from} to ${to}${unit}`, shortfall: `${to}${unit} (it has ${from})` };
   });
@@ -134,7 +140,7 @@ export function volumeTable(plan: Plan): DataTable {
 /** A figure that needs burst credits follows its baseline. */
 function volumeCells(plan: Plan, disk: DiskOption, isSizeKnown: boolean): string[] {
   const speeds = (['iops', 'mibPerS'] as const).map((key) => {
-    const [baseline, burst = 0] = [formatResource(plan, key, disk[key]), disk.withCredits?.[key]];
+    const [baseline, burst = 0] = [formatAvailable(plan, key, disk[key]), disk.withCredits?.[key]];
     return burst > (disk[key] ?? Infinity) ? `${baseline} (burst ${formatCount(burst)})` : baseline;
   });
   return [isSizeKnown ? formatBytes(disk.sizeGiB * 2 ** 30) : '–', ...speeds];

@@ -38,7 +38,7 @@ import { joined, reasonList, roughly } from './parts.ts';
 import { databaseContentsSection, largestFact } from './plan-contents.ts';
 import { costFact } from './plan-cost.ts';
 import { decision, managedDecision, managedQuotaFact } from './plan-decision.ts';
-import { comparisonTable, diskFact, shownDisks, diskDetails } from './plan-disks.ts';
+import { comparisonTable, diskFact, io2Text, shownDisks, diskDetails } from './plan-disks.ts';
 import { clusterLine, databaseFact, databaseGrowth, hasKnownNodeCount, nameText, sizeFigures } from './plan-growth.ts';
 import {
   assumedShortfallText,
@@ -47,8 +47,9 @@ import {
   notIncludedText,
   testedFact,
 } from './plan-caveats.ts';
-import { jobsByQuota, worstCaseFact } from './plan-jobs.ts';
-import { firstLimitText, limitsSection, limitsTable } from './plan-limits.ts';
+import { jobsByQuota, jobsFact, pipelineSteps } from './plan-jobs.ts';
+import { controlPlaneFact } from './plan-host.ts';
+import { requirementsTable } from './plan-limits.ts';
 import { instanceFact, memoryFact, hostRequirements, verificationSteps, workloadsFact } from './plan-requirements.ts';
 import { planSettings, settingsFacts } from './plan-settings.ts';
 import { volumeTable } from './plan-volume.ts';
@@ -74,18 +75,17 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
       // A long summary truncates its lists, but not its sections.
       section('Warnings', warnings),
       !managed && plan.outlook.state === 'fits' && verificationSteps(plan, true),
+pipelineSteps(plan),
     ];
   }
-  const firstLimit = isEmergency(plan) ? undefined : firstLimitText(plan);
   return [
     answer({
       ...decided,
       subject: joined([SUBJECT, nameText(plan)]),
-      second: firstLimit === undefined ? undefined : { text: firstLimit },
       about: joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]),
       figures: [...sizeFigures(plan), ...figures],
-      comparison: isEmergency(plan) ? undefined : limitsTable(plan),
-      notes: [mainAssumptionItem(plan) ?? []].flat(),
+      comparison: isEmergency(plan) ? undefined : requirementsTable(plan),
+      notes: [...(isEmergency(plan) ? [] : openingNotes(plan)), mainAssumptionItem(plan) ?? []].flat(),
       isEstimate: true,
     }),
     stepsSection(plan),
@@ -94,34 +94,36 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   ];
 }
 
+function openingNotes(plan: Plan): Item[] {
+  return [controlPlaneFact(plan)[1], io2Text(plan), jobsFact(plan)[1]].flatMap((text) => (typeof text === 'string' ? { text } : []));
+}
+
 function planSummary(plan: Plan): Blocks {
   const fits = plan.outlook.state === 'fits';
   const raisesQuota = plan.outlook.quotaBytes < plannedSize(plan).order.sizing.quotaBytes;
   const hasChoice = fits && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
   return [
-    table(volumeTable(plan)),
+    table((isEmergency(plan) ? undefined : requirementsTable(plan)) ?? volumeTable(plan)),
     hasChoice && table(comparisonTable(plan, shownDisks(plan), true)),
-    !isEmergency(plan) && table(limitsTable(plan, { hasSteps: false })),
     facts([
-      ['Headroom', fits ? firstLimitText(plan) : undefined],
+      ['Disk type', isEmergency(plan) ? undefined : io2Text(plan)],
       workloadsFact(plan),
       databaseFact(plan),
       ['Forecast', fits && raisesQuota ? forecastText(plan) : undefined],
       fileFact(plan),
       largestFact(plan),
       testedFact(plan),
-      worstCaseFact(plan),
+      jobsFact(plan),
       ...settingsFacts(plan, true),
       ...(hasChoice || (isEmergency(plan) && !currentVolume(plan)) ? [] : [diskFact(plan)]),
       memoryFact(plan),
-      ...(isEmergency(plan) ? [] : [instanceFact(plan), costFact(plan)]),
+      ...(isEmergency(plan) ? [] : [instanceFact(plan), controlPlaneFact(plan), costFact(plan)]),
     ]),
   ];
 }
 
 function fullReport(plan: ResultOf<'plan'>): Blocks {
   return [
-    !isEmergency(plan) && limitsSection(plan),
     section(
       'Hardware',
       isEmergency(plan) ? table(volumeTable(plan)) : diskDetails(plan),
@@ -191,9 +193,8 @@ function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
       managedQuotaFact(plan, provider),
       databaseFact(plan),
       ['Forecast', forecastText(plan)],
-      worstCaseFact(plan),
+      jobsFact(plan),
     ]),
-    plan.jobsFit && !isEmergency(plan) && table(limitsTable(plan, { hasSteps: false })),
     table(summaryFileTable(plan)),
   ];
 }
@@ -252,7 +253,7 @@ function sourceList(plan: Plan): Blocks {
   const priceSources =
     !isEmergency(plan) && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
   const { provider } = plannedSize(plan).order.machine ?? {};
-  const instanceSources = [(provider && PROVIDERS[provider].source) ?? []].flat();
+  const instanceSources = [(provider && PROVIDERS[provider].source) ?? [], plan.host?.controlPlane?.published.map(({ source }) => source) ?? []].flat();
   const all = new Set([...priceSources, ...instanceSources, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE]);
   return list([...all].map(linkItem));
 }

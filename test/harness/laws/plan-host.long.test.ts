@@ -1,0 +1,95 @@
+/** Laws and known cases of a plan's host, its main table and the conditions of its pass. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { plan as planApi, render } from '../../../src/harness/index.ts';
+import { runCli } from '../../support/cli.ts';
+import { fileSaver, planned } from '../capacity/planned.ts';
+
+const GIB = 2 ** 30;
+const save = fileSaver();
+const plan = (flags) => planned(...flags.trim().split(/ +/));
+const random = seededRandom(11);
+const between = (low, high) => Math.round(low * (high / low) ** random.float());
+const rank = ({ verdict }) => ['fail', 'inconclusive', 'pass'].indexOf(verdict);
+const CLUSTERS = Array.from({ length: 6 }, (_, i) => [
+  `--nodes=${between(3, 2000)} ${i % 3 ? '' : `--jobs=${between(20, 300)}`}`,
+  `--growth=${i % 4}% ${i % 2 ? `--database-size=${between(800, 3000)}MB` : ''}`,
+]);
+
+describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
+  let cached;
+  const first = () => (cached ??= plan(`${size} ${rest} --provider=aws`));
+
+  it('has a count, a share and a date that agree', async () => {
+    const { limits, nodes, jobsFit, growthPerMonth, horizon } = await first();
+    for (const { growthFactor, shareByMonth, day, ...limit } of limits) {
+      expect(limit.jobs ?? limit.nodes).toBe(Math.floor(growthFactor * (jobsFit?.atOnce ?? nodes)));
+      const months = Math.log(growthFactor) / Math.log(1 + growthPerMonth);
+      if (growthPerMonth === 0) expect(day).toBeNull();
+      else expect(Math.abs((Date.parse(day) - Date.parse(horizon.from)) / 2_629_800_000 - months)).toBeLessThan(1);
+      expect(shareByMonth.filter((share, month) => (share > 1 ? month < months : month > months + 1))).toEqual([]);
+    }
+  });
+
+  it('recommends hardware that lasts, also as the user’s dedicated host', async () => {
+    const ordered = await first();
+    const owned = await plan(`${size} ${rest} --disk=${ordered.order.volume} --instance=${ordered.host.type} --dedicated-host`);
+    expect([owned.verdict, owned.host.shortfalls]).toEqual([ordered.verdict, []]);
+    for (const { requirements, limits, horizon } of [ordered, owned]) {
+      expect(requirements.slice(1).filter(({ day, has, atHorizon }) => day || has < atHorizon)).toEqual([]);
+      expect(limits.filter(({ resource, day }) => resource !== 'quota' && day && day < horizon.until)).toEqual([]);
+    }
+  });
+
+  it('is never worse on a better host, and passes the host that it says to move to', async () => {
+    const on = (type) => plan(`${size} ${rest} --disk=gp3 --instance=${type}`);
+    const [small, medium] = [await on('t3.small'), await on('m6i.large')];
+    expect(rank(medium)).toBeGreaterThanOrEqual(rank(small));
+    expect((await on(small.host.next.type)).host.verdict).toBe('pass');
+  });
+
+  it('reserves enough memory for the database size that it names', async () => {
+    const { reserveBytes, reserveCoversBytes } = (await first()).host;
+    const { host } = await plan(`${size} --disk=gp3 --months=0 --database-size=${Math.floor(reserveCoversBytes)}`);
+    expect(host.reserveBytes).toBeLessThanOrEqual(reserveBytes);
+  });
+});
+
+it('grows unexplained space with the node count', async () => {
+  const { limits } = await plan('--nodes 100 --database-size 950MB --database-in-use 600MB --disk gp3');
+  expect([limits[0].nodes, limits[0].failsAbove.nodes]).toEqual([expect.closeTo(280, -1.3), expect.closeTo(355, -1.3)]);
+});
+
+it.each([
+  ['--object k=1:10kB:20/s --etcd-version 3.4 --growth 0 --auto-compaction-retention 5s --disk gp3', 'pass', /requires a lower snapshot count/],
+  ['--object k=1:10kB:20/s --etcd-version 3.6 --growth 0 --auto-compaction-retention 5s --disk gp3', 'pass', /measured\)\.$/],
+  ['--provider eks --set system=tekton --jobs 104', 'inconclusive', /could fill the 8 GiB quota by \w+ \d+/],
+  ['--nodes 120 --jobs 300 --disk gp3', 'pass', /default of 2 GiB is too small/],
+  ['--nodes 2000 --cpus 2 --memory 2GiB --disk gp3', 'fail', /etcd alone outgrows/],
+  ['--nodes 3000 --growth 0 --instance m7i.xlarge', 'inconclusive', /^Move to m7i.4xlarge now. Published/],
+  ['--nodes 800 --instance r6i.large --dedicated-host', 'inconclusive', /disk limits of r6i.large/],
+])('answers %s with %s', async (flags, verdict, text) => {
+  expect(await plan(flags)).toMatchObject({ verdict, text: expect.stringMatching(text) });
+});
+
+it.each(['--nodes 5000', '--object k=1:1MB:20/s --auto-compaction-retention 5s'])('recommends nothing that is already over its limit: %s', async (flags) => {
+  const { limits } = await plan(`${flags} --growth 0 --provider aws`);
+  expect(limits.filter(({ growthFactor, day }) => growthFactor < 1 || day)).toEqual([]);
+});
+
+it.each([[1, 'pass'], [7, 'inconclusive']])('counts a kube-apiserver that uses %i GiB', async (gib, verdict) => {
+  const metrics = readFileSync(new URL('../capacity/cases/apiserver-small-cluster.txt', import.meta.url), 'utf8');
+  const apiserver = save('metrics.txt', `${metrics}\nprocess_resident_memory_bytes ${gib * GIB}\n`);
+  const { host } = await planApi({ apiserver, cpus: 2, memory: '8GiB', disk: 'gp3' });
+  expect(host).toMatchObject({ verdict, controlPlane: { apiserverBytes: gib * GIB, published: [] } });
+});
+
+it.each(['--instance=m9.huge', '--cpus=4', '--instance=m6i.large --provider=gcp'])('rejects %s', async (flags) => {
+  const { exitCode, stderr } = await runCli(['plan', '--nodes=3', ...flags.split(' ')]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/--cpus\s+and\s+--memory/)]);
+});
+
+it('exports the verdict and the cost', async () => {
+  expect(await render(await plan('--nodes=400 --disk=gp3'), 'csv')).toMatch(/Plan verdict.*Total cost[^]*,pass,pass,4.8,225/);
+});
