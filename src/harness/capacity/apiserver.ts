@@ -43,7 +43,15 @@ function findSamples(metrics: Metrics, what: keyof typeof NAMES): NonNullable<Re
 
 /** `target` is the URL of a kube-apiserver, or the path of a kubeconfig or of saved metrics. */
 export async function observeApiserver(target: string, nowMs: number, access: ApiserverAccess): Promise<Observed> {
-  const names = [...NAMES.objects, ...NAMES.objectBytes, ...NAMES.requests, ...NAMES.fileBytes, STARTED, LAST_GC, RESIDENT];
+  const names = [
+    ...NAMES.objects,
+    ...NAMES.objectBytes,
+    ...NAMES.requests,
+    ...NAMES.fileBytes,
+    STARTED,
+    LAST_GC,
+    RESIDENT,
+  ];
   const { metrics, isSaved, context, warnings } = await scrapeApiserver(
     target,
     { names, neededLabels: NEEDED_LABELS },

@@ -37,10 +37,14 @@ export function resolveHost(hardware: Hardware, { given, isDedicated, ...rest }:
   const controlPlane = needs.order.sizing.isKubernetes && !isDedicated ? rest : undefined;
   const sharing = given && controlPlane;
   // The limits apply only to network volumes.
-  const instance = given?.type && !name?.startsWith('instance-nvme') && findInstanceType(given.type, name);
+  const instance = type && !name?.startsWith('instance-nvme') && findInstanceType(type, name);
   const speed = instance ? { iops: instance.iops, mibPerS: instance.mibPerS } : {};
-  const gauges = { memory: memoryGauge(memoryBytes, sharing), cpu: cpuGauge(cpus, sharing), disk: instanceDiskGauge(speed, savedS) };
-  return { cpus, memoryBytes, type, isGiven: given !== undefined, controlPlane, sharing, speed, gauges };
+  const gauges = {
+    memory: memoryGauge(memoryBytes, sharing),
+    cpu: cpuGauge(cpus, sharing),
+    disk: instanceDiskGauge(speed, savedS),
+  };
+  return { cpus, memoryBytes, type, isGiven: given !== undefined, controlPlane, sharing, speed: given ? speed : {}, gauges };
 }
 
 /** The day on which the cluster first has a lack. Null if it has none through the horizon. */
@@ -57,8 +61,16 @@ export function largerHost(hardware: Hardware, host: PlannedHost, factor: number
   const size = { cpus: raise('cpus'), memoryBytes: raise('memoryBytes') };
   if (host.type === undefined) return size;
   const { name, savedS } = limitedDisk(hardware)!.volume;
-  const wanted = { ...coveringNeed(uses.map((use) => use.disk()), savedS), ...size };
-  const family = INSTANCE_FAMILIES.map((each) => instanceTypesOf(each, name)).find((types) => types.some(({ type }) => type === host.type))!;
+  const wanted = {
+    ...coveringNeed(
+      uses.map((use) => use.disk()),
+      savedS,
+    ),
+    ...size,
+  };
+  const family = INSTANCE_FAMILIES.map((each) => instanceTypesOf(each, name)).find((types) =>
+    types.some(({ type }) => type === host.type),
+  )!;
   const others = findInstanceTypes(family[0]!.provider, wanted, name).map((each) => ({ ...each, type: each.name }));
   const found = [...family, ...others].find((each) =>
     (['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const).every((key) => each[key] >= wanted[key]),
@@ -66,7 +78,12 @@ export function largerHost(hardware: Hardware, host: PlannedHost, factor: number
   return found ? { type: found.type, cpus: found.cpus, memoryBytes: found.memoryBytes } : size;
 }
 
-export function assessHost(hardware: Hardware, host: PlannedHost, workloads: readonly SizedWorkload[], forecast: Forecast): Host {
+export function assessHost(
+  hardware: Hardware,
+  host: PlannedHost,
+  workloads: readonly SizedWorkload[],
+  forecast: Forecast,
+): Host {
   const { axes } = hardware;
   const { cpus, memoryBytes, type, isGiven, sharing, controlPlane } = host;
   const uses = axes.growth(axes.horizon);
@@ -78,8 +95,15 @@ export function assessHost(hardware: Hardware, host: PlannedHost, workloads: rea
     })
     .sort((a, b) => a.day.localeCompare(b.day));
   const reserveWith = (version: 'tuned' | 'cluster'): number =>
-    Math.max(...workloads.map((each) => memoryToReserve(memoryUsage({ ...each.storedAtHorizon, settings: each[version].settings ?? {} }, each.overhead))));
-  const covered = (bytes: number): number => Math.max(0, Math.min(...workloads.map(({ memory }) => memory.maxDatabaseBytesWith(bytes))));
+    Math.max(
+      ...workloads.map((each) =>
+        memoryToReserve(
+          memoryUsage({ ...each.storedAtHorizon, settings: each[version].settings ?? {} }, each.overhead),
+        ),
+      ),
+    );
+  const covered = (bytes: number): number =>
+    Math.max(0, Math.min(...workloads.map(({ memory }) => memory.maxDatabaseBytesWith(bytes))));
   const reserveBytes = reserveWith('tuned');
   return {
     cpus,

@@ -11,10 +11,11 @@ type AllowedJobs = NonNullable<NonNullable<Plan['jobsFit']>['allowed']>;
 
 export function legacyAllowedJobs(
   resources: readonly Resource[],
+  instanceDisk: Gauge,
   axes: Axes,
   { growth, quotaJobs, givenJobs }: Record<'growth' | 'quotaJobs' | 'givenJobs', number>,
 ): AllowedJobs {
-  const hardware = resources.filter(({ fields }) => fields.resource !== 'quota');
+  const hardware = [...resources.filter(({ fields }) => fields.resource !== 'quota'), { fields: { resource: 'disk' } as const, gauge: instanceDisk }];
   const axis = axes.jobsAfter(growth);
   const findAllowed = (counts: (lack: Lack | undefined) => boolean): AllowedJobs => {
     const { size, reason } = findEdge(

@@ -26,8 +26,10 @@ export function listResources(hardware: Hardware, input: LimitInput): Resource[]
   if (disk === undefined) return [quota];
   const { cpus, memoryBytes, gauges, isGiven } = host;
   const owner = isGiven ? 'current' : 'recommended';
-  const hostStep = (key: 'cpus' | 'memoryBytes'): Resource['nextStep'] => (reach, share) =>
-    isGiven ? nextGivenHostStep(hardware, host, reach) : nextHostStep(hardware, key, share);
+  const hostStep =
+    (key: 'cpus' | 'memoryBytes'): Resource['nextStep'] =>
+    (reach, share) =>
+      isGiven ? nextGivenHostStep(hardware, host, reach) : nextHostStep(hardware, key, share);
   const isCapped = ({ growthFactor }: Reach): boolean =>
     host.speed.iops !== undefined && (growthFactor ?? Infinity) < (disk.offer.carries!.growthFactor ?? Infinity);
   const isCurrent = needs.order.present !== undefined || needs.order.disk === null;
@@ -35,8 +37,9 @@ export function listResources(hardware: Hardware, input: LimitInput): Resource[]
     quota,
     {
       fields: { resource: 'disk', hardware: isCurrent ? 'current' : 'recommended', disk: disk.offer.name },
-      gauge: cappedGauge(disk.gauge, gauges.disk),
-      nextStep: (reach) => isCapped(reach) ? nextGivenHostStep(hardware, host, reach) : nextDiskStep(hardware, reach),
+      // A recommended instance grows with the cluster, so it does not limit the volume.
+gauge: isGiven ? cappedGauge(disk.gauge, gauges.disk) : disk.gauge,
+      nextStep: (reach) => (isCapped(reach) ? nextGivenHostStep(hardware, host, reach) : nextDiskStep(hardware, reach)),
     },
     {
       fields: { resource: 'memory', hardware: owner, memoryBytes },

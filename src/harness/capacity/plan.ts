@@ -139,7 +139,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const plannedHost = resolveHost(hardware, options.host);
   const host = needs.disks[0] && assessHost(hardware, plannedHost, allPlanned, forecast);
   const resources = listResources(hardware, {
- host: plannedHost,
+    host: plannedHost,
     outlook,
     workloads,
     tested: headroom && { headroom, writesPerS: computeWriteLoad(cluster).writesPerS },
@@ -161,7 +161,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
     kind: 'plan',
     verdict: overallPlanVerdict({ ...needs, managed, network, host }, outlook),
     limits,
-requirements: listRequirements(hardware, plannedHost, limits, forecast),
+    requirements: listRequirements(hardware, plannedHost, limits, forecast),
     outlook,
     current: currentState(cluster),
     file: splitFile(cluster, needsNow),
@@ -186,7 +186,7 @@ requirements: listRequirements(hardware, plannedHost, limits, forecast),
       managed,
       presentQuotaBytes: currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes,
       network,
-host,
+      host,
       measuredLimit: legacyMeasuredLimit(options, axes, forecast),
       leftOut: cluster.leftOut,
       contents: cluster.contents,
@@ -194,7 +194,7 @@ host,
         ...fewestJobs,
         burstFactor: computeWriteLoad(allPlanned.find((each) => each.cluster.jobs)!.cluster).burstFactor,
         ...(!managed && {
-          allowed: legacyAllowedJobs(resources, axes, {
+          allowed: legacyAllowedJobs(resources, plannedHost.gauges.disk, axes, {
             growth,
             givenJobs: Math.round(fewestJobs.atOnce!),
             quotaJobs: fewestJobs.quotas.findLast((fit) => fit.quotaBytes <= quotaBytes)!.jobs,

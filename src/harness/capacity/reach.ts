@@ -43,7 +43,12 @@ function cached<Value, Key = void>(compute: (key: Key) => Value): (key: Key) => 
 }
 
 /** `nodes` is the plan's node count. A workload with another count is scaled by the same factor. */
-export function buildAxes(workloads: readonly SizedWorkload[], nodes: number, horizon: number, isStrict: boolean | undefined): Axes {
+export function buildAxes(
+  workloads: readonly SizedWorkload[],
+  nodes: number,
+  horizon: number,
+  isStrict: boolean | undefined,
+): Axes {
   const axis = (subjects: readonly SizedWorkload[], resize: (cluster: Cluster, size: number) => Cluster): Axis =>
     cached((size) => subjects.map((subject) => describeUse((cluster) => resize(cluster, size), subject, isStrict)));
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
@@ -78,9 +83,9 @@ function describeUse(
     ...computeWriteLoad(cluster, isStrict),
   }));
   const memory = cached(() => {
-    // The recommended count stays until the write rate makes its snapshots too frequent.
+    // The recommended count stays until this size needs a lower one, or makes its snapshots too frequent.
     const isOutgrown = sizing.snapshotCount < minSnapshotCount(computeWriteLoad(cluster).writesPerS);
-    const { snapshotCount } = isOutgrown ? disk().sizing : sizing;
+    const snapshotCount = Math.min(disk().sizing.snapshotCount, isOutgrown ? Infinity : sizing.snapshotCount);
     return memoryUsage({ ...kept, settings: { snapshotCount } }, overhead);
   });
   return {
@@ -132,7 +137,9 @@ export function findGrowth<Reason>(
   const edge = findEdge((size) => growth(size / count), findReason);
   if (!edge.size) return edge;
   const rough = edge.size / count;
-  const exact = [horizon, 1].find((factor) => factor > rough && factor < MAX_STEP * rough && !growth(factor).some(findReason));
+  const exact = [horizon, 1].find(
+    (factor) => factor > rough && factor < MAX_STEP * rough && !growth(factor).some(findReason),
+  );
   // An edge at the horizon must not be dated a day before it.
   return { ...edge, size: exact === undefined ? rough : exact * ROUNDING };
 }

@@ -15,7 +15,12 @@ function needed({ growth, horizon }: Axes, figure: (use: Use) => number): Pick<R
   return { today: Math.max(...growth(1).map(figure)), atHorizon: Math.max(...growth(horizon).map(figure)) };
 }
 
-export function listRequirements(hardware: Hardware, host: PlannedHost, limits: readonly Limit[], forecast: Forecast): Requirement[] {
+export function listRequirements(
+  hardware: Hardware,
+  host: PlannedHost,
+  limits: readonly Limit[],
+  forecast: Forecast,
+): Requirement[] {
   const { axes, needs } = hardware;
   const limit = limits.find(({ resource }) => resource === 'quota')!;
   const day = limit.day !== null && limit.day <= forecast.horizonDay ? limit.day : null;
@@ -44,7 +49,8 @@ function diskRequirements(hardware: Hardware, { speed }: PlannedHost, forecast: 
   const isProbed = volume.confidence === 'measured';
   const basis = isCurrent || isProbed || needs.order.disk === null ? 'current' : 'recommended';
   const sizeBytes = volumeBytes(volume, isCurrent);
-  const isShort = (key: string, use: Use): boolean => shortfalls(volume, use.disk(), sizeBytes).some(({ resource }) => resource === key);
+  const isShort = (key: string, use: Use): boolean =>
+    shortfalls(volume, use.disk(), sizeBytes).some(({ resource }) => resource === key);
   const size: Requirement = {
     resource: 'sizeBytes',
     has: Number.isFinite(sizeBytes) ? sizeBytes : null,
@@ -53,12 +59,16 @@ function diskRequirements(hardware: Hardware, { speed }: PlannedHost, forecast: 
     ...needed(axes, (use) => use.disk().sizing[isProbed ? 'minVolumeBytes' : 'volumeBytes']),
     day: runsOutOn((use) => isShort('sizeBytes', use), axes, forecast),
   };
+  // A drive class stands for many products.
+  const isUnknown = offer.iops === null && !isProbed;
   const speeds = (['iops', 'mibPerS'] as const).map((key): Requirement => {
     const [own, cap = Infinity] = [offer.withCredits?.[key] ?? offer[key], speed[key]];
     const { findLack } = instanceDiskGauge({ [key]: cap }, volume.savedS);
     return {
       resource: key,
-      ...(cap < (own ?? Infinity) ? { has: cap, basis: 'instance' } : { has: own, basis: own === offer[key] ? basis : 'burst' }),
+      ...(cap < (own ?? Infinity)
+        ? { has: cap, basis: 'instance' }
+        : { has: isUnknown ? null : own, basis: own === offer[key] ? basis : 'burst' }),
       ...needed(axes, (use) => coveringNeed([use.disk()], volume.savedS)[key]),
       day: runsOutOn((use) => isShort(key, use) || findLack(use), axes, forecast),
     };

@@ -55,7 +55,7 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
     stored,
     storedAtHorizon,
     sizing,
-memory,
+    memory,
     cpus: cpusFor(writeRatesWithBursts(computeWriteLoad(atHorizon)).burstWritesPerS, memory.sizes.machineMemoryBytes),
     assumedSizes: checkAssumedSizes(tuned, usesWithoutSteps, maxDatabaseBytes(sizing)),
   };

@@ -23,7 +23,8 @@ const hostMemory: ValueKind<number> = {
   ...bytes,
   parse: (value, flag) => {
     const parsed = bytes.parse(value, flag);
-    if (parsed < MIN_HOST_BYTES) throw new UsageError(`${flag}: '${value}' is too small for a host: check the unit, as in 8GiB`);
+    if (parsed < MIN_HOST_BYTES)
+      throw new UsageError(`${flag}: '${value}' is too small for a host: check the unit, as in 8GiB`);
     return parsed;
   },
 };
@@ -35,8 +36,18 @@ export const HOST_OPTIONS = grouped('Your host', {
     overrides: ['--cpus', '--memory'],
     error: (flag) => `--instance and ${flag} cannot be combined: remove one of them`,
   }),
-  cpus: withRules(option('--cpus', wholeNumber(1, 4096), 'vCPUs of each host, with --memory'), { requires: ['--memory'], error: incomplete }),
-  memory: withRules(option('--memory', hostMemory, 'Memory of each host, such as 8GiB'), { requires: ['--cpus'], error: incomplete }),
+  cpus: withRules(option('--cpus', wholeNumber(1, 4096), 'vCPUs of each host, with --memory'), {
+    requires: ['--memory'],
+    error: incomplete,
+  }),
+  memory: withRules(option('--memory', hostMemory, 'Memory of each host, such as 8GiB'), {
+    requires: ['--cpus'],
+    error: incomplete,
+  }),
   dedicatedHost: toggle('--dedicated-host', 'The host runs only etcd, without kube-apiserver'),
-  distribution: option('--distribution', oneOf(DISTRIBUTION_IDS, 'NAME'), `Use this distribution’s host sizes and snapshot count: ${DISTRIBUTION_IDS.join(', ')}`),
+  distribution: option(
+    '--distribution',
+    oneOf(DISTRIBUTION_IDS, 'NAME'),
+    `Use this distribution’s host sizes and snapshot count: ${DISTRIBUTION_IDS.join(', ')}`,
+  ),
 });

@@ -205,7 +205,14 @@ export const PLAN_OPTIONS = {
     ),
     ...MANAGED_PROVIDERS.map((name) => ({
       with: `--provider ${name}`,
-      ignores: ['--disk', '--prices', '--strict-commits', '--heartbeat-interval', '--election-timeout', ...Object.values(HOST_OPTIONS).map(({ flag }) => flag)],
+      ignores: [
+        '--disk',
+        '--prices',
+        '--strict-commits',
+        '--heartbeat-interval',
+        '--election-timeout',
+        ...Object.values(HOST_OPTIONS).map(({ flag }) => flag),
+      ],
     })),
   ),
   disk: option(

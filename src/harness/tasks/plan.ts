@@ -103,7 +103,9 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     cluster: clusters[0]!,
     otherWorkloads: clusters.slice(1),
     objects: args.object,
-    disks: named ?? (disk === undefined ? (selectCandidateDisks(undefined, instance?.provider, context) ?? DISK_MODELS) : [disk]),
+    disks:
+      named ??
+      (disk === undefined ? (selectCandidateDisks(undefined, instance?.provider, context) ?? DISK_MODELS) : [disk]),
     host: {
       given: instance ?? (cpus && memory ? { cpus, memoryBytes: memory } : undefined),
       isDedicated: args.dedicatedHost,
@@ -132,7 +134,11 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...warnings,
       ...oversizedObjectWarnings(args),
       ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(plan)),
-      ...(instance?.isBurstable && !managed ? [`${instance.type} is burstable. The plan assumes that it never runs out of CPU credits, so use unlimited mode.`] : []),
+      ...(instance?.isBurstable && !managed
+        ? [
+            `${instance.type} is burstable. The plan assumes that it never runs out of CPU credits, so use unlimited mode.`,
+          ]
+        : []),
       ...plan.warnings,
       ...(prices ? unusedPriceWarnings(prices, planned) : []),
       ...(prices?.warnings ?? []),
@@ -173,7 +179,11 @@ function selectCandidateDisks(
   });
 }
 
-function assertSameProvider(instance: NonNullable<PlanArguments['instance']>, provider: ProviderName | undefined, disks: readonly Candidate[] = []): void {
+function assertSameProvider(
+  instance: NonNullable<PlanArguments['instance']>,
+  provider: ProviderName | undefined,
+  disks: readonly Candidate[] = [],
+): void {
   const providers = disks.map(({ name, confidence }) => (confidence === 'measured' ? undefined : findProvider([name])));
   if ([provider, ...providers].every((each) => each === undefined || each === instance.provider)) return;
   throw new UsageError(

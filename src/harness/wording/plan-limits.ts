@@ -17,7 +17,8 @@ export function reachText(reach: Size): string {
   const [size, count] = [reachedSize(reach), jobs ?? nodes];
   if (size === null) return 'no limit';
   if (size === 0) return isLowerBound ? 'unknown' : 'nothing';
-  if ((nodes ?? 0) > KUBERNETES_LIMITS.nodes || (jobs ?? 0) > KUBERNETES_LIMITS.pods) return 'Kubernetes’ maximum (extrapolated)';
+  if ((nodes ?? 0) > KUBERNETES_LIMITS.nodes || (jobs ?? 0) > KUBERNETES_LIMITS.pods)
+    return 'Kubernetes’ maximum (extrapolated)';
   const mark = (nodes ?? 0) > VALIDATED_SIZES.nodes ? ' (extrapolated)' : '';
   const text =
     count === undefined

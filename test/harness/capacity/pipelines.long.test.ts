@@ -138,7 +138,7 @@ it.each([
   async (set, reason) => {
     expect((await plan(set)).reason).toBe(reason);
     const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
-    expect(stdout).toMatch(/Quota +\d+% +[\d,]+ jobs/);
+    expect(stdout).toMatch(/Up to [\d,]+ jobs of \d/);
     expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(40);
   },
 );

@@ -21,7 +21,7 @@ it.each([
     '--nodes=10 --disk=gp2:20GiB --months=0',
     /Resize the volume from 20 to [4-6]0 GiB now, or switch to gp3.* burst credits/,
   ],
-  ['--nodes=300 --set=jobs=200 --disk=gp3', /20 s jobs, 3× bursts/],
+  ['--nodes=300 --set=jobs=200 --disk=gp3', /20 s per job/],
   [
     '--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3',
     /50 nodes and 500 concurrent jobs \(200 concurrent jobs today\)/,
@@ -71,7 +71,7 @@ it('assumes that Argo writes a Workflow at most every ten seconds', async () => 
 it('starts the HTML report with an "estimated" label, then limits, disks and settings', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
   expect(page).toMatch(
-    /estimated.*Use as a share of each limit.*fsync p99.*nvme-plp.*modeled.*8589934592.*Database size by month/s,
+    /estimated.*Needed today.*fsync p99.*nvme-plp.*modeled.*8589934592.*Database size by month/s,
   );
 });
 

@@ -164,7 +164,7 @@ it.each([3, 400])(
 it('limits the reported number of concurrent CI jobs to what the recommended hardware supports', async () => {
   const withJobs = (jobs: number) =>
     planOf(`--nodes 150 --set jobs=${Math.floor(jobs)} --set job-duration=8m --disk gp3`);
-  const hardware = ({ order }: Plan) => [order.memoryLimitBytes, order.machine!.instance!.cpus, order.volume];
+  const hardware = ({ order }: Plan) => [order.machine!.instance!.type, order.volume];
   const first = await withJobs(200);
   const { jobs } = first.jobsFit!.allowed!;
   expect(hardware(await withJobs(jobs))).toEqual(hardware(first));

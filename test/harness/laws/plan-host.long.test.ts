@@ -51,7 +51,9 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
 
   it('reserves enough memory for the database size that it names', async () => {
     const { reserveBytes, reserveCoversBytes } = (await first()).host;
-    const { host } = await plan(`${size} --disk=gp3 --months=0 --database-size=${Math.floor(reserveCoversBytes)}`);
+    // The advice includes the lower snapshot count, which kubeadm sets.
+    const setting = (await first()).host.needsSnapshotCount ? '--distribution=kubeadm' : '';
+    const { host } = await plan(`${size} ${setting} --disk=gp3 --months=0 --database-size=${Math.floor(reserveCoversBytes)}`);
     expect(host.reserveBytes).toBeLessThanOrEqual(reserveBytes);
   });
 });

@@ -25,13 +25,15 @@ describe.each([
   it('depend on neither the size asked about nor the growth', async () => {
     const byHardware = {};
     for (const [i, size] of sizes.entries()) {
-      const { limits } = await at(size, i);
+      const { limits, outlook } = await at(size, i);
+      // The hardware holds the database after the steps that shrink it.
+      const steps = outlook.byMonth?.at(-1).bytes;
       const factors = limits.map(({ growthFactor }) => growthFactor);
       expect(factors).toEqual(factors.toSorted((a, b) => a - b));
       for (const { resource, cpus, memoryBytes, quotaBytes, ...limit } of limits) {
         const counts = [limit[unit], limit.failsAbove[unit]];
         expect(counts[0]).toBeLessThan(counts[1]);
-        expect(counts, resource).toEqual((byHardware[[resource, cpus, memoryBytes, quotaBytes]] ??= counts));
+        expect(counts, resource).toEqual((byHardware[[resource, cpus, memoryBytes, quotaBytes, resource !== 'quota' && steps]] ??= counts));
       }
     }
   });

@@ -59,9 +59,9 @@ export const planCommand = defineCommand({
   common: [
     '--nodes',
     '--jobs',
-'--instance',
-'--cpus',
-'--memory',
+    '--instance',
+    '--cpus',
+    '--memory',
     '--growth',
     '--provider',
     '--disk',

@@ -31,7 +31,12 @@ export function currentVolume<Plan extends PlanWithOrder>(plan: Plan): DiskOptio
 export function overallPlanVerdict(plan: PlanWithOrder, outlook: Pick<Outlook, 'verdict'>): DiskOption['verdict'] {
   return plan.managed
     ? outlook.verdict
-    : worstVerdict([outlook.verdict, planDiskVerdict(plan), plan.network?.verdict ?? 'pass', plan.host?.verdict ?? 'pass']);
+    : worstVerdict([
+        outlook.verdict,
+        planDiskVerdict(plan),
+        plan.network?.verdict ?? 'pass',
+        plan.host?.verdict ?? 'pass',
+      ]);
 }
 
 /** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */

@@ -25,7 +25,9 @@ function apiserverBytes({ nodes }: Use, { apiserver }: Sharing): number {
 export function hostNeed(use: Use, sharing: Sharing | undefined): HostSize {
   const etcdBytes = memoryToReserve(use.memory());
   const published = sharing && !sharing.apiserver ? publishedSizings(use.nodes, sharing.distribution)[0] : undefined;
-  const sharedBytes = sharing ? [etcdBytes / MAX_ETCD_SHARE, etcdBytes + SYSTEM_BYTES + apiserverBytes(use, sharing)] : [];
+  const sharedBytes = sharing
+    ? [etcdBytes / MAX_ETCD_SHARE, etcdBytes + SYSTEM_BYTES + apiserverBytes(use, sharing)]
+    : [];
   return {
     cpus: Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus), published?.cpus ?? 0),
     memoryBytes: Math.max(etcdBytes + SYSTEM_BYTES, ...sharedBytes, published?.memoryBytes ?? 0),
@@ -63,7 +65,14 @@ export function cpuGauge(cpus: number, sharing: Sharing | undefined): Gauge {
 export function instanceDiskGauge(speed: Partial<Speed>, savedS: number | undefined): Gauge {
   const findShort = (use: Use, hasMargin: boolean): keyof Speed | undefined =>
     (['iops', 'mibPerS'] as const).find(
-      (key) => !isSufficient(key, speed[key] ?? Infinity, use.disk(), savedS ?? (hasMargin ? 0 : MAX_BURST_BUCKET_S), hasMargin),
+      (key) =>
+        !isSufficient(
+          key,
+          speed[key] ?? Infinity,
+          use.disk(),
+          savedS ?? (hasMargin ? 0 : MAX_BURST_BUCKET_S),
+          hasMargin,
+        ),
     );
   return {
     findLack(use) {

@@ -53,7 +53,11 @@ export function peakMemoryBytes(usedBytes: number, databaseBytes: number, listBy
 }
 
 /** The memory to reserve for etcd: its peak, rounded up. `usedBytes` includes the memory-mapped database. */
-export function memoryToReserve({ usedBytes, databaseBytes, listBytes = 0 }: Readonly<{ usedBytes: number; databaseBytes: number; listBytes?: number }>): number {
+export function memoryToReserve({
+  usedBytes,
+  databaseBytes,
+  listBytes = 0,
+}: Readonly<{ usedBytes: number; databaseBytes: number; listBytes?: number }>): number {
   const peakBytes = peakMemoryBytes(usedBytes, databaseBytes, listBytes);
   const stepBytes = peakBytes < 2 ** 30 ? 2 ** 27 : 2 ** 29;
   return stepBytes * Math.ceil(peakBytes / stepBytes);

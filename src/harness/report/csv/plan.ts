@@ -33,7 +33,8 @@ export function planTable(plan: Plan): CsvTable {
       ]),
     'Plan verdict': () => plan.verdict,
     [`Storage cost (${plan.prices.currency}/month)`]: () => storage,
-    [`Total cost (${plan.prices.currency}/month)`]: () => (storage === null || instances === null ? null : storage + instances),
+    [`Total cost (${plan.prices.currency}/month)`]: () =>
+      storage === null || instances === null ? null : storage + instances,
   });
 }
 

@@ -25,7 +25,8 @@ export function growthNotes({ best }: DiskGrid, plan: Plan): Item[] {
   const limit = plan.limits?.find(({ disk }) => disk !== undefined && disk === chosen?.name);
   const basis = jobsBasisText(plan);
   const notes = [
-    limit?.next.id === 'upgrade-volume' && (limit.nodes ?? 0) <= KUBERNETES_LIMITS.nodes &&
+    limit?.next.id === 'upgrade-volume' &&
+      (limit.nodes ?? 0) <= KUBERNETES_LIMITS.nodes &&
       `Above about ${reachText(limit)}${basis && ` (${basis})`} on ${best[0]!.name}, ${stepText(plan, limit.next)}.`,
     io2Text(plan),
   ];

@@ -108,7 +108,10 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable 
   const labels = shortenPaths(rows.map(({ name }) => name));
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
   const limits = rows.map(({ probe, offer }) =>
-    probe?.knee ? carriedText(probe.knee) : offer?.carries && `${reachText(offer.carries)}${offer.iops === null ? '' : ` at ${formatCount(offer.iops)} IOPS`}`,
+    probe?.knee
+      ? carriedText(probe.knee)
+      : offer?.carries &&
+        `${reachText(offer.carries)}${offer.iops === null ? '' : ` at ${formatCount(offer.iops)} IOPS`}`,
   );
   const hasLimits = limits.some(Boolean);
   const { neighbour } = rows[0]!.runs[0]!.target;

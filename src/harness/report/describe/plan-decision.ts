@@ -29,7 +29,10 @@ type Decision = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'figures'>>;
 
 export function decision(plan: Plan): Decision {
   const chosen = recommendedDisk(plan);
-  const text = durabilityText(plan) ?? currentVolumeText(plan) ?? (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
+  const text =
+    durabilityText(plan) ??
+    currentVolumeText(plan) ??
+    (chosen ? recommendationText(plan, chosen) : noRecommendationText(plan));
   const limit = exceededLimitText(plan);
   const outlook = outlookText(plan);
   const network = slowNetworkText(plan);
@@ -39,11 +42,28 @@ export function decision(plan: Plan): Decision {
   const diskVerdict = planDiskVerdict(plan);
   // A cluster that is too large makes every disk inconclusive, so only the disk's own faults then add anything.
   const needsUpgrade = plan.outlook.state === 'uncertain' && currentVolume(plan)?.reason === 'below-recommended';
-  const hasDiskProblem = isTooLarge && !needsUpgrade && !durabilityText(plan) ? diskVerdict === 'fail' : diskVerdict !== 'pass';
+  const hasDiskProblem =
+    isTooLarge && !needsUpgrade && !durabilityText(plan) ? diskVerdict === 'fail' : diskVerdict !== 'pass';
   const sentences =
     isTooLarge || network || smallHost
-      ? [limit, outlook, network, smallHost, hasDiskProblem && text, defaultQuotaText(plan), !isTooLarge && requiredSettingsText(plan)]
-      : [text, goodHost, defaultQuotaText(plan), requiredSettingsText(plan), outlook, sizeCaveat(plan), extrapolationText(plan)];
+      ? [
+          limit,
+          outlook,
+          network,
+          smallHost,
+          hasDiskProblem && text,
+          defaultQuotaText(plan),
+          !isTooLarge && requiredSettingsText(plan),
+        ]
+      : [
+          text,
+          goodHost,
+          defaultQuotaText(plan),
+          requiredSettingsText(plan),
+          outlook,
+          sizeCaveat(plan),
+          extrapolationText(plan),
+        ];
   return {
     verdict: overallPlanVerdict(plan, plan.outlook),
     text: joined(sentences, ' '),
@@ -54,7 +74,10 @@ export function decision(plan: Plan): Decision {
 /** No load test can remove this doubt. */
 function durabilityText(plan: Plan): string | undefined {
   const disk = currentVolume(plan) ?? recommendedDisk(plan);
-  return disk?.isDurabilityInDoubt && `${disk.name} may lose data in a power failure: its probe could not confirm that fsync reaches stable storage. Put etcd on durable storage.`;
+  return (
+    disk?.isDurabilityInDoubt &&
+    `${disk.name} may lose data in a power failure: its probe could not confirm that fsync reaches stable storage. Put etcd on durable storage.`
+  );
 }
 
 /** A drive class has no provisioned performance, so the figure shows the recommended values. */
@@ -66,7 +89,16 @@ function volumeFigure(plan: Plan): Figure {
   return {
     label: 'Volume',
     value: formatBytes(sizeGiB * 2 ** 30),
-    note: joined([product, speedText(plan, iops === null || mibPerS === null ? order : { iops, mibPerS: product ? mibPerS : Math.floor(mibPerS) })], ', '),
+    note: joined(
+      [
+        product,
+        speedText(
+          plan,
+          iops === null || mibPerS === null ? order : { iops, mibPerS: product ? mibPerS : Math.floor(mibPerS) },
+        ),
+      ],
+      ', ',
+    ),
   };
 }
 

@@ -77,15 +77,7 @@ function verdictText(disk: DiskOption, plan: Plan): string {
 /** Shows the IOPS that each price is for. A summary has no room for the rating of the speed. */
 export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary = false): DataTable {
   return {
-    columns: [
-      'Disk',
-      'IOPS',
-      'Cost/mo',
-      'fsync p99',
-      'Source',
-      ...(isSummary ? [] : ['Speed']),
-      'Verdict',
-    ],
+    columns: ['Disk', 'IOPS', 'Cost/mo', 'fsync p99', 'Source', ...(isSummary ? [] : ['Speed']), 'Verdict'],
     words: true,
     highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
     rows: disks.map((disk) => [
@@ -166,10 +158,14 @@ export function diskDetails(plan: Plan): Blocks {
 
 /** Answers whether io2 would help. Undefined unless the plan compares it with gp3. */
 export function io2Text(plan: Plan): string | undefined {
-  const [gp3, io2] = ['gp3', 'io2'].map((product) => shownDisks(plan).find(({ name, confidence }) => confidence !== 'measured' && name.split(':')[0] === product));
+  const [gp3, io2] = ['gp3', 'io2'].map((product) =>
+    shownDisks(plan).find(({ name, confidence }) => confidence !== 'measured' && name.split(':')[0] === product),
+  );
   if (!gp3 || !io2) return undefined;
-  if (plan.host?.shortfalls.some(({ resource }) => resource === 'disk')) return 'io2 would not help: the instance limits the speed of any volume.';
-  if (isRecommendable(gp3)) return 'io2 would not help: gp3 covers this load, and both are modeled with the same fsync latency.';
+  if (plan.host?.shortfalls.some(({ resource }) => resource === 'disk'))
+    return 'io2 would not help: the instance limits the speed of any volume.';
+  if (isRecommendable(gp3))
+    return 'io2 would not help: gp3 covers this load, and both are modeled with the same fsync latency.';
   return isRecommendable(io2)
     ? 'io2 would help, but only because it is provisioned with more than this gp3 volume.'
     : 'io2 would not help as provisioned: it also falls short of this load.';

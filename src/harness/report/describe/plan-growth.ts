@@ -83,7 +83,9 @@ export function clusterLine(plan: Plan): string {
   const parts = [
     plan.workloads === undefined && plan.cluster?.parameters?.['jobs'] === undefined && plan.profile,
     size,
-    durationS !== undefined && !parameters.some(([name]) => name === 'job-duration') && `${formatSeconds(durationS)} per job`,
+    durationS !== undefined &&
+      !parameters.some(([name]) => name === 'job-duration') &&
+      `${formatSeconds(durationS)} per job`,
     ...parameters.map((pair) => pair.join('=')),
     plan.managed === undefined && pluralize(plan.members, 'member'),
   ];

@@ -15,7 +15,8 @@ function sizeText({ cpus, memoryBytes }: HostSize): string {
 export function smallHostText({ host, horizon, target }: Plan): string | undefined {
   if (host?.next === undefined) return undefined;
   const { day } = host.shortfalls[0]!;
-  const when = day !== horizon.from ? `by ${formatMonth(day)}` : target ? 'before the cluster reaches this size' : 'now';
+  const when =
+    day !== horizon.from ? `by ${formatMonth(day)}` : target ? 'before the cluster reaches this size' : 'now';
   return `Move to ${host.next.type ?? `a host with ${sizeText(host.next)}`} ${when}. ${shortfallText(host)}`;
 }
 
@@ -33,7 +34,10 @@ function shortfallText(host: Host): string {
 
 export function givenHostFact(host: Host): Fact {
   const name = host.type ? `${host.type} (${sizeText(host)})` : sizeText(host);
-  return ['Host', host.isShared ? `${name}, shared with kube-apiserver unless you set --dedicated-host` : `${name}, for etcd alone`];
+  return [
+    'Host',
+    host.isShared ? `${name}, shared with kube-apiserver unless you set --dedicated-host` : `${name}, for etcd alone`,
+  ];
 }
 
 export function controlPlaneFact({ host }: Plan): Fact {
@@ -42,8 +46,10 @@ export function controlPlaneFact({ host }: Plan): Fact {
   const [first, last] = [published[0], published.findLast(({ isBeyondTable }) => !isBeyondTable)];
   const cite = (sizing: (typeof published)[number]): string => `${sizeText(sizing)} (${sizing.name})`;
   const sentences = [
-    !host.isGiven && `With kube-apiserver, use at least ${sizeText({ cpus: instanceSize(cpus), memoryBytes: instanceSize(memoryBytes) })}.`,
-    apiserverBytes !== undefined && `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the nodes.`,
+    !host.isGiven &&
+      `With kube-apiserver, use at least ${sizeText({ cpus: Math.max(host.cpus, instanceSize(cpus)), memoryBytes: Math.max(host.memoryBytes, instanceSize(memoryBytes)) })}.`,
+    apiserverBytes !== undefined &&
+      `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the nodes.`,
     nodes === 0
       ? 'The node count is unknown, and a large cluster needs more.'
       : first &&
@@ -51,14 +57,15 @@ export function controlPlaneFact({ host }: Plan): Fact {
           ? `Published sizings end below this cluster, at ${cite(first)}.`
           : first === last
             ? `The published sizing is ${cite(first)}.`
-            : `Published sizings range from ${cite(first)} to ${cite(last)}.`),
+            : !host.isGiven ? `Published sizings go up to ${cite(last)}.` : `Published sizings range from ${cite(first)} to ${cite(last)}.`),
   ];
   return [host.isGiven ? 'Sizing' : 'If shared', joined(sentences, ' ')];
 }
 
-export function reserveText(plan: Plan, { reserveBytes, reserveCoversBytes, hostCoversBytes, verdict }: Host): string {
+export function reserveText(plan: Plan, { reserveBytes, reserveCoversBytes, hostCoversBytes }: Host): string {
   const { quotaBytes } = plannedSize(plan).order.sizing;
-  const covered = (bytes: number): string => (bytes >= quotaBytes ? 'a full quota' : `a database of ${formatBytes(bytes)}`);
-  const hasMore = verdict === 'pass' && reserveCoversBytes < Math.min(quotaBytes, hostCoversBytes);
+  const covered = (bytes: number): string =>
+    bytes >= quotaBytes ? 'a full quota' : `a database of ${formatBytes(bytes)}`;
+  const hasMore = reserveCoversBytes < Math.min(quotaBytes, hostCoversBytes);
   return `Reserve ${formatBytes(reserveBytes)} for etcd, with no container limit. That covers ${covered(reserveCoversBytes)}${hasMore ? `; the host covers ${hostCoversBytes >= quotaBytes ? 'a full quota' : formatBytes(hostCoversBytes)}` : ''}.`;
 }

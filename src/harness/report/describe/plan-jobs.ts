@@ -10,13 +10,14 @@ import { growthFactor, horizonText } from './plan-growth.ts';
 
 const jobsText = (jobs: number): string => reachText({ jobs: Math.floor(jobs), growthFactor: null });
 
-/** The concurrency to allow today. A measured limit has its own row, and a plan with other problems has no count to rely on. */
+/** The concurrency to allow today. A measured limit has its own row, and a real database needs its steps first. */
 export function jobsFact(plan: Plan): Fact {
   const { order, writesPerS, databaseBytes } = plannedSize(plan);
   const { quotas, allowed, durationS, atOnce } = plan.jobsFit ?? {};
   const fit = quotas?.findLast(({ quotaBytes }) => quotaBytes <= order.sizing.quotaBytes);
   const jobs = (allowed ?? fit)?.jobs;
-  if (!jobs || !atOnce || !durationS || allowed?.isUnverified || plan.measuredLimit || plan.outlook.steps.length > 0) return ['Jobs', undefined];
+  if (!jobs || !atOnce || !durationS || allowed?.isUnverified || plan.measuredLimit || (plan.outlook.steps.length > 0 && order.sizing.isMeasured))
+    return ['Jobs', undefined];
   const today = { nodes: 0, writesPerS: writesPerS.value, databaseBytes: databaseBytes.value };
   const mark = exceededValidatedLimit(today, (growthFactor(plan) * jobs) / atOnce) ? ' (extrapolated)' : '';
   const { leastJobs = Infinity } = fit ?? {};
@@ -27,13 +28,23 @@ export function jobsFact(plan: Plan): Fact {
   return ['Jobs', joined(sentences, ' ')];
 }
 
-const PIPELINE_PARAMETERS = { 'job-duration': 'DURATION', tasks: 'N', 'keep-finished': 'DURATION', 'run-size': 'SIZE', 'task-size': 'SIZE', 'pod-size': 'SIZE' };
+const PIPELINE_PARAMETERS = {
+  'job-duration': 'DURATION',
+  tasks: 'N',
+  'keep-finished': 'DURATION',
+  'run-size': 'SIZE',
+  'task-size': 'SIZE',
+  'pod-size': 'SIZE',
+};
 
 /** Names every pipeline parameter that is still assumed, so that one more plan settles the question. */
 export function pipelineSteps({ jobs, cluster, outlook, command }: Plan): Blocks {
   const open = Object.entries(PIPELINE_PARAMETERS).filter(([name]) => cluster?.parameters?.[name] === undefined);
   if (!jobs?.pipeline || !command || outlook.state !== 'uncertain' || open.length === 0) return undefined;
-  return [line('Next: plan again with the values of your pipelines'), line(`  ${command} ${open.map((pair) => `--set ${pair.join('=')}`).join(' ')}`)];
+  return [
+    line('Next: plan again with the values of your pipelines'),
+    line(`  ${command} ${open.map((pair) => `--set ${pair.join('=')}`).join(' ')}`),
+  ];
 }
 
 export function jobsByQuota(plan: Plan): Blocks {
@@ -42,7 +53,7 @@ export function jobsByQuota(plan: Plan): Blocks {
   // Plans up to 1.1.0 counted the jobs without growth.
   const hasGrowth = atOnce !== undefined && growthFactor(plan) > 1;
   const notes = [
- durationS !== undefined && `Each job lasts ${formatSeconds(durationS)}.`,
+    durationS !== undefined && `Each job lasts ${formatSeconds(durationS)}.`,
     pruning &&
       `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} would free ${formatBytes(pruning.savesBytes)} today.`,
     plan.jobs?.pipeline &&

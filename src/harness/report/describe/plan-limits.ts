@@ -71,17 +71,27 @@ export function requirementsTable(plan: Plan): DataTable | undefined {
   const isNew = requirements.every(({ basis }) => basis === 'recommended');
   const [grows, runsOut] = [growthFactor(plan) > 1, requirements.some(({ day }) => day !== null)];
   // If no candidate qualifies, the rows are for the best of them, which the user need not own.
-  const candidate = (currentVolume(plan) ?? recommendedDisk(plan)) ? undefined : plan.limits?.find(({ disk }) => disk)?.disk;
+  const candidate =
+    (currentVolume(plan) ?? recommendedDisk(plan)) ? undefined : plan.limits?.find(({ disk }) => disk)?.disk;
   const until = formatMonth(horizon.until);
   const hasText = (row: Requirement): string =>
     row.has === null
       ? 'unknown'
-      : joined([amountText(plan, row, row.has, formatAvailable), !isNew && row.basis !== 'current' && `(${row.basis})`], ' ');
-  const dayText = (day: string | null): string => (plan.target && day === horizon.from ? 'as planned' : (forecastMonth(plan, day) ?? '–'));
+      : joined(
+          [amountText(plan, row, row.has, formatAvailable), !isNew && row.basis !== 'current' && `(${row.basis})`],
+          ' ',
+        );
+  const dayText = (day: string | null): string =>
+    plan.target && day === horizon.from ? 'as planned' : (forecastMonth(plan, day) ?? '–');
   return {
     ...(grows && !runsOut && plan.verdict === 'pass' && { title: `Nothing runs out by ${until}` }),
-    columns: ['Per member', isNew ? 'Provision' : candidate ? `With ${candidate}` : 'You have', plan.target ? 'Planned need' : 'Needed today', ...(grows ? [`By ${until}`] : []), ...(runsOut ? ['Runs out'] : [])],
-    words: true,
+    columns: [
+      'Per member',
+      isNew ? 'Provision' : candidate ? `With ${candidate}` : 'You have',
+      plan.target ? 'Planned need' : 'Needed today',
+      ...(grows ? [`By ${until}`] : []),
+      ...(runsOut ? ['Runs out'] : []),
+    ],
     highlighted: requirements.flatMap(({ day }, i) => (day === null ? [] : i)),
     rows: requirements.map((row) => [
       ROW_NAMES[row.resource],

@@ -36,7 +36,8 @@ export function outlookText(plan: Plan): string | undefined {
   if (state === 'fits') return undefined;
   if (state === 'uncertain') {
     const fullDay = plan.outlook.forecast?.full.low;
-    if (databaseBytes.high >= quotaBytes) return `Check the ${assumption} first: the database could already fill ${quota}.`;
+    if (databaseBytes.high >= quotaBytes)
+      return `Check the ${assumption} first: the database could already fill ${quota}.`;
     return fullDay && fullDay <= plan.horizon.until
       ? `Check the ${assumption} first: the database could fill ${quota} by ${formatMonth(fullDay)}.`
       : `Check the ${assumption} first: the database could become too large for ${quota}.`;

@@ -69,10 +69,19 @@ function terabytes(bytes: number): string {
 export function memoryFact(plan: Plan, isDetailed = false): Fact {
   const { order, machineMemoryBytes } = plannedSize(plan);
   const { memoryLimitBytes, addMemoryAtBytes = Infinity, newerMemoryBytes = Infinity, sizing } = order;
-  const newer = isDetailed && newerMemoryBytes < machineMemoryBytes && `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`;
+  const newer =
+    isDetailed &&
+    newerMemoryBytes < machineMemoryBytes &&
+    `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`;
   if (plan.host) return ['Memory', joined([reserveText(plan, plan.host), newer], ' ')];
-  const scope = addMemoryAtBytes < sizing.quotaBytes && !isThresholdForHost(plan) && `That covers a database of ${formatBytes(addMemoryAtBytes)}.`;
-  return ['Memory', ifKnown(memoryLimitBytes, (bytes) => joined([`Reserve ${formatBytes(bytes)} for etcd.`, scope, newer], ' '))];
+  const scope =
+    addMemoryAtBytes < sizing.quotaBytes &&
+    !isThresholdForHost(plan) &&
+    `That covers a database of ${formatBytes(addMemoryAtBytes)}.`;
+  return [
+    'Memory',
+    ifKnown(memoryLimitBytes, (bytes) => joined([`Reserve ${formatBytes(bytes)} for etcd.`, scope, newer], ' ')),
+  ];
 }
 
 /** Releases up to 1.4.0 computed `addMemoryAtBytes` for the host's memory, which is more than the container limit. */
@@ -93,7 +102,12 @@ function hostText(plan: Plan): string {
 
 export function instanceFigure(plan: Plan): Figure {
   const { host } = plan;
-  if (host?.isGiven) return { label: 'Your host', value: pluralize(host.cpus, 'vCPU'), note: joined([host.type, formatBytes(host.memoryBytes), host.isShared ? 'shared' : 'for etcd alone'], ', ') };
+  if (host?.isGiven)
+    return {
+      label: 'Your host',
+      value: pluralize(host.cpus, 'vCPU'),
+      note: joined([host.type, formatBytes(host.memoryBytes), host.isShared ? 'shared' : 'for etcd alone'], ', '),
+    };
   const { order, machineMemoryBytes } = plannedSize(plan);
   const { instance } = order.machine ?? {};
   return instance
@@ -102,7 +116,11 @@ export function instanceFigure(plan: Plan): Figure {
         value: `${instance.cpus} vCPUs`,
         note: `${plan.members} × ${instance.type}, ${formatBytes(instance.memoryBytes)}`,
       }
-    : { label: 'Host for etcd alone', value: `${order.cpus} vCPUs`, note: `${formatBytes(machineMemoryBytes)} of memory` };
+    : {
+        label: 'Host for etcd alone',
+        value: `${order.cpus} vCPUs`,
+        note: `${formatBytes(machineMemoryBytes)} of memory`,
+      };
 }
 
 export function instanceFact(plan: Plan, isDetailed = false): Fact {
@@ -112,7 +130,9 @@ export function instanceFact(plan: Plan, isDetailed = false): Fact {
   const others = OR.format(machine?.types.slice(1) ?? []);
   const hasNoType = machine?.types.length === 0 && machine.enduranceBytes === undefined;
   const sentences = [
-    instance ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for etcd alone` : `For etcd alone: ${hostText(plan)}`,
+    instance
+      ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for etcd alone`
+      : `For etcd alone: ${hostText(plan)}`,
     isDetailed && instance && `Any type works that has ${hostText(plan)}${others && `, such as ${others}`}`,
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
     addMemoryAtBytes !== undefined &&

@@ -130,18 +130,24 @@ export function defaultQuotaText(plan: Plan): string | undefined {
   const { currentQuotaBytes, quotaBytes } = plannedSize(plan).order.sizing;
   const { steps, byMonth = plan.byMonth } = plan.outlook;
   const due = byMonth.find(({ bytes }) => isNearQuota(bytes, quotaDefault.value));
-  if (!due || currentQuotaBytes || quotaBytes <= quotaDefault.value || steps.some(({ id }) => id === 'raise-quota')) return undefined;
+  if (!due || currentQuotaBytes || quotaBytes <= quotaDefault.value || steps.some(({ id }) => id === 'raise-quota'))
+    return undefined;
   const when = due === byMonth[0] ? 'is too small' : `runs out by ${formatMonth(`${due.month}-01`)}`;
-  return `This requires a quota of ${formatBytes(quotaBytes)}: etcd’s default of ${formatBytes(quotaDefault.value)} ${when}.`;
+  return `The plan assumes a quota of ${formatBytes(quotaBytes)}: etcd’s default of ${formatBytes(quotaDefault.value)} ${when}.`;
 }
 
 /** Headline sentences for the settings that the plan depends on. */
 export function requiredSettingsText(plan: Plan): string | undefined {
-  const { autoCompaction, replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
+  const { autoCompaction, replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } =
+    plannedSize(plan).order.sizing;
   const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
   const sentences = [
     autoCompaction && 'This requires auto-compaction, so enable it first.',
-    replacedSnapshotCount && (wouldOverflow || plan.host?.needsSnapshotCount) && (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value ? 'This requires a lower snapshot count, so set that first.' : 'This requires a lower snapshot count before etcd 3.6.'),
+    replacedSnapshotCount &&
+      (wouldOverflow || plan.host?.needsSnapshotCount) &&
+      (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value
+        ? 'This requires a lower snapshot count, so set that first.'
+        : 'This requires a lower snapshot count before etcd 3.6.'),
   ];
   return joined(sentences, ' ') || undefined;
 }

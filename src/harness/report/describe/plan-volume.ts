@@ -69,7 +69,10 @@ export function currentVolumeText(plan: Plan): string | undefined {
     return `Resize the volume from ${formatCount(disk.sizeGiB)} to ${formatCount(chosen.sizeGiB)} GiB ${when}, or switch to gp3. ${why}`;
   }
   const changes = lacks.map(({ resource, has, needs }) => {
-    const [from, to] = [formatAvailable(plan, resource, has), formatResource(plan, resource, ordered?.[resource] ?? needs)];
+    const [from, to] = [
+      formatAvailable(plan, resource, has),
+      formatResource(plan, resource, ordered?.[resource] ?? needs),
+    ];
     const unit = resource === 'iops' ? ' IOPS' : '';
     return { increase: `from ${from} to ${to}${unit}`, shortfall: `${to}${unit} (it has ${from})` };
   });

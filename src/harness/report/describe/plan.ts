@@ -75,7 +75,7 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
       // A long summary truncates its lists, but not its sections.
       section('Warnings', warnings),
       !managed && plan.outlook.state === 'fits' && verificationSteps(plan, true),
-pipelineSteps(plan),
+      pipelineSteps(plan),
     ];
   }
   return [
@@ -95,7 +95,9 @@ pipelineSteps(plan),
 }
 
 function openingNotes(plan: Plan): Item[] {
-  return [controlPlaneFact(plan)[1], io2Text(plan), jobsFact(plan)[1]].flatMap((text) => (typeof text === 'string' ? { text } : []));
+  return [controlPlaneFact(plan)[1], io2Text(plan), jobsFact(plan)[1]].flatMap((text) =>
+    typeof text === 'string' ? { text } : [],
+  );
 }
 
 function planSummary(plan: Plan): Blocks {
@@ -253,7 +255,10 @@ function sourceList(plan: Plan): Blocks {
   const priceSources =
     !isEmergency(plan) && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
   const { provider } = plannedSize(plan).order.machine ?? {};
-  const instanceSources = [(provider && PROVIDERS[provider].source) ?? [], plan.host?.controlPlane?.published.map(({ source }) => source) ?? []].flat();
+  const instanceSources = [
+    (provider && PROVIDERS[provider].source) ?? [],
+    plan.host?.controlPlane?.published.map(({ source }) => source) ?? [],
+  ].flat();
   const all = new Set([...priceSources, ...instanceSources, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE]);
   return list([...all].map(linkItem));
 }
