@@ -44,7 +44,16 @@ export function resolveHost(hardware: Hardware, { given, isDedicated, ...rest }:
     cpu: cpuGauge(cpus, sharing),
     disk: instanceDiskGauge(speed, savedS),
   };
-  return { cpus, memoryBytes, type, isGiven: given !== undefined, controlPlane, sharing, speed: given ? speed : {}, gauges };
+  return {
+    cpus,
+    memoryBytes,
+    type,
+    isGiven: given !== undefined,
+    controlPlane,
+    sharing,
+    speed: given ? speed : {},
+    gauges,
+  };
 }
 
 /** The day on which the cluster first has a lack. Null if it has none through the horizon. */

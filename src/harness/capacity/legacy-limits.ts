@@ -15,7 +15,10 @@ export function legacyAllowedJobs(
   axes: Axes,
   { growth, quotaJobs, givenJobs }: Record<'growth' | 'quotaJobs' | 'givenJobs', number>,
 ): AllowedJobs {
-  const hardware = [...resources.filter(({ fields }) => fields.resource !== 'quota'), { fields: { resource: 'disk' } as const, gauge: instanceDisk }];
+  const hardware = [
+    ...resources.filter(({ fields }) => fields.resource !== 'quota'),
+    { fields: { resource: 'disk' } as const, gauge: instanceDisk },
+  ];
   const axis = axes.jobsAfter(growth);
   const findAllowed = (counts: (lack: Lack | undefined) => boolean): AllowedJobs => {
     const { size, reason } = findEdge(
@@ -27,7 +30,7 @@ export function legacyAllowedJobs(
     return { jobs: size, limit: reason === 'disk' ? 'volume' : reason! };
   };
   const known = findAllowed((lack) => lack !== undefined);
-  if (known.jobs > 0) return known;
+  if (known.jobs > 0 || hardware.some(({ gauge: { fails } }) => fails && axis(givenJobs).some(fails))) return known;
   // A script that sets the CI concurrency from this must not stop all jobs for lack of evidence.
   const jobs = Math.min(givenJobs, findAllowed((lack) => lack !== undefined && !lack.isUnknown).jobs);
   return jobs > 0 ? { ...known, jobs, isUnverified: true } : known;

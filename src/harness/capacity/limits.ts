@@ -38,7 +38,7 @@ export function listResources(hardware: Hardware, input: LimitInput): Resource[]
     {
       fields: { resource: 'disk', hardware: isCurrent ? 'current' : 'recommended', disk: disk.offer.name },
       // A recommended instance grows with the cluster, so it does not limit the volume.
-gauge: isGiven ? cappedGauge(disk.gauge, gauges.disk) : disk.gauge,
+      gauge: isGiven ? cappedGauge(disk.gauge, gauges.disk) : disk.gauge,
       nextStep: (reach) => (isCapped(reach) ? nextGivenHostStep(hardware, host, reach) : nextDiskStep(hardware, reach)),
     },
     {

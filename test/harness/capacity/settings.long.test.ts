@@ -70,9 +70,7 @@ it('assumes that Argo writes a Workflow at most every ten seconds', async () => 
 
 it('starts the HTML report with an "estimated" label, then limits, disks and settings', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
-  expect(page).toMatch(
-    /estimated.*Needed today.*fsync p99.*nvme-plp.*modeled.*8589934592.*Database size by month/s,
-  );
+  expect(page).toMatch(/estimated.*Needed today.*fsync p99.*nvme-plp.*modeled.*8589934592.*Database size by month/s);
 });
 
 it.each([

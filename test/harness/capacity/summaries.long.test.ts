@@ -30,6 +30,11 @@ const PLANS = {
 it.each(Object.entries(PLANS))('prints the summary %s', async (name, flags) => {
   const clock = { ...realClock(), wallMs: () => Date.UTC(2027, 0, 2) };
   const { stdout } = await runCli(['plan', ...flags.split(' ')], { clock });
-  expect(stdout.replace(/\nSteps\n[^]*(?=\n +Per member)/, '').trimEnd().split('\n').length).toBeLessThanOrEqual(39);
+  expect(
+    stdout
+      .replace(/\nSteps\n[^]*(?=\n +Per member)/, '')
+      .trimEnd()
+      .split('\n').length,
+  ).toBeLessThanOrEqual(39);
   await expect(`$ etcdmark plan ${flags}\n${stdout}`).toMatchFileSnapshot(`../../golden/plans/${name}.txt`);
 });

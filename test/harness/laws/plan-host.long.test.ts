@@ -34,7 +34,9 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
 
   it('recommends hardware that lasts, also as the user’s dedicated host', async () => {
     const ordered = await first();
-    const owned = await plan(`${size} ${rest} --disk=${ordered.order.volume} --instance=${ordered.host.type} --dedicated-host`);
+    const owned = await plan(
+      `${size} ${rest} --disk=${ordered.order.volume} --instance=${ordered.host.type} --dedicated-host`,
+    );
     expect([owned.verdict, owned.host.shortfalls]).toEqual([ordered.verdict, []]);
     for (const { requirements, limits, horizon } of [ordered, owned]) {
       expect(requirements.slice(1).filter(({ day, has, atHorizon }) => day || has < atHorizon)).toEqual([]);
@@ -53,7 +55,9 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
     const { reserveBytes, reserveCoversBytes } = (await first()).host;
     // The advice includes the lower snapshot count, which kubeadm sets.
     const setting = (await first()).host.needsSnapshotCount ? '--distribution=kubeadm' : '';
-    const { host } = await plan(`${size} ${setting} --disk=gp3 --months=0 --database-size=${Math.floor(reserveCoversBytes)}`);
+    const { host } = await plan(
+      `${size} ${setting} --disk=gp3 --months=0 --database-size=${Math.floor(reserveCoversBytes)}`,
+    );
     expect(host.reserveBytes).toBeLessThanOrEqual(reserveBytes);
   });
 });
@@ -64,8 +68,16 @@ it('grows unexplained space with the node count', async () => {
 });
 
 it.each([
-  ['--object k=1:10kB:20/s --etcd-version 3.4 --growth 0 --auto-compaction-retention 5s --disk gp3', 'pass', /requires a lower snapshot count/],
-  ['--object k=1:10kB:20/s --etcd-version 3.6 --growth 0 --auto-compaction-retention 5s --disk gp3', 'pass', /measured\)\.$/],
+  [
+    '--object k=1:10kB:20/s --etcd-version 3.4 --growth 0 --auto-compaction-retention 5s --disk gp3',
+    'pass',
+    /requires a lower snapshot count/,
+  ],
+  [
+    '--object k=1:10kB:20/s --etcd-version 3.6 --growth 0 --auto-compaction-retention 5s --disk gp3',
+    'pass',
+    /measured\)\.$/,
+  ],
   ['--provider eks --set system=tekton --jobs 104', 'inconclusive', /could fill the 8 GiB quota by \w+ \d+/],
   ['--nodes 120 --jobs 300 --disk gp3', 'pass', /default of 2 GiB is too small/],
   ['--nodes 2000 --cpus 2 --memory 2GiB --disk gp3', 'fail', /etcd alone outgrows/],
@@ -75,12 +87,18 @@ it.each([
   expect(await plan(flags)).toMatchObject({ verdict, text: expect.stringMatching(text) });
 });
 
-it.each(['--nodes 5000', '--object k=1:1MB:20/s --auto-compaction-retention 5s'])('recommends nothing that is already over its limit: %s', async (flags) => {
-  const { limits } = await plan(`${flags} --growth 0 --provider aws`);
-  expect(limits.filter(({ growthFactor, day }) => growthFactor < 1 || day)).toEqual([]);
-});
+it.each(['--nodes 5000', '--object k=1:1MB:20/s --auto-compaction-retention 5s'])(
+  'recommends nothing that is already over its limit: %s',
+  async (flags) => {
+    const { limits } = await plan(`${flags} --growth 0 --provider aws`);
+    expect(limits.filter(({ growthFactor, day }) => growthFactor < 1 || day)).toEqual([]);
+  },
+);
 
-it.each([[1, 'pass'], [7, 'inconclusive']])('counts a kube-apiserver that uses %i GiB', async (gib, verdict) => {
+it.each([
+  [1, 'pass'],
+  [7, 'inconclusive'],
+])('counts a kube-apiserver that uses %i GiB', async (gib, verdict) => {
   const metrics = readFileSync(new URL('../capacity/cases/apiserver-small-cluster.txt', import.meta.url), 'utf8');
   const apiserver = save('metrics.txt', `${metrics}\nprocess_resident_memory_bytes ${gib * GIB}\n`);
   const { host } = await planApi({ apiserver, cpus: 2, memory: '8GiB', disk: 'gp3' });
@@ -93,5 +111,7 @@ it.each(['--instance=m9.huge', '--cpus=4', '--instance=m6i.large --provider=gcp'
 });
 
 it('exports the verdict and the cost', async () => {
-  expect(await render(await plan('--nodes=400 --disk=gp3'), 'csv')).toMatch(/Plan verdict.*Total cost[^]*,pass,pass,4.8,225/);
+  expect(await render(await plan('--nodes=400 --disk=gp3'), 'csv')).toMatch(
+    /Plan verdict.*Total cost[^]*,pass,pass,4.8,225/,
+  );
 });

@@ -33,7 +33,9 @@ describe.each([
       for (const { resource, cpus, memoryBytes, quotaBytes, ...limit } of limits) {
         const counts = [limit[unit], limit.failsAbove[unit]];
         expect(counts[0]).toBeLessThan(counts[1]);
-        expect(counts, resource).toEqual((byHardware[[resource, cpus, memoryBytes, quotaBytes, resource !== 'quota' && steps]] ??= counts));
+        expect(counts, resource).toEqual(
+          (byHardware[[resource, cpus, memoryBytes, quotaBytes, resource !== 'quota' && steps]] ??= counts),
+        );
       }
     }
   });
@@ -125,9 +127,7 @@ it('opens the report with the cost, the limits and the main assumption, followed
     .exec(page)[0]
     .replaceAll(/<[^>]*>/g, '')
     .replaceAll(/\s+/g, ' ');
-  expect(header).toMatch(
-    /gp3.*\$\d+.*Nothing runs out by.*job duration of 20 s/,
-  );
+  expect(header).toMatch(/gp3.*\$\d+.*Nothing runs out by.*job duration of 20 s/);
   expect([page.match(/<h2>/g).length, page.includes('Drive wear')]).toEqual([5, false]);
   expect(page).toContain('id="months-chart');
 });
@@ -156,7 +156,7 @@ describe('the parts of an order', () => {
 
   it('mark burst figures, after their baseline', async () => {
     const result = await plan('--nodes=3 --disk=gp2:4Gi');
-expect(await render(result, 'text')).toMatch(/100 +150 \(burst 3,000\)/);
+    expect(await render(result, 'text')).toMatch(/100 +150 \(burst 3,000\)/);
   });
 
   it.each([

@@ -57,7 +57,9 @@ export function controlPlaneFact({ host }: Plan): Fact {
           ? `Published sizings end below this cluster, at ${cite(first)}.`
           : first === last
             ? `The published sizing is ${cite(first)}.`
-            : !host.isGiven ? `Published sizings go up to ${cite(last)}.` : `Published sizings range from ${cite(first)} to ${cite(last)}.`),
+            : !host.isGiven
+              ? `Published sizings go up to ${cite(last)}.`
+              : `Published sizings range from ${cite(first)} to ${cite(last)}.`),
   ];
   return [host.isGiven ? 'Sizing' : 'If shared', joined(sentences, ' ')];
 }

@@ -16,7 +16,14 @@ export function jobsFact(plan: Plan): Fact {
   const { quotas, allowed, durationS, atOnce } = plan.jobsFit ?? {};
   const fit = quotas?.findLast(({ quotaBytes }) => quotaBytes <= order.sizing.quotaBytes);
   const jobs = (allowed ?? fit)?.jobs;
-  if (!jobs || !atOnce || !durationS || allowed?.isUnverified || plan.measuredLimit || (plan.outlook.steps.length > 0 && order.sizing.isMeasured))
+  if (
+    !jobs ||
+    !atOnce ||
+    !durationS ||
+    allowed?.isUnverified ||
+    plan.measuredLimit ||
+    (plan.outlook.steps.length > 0 && order.sizing.isMeasured)
+  )
     return ['Jobs', undefined];
   const today = { nodes: 0, writesPerS: writesPerS.value, databaseBytes: databaseBytes.value };
   const mark = exceededValidatedLimit(today, (growthFactor(plan) * jobs) / atOnce) ? ' (extrapolated)' : '';

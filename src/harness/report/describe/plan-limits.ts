@@ -100,6 +100,6 @@ export function requirementsTable(plan: Plan): DataTable | undefined {
       ...(grows ? [amountText(plan, row, row.atHorizon)] : []),
       ...(runsOut ? [dayText(row.day)] : []),
     ]),
-    note: `The needs include safety margins, so etcd still works when a resource runs out.${plan.outlook.byMonth ? ' The quota is shown without the plan’s steps, and the hardware with them.' : ''}`,
+    note: `The needs include safety margins.${plan.outlook.byMonth ? ' The quota is shown without the plan’s steps, and the hardware with them.' : ''}`,
   };
 }
