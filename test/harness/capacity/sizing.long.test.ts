@@ -68,7 +68,8 @@ describe('a plan', () => {
     const unnamed = await planned('--nodes=400', '--provider=metal');
     expect(unnamed.order.addMemoryAtBytes).toBeLessThan(unnamed.machineMemoryBytes / 2);
     const large = await planned('--object=flags=100:1kB:1/min', '--disk=gp3', '--quota=20MB', '--months=0');
-    expect([large.order.addMemoryAtBytes, large.order.sizing.quotaBytes]).toEqual([undefined, 20e6]);
+    expect([large.order.addMemoryAtBytes! > 20e6, large.order.sizing.quotaBytes]).toEqual([true, 20e6]);
+    expect(words(await render(large, 'text'))).toContain('That covers a full quota.');
   });
 
   it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])(
