@@ -308,7 +308,7 @@ export function calibrateCluster(cluster: Cluster, objects: readonly GivenObject
   return exceedsFile ? whole : withMeasuredFile(whole, overhead);
 }
 
-function listInputs({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
+function listInputs({ cluster, objects = [], peerRttMs, isStrict, managed }: PlanOptions): Input[] {
   const { inputs = [], measured, burstFactor = 0, ratesOrigin = 'assumed' } = cluster;
   // Only a profile or Prometheus data can show larger bursts than the default, so such bursts have the same origin as the rates.
   const burstOrigin = burstFactor < MIN_BURST_FACTOR ? 'assumed' : ratesOrigin;
@@ -316,6 +316,7 @@ function listInputs({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] 
   return [
     ...(measured ? [{ name: `a database file of ${formatBytes(measured.fileBytes)}`, origin }] : []),
     ...inputs,
+    ...(isStrict && !managed ? [{ name: 'the strict limit for backend commits', origin: 'given' } as const] : []),
     {
       name: compactionName(cluster),
       origin: cluster.replacedCompaction ? 'assumed' : (cluster.compactionOrigin ?? 'assumed'),
