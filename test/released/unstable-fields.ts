@@ -13,6 +13,7 @@ export const OF_PROBES_MACHINE = [
   ...['volume', 'host', 'deviceUse', 'database.roomBytes', 'database.advisedQuotaBytes', 'traits.coldRead'],
   ...['longestSync', 'hiccups', 'maxRateWithinBudgetPerS', 'p99IntervalMs', 'secondsToDecide', 'decidedBy', 'next'],
   ...['checks[].isWarning', 'checks[].doubt', 'checks[].because', 'checks[].next', 'hostDelays.throttledShare'],
+  'traits.mayBeBurst',
 ];
 
 const UNSTABLE_IN_SHORT_RUN = [

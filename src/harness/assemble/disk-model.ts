@@ -50,7 +50,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     asOf: probe.startedAt?.slice(0, 10) ?? 'unknown',
     sources: [`etcdmark probe ${probe.path} --recipe ${probe.recipe ?? 'wal'}: ${probe.walFsyncMs.count} samples`],
     confidence: 'measured',
-    ...definedOf({ note: probe.knee && probe.warnings.find(({ code }) => code === 'stall')?.text }),
+    ...definedOf({ note: modelNote(probe) }),
     writesPerSync,
     // The latencies already include the size of the probe's records.
     bytesPerS: INSTANT_BYTES_PER_S,
@@ -73,6 +73,13 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       probedFor: probe.traits && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
   };
+}
+
+function modelNote({ knee, warnings, traits }: Probe): string | undefined {
+  const stall = knee && warnings.find(({ code }) => code === 'stall')?.text;
+  return (
+    [stall, traits?.mayBeBurst && 'The measured throughput may be a burst.'].filter(Boolean).join(' ') || undefined
+  );
 }
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;

@@ -59,6 +59,11 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
     const { read } = (watch = await watchSurroundings(setup, runner, tree, clock));
     const before = await measureBackgroundLoad(tree, names, clock, watchBeforeMs, environment.signal);
     const countersBefore = diskCounters(tree, names);
+    let countersAfter: typeof countersBefore;
+    const stopCounting = (): void => {
+      countersAfter = diskCounters(tree, names);
+      watch!.stopCounting();
+    };
     const writesBefore = processWrites(tree);
     const buildProbe = (outcome: Outcome, idleWritesPerS?: number): MeasuredProbe =>
       probeDocument({
@@ -67,7 +72,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
         startedAt,
         before,
         ...read(outcome.result.main, idleWritesPerS),
-        during: countersBetween(countersBefore, diskCounters(tree, names)),
+        during: countersBetween(countersBefore, countersAfter ?? diskCounters(tree, names)),
         countsFlushes: Boolean(countersBefore?.flushes),
         writers: otherWriters(writesBefore, processWrites(tree), process.pid).slice(0, MAX_LISTED_WRITERS),
         preparation: runner.preparation(),
@@ -78,7 +83,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
       });
     const { onPartial } = environment;
     const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(buildProbe(outcome)));
-    const outcome = await runRecipe(setup, scratch, watch, environment, onOutcome);
+    const outcome = await runRecipe(setup, scratch, watch, environment, { onOutcome, stopCounting });
     if (before === undefined || before.writesPerS <= DEFAULT_THRESHOLDS.deviceWrites.value) return buildProbe(outcome);
     // The writes before the probe may have been the end of an earlier job.
     const after = await measureBackgroundLoad(tree, names, clock, watchBeforeMs, environment.signal);
@@ -109,7 +114,10 @@ async function runRecipe(
   scratch: Scratch,
   { runner, host }: SurroundingsWatch,
   { clock, random, signal, onProgress, onSync }: ProbeEnvironment,
-  onOutcome: ((soFar: Outcome) => void) | undefined,
+  {
+    onOutcome,
+    stopCounting,
+  }: Pick<RecipeContext, 'stopCounting'> & { onOutcome: ((soFar: Outcome) => void) | undefined },
 ): Promise<Outcome> {
   const report = (progress: Omit<ProbeProgress, 'path'>): void => onProgress?.({ path: options.path, ...progress });
   let leftS = options.durationS;
@@ -166,6 +174,7 @@ async function runRecipe(
     nextDirectory: () => scratch.nextDirectory(),
     nextSeed: () => random.uint32(),
     measure: measureStep,
+    stopCounting,
     measureContext,
   };
   const result = await recipe.run(context);

@@ -20,6 +20,8 @@ export interface Surroundings extends Pick<Observations, 'cpuUse' | 'activity'> 
 }
 
 export interface SurroundingsWatch {
+  /** Ends the record of the host's CPU use and jitter. Its pauses still count, because they can explain a stall. */
+  stopCounting(): void;
   /** Loads must start through this runner, which drives the watch. */
   readonly runner: LoadRunner;
   readonly host: HostLog | undefined;
@@ -54,8 +56,11 @@ export async function watchSurroundings(
   };
   // A fio recipe pauses for each batch, and nothing else may run between its batches.
   let timer = recipe.fioFlags ? undefined : clock.after(POLL_MS, poll);
+  const readHost = () => ({ cpu: cpus.totals(), jitter: host?.totals(), hostWindows: host?.windows() ?? [] });
+  let counted: ReturnType<typeof readHost> | undefined;
   return {
     host,
+    stopCounting: () => void (counted = readHost()),
     runner: {
       start: (spec, onBatch) =>
         runner.start(spec, (batch, originMs) => {
@@ -72,11 +77,13 @@ export async function watchSurroundings(
         }),
     },
     read({ hostSplit: split, hostSeries: series, originMs }, idleWritesPerS) {
-      const [{ cpuUse, ...counters }, totals] = [cpus.totals(), host?.totals()];
+      const { cpu, jitter, hostWindows } = counted ?? readHost();
+      const { cpuUse, ...counters } = cpu;
+      const totals = jitter && { ...host!.totals()!, wakeUpMs: jitter.wakeUpMs, lateShare: jitter.lateShare };
       return {
         cpuUse,
         hostDelays: totals && split && { ...totals, ...counters, split, series },
-        hostWindows: host?.windows() ?? [],
+        hostWindows,
         activity: { ...disk.activity(originMs), idleWritesPerS },
       };
     },

@@ -104,13 +104,16 @@ function scatteredWriter(
 export const PAGES_PER_SCATTERED_STEP = 256;
 
 /** Fills the database file, or runs a microbenchmark on it. */
-export function databaseLoad({ work, steps }: DatabaseSpec, context: LoadContext): Load {
-  const { file, step } = DATABASE_OPERATIONS[work](context);
+export function databaseLoad({ work, steps, stepMib = 1 }: DatabaseSpec, context: LoadContext): Load {
+  const { file, step } = DATABASE_OPERATIONS[work](context, stepMib * MIB);
   let done = 0;
   return { step: () => (done < steps ? step(done++) : undefined), close: () => file.close() };
 }
 
-type DatabaseOperation = (context: LoadContext) => { readonly file: DiskFile; readonly step: (done: number) => Sample };
+type DatabaseOperation = (
+  context: LoadContext,
+  stepBytes: number,
+) => { readonly file: DiskFile; readonly step: (done: number) => Sample };
 
 const DATABASE_OPERATIONS: Readonly<Record<DatabaseSpec['work'], DatabaseOperation>> = {
   fill({ files, random, nowMs }) {
@@ -133,6 +136,17 @@ const DATABASE_OPERATIONS: Readonly<Record<DatabaseSpec['work'], DatabaseOperati
         const bytes = scatter(Array<number>(PAGES_PER_SCATTERED_STEP).fill(1));
         file.datasync();
         return bytes;
+      });
+    return { file, step };
+  },
+  'large writes'({ files, random, nowMs }, stepBytes) {
+    const [file, write] = [files.database('read-write'), randomWriter(random)];
+    const places = Math.max(1, Math.floor(file.sizeBytes() / stepBytes));
+    const step = (done: number): Sample =>
+      timed(nowMs, () => {
+        write(file, stepBytes, (done % places) * stepBytes);
+        file.datasync();
+        return stepBytes;
       });
     return { file, step };
   },

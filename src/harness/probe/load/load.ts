@@ -64,8 +64,10 @@ export interface DatabaseSpec {
   readonly kind: 'database';
   readonly directory: string;
   /** A step of `fill` and of `large reads` is one MiB. */
-  readonly work: 'fill' | 'scattered writes' | 'page reads' | 'large reads';
+  readonly work: 'fill' | 'scattered writes' | 'large writes' | 'page reads' | 'large reads';
   readonly steps: number;
+  /** The size of a step of `large writes`. */
+  readonly stepMib?: number;
 }
 
 /** Writes batches of scattered pages with one sync per batch, like a commit of etcd's backend. */

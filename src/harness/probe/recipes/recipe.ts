@@ -76,6 +76,8 @@ export interface RecipeContext {
   readonly measure: (phase: string, spec: LoadSpec, own?: OwnOptions) => Promise<Measurement>;
   /** The context for starting background loads. */
   readonly measureContext: MeasureContext;
+  /** Call before a final load that saturates the disk or a CPU. It would distort the device's writes per fsync, and the host's jitter. */
+  readonly stopCounting: () => void;
 }
 
 export type OwnOptions = Partial<MeasureOptions> & { readonly step?: Step };

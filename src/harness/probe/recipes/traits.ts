@@ -1,5 +1,4 @@
 /** Microbenchmarks that characterize a disk, identify why it is slow, and feed disk models. */
-import { definedOf } from '../../../common/base/defined.ts';
 import { DiskError } from '../../../common/base/disk.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Probe } from '../../results/run/index.ts';
@@ -11,6 +10,7 @@ import type { DatabaseSpec, LoadSpec } from '../load/load.ts';
 import { measure, type Measurement } from '../load/measurement.ts';
 import { fixedSize } from '../load/record-sizes.ts';
 import { loadSpec, measureOptions, type OwnOptions, type RecipeContext } from './recipe.ts';
+import { sustainedThroughput } from './throughput.ts';
 
 type Traits = NonNullable<Probe['traits']>;
 
@@ -22,6 +22,10 @@ const IDLE_SYNCS = 11;
 /** The time limit of a microbenchmark: long enough to outlast a stall. A fast disk needs much less. */
 const MAX_TRIAL_S = 4;
 const LARGE_WRITES = 11;
+/** Long enough to use up a one-second burst allowance. The size limits the wear on a fast drive. */
+const SUSTAINED = { writeS: 3, readS: 2, maxMib: 2048 };
+/** Assumed: large enough that the fsync adds little, and far too short to look like a stall. */
+const WRITE_STEP = { maxMib: 8, maxMs: 200 };
 export const TRAITS_BYTES = LARGE_WRITES * MIB;
 /** This size represents any database, because the pages of one commit are almost never adjacent in it. */
 export const DATABASE_FILE_BYTES = 64 * MIB;
@@ -35,8 +39,9 @@ function databaseLoadSpec(
   directory: string,
   work: DatabaseSpec['work'],
   steps: number,
+  stepMib = 1,
 ): LoadSpec {
-  return { ...loadSpec(context, { kind: 'database', directory, work, steps }), isBulk: true };
+  return { ...loadSpec(context, { kind: 'database', directory, work, steps, stepMib }), isBulk: true };
 }
 
 /** Fills the database file and returns its directory. A long-running member overwrites pages, which is cheaper than allocating new ones. */
@@ -67,15 +72,21 @@ export async function measureTraits(
     appending(SMALL_BYTES, IDLE_SYNCS, idleMs),
     // Enough writes to exceed the one-second burst allowance of common cloud volumes.
     databaseLoadSpec(context, database, 'scattered writes', 60),
-    // These come last, because on their own they would fit into that allowance.
     { ...appending(MIB, LARGE_WRITES), isBulk: true },
   ]) {
     if (context.measureContext.signal?.aborted) return undefined;
     const restingS = (IDLE_SYNCS * (spec.restMs ?? 0)) / 1000;
     trials.push(await context.measure('single writes', spec, trialOptions(MAX_TRIAL_S + restingS)));
   }
-  if (trials.some(({ partial, samples }) => partial || samples === 0)) return undefined;
-  const [busy, idle, scattered, large] = trials as [Measurement, Measurement, Measurement, Measurement];
+  if (!trials.every(isComplete)) return undefined;
+  const [busy, idle, scattered, pilot] = trials as [Measurement, Measurement, Measurement, Measurement];
+  // Reads and writes often share an allowance, so each kind of read follows the writes that used it up.
+  const pages = await measureReads(context, databaseLoadSpec(context, database, 'page reads', 2000), 1);
+  context.stopCounting();
+  const writes = await measureLargeWrites(context, database, pilot);
+  if (!isComplete(writes)) return undefined;
+  const largeReads = databaseLoadSpec(context, database, 'large reads', SUSTAINED.maxMib);
+  const reads = pages && (await measureReads(context, largeReads, SUSTAINED.readS));
   // A rate limit slows back-to-back fsyncs down, and power saving those after a rest.
   const smallMs = Math.min(busy.judgedMs.p50!, idle.judgedMs.p50!);
   // A difference of less than a tenth is noise.
@@ -88,10 +99,12 @@ export async function measureTraits(
       busySyncMs: busy.syncMs,
       idleSyncMs: idle.syncMs,
       idleMs,
-      bytesPerS: (MIB * 1000) / beyondSmallMs(large),
+      ...sustainedThroughput(writes),
       iops: (PAGES_PER_SCATTERED_STEP * 1000) / beyondSmallMs(scattered),
       iopsSpread: relativeSpread(scattered.valuesMs),
-      ...definedOf({ coldRead: await measureColdRead(context, database) }),
+      ...(reads && {
+        coldRead: { ...sustainedThroughput(reads), pagewiseBytesPerS: (PAGE_BYTES * 1000) / pages.judgedMs.mean! },
+      }),
     },
     syncs: trials.reduce((sum, { samples }) => sum + samples, 0),
   };
@@ -103,24 +116,30 @@ function relativeSpread(valuesMs: readonly number[]): number {
   return (nearestRank(sorted, 0.75) - nearestRank(sorted, 0.25)) / nearestRank(sorted, 0.5) || 0;
 }
 
-/** Measures uncached reads. Returns undefined if the filesystem rejects or ignores direct I/O. */
-async function measureColdRead(context: RecipeContext, database: string): Promise<Traits['coldRead']> {
-  const read = (work: DatabaseSpec['work'], steps: number): Promise<Measurement> =>
-    measure(
-      measureOptions(context, databaseLoadSpec(context, database, work, steps), trialOptions(1)),
-      context.measureContext,
-    );
+/** Overwrites the database file in steps whose size suits the time that one MiB took in `pilot`. */
+function measureLargeWrites(context: RecipeContext, database: string, pilot: Measurement): Promise<Measurement> {
+  const stepMib = Math.max(1, Math.min(WRITE_STEP.maxMib, Math.floor(WRITE_STEP.maxMs / pilot.judgedMs.mean!)));
+  const spec = databaseLoadSpec(context, database, 'large writes', Math.floor(SUSTAINED.maxMib / stepMib), stepMib);
+  return context.measure('large writes', spec, trialOptions(SUSTAINED.writeS));
+}
+
+/** Measures uncached reads. Returns undefined if aborted, or if the filesystem rejects or ignores direct I/O. */
+async function measureReads(
+  context: RecipeContext,
+  spec: LoadSpec,
+  maxDurationS: number,
+): Promise<Measurement | undefined> {
   try {
-    const pages = await read('page reads', 2000);
-    if (pages.samples === 0 || 1000 * pages.judgedMs.p50! < DEFAULT_THRESHOLDS.implausibleSync.value) return undefined;
-    const large = await read('large reads', DATABASE_FILE_BYTES / MIB);
-    if (large.samples === 0) return undefined;
-    return {
-      pagewiseBytesPerS: (PAGE_BYTES * 1000) / pages.judgedMs.mean!,
-      bytesPerS: (MIB * 1000) / large.judgedMs.mean!,
-    };
+    const reads = await measure(measureOptions(context, spec, trialOptions(maxDurationS)), context.measureContext);
+    return isComplete(reads) && 1000 * reads.judgedMs.p50! >= DEFAULT_THRESHOLDS.implausibleSync.value
+      ? reads
+      : undefined;
   } catch (error) {
     if (error instanceof DiskError && error.code === 'EINVAL') return undefined;
     throw error;
   }
+}
+
+function isComplete({ partial, samples }: Measurement): boolean {
+  return !partial && samples > 0;
 }

@@ -38,6 +38,7 @@ const PROBE_COLUMNS: Columns<Probe> = {
   'Write latency p99 (ms)': (probe) => checkedValue(probe, 'write-wait') ?? probe.writeWaitMs?.p99,
   IOPS: ({ traits }) => traits?.iops,
   'Throughput (MiB/s)': ({ traits }) => traits && traits.bytesPerS / 2 ** 20,
+  'Throughput may be a burst': ({ traits }) => traits?.mayBeBurst,
   'Free (bytes)': ({ volume }) => volume.freeBytes,
   Filesystem: ({ volume }) => volume.filesystem,
   Device: ({ volume }) => volume.device,

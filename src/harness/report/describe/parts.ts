@@ -117,3 +117,13 @@ export const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
 export function midSentence(name: string): string {
   return name.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
 }
+
+export function throughputText({
+  bytesPerS,
+  mayBeBurst,
+}: {
+  bytesPerS: number;
+  mayBeBurst?: boolean | undefined;
+}): string {
+  return `${formatBytes(bytesPerS)}/s${mayBeBurst ? ' (may be a burst)' : ''}`;
+}

@@ -9,7 +9,7 @@ import {
   type Probe,
 } from '../../results/run/index.ts';
 import { type Blocks, facts } from '../blocks.ts';
-import { joined, orDash, roughly } from './parts.ts';
+import { joined, orDash, roughly, throughputText } from './parts.ts';
 
 export function capacityFacts(probe: Probe): Blocks {
   const { traits, compaction, database, wear, load } = probe;
@@ -29,7 +29,7 @@ export function capacityParts({ traits, wear }: Probe): (string | undefined)[] {
 }
 
 function speedText(traits: Probe['traits']): string | undefined {
-  return traits?.iops ? `${formatCount(roughly(traits.iops))} IOPS, ${formatBytes(traits.bytesPerS)}/s` : undefined;
+  return traits?.iops ? `${formatCount(roughly(traits.iops))} IOPS, ${throughputText(traits)}` : undefined;
 }
 
 function compactionText({ durationS, share }: NonNullable<Probe['compaction']>): string {

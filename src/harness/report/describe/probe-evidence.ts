@@ -18,7 +18,7 @@ import { hostDelayChart } from '../charts/host-delays.ts';
 import { ladderChart } from '../charts/latency-by-rate.ts';
 import { neighbourChart } from '../charts/neighbours.ts';
 import { probeLatencyChart, probeRateChart } from '../charts/probe-over-time.ts';
-import { byPercentile, ifKnown, joined, percentiles } from './parts.ts';
+import { byPercentile, ifKnown, joined, percentiles, throughputText } from './parts.ts';
 import { budgetOf, intervalText, p99Name } from './probe-answer.ts';
 import { hostFacts } from './probe-host.ts';
 import { judgedName, recipeView, fioText } from './probe-recipes.ts';
@@ -121,7 +121,8 @@ function diskFacts(probe: Probe): Blocks {
     [p99Name(probe), intervalText(probe)],
     ['Back-to-back fsync p50', ifKnown(probe.traits?.busySyncMs.p50, formatMs)],
     ['fsync p50 after idle', ifKnown(probe.traits?.idleSyncMs.p50, formatMs)],
-    ['Synchronous write throughput', ifKnown(probe.traits?.bytesPerS, (bytes) => `${formatBytes(bytes)}/s`)],
+    ['Synchronous write throughput', ifKnown(probe.traits, throughputText)],
+    ['Uncached read throughput', ifKnown(probe.traits?.coldRead, throughputText)],
     ['Bytes per write', method === undefined ? null : formatCount(method.writeBytes)],
     ['File size', ifKnown(method?.fileBytes, formatBytes)],
     ['Preallocation', method?.preallocation],

@@ -188,14 +188,20 @@ const TraitsSchema = storedObject({
   /** Small fsyncs, each after a pause of `idleMs`. */
   idleSyncMs: LatencySchema,
   idleMs: quantity,
-  /** Write throughput, derived from the latency difference between large and small synced writes. */
+  /** The throughput of large synced writes, after a short burst allowance is used up. Up to 1.6.0, it could include that allowance. */
   bytesPerS: quantity,
+  /** `bytesPerS` was still falling, or the transfer was too short to use up an allowance. */
+  mayBeBurst: z.boolean().optional(),
   /** Random single-page writes per second. */
   iops: quantity.optional(),
   /** How much `iops` varied: the interquartile range as a share of the median. */
   iopsSpread: quantity.optional(),
   /** Uncached read throughput: sequential, as at etcd's startup, and page by page, as after page cache eviction. */
-  coldRead: storedObject({ bytesPerS: z.number().positive(), pagewiseBytesPerS: z.number().positive() }).optional(),
+  coldRead: storedObject({
+    bytesPerS: z.number().positive(),
+    mayBeBurst: z.boolean().optional(),
+    pagewiseBytesPerS: z.number().positive(),
+  }).optional(),
 });
 
 /** Measurements during compactions only. The probe's overall latencies weight them by `share`. */

@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest';
+import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
+import { sustainedThroughput } from '../../../src/harness/probe/recipes/throughput.ts';
+import { capacityParts } from '../../../src/harness/report/describe/probe-capacity.ts';
+import { virtualProbe } from '../laws/virtual-probe.ts';
+
+const MIB = 2 ** 20;
+
+/** Transfers one MiB per step for 3 s. `endMs` is when a step ends. */
+function transfer(endMs) {
+  const valuesAtMs = Array.from({ length: 2048 }, (_, i) => endMs(i + 1)).filter((ms) => ms <= 3000);
+  const valuesMs = valuesAtMs.map((ms, i) => ms - (valuesAtMs[i - 1] ?? 0));
+  const { bytesPerS, mayBeBurst = false } = sustainedThroughput({ bytes: valuesMs.length * MIB, valuesMs, valuesAtMs });
+  return [bytesPerS / MIB, mayBeBurst];
+}
+
+it.each([
+  ['a flat limit', (mib) => 8 * mib, 125, false],
+  ['a one-second allowance', (mib) => Math.max(mib, 8 * (mib - 125)), 125, false],
+  ['a limiter with time slices', (mib) => 100 * Math.ceil(mib / 10), 100, false],
+  ['a stall', (mib) => 8 * mib + (mib > 200 ? 800 : 0), 125, false],
+  ['an allowance that ends late', (mib) => Math.max(4 * mib, 8 * (mib - 310)), 250, true],
+  ['a drive that reaches the size limit', (mib) => mib / 2, 2000, true],
+])('measures the throughput with %s', (_, endMs, mibPerS, mayBeBurst) => {
+  expect(transfer(endMs)).toEqual([expect.closeTo(mibPerS), mayBeBurst]);
+});
+
+it('saves the throughput after the allowance, and takes no large write for a stall', async () => {
+  // A step is 8 MiB.
+  const disk = ({ work, count }) => (work === 'large writes' && count >= 4 ? 266 : 0);
+  const probe = await virtualProbe({ disk }, { durationS: 10 });
+  expect([probe.verdict, probe.longestSync, probe.traits.mayBeBurst]).toEqual(['pass', undefined, undefined]);
+  expect(modelFromProbe(probe, 'disk').limits[0].baselinePerS / MIB).toBeCloseTo(30, 0);
+});
+
+it('does not blame the host if a hypervisor stops the guest for each large write', async () => {
+  const disk = ({ work }) => (work === 'large writes' ? 266 : 0);
+  const probe = await virtualProbe({ disk, isBlocking: true }, { durationS: 10 });
+  expect(probe.checks.filter(({ verdict, isWarning }) => verdict !== 'pass' || isWarning)).toEqual([]);
+});
+
+it('says that a short transfer may be a burst', async () => {
+  const probe = await virtualProbe({}, { durationS: 10 });
+  expect(probe.traits).toMatchObject({ mayBeBurst: true, coldRead: { mayBeBurst: true } });
+  expect(capacityParts(probe)[0]).toContain('may be a burst');
+  expect(modelFromProbe(probe, 'disk').note).toContain('may be a burst');
+});
