@@ -151,7 +151,7 @@ const DATABASE_OPERATIONS: Readonly<Record<DatabaseSpec['work'], DatabaseOperati
     return { file, step };
   },
   'page reads': (context) => coldReads(context, PAGE_BYTES, (_, places) => context.random.below(places)),
-  'large reads': (context) => coldReads(context, MIB, (done, places) => done % places),
+  'large reads': (context, stepBytes) => coldReads(context, stepBytes, (done, places) => done % places),
 };
 
 declare const WebAssembly: { Memory: new (size: { initial: number }) => { buffer: ArrayBuffer } };
@@ -162,7 +162,7 @@ function coldReads(
   pickOffset: (done: number, places: number) => number,
 ): ReturnType<DatabaseOperation> {
   // Direct I/O needs a page-aligned buffer, and only WebAssembly memory guarantees one.
-  const into = new Uint8Array(new WebAssembly.Memory({ initial: MIB / 65_536 }).buffer, 0, bytes);
+  const into = new Uint8Array(new WebAssembly.Memory({ initial: Math.ceil(bytes / 65_536) }).buffer, 0, bytes);
   const file = files.database('read-uncached');
   const places = Math.max(1, Math.floor(file.sizeBytes() / bytes));
   return { file, step: (done) => timed(nowMs, () => file.read(into, pickOffset(done, places) * bytes)) };

@@ -63,10 +63,10 @@ export const REVOCATIONS = 3;
 export interface DatabaseSpec {
   readonly kind: 'database';
   readonly directory: string;
-  /** A step of `fill` and of `large reads` is one MiB. */
+  /** A step of `fill` is one MiB. */
   readonly work: 'fill' | 'scattered writes' | 'large writes' | 'page reads' | 'large reads';
   readonly steps: number;
-  /** The size of a step of `large writes`. */
+  /** The size of a step of `large writes` or `large reads`. */
   readonly stepMib?: number;
 }
 

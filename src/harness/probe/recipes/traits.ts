@@ -24,8 +24,8 @@ const MAX_TRIAL_S = 4;
 const LARGE_WRITES = 11;
 /** Long enough to use up a one-second burst allowance. The size limits the wear on a fast drive. */
 const SUSTAINED = { writeS: 3, readS: 2, maxMib: 2048 };
-/** Assumed: large enough that the fsync adds little, and far too short to look like a stall. */
-const WRITE_STEP = { maxMib: 8, maxMs: 200 };
+/** Assumed: large enough that latency adds little, and far too short to look like a stall. */
+const LARGE_STEP = { maxMib: 8, maxMs: 200 };
 export const TRAITS_BYTES = LARGE_WRITES * MIB;
 /** This size represents any database, because the pages of one commit are almost never adjacent in it. */
 export const DATABASE_FILE_BYTES = 64 * MIB;
@@ -72,6 +72,7 @@ export async function measureTraits(
     appending(SMALL_BYTES, IDLE_SYNCS, idleMs),
     // Enough writes to exceed the one-second burst allowance of common cloud volumes.
     databaseLoadSpec(context, database, 'scattered writes', 60),
+    // These only choose the step size for the throughput.
     { ...appending(MIB, LARGE_WRITES), isBulk: true },
   ]) {
     if (context.measureContext.signal?.aborted) return undefined;
@@ -83,10 +84,12 @@ export async function measureTraits(
   // Reads and writes often share an allowance, so each kind of read follows the writes that used it up.
   const pages = await measureReads(context, databaseLoadSpec(context, database, 'page reads', 2000), 1);
   context.stopCounting();
-  const writes = await measureLargeWrites(context, database, pilot);
+  const stepMib = Math.max(1, Math.min(LARGE_STEP.maxMib, Math.floor(LARGE_STEP.maxMs / pilot.judgedMs.mean!)));
+  const large = (work: DatabaseSpec['work']): LoadSpec =>
+    databaseLoadSpec(context, database, work, Math.floor(SUSTAINED.maxMib / stepMib), stepMib);
+  const writes = await context.measure('large writes', large('large writes'), trialOptions(SUSTAINED.writeS));
   if (!isComplete(writes)) return undefined;
-  const largeReads = databaseLoadSpec(context, database, 'large reads', SUSTAINED.maxMib);
-  const reads = pages && (await measureReads(context, largeReads, SUSTAINED.readS));
+  const reads = pages && (await measureReads(context, large('large reads'), SUSTAINED.readS));
   // A rate limit slows back-to-back fsyncs down, and power saving those after a rest.
   const smallMs = Math.min(busy.judgedMs.p50!, idle.judgedMs.p50!);
   // A difference of less than a tenth is noise.
@@ -114,13 +117,6 @@ export async function measureTraits(
 function relativeSpread(valuesMs: readonly number[]): number {
   const sorted = ascending(valuesMs.slice(Math.floor(valuesMs.length / 3)));
   return (nearestRank(sorted, 0.75) - nearestRank(sorted, 0.25)) / nearestRank(sorted, 0.5) || 0;
-}
-
-/** Overwrites the database file in steps whose size suits the time that one MiB took in `pilot`. */
-function measureLargeWrites(context: RecipeContext, database: string, pilot: Measurement): Promise<Measurement> {
-  const stepMib = Math.max(1, Math.min(WRITE_STEP.maxMib, Math.floor(WRITE_STEP.maxMs / pilot.judgedMs.mean!)));
-  const spec = databaseLoadSpec(context, database, 'large writes', Math.floor(SUSTAINED.maxMib / stepMib), stepMib);
-  return context.measure('large writes', spec, trialOptions(SUSTAINED.writeS));
 }
 
 /** Measures uncached reads. Returns undefined if aborted, or if the filesystem rejects or ignores direct I/O. */
