@@ -83,8 +83,8 @@ export function disksUnder(top: BlockDevice): BlockDevice[] {
   return [...new Map(disks.map((disk) => [disk.name, disk])).values()];
 }
 
-/** The I/Os that a small write takes. With parity, the old data and parity are read first. Source: md(4); RAID 10 has two copies by default. */
-const RAID_COPIES: Readonly<Record<string, number>> = { raid4: 4, raid5: 4, raid6: 6, raid10: 2 };
+/** The disk writes that a small write takes: the data, plus each parity block or copy. Source: md(4); RAID 10 has two copies by default. */
+const RAID_COPIES: Readonly<Record<string, number>> = { raid4: 2, raid5: 2, raid6: 3, raid10: 2 };
 
 /** How many times the disks' counters together count a write: once for a stripe, and once per leg for a mirror. */
 export function countCopies({ kind, label = '', below }: BlockDevice): number {
@@ -93,6 +93,11 @@ export function countCopies({ kind, label = '', below }: BlockDevice): number {
   const images = below.filter((layer) => /_[rm]image_\d+$/.test(layer.label ?? '')).length;
   const own = kind === 'md' ? (label === 'raid1' ? below.length : RAID_COPIES[label]) : images;
   return (own || 1) * Math.max(1, ...each);
+}
+
+/** A parity RAID reads the old data and parity before it overwrites them. */
+export function hasParity({ kind, label = '', below }: BlockDevice): boolean {
+  return (kind === 'md' && /^raid[456]$/.test(label)) || below.some(hasParity);
 }
 
 /** All layers from top to bottom, without duplicates. */

@@ -21,6 +21,8 @@ interface WatchedDisk {
   readonly names: readonly string[];
   /** How many times the counters of these disks count each write. */
   readonly copies?: number | undefined;
+  /** Each write to these disks can need a read of the same size. */
+  readonly hasParity?: boolean | undefined;
   /** The processes whose writes belong on the disk: the probe, and then a running etcd. */
   readonly ownPids: readonly number[];
   readonly mount?: Pick<Mount, 'filesystem' | 'options'> | undefined;
@@ -41,7 +43,7 @@ const MAX_SAMPLES = 3600;
 export function watchDisk(
   tree: Tree,
   clock: Clock,
-  { path, names, copies = 1, ownPids, mount }: WatchedDisk,
+  { path, names, copies = 1, hasParity, ownPids, mount }: WatchedDisk,
 ): DiskWatch {
   const isInPlace = IN_PLACE.filesystems.includes(mount?.filesystem ?? '') && !mount?.options.includes('data=journal');
   let syncs = 0;
@@ -65,7 +67,9 @@ export function watchDisk(
   const sample = (): void => {
     const after = read();
     const { writes = 0, flushes = 0, writtenBytes = 0, readBytes = 0 } = countersBetween(before.disk, after.disk) ?? {};
-    const unexplainedBytes = (writtenBytes + readBytes) / copies - (after.ownBytes - before.ownBytes);
+    // One disk serves each read, even in a mirror.
+    const requestedReadBytes = Math.max(0, readBytes - (hasParity ? writtenBytes : 0));
+    const unexplainedBytes = writtenBytes / copies + requestedReadBytes - (after.ownBytes - before.ownBytes);
     // The kernel counts most flushes as writes too, but rate limits do not.
     const counted = { writes: Math.max(0, writes - flushes) / copies, writtenBytes: writtenBytes / copies };
     samples.push({

@@ -1,6 +1,6 @@
 /** Watches the host and the disk's other users while a probe runs. */
 import type { Clock } from '../../common/base/clock.ts';
-import { countCopies } from '../host/block-devices.ts';
+import { countCopies, hasParity } from '../host/block-devices.ts';
 import type { Tree } from '../host/index.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import type { Window } from '../judge/disk/windows.ts';
@@ -44,6 +44,7 @@ export async function watchSurroundings(
     path,
     names: facts.disks.map(({ name }) => name),
     copies: facts.device && countCopies(facts.device),
+    hasParity: facts.device && hasParity(facts.device),
     ownPids,
     mount: facts.mount,
   });

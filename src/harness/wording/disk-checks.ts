@@ -180,7 +180,8 @@ export function remedyText(code: string, { durationFlag = '--duration', hasLinks
     'dedicated-cpus': 'Run etcd on an instance with dedicated CPUs.',
     'free-cpus': MORE_CPUS,
     'find-pauses': FIND_PAUSES,
-    'no-power-saving': 'Disable power saving on the disk, or use another disk.',
+    'no-power-saving':
+      'Disable power saving on the disk, or use another disk. For NVMe, boot with nvme_core.default_ps_max_latency_us=0.',
     'probe-longer': `For a conclusive result, probe for longer: ${durationFlag} ${WINDOW_S / 60}m`,
     'higher-rate': 'For a conclusive result, probe at a higher rate.',
     'measure-speed': `To measure IOPS and throughput, probe for longer: ${durationFlag} 60s`,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { countCopies } from '../../../src/harness/host/block-devices.ts';
+import { countCopies, hasParity } from '../../../src/harness/host/block-devices.ts';
 import { watchDisk } from '../../../src/harness/probe/disk-watch.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 
@@ -7,12 +7,12 @@ const MIB = 2 ** 20;
 const MOUNTS = '20 1 0:40 / / rw - tmpfs tmpfs rw\n21 20 0:41 / /data rw - zfs pool rw\n';
 
 /** One second in which the disk and each process write these MiB. The first process is the probe. Large folios have doubled each process's count. */
-function activityOf(diskMiB, processes, disk = {}) {
+function activityOf(diskMiB, processes, disk = {}, readMiB = 0) {
   let elapsedS = 0;
   const snapshot = () => {
     const files = {
       '/proc/self/mountinfo': MOUNTS,
-      '/proc/diskstats': `8 0 sda 0 0 0 0 0 0 ${elapsedS * diskMiB * 2048} 0 0 0`,
+      '/proc/diskstats': `8 0 sda 0 0 ${elapsedS * readMiB * 2048} 0 0 0 ${elapsedS * diskMiB * 2048} 0 0 0`,
     };
     const links = {};
     for (const [i, [command, mib, mountId = 21, flags = '01']] of processes.entries()) {
@@ -75,6 +75,8 @@ it('names a writer on this disk behind ten larger ones on another', () => {
 it.each([
   ['md', 'raid0', 'sda', 1],
   ['md', 'raid1', 'sda', 4],
+  ['md', 'raid5', 'sda', 2],
+  ['md', 'raid6', 'sda', 3],
   ['md', 'raid10', 'sda', 2],
   ['lvm', 'vg-striped', 'sda', 1],
   ['lvm', 'vg-mirror', 'vg-mirror_rimage_0', 4],
@@ -84,4 +86,14 @@ it.each([
     below: [{ kind, label, below: Array(4).fill({ label: leg, below: [] }) }],
   });
   expect(activityOf(factor * (64 + 15), [['probe', 5]], { copies })[0]).toBe(64);
+});
+
+it.each([
+  ['raid1', 60, 64],
+  ['raid5', 30, 30 + 64],
+  ['raid6', 45, 45 + 64],
+])('sees a neighbor that reads 64 MiB/s from a %s', (label, writtenMiB, readMiB) => {
+  const device = { kind: 'md', label, below: Array(4).fill({ below: [] }) };
+  const disk = { copies: countCopies(device), hasParity: hasParity(device) };
+  expect(activityOf(writtenMiB, [['probe', 5]], disk, readMiB)[0]).toBe(64);
 });

@@ -2,6 +2,7 @@
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { describeKey } from '../../cluster/resource-counts.ts';
 import { detectDistribution, type DistributionId } from '../../host/distributions.ts';
+import { MIN_SLOW_OPERATION_MS } from '../../judge/diagnosis/slow-operations.ts';
 import type { EventKind, LogEvent, StartFailure } from '../../results/diagnosis/events.ts';
 import { flagValues } from '../../results/run/member-flags.ts';
 import { asString } from './fields.ts';
@@ -72,6 +73,14 @@ const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
   [/message exceeded backend quota/, 'no-space'],
   [/hash mismatch|found different hash values|hashes must match|snap file is corrupt/, 'corrupt'],
   [/^finished defragmenting directory/, ({ fields }) => ({ kind: 'defragment', ms: parseDurationMs(fields['took']) })],
+  [/^finished scheduled compaction(?: at \d+ \(took ([^\s)]+)\))?/, ifSlow('compaction')],
+  [/^opened backend db/, ifSlow('database-open')],
+  [
+    /^db file is flocked by another process|loading backend file is taking >10 seconds/,
+    () => ({ kind: 'database-opening', ms: 10_000 }),
+  ],
+  [/^receiving database snapshot/, 'snapshot-receiving'],
+  [/^(?:successfully )?received and saved database snapshot(?:.{0,200} took: ([^\s\]]+)\])?/, receivedSnapshot],
   [
     /prober found high clock drift|clock difference against peer \w+ is too high \[(\S+)/,
     (entry, [, drift]) => ({
@@ -142,6 +151,19 @@ export function classifyEntry(whole: Entry): LogEvent | undefined {
       ? /fail|error|cannot|timed out|rejected c|overloaded|too long/i.test(text)
       : !'indt'.includes(level);
   return isWarning && !HARMLESS.some((pattern) => pattern.test(text)) ? { kind: 'warning', text } : undefined;
+}
+
+function ifSlow(kind: EventKind): Classifier {
+  return ({ fields }, [, took]) => {
+    const ms = parseDurationMs(fields['took'] ?? took) ?? 0;
+    return ms >= MIN_SLOW_OPERATION_MS ? { kind, ms } : undefined;
+  };
+}
+
+function receivedSnapshot({ fields }: Entry, [, took]: RegExpExecArray): LogEvent {
+  const bytes = fields['incoming-snapshot-size-bytes'];
+  const ms = parseDurationMs(fields['download-took'] ?? took);
+  return { kind: 'snapshot', ms, bytes: typeof bytes === 'number' ? bytes : undefined };
 }
 
 /** etcd logs the variables that it uses, and from 3.5 its arguments. With a configuration file, it ignores the other arguments. */

@@ -19,6 +19,7 @@ import { longestMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
 import { commitWarning } from './member-disk.ts';
 import { skipsFsyncs } from './skipped-fsyncs.ts';
 import { slowCalls, type SlowCalls } from './slow-calls.ts';
+import { findSlowOperation, type SlowOperation } from './slow-operations.ts';
 import { lastStop } from './stops.ts';
 import { successfulStarts } from './waits.ts';
 import type { Gap, MemberSample } from '../../results/diagnosis/timeline.ts';
@@ -27,7 +28,10 @@ import type { Gap, MemberSample } from '../../results/diagnosis/timeline.ts';
 export type Remedy = (typeof HINTS)[number][1] | 'whole-log' | 'add-metrics' | 'add-logs' | 'watch-there';
 export type Counter = (typeof HOURLY_LIMITS)[number][0];
 
-type Unexplained<Id extends string, Figures> = ClusterFinding<Id, Figures & { remedies: Remedy[] }>;
+type Unexplained<Id extends string, Figures> = ClusterFinding<
+  Id,
+  Figures & { remedies: Remedy[]; operation?: SlowOperation | undefined }
+>;
 
 type MissingData =
   | ClusterFinding<'gap', { gap: Gap; starts: readonly MemberEvent[] }>
@@ -175,8 +179,8 @@ function unexplainedChanges(context: DiagnosisContext): InconclusiveFinding | un
   const isSinceStart = context.changes.length === 0;
   if (isSinceStart && earlier?.isTooOften !== true) return undefined;
   const count = isSinceStart ? earlier!.count : context.changes.length;
-  const remedies = unexplainedEvents(context)?.remedies ?? missingSources(context);
-  return { id: 'unexplained-changes', cause, count, isSinceStart, remedies };
+  const { remedies = missingSources(context), operation } = unexplainedEvents(context) ?? {};
+  return { id: 'unexplained-changes', cause, count, isSinceStart, remedies, operation };
 }
 
 /** Maps event kinds and details to next steps, for problems that match no cause. */
@@ -206,7 +210,10 @@ export function unexplainedEvents(context: DiagnosisContext): UnexplainedEvents 
   const hint = HINTS.find(([code]) =>
     events.some((event) => (code === 'clock-drift' ? event.kind === code : hasDetail(event, code))),
   );
-  const remedies = [...(hint ? [hint[1]] : []), ...missingSources(context)];
+  const operation = findSlowOperation(events, kind, found);
+  // A start that waits for an operation does not wait for quorum.
+  const sources = missingSources(context).map((source) => (operation && source === 'whole-log' ? 'add-logs' : source));
+  const remedies = [...(hint ? [hint[1]] : []), ...sources];
   const on = found.map(({ member }) => member);
   return {
     id: 'unexplained-events',
@@ -216,6 +223,7 @@ export function unexplainedEvents(context: DiagnosisContext): UnexplainedEvents 
     on,
     worst: longestEvent(found)!,
     remedies,
+    operation,
   };
 }
 

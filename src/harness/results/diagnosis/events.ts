@@ -39,7 +39,8 @@ export type ProblemKind = keyof typeof PROBLEM_LABELS;
  * file, with the time for which the journal continues. `launch`: k3s or RKE2 begins its startup. `waiting`, `ready`:
  * k3s, RKE2 or Talos is waiting for something, or has it. `state-end`: the last Talos line, up to which the last state
  * holds. `cache-check`: a fast large read that kube-apiserver sends by itself. `election-timeout`: the value that a member
- * logs at its start. `fsync-off`: a member starts with --unsafe-no-fsync.
+ * logs at its start. `fsync-off`: a member starts with --unsafe-no-fsync. `compaction`, `database-open`, `snapshot`: the
+ * end of that operation. `database-opening`, `snapshot-receiving`: the operation is under way.
  */
 type OrdinaryKind =
   | 'start'
@@ -58,6 +59,11 @@ type OrdinaryKind =
   | 'peer-up'
   | 'alarm-cleared'
   | 'cache-check'
+  | 'compaction'
+  | 'database-opening'
+  | 'database-open'
+  | 'snapshot-receiving'
+  | 'snapshot'
   | 'defragment';
 export type EventKind = ProblemKind | OrdinaryKind | 'election';
 

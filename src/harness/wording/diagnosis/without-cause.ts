@@ -1,6 +1,7 @@
 /** The text of a diagnosis that found no cause: the cluster is healthy, or the result is inconclusive. */
 import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { UnresponsiveMember } from '../../judge/diagnosis/causes/absence.ts';
+import type { SlowOperation } from '../../judge/diagnosis/slow-operations.ts';
 import type { Counter, Healthy, NoCause, Remedy, UnexplainedEvents } from '../../judge/diagnosis/without-cause.ts';
 import { type MemberEvent, filterByKind, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
 import type { Answer } from '../../results/diagnosis/schema.ts';
@@ -20,6 +21,7 @@ import {
   syncTexts,
   timesText,
 } from './phrases.ts';
+import { slowOperationWords } from './slow-operations.ts';
 
 /** The first sentence is the headline. */
 type Words = Pick<Answer, 'evidence' | 'steps'> & { readonly sentences: readonly string[] };
@@ -114,19 +116,20 @@ const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
       `Measure the peer RTT from ${member}: ${distributionText('roundTrips', timeline)}`,
     ],
   }),
-  'unexplained-changes': ({ count, isSinceStart, remedies }, context) =>
+  'unexplained-changes': ({ count, isSinceStart, remedies, operation }, context) =>
     unexplained(
       isSinceStart
         ? `Inconclusive: the leader has changed ${timesText(count)} since the members started.`
         : `Inconclusive: the leader changed ${timesText(count)} in ${spanText(context.timeline)}.`,
       remedies,
       context,
+      operation,
     ),
-  'unexplained-events': ({ on, kind, count, worst, remedies }, context) => {
+  'unexplained-events': ({ on, kind, count, worst, remedies, operation }, context) => {
     const max = worst.ms ? ` (max ${formatMs(worst.ms)})` : '';
     const text = `Inconclusive: ${namesText(on)} had ${pluralize(count, PROBLEM_LABELS[kind])}${max} in ${spanText(context.timeline)}.`;
     const evidence = nonEmptyTexts([worst.text !== undefined && quoteText(context.timeline, worst)]);
-    return { ...unexplained(text, remedies, context), evidence };
+    return { ...unexplained(text, remedies, context, operation), evidence };
   },
   'no-leader': ({ on, remedies }, context) =>
     unexplained(`Inconclusive: ${on} had no leader in its last sample.`, remedies, context),
@@ -177,9 +180,15 @@ function errorText({ endpoint, error }: UnresponsiveMember): string {
   return `${endpoint}: ${error}`;
 }
 
-function unexplained(finding: string, remedies: readonly Remedy[], context: DiagnosisContext): Words {
+function unexplained(
+  finding: string,
+  remedies: readonly Remedy[],
+  context: DiagnosisContext,
+  operation?: SlowOperation,
+): Words {
+  const shown = operation ? slowOperationWords(operation) : { sentences: ['The data does not show why.'], steps: [] };
   const steps = remedies.map((remedy) => remedyText(remedy, context));
-  return { sentences: [finding, 'The data does not show why.'], evidence: syncTexts(context), steps };
+  return { sentences: [finding, ...shown.sentences], evidence: syncTexts(context), steps: [...shown.steps, ...steps] };
 }
 
 function healthy(found: Healthy, context: DiagnosisContext): Words {
