@@ -10,6 +10,7 @@ import { checkText, doubtText, remedyText, toStoredCheck } from '../wording/disk
 import { causeText, causeRemedyText } from '../wording/probe-causes.ts';
 import { nextAfterMiss, nextAfterPass, notMeasuredText, toStoredWarnings } from '../wording/probe.ts';
 import { joinSentences } from '../wording/sentences.ts';
+import { withMaintenance } from './maintenance.ts';
 
 export function probeResult(measured: MeasuredProbe): Probe {
   const { document, observations, duration } = measured;
@@ -29,7 +30,7 @@ export function probeResult(measured: MeasuredProbe): Probe {
       ? [{ code: 'stall', text: `${checkText(uncounted)}. The fio recipes report stalls but do not fail on them.` }]
       : []),
   ];
-  return {
+  return withMaintenance({
     ...document,
     verdict,
     ...partVerdicts(checks),
@@ -42,7 +43,7 @@ export function probeResult(measured: MeasuredProbe): Probe {
       next: verdict === 'pass' ? nextAfterPass(checks, judged, measured) : nextAfterMiss(checks),
     }),
     warnings: warnings.map((warning) => (warning.code === doubt ? { ...warning, rulesOutVerdict: true } : warning)),
-  };
+  });
 }
 
 /** The cause has the remedy's figures, unless saturated CPUs must be ruled out first. */

@@ -44,6 +44,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
   };
   const { plan, isStrict, isStrictHost, durationS: givenS, durationFlag: flag = '--duration' } = parts.options;
   const database = parts.options.database ?? rest.database;
+  const { plannedDatabase: planned } = parts.options;
   const sizing = database && (parts.options.sizing ?? sizeDatabase(database.sizeBytes, false));
   const isLikeFio = parts.recipe.fioFlags !== undefined;
   const windows = collectWindows(result, isLikeFio);
@@ -60,7 +61,12 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     ...clusterField(cluster, main.syncMs.p50),
     ...(plan?.minimum && { plan: { ...plan, minimum: plan.minimum } }),
     ...(sizing && {
-      database: { ...database, advisedQuotaBytes: sizing.quotaBytes, roomBytes: parts.roomBytes },
+      database: {
+        ...database,
+        advisedQuotaBytes: sizing.quotaBytes,
+        roomBytes: parts.roomBytes,
+        ...(planned && { planned }),
+      },
       sizing,
     }),
     ...(isStrict && { isStrict }),

@@ -20,6 +20,7 @@ import { LIVE_RATE_PER_S } from './recipes/member.ts';
 import type { Recipe, RecipeOptions } from './recipes/recipe.ts';
 import { assertOwnMount } from './own-mount.ts';
 import { probedDirectory } from './scratch.ts';
+import type { PlannedDatabase } from '../results/run/maintenance.ts';
 
 export interface ProbeOptions extends RecipeOptions {
   /** The directory for etcd's data. If it does not exist yet, its nearest existing parent is probed. */
@@ -34,6 +35,7 @@ export interface ProbeOptions extends RecipeOptions {
   readonly cluster?: StatedCluster;
   /** The database size; by default estimated from the workload. */
   readonly database?: Probe['database'] | undefined;
+  readonly plannedDatabase?: PlannedDatabase | undefined;
   /** What the free space is checked against. By default the sizing of an unmeasured Kubernetes cluster. */
   readonly sizing?: Sizing | undefined;
   /** Competing I/O to run beside the `member` recipe's workload. */

@@ -71,6 +71,8 @@ export interface ClusterState extends Directories {
   readonly isDistributionGuessed?: boolean;
   /** A linearizable read succeeded, even if some members are unreachable from this host. */
   readonly hasQuorum?: boolean;
+  /** The number of keys. Undefined if this client may not count them. */
+  readonly keys?: number | undefined;
   readonly given?: Overrides;
 }
 
@@ -107,8 +109,8 @@ export async function readCluster(
   given: Overrides = {},
 ): Promise<ClusterState> {
   try {
-    const { members, hint, hasQuorum } = await queryCluster({ ...connection, ...LONG_TIMEOUTS });
-    return { ...buildClusterState(members, settings, given, hint), hasQuorum };
+    const { members, hint, ...found } = await queryCluster({ ...connection, ...LONG_TIMEOUTS });
+    return { ...buildClusterState(members, settings, given, hint), ...found };
   } catch (error) {
     if (error instanceof NonMemberError) throw error;
     const members = await leaderlessMembers(connection, hostTree(), given.dataDirectory);
@@ -122,7 +124,12 @@ export async function readCluster(
 
 async function queryCluster(
   connection: ControlOptions,
-): Promise<{ members: ClusterMember[]; hint: DistributionId | undefined; hasQuorum: boolean }> {
+): Promise<{
+  members: ClusterMember[];
+  hint: DistributionId | undefined;
+  hasQuorum: boolean;
+  keys: number | undefined;
+}> {
   return withControl(connection, async (named) => {
     const listed = await listMembers(named);
     const members = await Promise.all(
@@ -138,14 +145,17 @@ async function queryCluster(
       }),
     );
     const key = DEFAULT_KEY_PREFIXES.openshift;
-    const keys = await named
-      .range({ key, rangeEnd: `${key}\xff`, countOnly: true, serializable: true })
-      .catch(() => undefined);
+    const countKeys = (from: string, rangeEnd: string): Promise<number | undefined> =>
+      named.range({ key: from, rangeEnd, countOnly: true, serializable: true }).then(
+        ({ count }) => count,
+        () => undefined,
+      );
+    const [openshiftKeys, keys] = await Promise.all([countKeys(key, `${key}\xff`), countKeys('\0', '\0')]);
     const hasQuorum = await named.range({ key, countOnly: true }, { timeoutMs: READ_TIMEOUT_MS }).then(
       () => true,
       () => false,
     );
-    return { members, hasQuorum, hint: keys?.count ? 'openshift' : undefined };
+    return { members, hasQuorum, keys, hint: openshiftKeys ? 'openshift' : undefined };
   });
 }
 

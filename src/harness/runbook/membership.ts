@@ -23,6 +23,7 @@ import {
   type Procedure,
   type Step,
 } from './steps.ts';
+import { ASSUMED_SPEED_TEXT, durationText, memberDatabase } from './durations.ts';
 
 /** Learners that are waiting to be started or promoted. */
 function pendingLearners({ members }: ClusterState): ClusterMember[] {
@@ -158,6 +159,10 @@ function additionSteps(
     );
   }
   const known = others.flatMap(({ name, peerUrls }) => peerUrls.map((peerUrl) => ({ name, peerUrl })));
+  const leader = cluster.members.find(({ status }) => status?.isLeader);
+  const catchUp = leader
+    ? [`Catching up takes ${durationText('catchUpS', memberDatabase(leader, cluster))}.`, ASSUMED_SPEED_TEXT]
+    : [];
   const steps = ordered.flatMap((member, i): Step[] => {
     const before = [...known, ...ordered.slice(0, i)];
     if (before.some(({ name, peerUrl }) => name === member.name || peerUrl === member.peerUrl)) {
@@ -187,7 +192,7 @@ function additionSteps(
     };
     const promote: Step = {
       title: `Promote ${member.name} to a voting member`,
-      note: 'If the learner is still not in sync when the retries end, run this command again.',
+      note: [...catchUp, 'If the learner is still not in sync when the retries end, run this command again.'].join(' '),
       lines: [withRetries(ctl(at, `member promote ${id}`))],
       action: { kind: 'promote', member },
     };

@@ -18,6 +18,7 @@ import {
   type Snapshot,
   type Step,
 } from './steps.ts';
+import { ASSUMED_SPEED_TEXT, durationText } from './durations.ts';
 
 interface Survivor {
   readonly survivor: ClusterMember;
@@ -189,6 +190,11 @@ export function restore(
   return {
     about: [
       ...describeRestoreImpact(cluster, snapshot),
+      ...(snapshot?.fileBytes
+        ? [
+            `Restoring takes ${durationText('restoreS', { fileBytes: snapshot.fileBytes })} per member. ${ASSUMED_SPEED_TEXT}`,
+          ]
+        : []),
       lacksEtcdutl
         ? 'etcd 3.4 cannot bump the revision, so client caches will be stale. Restart all clients afterward, including kubelets and controllers.'
         : `${bumpNote} If etcdutl is missing or lacks --bump-revision, get it from the latest patch release of your etcd version.`,

@@ -1,6 +1,6 @@
 /** The runbooks that free space. */
 import { DISTRIBUTIONS } from '../host/distributions.ts';
-import { formatBytes, formatCount, formatSeconds } from '../results/run/index.ts';
+import { formatBytes, formatCount } from '../results/run/index.ts';
 import { leaderLast, latestRevision, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import {
   ctl,
@@ -15,23 +15,14 @@ import {
   type Step,
 } from './steps.ts';
 import { etcdctlCommand, etcdmarkCommand } from '../results/commands.ts';
+import { ASSUMED_SPEED_TEXT, durationText, memberDatabase } from './durations.ts';
 
-/** Seconds per GiB in use. Source: 3.7 s/GB (etcd#20952) and 2 to 2.7 s/GB (gardener/etcd-backup-restore#1052), measured by others. */
-const DEFRAG_S_PER_GIB = { low: 2, high: 4 };
-const GIB = 1_073_741_824;
-
-function pauseText({ status }: ClusterMember): string {
-  const gib = (status?.inUseBytes ?? 0) / GIB;
-  const [low, high] = [gib * DEFRAG_S_PER_GIB.low, gib * DEFRAG_S_PER_GIB.high];
-  // Below one second, the disk and the host's load matter more than the size.
-  return high < 1 ? 'up to a second' : `about ${formatSeconds(low)} to ${formatSeconds(high)}`;
-}
-
-function defragmentSteps(members: readonly ClusterMember[], isFull: boolean): Step[] {
+function defragmentSteps(members: readonly ClusterMember[], cluster: ClusterState): Step[] {
+  const isFull = hasAlarm(cluster, 'NOSPACE');
   // `endpoint health` fails for every member during an alarm.
   const check = ctl(endpointsOf(members), isFull ? 'endpoint status' : 'endpoint health');
   return leaderLast(members).map((member) => ({
-    title: `Defragment ${member.name}${member.status?.isLeader === true ? ' (leader)' : ''}, which blocks it for ${pauseText(member)}`,
+    title: `Defragment ${member.name}${member.status?.isLeader === true ? ' (leader)' : ''}, which blocks it for ${durationText('defragmentS', memberDatabase(member, cluster))}`,
     lines: [`${check} && ${ctl(member.endpoint, 'defrag --command-timeout=10m')}`],
     action: { kind: 'defragment', member },
   }));
@@ -72,6 +63,7 @@ export function recoverSpace(cluster: ClusterState): Procedure {
         ? 'The database is full, and etcd is rejecting writes.'
         : 'No NOSPACE alarm is active, but these steps still free space.',
       `Compaction deletes the history before revision ${revision}. Current values are kept. Watches that are behind must restart.`,
+      ASSUMED_SPEED_TEXT,
       ...(isFull ? raiseQuotaTexts(cluster) : []),
     ],
     steps: [
@@ -84,7 +76,7 @@ export function recoverSpace(cluster: ClusterState): Procedure {
         ],
         action: { kind: 'compact' },
       },
-      ...defragmentSteps(members, isFull),
+      ...defragmentSteps(members, cluster),
       {
         title: 'Disarm the alarm',
         note: 'etcdctl disarms all alarms at once, so this command does nothing while a CORRUPT alarm is active.',
@@ -106,11 +98,12 @@ export function defragment(cluster: ClusterState): Procedure {
     about: [
       `Reclaims ${free.join(', ')}.`,
       'Defragmentation blocks a member, so members are defragmented one at a time, with the leader last.',
+      ASSUMED_SPEED_TEXT,
     ],
     steps: [
       shellSetupStep(cluster),
       statusCheckStep(members),
-      ...defragmentSteps(members, isFull),
+      ...defragmentSteps(members, cluster),
       ...(isFull ? [] : [writeCheckStep(members)]),
     ],
   };

@@ -38,6 +38,8 @@ export interface Snapshot {
   readonly path: string;
   /** The revision that a restore recovers to. */
   readonly revision: number;
+  /** The size after unpacking. */
+  readonly fileBytes?: number;
   readonly isPacked?: boolean;
   readonly lacksChecksum?: boolean;
 }

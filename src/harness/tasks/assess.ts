@@ -38,6 +38,7 @@ import {
   type ClusterArguments,
   WORKLOAD_FLAGS,
 } from './your-cluster.ts';
+import { withMemoryWarning } from '../assemble/maintenance.ts';
 
 /** The workloads that stress a control plane most: a release rollout, an event flood, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
@@ -287,7 +288,7 @@ function defaultMemberCount(
     : undefined;
 }
 
-function probe(
+async function probe(
   options: KneeOptions,
   seed: number,
   step: Step,
@@ -295,7 +296,7 @@ function probe(
   onPartial?: Listeners['onPartial'],
 ): Promise<Probe> {
   const { clock, signal, progress } = context;
-  return (options.searchS === undefined ? runProbe : runProbeWithKnee)(options, {
+  const result = await (options.searchS === undefined ? runProbe : runProbeWithKnee)(options, {
     ...context.measurers?.probe?.(),
     clock,
     random: seededRandom(seed),
@@ -304,4 +305,5 @@ function probe(
     onSync: context.liveMetrics?.addSync,
     onProgress: (state) => reportProbeProgress(progress, step, 'disk', state),
   });
+  return withMemoryWarning(result, hostFacts());
 }

@@ -38,6 +38,7 @@ import { PEER_OPTIONS } from './target-options.ts';
 import { withDefaults, WORKLOAD_FLAGS, CLUSTER_FLAGS } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { resolveConflicts } from './conflicts.ts';
+import { withMemoryWarning } from '../assemble/maintenance.ts';
 
 const BUDGET_NAMES = Object.values(WAL_BUDGETS)
   .map(({ name, p99Ms }) => `${name} (${p99Ms} ms)`)
@@ -172,7 +173,7 @@ export async function probeTask(
   const completed = (result: Probe): Probe => {
     const command = formatCommandLine(context.argv);
     const environment = collectEnvironment(context.version, args.label);
-    const probe = withHeadline(withPeers({ ...result, command, environment }, peers));
+    const probe = withHeadline(withPeers({ ...withMemoryWarning(result, environment), command, environment }, peers));
     const fault = schemaWarning(probe);
     if (fault === undefined) return probe;
     return { ...probe, warnings: [...probe.warnings, fault] };

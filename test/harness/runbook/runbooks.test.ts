@@ -57,7 +57,8 @@ describe('a runbook', () => {
     expect(text).toContain('compact --physical 4711');
     const order = [...text.matchAll(/--endpoints=https:\/\/10\.0\.0\.(\d):2379 defrag/g)].map(([, i]) => i);
     expect(order).toEqual(['2', '3', '1']);
-    expect(text).toContain('which blocks it for about 2 s to 4 s');
+    expect(text).toContain('which blocks it for about 12 s');
+    expect(text).toContain('assume 125 MiB/s');
     expect(text).toContain(`export ETCDCTL_CACERT=${PKI}/ca.crt`);
   });
 

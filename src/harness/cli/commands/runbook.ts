@@ -226,6 +226,7 @@ async function readBackup(path: string, unpacked: string): Promise<Backup> {
       return {
         path,
         revision,
+        fileBytes: file.sizeBytes(),
         isPacked: unpacked !== path,
         lacksChecksum: isChecksumValid === undefined,
         members: storedMembers(bolt),

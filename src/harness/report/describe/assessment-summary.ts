@@ -19,6 +19,7 @@ import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, teste
 import { conditionsText, workloadName, OUTCOMES } from './run-answer.ts';
 import { type Advice, sizingWarnings } from './settings.ts';
 import { waiverNote, workloadNotes, workloadRow } from './workload-rows.ts';
+import { maintenanceNote } from './maintenance.ts';
 
 export function assessmentSummary(
   { verdict, runs, disk, decision = assessmentDecision(runs) }: ResultOf<'assessment'>,
@@ -45,7 +46,7 @@ export function assessmentSummary(
     ...waiverNote(runs),
     ...undersizedWorkloads(runs),
     ...sizingWarnings(advice),
-    ...(probe ? [...probeNotes(probe), ...rowNotes(probe)] : []),
+    ...(probe ? [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe)] : []),
     ...settled.flatMap((text) => (text ? { text } : [])),
   ];
   const tested = joined(

@@ -65,6 +65,9 @@ import { latencyCells } from './run-figures.ts';
 import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
 import { verifyResultRow } from './verify-row.ts';
+import { maintenanceSection } from './maintenance.ts';
+import { estimateMaintenance } from '../../assemble/maintenance.ts';
+import { ASSUMED_DISK } from '../../judge/maintenance.ts';
 
 export function describeAssessment(result: ResultOf<'assessment'>, options: ReportOptions): Blocks {
   const { links = [], summary } = options;
@@ -101,6 +104,8 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
     });
     return [summaryBlock, section('Request latency', table(latencyTable(runs)))];
   }
+  const { sizing } = advice;
+  const unprobed = sizing && estimateMaintenance({ database: { fileBytes: sizing.databaseBytes }, disk: ASSUMED_DISK });
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [
     { text: run.profile.name, href: plan ? `#${runAnchor(i)}` : links[i] },
@@ -129,6 +134,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
     probe?.verdict === 'fail' && diskSection(probe),
     settingsSection(advice),
     probe && probe.verdict !== 'fail' && diskSection(probe),
+    maintenanceSection(probe ? probe.maintenance : unprobed, sizing ?? probe?.sizing),
     sectionWithId(
       'workloads',
       'Workloads',
@@ -208,7 +214,7 @@ function findingsNotInSummary(findings: readonly Finding[], verdict: Verdict, pr
   const shownCodes =
     probe?.warnings.filter(({ rulesOutVerdict }) => rulesOutVerdict).map(({ code }) => `disk-${code}`) ?? [];
   return findings
-    .filter(({ code }) => code !== 'disk-hiccups')
+    .filter(({ code }) => !['disk-hiccups', 'disk-slow-restart', 'disk-low-memory'].includes(code))
     .filter(
       ({ code, severity }) =>
         !isUndecided || !(shownCodes.includes(code) || (code.startsWith('disk-') && severity === 'unknown')),

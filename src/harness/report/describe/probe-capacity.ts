@@ -4,7 +4,6 @@ import {
   formatCount,
   formatMs,
   formatNumber,
-  formatSeconds,
   formatPercent,
   type Probe,
 } from '../../results/run/index.ts';
@@ -15,10 +14,10 @@ export function capacityFacts(probe: Probe): Blocks {
   const { traits, compaction, database, wear, load } = probe;
   return facts([
     ['Write performance', speedText(traits)],
+    ['Uncached reads', traits?.coldRead && coldReadText(traits.coldRead)],
     ['Compaction time', compaction && compactionText(compaction)],
     ['p99 during compaction', compaction && compactionLatencyText(compaction)],
     ['Simulated database', database && databaseText(database, load?.name)],
-    ['Cold database read', traits?.coldRead && database && coldReadText(traits.coldRead, database.sizeBytes)],
     ['Drive wear', wear && wearText(wear)],
   ]);
 }
@@ -48,9 +47,8 @@ function databaseText(
   return joined([size, roomBytes !== undefined && `${formatBytes(roomBytes)} available`], ', ');
 }
 
-function coldReadText(speed: NonNullable<NonNullable<Probe['traits']>['coldRead']>, sizeBytes: number): string {
-  const took = (bytesPerS: number): string => formatSeconds(roughly(sizeBytes / bytesPerS));
-  return `${took(speed.bytesPerS)} at startup, ${took(speed.pagewiseBytesPerS)} after page cache eviction`;
+function coldReadText(speed: NonNullable<NonNullable<Probe['traits']>['coldRead']>): string {
+  return `${formatBytes(speed.bytesPerS)}/s sequentially, ${formatBytes(speed.pagewiseBytesPerS)}/s page by page`;
 }
 
 function wearText({ bytesPerYear, enduranceBytes }: NonNullable<Probe['wear']>): string {

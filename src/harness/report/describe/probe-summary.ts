@@ -26,6 +26,7 @@ import { budgetOf, checkMark, isFioTest, isRemark, neighbourText, p99Name, perio
 import { hostProblem, quietCallsNote } from './probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
 import { recipeView } from './probe-recipes.ts';
+import { maintenanceNote } from './maintenance.ts';
 
 export function probeSummary(
   probe: Probe,
@@ -34,7 +35,7 @@ export function probeSummary(
     verdict: probe.verdict,
     ...probeHeadline(probe),
     groups: checkGroups(probeRowsByGroup(probe)),
-    notes: [...probeNotes(probe), ...rowNotes(probe)],
+    notes: [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe)],
     next: nextLines(probe.verdict, testedText(probe), probe.next),
   };
 }
@@ -216,6 +217,8 @@ const SUMMARY_WARNINGS = [
   'compaction-weight',
   'not-linux',
   'small-volume',
+  'slow-restart',
+  'low-memory',
   'missing-path',
   'cgroup-limit',
   'network-filesystem',

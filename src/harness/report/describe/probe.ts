@@ -32,10 +32,11 @@ import { recipeView, fioText, recipeText } from './probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
 import { settingsPanel, settingsSection } from './settings.ts';
 import { verifyResultRow } from './verify-row.ts';
+import { maintenanceSection } from './maintenance.ts';
 
 export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions = {}): Blocks {
   const { brief, summary, details } = options;
-  const { path, volume, partial, startedAt, environment, history = [] } = probe;
+  const { path, volume, partial, startedAt, environment, maintenance, history = [] } = probe;
   const { table: recipeTable, reasons = [] } = recipeView(probe);
   const about = joined([hostLabel(environment), path, volume.device, volume.filesystem, volume.class]);
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
@@ -46,6 +47,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     sizing: probe.sizing,
     roomBytes: probe.database?.roomBytes,
   });
+  const settings = settingsSection({ recommendations, probe, verify: verifyResultRow(options, probe.command) });
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? reportOnly(blocks) : blocks);
   const why = section('Checks', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));
@@ -63,6 +65,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
       chart('rate', () => probeRateChart(probe)),
     ),
     inFull(section('Disk performance', capacityFacts(probe))),
+    inFull(maintenanceSection(maintenance, probe.sizing)),
     isShort &&
       terminalOnly([
         reasons.map(({ text }) => (brief ? line(text) : paragraph(text))),
@@ -70,7 +73,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
         table(recipeTable),
       ]),
     inFull(why),
-    settingsSection({ recommendations, verify: verifyResultRow(options, probe.command) }),
+    recommendations.length > 0 ? settings : inFull(settings),
     historySection(probe, history),
     inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
     reproduceSection(probe.command, environment, [

@@ -1,11 +1,15 @@
 /** The rows of "Recommended etcd settings". Plans, runs and probes word each setting in the same way. */
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { formatBytes, formatMs, type Sizing } from '../../results/run/index.ts';
+import { formatBytes, formatMs, type Probe, type Sizing } from '../../results/run/index.ts';
 import { uncompactedText } from '../../wording/sizing.ts';
 import type { Fact } from '../blocks.ts';
 import { joined } from './parts.ts';
 import type { Timeouts } from '../../judge/settings.ts';
 import { failoverCostText } from '../../wording/settings.ts';
+import { evictedCompactionS } from '../../judge/maintenance.ts';
+import { roughTimeText } from '../../wording/maintenance.ts';
+import type { MaintenanceBasis } from '../../results/run/maintenance.ts';
+import { reserveFor } from '../../judge/memory.ts';
 
 export const SETTINGS_TITLE = 'Recommended etcd settings';
 
@@ -59,6 +63,19 @@ export function compactionRow(retention: string, sizing: Sizing | undefined, has
     : ', unless a client already compacts this cluster';
   const action = `Set --auto-compaction-retention=${retention}${condition}. Older revisions can then no longer be read.`;
   return ['Compaction', joined([hasReason && sizing && `${uncompactedText(sizing)}.`, action], ' ')];
+}
+
+export function memoryRow({ database, maintenance }: Partial<Probe> = {}): Fact {
+  if (!database || !maintenance) return ['Memory', undefined];
+  const action = `Reserve ${formatBytes(reserveFor(database))} for etcd with a database of ${formatBytes(database.sizeBytes)}, and set no container limit.`;
+  return ['Memory', joined([action, evictionText(maintenance)], ' ')];
+}
+
+export function evictionText(basis: MaintenanceBasis | undefined): string | undefined {
+  const seconds = basis && evictedCompactionS(basis);
+  return seconds
+    ? `If the whole database is evicted from memory, the next compaction on this disk delays writes for ${roughTimeText(seconds)} or more.`
+    : undefined;
 }
 
 export function snapshotRow(count: number, reason: string | undefined): Fact {

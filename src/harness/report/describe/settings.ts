@@ -9,6 +9,7 @@ import {
   capitalize,
   formatBytes,
   formatMs,
+  type Probe,
   type Recommendation,
   type Run,
   type Sizing,
@@ -29,7 +30,15 @@ import {
 } from '../blocks.ts';
 import { isTimeout } from '../settings-text.ts';
 import { joined } from './parts.ts';
-import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
+import {
+  compactionRow,
+  memoryRow,
+  quotaRow,
+  roundTripText,
+  SETTINGS_TITLE,
+  snapshotRow,
+  timeoutsRow,
+} from './setting-rows.ts';
 import { type Snippets, snippetsSection } from './settings-snippets.ts';
 
 /** The input for the settings section. A probe has no `runs`. */
@@ -41,6 +50,8 @@ export interface Advice {
   readonly verify?: Fact;
   /** The space available to etcd on the probed volume. */
   readonly roomBytes?: number | undefined;
+  /** The source of the memory advice. */
+  readonly probe?: Probe | undefined;
   /** The sizing of a generic benchmark, which applies only to an application with the same write rate. */
   readonly conditional?: Advice;
 }
@@ -53,6 +64,7 @@ export function combineAdvice(runs: readonly Run[]): Advice {
     sizing: combineRunSizings(runs),
     runs,
     roomBytes: runs[0]?.disk?.database?.roomBytes,
+    probe: runs[0]?.disk,
   };
   if (!runs.every(isGenericBenchmark)) return advice;
   const conditional = { ...advice, recommendations: advice.recommendations.filter((setting) => !isTimeout(setting)) };
@@ -102,11 +114,12 @@ export function settingsSection(advice: Advice): Blocks {
   const { recommendations, conditional } = advice;
   const sources = [...new Set(recommendations.map(({ source }) => source))];
   return (
-    recommendations.length > 0 &&
+    (recommendations.length > 0 || advice.probe?.maintenance !== undefined) &&
     section(
       SETTINGS_TITLE,
-      facts([...sizeRows(advice), ...settingRows(advice)]),
-      snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
+      facts([...sizeRows(advice), ...settingRows(advice), memoryRow(advice.probe)]),
+      recommendations.length > 0 &&
+        snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
       conditional &&
         htmlOnly(
           section(

@@ -7,6 +7,7 @@ import { storedObject } from './stored-object.ts';
 import { RecommendationSchema } from './advice.ts';
 import { type Check, CheckSchema, type Verdict, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
+import { MaintenanceSchema, PlannedDatabaseSchema } from './maintenance.ts';
 
 const quantity = z.number().nonnegative();
 
@@ -239,6 +240,7 @@ export type PlannedNeeds = z.infer<typeof PlannedNeedsSchema>;
 const ProbedDatabaseSchema = storedObject({
   sizeBytes: quantity,
   isGiven: z.boolean(),
+  planned: PlannedDatabaseSchema.optional(),
   /** The space available to etcd. */
   roomBytes: quantity.optional(),
   /** The smallest quota for this size. A volume that cannot hold it fails, if the size was given. */
@@ -370,6 +372,8 @@ export const ProbeSchema = storedObject({
   database: ProbedDatabaseSchema.optional(),
   /** The sizing that free space is checked against. Releases up to 1.2.0 did not store it. */
   sizing: SizingSchema.optional(),
+  /** The times for `database` on this disk. Releases up to 1.6.0 did not store them. */
+  maintenance: MaintenanceSchema.optional(),
   /** The bytes that a member writes under this workload, excluding write amplification. */
   wear: storedObject({ bytesPerYear: quantity, enduranceBytes: quantity.optional() }).optional(),
   /** The probe was extended because a result was close to a limit. */

@@ -1,0 +1,50 @@
+/** Messages about maintenance times, and about the memory that keeps the database cached. */
+import { type SlowRestart, STARTUP_DEADLINE_S } from '../judge/maintenance.ts';
+import type { MemoryShortage } from '../judge/memory.ts';
+import { formatBytes, formatCount, formatSeconds, type Warning } from '../results/run/index.ts';
+import type { DiskSpeed } from '../results/run/maintenance.ts';
+
+export const MAINTENANCE_ERROR_TEXT = 'maintenance model (measured: back-test on etcd 3.6.16)';
+
+/** Estimates have two significant digits, and none below a tenth of a second. */
+export function roughTimeText(seconds: number): string {
+  return formatSeconds(Number(seconds < 1 ? seconds.toFixed(1) : seconds.toPrecision(2)));
+}
+
+export function diskSpeedText({ writeBytesPerS, readBytesPerS, isAssumed, mayBeBurst }: DiskSpeed): string {
+  const write = `${formatBytes(writeBytesPerS)}/s`;
+  if (isAssumed) return `The disk’s throughput was not measured, so time estimates assume ${write}.`;
+  const basis = readBytesPerS
+    ? `Estimated for ${write} of writes and ${formatBytes(readBytesPerS)}/s of reads.`
+    : `Estimated for ${write} of writes, assuming that reads are as fast.`;
+  return mayBeBurst ? `${basis} That throughput may be a burst, so maintenance can take longer.` : basis;
+}
+
+export function slowRestartWarning({ fileBytes, restartS, neededMibPerS }: SlowRestart): Warning {
+  return warning(
+    'slow-restart',
+    `At a database size of ${formatBytes(fileBytes)}, a restart takes about ${roughTimeText(restartS)}, and kubeadm’s startup probe kills etcd after ${STARTUP_DEADLINE_S} s.`,
+    neededMibPerS
+      ? `Provision at least ${formatCount(neededMibPerS)} MiB/s, or extend the startup probe.`
+      : 'Shrink the database, or extend the startup probe.',
+  );
+}
+
+export function lowMemoryWarning({ databaseBytes, neededBytes, availableBytes, isLimit }: MemoryShortage): Warning {
+  const [database, needed, available] = [databaseBytes, neededBytes, availableBytes].map((bytes) => formatBytes(bytes));
+  return isLimit
+    ? warning(
+        'low-memory',
+        `This container’s memory limit of ${available} is too low for a database of ${database}.`,
+        `If etcd has the same limit, remove it or raise it to at least ${needed}.`,
+      )
+    : warning(
+        'low-memory',
+        `This host’s ${available} of memory is too little for a database of ${database}.`,
+        `Use a host that can reserve ${needed} for etcd, because compactions stall writes once the database leaves the page cache.`,
+      );
+}
+
+function warning(code: string, title: string, next: string): Warning {
+  return { code, text: `${title} ${next}`, title, next };
+}
