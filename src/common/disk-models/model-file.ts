@@ -92,6 +92,9 @@ const ModelFileSchema = z.strictObject({
         resource,
       }),
       wakeUpMs: positive,
+      readBytesPerS: positive,
+      pagewiseBytesPerS: positive,
+      mayBeBurst: z.literal(true),
     })
     .partial()
     .optional(),

@@ -58,6 +58,11 @@ export interface DiskModel {
     readonly failedAt?: FailedLoad | undefined;
     /** The latency of an fsync after a rest. Set only if that is over the limit. */
     readonly wakeUpMs?: number | undefined;
+    /** Uncached read throughput: sequential, and page by page. */
+    readonly readBytesPerS?: number | undefined;
+    readonly pagewiseBytesPerS?: number | undefined;
+    /** The read or write throughput may be that of a burst. */
+    readonly mayBeBurst?: true | undefined;
   };
   /** I/O from another process that competes for the volume's rate limits. Set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };

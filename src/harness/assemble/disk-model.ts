@@ -19,6 +19,7 @@ import { type FailedLoad, INSTANT_BYTES_PER_S, type MeasuredLimit } from '../../
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { carriedText, loadText } from '../wording/probe-knee.ts';
 import { toStoredCheck } from '../wording/disk-checks.ts';
+import { probedSpeed } from '../judge/maintenance.ts';
 
 const QUANTILE_LEVELS = [
   0.001, 0.01, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.75, 0.8, 0.85, 0.9, 0.925, 0.95, 0.96, 0.97, 0.98, 0.985,
@@ -44,6 +45,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       : [{ ratePerS: probe.walFsyncMs.count / probe.durationS, quantiles: extractQuantiles(whole, 1 - share) }];
   const writesPerSync = Math.max(1, probe.deviceUse?.writesPerSync ?? 1);
   const objection = modelObjection(probe);
+  const { readBytesPerS, pagewiseBytesPerS, mayBeBurst } = probedSpeed(probe);
   return {
     name,
     title: `${probe.volume.class ?? 'volume'} at ${probe.path}, measured${beside}`,
@@ -65,6 +67,9 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     volume: definedOf({
       sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
       iops: probe.traits?.iops,
+      readBytesPerS,
+      pagewiseBytesPerS,
+      mayBeBurst,
       unthrottledSyncMs: unthrottledSyncMs(probe),
       limit: measuredLimit(probe),
       failedAt: failedLoad(probe),

@@ -1,4 +1,4 @@
-/** Adds the maintenance times and the memory warning to a probe. Neither changes its verdict. */
+/** Adds the maintenance times to a probe. They never change its verdict. */
 import { definedOf } from '../../common/base/defined.ts';
 import {
   findSlowRestart,
@@ -7,10 +7,9 @@ import {
   type Operation,
   probedSpeed,
 } from '../judge/maintenance.ts';
-import { findMemoryShortage, type HostMemory } from '../judge/memory.ts';
 import type { Probe } from '../results/run/index.ts';
 import type { Maintenance, MaintenanceBasis } from '../results/run/maintenance.ts';
-import { lowMemoryWarning, MAINTENANCE_ERROR_TEXT, slowRestartWarning } from '../wording/maintenance.ts';
+import { MAINTENANCE_ERROR_TEXT, slowRestartWarning } from '../wording/maintenance.ts';
 
 export function estimateMaintenance(basis: MaintenanceBasis): Maintenance {
   const { restartS, defragmentS, catchUpS, restoreS } = maintenanceSeconds(basis.database, basis.disk);
@@ -36,9 +35,4 @@ export function withMaintenance(probe: Probe): Probe {
   const maintenance = estimateMaintenance({ database, disk: probedSpeed(probe) });
   const slow = findSlowRestart(maintenance, probe.sizing?.isKubernetes ?? true);
   return { ...probe, maintenance, warnings: [...probe.warnings, ...(slow ? [slowRestartWarning(slow)] : [])] };
-}
-
-export function withMemoryWarning(probe: Probe, host: HostMemory): Probe {
-  const shortage = findMemoryShortage(probe, host);
-  return shortage ? { ...probe, warnings: [...probe.warnings, lowMemoryWarning(shortage)] } : probe;
 }

@@ -11,6 +11,8 @@ import { causeText, causeRemedyText } from '../wording/probe-causes.ts';
 import { nextAfterMiss, nextAfterPass, notMeasuredText, toStoredWarnings } from '../wording/probe.ts';
 import { joinSentences } from '../wording/sentences.ts';
 import { withMaintenance } from './maintenance.ts';
+import { findMemoryShortage, type HostMemory } from '../judge/memory.ts';
+import { lowMemoryWarning } from '../wording/maintenance.ts';
 
 export function probeResult(measured: MeasuredProbe): Probe {
   const { document, observations, duration } = measured;
@@ -127,4 +129,9 @@ export function worstProbe(probes: readonly Probe[]): Probe {
   if (others.length === 0) return worst!;
   const text = `This is the worst of ${probes.length} results. Other results: ${others.map(({ path, verdict }) => `${path}: ${verdict}`).join('; ')}.`;
   return { ...worst!, warnings: [...worst!.warnings, { code: 'other-jobs', text }] };
+}
+
+export function withMemoryWarning(probe: Probe, host: HostMemory): Probe {
+  const shortage = findMemoryShortage(probe, host);
+  return shortage ? { ...probe, warnings: [...probe.warnings, lowMemoryWarning(shortage)] } : probe;
 }

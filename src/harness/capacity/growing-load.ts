@@ -9,10 +9,16 @@ import { computeOverhead } from './needs.ts';
 import { calibrateCluster } from './plan.ts';
 import { expectedGrowthUntil } from './scaling.ts';
 import { computeDiskLoad, computeWriteLoad } from './sized-workload.ts';
+import { modelDatabase } from './maintenance.ts';
+import { readValue } from './estimate.ts';
+import { memoryUsage } from './memory.ts';
+import { memoryToReserve } from '../judge/plan/instance.ts';
+import type { PlannedDatabase } from '../results/run/maintenance.ts';
 
 /** A factor multiplies the cluster's jobs, or its nodes and pods if it has none. */
 export interface GrowingLoad {
   readonly size: NonNullable<ProbeKnee['size']>;
+  readonly database: () => PlannedDatabase;
   readonly loadAt: (factor: number) => DiskLoad;
   readonly writesAt: (factor: number) => WriteLoad;
   /** The largest cluster that etcd's quota and Kubernetes allow. */
@@ -27,6 +33,10 @@ export function growingLoad(given: Cluster): GrowingLoad {
   const resize = jobs ? scaleJobs : scaleNodes;
   return {
     size: jobs ? { unit: 'jobs', count: jobs.atOnce, jobDurationS: jobs.durationS } : { unit: 'nodes', count: nodes },
+    database: () => ({
+      ...modelDatabase(cluster, overhead)(readValue),
+      reserveBytes: memoryToReserve(memoryUsage(cluster, overhead)),
+    }),
     loadAt: (factor) => computeDiskLoad(resize(cluster, factor), overhead),
     writesAt: (factor) => computeWriteLoad(resize(cluster, factor)),
     largest() {

@@ -30,15 +30,19 @@ export interface PlannedHost extends Pick<Host, 'cpus' | 'memoryBytes' | 'type' 
   readonly gauges: Readonly<Record<'memory' | 'cpu' | 'disk', Gauge>>;
 }
 
+/** An instance's sustained disk limits, which apply only to network volumes. */
+export function instanceSpeed(type: string | undefined, diskName: string | undefined): Partial<Speed> {
+  const instance = type && !diskName?.startsWith('instance-nvme') && findInstanceType(type, diskName);
+  return instance ? { iops: instance.iops, mibPerS: instance.mibPerS } : {};
+}
+
 export function resolveHost(hardware: Hardware, { given, isDedicated, ...rest }: HostOptions = {}): PlannedHost {
   const { needs } = hardware;
   const { name, savedS } = limitedDisk(hardware)?.volume ?? {};
   const { cpus, memoryBytes, type } = given ?? { ...hostResources(needs), type: needs.order.machine?.instance?.type };
   const controlPlane = needs.order.sizing.isKubernetes && !isDedicated ? rest : undefined;
   const sharing = given && controlPlane;
-  // The limits apply only to network volumes.
-  const instance = type && !name?.startsWith('instance-nvme') && findInstanceType(type, name);
-  const speed = instance ? { iops: instance.iops, mibPerS: instance.mibPerS } : {};
+  const speed = instanceSpeed(given?.type, name);
   const gauges = {
     memory: memoryGauge(memoryBytes, sharing),
     cpu: cpuGauge(cpus, sharing),

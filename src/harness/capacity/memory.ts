@@ -28,7 +28,7 @@ export function memoryUsage(
   cluster: Cluster,
   overhead: Overhead,
 ): Record<'databaseBytes' | 'listBytes' | 'usedBytes' | 'peakBytes', number> {
-  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, Infinity, pointEstimate);
+  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, pointEstimate);
   const [databaseBytes, listBytes, usedBytes] = [
     needs.databaseBytes.value,
     largestListBytes(needs),

@@ -1,4 +1,4 @@
-/** Estimates a member's resource usage: database size, memory, disk writes, network traffic, and maintenance times. */
+/** Estimates a member's resource usage: database size, memory, disk writes, and network traffic. */
 import { normalQuantile } from '../../common/base/normal-quantile.ts';
 import { type Random, seededRandom } from '../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../judge/disk/writes.ts';
@@ -44,23 +44,14 @@ const MEMORY_ERROR = assumed('Go runtime memory', [0.8, 1, 1.25], BACKTEST);
 const LOG_COPIES = assumed('memory per byte of Raft log', [1.5, 3, 3], BACKTEST);
 /** etcd maps its database into memory, but the kernel loads only the pages that are read. */
 const DATABASE_IN_MEMORY = assumed('share of the database in memory', [0.75, 1, 1], BACKTEST);
-const DEFRAGMENT_S_PER_GB = assumed(
-  'defragmentation time per GB',
-  [1.5, 3, 5],
-  '2 to 3.7 s/GB (etcd-io/etcd#20952, gardener/etcd-backup-restore#1052)',
-);
 const DEVICE_WRITES_PER_SYNC = assumed(
   'device writes per fsync',
   [1, 2, 3],
   'data plus filesystem journal; 2.13 measured on gp2',
 );
-const RESTORE_S_PER_GB = assumed('restore time per GB', [2, 4, 10], 'a restore reads, verifies and writes the file');
-export const NETWORK_BYTES_PER_S = assumed('network bandwidth', [60e6, 120e6, 1e9], 'etcd hardware guide: 1 GbE');
 /** The share of the unexplained space that is live data, and the share of that which belongs to nodes and pods. */
 const UNEXPLAINED_IS_LIVE = assumed('unexplained database space', [0, 1, 1], 'may be history, free pages or objects');
 const UNEXPLAINED_PER_NODE = assumed('unexplained space per node', [0, 0, 1], 'may belong to nodes and pods');
-/** Assumed: the fixed cost of syncing new files, regardless of their size. */
-const MIN_MAINTENANCE_S = 0.1;
 
 /** The space overhead of the database's pages. */
 export interface Overhead {
@@ -177,19 +168,12 @@ export function modelWalWrites({ kinds, syncMs = SYNC_MS }: Cluster): Record<'wr
   return { writes, syncs, bytes };
 }
 
-/** `overhead` can be passed in, because it is slow to compute. Maintenance times assume a disk throughput of `diskBytesPerS`. */
-export function estimateUsage(
-  cluster: Cluster,
-  overhead = computeOverhead(cluster),
-  diskBytesPerS = Infinity,
-  evaluate = estimate,
-): Needs {
+/** `overhead` can be passed in, because it is slow to compute. */
+export function estimateUsage(cluster: Cluster, overhead = computeOverhead(cluster), evaluate = estimate): Needs {
   const { kinds, members, sizeFactor = () => 1 } = cluster;
   const { liveOf, historyOf, live, history } = modelSizes(cluster, overhead);
   const database = modelDatabaseSize(cluster, overhead);
   const inUse: Quantity = (read) => database(read) / read(overhead.file);
-  const copyS = (bytes: number, sPerGB: number): number =>
-    MIN_MAINTENANCE_S + bytes * (sPerGB / 1e9 + 1 / diskBytesPerS);
   // If object sizes were measured, a file that is smaller than estimated must have less history, not less live data.
   const areMeasured = cluster.measured?.hasSizes === true && !cluster.measured.isGiven;
   const content: Quantity = (read) => sizeFactor(read) * (live(read) + history(read));
@@ -224,9 +208,6 @@ export function estimateUsage(
     }),
     // bbolt syncs twice for each commit.
     diskWritesPerS: evaluate((read) => read(DEVICE_WRITES_PER_SYNC) * (syncs(read) + 2 * commits(read))),
-    defragmentS: evaluate((read) => copyS(inUse(read), read(DEFRAGMENT_S_PER_GB))),
-    restoreS: evaluate((read) => copyS(database(read), read(RESTORE_S_PER_GB))),
-    catchUpS: evaluate((read) => copyS(database(read), 1e9 / read(NETWORK_BYTES_PER_S))),
     // One row per resource type, although job pods and cluster pods are modeled separately.
     kinds: [...new Set(kinds.map(({ name }) => name))].map((name) => {
       const parts = kinds.filter((kind) => kind.name === name);

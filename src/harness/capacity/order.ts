@@ -38,6 +38,10 @@ import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../results/plan.ts';
 import { predictLatency } from '../judge/plan/predicted-latency.ts';
+import { maintenanceFields, modelDatabase, type ModeledDatabase, planMaintenance, volumeSpeed } from './maintenance.ts';
+import { ASSUMED_DISK, maintenanceSeconds } from '../judge/maintenance.ts';
+import type { DiskSpeed } from '../results/run/maintenance.ts';
+import { type HostOptions, instanceSpeed } from './host.ts';
 
 /** AWS instance sizes from etcd's hardware guide. */
 const HARDWARE_GUIDE = [
@@ -57,6 +61,7 @@ interface OrderOptions {
   readonly growth: number;
   readonly disks: readonly Candidate[];
   readonly prices: PriceList;
+  readonly host?: HostOptions | undefined;
   /** Defaults to the provider of the recommended disk. */
   readonly provider?: ProviderName | undefined;
   readonly isStrict?: boolean | undefined;
@@ -103,18 +108,24 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) && coveringUpgrade(volumes[0]!, loads);
   if (larger) volumes.push(larger);
   const gauges = volumes.map((disk, i) => volumeGauge(disk, hasCurrentVolume && i === 0));
+  const database = largestDatabase(workloads, 'tuned');
+  const speedOf = (disk: SizedDisk): DiskSpeed =>
+    volumeSpeed(disk, instanceSpeed(options.host?.given?.type, disk.name));
   const offers = volumes.map((disk, i) => ({
     ...coveringOffer(disk, demands),
+    ...(!speedOf(disk).isAssumed && {
+      defragmentPauseS: maintenanceSeconds(database(readValue), speedOf(disk)).defragmentS,
+    }),
     carries: findReach(axes, gauges[i]!).reach,
   }));
   const [chosen, ...tied] = chooseBestDisks(offers);
   const volume = chosen ? volumes[offers.indexOf(chosen)] : hasCurrentVolume ? volumes[0] : undefined;
   const { sizeBytes, ...need } = coveringNeed(loads, volume?.savedS);
-  const diskBytesPerS = (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20;
-  const usages = workloads.map(({ storedAtHorizon, overhead }) =>
-    estimateUsage(storedAtHorizon, overhead, diskBytesPerS),
-  );
-  const { databaseBytes, defragmentS, restoreS, catchUpS } = coveringUsage(usages);
+  // The times are those of the volume that the user has or named, even if it falls short.
+  const maintained = disks.length === 1 ? volumes[0] : volume;
+  const speed = maintained ? speedOf(maintained) : ASSUMED_DISK;
+  const usages = workloads.map(({ storedAtHorizon, overhead }) => estimateUsage(storedAtHorizon, overhead));
+  const { databaseBytes } = coveringUsage(usages);
   const { machineMemoryBytes, ...memory } = maxOfEach(workloads.map((workload) => workload.memory.sizes));
   const cpus = maxOfEach(workloads.map((workload) => workload.cpus));
   // Each fsync rewrites the last page of the WAL.
@@ -147,7 +158,8 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const needs: ComputedNeeds = {
     nodes: cluster.nodes,
     pods: cluster.pods,
-    ...coveringUsage(workloads.map(({ tuned, overhead }) => estimateUsage(tuned, overhead, diskBytesPerS))),
+    ...coveringUsage(workloads.map(({ tuned, overhead }) => estimateUsage(tuned, overhead))),
+    ...maintenanceFields(planMaintenance(database, speed)),
     ...(workloads.length > 1 && {
       workloads: workloads.map((workload, i) => summarizeWorkload(workload, loads[i]!, volume?.savedS)),
     }),
@@ -180,9 +192,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
       writtenBytesPerYear,
       ...(machine && { machine }),
       databaseBytes,
-      defragmentS,
-      restoreS,
-      catchUpS,
+      ...maintenanceFields(planMaintenance(largestDatabase(workloads, 'storedAtHorizon'), speed)),
       guide: maxBy(
         workloads.map(({ tuned }, i) => guideFor(loads[i]!.writesPerS, scaleAll(tuned, growth).nodes)),
         ({ nodes }) => nodes,
@@ -190,6 +200,11 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
     },
   };
   return { needs, volumes, axes, members: cluster.members, prices: options.prices };
+}
+
+function largestDatabase(workloads: readonly SizedWorkload[], state: 'tuned' | 'storedAtHorizon'): ModeledDatabase {
+  const databases = workloads.map((workload) => modelDatabase(workload[state], workload.overhead));
+  return maxBy(databases, (database) => database(readValue).fileBytes);
 }
 
 function summarizeWorkload(

@@ -26,7 +26,7 @@ import { estimate, type Figure, type Input } from './estimate.ts';
 import { withObjects, type GivenObjects } from './given-objects.ts';
 import { maxClusterSize, computeSizeCurve, sizeAt } from './scaling.ts';
 import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
-import { modelDatabaseSize, databaseSize, NETWORK_BYTES_PER_S, type Overhead, computeOverhead } from './needs.ts';
+import { modelDatabaseSize, databaseSize, type Overhead, computeOverhead } from './needs.ts';
 import { nearestSizeLimit, recommendResources } from './order.ts';
 import { maxBy } from './covering.ts';
 import {
@@ -52,6 +52,7 @@ import { listRequirements } from './requirements.ts';
 import { listRemedies } from './remedies.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { legacyQuotaDates } from './legacy-quota.ts';
+import { TRANSFER_BYTES_PER_S } from '../judge/maintenance.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;
@@ -332,7 +333,7 @@ function listInputs({ cluster, objects = [], peerRttMs, isStrict, managed }: Pla
       id: 'round-trip',
     },
     {
-      name: `a network of ${Math.round((8 * NETWORK_BYTES_PER_S.value) / 1e9)} Gbit/s between members`,
+      name: `a network of ${Math.round((8 * TRANSFER_BYTES_PER_S) / 1e9)} Gbit/s between members`,
       origin: 'assumed',
       id: 'network',
     },

@@ -33,7 +33,7 @@ import {
 } from '../probe/index.ts';
 import type { Environment, Probe } from '../results/run/index.ts';
 import { startLocalGenerator, type FromWorker, type GeneratorProcess, type ToWorker } from '../runner/index.ts';
-import { withMemoryWarning } from '../assemble/maintenance.ts';
+import { withMemoryWarning } from '../assemble/probe.ts';
 
 interface AtPath {
   /** Defaults to the directory of the host's etcd. */

@@ -58,6 +58,7 @@ export function probedSpeed({ traits }: Pick<Probe, 'traits'>): DiskSpeed {
   return {
     writeBytesPerS: bytesPerS,
     ...definedOf({ readBytesPerS: coldRead?.bytesPerS, pagewiseBytesPerS: coldRead?.pagewiseBytesPerS }),
+    ...([traits, coldRead].some((speed) => speed?.mayBeBurst) && { mayBeBurst: true }),
   };
 }
 

@@ -1,6 +1,6 @@
 /** Whether a host can keep etcd's database in memory. This never changes a disk's verdict. */
 import type { Environment, Probe } from '../results/run/index.ts';
-import { memorySizes, peakMemoryBytes } from './plan/instance.ts';
+import { memoryToReserve } from './plan/instance.ts';
 
 export type HostMemory = Pick<Environment, 'memoryBytes' | 'memoryLimitBytes'>;
 
@@ -14,7 +14,7 @@ const MIN_HEAP_BYTES = 100e6;
 
 /** The memory that the database's size alone calls for. */
 function minMemoryFor(databaseBytes: number): number {
-  return memorySizes(peakMemoryBytes(databaseBytes + MIN_HEAP_BYTES, databaseBytes, 0)).limitBytes;
+  return memoryToReserve({ usedBytes: databaseBytes + MIN_HEAP_BYTES, databaseBytes });
 }
 
 /** The memory to reserve for etcd. A plan's figure also covers the cluster's lists and Raft log. */

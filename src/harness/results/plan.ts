@@ -9,6 +9,7 @@ import { confidence } from './documents.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
 import { HostSchema, LimitSchema, ReachSchema, RequirementSchema } from './plan-limits.ts';
 import { PaceSchema } from '../workload/index.ts';
+import { EstimateSchema as estimate, MaintenanceSchema } from './run/maintenance.ts';
 
 export const REMEDY_IDS = [
   'defragment',
@@ -41,8 +42,6 @@ export type RemedyId = (typeof REMEDY_IDS)[number];
 export const MANAGED_PROVIDERS = ['eks', 'gke', 'aks'] as const;
 export type ManagedProvider = (typeof MANAGED_PROVIDERS)[number];
 
-/** A value with its range. `because` lists the inputs that contribute the most uncertainty, largest first. */
-const estimate = object({ value: number, low: number, high: number, because: texts });
 export type Estimate = z.infer<typeof estimate>;
 
 /** One resource type's share of the database. */
@@ -53,7 +52,11 @@ const KindSchema = object({
 export type KindNeeds = z.infer<typeof KindSchema>;
 
 /** How long a member is unavailable during a defragmentation, a restore, or a snapshot transfer from the leader. */
-const MAINTENANCE = fields(estimate, 'defragmentS', 'restoreS', 'catchUpS');
+const MAINTENANCE = {
+  ...fields(estimate, 'defragmentS', 'restoreS', 'catchUpS'),
+  /** The same with the restart, the database and the disk. Releases up to 1.6.0 did not store it. */
+  maintenance: MaintenanceSchema.optional(),
+};
 
 const NeedsSchema = object({
   /** Sizes just before a compaction, because the file never shrinks by itself. */
@@ -66,12 +69,14 @@ const NeedsSchema = object({
   ...MAINTENANCE,
   kinds: listOf(KindSchema),
 });
-export type Needs = z.infer<typeof NeedsSchema>;
+export type Needs = Omit<z.infer<typeof NeedsSchema>, keyof typeof MAINTENANCE>;
 
 /** `growthFactor` is how much the cluster can grow before the disk is too slow; null if the disk has no known limit. */
 const DISK = { name: text, title: text, verdict, text, syncP99Ms: number, growthFactor: number.nullable() };
 const DiskOptionSchema = object({
   ...DISK,
+  /** For today's database. Absent if the disk's throughput is unknown. */
+  defragmentPauseS: number.optional(),
   confidence,
   sources: texts,
   /** A caveat about this disk type. */

@@ -122,9 +122,7 @@ export async function readCluster(
   }
 }
 
-async function queryCluster(
-  connection: ControlOptions,
-): Promise<{
+async function queryCluster(connection: ControlOptions): Promise<{
   members: ClusterMember[];
   hint: DistributionId | undefined;
   hasQuorum: boolean;

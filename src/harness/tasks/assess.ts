@@ -38,7 +38,7 @@ import {
   type ClusterArguments,
   WORKLOAD_FLAGS,
 } from './your-cluster.ts';
-import { withMemoryWarning } from '../assemble/maintenance.ts';
+import { withMemoryWarning } from '../assemble/probe.ts';
 
 /** The workloads that stress a control plane most: a release rollout, an event flood, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];

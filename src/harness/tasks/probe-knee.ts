@@ -144,9 +144,13 @@ function planSearch({ growing }: KneeOptions, given: Probe, maxScale: number): S
 }
 
 function scaleLoad({ growing, plan, profile, otherProfiles = [] }: KneeOptions, scale: number): ProbedLoad {
-  if (growing) return { plan: plannedWrites(growing.loadAt(scale)), database: undefined };
+  if (growing) return { plan: plannedWrites(growing.loadAt(scale)), database: undefined, plannedDatabase: undefined };
   if (plan)
-    return { plan: { ...scaleWrites(plan, scale), databaseBytes: scale * plan.databaseBytes }, database: undefined };
+    return {
+      plan: { ...scaleWrites(plan, scale), databaseBytes: scale * plan.databaseBytes },
+      database: undefined,
+      plannedDatabase: undefined,
+    };
   const [first, ...others] = [profile!, ...otherProfiles].map((each) => fitProfile(each, { rateScale: scale }));
   return { profile: first!, otherProfiles: others };
 }

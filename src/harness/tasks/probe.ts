@@ -38,7 +38,7 @@ import { PEER_OPTIONS } from './target-options.ts';
 import { withDefaults, WORKLOAD_FLAGS, CLUSTER_FLAGS } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { resolveConflicts } from './conflicts.ts';
-import { withMemoryWarning } from '../assemble/maintenance.ts';
+import { withMemoryWarning } from '../assemble/probe.ts';
 
 const BUDGET_NAMES = Object.values(WAL_BUDGETS)
   .map(({ name, p99Ms }) => `${name} (${p99Ms} ms)`)

@@ -26,7 +26,7 @@ import { plannedNeeds } from '../store/capacity-inputs.ts';
 
 export interface ProbedLoad extends Pick<
   ProbeOptions,
-  'profile' | 'otherProfiles' | 'plan' | 'workload' | 'cluster' | 'database' | 'sizing'
+  'profile' | 'otherProfiles' | 'plan' | 'workload' | 'cluster' | 'database' | 'plannedDatabase' | 'sizing'
 > {
   /** Set if the load is a number of jobs or nodes. */
   readonly growing?: GrowingLoad;
@@ -43,6 +43,8 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
   return {
     plan: needs,
     database: { sizeBytes: needs.databaseBytes, quotaBytes: quotaBytes.value, isGiven: true },
+    ...(order.maintenance &&
+      plan.host && { plannedDatabase: { ...order.maintenance.database, reserveBytes: plan.host.reserveBytes } }),
     sizing: order.sizing,
     cluster: plan.target ? { nodes: plan.target.nodes, pods: plan.target.pods } : (plan.cluster ?? {}),
   };
@@ -92,7 +94,13 @@ function selectWorkload(args: LoadDescription, profiles: readonly Profile[]): Pr
     const growing = growingLoad(clusterFromSize(args));
     const load = growing.loadAt(1);
     const database = { sizeBytes: load.databaseBytes, quotaBytes: minQuotaFor(load.sizing.peakBytes), isGiven: true };
-    return { growing, plan: plannedWrites(load), database, cluster: statedCluster(args, []) };
+    return {
+      growing,
+      plannedDatabase: growing.database(),
+      plan: plannedWrites(load),
+      database,
+      cluster: statedCluster(args, []),
+    };
   }
   const { databaseBytes: sizeBytes } = args;
   const database = sizeBytes ? { sizeBytes, quotaBytes: minQuotaFor(sizeBytes), isGiven: true } : undefined;
@@ -110,7 +118,7 @@ function jobsWorkload(given: Profile | undefined, databaseBytes: number | undefi
   if (cluster === undefined) return undefined;
   const growing = growingLoad(cluster);
   const workload = { name: profile.name, jobLoad: jobLoadOf(cluster), ...(!given && { isDefault: true as const }) };
-  return { growing, plan: plannedWrites(growing.loadAt(1)), workload };
+  return { growing, plannedDatabase: growing.database(), plan: plannedWrites(growing.loadAt(1)), workload };
 }
 
 /** Returns the workload of a standalone probe, which must not silently substitute another profile for the requested one. */

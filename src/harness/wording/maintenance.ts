@@ -1,24 +1,10 @@
 /** Messages about maintenance times, and about the memory that keeps the database cached. */
 import { type SlowRestart, STARTUP_DEADLINE_S } from '../judge/maintenance.ts';
 import type { MemoryShortage } from '../judge/memory.ts';
-import { formatBytes, formatCount, formatSeconds, type Warning } from '../results/run/index.ts';
-import type { DiskSpeed } from '../results/run/maintenance.ts';
+import { formatBytes, formatCount, type Warning } from '../results/run/index.ts';
+import { roughTimeText } from '../results/run/maintenance.ts';
 
 export const MAINTENANCE_ERROR_TEXT = 'maintenance model (measured: back-test on etcd 3.6.16)';
-
-/** Estimates have two significant digits, and none below a tenth of a second. */
-export function roughTimeText(seconds: number): string {
-  return formatSeconds(Number(seconds < 1 ? seconds.toFixed(1) : seconds.toPrecision(2)));
-}
-
-export function diskSpeedText({ writeBytesPerS, readBytesPerS, isAssumed, mayBeBurst }: DiskSpeed): string {
-  const write = `${formatBytes(writeBytesPerS)}/s`;
-  if (isAssumed) return `The disk’s throughput was not measured, so time estimates assume ${write}.`;
-  const basis = readBytesPerS
-    ? `Estimated for ${write} of writes and ${formatBytes(readBytesPerS)}/s of reads.`
-    : `Estimated for ${write} of writes, assuming that reads are as fast.`;
-  return mayBeBurst ? `${basis} That throughput may be a burst, so maintenance can take longer.` : basis;
-}
 
 export function slowRestartWarning({ fileBytes, restartS, neededMibPerS }: SlowRestart): Warning {
   return warning(

@@ -159,5 +159,5 @@ describe('a plan for a database that is mostly one custom resource', () => {
 
 it('states the network bandwidth assumed for the catch-up time of a new member', async () => {
   const plan = await planned('--nodes=5', '--database-size=700MB', '--peer-rtt-ms=30', '--disk=nvme', '--months=0');
-  expect(await render(plan, 'markdown')).toMatch(/New member catch-up .* assumes a network of 1 Gbit\/s/s);
+  expect(await render(plan, 'markdown')).toMatch(/New member catch-up .* assumes 3\sGbit\/s/s);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { withMaintenance, withMemoryWarning } from '../../../src/harness/assemble/maintenance.ts';
+import { withMaintenance } from '../../../src/harness/assemble/maintenance.ts';
 import {
   ASSUMED_DISK,
   evictedCompactionS,
@@ -8,6 +8,7 @@ import {
 } from '../../../src/harness/judge/maintenance.ts';
 import { reserveFor } from '../../../src/harness/judge/memory.ts';
 import { buildProbe } from '../../support/run-builder.ts';
+import { withMemoryWarning } from '../../../src/harness/assemble/probe.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 const diskOf = (mibPerS: number) => ({ writeBytesPerS: mibPerS * MIB });

@@ -7,6 +7,7 @@ import type { DiskResult } from '../../results/documents.ts';
 import type { Plan } from '../../results/plan.ts';
 import type { ResultOf } from '../../results/result.ts';
 import {
+  formatBytes,
   formatClusterAssumptions,
   formatCount,
   formatMs,
@@ -53,6 +54,7 @@ import { responseLimitMs, workloadMark } from './run-answer.ts';
 import { latencyCells, PERCENTILES } from './run-figures.ts';
 import { combineAdvice, settingsPanel, settingsSection } from './settings.ts';
 import { waiverNote } from './workload-rows.ts';
+import { roughTimeText } from '../../results/run/maintenance.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
@@ -75,6 +77,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
     panel,
     notes: [
       ...rowNotes(rows),
+      ...pauseNote(rows, plan),
       ...waiverNote(result.disks.map(({ run }) => run)),
       ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
       ...(plan ? growthNotes(grid, plan) : []),
@@ -140,6 +143,20 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable 
       ...(hasLimits ? [limits[i] ?? '–'] : []),
     ]),
   };
+}
+
+/** Disks with the same fsync latency can still differ in throughput, which sets this pause. */
+function pauseNote(rows: readonly DiskRow[], plan: Plan | undefined): Item[] {
+  const labels = shortenPaths(rows.map(({ name }) => name));
+  const probed = rows.map(({ probe }) => (probe?.maintenance?.disk.isAssumed ? undefined : probe?.maintenance));
+  const pauses = rows.flatMap(({ offer }, i) => {
+    const seconds = offer?.defragmentPauseS ?? probed[i]?.defragmentS.value;
+    return seconds ? `${labels[i]} ${probed[i]?.disk.mayBeBurst ? 'at least ' : ''}${roughTimeText(seconds)}` : [];
+  });
+  const { database } = plan?.maintenance ?? probed.find(Boolean) ?? {};
+  return database && pauses.length > 0
+    ? [{ text: `Estimated defragmentation pause at ${formatBytes(database.fileBytes)}: ${pauses.join(', ')}.` }]
+    : [];
 }
 
 /** The room for a disk's name beside the probe and the default workloads, in 80 columns. */

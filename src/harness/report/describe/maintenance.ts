@@ -2,8 +2,8 @@
 import { estimateMaintenance } from '../../assemble/maintenance.ts';
 import { filledTo, findSlowRestart, type Operation, TRANSFER_BYTES_PER_S } from '../../judge/maintenance.ts';
 import { formatBytes, formatNumber, type Probe, type Sizing } from '../../results/run/index.ts';
-import type { Maintenance } from '../../results/run/maintenance.ts';
-import { diskSpeedText, roughTimeText, slowRestartWarning } from '../../wording/maintenance.ts';
+import { diskSpeedText, roughTimeText, type Maintenance } from '../../results/run/maintenance.ts';
+import { slowRestartWarning } from '../../wording/maintenance.ts';
 import { type Blocks, type Item, list, paragraph, section, table } from '../blocks.ts';
 import { joined } from './parts.ts';
 
@@ -29,7 +29,8 @@ export function maintenanceSection(
     ...(later ? [later] : []),
     { label: 'Full quota', times: estimateMaintenance({ database: full, disk }) },
   ];
-  const slow = findSlowRestart({ database: full, disk }, sizing.isKubernetes);
+  // The summary has the warning if an earlier column misses the deadline.
+  const [slow, ...earlier] = columns.map(({ times }) => findSlowRestart(times, sizing.isKubernetes)).reverse();
   const basis = [
     diskSpeedText(disk),
     inUseBytes < fileBytes && `A defragmentation copies only the ${formatBytes(inUseBytes)} in use.`,
@@ -45,7 +46,7 @@ export function maintenanceSection(
       ],
     }),
     paragraph(joined(basis, ' ')),
-    slow && list([{ mark: 'warning', text: slowRestartWarning(slow).text }]),
+    slow && !earlier.some(Boolean) && list([{ mark: 'warning', text: slowRestartWarning(slow).text }]),
   );
 }
 

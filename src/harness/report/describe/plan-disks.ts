@@ -19,6 +19,7 @@ import {
 import { AND, joined } from './parts.ts';
 import { formatMoney, pricesText } from './plan-cost.ts';
 import { volumeTable, volumeReasons, iopsCostDetails } from './plan-volume.ts';
+import { roughTimeText } from '../../results/run/maintenance.ts';
 
 /** When all known disks are compared, rows beyond this number are collapsed. */
 const MAX_CATALOG_ROWS = 4;
@@ -77,7 +78,7 @@ function verdictText(disk: DiskOption, plan: Plan): string {
 /** Shows the IOPS that each price is for. A summary has no room for the rating of the speed. */
 export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary = false): DataTable {
   return {
-    columns: ['Disk', 'IOPS', 'Cost/mo', 'fsync p99', 'Source', ...(isSummary ? [] : ['Speed']), 'Verdict'],
+    columns: ['Disk', 'IOPS', 'Cost/mo', 'fsync p99', 'Source', ...(isSummary ? [] : ['Defrag', 'Speed']), 'Verdict'],
     words: true,
     highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
     rows: disks.map((disk) => [
@@ -86,7 +87,9 @@ export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary 
       formatMoney(disk.pricePerMonth, plan),
       formatMs(disk.syncP99Ms),
       LATENCY_SOURCES[disk.confidence],
-      ...(isSummary ? [] : [speedRating(disk, plan)]),
+      ...(isSummary
+        ? []
+        : [disk.defragmentPauseS ? roughTimeText(disk.defragmentPauseS) : '–', speedRating(disk, plan)]),
       verdictText(disk, plan),
     ]),
   };

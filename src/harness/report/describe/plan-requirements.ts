@@ -9,6 +9,7 @@ import { type Blocks, type Fact, facts, type Figure, collapsed, line, note, past
 import { AND, ifKnown, OR, roughly, joined } from './parts.ts';
 import { controlPlaneFact, givenHostFact, reserveText } from './plan-host.ts';
 import { speedText } from './plan-volume.ts';
+import { evictionText } from './setting-rows.ts';
 
 export function hostRequirements(plan: Plan): Blocks {
   const { order, writesPerS } = plannedSize(plan);
@@ -73,7 +74,11 @@ export function memoryFact(plan: Plan, isDetailed = false): Fact {
     isDetailed &&
     newerMemoryBytes < machineMemoryBytes &&
     `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`;
-  if (plan.host) return ['Memory', joined([reserveText(plan, plan.host), newer], ' ')];
+  if (plan.host)
+    return [
+      'Memory',
+      joined([reserveText(plan, plan.host), newer, isDetailed && evictionText(plannedSize(plan).maintenance)], ' '),
+    ];
   const scope =
     addMemoryAtBytes < sizing.quotaBytes &&
     !isThresholdForHost(plan) &&

@@ -4,15 +4,7 @@ import { plannedSize, currentVolume } from '../../judge/plan/chosen.ts';
 import { GUIDE_SOURCE } from '../../judge/plan/instance.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import type { Estimate, ManagedProvider, Plan } from '../../results/plan.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatCount,
-  formatMonth,
-  formatMs,
-  formatRate,
-  formatSeconds,
-} from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatRate } from '../../results/run/index.ts';
 import {
   answer,
   type Blocks,
@@ -34,7 +26,7 @@ import { growthChart } from '../charts/growth.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { paceText } from './pace.ts';
-import { joined, reasonList, roughly } from './parts.ts';
+import { joined, reasonList } from './parts.ts';
 import { databaseContentsSection, largestFact } from './plan-contents.ts';
 import { costFact } from './plan-cost.ts';
 import { decision, managedDecision, managedQuotaFact } from './plan-decision.ts';
@@ -55,6 +47,10 @@ import { planSettings, settingsFacts } from './plan-settings.ts';
 import { volumeTable } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
 import { stepsSection, fileFact, forecastText, isEmergency } from './plan-outlook.ts';
+import { maintenanceSection } from './maintenance.ts';
+import { findSlowRestart } from '../../judge/maintenance.ts';
+import { roughTimeText } from '../../results/run/maintenance.ts';
+import { slowRestartWarning } from '../../wording/maintenance.ts';
 
 const SUBJECT = 'Capacity plan';
 
@@ -63,7 +59,7 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   const { managed } = plan;
   const { figures, ...decided } = managed ? managedDecision(plan, managed) : decision(plan);
   const warnings = list(
-    [assumedSizeText(plan) ?? [], assumedShortfallText(plan) ?? [], plan.warnings]
+    [assumedSizeText(plan) ?? [], assumedShortfallText(plan) ?? [], slowRestartText(plan) ?? [], plan.warnings]
       .flat()
       .map((text) => ({ mark: 'warning', text })),
   );
@@ -145,13 +141,13 @@ function fullReport(plan: ResultOf<'plan'>): Blocks {
           ]
         : aside('Database contents', table(resourceTypeTable(plan))),
       aside('Jobs by quota', jobsByQuota(plan)),
-      aside('Maintenance', maintenanceTimes(plan)),
       plan.nodes > 0 &&
         collapsed(
           'Database size by node count',
           chart('growth-chart', () => growthChart(plan)),
         ),
     ),
+    maintenanceTimes(plan),
     section(
       'Assumptions',
       plan.target === undefined && paragraph(paceText(plan)),
@@ -269,24 +265,19 @@ function linkItem(source: string): Item {
 }
 
 function maintenanceTimes(plan: Plan): Blocks {
-  const { databaseBytes, defragmentS, catchUpS, restoreS } = plannedSize(plan).order;
-  const time = ({ value }: Estimate): string => formatSeconds(roughly(value));
-  const network = plan.inputs.find(({ id }) => id === 'network');
-  const basis = [
-    `Estimated for ${formatMonth(plan.horizon.until)}, with a ${formatBytes(databaseBytes.value)} database on the recommended disk.`,
-    network && `The catch-up time assumes ${network.name}.`,
-  ];
-  return [
-    table({
-      columns: ['Operation', 'Duration'],
-      rows: [
-        ['Defragmentation (blocks the member)', time(defragmentS)],
-        ['New member catch-up', time(catchUpS)],
-        ['Restore from backup', time(restoreS)],
-      ],
-    }),
-    paragraph(joined(basis, ' ')),
-  ];
+  const { maintenance, order } = plannedSize(plan);
+  const later = order.maintenance && { label: formatMonth(plan.horizon.until), times: order.maintenance };
+  const hasChanged = later?.times.database.fileBytes !== maintenance?.database.fileBytes;
+  return maintenanceSection(maintenance, order.sizing, hasChanged ? later : undefined);
+}
+
+/** Warns about today's database, or else about that at the horizon. */
+function slowRestartText(plan: Plan): string | undefined {
+  const { maintenance, order } = plannedSize(plan);
+  const [slow] = [maintenance, order.maintenance].flatMap(
+    (times) => (times && findSlowRestart(times, order.sizing.isKubernetes)) ?? [],
+  );
+  return slow && !plan.managed ? slowRestartWarning(slow).text : undefined;
 }
 
 function rangeText({ low, high }: Estimate, format: (value: number) => string): string {
@@ -316,9 +307,9 @@ const ROWS = [
   ['Disk write throughput', 'diskBytesPerS', bytesPerS],
   ['Disk write IOPS', 'diskWritesPerS', formatCount],
   ['Replication traffic', 'networkBytesPerS', bytesPerS],
-  ['Defragmentation pause', 'defragmentS', (value: number) => formatMs(1000 * value)],
-  ['Restore from backup', 'restoreS', formatSeconds],
-  ['New member catch-up', 'catchUpS', formatSeconds],
+  ['Defragmentation pause', 'defragmentS', roughTimeText],
+  ['Restore from backup', 'restoreS', roughTimeText],
+  ['New member catch-up', 'catchUpS', roughTimeText],
 ] as const;
 
 function usageTable(plan: Plan): DataTable {

@@ -48,7 +48,7 @@ function databaseText(
 }
 
 function coldReadText(speed: NonNullable<NonNullable<Probe['traits']>['coldRead']>): string {
-  return `${formatBytes(speed.bytesPerS)}/s sequentially, ${formatBytes(speed.pagewiseBytesPerS)}/s page by page`;
+  return `${throughputText(speed)}; ${formatBytes(speed.pagewiseBytesPerS)}/s page by page`;
 }
 
 function wearText({ bytesPerYear, enduranceBytes }: NonNullable<Probe['wear']>): string {

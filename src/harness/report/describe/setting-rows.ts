@@ -7,8 +7,7 @@ import { joined } from './parts.ts';
 import type { Timeouts } from '../../judge/settings.ts';
 import { failoverCostText } from '../../wording/settings.ts';
 import { evictedCompactionS } from '../../judge/maintenance.ts';
-import { roughTimeText } from '../../wording/maintenance.ts';
-import type { MaintenanceBasis } from '../../results/run/maintenance.ts';
+import { roughTimeText, type MaintenanceBasis } from '../../results/run/maintenance.ts';
 import { reserveFor } from '../../judge/memory.ts';
 
 export const SETTINGS_TITLE = 'Recommended etcd settings';

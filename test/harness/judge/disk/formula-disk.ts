@@ -83,6 +83,7 @@ export function formulaRunner({
         let stop = () => {};
         return { ended: new Promise((resolve) => (stop = resolve)), stop: () => stop() };
       }
+      if (shape.work?.startsWith('large')) return others.start({ ...spec, ratePerS: 100 }, onBatch);
       if (shape.kind !== 'append' || !shape.schedule) return others.start({ ...spec, ratePerS: 10 }, onBatch);
       const syncUntil = stepper(wal, WAL_EVERY_MS, onBatch);
       let isStopped = false;

@@ -21,6 +21,7 @@ export function simulatedRunner(syncMsAt: (nowMs: number, bytes: number) => numb
     preparation: () => 'fallocate',
     start(spec, onBatch) {
       specs.push(spec);
+      const bytes = spec.shape.work?.startsWith('large') ? spec.shape.stepMib * 2 ** 20 : 2300;
       let stopped = false;
       const run = async (): Promise<void> => {
         const batch: TimedSample[] = [];
@@ -32,7 +33,7 @@ export function simulatedRunner(syncMsAt: (nowMs: number, bytes: number) => numb
             const startMs = Math.max(nowMs, dueMs);
             const syncMs = syncMsAt(beganMs + startMs + writeMs, 2300);
             nowMs = startMs + writeMs + syncMs;
-            batch.push({ writeMs, syncMs, switchMs: 0, bytes: 2300, atMs: nowMs, lateMs: startMs - dueMs });
+            batch.push({ writeMs, syncMs, switchMs: 0, bytes, atMs: nowMs, lateMs: startMs - dueMs });
           }
           // Callbacks of the caller come on turns of their own, as messages do.
           await Promise.resolve();
