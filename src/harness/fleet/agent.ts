@@ -33,7 +33,6 @@ import {
 } from '../probe/index.ts';
 import type { Environment, Probe } from '../results/run/index.ts';
 import { startLocalGenerator, type FromWorker, type GeneratorProcess, type ToWorker } from '../runner/index.ts';
-import { withMemoryWarning } from '../assemble/probe.ts';
 
 interface AtPath {
   /** Defaults to the directory of the host's etcd. */
@@ -231,8 +230,7 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
             onProgress({ elapsedS, leftS, ...(p99Ms === undefined ? {} : { p99Ms }) }),
         },
       );
-      // The limit of an agent's pod is not that of etcd.
-      return { ...withMemoryWarning(probeResult(measured), { memoryBytes: environment.memoryBytes }), environment };
+      return { ...probeResult(measured), environment };
     },
     stop: () => probing.abort(),
     beginTurns: ({ path = defaultDirectory() }) => {

@@ -1,11 +1,12 @@
 /** `etcdmark fleet`: the probe command, and the subcommands that run on the hosts. */
+import { totalmem } from 'node:os';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { UsageError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { probeResult } from '../../assemble/probe.ts';
+import { probeResult, withMemoryWarning } from '../../assemble/probe.ts';
 import { serveAgent, watchDisk } from '../../fleet/index.ts';
 import { DISTRIBUTIONS } from '../../host/distributions.ts';
 import { collectEnvironment } from '../../host/environment.ts';
@@ -54,7 +55,8 @@ const agentCommand = defineCommand({
       signal,
       environment,
       isContainer,
-      probeResult,
+      // The memory limit of an agent's pod is not that of etcd.
+      probeResult: (measured) => withMemoryWarning(probeResult(measured), { memoryBytes: totalmem() }),
     });
     return EXIT.done;
   },
