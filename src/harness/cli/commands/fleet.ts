@@ -1,7 +1,6 @@
 /** `etcdmark fleet`: the probe command, and the subcommands that run on the hosts. */
-import { totalmem } from 'node:os';
 import { existsSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { tmpdir, totalmem } from 'node:os';
 import { UsageError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
