@@ -24,4 +24,3 @@ export { pricePerMonth, sizedVolume, type PriceList, type Speed, type Volume } f
 export { modelQuantileMs, type ModelledVolume } from './modelled-volume.ts';
 export { modelledDisk, type ModelledDisk, type ModelledDiskOptions } from './modelled-disk.ts';
 export { serializeModel } from './model-file.ts';
-export { findInstanceType, INSTANCE_FAMILIES, type InstanceType } from './instance-types.ts';

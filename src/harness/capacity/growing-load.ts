@@ -35,7 +35,12 @@ export function growingLoad(given: Cluster): GrowingLoad {
     size: jobs ? { unit: 'jobs', count: jobs.atOnce, jobDurationS: jobs.durationS } : { unit: 'nodes', count: nodes },
     database: () => ({
       ...modelDatabase(cluster, overhead)(readValue),
-      reserveBytes: memoryToReserve(memoryUsage(cluster, overhead)),
+      reserveBytes: memoryToReserve(
+        memoryUsage(
+          { ...cluster, settings: { snapshotCount: computeDiskLoad(cluster, overhead).sizing.snapshotCount } },
+          overhead,
+        ),
+      ),
     }),
     loadAt: (factor) => computeDiskLoad(resize(cluster, factor), overhead),
     writesAt: (factor) => computeWriteLoad(resize(cluster, factor)),

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { findInstanceType, PROVIDERS } from '../../../src/common/disk-models/index.ts';
+import { PROVIDERS } from '../../../src/common/disk-models/index.ts';
+import { findInstanceType } from '../../../src/common/disk-models/instance-types.ts';
 
 it.each([
   ['T3.Medium', 2, 4, 2000, 41.4, true],

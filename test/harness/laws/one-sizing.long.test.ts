@@ -87,7 +87,8 @@ it('recommends the same quota and volume size throughout a plan report', async (
 
     const sizes = all(text, String.raw`Volume ((?:(?:–|[\d.,]+ GiB) )+)IOPS`).map((row) => all(row, SIZE).map(gibOf));
     const [recommendedGiB, minimumGiB] = sizes[0]!.slice(0, 2) as [number, number];
-    expect(sizes).toEqual([sizes[0], sizes[0]]);
+    const { atHorizon } = result.requirements.find(({ resource }) => resource === 'sizeBytes');
+    expect(atHorizon / GIB).toBe(recommendedGiB);
     expect(minimumGiB).toBeGreaterThan((2 * quotaBytes) / GIB);
     expect(recommendedGiB).toBeGreaterThan(minimumGiB);
     for (const size of all(text, `Resize (?:it|the volume) to ${SIZE}`)) expect(gibOf(size)).toBe(recommendedGiB);

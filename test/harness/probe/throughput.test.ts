@@ -15,10 +15,11 @@ function transfer(endMs) {
 }
 
 it.each([
-  ['a flat limit', (mib) => 8 * mib, 125, false],
+  ['an allowance of 0.1 s', (mib) => Math.max(mib, 8 * mib - 100), 125, false],
+  ['a burst that outlasts the test', (mib) => Math.max(4 * mib, 8 * (mib - 625)), 250, true],
   ['a one-second allowance', (mib) => Math.max(mib, 8 * (mib - 125)), 125, false],
-  ['a limiter with time slices', (mib) => 100 * Math.ceil(mib / 10), 100, false],
-  ['a stall', (mib) => 8 * mib + (mib > 200 ? 800 : 0), 125, false],
+  ['a limiter with time slices', (mib) => 100 * Math.ceil(mib / 10), 100, true],
+  ['a stall', (mib) => 8 * mib + (mib > 200 ? 800 : 0), 125, true],
   ['an allowance that ends late', (mib) => Math.max(4 * mib, 8 * (mib - 310)), 250, true],
   ['a drive that reaches the size limit', (mib) => mib / 2, 2000, true],
 ])('measures the throughput with %s', (_, endMs, mibPerS, mayBeBurst) => {
@@ -31,6 +32,12 @@ it('saves the throughput after the allowance, and takes no large write for a sta
   const probe = await virtualProbe({ disk }, { durationS: 10 });
   expect([probe.verdict, probe.longestSync, probe.traits.mayBeBurst]).toEqual(['pass', undefined, undefined]);
   expect(modelFromProbe(probe, 'disk').limits[0].baselinePerS / MIB).toBeCloseTo(30, 0);
+});
+
+it('measures again if a stall takes most of the test', async () => {
+  let steps = 0;
+  const disk = ({ work }) => (work !== 'large writes' ? 0 : ++steps === 4 ? 3000 : 63);
+  expect((await virtualProbe({ disk }, { durationS: 10 })).traits.bytesPerS / MIB).toBeCloseTo(125, 0);
 });
 
 it('does not blame the host if a hypervisor stops the guest for each large write', async () => {

@@ -87,7 +87,11 @@ export async function measureTraits(
   const stepMib = Math.max(1, Math.min(LARGE_STEP.maxMib, Math.floor(LARGE_STEP.maxMs / pilot.judgedMs.mean!)));
   const large = (work: DatabaseSpec['work']): LoadSpec =>
     databaseLoadSpec(context, database, work, Math.floor(SUSTAINED.maxMib / stepMib), stepMib);
-  const writes = await context.measure('large writes', large('large writes'), trialOptions(SUSTAINED.writeS));
+  const write = (): Promise<Measurement> =>
+    context.measure('large writes', large('large writes'), trialOptions(SUSTAINED.writeS));
+  const first = await write();
+  // A step that took half of the time was a stall or the end of a burst. Only another test can tell.
+  const writes = isComplete(first) && first.judgedMs.max! >= (1000 * SUSTAINED.writeS) / 2 ? await write() : first;
   if (!isComplete(writes)) return undefined;
   const reads = pages && (await measureReads(context, large('large reads'), SUSTAINED.readS));
   // A rate limit slows back-to-back fsyncs down, and power saving those after a rest.
@@ -106,7 +110,10 @@ export async function measureTraits(
       iops: (PAGES_PER_SCATTERED_STEP * 1000) / beyondSmallMs(scattered),
       iopsSpread: relativeSpread(scattered.valuesMs),
       ...(reads && {
-        coldRead: { ...sustainedThroughput(reads), pagewiseBytesPerS: (PAGE_BYTES * 1000) / pages.judgedMs.mean! },
+        coldRead: {
+          ...sustainedThroughput(reads, sustainedThroughput(writes)),
+          pagewiseBytesPerS: (PAGE_BYTES * 1000) / pages.judgedMs.mean!,
+        },
       }),
     },
     syncs: trials.reduce((sum, { samples }) => sum + samples, 0),

@@ -1,6 +1,12 @@
 /** Maintenance times, as probes, assessments and plans show them. */
 import { estimateMaintenance } from '../../assemble/maintenance.ts';
-import { filledTo, findSlowRestart, type Operation, TRANSFER_BYTES_PER_S } from '../../judge/maintenance.ts';
+import {
+  filledTo,
+  findSlowRestart,
+  MAINTENANCE_ERROR,
+  type Operation,
+  TRANSFER_BYTES_PER_S,
+} from '../../judge/maintenance.ts';
 import { formatBytes, formatNumber, type Probe, type Sizing } from '../../results/run/index.ts';
 import { diskSpeedText, roughTimeText, type Maintenance } from '../../results/run/maintenance.ts';
 import { slowRestartWarning } from '../../wording/maintenance.ts';
@@ -35,6 +41,7 @@ export function maintenanceSection(
     diskSpeedText(disk),
     inUseBytes < fileBytes && `A defragmentation copies only the ${formatBytes(inUseBytes)} in use.`,
     `The catch-up assumes ${formatNumber((8 * TRANSFER_BYTES_PER_S) / 1e9)} Gbit/s between members.`,
+    `For a maintenance window, allow at least ${MAINTENANCE_ERROR} times as long.`,
   ];
   return section(
     'Maintenance times',

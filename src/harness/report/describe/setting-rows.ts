@@ -66,14 +66,14 @@ export function compactionRow(retention: string, sizing: Sizing | undefined, has
 
 export function memoryRow({ database, maintenance }: Partial<Probe> = {}): Fact {
   if (!database || !maintenance) return ['Memory', undefined];
-  const action = `Reserve ${formatBytes(reserveFor(database))} for etcd with a database of ${formatBytes(database.sizeBytes)}, and set no container limit.`;
+  const action = `Reserve ${formatBytes(reserveFor(database))} for etcd with a database of ${formatBytes(database.sizeBytes)}, and set no container limit. That includes room for lists and a defragmentation, and assumes a snapshot count of 10,000 or less.`;
   return ['Memory', joined([action, evictionText(maintenance)], ' ')];
 }
 
 export function evictionText(basis: MaintenanceBasis | undefined): string | undefined {
   const seconds = basis && evictedCompactionS(basis);
   return seconds
-    ? `If the whole database is evicted from memory, the next compaction on this disk delays writes for ${roughTimeText(seconds)} or more.`
+    ? `If the whole database is evicted from memory, the next compaction on this disk takes ${roughTimeText(seconds)} or more, and writes can time out.`
     : undefined;
 }
 

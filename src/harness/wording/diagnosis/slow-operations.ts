@@ -6,7 +6,7 @@ import { formatBytes, formatMs, pluralize } from '../../results/run/index.ts';
 export function slowOperationWords({ longest, covered }: SlowOperation): { sentences: string[]; steps: string[] } {
   const { kind, member, ms, bytes, isOver } = longest;
   const took = formatMs(ms);
-  const probeStep = `Check the disk throughput of ${member} while etcd is stopped: etcdmark probe /var/lib/etcd`;
+  const probeStep = `etcd reads the whole file at startup, so check the read throughput of a volume like that of ${member}: etcdmark probe DIRECTORY`;
   const { sentence, name, steps } = {
     compaction: {
       name: 'compaction',
