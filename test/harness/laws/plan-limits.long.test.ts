@@ -121,14 +121,14 @@ it('gives a recommended volume the same limit as when the user has it', async ()
   expect(counts(owned)).toEqual(counts(ordered));
 });
 
-it('opens the report with the cost, the limits and the main assumption, followed by five sections', async () => {
+it('opens the report with the cost, the limits and the main assumption, followed by six sections', async () => {
   const page = await render(await plan('--nodes=150 --jobs=200 --provider=aws'), 'html');
   const header = /<header[^]*<\/header>/
     .exec(page)[0]
     .replaceAll(/<[^>]*>/g, '')
     .replaceAll(/\s+/g, ' ');
   expect(header).toMatch(/gp3.*\$\d+.*Nothing runs out by.*job duration of 20 s/);
-  expect([page.match(/<h2>/g).length, page.includes('Drive wear')]).toEqual([5, false]);
+  expect([page.match(/<h2>/g).length, page.includes('Drive wear')]).toEqual([6, false]);
   expect(page).toContain('id="months-chart');
 });
 
