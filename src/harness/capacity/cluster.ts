@@ -59,6 +59,8 @@ export interface Cluster {
   readonly present?: CurrentDatabase | undefined;
   /** The quota of a run's members; null if unknown, or if etcdmark raised it. A quota in `present` takes precedence. */
   readonly testedQuotaBytes?: number | null;
+  /** The distribution's default quota, if it differs from etcd's. */
+  readonly defaultQuotaBytes?: number;
   /** The settings that the user stated. `present` and `settings` include them. */
   readonly given?: Readonly<Record<'quotaBytes' | 'heartbeatMs' | 'electionMs', number | undefined>>;
   readonly nodes: number;

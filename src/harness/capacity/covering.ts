@@ -29,11 +29,6 @@ export function maxOfEach<T extends { readonly [Key in keyof T]: number | undefi
   return highest as T;
 }
 
-/** The item that allows the least growth. A null factor means no limit. */
-function leastGrowth<T extends { readonly growthFactor: number | null }>(items: readonly T[]): T {
-  return maxBy(items, ({ growthFactor }) => -(growthFactor ?? Infinity));
-}
-
 function coveringEstimate(estimates: readonly Estimate[]): Estimate {
   const range = maxOfEach(estimates.map(({ low, high }) => ({ low, high })));
   return { ...maxBy(estimates, ({ value }) => value), ...range };
@@ -70,7 +65,7 @@ export function coveringUpgrade(volume: SizedDisk, loads: readonly DiskLoad[]): 
 }
 
 /** Judges a disk by the workload that it handles worst. */
-export function coveringOffer(disk: SizedDisk, demands: readonly Demand[]): JudgedDiskOption {
+export function coveringOffer(disk: SizedDisk, demands: readonly Demand[]): Omit<JudgedDiskOption, 'growthFactor'> {
   const offers = demands.map((demand) => evaluateDisk(disk, demand));
   const byNeed = offers.toSorted(
     (a, b) => Number(a.meetsOrder) - Number(b.meetsOrder) || b.recommended!.iops - a.recommended!.iops,
@@ -81,7 +76,6 @@ export function coveringOffer(disk: SizedDisk, demands: readonly Demand[]): Judg
     ...worst,
     meetsOrder: offers.every(({ meetsOrder }) => meetsOrder),
     syncP99Ms: Math.max(...offers.map(({ syncP99Ms }) => syncP99Ms)),
-    growthFactor: leastGrowth(offers).growthFactor,
     recommended,
     pricePerMonth: monthlyPrice(disk, recommended, demands[0]!),
     ...(offers.every((offer) => offer.withCredits) && { withCredits }),

@@ -23,7 +23,8 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
     quotaBytes: resolveKnown({
       given: given?.quotaBytes,
       observed: managed ? undefined : quotaBytes,
-      assumed: quotaBytes ?? (alarms?.includes('NOSPACE') ? fileBytes : quotaDefault.value),
+      assumed:
+        quotaBytes ?? (alarms?.includes('NOSPACE') ? fileBytes : (cluster.defaultQuotaBytes ?? quotaDefault.value)),
     }),
     compaction: {
       value: cluster.replacedCompaction ?? cluster.compaction,
@@ -43,6 +44,6 @@ export function assumedQuotaWarnings(cluster: Cluster): string[] {
   return [
     alarms.value.includes('NOSPACE')
       ? 'The current quota is unknown, so the plan assumes that the file has filled it. Add --quota to state it.'
-      : `The database file is at ${formatPercent(fileBytes / quota.value)} of etcd’s default quota of ${formatBytes(quota.value)}. etcd rejects writes at its quota. Pass your quota with --quota, or use --quota 2GiB if you never set one.`,
+      : `The database file is at ${formatPercent(fileBytes / quota.value)} of ${cluster.defaultQuotaBytes ? 'the distribution' : 'etcd'}’s default quota of ${formatBytes(quota.value)}. etcd rejects writes at its quota. Pass your quota with --quota, or use --quota ${quota.value / 2 ** 30}GiB if you never set one.`,
   ];
 }

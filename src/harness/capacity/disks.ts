@@ -15,8 +15,8 @@ import {
 import { judgeModel, longestModelledMs } from '../judge/disk-models.ts';
 import type { JudgedDiskOption } from '../judge/plan/computed.ts';
 import { diskNeed } from '../judge/plan/need.ts';
-import { growthFactor, judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../judge/plan/fit.ts';
-import type { WriteLoad, DiskLoad } from '../judge/plan/load.ts';
+import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../judge/plan/fit.ts';
+import type { DiskLoad } from '../judge/plan/load.ts';
 import { firstTrue } from '../results/stats/index.ts';
 
 /** `given` holds the values fixed by the disk's name, as in `gp3:100GiB`. It is set only for disks that the user named. */
@@ -28,8 +28,6 @@ export type SizedDisk = Candidate & { readonly sized: Volume };
 const GIB = 2 ** 30;
 
 export interface Demand {
-  /** The write load of the cluster scaled by `factor`. */
-  readonly resizedWrites: (factor: number) => WriteLoad;
   /** The load at the horizon. */
   readonly load: DiskLoad;
   readonly members: number;
@@ -124,7 +122,7 @@ function finiteOrNull(value: number): number | null {
   return Number.isFinite(value) ? value : null;
 }
 
-export function evaluateDisk(disk: SizedDisk, demand: Demand): JudgedDiskOption {
+export function evaluateDisk(disk: SizedDisk, demand: Demand): Omit<JudgedDiskOption, 'growthFactor'> {
   const { name, confidence, sources, sized, savedS } = disk;
   const { type } = productOfDisk(disk);
   const usable = speedUnderLoad(disk, demand.load);
@@ -141,7 +139,6 @@ export function evaluateDisk(disk: SizedDisk, demand: Demand): JudgedDiskOption 
     verdict,
     ruling,
     ...fit,
-    growthFactor: growthFactor(disk, demand.resizedWrites),
     syncP50Ms: modelQuantileMs(disk, 0.5),
     longestSyncMs: longestModelledMs(disk),
     sizeGiB: sized.sizeGiB,

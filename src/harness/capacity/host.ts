@@ -2,8 +2,17 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { findInstanceTypes, type Speed } from '../../common/disk-models/index.ts';
 import { findInstanceType, INSTANCE_FAMILIES, instanceTypesOf } from '../../common/disk-models/instance-types.ts';
+import type { ComputedNeeds } from '../judge/plan/computed.ts';
 import type { Gauge, Use } from '../judge/plan/gauges.ts';
-import { cpuGauge, hostNeed, instanceDiskGauge, memoryForEtcd, memoryGauge, type Sharing } from '../judge/plan/host.ts';
+import {
+  cpuGauge,
+  hostNeed,
+  instanceDiskGauge,
+  lacksEvidence,
+  memoryForEtcd,
+  memoryGauge,
+  type Sharing,
+} from '../judge/plan/host.ts';
 import { instanceSize, memoryToReserve } from '../judge/plan/instance.ts';
 import { publishedSizings } from '../judge/plan/published-sizings.ts';
 import type { Host, HostSize } from '../results/plan-limits.ts';
@@ -15,7 +24,9 @@ import { memoryUsage } from './memory.ts';
 import { type Axes, findGrowth } from './reach.ts';
 import type { SizedWorkload } from './sized-workload.ts';
 
-export interface HostOptions extends Sharing {
+export interface HostOptions extends Pick<Sharing, 'distribution'> {
+  /** kube-apiserver's resident memory in today's cluster. */
+  readonly apiserverBytes?: number | undefined;
   readonly given?: (HostSize & { readonly type?: string }) | undefined;
   readonly isDedicated?: boolean;
 }
@@ -36,11 +47,18 @@ export function instanceSpeed(type: string | undefined, diskName: string | undef
   return instance ? { iops: instance.iops, mibPerS: instance.mibPerS } : {};
 }
 
-export function resolveHost(hardware: Hardware, { given, isDedicated, ...rest }: HostOptions = {}): PlannedHost {
+export function resolveHost(
+  hardware: Hardware,
+  today: ComputedNeeds,
+  { given, isDedicated, distribution, apiserverBytes }: HostOptions = {},
+): PlannedHost {
   const { needs } = hardware;
   const { name, savedS } = limitedDisk(hardware)?.volume ?? {};
   const { cpus, memoryBytes, type } = given ?? { ...hostResources(needs), type: needs.order.machine?.instance?.type };
-  const controlPlane = needs.order.sizing.isKubernetes && !isDedicated ? rest : undefined;
+  const apiserver = apiserverBytes
+    ? { bytes: apiserverBytes, nodes: today.nodes, liveBytes: today.liveBytes.value }
+    : undefined;
+  const controlPlane = needs.order.sizing.isKubernetes && !isDedicated ? { distribution, apiserver } : undefined;
   const sharing = given && controlPlane;
   const speed = instanceSpeed(given?.type, name);
   const gauges = {
@@ -70,8 +88,9 @@ export function runsOutOn(findLack: (use: Use) => unknown, axes: Axes, forecast:
 export function largerHost(hardware: Hardware, host: PlannedHost, factor: number): NonNullable<Host['next']> {
   const uses = hardware.axes.growth(factor);
   const need = maxOfEach(uses.map((use) => hostNeed(use, host.sharing)));
-  const raise = (key: keyof HostSize): number => (need[key] > host[key] ? instanceSize(need[key]) : host[key]);
-  const size = { cpus: raise('cpus'), memoryBytes: raise('memoryBytes') };
+  const raise = (key: keyof HostSize, { findLack }: Gauge): number =>
+    uses.some(findLack) ? instanceSize(need[key]) : host[key];
+  const size = { cpus: raise('cpus', host.gauges.cpu), memoryBytes: raise('memoryBytes', host.gauges.memory) };
   if (host.type === undefined) return size;
   const { name, savedS } = limitedDisk(hardware)!.volume;
   const wanted = {
@@ -104,7 +123,9 @@ export function assessHost(
     .flatMap((resource): Host['shortfalls'] => {
       const { findLack, fails } = host.gauges[resource];
       const day = runsOutOn(findLack, axes, forecast);
-      return day === null ? [] : [{ resource, day, verdict: uses.some(fails!) ? 'fail' : 'inconclusive' }];
+      if (day === null) return [];
+      const isForCopy = resource === 'disk' && !uses.map(withoutDatabaseCopy).some(findLack);
+      return [{ resource, day, verdict: uses.some(fails!) ? 'fail' : 'inconclusive', ...(isForCopy && { isForCopy }) }];
     })
     .sort((a, b) => a.day.localeCompare(b.day));
   const reserveWith = (version: 'tuned' | 'cluster'): number =>
@@ -117,18 +138,23 @@ export function assessHost(
     );
   const covered = (bytes: number): number =>
     Math.max(0, Math.min(...workloads.map(({ memory }) => memory.maxDatabaseBytesWith(bytes))));
+  const isUnverified = sharing !== undefined && uses.some((use) => lacksEvidence(use, sharing));
+  const fitsDefragmented =
+    shortfalls.length > 0 &&
+    !shortfalls.some(({ resource }) => axes.defragmented(axes.horizon).some(host.gauges[resource].findLack));
   const reserveBytes = reserveWith('tuned');
   return {
     cpus,
     memoryBytes,
     isGiven,
     isShared: sharing !== undefined,
-    verdict: worstVerdict(['pass', ...shortfalls.map(({ verdict }) => verdict)]),
+    verdict: worstVerdict([isUnverified ? 'inconclusive' : 'pass', ...shortfalls.map(({ verdict }) => verdict)]),
     reserveBytes,
     reserveCoversBytes: covered(reserveBytes),
     hostCoversBytes: covered(memoryForEtcd(memoryBytes, uses[0]!, sharing)),
     needsSnapshotCount: reserveWith('cluster') > reserveBytes,
     shortfalls,
+    ...(isUnverified ? { isUnverified } : fitsDefragmented && { fitsDefragmented }),
     ...definedOf({
       type,
       next: shortfalls[0] && largerHost(hardware, host, axes.horizon),
@@ -137,12 +163,16 @@ export function assessHost(
   };
 }
 
+function withoutDatabaseCopy(use: Use): Use {
+  return { ...use, disk: () => ({ ...use.disk(), databaseBytes: 0 }) };
+}
+
 function sizeControlPlane(uses: readonly Use[], sharing: Sharing): Host['controlPlane'] {
   const { nodes } = maxBy(uses, (use) => use.nodes);
   return {
     ...maxOfEach(uses.map((use) => hostNeed(use, sharing))),
     nodes: Math.ceil(nodes),
     apiserverBytes: sharing.apiserver?.bytes,
-    published: sharing.apiserver ? [] : publishedSizings(nodes, sharing.distribution),
+    published: publishedSizings(nodes, sharing.distribution),
   };
 }

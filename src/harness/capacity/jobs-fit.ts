@@ -1,12 +1,12 @@
 /** How many concurrent CI jobs a quota supports, and how much deleting finished runs sooner helps. */
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { KUBERNETES_LIMITS } from '../judge/plan/limits.ts';
-import { firstTrue } from '../results/stats/index.ts';
 import { cappedHighEstimate } from '../judge/sizing.ts';
 import { scaleAll, resizeCluster, type Cluster, type ObjectKind } from './cluster.ts';
 import type { Estimate, Plan } from '../results/plan.ts';
 import { databaseSize, type Overhead } from './needs.ts';
 import { withoutSlack } from './file-parts.ts';
+import { findEdge } from './reach.ts';
 
 /** Source: the shortest retention in the manual of Tekton's pruner. */
 export const PRUNED_AFTER_S = 300;
@@ -35,11 +35,14 @@ export function jobsFit(
   const hasWideRange =
     hasAssumedSizes(cluster) || parts.some(({ assumedInputs = [] }) => assumedInputs.some(({ high }) => high > 1));
   const plannedBytes = hasWideRange ? ({ value }: Estimate): number => value : cappedHighEstimate;
-  const maxJobs = (subject: Cluster, quotaBytes: number, bytesOf = plannedBytes): number =>
-    firstTrue(0, KUBERNETES_LIMITS.pods, (jobs) => {
-      const size = databaseSize(scaleAll(resizeCluster(subject, { jobs: jobs + 1 }), growth), overhead);
-      return bytesOf(size) >= quotaFullShare.value * quotaBytes;
-    });
+  const maxJobs = (subject: Cluster, quotaBytes: number, bytesOf = plannedBytes): number => {
+    const { size } = findEdge(
+      (jobs) => [scaleAll(resizeCluster(subject, { jobs }), growth)],
+      (resized) => bytesOf(databaseSize(resized, overhead)) >= quotaFullShare.value * quotaBytes,
+      { isWhole: true },
+    );
+    return Math.min(size ?? Infinity, KUBERNETES_LIMITS.pods);
+  };
   const quotas = new Set(
     [quotaDefault.value, quotaMax.value, ...plannedQuotas].filter((bytes) => bytes <= quotaMax.value),
   );

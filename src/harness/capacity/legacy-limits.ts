@@ -1,11 +1,20 @@
 /** Fills the fields that `limits` has replaced, from the same gauges. Programs still read them from a plan's JSON. */
 import type { Gauge, Lack } from '../judge/plan/gauges.ts';
 import { diskState } from '../judge/plan/disk-state.ts';
-import type { Plan } from '../results/plan.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
+import type { ComputedNeeds } from '../judge/plan/computed.ts';
+import { KUBERNETES_LIMITS } from '../judge/plan/limits.ts';
+import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
+import { keepsUp } from '../judge/plan/fit.ts';
+import type { Estimate, Plan } from '../results/plan.ts';
 import type { Candidate } from './disks.ts';
 import type { Forecast } from './forecast.ts';
 import type { Resource } from './hardware.ts';
 import { type Axes, findEdge, findGrowth } from './reach.ts';
+import type { Cluster } from './cluster.ts';
+import { scaleEstimate } from './estimate.ts';
+import type { Overhead } from './needs.ts';
+import { growthUntil } from './scaling.ts';
 
 type AllowedJobs = NonNullable<NonNullable<Plan['jobsFit']>['allowed']>;
 
@@ -64,4 +73,55 @@ export function legacyMeasuredLimit(
   const isUnknown = size === 0 || (isLowerBound && (size ?? 1) < 1);
   const day = isUnknown ? null : forecast.distantDay(size ?? Infinity);
   return { text, isLowerBound, resource, conditions, growthFactor: size === 0 ? null : size, day };
+}
+
+/** The factor by which the nodes can grow before the disk is too slow. */
+export function legacyDiskGrowth(disk: Candidate, axes: Axes, nodes: number): number | null {
+  return findEdge(
+    (factor) => axes.nodes(factor * (nodes || 1)),
+    (use) => !keepsUp(disk, use.writes()),
+  ).size;
+}
+
+/** Assumed: the uncertainty factor of a volume's scaling limit. */
+const VOLUME_SPREAD = 1.5;
+
+type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
+
+/** The largest supported cluster size and its limiting factor, assuming the maximum quota. */
+export function legacyClusterSize(
+  cluster: Cluster,
+  overhead: Overhead,
+  { order, quotaBytes }: ComputedNeeds,
+  volumeLimit: ComputedNeeds['order']['volumeLimit'],
+): Plan['carries'] {
+  const { nodes, pods } = cluster;
+  const database = growthUntil(cluster, overhead, MAX_DATABASE_BYTES);
+  const limits: Limit[] = [{ growth: database, limit: 'database' }];
+  if (nodes > 0 && cluster.hasKubernetes !== false) {
+    const value = Math.min(KUBERNETES_LIMITS.nodes / nodes, KUBERNETES_LIMITS.pods / pods);
+    const growth = { value, low: Math.min(value, database.low), high: value, because: [KUBERNETES_LIMITS.source] };
+    limits.push({ growth, limit: 'kubernetes' });
+  }
+  if (order.headroom?.isLowerBound === false) {
+    const { factor: low, missedFactor: high = low } = order.headroom;
+    const because = ['The highest request rate at which the run met its SLOs'];
+    limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
+  }
+  if (volumeLimit !== undefined) {
+    const spread = { value: 1, low: 1 / VOLUME_SPREAD, high: VOLUME_SPREAD, because: [] };
+    limits.push({ growth: scaleEstimate(spread, volumeLimit.growthFactor), limit: 'disk' });
+  }
+  const { growth: nearest, limit } = limits.reduce((nearest, limit) =>
+    limit.growth.value < nearest.growth.value ? limit : nearest,
+  );
+  const growth = { ...nearest, high: Math.min(...limits.map((each) => each.growth.high)) };
+  // The quota must be raised when the high estimate reaches its alert threshold.
+  const inQuota = growthUntil(cluster, overhead, DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes.value).low;
+  return {
+    nodes: scaleEstimate(growth, nodes),
+    pods: scaleEstimate(growth, pods),
+    limit,
+    ...(inQuota < database.value && { nodesInQuota: inQuota * nodes }),
+  };
 }

@@ -27,14 +27,20 @@ function largestListBytes({ kinds }: Needs): number {
 export function memoryUsage(
   cluster: Cluster,
   overhead: Overhead,
-): Record<'databaseBytes' | 'listBytes' | 'usedBytes' | 'peakBytes', number> {
+): Record<'databaseBytes' | 'liveBytes' | 'listBytes' | 'usedBytes' | 'peakBytes', number> {
   const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, pointEstimate);
   const [databaseBytes, listBytes, usedBytes] = [
     needs.databaseBytes.value,
     largestListBytes(needs),
     needs.memoryBytes.value,
   ];
-  return { databaseBytes, listBytes, usedBytes, peakBytes: peakMemoryBytes(usedBytes, databaseBytes, listBytes) };
+  return {
+    databaseBytes,
+    liveBytes: needs.liveBytes.value,
+    listBytes,
+    usedBytes,
+    peakBytes: peakMemoryBytes(usedBytes, databaseBytes, listBytes),
+  };
 }
 
 /**

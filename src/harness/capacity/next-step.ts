@@ -27,10 +27,9 @@ export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {
   const planned = needs.order.present && needs.disks[1];
   // The plan's own upgrade is sized for the horizon.
   if (planned && planned.carries!.growthFactor! > reach.growthFactor!) return upgradeStep(hardware, volumes[1]!, {});
-  const count = axes.hasOnlyJobs && reach.jobs;
   const loads = [
     ...axes.growth(UPGRADE_FACTOR * Math.max(1, reach.growthFactor ?? 1)),
-    ...(count ? axes.jobs(UPGRADE_FACTOR * count) : []),
+    ...(reach.jobs ? axes.jobs(UPGRADE_FACTOR * reach.jobs) : []),
   ].map((use) => use.disk());
   const larger = coveringUpgrade(volume, loads);
   const key = reach.limitedBy === 'sizeBytes' ? 'sizeGiB' : reach.limitedBy;

@@ -11,7 +11,7 @@ import { type DiskLoad, revocationRates, writeRatesWithBursts } from '../judge/p
 import { combineSizings, maxDatabaseBytes } from '../judge/sizing.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
 import type { Headroom, Sizing } from '../results/run/index.ts';
-import { scaleAll, scaleNodes, type Cluster } from './cluster.ts';
+import { scaleAll, type Cluster } from './cluster.ts';
 import {
   type Candidate,
   describesExistingVolume,
@@ -32,7 +32,7 @@ import {
 } from './covering.ts';
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from './needs.ts';
 import { type Hardware, volumeGauge } from './hardware.ts';
-import { legacyVolumeLimit } from './legacy-limits.ts';
+import { legacyDiskGrowth, legacyVolumeLimit } from './legacy-limits.ts';
 import { type Axes, buildAxes, findGrowth, findReach } from './reach.ts';
 import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
@@ -88,7 +88,6 @@ function describeDemand(
   return {
     load: { ...grownLoad(growth), databaseBytes: workload.sizing.databaseBytes },
     loadToday: grownLoad(1),
-    resizedWrites: (factor) => computeWriteLoad(scaleNodes(tuned, factor), isStrict),
     members: tuned.members,
     prices,
   };
@@ -113,6 +112,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
     volumeSpeed(disk, instanceSpeed(options.host?.given?.type, disk.name));
   const offers = volumes.map((disk, i) => ({
     ...coveringOffer(disk, demands),
+    growthFactor: legacyDiskGrowth(disk, axes, cluster.nodes),
     ...(!speedOf(disk).isAssumed && {
       defragmentPauseS: maintenanceSeconds(database(readValue), speedOf(disk)).defragmentS,
     }),

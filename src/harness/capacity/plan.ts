@@ -24,7 +24,7 @@ import { scaleAll, resizeCluster, type Cluster, type Size } from './cluster.ts';
 import type { Candidate } from './disks.ts';
 import { estimate, type Figure, type Input } from './estimate.ts';
 import { withObjects, type GivenObjects } from './given-objects.ts';
-import { maxClusterSize, computeSizeCurve, sizeAt } from './scaling.ts';
+import { computeSizeCurve, sizeAt } from './scaling.ts';
 import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
 import { modelDatabaseSize, databaseSize, type Overhead, computeOverhead } from './needs.ts';
 import { nearestSizeLimit, recommendResources } from './order.ts';
@@ -41,7 +41,7 @@ import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './current-state.ts';
 import { judgeNetwork } from '../judge/plan/network.ts';
 import { isUnknownToday } from '../results/plan-limits.ts';
-import { legacyAllowedJobs, legacyMeasuredLimit, legacyVolumeLimit } from './legacy-limits.ts';
+import { legacyAllowedJobs, legacyClusterSize, legacyMeasuredLimit, legacyVolumeLimit } from './legacy-limits.ts';
 import { computeOutlook } from './outlook.ts';
 import { splitFile, withMeasuredFile } from './file-parts.ts';
 import { MONTH_S, Forecast } from './forecast.ts';
@@ -137,7 +137,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const [{ needs: needsNow }, { needs, axes }] = [hardwareNow, hardware];
   const { quotaBytes, currentQuotaBytes } = needs.order.sizing;
   const outlook = worstFirst(workloads.map((workload) => workload.outlook))[0]!;
-  const plannedHost = resolveHost(hardware, options.host);
+  const plannedHost = resolveHost(hardware, needsNow, options.host);
   const host = needs.disks[0] && assessHost(hardware, plannedHost, allPlanned, forecast);
   const resources = listResources(hardware, {
     host: plannedHost,
@@ -152,7 +152,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   // Without --nodes, each profile has its own node count, and limits in nodes are not comparable.
   const maxSizes = allPlanned
     .filter((each) => each.cluster.nodes === needs.nodes)
-    .map((each) => maxClusterSize(each.cluster, each.overhead, needs, volumeLimit));
+    .map((each) => legacyClusterSize(each.cluster, each.overhead, needs, volumeLimit));
   const [fewestJobs] = allPlanned
     .flatMap((each) => jobsFit(each.cluster, each.overhead, growth, [needs.quotaBytes.value, quotaBytes]) ?? [])
     .sort((a, b) => a.quotas.at(-1)!.jobs - b.quotas.at(-1)!.jobs);

@@ -3,7 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { maxGrowthFactor } from '../judge/plan/fit.ts';
 import type { Gauge, Lack, Use } from '../judge/plan/gauges.ts';
 import { cpuUse } from '../judge/plan/instance.ts';
-import { writeRatesWithBursts } from '../judge/plan/load.ts';
+import { type WriteLoad, writeRatesWithBursts } from '../judge/plan/load.ts';
 import { minSnapshotCount } from '../judge/wal.ts';
 import type { Reach } from '../results/plan-limits.ts';
 import { firstTrue } from '../results/stats/index.ts';
@@ -15,6 +15,8 @@ import { computeDiskLoad, computeWriteLoad, type SizedWorkload } from './sized-w
 
 export interface WorkloadUse extends Use {
   readonly workload: string | undefined;
+  /** The part of `disk` that is fast to compute. */
+  readonly writes: () => WriteLoad;
 }
 
 /** One way to resize a cluster. Returns the use of each workload that it applies to. */
@@ -25,11 +27,11 @@ export interface Axes {
   readonly unit: 'jobs' | 'nodes' | undefined;
   /** Today's number of them, or 1. */
   readonly count: number;
-  /** The plan has nothing but jobs. Its node count is a placeholder, which a number of jobs must not depend on. */
-  readonly hasOnlyJobs: boolean;
   /** The growth factor at the horizon. */
   readonly horizon: number;
   readonly growth: Axis;
+  /** The same, without the free space in the database file. */
+  readonly defragmented: Axis;
   readonly nodes: Axis;
   readonly jobs: Axis;
   /** Today's jobs, with their use after the whole cluster has grown by `factor`. */
@@ -60,9 +62,9 @@ export function buildAxes(
   return {
     unit: withJobs.length > 0 ? 'jobs' : hasNodes ? 'nodes' : undefined,
     count: withJobs[0]?.tuned.jobs!.atOnce ?? (hasNodes ? nodes : 1),
-    hasOnlyJobs: withJobs.some(({ tuned }) => isWorkloadOnly(tuned) && !tuned.unexplained?.bytes),
     horizon,
     growth: axis(workloads, scaleAll),
+    defragmented: axis(workloads, (cluster, factor) => scaleAll(withoutSlack(cluster), factor)),
     nodes: axis(workloads, (cluster, size) => scaleNodes(withoutSlack(cluster), size / (nodes || 1))),
     jobs: jobsAfter(1),
     jobsAfter,
@@ -77,10 +79,11 @@ function describeUse(
 ): WorkloadUse {
   const cluster = resize(tuned);
   const kept = space.after === given ? cluster : resize(stored);
+  const writes = cached(() => computeWriteLoad(cluster, isStrict));
   // A plan for this size would choose its own snapshot count.
   const disk = cached(() => ({
     ...computeDiskLoad({ ...kept, settings: given.settings ?? {} }, overhead),
-    ...computeWriteLoad(cluster, isStrict),
+    ...writes(),
   }));
   const memory = cached(() => {
     // The recommended count stays until this size needs a lower one, or makes its snapshots too frequent.
@@ -92,6 +95,7 @@ function describeUse(
     workload: cluster.workload,
     nodes: isWorkloadOnly(cluster) ? 0 : cluster.nodes,
     databaseBytes: () => expectedDatabaseBytes(cluster, overhead),
+    writes,
     disk,
     memory,
     cpu: () => cpuUse(writeRatesWithBursts(computeWriteLoad(cluster)).burstWritesPerS),
@@ -110,9 +114,9 @@ export interface Edge<Reason> {
   readonly workload?: string | undefined;
 }
 
-export function findEdge<Reason>(
-  axis: Axis,
-  findReason: (use: Use) => Reason | false | undefined,
+export function findEdge<Reason, Subject extends Pick<Cluster, 'workload'>>(
+  axis: (size: number) => readonly Subject[],
+  findReason: (use: Subject) => Reason | false | undefined,
   { isWhole = false } = {},
 ): Edge<Reason> {
   let nearest = {};
@@ -134,7 +138,7 @@ export function findGrowth<Reason>(
   { growth, count, horizon }: Axes,
   findReason: (use: Use) => Reason | false | undefined,
 ): Edge<Reason> {
-  const edge = findEdge((size) => growth(size / count), findReason);
+  const edge = findEdge((size: number) => growth(size / count), findReason);
   if (!edge.size) return edge;
   const rough = edge.size / count;
   const exact = [horizon, 1].find(
@@ -150,9 +154,10 @@ export function findSize<Reason>(
   findReason: (use: Use) => Reason | false | undefined,
 ): Omit<Edge<Reason>, 'size'> & { readonly size: Pick<Reach, 'growthFactor' | 'jobs' | 'nodes'> } {
   const grown = findGrowth(axes, findReason);
-  const counted = axes.hasOnlyJobs
-    ? findEdge(axes.jobs, findReason, { isWhole: true })
-    : { size: grown.size && Math.floor(grown.size * axes.count) };
+  const counted =
+    axes.unit === 'jobs'
+      ? findEdge(axes.jobs, findReason, { isWhole: true })
+      : { size: grown.size && Math.floor(grown.size * axes.count) };
   const count = axes.unit && definedOf({ [axes.unit]: counted.size ?? undefined });
   return { ...grown, ...counted, workload: grown.workload, size: { growthFactor: grown.size, ...count } };
 }

@@ -39,7 +39,14 @@ export function listRequirements(
     ...needed(axes, (use) => hostNeed(use, host.sharing).memoryBytes),
     day: runsOutOn(host.gauges.memory.findLack, axes, forecast),
   };
-  return [quota, ...diskRequirements(hardware, host, forecast), memory];
+  const cpus: Requirement = {
+    resource: 'cpus',
+    has: host.cpus,
+    basis: 'current',
+    ...needed(axes, (use) => hostNeed(use, host.sharing).cpus),
+    day: runsOutOn(host.gauges.cpu.findLack, axes, forecast),
+  };
+  return [quota, ...diskRequirements(hardware, host, forecast), memory, ...(host.isGiven && cpus.day ? [cpus] : [])];
 }
 
 function diskRequirements(hardware: Hardware, { speed }: PlannedHost, forecast: Forecast): Requirement[] {

@@ -203,3 +203,6 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
     ...(autoCompaction && { autoCompaction }),
   });
 }
+
+/** OpenShift's default. Source: openshift/api operator/v1/types_etcd.go. */
+export const OPENSHIFT_QUOTA_BYTES = 8 * 2 ** 30;

@@ -1,4 +1,5 @@
 /** Formats etcd settings as configuration snippets for each distribution. */
+import { OPENSHIFT_QUOTA_BYTES } from '../judge/sizing.ts';
 import type { Recommendation } from '../results/run/index.ts';
 import { NEVER_LOWERED_DEFAULTS, resolveTimeouts } from '../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
@@ -27,9 +28,9 @@ const [RETENTION, SNAPSHOT_COUNT] = ['auto-compaction-retention', 'snapshot-coun
 
 type Values = Readonly<Record<string, number | string>>;
 
-/** Defaults above etcd's, other than timeouts. Source: openshift/api operator/v1/types_etcd.go. */
+/** Defaults above etcd's, other than timeouts. */
 const DISTRIBUTION_DEFAULTS: Readonly<Partial<Record<SettingFormat, typeof NEVER_LOWERED_DEFAULTS>>> = {
-  openshift: { [QUOTA]: 8 * 2 ** 30 },
+  openshift: { [QUOTA]: OPENSHIFT_QUOTA_BYTES },
 };
 
 export type AdvisedSetting = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> &

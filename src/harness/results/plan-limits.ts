@@ -4,8 +4,8 @@ import { fields, flag, listOf, number, object, text, verdict } from './run/field
 import { ResourcesSchema } from './run/probe.ts';
 
 /**
- * A cluster size. `growthFactor` scales the whole cluster, as its growth does, and is null if there is no limit. `jobs` or `nodes` is
- * the count at that size. A plan for other workloads has neither.
+ * A cluster size. `growthFactor` scales the whole cluster, as its growth does, and is null if there is no limit. `nodes` is the count
+ * at that size, and `jobs` scales only the jobs. A plan for other workloads has neither.
  */
 const SIZE = { growthFactor: number.nullable(), ...fields(number.optional(), 'jobs', 'nodes') };
 
@@ -58,7 +58,7 @@ export const MAX_MONTHS_PAST_HORIZON = 36;
 
 /** A row of a plan's main table. The amounts are in the unit of `resource`, and the needs include their margins. */
 export const RequirementSchema = object({
-  resource: z.enum(['quotaBytes', 'sizeBytes', 'iops', 'mibPerS', 'writesPerS', 'memoryBytes']),
+  resource: z.enum(['quotaBytes', 'sizeBytes', 'iops', 'mibPerS', 'writesPerS', 'memoryBytes', 'cpus']),
   /** Null if unknown. */
   has: number.nullable(),
   /** `instance`: the instance's limit is below the volume's. `burst`: with burst credits. */
@@ -82,8 +82,14 @@ export const HostSchema = object({
   ...fields(number, 'reserveBytes', 'reserveCoversBytes', 'hostCoversBytes'),
   /** The reservation is too small with the current snapshot count. */
   needsSnapshotCount: flag,
-  /** What a given host runs out of within the horizon, earliest first. */
-  shortfalls: listOf(object({ resource: z.enum(['memory', 'cpu', 'disk']), day: text, verdict })),
+  /** What a given host runs out of within the horizon, earliest first. `isForCopy`: only copying the database needs more. */
+  shortfalls: listOf(
+    object({ resource: z.enum(['memory', 'cpu', 'disk']), day: text, verdict, isForCopy: flag.optional() }),
+  ),
+  /** The host is shared, and neither a measurement nor a published sizing covers a cluster of this size. */
+  isUnverified: flag.optional(),
+  /** The host would pass without the free space in the database file. */
+  fitsDefragmented: flag.optional(),
   /** The host that lasts through the horizon. Set only if there are shortfalls. */
   next: object({ ...HOST_SIZE, type: text.optional() }).optional(),
   /** The smallest host for the whole control plane at the horizon, and its evidence. Absent if etcd is known to run alone. */

@@ -34,12 +34,17 @@ const incomplete = (): string => 'a host needs both --cpus and --memory: write -
 export const HOST_OPTIONS = grouped('Your host', {
   instance: withRules(option('--instance', instanceType, 'Instance type of each member, such as m6i.large'), {
     overrides: ['--cpus', '--memory'],
+    when: (_, presetFlags) => !presetFlags.includes('--instance'),
     error: (flag) => `--instance and ${flag} cannot be combined: remove one of them`,
   }),
-  cpus: withRules(option('--cpus', wholeNumber(1, 4096), 'vCPUs of each host, with --memory'), {
-    requires: ['--memory'],
-    error: incomplete,
-  }),
+  cpus: withRules(
+    option('--cpus', wholeNumber(1, 4096), 'vCPUs of each host, with --memory'),
+    { overrides: ['--instance'] },
+    {
+      requires: ['--memory'],
+      error: incomplete,
+    },
+  ),
   memory: withRules(option('--memory', hostMemory, 'Memory of each host, such as 8GiB'), {
     requires: ['--cpus'],
     error: incomplete,

@@ -26,6 +26,7 @@ import {
 import { readModel } from '../cluster/index.ts';
 import { recommendedDisk, plannedSize } from '../judge/plan/chosen.ts';
 import { isManagedProvider, MANAGED_SERVICES } from '../judge/plan/managed.ts';
+import { OPENSHIFT_QUOTA_BYTES } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { ResultOf } from '../report/index.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
@@ -80,6 +81,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
       ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
       ...(managed && { present: managedDatabase(cluster, managed, args.quota) }),
+      ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
       settings: {
         ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
         ...cluster.settings,
@@ -110,7 +112,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       given: instance ?? (cpus && memory ? { cpus, memoryBytes: memory } : undefined),
       isDedicated: args.dedicatedHost,
       distribution,
-      apiserver: apiserverBytes ? { bytes: apiserverBytes, nodes: known.cluster.nodes } : undefined,
+      apiserverBytes,
     },
     provider,
     managed,
@@ -134,11 +136,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...warnings,
       ...oversizedObjectWarnings(args),
       ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(plan)),
-      ...(instance?.isBurstable && !managed
-        ? [
-            `${instance.type} is burstable. The plan assumes that it never runs out of CPU credits, so use unlimited mode.`,
-          ]
-        : []),
+      ...(instance && !managed ? instanceWarnings(instance, named) : []),
       ...plan.warnings,
       ...(prices ? unusedPriceWarnings(prices, planned) : []),
       ...(prices?.warnings ?? []),
@@ -189,6 +187,18 @@ function assertSameProvider(
   throw new UsageError(
     `${instance.type} is only available on ${PROVIDERS[instance.provider].title}: change ${provider ? '--provider' : '--disk'}, or describe the host with --cpus and --memory`,
   );
+}
+
+function instanceWarnings(
+  { type, provider, isBurstable }: NonNullable<PlanArguments['instance']>,
+  disks: readonly Candidate[] = [],
+): string[] {
+  return [
+    isBurstable &&
+      `${type} is burstable. The plan assumes that it never runs out of CPU credits, so ${provider === 'aws' ? 'use unlimited mode' : 'monitor them'}.`,
+    disks.some(({ name }) => name.startsWith('instance-nvme')) &&
+      `${type} does not come with a local NVMe drive. For instance-nvme, choose a type that does, and describe it with --cpus and --memory.`,
+  ].filter((text) => text !== false);
 }
 
 function peerRttWarnings({ network }: Plan): string[] {

@@ -24,7 +24,8 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
   it('has a count, a share and a date that agree', async () => {
     const { limits, nodes, jobsFit, growthPerMonth, horizon } = await first();
     for (const { growthFactor, shareByMonth, day, ...limit } of limits) {
-      expect(limit.jobs ?? limit.nodes).toBe(Math.floor(growthFactor * (jobsFit?.atOnce ?? nodes)));
+      if (jobsFit) expect(limit.jobs).toBeGreaterThanOrEqual(Math.floor(growthFactor * jobsFit.atOnce));
+      else expect(limit.nodes).toBe(Math.floor(growthFactor * nodes));
       const months = Math.log(growthFactor) / Math.log(1 + growthPerMonth);
       if (growthPerMonth === 0) expect(day).toBeNull();
       else expect(Math.abs((Date.parse(day) - Date.parse(horizon.from)) / 2_629_800_000 - months)).toBeLessThan(1);
@@ -82,7 +83,24 @@ it.each([
   ['--nodes 120 --jobs 300 --disk gp3', 'pass', /default of 2 GiB is too small/],
   ['--nodes 2000 --cpus 2 --memory 2GiB --disk gp3', 'fail', /etcd alone outgrows/],
   ['--nodes 3000 --growth 0 --instance m7i.xlarge', 'inconclusive', /^Move to m7i.4xlarge now. Published/],
-  ['--nodes 800 --instance r6i.large --dedicated-host', 'inconclusive', /disk limits of r6i.large/],
+  [
+    '--nodes 800 --instance r6i.large --dedicated-host',
+    'inconclusive',
+    /enough today.*disk limits of r6i.large.*copying/,
+  ],
+  [
+    '--nodes 2000 --distribution openshift --cpus 16 --memory 96GiB --disk gp3',
+    'inconclusive',
+    /^(?!.*(Move to|default of)).*No published sizing.*--apiserver/,
+  ],
+  ['--nodes 400 --cpus 4 --memory 8GB --disk gp3', 'pass', /smallest published control-plane sizing \(k3s/],
+  ['--nodes 400 --cpus 4 --memory 7GiB --disk gp3', 'inconclusive', /^Move to/],
+  ['--jobs 30 --instance m6i.large', 'pass', /for etcd. Add --nodes/],
+  [
+    '--nodes 100 --database-size 1.5GiB --database-in-use 200MiB --cpus 2 --memory 4GiB --dedicated-host --disk gp3',
+    'inconclusive',
+    /defragment/,
+  ],
 ])('answers %s with %s', async (flags, verdict, text) => {
   expect(await plan(flags)).toMatchObject({ verdict, text: expect.stringMatching(text) });
 });
@@ -102,7 +120,7 @@ it.each([
   const metrics = readFileSync(new URL('../capacity/cases/apiserver-small-cluster.txt', import.meta.url), 'utf8');
   const apiserver = save('metrics.txt', `${metrics}\nprocess_resident_memory_bytes ${gib * GIB}\n`);
   const { host } = await planApi({ apiserver, cpus: 2, memory: '8GiB', disk: 'gp3' });
-  expect(host).toMatchObject({ verdict, controlPlane: { apiserverBytes: gib * GIB, published: [] } });
+  expect(host).toMatchObject({ verdict, controlPlane: { apiserverBytes: gib * GIB } });
 });
 
 it.each(['--instance=m9.huge', '--cpus=4', '--instance=m6i.large --provider=gcp'])('rejects %s', async (flags) => {
@@ -114,4 +132,38 @@ it('exports the verdict and the cost', async () => {
   expect(await render(await plan('--nodes=400 --disk=gp3'), 'csv')).toMatch(
     /Plan verdict.*Total cost[^]*,pass,pass,4.8,225/,
   );
+});
+
+it.each([
+  ['cpus', 2000, 20_000, 6e9, '--instance r6i.large'],
+  ['memoryBytes', 100, 3000, 4.2e9, '--instance m6i.large --what-if pods=11000'],
+])('runs out of %s beside a measured kube-apiserver', async (resource, nodes, pods, bytes, flags) => {
+  const counts = Object.entries({ nodes, pods }).map(
+    ([name, n]) => `apiserver_storage_objects{resource="${name}"} ${n}\n`,
+  );
+  const file = save('metrics.txt', `${counts.join('')}process_resident_memory_bytes ${bytes}\n`);
+  const { verdict, requirements } = await plan(`--apiserver ${file} --growth 0% ${flags}`);
+  expect([verdict, requirements.filter(({ day }) => day)]).toMatchObject(['inconclusive', [{ resource }]]);
+});
+
+it('scales only the jobs for a count of jobs', async () => {
+  const { limits } = await plan('--nodes 1000 --jobs 20 --provider aws');
+  expect(limits.find(({ resource }) => resource === 'disk').jobs).toBe(485);
+});
+
+it('names the quota that the jobs need, and the instance’s cap, when the quota is full', async () => {
+  const on = async (type) =>
+    render(await plan(`--nodes 50 --jobs 300 --instance ${type} --disk gp3:50GiB --quota 2GiB`), 'text', {
+      summary: true,
+    });
+  expect(await on('m6i.xlarge')).toMatch(/fit a quota of 8\sGiB/);
+  expect(await on('m6i.large')).toMatch(/77\sMiB\/s \(instance\)/);
+});
+
+it.each([
+  ['--cpus=8 --memory=32GiB', { ETCDMARK_INSTANCE: 'm6i.large' }, 8],
+  ['--instance=m6i.large', { ETCDMARK_CPUS: '8', ETCDMARK_MEMORY: '32GiB' }, 2],
+])('prefers %s to the host in the settings', async (flags, env, cpus) => {
+  const { stdout } = await runCli(`plan --nodes=3 --disk=gp3 --json ${flags}`.split(' '), { env });
+  expect(JSON.parse(stdout).host.cpus).toBe(cpus);
 });

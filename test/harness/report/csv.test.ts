@@ -74,8 +74,8 @@ it('has a table with plain numbers for the results of every release', async () =
 it('has the limits of a plan', async () => {
   const plan = JSON.parse((await runCli(['plan', '--nodes=400', '--disk=gp3', '--json'])).stdout);
   const rows = parse(await render(plan, 'csv'));
-  expect(rows.map((row) => [row.Resource, Number(row['Max load (nodes)']), row['Runs out (UTC)']])).toEqual(
-    plan.limits.map(({ resource, nodes, day }) => [resource, nodes, day]),
+  expect(rows.map((row) => [row.Resource, row['Max load (nodes)'], row['Runs out (UTC)']])).toEqual(
+    plan.limits.map(({ resource, nodes, day }) => [resource, nodes > 5000 ? '' : String(nodes), day]),
   );
 });
 

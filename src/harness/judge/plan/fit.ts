@@ -208,11 +208,13 @@ export function maxGrowthFactor(isSupported: (factor: number) => boolean): numbe
 
 /** How much the cluster can grow before the disk is too slow. `loadAt` returns the load at a given growth factor. */
 export function growthFactor(model: DiskModel, loadAt: (factor: number) => WriteLoad): number | null {
-  return maxGrowthFactor((factor) => {
-    const load = loadAt(factor);
-    const { basis, ruling } = diskState(model, load);
-    return basis === 'measured' ? ruling.verdict === 'pass' : !isTooSlow(model, load);
-  });
+  return maxGrowthFactor((factor) => keepsUp(model, loadAt(factor)));
+}
+
+/** Whether the load is within the disk's measured limit, or else within its estimated one. */
+export function keepsUp(model: DiskModel, load: WriteLoad): boolean {
+  const { basis, ruling } = diskState(model, load);
+  return basis === 'measured' ? ruling.verdict === 'pass' : !isTooSlow(model, load);
 }
 
 /** Whether the disk fails under this load, whatever its size. */

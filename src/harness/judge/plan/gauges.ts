@@ -14,7 +14,7 @@ export interface Use {
   readonly nodes: number;
   readonly databaseBytes: () => number;
   readonly disk: () => DiskLoad;
-  readonly memory: () => Record<'usedBytes' | 'databaseBytes' | 'listBytes', number>;
+  readonly memory: () => Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
   readonly cpu: () => ReturnType<typeof cpuUse>;
 }
 

@@ -1,5 +1,6 @@
 /** The table of a plan. */
 import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
+import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import type { Plan } from '../../results/plan.ts';
 import { isUnknownToday, type Reach } from '../../results/plan-limits.ts';
 import { type Headroom, worstVerdict } from '../../results/run/index.ts';
@@ -23,13 +24,14 @@ export function planTable(plan: Plan): CsvTable {
     'Runs out (UTC)': (limit) => (isUnknownToday(limit) ? undefined : limit.day),
     'Fails above (multiple)': ({ failsAbove }) => failsAbove?.growthFactor,
     'Fails above (jobs)': ({ failsAbove }) => failsAbove?.jobs,
-    'Fails above (nodes)': ({ failsAbove }) => failsAbove?.nodes,
+    'Fails above (nodes)': ({ failsAbove }) => supportedNodes(failsAbove?.nodes),
     'Next step': ({ next }) => stepText(plan, { ...next, addedPricePerMonth: null }),
     [`Added cost (${plan.prices.currency}/month)`]: ({ next }) => next.addedPricePerMonth,
     Verdict: ({ resource }) =>
       worstVerdict([
         resource === 'quota' ? plan.outlook.verdict : resource === 'disk' ? planDiskVerdict(plan) : 'pass',
         plan.host?.shortfalls.find((each) => each.resource === resource)?.verdict ?? 'pass',
+        resource === 'memory' && plan.host?.isUnverified ? 'inconclusive' : 'pass',
       ]),
     'Plan verdict': () => plan.verdict,
     [`Storage cost (${plan.prices.currency}/month)`]: () => storage,
@@ -38,8 +40,13 @@ export function planTable(plan: Plan): CsvTable {
   });
 }
 
+/** A count beyond Kubernetes' limit means nothing. */
+function supportedNodes(nodes = Infinity): number | undefined {
+  return nodes <= KUBERNETES_LIMITS.nodes ? nodes : undefined;
+}
+
 export function reachAsHeadroom(reach: Reach | undefined): Omit<Headroom, 'limit'> | undefined {
-  return reach && { ...reach, factor: reach.growthFactor ?? Infinity };
+  return reach && { ...reach, nodes: supportedNodes(reach.nodes), factor: reach.growthFactor ?? Infinity };
 }
 
 /** Plans up to 1.5.0 have no limits, so their table lists the disks. */

@@ -15,7 +15,7 @@ import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { joined, OR } from './parts.ts';
 import { costFigure } from './plan-cost.ts';
 import { comparesAllDisks } from './plan-disks.ts';
-import { smallHostText } from './plan-host.ts';
+import { goodHostText, hostProblemText } from './plan-host.ts';
 import { horizonText } from './plan-growth.ts';
 import { instanceFigure } from './plan-requirements.ts';
 import { exceededLimitText, extrapolationText, slowNetworkText } from './plan-caveats.ts';
@@ -36,8 +36,8 @@ export function decision(plan: Plan): Decision {
   const limit = exceededLimitText(plan);
   const outlook = outlookText(plan);
   const network = slowNetworkText(plan);
-  const smallHost = smallHostText(plan);
-  const goodHost = plan.host?.isGiven && `${plan.host.type ?? 'Your host'} is large enough.`;
+  const hostProblem = hostProblemText(plan);
+  const goodHost = plan.host?.isGiven && goodHostText(plan.host);
   const isTooLarge = limit !== undefined || plan.outlook.verdict !== 'pass';
   const diskVerdict = planDiskVerdict(plan);
   // A cluster that is too large makes every disk inconclusive, so only the disk's own faults then add anything.
@@ -45,12 +45,12 @@ export function decision(plan: Plan): Decision {
   const hasDiskProblem =
     isTooLarge && !needsUpgrade && !durabilityText(plan) ? diskVerdict === 'fail' : diskVerdict !== 'pass';
   const sentences =
-    isTooLarge || network || smallHost
+    isTooLarge || network || hostProblem
       ? [
           limit,
           outlook,
           network,
-          smallHost,
+          hostProblem,
           hasDiskProblem && text,
           defaultQuotaText(plan),
           !isTooLarge && requiredSettingsText(plan),

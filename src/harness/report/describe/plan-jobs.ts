@@ -28,8 +28,11 @@ export function jobsFact(plan: Plan): Fact {
   const today = { nodes: 0, writesPerS: writesPerS.value, databaseBytes: databaseBytes.value };
   const mark = exceededValidatedLimit(today, (growthFactor(plan) * jobs) / atOnce) ? ' (extrapolated)' : '';
   const { leastJobs = Infinity } = fit ?? {};
+  const inCurrentQuota = quotas?.findLast(({ quotaBytes }) => quotaBytes <= (plan.current?.quotaBytes.value ?? 0));
+  const needsQuota = fit && fit !== inCurrentQuota && jobs > (inCurrentQuota?.jobs ?? 0);
+  const condition = needsQuota ? ` a quota of ${formatBytes(fit.quotaBytes)}` : '';
   const sentences = [
-    `Up to ${jobsText(jobs)} of ${formatSeconds(durationS)} fit${growthFactor(plan) > 1 ? ' today, plus growth' : ''}${mark}.`,
+    `Up to ${jobsText(jobs)} of ${formatSeconds(durationS)} fit${condition}${growthFactor(plan) > 1 ? ' today, plus growth' : ''}${mark}.`,
     leastJobs < jobs && `In the worst case, the quota carries ${jobsText(leastJobs)}.`,
   ];
   return ['Jobs', joined(sentences, ' ')];

@@ -57,10 +57,11 @@ const ROW_NAMES: Readonly<Record<Requirement['resource'], string>> = {
   mibPerS: 'Throughput',
   writesPerS: 'Writes/s',
   memoryBytes: 'Host memory',
+  cpus: 'vCPUs',
 };
 
 function amountText(plan: Plan, { resource }: Requirement, value: number, format = formatResource): string {
-  if (resource === 'writesPerS') return formatCount(value);
+  if (resource === 'writesPerS' || resource === 'cpus') return formatCount(value);
   return resource === 'iops' || resource === 'mibPerS' ? format(plan, resource, value) : formatBytes(value);
 }
 

@@ -130,7 +130,8 @@ export function defaultQuotaText(plan: Plan): string | undefined {
   const { currentQuotaBytes, quotaBytes } = plannedSize(plan).order.sizing;
   const { steps, byMonth = plan.byMonth } = plan.outlook;
   const due = byMonth.find(({ bytes }) => isNearQuota(bytes, quotaDefault.value));
-  if (!due || currentQuotaBytes || quotaBytes <= quotaDefault.value || steps.some(({ id }) => id === 'raise-quota'))
+  const assumedBytes = Math.max(quotaDefault.value, plan.current?.quotaBytes.value ?? 0);
+  if (!due || currentQuotaBytes || quotaBytes <= assumedBytes || steps.some(({ id }) => id === 'raise-quota'))
     return undefined;
   const when = due === byMonth[0] ? 'is too small' : `runs out by ${formatMonth(`${due.month}-01`)}`;
   return `The plan assumes a quota of ${formatBytes(quotaBytes)}: etcd’s default of ${formatBytes(quotaDefault.value)} ${when}.`;

@@ -143,6 +143,9 @@ export function volumeTable(plan: Plan): DataTable {
 /** A figure that needs burst credits follows its baseline. */
 function volumeCells(plan: Plan, disk: DiskOption, isSizeKnown: boolean): string[] {
   const speeds = (['iops', 'mibPerS'] as const).map((key) => {
+    const cap = plan.requirements?.find(({ resource, basis }) => resource === key && basis === 'instance')?.has;
+    if (cap && disk === (currentVolume(plan) ?? recommendedDisk(plan)))
+      return `${formatAvailable(plan, key, cap)} (instance)`;
     const [baseline, burst = 0] = [formatAvailable(plan, key, disk[key]), disk.withCredits?.[key]];
     return burst > (disk[key] ?? Infinity) ? `${baseline} (burst ${formatCount(burst)})` : baseline;
   });

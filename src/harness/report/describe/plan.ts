@@ -1,5 +1,6 @@
 /** The report and the summary of a capacity plan. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
+import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
 import { plannedSize, currentVolume } from '../../judge/plan/chosen.ts';
 import { GUIDE_SOURCE } from '../../judge/plan/instance.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
@@ -252,7 +253,7 @@ function sourceList(plan: Plan): Blocks {
     !isEmergency(plan) && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
   const { provider } = plannedSize(plan).order.machine ?? {};
   const instanceSources = [
-    (provider && PROVIDERS[provider].source) ?? [],
+    (plan.host?.isGiven ? findInstanceType(plan.host.type ?? '') : provider && PROVIDERS[provider])?.source ?? [],
     plan.host?.controlPlane?.published.map(({ source }) => source) ?? [],
   ].flat();
   const all = new Set([...priceSources, ...instanceSources, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE]);
