@@ -60,7 +60,7 @@ export function resolveHost(
     : undefined;
   const controlPlane = needs.order.sizing.isKubernetes && !isDedicated ? { distribution, apiserver } : undefined;
   const sharing = given && controlPlane;
-  const speed = instanceSpeed(given?.type, name);
+  const speed = instanceSpeed(type, name);
   const gauges = {
     memory: memoryGauge(memoryBytes, sharing),
     cpu: cpuGauge(cpus, sharing),

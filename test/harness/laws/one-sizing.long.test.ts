@@ -85,7 +85,9 @@ it('recommends the same quota and volume size throughout a plan report', async (
     const charts = chartsIn(flat(describe(result, {}))).filter(({ title }) => title.startsWith('Database'));
     expect(charts.map((chart) => linesOf(chart).includes(quotaBytes / GIB))).toEqual([true, true]);
 
-    const sizes = all(text, String.raw`Volume ((?:(?:–|[\d.,]+ GiB) )+)IOPS`).map((row) => all(row, SIZE).map(gibOf));
+    const sizes = all(text, String.raw`Minimum (?:\S+ ){0,4}Volume ((?:(?:–|[\d.,]+ GiB) )+)IOPS`).map((row) =>
+      all(row, SIZE).map(gibOf),
+    );
     const [recommendedGiB, minimumGiB] = sizes[0]!.slice(0, 2) as [number, number];
     const { atHorizon } = result.requirements.find(({ resource }) => resource === 'sizeBytes');
     expect(atHorizon / GIB).toBe(recommendedGiB);

@@ -167,3 +167,9 @@ it.each([
   const { stdout } = await runCli(`plan --nodes=3 --disk=gp3 --json ${flags}`.split(' '), { env });
   expect(JSON.parse(stdout).host.cpus).toBe(cpus);
 });
+
+it('allows no more jobs on the recommended instance than when the user names it', async () => {
+  const { host, jobsFit } = await plan('--jobs=50 --disk=gp3');
+  const named = await plan(`--jobs=50 --disk=gp3 --instance=${host.type} --dedicated-host`);
+  expect(jobsFit.allowed).toEqual(named.jobsFit.allowed);
+});
