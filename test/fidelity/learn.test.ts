@@ -12,7 +12,7 @@ import { parse } from 'yaml';
 import { normalQuantile } from '../../src/common/base/normal-quantile.ts';
 import { type Random, seededRandom } from '../../src/common/base/random.ts';
 import { realClock } from '../../src/common/platform/clock.ts';
-import { resourceTypeFromKey } from '../../src/harness/capacity/store.ts';
+import { resourceTypeFromKey } from '../../src/harness/capacity/sources/store.ts';
 import { startTarget, type Target } from '../../src/harness/cluster/index.ts';
 import { runProfile } from '../../src/harness/runner/run-profile.ts';
 import { parseProfile } from '../../src/harness/workload/index.ts';

@@ -17,41 +17,46 @@ import {
   type Sizing,
   worstFirst,
 } from '../results/run/index.ts';
-import { largestKind } from './assumed-size.ts';
-import { assertPlannable } from './bounds.ts';
+import { largestKind } from './estimate/assumed-size.ts';
+import { assertPlannable } from './estimate/bounds.ts';
 import { longestPlannedSyncMs, overallPlanVerdict } from '../judge/plan/chosen.ts';
-import { scaleAll, resizeCluster, type Cluster, type Size } from './cluster.ts';
-import type { Candidate } from './disks.ts';
-import { estimate, type Figure, type Input } from './estimate.ts';
-import { withObjects, type GivenObjects } from './given-objects.ts';
-import { computeSizeCurve, sizeAt } from './scaling.ts';
-import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
-import { modelDatabaseSize, databaseSize, type Overhead, computeOverhead } from './needs.ts';
-import { nearestSizeLimit, recommendResources } from './order.ts';
-import { maxBy } from './covering.ts';
+import { scaleAll, resizeCluster, type Cluster, type Size } from './estimate/cluster.ts';
+import type { Candidate } from './order/disks.ts';
+import { estimate, type Figure, type Input } from './estimate/estimate.ts';
+import { withObjects, type GivenObjects } from './sources/given-objects.ts';
+import { computeSizeCurve, sizeAt } from './limits/scaling.ts';
+import { hasAssumedSizes, jobsFit } from './limits/jobs-fit.ts';
+import { modelDatabaseSize, databaseSize, type Overhead, computeOverhead } from './estimate/needs.ts';
+import { nearestSizeLimit, recommendResources } from './order/order.ts';
+import { maxBy } from './order/covering.ts';
 import {
   computeWriteLoad,
   currentBytes,
   MIN_BURST_FACTOR,
   type SizedWorkload,
   sizeWorkload,
-} from './sized-workload.ts';
-import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './sizing.ts';
+} from './order/sized-workload.ts';
+import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, retentionOf } from './order/sizing.ts';
 import type { ManagedProvider, Plan } from '../results/plan.ts';
-import { assumedQuotaWarnings, currentState } from './current-state.ts';
+import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts';
 import { judgeNetwork } from '../judge/plan/network.ts';
 import { isUnknownToday } from '../results/plan-limits.ts';
-import { legacyAllowedJobs, legacyClusterSize, legacyMeasuredLimit, legacyVolumeLimit } from './legacy-limits.ts';
-import { computeOutlook } from './outlook.ts';
-import { splitFile, withMeasuredFile } from './file-parts.ts';
-import { MONTH_S, Forecast } from './forecast.ts';
-import { limitedDisk } from './hardware.ts';
-import { computeLimits, listResources } from './limits.ts';
-import { assessHost, type HostOptions, resolveHost } from './host.ts';
-import { listRequirements } from './requirements.ts';
-import { listRemedies } from './remedies.ts';
+import {
+  legacyAllowedJobs,
+  legacyClusterSize,
+  legacyMeasuredLimit,
+  legacyVolumeLimit,
+} from './limits/legacy-limits.ts';
+import { computeOutlook } from './limits/outlook.ts';
+import { splitFile, withMeasuredFile } from './estimate/file-parts.ts';
+import { MONTH_S, Forecast } from './limits/forecast.ts';
+import { limitedDisk } from './limits/hardware.ts';
+import { computeLimits, listResources } from './limits/limits.ts';
+import { assessHost, type HostOptions, resolveHost } from './limits/host.ts';
+import { listRequirements } from './limits/requirements.ts';
+import { listRemedies } from './order/remedies.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import { legacyQuotaDates } from './legacy-quota.ts';
+import { legacyQuotaDates } from './order/legacy-quota.ts';
 import { TRANSFER_BYTES_PER_S } from '../judge/maintenance.ts';
 
 export interface PlanOptions {

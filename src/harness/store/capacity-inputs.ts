@@ -10,7 +10,7 @@ import type { LoadObjects, Run, Facts, PlannedNeeds } from '../results/run/index
 import { loadProfile, loadProfiles, profileNames } from '../profiles/load.ts';
 import { fitProfile } from '../workload/index.ts';
 import { sizingWithoutWorkload } from '../judge/capacity.ts';
-import { isKubernetesResource } from '../capacity/from-profile.ts';
+import { isKubernetesResource } from '../capacity/sources/from-profile.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
 import { diskNeed } from '../judge/plan/need.ts';
 import type { Plan } from '../results/plan.ts';

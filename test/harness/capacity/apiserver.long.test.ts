@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { observeMetrics } from '../../../src/harness/capacity/apiserver.ts';
+import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
 import { resourceFromPath } from '../../../src/harness/cluster/resources.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { runCli } from '../../support/cli.ts';

@@ -5,8 +5,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { observeApiserver } from '../../../src/harness/capacity/apiserver.ts';
-import type { Observed } from '../../../src/harness/capacity/observed.ts';
+import { observeApiserver } from '../../../src/harness/capacity/sources/apiserver.ts';
+import type { Observed } from '../../../src/harness/capacity/sources/observed.ts';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { fileSaver } from './planned.ts';
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
-import { typicalCluster, type Cluster, type ObjectKind } from '../../../src/harness/capacity/cluster.ts';
+import { typicalCluster, type Cluster, type ObjectKind } from '../../../src/harness/capacity/estimate/cluster.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
-import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate.ts';
-import { indexBytes, estimateUsage } from '../../../src/harness/capacity/needs.ts';
+import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate/estimate.ts';
+import { indexBytes, estimateUsage } from '../../../src/harness/capacity/estimate/needs.ts';
 import { syncsPerS } from '../../../src/harness/judge/disk/writes.ts';
 import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 

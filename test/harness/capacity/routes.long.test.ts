@@ -1,8 +1,8 @@
 /** The same cluster gets the same plan by any route, and a larger one never needs less. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { typicalObjects } from '../../../src/harness/capacity/cluster.ts';
-import { readValue } from '../../../src/harness/capacity/estimate.ts';
+import { typicalObjects } from '../../../src/harness/capacity/estimate/cluster.ts';
+import { readValue } from '../../../src/harness/capacity/estimate/estimate.ts';
 import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { withAdvice } from '../../../src/harness/assemble/run.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';

@@ -1,13 +1,13 @@
 /** An etcd that holds the keys of another program than Kubernetes. */
 import { expect, it } from 'vitest';
 import { apiError } from '../../../src/common/api/errors.ts';
-import { observeEtcd } from '../../../src/harness/capacity/database.ts';
+import { observeEtcd } from '../../../src/harness/capacity/sources/database.ts';
 import {
   compactedRevision,
   findStore,
   resourceTypeFromKey,
   resourceRoot,
-} from '../../../src/harness/capacity/store.ts';
+} from '../../../src/harness/capacity/sources/store.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { fakeWatch } from './fake-watch.ts';
 

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { probeTimeouts } from '../../../src/harness/assemble/advice.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
-import { observeMetrics } from '../../../src/harness/capacity/apiserver.ts';
+import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
 import { observedCluster, readCurrentDatabase } from '../../../src/harness/capacity/index.ts';
 import { planSettingsText } from '../../../src/harness/report/index.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { isGenericBenchmark } from '../../../src/harness/judge/run/benchmark.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { deriveObjects } from '../../../src/harness/capacity/from-profile.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { runChecks } from '../../../src/harness/report/describe/run-checks.ts';
 import { buildSnippets, combineAdvice, render } from '../../../src/harness/report/index.ts';
 import { actionDurations } from '../../../src/harness/results/run/actions.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { codecs } from '../../../src/common/wire/messages/index.ts';
-import { deriveObjects } from '../../../src/harness/capacity/from-profile.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { decodeReply } from '../../../src/harness/runner/client/messages.ts';
 import {
   buildKeyspace,

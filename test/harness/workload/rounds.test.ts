@@ -1,7 +1,7 @@
 /** Jobs and rollouts: in a run of any length, in the probe, in the gate and in a plan. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { deriveObjects } from '../../../src/harness/capacity/from-profile.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { condenseProfile } from '../../../src/harness/gate/turns.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import {

@@ -1,0 +1,51 @@
+/** Detects whether a plan depends on unmeasured object sizes. */
+import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from '../../results/plan.ts';
+import { sum } from '../../results/stats/index.ts';
+import type { Cluster } from './cluster.ts';
+import type { Figure } from './estimate.ts';
+import { hasAssumedSizes } from '../limits/jobs-fit.ts';
+
+/** Source: Kyverno's own test has about 17 kB of database per policy report, where 1.8 kB are assumed. */
+const MAX_SIZE_ERROR = 10;
+
+/** The resource type that takes the most space, with its share of all objects and history. */
+export function largestKind({ kinds }: Pick<Needs, 'kinds'>): Plan['largest'] | undefined {
+  const bytesOf = ({ liveBytes, historyBytes }: KindNeeds): number => liveBytes + historyBytes;
+  const [first] = kinds.toSorted((a, b) => bytesOf(b) - bytesOf(a));
+  return first && { ...first, share: bytesOf(first) / Math.max(1, sum(kinds, bytesOf)) };
+}
+
+/** `restsOnSizes` is set if the real sizes could take the database beyond `limitBytes`. */
+export function checkAssumedSizes(
+  cluster: Cluster,
+  needs: Needs,
+  limitBytes: number,
+): Pick<ClusterNeeds['order'], 'assumedSize' | 'restsOnSizes'> {
+  const { name: kind, valueBytes, share } = largestKind(needs)!;
+  // Only custom resources keep their API group in their name.
+  const isDominant =
+    cluster.measured === undefined && share > 0.5 && kind.includes('.') && isSizeAssumed(cluster, kind);
+  const worstBytes = worstCaseBytes(cluster, needs.databaseBytes, isDominant ? share : 0);
+  return {
+    ...(isDominant && { assumedSize: { kind, valueBytes, share } }),
+    ...(worstBytes > limitBytes && { restsOnSizes: true }),
+  };
+}
+
+/** Zero if the sizes cannot change the verdict. */
+function worstCaseBytes(cluster: Cluster, { value, high }: Estimate, assumedShare: number): number {
+  // The range of a pipeline's sizes already covers such an error.
+  if (hasAssumedSizes(cluster)) return high;
+  if (assumedShare > 0) return Math.max(high, value * (1 + (MAX_SIZE_ERROR - 1) * assumedShare));
+  return cluster.present?.managed && cluster.measured === undefined ? high : 0;
+}
+
+function isSizeAssumed({ kinds }: Cluster, name: string): boolean {
+  const figures: Figure[] = [];
+  const record = (figure: Figure): number => {
+    figures.push(figure);
+    return figure.value;
+  };
+  for (const kind of kinds) if (kind.name === name) kind.valueBytes(record);
+  return figures.some(({ origin }) => origin === 'assumed');
+}

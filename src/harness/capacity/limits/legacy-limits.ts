@@ -1,0 +1,127 @@
+/** Fills the fields that `limits` has replaced, from the same gauges. Programs still read them from a plan's JSON. */
+import type { Gauge, Lack } from '../../judge/plan/gauges.ts';
+import { diskState } from '../../judge/plan/disk-state.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import type { ComputedNeeds } from '../../judge/plan/computed.ts';
+import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
+import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
+import { keepsUp } from '../../judge/plan/fit.ts';
+import type { Estimate, Plan } from '../../results/plan.ts';
+import type { Candidate } from '../order/disks.ts';
+import type { Forecast } from './forecast.ts';
+import type { Resource } from './hardware.ts';
+import { type Axes, findEdge, findGrowth } from './reach.ts';
+import type { Cluster } from '../estimate/cluster.ts';
+import { scaleEstimate } from '../estimate/estimate.ts';
+import type { Overhead } from '../estimate/needs.ts';
+import { growthUntil } from './scaling.ts';
+
+type AllowedJobs = NonNullable<NonNullable<Plan['jobsFit']>['allowed']>;
+
+export function legacyAllowedJobs(
+  resources: readonly Resource[],
+  instanceDisk: Gauge,
+  axes: Axes,
+  { growth, quotaJobs, givenJobs }: Record<'growth' | 'quotaJobs' | 'givenJobs', number>,
+): AllowedJobs {
+  const hardware = [
+    ...resources.filter(({ fields }) => fields.resource !== 'quota'),
+    { fields: { resource: 'disk' } as const, gauge: instanceDisk },
+  ];
+  const axis = axes.jobsAfter(growth);
+  const findAllowed = (counts: (lack: Lack | undefined) => boolean): AllowedJobs => {
+    const { size, reason } = findEdge(
+      axis,
+      (use) => hardware.find(({ gauge }) => counts(gauge.findLack(use)))?.fields.resource,
+      { isWhole: true },
+    );
+    if (size === null || size >= quotaJobs) return { jobs: quotaJobs, limit: 'quota' };
+    return { jobs: size, limit: reason === 'disk' ? 'volume' : reason! };
+  };
+  const known = findAllowed((lack) => lack !== undefined);
+  if (known.jobs > 0 || hardware.some(({ gauge: { fails } }) => fails && axis(givenJobs).some(fails))) return known;
+  // A script that sets the CI concurrency from this must not stop all jobs for lack of evidence.
+  const jobs = Math.min(givenJobs, findAllowed((lack) => lack !== undefined && !lack.isUnknown).jobs);
+  return jobs > 0 ? { ...known, jobs, isUnverified: true } : known;
+}
+
+/** Counts nodes, even in a plan for jobs. */
+export function legacyVolumeLimit({ findLack }: Gauge, axes: Axes, nodes: number): Plan['order']['volumeLimit'] {
+  const { size, reason } = findEdge(axes.nodes, (use) => {
+    const lack = findLack(use);
+    return lack?.isUnknown ? lack.resource : lack && (lack.resource ?? 'iops');
+  });
+  return size === null ? undefined : { resource: reason!, growthFactor: size / (nodes || 1) };
+}
+
+/** Returns undefined unless the plan is for one disk, which has a measured limit. */
+export function legacyMeasuredLimit(
+  {
+    disks: [disk, other],
+    isStrict = false,
+  }: { readonly disks: readonly Candidate[]; readonly isStrict?: boolean | undefined },
+  axes: Axes,
+  forecast: Forecast,
+): Plan['measuredLimit'] {
+  const limit = other ? undefined : disk?.volume?.limit;
+  if (limit?.isStrict !== isStrict) return undefined;
+  const { size } = findGrowth(axes, (use) => {
+    const { basis, ruling } = diskState(disk!, use.disk());
+    return basis !== 'measured' || ruling.verdict !== 'pass';
+  });
+  const { text, isLowerBound, resource, conditions } = limit;
+  const isUnknown = size === 0 || (isLowerBound && (size ?? 1) < 1);
+  const day = isUnknown ? null : forecast.distantDay(size ?? Infinity);
+  return { text, isLowerBound, resource, conditions, growthFactor: size === 0 ? null : size, day };
+}
+
+/** The factor by which the nodes can grow before the disk is too slow. */
+export function legacyDiskGrowth(disk: Candidate, axes: Axes, nodes: number): number | null {
+  return findEdge(
+    (factor) => axes.nodes(factor * (nodes || 1)),
+    (use) => !keepsUp(disk, use.writes()),
+  ).size;
+}
+
+/** Assumed: the uncertainty factor of a volume's scaling limit. */
+const VOLUME_SPREAD = 1.5;
+
+type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
+
+/** The largest supported cluster size and its limiting factor, assuming the maximum quota. */
+export function legacyClusterSize(
+  cluster: Cluster,
+  overhead: Overhead,
+  { order, quotaBytes }: ComputedNeeds,
+  volumeLimit: ComputedNeeds['order']['volumeLimit'],
+): Plan['carries'] {
+  const { nodes, pods } = cluster;
+  const database = growthUntil(cluster, overhead, MAX_DATABASE_BYTES);
+  const limits: Limit[] = [{ growth: database, limit: 'database' }];
+  if (nodes > 0 && cluster.hasKubernetes !== false) {
+    const value = Math.min(KUBERNETES_LIMITS.nodes / nodes, KUBERNETES_LIMITS.pods / pods);
+    const growth = { value, low: Math.min(value, database.low), high: value, because: [KUBERNETES_LIMITS.source] };
+    limits.push({ growth, limit: 'kubernetes' });
+  }
+  if (order.headroom?.isLowerBound === false) {
+    const { factor: low, missedFactor: high = low } = order.headroom;
+    const because = ['The highest request rate at which the run met its SLOs'];
+    limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
+  }
+  if (volumeLimit !== undefined) {
+    const spread = { value: 1, low: 1 / VOLUME_SPREAD, high: VOLUME_SPREAD, because: [] };
+    limits.push({ growth: scaleEstimate(spread, volumeLimit.growthFactor), limit: 'disk' });
+  }
+  const { growth: nearest, limit } = limits.reduce((nearest, limit) =>
+    limit.growth.value < nearest.growth.value ? limit : nearest,
+  );
+  const growth = { ...nearest, high: Math.min(...limits.map((each) => each.growth.high)) };
+  // The quota must be raised when the high estimate reaches its alert threshold.
+  const inQuota = growthUntil(cluster, overhead, DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes.value).low;
+  return {
+    nodes: scaleEstimate(growth, nodes),
+    pods: scaleEstimate(growth, pods),
+    limit,
+    ...(inQuota < database.value && { nodesInQuota: inQuota * nodes }),
+  };
+}

@@ -1,0 +1,176 @@
+/** Searches for the largest cluster that passes a test. The search is over absolute sizes, so the size that was asked about plays no part. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { maxGrowthFactor } from '../../judge/plan/fit.ts';
+import type { Gauge, Lack, Use } from '../../judge/plan/gauges.ts';
+import { cpuUse } from '../../judge/plan/instance.ts';
+import { type WriteLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
+import { minSnapshotCount } from '../../judge/wal.ts';
+import type { Reach } from '../../results/plan-limits.ts';
+import { firstTrue } from '../../results/stats/index.ts';
+import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
+import { withoutSlack } from '../estimate/file-parts.ts';
+import { memoryUsage } from '../estimate/memory.ts';
+import { expectedDatabaseBytes } from '../estimate/needs.ts';
+import { computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
+
+export interface WorkloadUse extends Use {
+  readonly workload: string | undefined;
+  /** The part of `disk` that is fast to compute. */
+  readonly writes: () => WriteLoad;
+}
+
+/** One way to resize a cluster. Returns the use of each workload that it applies to. */
+export type Axis = (size: number) => readonly WorkloadUse[];
+
+export interface Axes {
+  /** What the user counts. Undefined for a workload that has neither. */
+  readonly unit: 'jobs' | 'nodes' | undefined;
+  /** Today's number of them, or 1. */
+  readonly count: number;
+  /** The growth factor at the horizon. */
+  readonly horizon: number;
+  readonly growth: Axis;
+  /** The same, without the free space in the database file. */
+  readonly defragmented: Axis;
+  readonly nodes: Axis;
+  readonly jobs: Axis;
+  /** Today's jobs, with their use after the whole cluster has grown by `factor`. */
+  readonly jobsAfter: (factor: number) => Axis;
+}
+
+/** The disks of a plan ask for the same sizes. */
+function cached<Value, Key = void>(compute: (key: Key) => Value): (key: Key) => Value {
+  const known = new Map<Key, Value>();
+  return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
+}
+
+/** `nodes` is the plan's node count. A workload with another count is scaled by the same factor. */
+export function buildAxes(
+  workloads: readonly SizedWorkload[],
+  nodes: number,
+  horizon: number,
+  isStrict: boolean | undefined,
+): Axes {
+  const axis = (subjects: readonly SizedWorkload[], resize: (cluster: Cluster, size: number) => Cluster): Axis =>
+    cached((size) => subjects.map((subject) => describeUse((cluster) => resize(cluster, size), subject, isStrict)));
+  const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
+  const jobsAfter = (factor: number): Axis =>
+    axis(withJobs, (cluster, jobs) => scaleAll(scaleJobs(withoutSlack(cluster), jobs / cluster.jobs!.atOnce), factor));
+  const hasNodes = workloads.every(
+    ({ tuned }) => tuned.nodes > 0 && tuned.hasKubernetes !== false && !isWorkloadOnly(tuned),
+  );
+  return {
+    unit: withJobs.length > 0 ? 'jobs' : hasNodes ? 'nodes' : undefined,
+    count: withJobs[0]?.tuned.jobs!.atOnce ?? (hasNodes ? nodes : 1),
+    horizon,
+    growth: axis(workloads, scaleAll),
+    defragmented: axis(workloads, (cluster, factor) => scaleAll(withoutSlack(cluster), factor)),
+    nodes: axis(workloads, (cluster, size) => scaleNodes(withoutSlack(cluster), size / (nodes || 1))),
+    jobs: jobsAfter(1),
+    jobsAfter,
+  };
+}
+
+/** As in the order, the hardware holds the database after the outlook's steps, and takes the writes before them. */
+function describeUse(
+  resize: (cluster: Cluster) => Cluster,
+  { tuned, stored, space, overhead, sizing, cluster: given }: SizedWorkload,
+  isStrict: boolean | undefined,
+): WorkloadUse {
+  const cluster = resize(tuned);
+  const kept = space.after === given ? cluster : resize(stored);
+  const writes = cached(() => computeWriteLoad(cluster, isStrict));
+  // A plan for this size would choose its own snapshot count.
+  const disk = cached(() => ({
+    ...computeDiskLoad({ ...kept, settings: given.settings ?? {} }, overhead),
+    ...writes(),
+  }));
+  const memory = cached(() => {
+    // The recommended count stays until this size needs a lower one, or makes its snapshots too frequent.
+    const isOutgrown = sizing.snapshotCount < minSnapshotCount(computeWriteLoad(cluster).writesPerS);
+    const snapshotCount = Math.min(disk().sizing.snapshotCount, isOutgrown ? Infinity : sizing.snapshotCount);
+    return memoryUsage({ ...kept, settings: { snapshotCount } }, overhead);
+  });
+  return {
+    workload: cluster.workload,
+    nodes: isWorkloadOnly(cluster) ? 0 : cluster.nodes,
+    databaseBytes: () => expectedDatabaseBytes(cluster, overhead),
+    writes,
+    disk,
+    memory,
+    cpu: () => cpuUse(writeRatesWithBursts(computeWriteLoad(cluster)).burstWritesPerS),
+  };
+}
+
+/** `maxGrowthFactor` has steps of under 1%. */
+const MAX_STEP = 1.01;
+const ROUNDING = 1 + 1e-9;
+
+export interface Edge<Reason> {
+  /** Null if no size has a reason against it. */
+  readonly size: number | null;
+  /** What speaks against the next larger size, and under which workload. */
+  readonly reason?: Reason;
+  readonly workload?: string | undefined;
+}
+
+export function findEdge<Reason, Subject extends Pick<Cluster, 'workload'>>(
+  axis: (size: number) => readonly Subject[],
+  findReason: (use: Subject) => Reason | false | undefined,
+  { isWhole = false } = {},
+): Edge<Reason> {
+  let nearest = {};
+  // A binary search ends next to the last size that it rejected.
+  const isRejected = (size: number): boolean =>
+    axis(size).some((use) => {
+      const reason = findReason(use);
+      if (reason) nearest = { reason, workload: use.workload };
+      return reason;
+    });
+  const rough = maxGrowthFactor((size) => !isRejected(isWhole ? Math.ceil(size) : size));
+  if (!isWhole || !rough) return { size: rough, ...nearest };
+  const size = firstTrue(Math.ceil(rough), Math.ceil(MAX_STEP * rough), (count) => isRejected(count + 1));
+  return { size, ...nearest };
+}
+
+/** The growth factor from which a row's count, share and date follow. It is exact for today and for the horizon. */
+export function findGrowth<Reason>(
+  { growth, count, horizon }: Axes,
+  findReason: (use: Use) => Reason | false | undefined,
+): Edge<Reason> {
+  const edge = findEdge((size: number) => growth(size / count), findReason);
+  if (!edge.size) return edge;
+  const rough = edge.size / count;
+  const exact = [horizon, 1].find(
+    (factor) => factor > rough && factor < MAX_STEP * rough && !growth(factor).some(findReason),
+  );
+  // An edge at the horizon must not be dated a day before it.
+  return { ...edge, size: exact === undefined ? rough : exact * ROUNDING };
+}
+
+/** The largest cluster without a reason against it, as a growth factor and in the user's unit. */
+export function findSize<Reason>(
+  axes: Axes,
+  findReason: (use: Use) => Reason | false | undefined,
+): Omit<Edge<Reason>, 'size'> & { readonly size: Pick<Reach, 'growthFactor' | 'jobs' | 'nodes'> } {
+  const grown = findGrowth(axes, findReason);
+  const counted =
+    axes.unit === 'jobs'
+      ? findEdge(axes.jobs, findReason, { isWhole: true })
+      : { size: grown.size && Math.floor(grown.size * axes.count) };
+  const count = axes.unit && definedOf({ [axes.unit]: counted.size ?? undefined });
+  return { ...grown, ...counted, workload: grown.workload, size: { growthFactor: grown.size, ...count } };
+}
+
+export function findReach(axes: Axes, { findLack }: Gauge): { reach: Reach; workload: string | undefined } {
+  const { size, reason = {}, workload } = findSize<Lack>(axes, findLack);
+  const { isUnknown = false, isMeasured = false, resource: limitedBy } = reason;
+  // A resource that is certainly short today needs no measurement.
+  const isLowerBound =
+    isUnknown &&
+    !axes
+      .growth(1)
+      .map(findLack)
+      .some((lack) => lack && !lack.isUnknown);
+  return { reach: { ...size, isLowerBound, isMeasured, ...definedOf({ limitedBy }) }, workload };
+}

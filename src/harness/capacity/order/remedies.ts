@@ -1,0 +1,218 @@
+/** Chooses the settings and removals that make a database smaller. */
+import {
+  isWorthwhile,
+  filterWorthwhile,
+  removalRemedy,
+  canChange,
+  isSystemKind,
+  type Remedy,
+} from '../../judge/plan/remedies.ts';
+import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
+import type { Sizing } from '../../results/run/index.ts';
+import { largestKind } from '../estimate/assumed-size.ts';
+import { scaleAll, type ObjectKind, EVENTS, scaleKind, EVENT_TTL_S, type Cluster } from '../estimate/cluster.ts';
+import { readValue } from '../estimate/estimate.ts';
+import { withoutSlack } from '../estimate/file-parts.ts';
+import { PRUNED_AFTER_S, withFewerFinished } from '../limits/jobs-fit.ts';
+import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../estimate/needs.ts';
+import { SMALL_KINDS } from '../sources/observed.ts';
+import { sizeCluster, retentionOf, withShorterRetention } from './sizing.ts';
+
+/** Assumed lower bounds: events must last until someone reads them, and a paginated list must finish before its revision is compacted. */
+const MIN_SETTINGS = { eventTtlS: 900, compactEveryS: 60 };
+/** Assumed: the size of a Node whose status lists ten images. */
+const SMALL_NODE_BYTES = 8_000;
+/** Assumed: a removal leaves this share of the size limit in use, so that a small error does not trigger the alert. */
+const TARGET_SHARE = 0.95;
+/** Assumed: users can do without this share of a resource type, for at most this many types. */
+const MAX_REMOVAL = { share: 0.75, kinds: 2 };
+/** Assumed: the reduction for which a remedy that is not needed states its saving. */
+const LISTED_SHARE = 0.25;
+
+/** A remedy whose effect the plan can model. */
+interface Change extends Omit<Remedy, 'savesBytes'> {
+  readonly apply: (cluster: Cluster) => Cluster;
+}
+
+interface Goal {
+  /** The cluster's growth factor at the horizon, and on the day of the steps. */
+  readonly growth: number;
+  readonly dueGrowth: number;
+  /** The quota must hold a file of this size, whatever the steps free. */
+  readonly heldBytes: number;
+}
+
+/** The changes that keep the contents within the smallest possible quota, and the cluster after them. */
+export function shrinkContents(
+  cluster: Cluster,
+  overhead: Overhead,
+  { growth, dueGrowth, heldBytes }: Goal,
+): { steps: Remedy[]; after: Cluster } {
+  const sizingOf = (subject: Cluster): Sizing => sizeCluster({ ...subject, fileBytes: heldBytes }, overhead, growth);
+  const bytesAt = (subject: Cluster, factor: number): number =>
+    expectedDatabaseBytes(scaleAll(subject, factor), overhead);
+  let after = withoutSlack(cluster);
+  const steps: Remedy[] = [];
+  const take = ({ apply, ...remedy }: Change): void => {
+    steps.push({ ...remedy, savesBytes: bytesAt(after, dueGrowth) - bytesAt(apply(after), dueGrowth) });
+    after = apply(after);
+  };
+  const settings = listSettings(cluster, overhead, growth).filter(({ apply }) =>
+    isWorthwhile(bytesAt(after, 1) - bytesAt(apply(after), 1), bytesAt(after, 1)),
+  );
+  // A setting is changed only if that avoids a larger quota, or the removal of objects.
+  const smallest = sizingOf(settings.reduce((changed, { apply }) => apply(changed), after));
+  const fits = (subject: Cluster): boolean =>
+    bytesAt(subject, growth) < alertThresholdBytes(smallest) && sizingOf(subject).quotaBytes <= smallest.quotaBytes;
+  for (const setting of settings) if (!fits(after)) take(setting);
+  const maxBytes = maxDatabaseBytes(smallest);
+  const removals: Change[] = [];
+  let reduced = after;
+  while (removals.length < MAX_REMOVAL.kinds && bytesAt(reduced, growth) >= maxBytes) {
+    const share = 1 - (TARGET_SHARE * maxBytes) / bytesAt(reduced, growth);
+    const removal = removeLargest(
+      reduced,
+      overhead,
+      share,
+      removals.map(({ kind }) => kind),
+    );
+    if (removal === undefined) break;
+    removals.push(removal);
+    reduced = removal.apply(reduced);
+  }
+  if (bytesAt(reduced, growth) < maxBytes) removals.forEach(take);
+  else steps.push({ id: 'split-data', savesBytes: 0, needed: maxBytes });
+  return { steps, after: { ...after, fileBytes: heldBytes } };
+}
+
+/** Ways to reduce the database size, each on its own and whether or not it is needed. Only the JSON lists them. */
+export function listRemedies(cluster: Cluster, overhead: Overhead, growth: number): Remedy[] {
+  const before = withoutSlack(cluster);
+  const bytes = expectedDatabaseBytes(before, overhead);
+  const changes: Change[] = [
+    ...listSettings(before, overhead, growth),
+    removeLargest(before, overhead, LISTED_SHARE) ?? [],
+    trimLargest(before, overhead) ?? [],
+  ].flat();
+  changes.push({
+    id: 'free-unexplained',
+    isUpperBound: true,
+    managed: cluster.present?.managed,
+    apply: (subject) => ({ ...subject, unexplained: undefined }),
+  });
+  const all = changes.map(({ apply, ...remedy }) => ({
+    ...remedy,
+    savesBytes: bytes - expectedDatabaseBytes(apply(before), overhead),
+  }));
+  return filterWorthwhile(all, bytes);
+}
+
+/** Makes the objects of the largest resource type smaller. */
+function trimLargest(cluster: Cluster, overhead: Overhead): Change | undefined {
+  const largest = largestKind(estimateUsage(cluster, overhead));
+  if (largest === undefined) return undefined;
+  const apply = changeKinds(
+    ({ name }) => name === largest.name,
+    (kind) => ({ ...kind, at: undefined, valueBytes: (read) => (1 - LISTED_SHARE) * kind.valueBytes(read) }),
+  );
+  return { id: 'smaller-objects', kind: largest.name, share: LISTED_SHARE, apply };
+}
+
+function changeKinds(
+  matches: (kind: ObjectKind) => boolean | undefined,
+  change: (kind: ObjectKind) => ObjectKind,
+): Change['apply'] {
+  return (cluster) => ({ ...cluster, kinds: cluster.kinds.map((kind) => (matches(kind) ? change(kind) : kind)) });
+}
+
+/** The settings that this cluster's user can change, easiest first. One that is already low enough saves nothing. */
+function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Change[] {
+  const { compaction, eventTtlS, jobs, kinds, present } = cluster;
+  if (cluster.hasKubernetes === false) {
+    const apply = (subject: Cluster): Cluster => withShorterRetention(subject, overhead, growth);
+    return cluster.replacedCompaction ? [] : [{ id: 'shorter-retention', needed: retentionOf(apply(cluster)), apply }];
+  }
+  const isEvent = ({ name }: ObjectKind): boolean => name === EVENTS;
+  const keptShare = Math.min(1, MIN_SETTINGS.eventTtlS / inferEventTtlS(cluster));
+  const everyS = Math.max(
+    MIN_SETTINGS.compactEveryS,
+    Math.ceil(compaction.mode === 'interval' ? compaction.everyS / 2 : 0),
+  );
+  const runs = kinds.find(({ name, isFinished }) => isFinished && name.includes('.'));
+  const all: (Change | false | undefined)[] = [
+    runs && {
+      id: removalRemedy(runs.name),
+      kind: runs.name,
+      needed: PRUNED_AFTER_S,
+      apply: (subject) => withFewerFinished(subject, Math.min(1, PRUNED_AFTER_S / (jobs?.keptS ?? 0))),
+    },
+    {
+      id: 'shorter-event-ttl',
+      measured: eventTtlS,
+      needed: MIN_SETTINGS.eventTtlS,
+      managed: present?.managed,
+      apply: changeKinds(isEvent, (kind) => ({
+        ...kind,
+        at: undefined,
+        count: (read) => keptShare * kind.count(read),
+      })),
+    },
+    compaction.mode === 'interval' && {
+      id: 'compact-sooner',
+      needed: everyS,
+      apply: (subject) => ({ ...subject, compaction: { mode: 'interval', everyS } }),
+    },
+    {
+      id: 'fewer-images',
+      apply: changeKinds(
+        ({ name }) => name === 'nodes',
+        (kind) => ({ ...kind, at: undefined, valueBytes: (read) => Math.min(kind.valueBytes(read), SMALL_NODE_BYTES) }),
+      ),
+    },
+    { id: 'move-events', apply: changeKinds(isEvent, (kind) => scaleKind(kind, 0)) },
+  ];
+  return all.flatMap((change) => (change && canChange(change.id, present?.managed) ? change : []));
+}
+
+/** Removes `share` of the whole database from its largest part that users control, other than the `reduced` resource types. */
+function removeLargest(
+  cluster: Cluster,
+  overhead: Overhead,
+  share: number,
+  reduced: readonly Remedy['kind'][] = [],
+): Change | undefined {
+  const { unexplained, contents, present } = cluster;
+  const { kinds, databaseBytes } = estimateUsage(cluster, overhead);
+  const bytes = share * databaseBytes.value;
+  const largest = largestKind({ kinds: kinds.filter(({ name }) => !isSystemKind(name) && !reduced.includes(name)) });
+  const kindBytes = largest ? largest.liveBytes + largest.historyBytes : 0;
+  if (unexplained !== undefined && unexplained.bytes > kindBytes) {
+    const left = Math.max(0, 1 - bytes / unexplained.bytes);
+    const rest = { ...unexplained, bytes: left * unexplained.bytes, nodeBytes: left * unexplained.nodeBytes };
+    return { id: 'find-objects', managed: present?.managed, apply: (subject) => ({ ...subject, unexplained: rest }) };
+  }
+  if (largest === undefined || kindBytes === 0) return undefined;
+  const { name, liveBytes, historyBytes } = largest;
+  const writer = contents?.kinds.find((kind) => kind.name === name)?.writer;
+  const removed = Math.min(MAX_REMOVAL.share, bytes / (kindBytes * overhead.file.value));
+  return {
+    id:
+      historyBytes > liveBytes && name !== SMALL_KINDS
+        ? 'fewer-writes'
+        : removalRemedy(name, writer, cluster.hasKubernetes),
+    kind: name,
+    share: removed,
+    isSpread: name === SMALL_KINDS,
+    apply: changeKinds(
+      (kind) => kind.name === name,
+      (kind) => scaleKind(kind, 1 - removed),
+    ),
+  };
+}
+
+/** The event TTL. If it is unknown, a low event count relative to the event rate shows that it is below the default. */
+function inferEventTtlS({ eventTtlS, kinds }: Cluster): number {
+  const events = kinds.find(({ name }) => name === EVENTS);
+  const lifeS = events && events.count(readValue) / events.createsPerS(readValue);
+  return eventTtlS ?? Math.min(EVENT_TTL_S, lifeS || Infinity);
+}

@@ -1,0 +1,88 @@
+/** Applies the sizing rules to a cluster. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { chooseRetention, cappedHighEstimate, keepTestedQuota, sizeEtcd } from '../../judge/sizing.ts';
+import type { Sizing } from '../../results/run/index.ts';
+import { scaleAll, type Cluster } from '../estimate/cluster.ts';
+import { readValue } from '../estimate/estimate.ts';
+import {
+  databaseSize,
+  keptCount,
+  modelWalWrites,
+  type Overhead,
+  computeOverhead,
+  modelSizes,
+  historyAgeS,
+  expectedDatabaseBytes,
+} from '../estimate/needs.ts';
+import { withoutSlack } from '../estimate/file-parts.ts';
+
+export const DEFAULT_HORIZON = { months: 24, growthPerMonth: 0.02 };
+export const DEFAULT_GROWTH_FACTOR = (1 + DEFAULT_HORIZON.growthPerMonth) ** DEFAULT_HORIZON.months;
+
+/** The quota and the WAL leave room for the cluster to become `growth` times as large. */
+export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number): Sizing {
+  const atHorizon = scaleAll(cluster, growth);
+  const { writes, bytes } = modelWalWrites(atHorizon);
+  const { present, measured, hasKubernetes = true } = cluster;
+  const needed = sizeEtcd({
+    databaseBytes: expectedDatabaseBytes(cluster, overhead),
+    peakBytes: cappedHighEstimate(databaseSize(atHorizon, overhead)),
+    isKubernetes: hasKubernetes,
+    isMeasured: measured !== undefined || cluster.hasRealDatabase === true,
+    present,
+    fileBytes: cluster.fileBytes ?? 0,
+    currentFileBytes: Math.max(measured?.fileBytes ?? 0, present?.fileBytes ?? 0),
+    writesPerS: writes(readValue),
+    walBytesPerS: bytes(readValue),
+    objects: atHorizon.kinds.map((kind) => ({
+      count: keptCount(kind, readValue),
+      valueBytes: kind.valueBytes(readValue),
+    })),
+    version: cluster.version,
+    snapshotCount: cluster.settings?.snapshotCount,
+  });
+  const sizing = present?.quotaBytes ? needed : keepTestedQuota(needed, cluster.testedQuotaBytes);
+  const { replacedCompaction: compaction } = cluster;
+  if (compaction === undefined) return sizing;
+  const current =
+    compaction.mode === 'none'
+      ? { fillsInS: secondsUntilUsed(cluster, overhead, present?.quotaBytes ?? sizing.quotaBytes) }
+      : { replacedBytes: databaseSize({ ...cluster, compaction }, overhead).value };
+  return { ...sizing, autoCompaction: { retentionS: retentionOf(cluster), ...definedOf(current) } };
+}
+
+/** The time until a database that nothing compacts uses `bytes`. Undefined if it is compacted, or has no writes. */
+export function secondsUntilUsed(cluster: Cluster, overhead: Overhead, bytes: number): number | undefined {
+  const { live, history } = modelSizes(cluster, overhead);
+  const { inUseBytes, fileBytes = 0 } = cluster.measured ?? {};
+  const { usedBytes, growthBytesPerS } = cluster.measuredGrowth ?? {
+    usedBytes: Math.max(live(readValue), inUseBytes ?? fileBytes),
+    growthBytesPerS: history(readValue) / historyAgeS(cluster, readValue),
+  };
+  const isGrowing = cluster.replacedCompaction?.mode === 'none' && growthBytesPerS > 0;
+  return isGrowing ? Math.max(0, bytes - usedBytes) / growthBytesPerS : undefined;
+}
+
+export function retentionOf({ compaction }: Cluster): number {
+  return compaction.mode === 'periodic' ? compaction.retentionS : 0;
+}
+
+/** A cluster that nothing compacts is sized with the retention that is recommended for it. */
+export function withRetention(cluster: Cluster, growth: number): Cluster {
+  return cluster.compaction.mode === 'none' ? withShorterRetention(cluster, computeOverhead(cluster), growth) : cluster;
+}
+
+/** Replaces the compaction of an etcd without Kubernetes by the recommended retention, unless that would keep more history. */
+export function withShorterRetention(cluster: Cluster, overhead: Overhead, growth: number): Cluster {
+  const { compaction: replacedCompaction, present } = cluster;
+  const retaining = (retentionS: number): Cluster => ({
+    ...cluster,
+    compaction: { mode: 'periodic', retentionS },
+    replacedCompaction,
+  });
+  const peakWith = (retentionS: number): number =>
+    cappedHighEstimate(databaseSize(scaleAll(withoutSlack(retaining(retentionS)), growth), overhead));
+  const shorter = retaining(chooseRetention(peakWith, present?.quotaBytes));
+  const isShorter = historyAgeS(shorter, readValue) < historyAgeS(cluster, readValue);
+  return isShorter || replacedCompaction.mode === 'none' ? shorter : cluster;
+}

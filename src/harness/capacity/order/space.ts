@@ -1,0 +1,154 @@
+/** Finds the steps that keep a database within its quota, in an order that ends with etcd accepting writes. */
+import { IMMINENT_S, type Recovery } from '../../judge/plan/outlook.ts';
+import { isWorthwhile, largerQuota, type Remedy } from '../../judge/plan/remedies.ts';
+import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
+import { type Cluster, scaleAll } from '../estimate/cluster.ts';
+import { currentState } from '../estimate/current-state.ts';
+import { withoutSlack } from '../estimate/file-parts.ts';
+import { expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
+import { findReclaimable, reclaimStep } from '../estimate/reclaim.ts';
+import { shrinkContents } from './remedies.ts';
+import { expectedGrowthUntil } from '../limits/scaling.ts';
+import { retentionOf, secondsUntilUsed, sizeCluster } from './sizing.ts';
+
+export interface Resolution {
+  /** The quota that the database is compared with before any step: the current one, or else the one that its contents need. */
+  readonly quotaBytes: number;
+  /** The database is too large at this size. */
+  readonly limitBytes: number;
+  /** Absent if nothing needs to be done. `growth` is the cluster's growth factor on the day of the steps. */
+  readonly due?: Pick<Recovery, 'steps' | 'beforeBytes' | 'afterBytes'> & { readonly growth: number };
+  readonly after: Cluster;
+}
+
+interface Problem extends Pick<Resolution, 'quotaBytes' | 'limitBytes'> {
+  readonly growth: number;
+  readonly dueGrowth: number;
+  /** No larger quota is available for a database of this size. */
+  readonly maxBytes: number;
+  /** A NOSPACE alarm is active, or likely. */
+  readonly isBlocked: boolean;
+}
+
+/** `growth` is the cluster's growth factor at the horizon, which is `horizonS` away. */
+export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: number, horizonS: number): Resolution {
+  const current = currentState(cluster);
+  const isBlocked = current.alarms.value.includes('NOSPACE');
+  const needed = sizeCluster(withoutSlack(cluster), overhead, growth);
+  const quotaBytes = isBlocked || needed.currentQuotaBytes ? current.quotaBytes.value : needed.quotaBytes;
+  const limitBytes = alertThresholdBytes({ ...needed, quotaBytes });
+  const unchanged = { quotaBytes, limitBytes, after: cluster };
+  const todayBytes = bytesAt(cluster, overhead, 1);
+  const onlyStep = (id: Remedy['id']): Resolution => {
+    const bytes = cluster.measured?.fileBytes ?? todayBytes;
+    return { ...unchanged, due: { growth: 1, steps: [{ id, savesBytes: 0 }], beforeBytes: bytes, afterBytes: bytes } };
+  };
+  // Any other step could destroy the evidence of corruption, or disarm its alarm.
+  if (current.alarms.value.includes('CORRUPT')) return onlyStep('repair');
+  const fillsUp =
+    cluster.measured !== undefined &&
+    (secondsUntilUsed(cluster, overhead, limitBytes) ?? Infinity) <= Math.max(horizonS, IMMINENT_S);
+  const isDueNow = fillsUp || Math.max(todayBytes, cluster.measured?.fileBytes ?? 0) >= limitBytes;
+  if (!isDueNow && bytesAt(cluster, overhead, growth) < limitBytes) return isBlocked ? onlyStep('disarm') : unchanged;
+
+  const dueGrowth =
+    isDueNow || isBlocked ? 1 : Math.min(growth, expectedGrowthUntil(cluster, overhead, limitBytes, scaleAll));
+  const problem = { quotaBytes, limitBytes, growth, dueGrowth, isBlocked, maxBytes: maxDatabaseBytes(needed) };
+  return { quotaBytes, limitBytes, ...chooseSteps(cluster, overhead, problem) };
+}
+
+function bytesAt(cluster: Cluster, overhead: Overhead, growth: number): number {
+  return expectedDatabaseBytes(scaleAll(cluster, growth), overhead);
+}
+
+/** The changes to what is stored and to etcd's settings. */
+interface Changes extends Readonly<Record<'enable' | 'shrink' | 'raise', readonly Remedy[]>> {
+  readonly after: Cluster;
+  /** The database is too large at this size after the changes. */
+  readonly limitBytes: number;
+}
+
+/** What to do about the file itself. */
+interface FilePlan {
+  readonly reclaim: ReturnType<typeof reclaimStep>;
+  /** At most one step, which reclaims space or only disarms the alarm. */
+  readonly steps: readonly Remedy[];
+  /** The file stays too large until the changes are made. */
+  readonly needsChanges: boolean;
+  /** Reclaiming alone may be enough, depending on what the file's unexplained part is. */
+  readonly maySuffice: boolean;
+  readonly beforeBytes: number;
+  readonly afterBytes: number;
+}
+
+/** The file's step comes first, unless it works only after the changes. If it may be enough, the changes are a fallback. */
+function chooseSteps(cluster: Cluster, overhead: Overhead, problem: Problem): Pick<Resolution, 'due' | 'after'> {
+  const changes = chooseChanges(cluster, overhead, problem);
+  const { enable, shrink, raise, after } = changes;
+  const { reclaim, steps, needsChanges, maySuffice, ...sizes } = planFile(cluster, overhead, problem, changes);
+  const fallback = [...shrink, ...raise].map((step, i, all) => ({
+    ...step,
+    isConditional: true,
+    repeatsFirst: needsChanges && i === all.length - 1,
+  }));
+  const ordered = needsChanges
+    ? [...raise, ...enable, ...shrink, ...steps]
+    : [...steps, ...enable, ...shrink, ...raise];
+  const [first = reclaim, ...rest] = maySuffice ? [reclaim, ...enable, ...fallback] : ordered;
+  return { after, due: { growth: problem.dueGrowth, steps: [first, ...rest], ...sizes } };
+}
+
+function chooseChanges(cluster: Cluster, overhead: Overhead, problem: Problem): Changes {
+  const { quotaBytes, limitBytes, growth, dueGrowth, isBlocked } = problem;
+  const { managed, quotaBytes: knownQuotaBytes } = cluster.present ?? {};
+  // Settings take time to free space. A cluster that rejects writes cannot wait for that, so it gets a larger quota.
+  const { leavesBytes } = reclaimStep(findReclaimable(cluster, overhead, 1, true), { managed, disarms: isBlocked });
+  const heldBytes = isBlocked && leavesBytes < problem.maxBytes ? leavesBytes : 0;
+  const { steps: shrink, after } = shrinkContents(cluster, overhead, { growth, dueGrowth, heldBytes });
+  const sizing = sizeCluster(after, overhead, growth);
+  const keepsQuota = managed ?? (isBlocked && !knownQuotaBytes && Math.max(sizing.peakBytes, leavesBytes) < limitBytes);
+  const raise = keepsQuota
+    ? []
+    : largerQuota(quotaBytes, sizing, undefined).map((step) => ({ ...step, isMinimum: !knownQuotaBytes }));
+  const enable: Remedy[] =
+    cluster.measured && cluster.replacedCompaction?.mode === 'none'
+      ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) }]
+      : [];
+  return { enable, shrink, raise, after, limitBytes: alertThresholdBytes(sizing) };
+}
+
+function planFile(cluster: Cluster, overhead: Overhead, problem: Problem, changes: Changes): FilePlan {
+  const [{ limitBytes, growth, dueGrowth, isBlocked }, { shrink, after }] = [problem, changes];
+  const how = { managed: cluster.present?.managed, disarms: isBlocked };
+  const file = findReclaimable(cluster, overhead, dueGrowth, isBlocked || after.replacedCompaction !== undefined);
+  const reclaim = reclaimStep(file, how);
+  const remainingBytes = reclaim.leavesBytes + file.unexplainedBytes;
+  const isNeeded =
+    file.fileBytes >= changes.limitBytes && remainingBytes < changes.limitBytes && reclaim.savesBytes > 0;
+  // A file below the threshold reuses its own space, but only a compaction shows what its unexplained part is.
+  const helps = file.fileBytes >= limitBytes || file.unexplainedBytes > 0;
+  const reclaims = isNeeded || (helps && isWorthwhile(reclaim.savesBytes, Math.max(file.fileBytes, limitBytes)));
+  const contentBytes = bytesAt(withoutSlack(after), overhead, dueGrowth);
+  const beforeBytes = file.fileBytes || bytesAt(cluster, overhead, dueGrowth);
+  const plan = {
+    reclaim,
+    maySuffice:
+      reclaims &&
+      Boolean(reclaim.isUpperBound) &&
+      bytesAt({ ...after, unexplained: undefined }, overhead, growth) < limitBytes,
+    beforeBytes,
+    afterBytes: Math.min(shrink.length > 0 ? contentBytes : Infinity, reclaims ? remainingBytes : beforeBytes),
+  };
+  // The changes free pages, but only a defragmentation after them takes the file below the threshold.
+  if (
+    !how.managed &&
+    dueGrowth === 1 &&
+    remainingBytes >= changes.limitBytes &&
+    shrink.some(({ savesBytes }) => savesBytes > 0)
+  ) {
+    const historyBytes = Math.max(0, file.fileBytes - file.freeBytes - contentBytes);
+    return { ...plan, steps: [reclaimStep({ ...file, historyBytes, unexplainedBytes: 0 }, how)], needsChanges: true };
+  }
+  const disarm: Remedy[] = isBlocked ? [{ id: 'disarm', savesBytes: 0 }] : [];
+  return { ...plan, steps: reclaims ? [reclaim] : disarm, needsChanges: isBlocked && remainingBytes >= limitBytes };
+}

@@ -1,0 +1,143 @@
+/** Derives database size, growth, and average and peak write rates from Prometheus data. */
+import { OperationError } from '../../../common/base/errors.ts';
+import type { History } from '../../cluster/metrics/history.ts';
+import type { ValueName } from '../../cluster/metrics/names.ts';
+import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
+import type { CurrentDatabase } from '../../judge/sizing.ts';
+import { formatSeconds } from '../../results/run/index.ts';
+import { largest, sum } from '../../results/stats/index.ts';
+import { EVENTS } from '../estimate/cluster.ts';
+import type { Observed } from './observed.ts';
+
+const DAY_MS = 86_400_000;
+const DAYS_PER_MONTH = 365.25 / 12;
+/** Assumed: with less than a week of data, the weekday cycle looks like growth. */
+const MIN_DAYS = 7;
+
+export interface Trend {
+  readonly source: string;
+  readonly present: CurrentDatabase;
+  readonly members: number;
+  readonly writesPerS: number;
+  readonly peakWritesPerS: number;
+  /** Undefined if the history is too short. */
+  readonly growthPerMonth: number | undefined;
+  readonly keys: number | undefined;
+  readonly bytesPerWrite: number | undefined;
+  readonly warnings: readonly string[];
+}
+
+export function computeTrend({ members, stepS, warnings }: History): Trend {
+  const readings = members.flatMap((member) => member.readings).sort((a, b) => a.atMs - b.atMs);
+  const endMs = readings.at(-1)?.atMs ?? 0;
+  // Ignore members that have since been replaced.
+  const latest = members
+    .flatMap((member) => member.readings.slice(-1))
+    .filter(({ atMs }) => endMs - atMs <= Math.max(300, 2 * stepS) * 1000);
+  const now = (name: ValueName): number | undefined =>
+    Math.max(0, ...latest.map(({ values }) => values[name] ?? 0)) || undefined;
+  const steps = members.flatMap((member) => listWriteIntervals(member.readings));
+  const total = (name: keyof WriteInterval): number => sum(steps, (step) => step[name]);
+  const fileBytes = now('dbSizeBytes');
+  if (fileBytes === undefined || steps.length === 0) {
+    throw new OperationError(
+      '--prometheus: a plan needs at least two samples of etcd_mvcc_db_total_size_in_bytes and etcd_server_proposals_applied_total: try a shorter --since, and check that Prometheus stores these metrics',
+    );
+  }
+  const span = formatSeconds((endMs - readings[0]!.atMs) / 1000);
+  const growthPerMonth = fitMonthlyGrowth(readings, endMs);
+  const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_DAYS} days.`;
+  return {
+    source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
+    present: { fileBytes, inUseBytes: now('dbInUseBytes'), quotaBytes: now('quotaBytes') },
+    members: latest.length,
+    writesPerS: total('writes') / total('seconds'),
+    peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
+    growthPerMonth,
+    keys: now('keys'),
+    bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
+    warnings: [
+      ...warnings.map((text) => `Prometheus warning: ${text}`),
+      ...(growthPerMonth === undefined ? [tooShort] : []),
+    ],
+  };
+}
+
+interface WriteInterval {
+  readonly seconds: number;
+  readonly writes: number;
+  readonly bytes: number;
+}
+
+/** The applied proposals metric is a log index. On startup it jumps from zero to the cluster's index, which must not count as writes. */
+function listWriteIntervals(readings: readonly Reading[]): WriteInterval[] {
+  return readings.slice(1).flatMap((after, i) => {
+    const [from = 0, to = 0] = [readings[i]!, after].map(({ values }) => values.proposalsApplied);
+    const { seconds, values, isRestarted } = changeBetween(readings[i]!, after);
+    return isRestarted || from === 0 || to < from ? [] : { seconds, writes: to - from, bytes: values.putBytes ?? 0 };
+  });
+}
+
+/**
+ * Fits growth to each day's peak usage, which compaction and defragmentation do not affect. The Theil-Sen estimator (the median slope
+ * between all pairs of days) ignores single incidents. A shrinking database counts as zero growth.
+ */
+function fitMonthlyGrowth(readings: readonly Reading[], endMs: number): number | undefined {
+  const highest = new Map<number, number>();
+  for (const { atMs, values } of readings) {
+    const [age, bytes] = [Math.floor((endMs - atMs) / DAY_MS), values.dbInUseBytes ?? values.dbSizeBytes];
+    if (bytes) highest.set(age, Math.max(bytes, highest.get(age) ?? 0));
+  }
+  if (highest.size < MIN_DAYS) return undefined;
+  const days = [...highest];
+  const slopes = days
+    .flatMap(([age, bytes], i) =>
+      days.slice(i + 1).map(([laterAge, later]) => Math.log(later / bytes) / (age - laterAge)),
+    )
+    .sort((a, b) => a - b);
+  return Math.max(0, Math.expm1(DAYS_PER_MONTH * slopes[slopes.length >> 1]!));
+}
+
+/** etcd's metrics have no resource types. If another source supplies them, its rates are scaled to match the measured total. */
+export function withTrend(observed: Observed | undefined, trend: Trend): Observed {
+  const { source, writesPerS, present } = trend;
+  const known = observed?.kinds ?? [];
+  const hasRates = known.some(({ updatesPerS, createsPerS }) => Boolean(updatesPerS) || Boolean(createsPerS));
+  const keys = { name: 'keys', count: observed ? 0 : (trend.keys ?? 0), valueBytes: trend.bytesPerWrite };
+  const kinds = hasRates
+    ? known
+    : [
+        ...known.map((kind) => ({ ...kind, updatesPerS: 0, createsPerS: 0 })),
+        { ...keys, updatesPerS: writesPerS, createsPerS: 0 },
+      ];
+  // Each create is followed by a delete, except for events, whose expiry is not a proposal.
+  const seenPerS = sum(
+    kinds,
+    ({ name, updatesPerS = 0, createsPerS = 0 }) => updatesPerS + (name === EVENTS ? 1 : 2) * createsPerS,
+  );
+  const scaled = (perS: number | undefined): number | undefined => perS && (perS * writesPerS) / seenPerS;
+  return {
+    source: observed === undefined ? source : `${observed.source}, and ${source}`,
+    kinds: kinds.map((kind) => ({
+      ...kind,
+      updatesPerS: scaled(kind.updatesPerS),
+      createsPerS: scaled(kind.createsPerS),
+    })),
+    sizeSpread: observed?.sizeSpread ?? 2,
+    rateSpread: 1.1,
+    present: {
+      fileBytes: Math.max(present.fileBytes ?? 0, observed?.present?.fileBytes ?? 0),
+      inUseBytes: observed?.present?.inUseBytes ?? present.inUseBytes,
+      quotaBytes: observed?.present?.quotaBytes ?? present.quotaBytes,
+      alarms: observed?.present?.alarms?.length
+        ? observed.present.alarms
+        : (present.alarms ?? observed?.present?.alarms),
+    },
+    burstFactor: trend.peakWritesPerS / writesPerS || 1,
+    warnings: [...(observed?.warnings ?? []), ...trend.warnings],
+    contents: observed?.contents,
+    compactEveryS: observed?.compactEveryS,
+    settings: observed?.settings,
+    ...(observed?.retention && { retention: observed.retention }),
+  };
+}

@@ -1,0 +1,45 @@
+/** Combines a cluster's typical or measured objects with its workloads. */
+import {
+  EVENT_TTL_S,
+  isWorkloadKind,
+  NODE_LEASES,
+  resizeCluster,
+  typicalCluster,
+  type Cluster,
+  type Quantity,
+} from '../estimate/cluster.ts';
+import { computeOverhead } from '../estimate/needs.ts';
+
+/** Page overhead is always simulated for this many jobs. Otherwise, simulation noise could make more jobs need less space. */
+const SIMULATED_JOBS = 200;
+
+export function withJobsMix(cluster: Cluster): Cluster {
+  if (cluster.jobs === undefined) return cluster;
+  // Rounds the inputs, because floating-point differences between job counts would change the simulation's random draws.
+  const rounded =
+    (quantity: Quantity): Quantity =>
+    (read) =>
+      Number(Number(quantity(read).toPrecision(9)).toPrecision(2));
+  const mix = resizeCluster(cluster, { jobs: SIMULATED_JOBS })
+    .kinds.filter(({ name }) => name !== NODE_LEASES)
+    .map((kind) => ({
+      ...kind,
+      count: rounded(kind.count),
+      updatesPerS: rounded(kind.updatesPerS),
+      createsPerS: rounded(kind.createsPerS),
+    }));
+  return { ...cluster, mix };
+}
+
+/** Adds a workload to a typical cluster. The workload keeps its own page overhead, so it adds the same amount at any cluster size. */
+export function addToTypicalCluster(load: Cluster, size: Pick<Cluster, 'nodes' | 'pods'>): Cluster {
+  const typical = { ...load, ...typicalCluster({ ...size, eventTtlS: load.eventTtlS ?? EVENT_TTL_S }) };
+  const kinds = load.kinds.filter(isWorkloadKind);
+  const { pages, file } = computeOverhead(withJobsMix({ ...load, kinds }));
+  const pageFactor = (pages.value * file.value) / computeOverhead(typical).file.value;
+  return {
+    ...typical,
+    leftOut: 'operators',
+    kinds: [...typical.kinds, ...kinds.map((kind) => ({ ...kind, pageFactor }))],
+  };
+}
