@@ -102,9 +102,7 @@ export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpar
   const rough = hasSpareTime && short.length === history.length ? nextScale(short, plan) : undefined;
   if (rough !== undefined) return { scale: rough, isFull: false };
   const { met, missed } = findBounds(short);
-  const firstScale = met
-    ? (plan.onlyFullCompacts ? COMPACTED_SHARE : 1) * met.scale
-    : (missed?.scale ?? plan.firstScale);
+  const firstScale = met ? firstFullScale(met.scale, short, plan) : (missed?.scale ?? plan.firstScale);
   const full = history.filter(({ isFull }) => isFull);
   const step = plan.onlyFullCompacts ? MAX_STEP : plan.fullStep;
   const scale = nextScale(full, { ...plan, firstScale, step, precision: plan.fullStep });
@@ -116,6 +114,13 @@ export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpar
   if ((isGivenOpen && (next ?? 1) < 1) || (mayHaveChanged && hasGivenPassed) || findOpenStall(history))
     return GIVEN_LOAD;
   return next === undefined ? undefined : { scale: next, isFull: true };
+}
+
+/** Short trials that only just missed have too few samples to rule a load out, so the full ones start in their middle. */
+function firstFullScale(metScale: number, short: readonly Outcome[], { onlyFullCompacts }: SearchPlan): number {
+  if (onlyFullCompacts) return COMPACTED_SHARE * metScale;
+  const closeScales = short.filter(({ isFull, miss }) => !isFull && miss?.isClose).map(({ scale }) => scale);
+  return closeScales.length > 0 ? Math.sqrt(metScale * Math.max(...closeScales)) : metScale;
 }
 
 /** Returns the first trial with an unclear stall, if the given load has passed, but has not been measured since. */

@@ -79,11 +79,13 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
     `${isFull ? 'full' : 'short'} trial with ${loadText(scale, size)}`;
   // The same writes in every trial keep chance out of their comparison.
   const seed = environment.random.uint32();
-  let overheadS = elapsedS() - fullS;
+  // The first full trial measures the disk again, now without its burst credits.
+  const isFirstFull = (next: NextTrial, history: readonly DiskTrial[]): boolean =>
+    next.isFull && !history.slice(1).some(({ isFull }) => isFull);
+  const traitsS = Math.max(0, elapsedS() - given.durationS!);
+  let overheadS = traitsS;
   const run = async (next: NextTrial, history: readonly DiskTrial[]): Promise<DiskTrial> => {
-    // The first full trial measures the disk again, now without its burst credits.
-    const isFirstFull = next.isFull && !history.slice(1).some(({ isFull }) => isFull);
-    const traits = isFirstFull ? undefined : history.at(-1)!.probe.traits;
+    const traits = isFirstFull(next, history) ? undefined : history.at(-1)!.probe.traits;
     const load = {
       ...options,
       ...scaleLoad(options, next.scale),
@@ -93,7 +95,7 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
     const own = { random: seededRandom(seed), watchBeforeMs: 0, onPartial: undefined, onSync: undefined };
     const endS = elapsedS() + load.trial.drainS + load.durationS;
     const probe = await runProbe(load, { ...environment, ...reporter(phaseOf(next)), ...own });
-    overheadS = Math.max(overheadS, elapsedS() - endS);
+    overheadS = Math.max(0, elapsedS() - endS);
     const trial = judgeTrial({ ...next, probe, writes: load.plan });
     if (probe.partial && trial.fault?.check.verdict !== 'fail') throw new OperationError('the trial was interrupted');
     const [phase, notice] = [phaseOf(next), trialText(phaseOf(next), probe, trial.miss?.check)];
@@ -112,8 +114,9 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
       {
         plan: { ...planSearch(options, given, largest.factor), onlyFullCompacts: trialS(false) < MIN_COMPLETE_PROBE_S },
         run,
-        hasSpareTime: () => leftS() > RESERVED_FULL_TRIALS * (fullS + overheadS),
-        hasTimeFor: ({ isFull }, history) => drainS(history) + trialS(isFull) + overheadS <= leftS(),
+        hasSpareTime: () => leftS() > RESERVED_FULL_TRIALS * (fullS + traitsS),
+        hasTimeFor: (next, history) =>
+          drainS(history) + trialS(next.isFull) + (isFirstFull(next, history) ? traitsS : overheadS) <= leftS(),
         onTrial({ history }) {
           finished = history;
           onPartial?.(result('interrupted'));

@@ -209,6 +209,8 @@ describe.skipIf(refusal !== undefined)(`a small real filesystem${refusal === und
     const files = () => readdirSync(mounted, { recursive: true }).map((name) => join(mounted, name));
     const hasRecords = (path) => statSync(path).isFile() && readFileSync(path).findLastIndex(Boolean) > 100_000;
     await expect.poll(() => files().some(hasRecords)).toBe(true);
+    // Without a journal, an abort can corrupt directories that were not written yet.
+    execFileSync('sync', ['-f', mounted]);
     mount('-o', 'remount,abort');
     const { code, stderr } = await ended;
     expect(code).toBe(1);
