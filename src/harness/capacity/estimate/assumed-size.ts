@@ -3,7 +3,7 @@ import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from '../../resul
 import { sum } from '../../results/stats/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { Figure } from './estimate.ts';
-import { hasAssumedSizes } from '../limits/jobs-fit.ts';
+import { hasAssumedSizes } from './job-objects.ts';
 
 /** Source: Kyverno's own test has about 17 kB of database per policy report, where 1.8 kB are assumed. */
 const MAX_SIZE_ERROR = 10;

@@ -1,21 +1,15 @@
 /** How many concurrent CI jobs a quota supports, and how much deleting finished runs sooner helps. */
+import { hasAssumedSizes, PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import { cappedHighEstimate } from '../../judge/sizing.ts';
-import { scaleAll, resizeCluster, type Cluster, type ObjectKind } from '../estimate/cluster.ts';
+import { scaleAll, resizeCluster, type Cluster } from '../estimate/cluster.ts';
 import type { Estimate, Plan } from '../../results/plan.ts';
 import { databaseSize, type Overhead } from '../estimate/needs.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { findEdge } from './reach.ts';
 
-/** Source: the shortest retention in the manual of Tekton's pruner. */
-export const PRUNED_AFTER_S = 300;
-
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
-
-export function hasAssumedSizes({ jobs }: Cluster): boolean {
-  return jobs?.parts.some(({ sizeSpread }) => sizeSpread !== undefined) ?? false;
-}
 
 /**
  * Returns undefined for a cluster without jobs. The counts are current ones that still fit after `growth`, so they can be passed to --set
@@ -60,11 +54,4 @@ export function jobsFit(
       })),
     ...(pruned && { pruning: { keptS, prunedS: PRUNED_AFTER_S, savesBytes } }),
   };
-}
-
-export function withFewerFinished(cluster: Cluster, share: number): Cluster {
-  const kinds = cluster.kinds.map((kind): ObjectKind =>
-    kind.isFinished ? { ...kind, count: (read) => share * kind.count(read) } : kind,
-  );
-  return { ...cluster, kinds };
 }

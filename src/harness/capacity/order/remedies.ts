@@ -13,7 +13,7 @@ import { largestKind } from '../estimate/assumed-size.ts';
 import { scaleAll, type ObjectKind, EVENTS, scaleKind, EVENT_TTL_S, type Cluster } from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
-import { PRUNED_AFTER_S, withFewerFinished } from '../limits/jobs-fit.ts';
+import { PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
 import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../estimate/needs.ts';
 import { SMALL_KINDS } from '../sources/observed.ts';
 import { sizeCluster, retentionOf, withShorterRetention } from './sizing.ts';

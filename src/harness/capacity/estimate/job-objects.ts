@@ -1,0 +1,16 @@
+/** The objects that CI jobs leave in a cluster. */
+import type { Cluster, ObjectKind } from './cluster.ts';
+
+/** Source: the shortest retention in the manual of Tekton's pruner. */
+export const PRUNED_AFTER_S = 300;
+
+export function hasAssumedSizes({ jobs }: Cluster): boolean {
+  return jobs?.parts.some(({ sizeSpread }) => sizeSpread !== undefined) ?? false;
+}
+
+export function withFewerFinished(cluster: Cluster, share: number): Cluster {
+  const kinds = cluster.kinds.map((kind): ObjectKind =>
+    kind.isFinished ? { ...kind, count: (read) => share * kind.count(read) } : kind,
+  );
+  return { ...cluster, kinds };
+}
