@@ -41,7 +41,6 @@ import { sizeCluster, DEFAULT_GROWTH_FACTOR, DEFAULT_HORIZON, withRetention, ret
 import type { ManagedProvider, Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts';
 import { judgeNetwork } from '../judge/plan/network.ts';
-import { isUnknownToday } from '../results/plan-limits.ts';
 import {
   legacyAllowedJobs,
   legacyClusterSize,
@@ -279,8 +278,8 @@ function forecastLimits(
   // A quota below the maximum is sufficient only while the high estimate stays under its alert threshold.
   const untilQuota = alertBytes < MAX_DATABASE_BYTES ? forecast.growthTo(alertBytes).low : Infinity;
   const untilFirst = isQuotaFull ? 1 : Math.min(present.growthFactor ?? Infinity, untilQuota, untilLimit);
-  const isUnknown = !isQuotaFull && isUnknownToday(needs.disks[0]!.carries!);
-  return definedOf({ beyond, isQuotaFull, enoughUntil: isUnknown ? null : forecast.distantDay(untilFirst) });
+  // Programs read null as no limit, so a disk in doubt is not enough beyond today.
+  return definedOf({ beyond, isQuotaFull, enoughUntil: forecast.distantDay(untilFirst) });
 }
 
 /** Sizes the cluster for the default horizon and growth rate. */

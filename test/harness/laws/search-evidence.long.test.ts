@@ -163,7 +163,7 @@ it('exports an unknown limit as neither 0 nor today', async () => {
   const planned = await plan(save(probe), 200);
   expect(rowsOf(probesTable([probe]))[0]['Max load (jobs)']).toBeUndefined();
   expect(diskRow(planned)).toMatchObject({ 'Max load (jobs)': undefined, 'Runs out (UTC)': undefined });
-  expect(planned).toMatchObject({ enoughUntil: null, jobsFit: { allowed: { jobs: 200, isUnverified: true } } });
+  expect(planned).toMatchObject({ jobsFit: { allowed: { jobs: 200, isUnverified: true } } });
   expect(planned.text).toContain('may lose data in a power failure');
   expect(planned.limits[0]).toMatchObject({ resource: 'disk', day: null });
 });

@@ -65,8 +65,10 @@ export function legacyMeasuredLimit(
 ): Plan['measuredLimit'] {
   const limit = other ? undefined : disk?.volume?.limit;
   if (limit?.isStrict !== isStrict) return undefined;
+  // This field describes the search alone. The disk's verdict has the probe's objection.
+  const { objection: _objection, ...searched } = disk!;
   const { size } = findGrowth(axes, (use) => {
-    const { basis, ruling } = diskState(disk!, use.disk());
+    const { basis, ruling } = diskState(disk!.objection?.kind === 'load' ? disk! : searched, use.disk());
     return basis !== 'measured' || ruling.verdict !== 'pass';
   });
   const { text, isLowerBound, resource, conditions } = limit;

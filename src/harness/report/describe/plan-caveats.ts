@@ -73,8 +73,8 @@ export function testedFact(plan: Plan): Fact {
 }
 
 /** Undefined if the disk has no measured limit, or has a fault that the limit does not replace. */
-function measuredLimitText({ measuredLimit }: Plan): string | undefined {
-  if (!measuredLimit?.growthFactor) return undefined;
+function measuredLimitText({ measuredLimit, disks }: Plan): string | undefined {
+  if (!measuredLimit?.growthFactor || disks[0]?.reason === 'objection') return undefined;
   const { jobDurationS, databaseBytes, drainedS } = measuredLimit.conditions ?? {};
   return joined(
     [
