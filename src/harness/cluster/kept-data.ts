@@ -26,8 +26,10 @@ export interface KeptData extends Directories {
 /** Throws UsageError if the directories hold a cluster of another size, and OperationError if they are in use. */
 export async function openKeptData(given: Directories, members: number, signal: Interrupt): Promise<KeptData> {
   const names = members === 1 ? [''] : Array.from({ length: members }, (_, i) => `member-${i + 1}`);
-  for (const directory of [given.dataDir, given.walDir]) if (directory) assertSize(directory, members);
-  const peers = readPeers(given.dataDir ?? given.walDir);
+  // A single member's WAL can share its directory with the subdirectories of several.
+  const recordsDir = given.dataDir ?? (members === 1 && hasWal(given.walDir) ? undefined : given.walDir);
+  if (recordsDir) assertSize(recordsDir, members);
+  const peers = readPeers(recordsDir);
   const walPath = given.dataDir && given.walDir && relative(given.dataDir, given.walDir);
   const isOtherWal = (readRecord(given.dataDir, WAL_PATH_FILE) ?? walPath) !== walPath;
   const copy = await openWorkingCopy({ ...given, isOtherWal }, names, signal);
@@ -79,7 +81,7 @@ function readRecord(directory: string | undefined, name: string): string | undef
 }
 
 function assertSize(directory: string, members: number): void {
-  const held = existsSync(join(directory, 'member')) || hasWal(directory) ? 1 : readPeers(directory)?.split(',').length;
+  const held = existsSync(join(directory, 'member')) ? 1 : readPeers(directory)?.split(',').length;
   if (held !== undefined && held !== members)
     throw new UsageError(`${directory} holds a ${held}-member cluster: use --members ${held}, or another directory`);
 }

@@ -69,6 +69,11 @@ it('reports a WAL that is kept without its database, and replays it', async () =
   for (const revision of [2, 3, 4]) expect(await start()).toEqual([walDir, revision]);
 });
 
+it('starts three members beside the WAL of a single one', async () => {
+  const start = (members: number) => withCluster(members, [`--wal-dir=${folder}/resized`], put);
+  expect([await start(1), await start(3), await start(1)]).toEqual([2, 2, 3]);
+});
+
 describeWithPeers(['etcd'], 'on the directory of a real etcd', () => {
   let bench: Workbench;
   beforeEach(() => void (bench = new Workbench()));
@@ -98,6 +103,7 @@ describeWithPeers(['etcd'], 'on the directory of a real etcd', () => {
       await Promise.allSettled([withCluster(1, [bundled, ...walFlags], put)]);
     }
     expect([etcd.dataDir, ...wals].map(listChanges)).toEqual(before);
+    if (isSeparate) expect(await withCluster(3, walFlags, put)).toBe(2);
 
     etcd.process.start();
     await ready(etcd);
