@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { sustainedThroughput } from '../../../src/harness/probe/recipes/throughput.ts';
 import { capacityParts } from '../../../src/harness/report/describe/probe-capacity.ts';
+import { probeRows } from '../../../src/harness/report/describe/probe-summary.ts';
 import { virtualProbe } from '../laws/virtual-probe.ts';
 
 const MIB = 2 ** 20;
@@ -32,6 +33,20 @@ it('saves the throughput after the allowance, and takes no large write for a sta
   const probe = await virtualProbe({ disk }, { durationS: 10 });
   expect([probe.verdict, probe.longestSync, probe.traits.mayBeBurst]).toEqual(['pass', undefined, undefined]);
   expect(modelFromProbe(probe, 'disk').limits[0].baselinePerS / MIB).toBeCloseTo(30, 0);
+});
+
+it.each([
+  [10, 'fail'],
+  [125, 'pass'],
+])('judges %i MiB/s after a burst of 8 s against a plan that needs 50 MiB/s', async (mibPerS, verdict) => {
+  let steps = 0;
+  const disk = ({ work }) => (work === 'large writes' ? 8000 / (++steps <= 125 ? 125 : mibPerS) : 0);
+  const rates = { writesPerS: 100, walBytesPerS: 2e5, burstWritesPerS: 300, burstWalBytesPerS: 6e5 };
+  const plan = { ...rates, databaseBytes: 1e8, minimum: { sizeBytes: 1e9, iops: 100, mibPerS: 50 } };
+  const row = probeRows(await virtualProbe({ disk }, { durationS: 10, plan })).find(
+    ({ name }) => name === 'Throughput',
+  );
+  expect([row.mark, row.limit.includes('may be a burst')]).toEqual([verdict, verdict === 'pass']);
 });
 
 it('measures again if a stall takes most of the test', async () => {

@@ -9,7 +9,7 @@ export interface Throughput {
 
 /** The fewest parts whose median ignores a stall. Single steps would not do, because a limiter can let several through at once. */
 const PARTS = 3;
-/** Common cloud volumes save up one second of their limit. The margin is assumed. */
+/** Common cloud volumes have a burst allowance of one second. The margin is assumed. */
 const MIN_TRANSFER_S = 1.5;
 /** Assumed: a rate that ends below this share of the result is still falling. */
 const MIN_FINAL_SHARE = 0.85;

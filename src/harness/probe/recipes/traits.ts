@@ -24,6 +24,8 @@ const MAX_TRIAL_S = 4;
 const LARGE_WRITES = 11;
 /** Long enough to use up a one-second burst allowance. The size limits the wear on a fast drive. */
 const SUSTAINED = { writeS: 3, readS: 2, maxMib: 2048 };
+/** Assumed: as long as a usual fio test. A plan's minimum throughput must last for this time. */
+const PLANNED_WRITE_S = 30;
 /** Assumed: large enough that latency adds little, and far too short to look like a stall. */
 const LARGE_STEP = { maxMib: 8, maxMs: 200 };
 export const TRAITS_BYTES = LARGE_WRITES * MIB;
@@ -85,13 +87,9 @@ export async function measureTraits(
   const pages = await measureReads(context, databaseLoadSpec(context, database, 'page reads', 2000), 1);
   context.stopCounting();
   const stepMib = Math.max(1, Math.min(LARGE_STEP.maxMib, Math.floor(LARGE_STEP.maxMs / pilot.judgedMs.mean!)));
-  const large = (work: DatabaseSpec['work']): LoadSpec =>
-    databaseLoadSpec(context, database, work, Math.floor(SUSTAINED.maxMib / stepMib), stepMib);
-  const write = (): Promise<Measurement> =>
-    context.measure('large writes', large('large writes'), trialOptions(SUSTAINED.writeS));
-  const first = await write();
-  // A step that took half of the time was a stall or the end of a burst. Only another test can tell.
-  const writes = isComplete(first) && first.judgedMs.max! >= (1000 * SUSTAINED.writeS) / 2 ? await write() : first;
+  const large: LargeLoad = (work, mib = SUSTAINED.maxMib) =>
+    databaseLoadSpec(context, database, work, Math.floor(mib / stepMib), stepMib);
+  const writes = await measureLargeWrites(context, large);
   if (!isComplete(writes)) return undefined;
   const reads = pages && (await measureReads(context, large('large reads'), SUSTAINED.readS));
   // A rate limit slows back-to-back fsyncs down, and power saving those after a rest.
@@ -118,6 +116,23 @@ export async function measureTraits(
     },
     syncs: trials.reduce((sum, { samples }) => sum + samples, 0),
   };
+}
+
+type LargeLoad = (work: DatabaseSpec['work'], mib?: number) => LoadSpec;
+
+/** Repeats the test if its result is unclear, or if a burst alone could have met the minimum of a plan. */
+async function measureLargeWrites(context: RecipeContext, large: LargeLoad): Promise<Measurement> {
+  const write = (durationS = SUSTAINED.writeS, mib?: number): Promise<Measurement> =>
+    context.measure('large writes', large('large writes', mib), trialOptions(durationS));
+  const first = await write();
+  if (!isComplete(first)) return first;
+  const missingMib = (context.options.plan?.minimum?.mibPerS ?? 0) * PLANNED_WRITE_S - first.bytes / MIB;
+  if (missingMib >= LARGE_STEP.maxMib) {
+    const rest = await write(PLANNED_WRITE_S, missingMib);
+    return isComplete(rest) ? write() : rest;
+  }
+  // A step that took half of the time was a stall or the end of a burst. Only another test can tell.
+  return first.judgedMs.max! >= (1000 * SUSTAINED.writeS) / 2 ? write() : first;
 }
 
 /** Leaves out the first third, during which a burst allowance can last. */

@@ -20,9 +20,10 @@ export function orderSection(plan: Plan, probe: Probe, host: Run['environment'])
       check?.needed,
       (value) => `${check?.unit === 'ms' ? 'under' : 'at least'} ${format(value)}`,
     );
+    const burst = id === 'throughput' && probe.traits?.mayBeBurst ? ' (may be a burst)' : '';
     const measured = {
       mark: check ? checkMark(check) : 'inconclusive',
-      text: ifKnown(check?.measured, format) ?? 'not measured',
+      text: ifKnown(check?.measured, (value) => format(value) + burst) ?? 'not measured',
     } as const;
     return [label, ordered ?? '–', measured, required ?? '–'];
   };

@@ -12,7 +12,7 @@ function sizeText({ cpus, memoryBytes }: HostSize): string {
   return `${pluralize(cpus, 'vCPU')} and ${formatBytes(memoryBytes)}`;
 }
 
-/** The headline for a given host that passes, with what the pass rests on. */
+/** The headline for a given host that passes, with the assumptions of that pass. */
 export function goodHostText({ type = 'Your host', controlPlane }: Host): string {
   const forEtcd = `${type} is large enough for etcd`;
   if (controlPlane === undefined) return `${forEtcd}.`;

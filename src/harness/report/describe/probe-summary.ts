@@ -199,11 +199,12 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
   const hardLimit = missesTarget
     ? `, limit ${format(commitLimitMs({ thresholds: thresholdsFor(budgetOf(probe)) }))}`
     : '';
+  const burst = id === 'throughput' && verdict === 'pass' && probe.traits?.mayBeBurst ? '; may be a burst' : '';
   return {
     mark: checkMark(check),
     name,
     value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
-    limit: `${word} ${format(needed)}${hardLimit}${limitSuffix}`,
+    limit: `${word} ${format(needed)}${hardLimit}${burst}${limitSuffix}`,
     share: fractionOf(measured, needed),
   };
 }
