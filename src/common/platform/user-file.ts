@@ -100,7 +100,7 @@ function parseWith(
   assertYamlWithinLimits(text, name, partLimit);
   try {
     const lineCounter = new LineCounter();
-    const document = parseDocument(text, { lineCounter, uniqueKeys: false });
+    const document = parseDocument(text, { lineCounter, uniqueKeys: false, merge: true });
     assertNoSplitNumber(document, text, lineCounter);
     if (document.errors[0] !== undefined) throw document.errors[0];
     visit(document, {

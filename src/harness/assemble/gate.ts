@@ -15,6 +15,7 @@ import {
   differencesText,
   refusedBaselineText,
   refusedCandidateText,
+  repairedBaselineText,
   SKIPPED_TEXTS,
 } from '../wording/gate-differences.ts';
 
@@ -55,10 +56,14 @@ export function withUntested(
   };
 }
 
-/** The outcome of a gate that measures nothing. `refusals` has etcd's message for each side that does not start. */
+/**
+ * The outcome of a gate that measures nothing. `refusals` has etcd's message for each side that does not start. With `isEdit`, the
+ * sides differ only in their files.
+ */
 export function describeSkipped(
   differences: readonly Difference[] | undefined,
   { baseline, candidate }: Readonly<Partial<Record<Side, string>>>,
+  isEdit = false,
 ): DescribedDecision {
   const outcome = (...results: MetricResult[]): DescribedDecision => ({
     verdict: results[0]?.verdict ?? 'pass',
@@ -67,6 +72,8 @@ export function describeSkipped(
     disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
   });
   if (candidate) return outcome(unmeasuredResult('fail', refusedCandidateText(candidate), 'refused'));
+  if (baseline && isEdit)
+    return { ...outcome(unmeasuredResult('pass', SKIPPED_TEXTS.repaired)), notes: [repairedBaselineText(baseline)] };
   if (baseline) return outcome(unmeasuredResult('inconclusive', refusedBaselineText(baseline), 'refused'));
   return untestedDifferences(differences).length > 0
     ? withUntested(outcome(), differences)

@@ -33,12 +33,17 @@ export const IMAGE_TAG = 'image tag';
 const TLS_TUNING = /^(cipher-suites|tls-m(in|ax)-version)$/;
 
 /** Reads the file that `--config-file` or `ETCD_CONFIG_FILE` names, and removes that setting. */
-export function loadConfigFile(given: StartedSpec): LoadedSpec {
+export function loadConfigFile(given: StartedSpec, isBaseline = false): LoadedSpec {
+  const { spec, path } = splitConfigPath(given);
+  return { spec, file: path ? readConfigFile(path, isBaseline) : undefined };
+}
+
+export function splitConfigPath(given: StartedSpec): { spec: StartedSpec; path: string | undefined } {
   const { flags, env } = normalizeArguments(given);
   if (flags.includes('--config-file')) throw new UsageError('--config-file needs a path: write --config-file=FILE');
   const path = new Map(parseFlags(flags)).get('config-file');
   const spec = { ...given, env, flags: flags.filter((flag) => !flag.startsWith('--config-file=')) };
-  return { spec, file: path ? readConfigFile(path) : undefined };
+  return { spec, path };
 }
 
 /** Like `applyConfigFile`, but asks the binary which settings it has. Throws UsageError if the file would keep it from starting. */

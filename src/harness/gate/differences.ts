@@ -1,26 +1,33 @@
-/** Lists what differs between two sides that the gate starts. A difference is measured, harmless, or else not tested. */
+/** Lists what differs between two sides that the gate starts. A difference is measured, harmless, out of scope, or else not tested. */
 import { definedOf } from '../../common/base/defined.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { admit } from '../cluster/admission.ts';
 import type { ConfiguredSpec } from '../cluster/config-file.ts';
 import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
+import { ORDER } from '../host/config/argument-lists.ts';
 import type { Detail } from '../host/config/config.ts';
 import { stableName } from '../host/config/setting-names.ts';
 import { mergeFlags, settingDetails } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
 import { formatBytes } from '../results/run/index.ts';
 import { isHarmless } from './harmless.ts';
+import { canonicalValue } from './quantities.ts';
 
 export const PROGRAM = 'etcd';
 
 /** A field that only one side has is listed as a whole if it has more values than this. */
 const MAX_LISTED_VALUES = 2;
+/** A component's flags are always listed one by one, so that each is accepted on its own. */
+const COMPONENT_FLAG = /extra(Kernel)?Args[.[]/i;
+
+type Kind = 'untested' | 'harmless' | 'outOfScope';
 
 /** The values that each side has under one name. */
 interface Change {
   readonly name: string;
   readonly before: readonly Detail[];
   readonly after: readonly Detail[];
+  readonly partOf?: readonly string[];
 }
 
 export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredSpec): Difference[] {
@@ -29,12 +36,15 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
     ...findChanges(baseline.details, candidate.details),
     ...findChanges(ignoredDetails(baseline.spec), ignoredDetails(candidate.spec)),
   ].filter(({ before, after }) => ![...before, ...after].every(({ isApplied }) => isApplied));
-  const list = (affectsPerformance: boolean): Difference[] => {
-    const changes = others.filter(
-      ({ name, before, after }) => isHarmless(name, before.length === after.length) !== affectsPerformance,
-    );
-    const groups = groupByField(changes, baseline.details, candidate.details);
-    return groups.map((change) => ({ ...describe(change), isTested: false, affectsPerformance }));
+  const list = (kind: Kind): Difference[] => {
+    const changes = others.filter((change) => classify(change) === kind);
+    return groupByField(changes, baseline.details, candidate.details).map(({ partOf = [], ...change }) => ({
+      ...describe(change),
+      isTested: false,
+      affectsPerformance: kind === 'untested',
+      ...(kind === 'outOfScope' && { isOutOfScope: true }),
+      ...(kind === 'untested' && partOf.length > 0 && { partOf: partOf.map((name) => withoutSecrets(name)) }),
+    }));
   };
   return [
     ...tested.map((change) => ({
@@ -43,9 +53,15 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
       affectsPerformance: true,
       ...quotaWarning(change),
     })),
-    ...list(true),
-    ...list(false),
+    ...list('untested'),
+    ...list('harmless'),
+    ...list('outOfScope'),
   ];
+}
+
+function classify({ name, before, after }: Change): Kind {
+  if (isHarmless(name, before.length === after.length)) return 'harmless';
+  return [...before, ...after].every(({ isOutOfScope }) => isOutOfScope) ? 'outOfScope' : 'untested';
 }
 
 function appliedDetails(spec: StartedSpec): Detail[] {
@@ -75,24 +91,38 @@ function findChanges(baseline: readonly Detail[], candidate: readonly Detail[]):
       ({ name }) => name,
     );
   const [before, after] = [byName(baseline), byName(candidate)];
-  return [...new Set([...before.keys(), ...after.keys()])]
+  const compared = (details: readonly Detail[]): string =>
+    details.map(({ name, value }) => canonicalValue(name, value)).join(', ');
+  const changes = [...new Set([...before.keys(), ...after.keys()])]
     .map((name) => ({ name, before: before.get(name) ?? [], after: after.get(name) ?? [] }))
-    .filter((change) => joinValues(change.before) !== joinValues(change.after));
+    .filter((change) => compared(change.before) !== compared(change.after));
+  // A list's order is a difference only if its flags are the same.
+  const editedLists = new Set(
+    changes.filter(({ name }) => !name.endsWith(ORDER)).map((change) => firstDetail(change).list),
+  );
+  return changes.filter(({ name }) => !name.endsWith(ORDER) || !editedLists.has(name.slice(0, -ORDER.length)));
+}
+
+function firstDetail({ before, after }: Change): Detail {
+  return (before[0] ?? after[0])!;
 }
 
 /** Lists a new or removed container, volume or document once. */
 function groupByField(changes: readonly Change[], ...sides: (readonly Detail[])[]): Change[] {
   const fields = sides.map((details) => new Set(details.flatMap(({ parents = [] }) => parents)));
   const isOneSided = (field: string): boolean => fields.some((side) => !side.has(field));
-  const groups = groupBy(
-    changes,
-    ({ name, before, after }) => (before[0] ?? after[0])?.parents?.find(isOneSided) ?? name,
+  const section = (change: Change): string | undefined => firstDetail(change).parents?.find(isOneSided);
+  const groups = groupBy(changes, (change) =>
+    COMPONENT_FLAG.test(change.name) ? change.name : (section(change) ?? change.name),
   );
   const hidden = (details: readonly Detail[]): Detail[] => details.map((detail) => ({ ...detail, isPublic: false }));
-  return [...groups].flatMap(([name, group]) =>
+  return [...groups].flatMap(([name, group]): Change | Change[] =>
     group.length > MAX_LISTED_VALUES
       ? { name, before: hidden(group[0]!.before), after: hidden(group[0]!.after) }
-      : group,
+      : group.map((change) => ({
+          ...change,
+          partOf: [firstDetail(change).list, section(change)].flatMap((whole) => whole ?? []),
+        })),
   );
 }
 

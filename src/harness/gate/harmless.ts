@@ -1,4 +1,5 @@
 /** The differences that the gate passes without a test. In a name, `*` stands for any text, and a field includes all its parts. */
+import { namePattern } from '../host/config/details.ts';
 
 const METADATA = `labels creationTimestamp resourceVersion uid generation managedFields
   annotations.*description annotations.kubernetes.io/change-cause annotations.kubernetes.io/config
@@ -14,10 +15,17 @@ const OPTIONAL = [
   'container.livenessProbe container.readinessProbe container.startupProbe ETCDCTL_*',
   // Names and addresses. The number of members and the use of TLS are compared separately.
   'name initial-cluster initial-cluster-state initial-cluster-token initial-advertise-peer-urls advertise-client-urls',
-  'listen-client-urls listen-peer-urls listen-metrics-urls container.ports image.registry',
+  'listen-client-urls listen-peer-urls listen-metrics-urls container.ports etcd-expose-metrics',
   'clusterName controlPlaneEndpoint InitConfiguration.localAPIEndpoint InitConfiguration.nodeRegistration.name',
   'node-name node-ip node-external-ip advertise-address write-kubeconfig*',
   'cluster.clusterName cluster.controlPlane.endpoint machine.network.hostname HostnameConfig',
+  // Where images come from.
+  'image.registry imageRepository etcd.local.imageRepository system-default-registry private-registry machine.registries',
+  '*.imagePullPolicy *.spec.imagePullSecrets',
+  // Privileges that etcd does not use, and the history of a rollout.
+  '*.securityContext.allowPrivilegeEscalation *.spec.revisionHistoryLimit',
+  // Where backups are uploaded, and how many are kept. Their schedule, compression and directory affect the disk.
+  'etcd-s3-bucket etcd-s3-folder etcd-s3-region etcd-s3-endpoint* etcd-s3-retention etcd-snapshot-retention etcd-snapshot-name',
   // The names in certificates, and tokens.
   'etcd.local.serverCertSANs etcd.local.peerCertSANs apiServer.certSANs tls-san machine.certSANs cluster.apiServer.certSANs',
   'token token-file agent-token agent-token-file machine.token cluster.token InitConfiguration.bootstrapTokens',
@@ -32,18 +40,10 @@ const EDITABLE = [
   'certificates[*].mountPath certificates[*].hostPath.path certificates[*].secret.secretName',
 ];
 
-const [OPTIONAL_NAME, EDITABLE_NAME] = [toPattern(OPTIONAL), toPattern(EDITABLE)];
+const [OPTIONAL_NAME, EDITABLE_NAME] = [namePattern(OPTIONAL), namePattern(EDITABLE)];
 /** What remains of a field whose harmless parts were removed. */
-const EMPTY_METADATA = /\.metadata(\.annotations)?$/;
+const EMPTY_FIELD = /\.(metadata(\.annotations)?|securityContext)$/;
 
 export function isHarmless(name: string, isOnBothSides: boolean): boolean {
-  return OPTIONAL_NAME.test(name) || EMPTY_METADATA.test(name) || (isOnBothSides && EDITABLE_NAME.test(name));
-}
-
-function toPattern(lines: readonly string[]): RegExp {
-  const names = lines
-    .join(' ')
-    .replace(/[.[\]]/g, '\\$&')
-    .replaceAll('*', '.*');
-  return new RegExp(`^(${names.replace(/\s+/g, '|')})($|[.[+])`);
+  return OPTIONAL_NAME.test(name) || EMPTY_FIELD.test(name) || (isOnBothSides && EDITABLE_NAME.test(name));
 }

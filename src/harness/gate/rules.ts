@@ -15,6 +15,8 @@ import {
   type Unit,
 } from '../judge/gate/metrics.ts';
 import { dryRun, PercentSchema, type Profile } from '../workload/index.ts';
+import { acceptanceText, unusedAcceptanceText, wholeListText } from '../wording/gate-differences.ts';
+import { canonicalValue } from './quantities.ts';
 
 const ShareSchema = PercentSchema.refine((share) => share > 0, 'must be above 0%');
 
@@ -168,7 +170,7 @@ export function acceptRegressions(rules: readonly Rule[], data: unknown, file: s
   };
 }
 
-/** Marks the untested differences that are still accepted on `today`. The notes say which entries apply or have expired. */
+/** Marks the untested differences that are still accepted on `today`. The notes say which entries apply, have expired or match nothing. */
 export function acceptDifferences(
   differences: readonly Difference[],
   data: unknown,
@@ -178,25 +180,37 @@ export function acceptDifferences(
   const entries = parseAccepted(data, file)
     .filter((entry) => 'difference' in entry)
     .sort((a, b) => b.until.localeCompare(a.until));
-  const matches = new Map(
-    untestedDifferences(differences).flatMap((each) => {
-      const entry = entries.find(
-        ({ difference, to }) => difference === each.name && (to ?? each.candidate) === each.candidate,
-      );
-      return entry ? [[each, entry]] : [];
-    }),
-  );
+  const untested = untestedDifferences(differences);
+  const matches = new Map(untested.map((each) => [each, entries.find((entry) => covers(entry, each))]));
+  const describe = (entry: (typeof entries)[number]): string[] => {
+    const covered = untested.filter((each) => covers(entry, each));
+    if (covered.length === 0)
+      return [
+        unusedAcceptanceText(
+          entry,
+          untested.find(({ name }) => name === entry.difference),
+        ),
+      ];
+    if (!covered.some((each) => matches.get(each) === entry)) return [];
+    const parts = covered.map(({ name }) => name).filter((name) => name !== entry.difference);
+    const isValid = today <= entry.until;
+    return [acceptanceText(entry, isValid), ...(isValid && parts.length > 0 ? [wholeListText(entry, parts)] : [])];
+  };
   return {
     differences: differences.map((each) => {
       const until = matches.get(each)?.until ?? '';
       return today <= until ? { ...each, acceptedUntil: until } : each;
     }),
-    notes: [...matches.values()].map(({ difference, until, reason }) =>
-      today <= until
-        ? `The difference in ${difference} is not tested, and accepted until ${until}: ${reason}`
-        : `The accepted difference in ${difference} expired after ${until}: ${reason}`,
-    ),
+    notes: entries.flatMap(describe),
   };
+}
+
+function covers(
+  { difference, to }: z.infer<typeof AcceptedDifferenceSchema>,
+  { name, candidate, partOf = [] }: Difference,
+): boolean {
+  if (to === undefined) return difference === name || partOf.includes(difference);
+  return difference === name && candidate !== undefined && canonicalValue(name, to) === canonicalValue(name, candidate);
 }
 
 function widenRule(rule: Rule, { upTo = 0, max = 0, until }: z.infer<typeof AcceptedRegressionSchema>): Rule {

@@ -135,8 +135,12 @@ const DifferenceSchema = object({
   onlyIn: z.enum(SIDES).optional(),
   /** False if the members did not get the setting, as with a CPU limit or an address. */
   isTested: flag,
-  /** False only if the difference is on the list of harmless ones. */
+  /** False only if the difference is on the list of harmless ones, or is out of scope. */
   affectsPerformance: flag,
+  /** Set if the setting belongs to another program, so that the gate does not judge it. */
+  isOutOfScope: flag.optional(),
+  /** The argument list, and the added or removed section, that an untested setting is in. Accepting either accepts the setting. */
+  partOf: texts.optional(),
   /** The expiry date of the entry that accepts the difference without a test. */
   acceptedUntil: text.optional(),
   warning: text.optional(),

@@ -2,12 +2,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
-import { applyConfigFile, configure, type ConfiguredSpec, IMAGE_TAG, type LoadedSpec } from '../cluster/config-file.ts';
+import {
+  applyConfigFile,
+  configure,
+  type ConfiguredSpec,
+  IMAGE_TAG,
+  type LoadedSpec,
+  splitConfigPath,
+} from '../cluster/config-file.ts';
 import { checkTarget, type StartedSpec, type TargetSpec } from '../cluster/index.ts';
 import { trialSettings } from '../cluster/trial-settings.ts';
 import { type Trial, tryConfigFile } from '../cluster/trial-start.ts';
 import { listDifferences } from '../gate/differences.ts';
 import { FROM_IMAGE } from '../gate/side.ts';
+import { BrokenFileError } from '../host/config/config.ts';
 import { parseImage } from '../host/config/read-file.ts';
 import type { Difference, Side } from '../results/gate.ts';
 import { BUNDLED_SYNTAX_TEXT, notStartedText } from '../wording/gate-differences.ts';
@@ -19,9 +27,34 @@ import { configureMembers, loadMemberSettings } from './started-members.ts';
 export type LoadedSide = LoadedSpec | { readonly spec: Exclude<TargetSpec, StartedSpec>; readonly file?: undefined };
 type Downloads = Parameters<typeof resolveEtcd>[1];
 
-export function loadSide(given: TargetSpec, context: TaskContext): LoadedSide {
+/** Returns the baseline, followed by the candidates. A change can correct a mistake in the baseline. */
+export function loadSides([baseline, ...others]: readonly TargetSpec[], context: TaskContext): TriedSide[] {
+  const loadCandidate = (given: TargetSpec): TriedSide => {
+    const side = loadSide(given, context);
+    assertNoMistake(side.file);
+    return { ...side, isEdit: differOnlyInFile(baseline!, given) };
+  };
+  const areEdits = others.every((other) => differOnlyInFile(baseline!, other));
+  let loaded: LoadedSide;
+  try {
+    loaded = loadSide(baseline!, context, areEdits);
+  } catch (error) {
+    if (!(error instanceof BrokenFileError) || !areEdits) throw error;
+    const candidates = others.map(loadCandidate);
+    return [{ ...candidates[0]!, file: undefined, refusal: error.message }, ...candidates];
+  }
+  return [loaded, ...others.map(loadCandidate)];
+}
+
+function differOnlyInFile(baseline: TargetSpec, candidate: TargetSpec): boolean {
+  if (baseline.kind === 'endpoints' || candidate.kind === 'endpoints') return false;
+  const [before, after] = [splitConfigPath(baseline), splitConfigPath(candidate)];
+  return Boolean(after.path) && before.path !== after.path && isDeepStrictEqual(before.spec, after.spec);
+}
+
+function loadSide(given: TargetSpec, context: TaskContext, isBaseline = false): LoadedSide {
   if (given.kind === 'endpoints') return { spec: given };
-  const { spec, file } = loadMemberSettings(given, context);
+  const { spec, file } = loadMemberSettings(given, context, isBaseline);
   if (spec.kind !== 'etcd' || spec.binary !== FROM_IMAGE) return { spec, file };
   const { path, image } = file!;
   const { version } = parseImage(image);
@@ -35,6 +68,8 @@ export function loadSide(given: TargetSpec, context: TaskContext): LoadedSide {
 /** A side after the trial start of its file. */
 export type TriedSide = LoadedSide &
   Trial & {
+    /** Set for a candidate that differs from the baseline only in its file. */
+    readonly isEdit?: boolean;
     /** Set instead if the side's etcd cannot be downloaded or run. */
     readonly unavailable?: OperationError;
   };
@@ -50,7 +85,7 @@ export async function trySide(side: LoadedSide, downloads: Downloads, context: T
   return { ...side, ...(await tryConfigFile(resolved.spec, side.file, context)) };
 }
 
-export function assertNoMistake(file: LoadedSide['file']): void {
+function assertNoMistake(file: LoadedSide['file']): void {
   if (file?.mistake !== undefined) throw new UsageError(`${file.path}: ${file.mistake}`);
 }
 
@@ -69,7 +104,13 @@ export async function compareSides(
 ): Promise<SideComparison> {
   const refusals = definedOf({ baseline: baseline.refusal, candidate: candidate.refusal });
   const unavailable = baseline.unavailable ?? candidate.unavailable;
-  if (unavailable && isStarted(baseline) && isStarted(candidate) && startAlike(baseline, candidate)) {
+  if (
+    unavailable &&
+    !baseline.refusal &&
+    isStarted(baseline) &&
+    isStarted(candidate) &&
+    startAlike(baseline, candidate)
+  ) {
     const notes = [notStartedText(unavailable.message)];
     return { differences: listDifferences(applyConfigFile(baseline), applyConfigFile(candidate)), refusals, notes };
   }

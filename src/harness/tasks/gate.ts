@@ -45,11 +45,10 @@ import { admit } from '../cluster/admission.ts';
 import { PROGRAM } from '../gate/differences.ts';
 import { loadRules } from './gate-rules.ts';
 import {
-  assertNoMistake,
   blameCandidate,
   compareSides,
   type LoadedSide,
-  loadSide,
+  loadSides,
   resolveSide,
   type SideComparison,
   type TriedSide,
@@ -170,11 +169,10 @@ export async function withPreparedGates<T>(
   // The rules of --baseline depend on these counts.
   const counts = { startedSides: started.length, runningSides: typed.length - started.length };
   const args = resolveMemberArguments(GATE_OPTIONS, { ...given, ...counts }, context);
-  const loaded = typed.map((side) =>
-    loadSide(side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) }, context),
+  const loaded = loadSides(
+    typed.map((side) => (side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) })),
+    context,
   );
-  // A change can correct a mistake in the baseline.
-  for (const { file } of loaded.slice(1)) assertNoMistake(file);
   const specs = loaded.map(({ spec }) => spec);
   protectLiveEtcd(specs, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
   return withSnapshot({ ...args, baseline }, started[0]?.dataRoot, context, async (checked) => {
@@ -246,7 +244,7 @@ function skipGate(
   args: CheckedArgs,
   context: TaskContext,
 ): GateDocument {
-  const outcome = describeSkipped(differences, refusals);
+  const outcome = describeSkipped(differences, refusals, sides.candidate.isEdit);
   const describeSide = (side: Side): GateDocument[Side] => ({
     target: withoutSecrets(args[side]),
     ...definedOf({ version: sides[side].version }),

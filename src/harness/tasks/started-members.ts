@@ -69,8 +69,8 @@ export async function assertStartable(spec: StartedSpec, { backup }: WithBackup,
 }
 
 /** Reads the members' configuration file, if any, and tells the user which settings have no effect. */
-export function loadMemberSettings(given: StartedSpec, { progress }: TaskContext): LoadedSpec {
-  const loaded = loadConfigFile(given);
+export function loadMemberSettings(given: StartedSpec, { progress }: TaskContext, isBaseline = false): LoadedSpec {
+  const loaded = loadConfigFile(given, isBaseline);
   const { ignored } = admit(loaded.spec);
   if (ignored.length > 0) {
     progress.note(

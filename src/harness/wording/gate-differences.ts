@@ -3,7 +3,9 @@ import type { Difference } from '../results/gate.ts';
 import { formatBytes } from '../results/run/index.ts';
 
 export const SKIPPED_TEXTS = {
-  pass: 'Both files give etcd identical tuning settings, so there is nothing to measure.',
+  pass: "etcd's tuning settings are unchanged, so there is nothing to measure.",
+  repaired:
+    'The candidate repairs a broken file. Like a new file, it was only checked for whether etcd starts with it.',
   accepted: 'Nothing was measured: the differences that the gate cannot test are accepted.',
   disk: 'Disk latency was not sampled, because nothing was measured.',
 } as const;
@@ -16,6 +18,10 @@ export function refusedBaselineText(message: string): string {
   return `etcd does not start with the baseline's configuration, so there is nothing to compare with: ${message}`;
 }
 
+export function repairedBaselineText(message: string): string {
+  return `No settings were compared, because the baseline's configuration is broken: ${message}`;
+}
+
 export const BOTH_REFUSED_TEXT =
   "etcd does not start with the baseline's configuration either. Check that the gate uses your etcd version.";
 
@@ -24,6 +30,27 @@ export const BUNDLED_SYNTAX_TEXT =
 
 export function notStartedText(reason: string): string {
   return `Both files give etcd the same input, but whether etcd starts was not checked: ${reason}`;
+}
+
+type Acceptance = Readonly<Record<'difference' | 'until' | 'reason', string>>;
+
+export function acceptanceText({ difference, until, reason }: Acceptance, isValid: boolean): string {
+  return isValid
+    ? `The difference in ${difference} is not tested, and accepted until ${until}: ${reason}`
+    : `The accepted difference in ${difference} expired after ${until}: ${reason}`;
+}
+
+export function wholeListText({ difference }: Acceptance, names: readonly string[]): string {
+  return `Warning: the entry for ${difference} accepts the whole list, including later changes. Accept only ${names.join(', ')} instead.`;
+}
+
+/** `named` is the untested difference with the entry's name, if only the entry's value does not match. */
+export function unusedAcceptanceText({ difference }: Acceptance, named: Difference | undefined): string {
+  if (named === undefined)
+    return `The entry for ${difference} matches no untested difference. Correct its name, or remove it.`;
+  return named.candidate === undefined
+    ? `The entry for ${difference} matches nothing, because the gate shows no value to compare with. Remove "to" from it.`
+    : `The entry for ${difference} matches nothing, because the candidate's value is ${named.candidate}.`;
 }
 
 export function differencesText(title: string, differences: readonly Difference[]): string {

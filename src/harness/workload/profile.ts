@@ -300,6 +300,8 @@ function describeIssue(issue: Issue, data: unknown): string {
   }
   if (issue.code === 'invalid_type' && valueAt(issue.path, data) === undefined) return `${place}missing`;
   if (issue.code === 'invalid_value') {
+    const unquoted = issue.values.map(String).find((value) => value === valueAt(issue.path, data));
+    if (unquoted !== undefined) return `${place}must be ${unquoted}, without quotes`;
     // YAML reads an unquoted > as the start of a folded scalar.
     const quotes = issue.values.includes('>') ? ' (in quotes)' : '';
     return `${place}${describeValue(valueAt(issue.path, data))}; allowed: ${issue.values.map(String).join(', ')}${quotes}`;

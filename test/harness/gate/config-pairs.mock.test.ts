@@ -1,8 +1,9 @@
 /** What the gate does with pairs of configuration files before it measures, with etcd 3.6 as the judge of their syntax. */
-import { readdirSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, findPeer } from '../../support/peers.ts';
@@ -14,8 +15,8 @@ vi.mock('../../../src/harness/gate/measure.ts', async (original) => ({
 
 const [CONFIGS, SAMPLES] = ['configs', 'samples'].map((name) => join(import.meta.dirname, name));
 
-async function gate(program: string, baseline: string, candidate: string) {
-  const sides = [`--baseline=${program} config="${baseline}"`, `--candidate=${program} config=${candidate}`];
+async function gate(program: string, baseline: string, candidate: string, flags = '') {
+  const sides = [`--baseline=${program} config="${baseline}"`, `--candidate=${program} config=${candidate} ${flags}`];
   const { exitCode, stdout, stderr } = await runCli([
     'gate',
     ...sides,
@@ -35,6 +36,7 @@ const pair = (name: string) =>
   );
 
 const REFUSED = [
+  ['10-port-in-use', 99, /listen-client-urls and listen-metrics-urls both use port 2379/],
   ['12-duration-unit', 99, /does not start.*backend-batch-interval/],
   ['12-retention-number', 99, /does not start.*auto-compaction-retention/],
   ['13-bool-two-words', 99, /does not start.*true/],
@@ -45,6 +47,26 @@ const REFUSED = [
 
 it.each(REFUSED)('fails %s with the bundled server', async (name, exitCode, message) => {
   expect(await gate('bundled', ...pair(name))).toEqual([exitCode, expect.stringMatching(message)]);
+});
+
+it.each([
+  ['--max-walls=3', '--max-wals=3', 0, /Like a new file.*did you mean max-wals/],
+  ['max-wals: [3', 'max-wals: 3', 0, /Like a new file.*not valid YAML/],
+  ['--max-walls=3', '--max-walls=4', 2, /did you mean max-wals/],
+  ['--max-walls=3', 'max-wals: "3"', 99, /must not be quoted/],
+  ['max-walls: 3', 'max-wals: 3', 2, /measures .*max-wals=3/],
+  ['max-wals: {{ count }}', 'max-wals: 3', 2, /unrendered/],
+  ['replicaCount: 3', 'max-wals: 3', 2, /helm template/],
+  ['cluster: { etcd: { extraArgs: { max-wals: 3 } } }', 'cluster: {}', 2, /measures (?!.*max-wals)/],
+])('judges the edit from %j to %j', async (before, after, exitCode, message) => {
+  const folder = mkdtempSync(join(tmpdir(), 'etcdmark-repair-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'old'), before);
+  writeFileSync(join(folder, 'new'), after);
+  expect(await gate('bundled', join(folder, 'old'), join(folder, 'new'))).toEqual([
+    exitCode,
+    expect.stringMatching(message),
+  ]);
 });
 
 it.each([[['--baseline=old.yaml', '--candidate=new.yaml']], [['old.yaml', 'new.yaml']]])(
@@ -81,6 +103,20 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     ['09-cluster-api', 2, /Cluster API/],
     ['14-k3s-bare-arg', 2, /measures (?!.*unsafe-no-fsync)/],
     ['14-rke2-variable', 2, /measures (?!.*quota-backend-bytes=8589934592)/],
+    ['01-other-image', 0, /settings are unchanged.*scope: cluster.scheduler.image/],
+    ['02-api-server', 0, /scope: cluster.apiServer.extraArgs.oidc-client-id/],
+    ['03-add-ons', 0, /scope: disable; disable-helm-controller/],
+    ['04-other-document', 0, /scope: Service/],
+    ['05-pod-policy', 0, /Harmless: .*allowPrivilegeEscalation/],
+    ['06-first-etcd-setting', 2, /measures .*snapshot-count=20000/],
+    ['07-repair', 0, /Like a new file.*write 30000000000/],
+    ['08-metrics-address', 0, /Harmless: etcd-expose-metrics/],
+    ['09-same-quantity', 0, /settings are unchanged/],
+    ['11-wrapped-string', 0, /Harmless: advertise-client-urls/],
+    ['12-merge-key', 2, /measures .*snapshot-count=30000/],
+    ['31-compaction-off', 3, /Not tested: .*etcd-compaction-interval 5m → 0s/],
+    ['32-implied-version', 3, /Not tested: kubernetesVersion/],
+    ['33-host', 3, /Not tested: machine.sysctls/],
     ...REFUSED,
   ])('judges %s', async (name, exitCode, message) => {
     expect(await gate(etcd, ...pair(name))).toEqual([exitCode, expect.stringMatching(message)]);
@@ -101,9 +137,12 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     expect(await gate(etcd, join(SAMPLES, name), join(SAMPLES, name))).toEqual([0, expect.stringContaining('PASS')]);
   });
 
-  it('is inconclusive about a change that repairs the baseline, and fails if neither side starts', async () => {
+  it('is inconclusive about a repair that changes more than the file, and fails if neither side starts', async () => {
     const [good, bad] = pair('12-retention-number');
-    expect(await gate(etcd, bad, good)).toEqual([3, expect.stringContaining('nothing to compare with')]);
+    expect(await gate(etcd, bad, good, '--max-wals=3')).toEqual([
+      3,
+      expect.stringContaining('nothing to compare with'),
+    ]);
     expect(await gate(etcd, bad, bad)).toEqual([99, expect.stringContaining('either')]);
   });
 });

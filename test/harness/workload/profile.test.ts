@@ -60,6 +60,7 @@ describe('parseProfile', () => {
       () => source({ pace: 'fast' }),
       'x.yaml: sources.0.pace: unknown value "fast"; allowed: phases, steady',
     ],
+    ['a quoted version', () => parse({ schemaVersion: '1' }), 'x.yaml: schemaVersion: must be 1, without quotes'],
     ['a missing key', () => parse({ description: undefined }), 'x.yaml: description: missing'],
     [
       'a phase with a duration of 0',

@@ -1,4 +1,5 @@
 /** The usual reasons why etcd 3.4 to 3.7 refuse a file. They explain etcd's message, and replace it for the bundled server. */
+import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { parseFlags } from './command.ts';
 import type { EtcdConfig } from './config.ts';
 import { flagName } from './etcd-yaml.ts';
@@ -27,6 +28,9 @@ export function findCommonRefusal({
 function findWrongType(key: string, literal: string): string | undefined {
   if (key === 'auto-compaction-retention')
     return /^\d+$/.test(literal) ? `${key} must be a quoted string, not a number` : undefined;
-  if (isDuration(key) && /[smh]"?$/.test(literal)) return `${key} must be a number of nanoseconds`;
+  if (isDuration(key) && /[smh]"?$/.test(literal)) {
+    const ms = parseGoDurationMs(literal.replaceAll('"', ''));
+    return `${key} must be a number of nanoseconds${ms === undefined ? '' : `: write ${Math.round(ms * 1e6)}`}`;
+  }
   return isTuning(flagName(key)) && /^"(\d+|true|false)"$/.test(literal) ? `${key} must not be quoted` : undefined;
 }

@@ -13,6 +13,10 @@ export interface Detail {
   readonly isPublic?: boolean;
   /** The names of the fields that contain the value, outermost first. */
   readonly parents?: readonly string[];
+  /** The name of the argument list that has this flag. */
+  readonly list?: string;
+  /** Set if the value configures another program, and does not concern etcd. */
+  readonly isOutOfScope?: boolean;
   /** Set if the members get the value. */
   readonly isApplied?: boolean;
 }
@@ -30,6 +34,8 @@ export interface EtcdConfig {
   readonly uncertain?: readonly string[];
   /** The distribution's defaults. Each lists its spellings, starting with that of the newest etcd. */
   readonly defaults?: readonly (readonly Entry[])[];
+  /** The URLs on which the distribution makes etcd listen, by setting. */
+  readonly listeners?: Readonly<Record<string, string>>;
   readonly image?: string | undefined;
   /** Everything else. */
   readonly details?: readonly Detail[];
@@ -40,6 +46,9 @@ export interface EtcdConfig {
   /** The reason why the settings are not where etcd gets them from. An error in a gate, and a warning in a run. */
   readonly mistake?: string | undefined;
 }
+
+/** The file itself is wrong, as opposed to missing, unrendered or in another format. */
+export class BrokenFileError extends UsageError {}
 
 /** Whether only the real host knows the value, as with `$(nproc)`. */
 export function isComputed(value: string): boolean {
@@ -71,7 +80,8 @@ export function asText(value: unknown): string {
 /** Reads a mapping, or a list of `name` and `value` as Kubernetes writes it. */
 export function asEntries(value: unknown, field: string): Entry[] {
   const isMalformed = Array.isArray(value) ? value.some((item) => !asMapping(item)['name']) : typeof value === 'string';
-  if (isMalformed) throw new UsageError(`${field} must be a mapping, or a list of entries with a name and a value`);
+  if (isMalformed)
+    throw new BrokenFileError(`${field} must be a mapping, or a list of entries with a name and a value`);
   if (!Array.isArray(value)) return Object.entries(asMapping(value)).map(([name, inner]) => [name, asText(inner)]);
   return value.map(asMapping).map((item) => [asText(item['name']), asText(item['value'])]);
 }
@@ -80,6 +90,6 @@ export function asEntries(value: unknown, field: string): Entry[] {
 export function assertSpelling(names: readonly string[], known: readonly string[]): void {
   for (const name of names.filter((each) => !known.includes(each))) {
     const meant = nearest(name, known);
-    if (meant !== undefined) throw new UsageError(`unknown setting '${name}': did you mean ${meant}?`);
+    if (meant !== undefined) throw new BrokenFileError(`unknown setting '${name}': did you mean ${meant}?`);
   }
 }

@@ -1,4 +1,5 @@
 /** Flattens the parts of a document that no reader understands, so that they can be compared value by value. */
+import { splitArguments } from './argument-lists.ts';
 import { asMapping, asText, type Detail, type Mapping } from './config.ts';
 
 /** Source: Kubernetes, "Object Names and IDs". */
@@ -7,7 +8,7 @@ const MAX_NAME_CHARS = 253;
 const ORDERED_LIST = /(commands?|args?|patches|partitions|options)\+?$/i;
 /** These values cannot be secrets. */
 const PUBLIC =
-  /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init)$|\.spec\.(replicas|storageClassName)$/;
+  /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init)$|\.spec\.(replicas|storageClassName)$|[.[](etcd-compaction-interval|event-ttl|watch-cache)(\]|\]\.value)?$/;
 
 /** Names each value by its path, such as `Pod.spec.volumes[data].hostPath.path`. */
 export function listDetails(fields: Mapping, prefix = '', parents: readonly string[] = []): Detail[] {
@@ -20,8 +21,20 @@ export function documentDetails({ kind, ...fields }: Mapping): Detail[] {
   return flatten(fields, nameOf(fields) ? `${asText(kind)}[${nameOf(fields)}]` : asText(kind), []);
 }
 
+/** Matches the names in `lines`, and their parts. In a name, `*` stands for any text. */
+export function namePattern(lines: readonly string[]): RegExp {
+  const names = lines
+    .join(' ')
+    .replace(/[.[\]]/g, '\\$&')
+    .replaceAll('*', '.*');
+  return new RegExp(`^(${names.replace(/\s+/g, '|')})(?=$|[.[+])`);
+}
+
 function flatten(value: unknown, name: string, parents: readonly string[]): Detail[] {
   if (value === undefined || value === null) return [];
+  const flags = splitArguments(value, name);
+  if (flags !== undefined)
+    return flags.flatMap(([flag, text]) => flatten(text, flag, parents)).map((flag) => ({ ...flag, list: name }));
   const inside = [...parents, name];
   if (Array.isArray(value) && value.every(nameOf))
     return value.flatMap((item) => flatten(withoutName(item), `${name}[${nameOf(item)}]`, inside));

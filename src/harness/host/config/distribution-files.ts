@@ -7,11 +7,12 @@ import {
   asMapping,
   assertSpelling,
   asText,
+  BrokenFileError,
   type Entry,
   type EtcdConfig,
   type Mapping,
 } from './config.ts';
-import { listDetails } from './details.ts';
+import { documentDetails, listDetails } from './details.ts';
 import { readKeys } from './etcd-yaml.ts';
 import { readVariables } from './manifest.ts';
 import { isSetting, variableSetting } from './setting-names.ts';
@@ -47,6 +48,19 @@ const RANCHER_DEFAULTS: Defaults = [
   [['election-timeout', String(K3S_TIMEOUTS.electionMs)]],
 ];
 
+/** From the same sources. Only the real host knows its address. */
+const TALOS_LISTENERS = { 'listen-client-urls': 'https://0.0.0.0:2379', 'listen-peer-urls': 'https://0.0.0.0:2380' };
+const KUBEADM_LISTENERS = {
+  'listen-client-urls': 'https://127.0.0.1:2379,https://$(address):2379',
+  'listen-peer-urls': 'https://$(address):2380',
+  'listen-metrics-urls': 'http://127.0.0.1:2381',
+};
+const RANCHER_LISTENERS = {
+  ...KUBEADM_LISTENERS,
+  'listen-peer-urls': 'https://127.0.0.1:2380,https://$(address):2380',
+  'listen-client-http-urls': 'https://127.0.0.1:2382',
+};
+
 /** A k3s or RKE2 configuration has no header, and need not mention etcd. */
 const RANCHER_KEY =
   /^(cluster-(init|cidr|dns|domain)|service-cidr|(agent-)?token(-file)?|tls-san|disable|cni|selinux|secrets-encryption|datastore-endpoint|(etcd|kube|kubelet|node|flannel|disable|write-kubeconfig|control-plane)-[a-z\d-]+)\+?$/;
@@ -57,7 +71,8 @@ export function readKubeadm(document: Mapping): EtcdConfig | undefined {
   if (kind !== 'ClusterConfiguration' && (kind !== undefined || local === undefined)) return undefined;
   if (external) throw new UsageError('this cluster uses an external etcd: pass the configuration of that etcd');
   const misplaced = Object.keys(asMapping(etcd)).find((name) => name !== 'local' && name !== 'external');
-  if (misplaced !== undefined) throw new UsageError(`unknown setting 'etcd.${misplaced}': use etcd.local.extraArgs`);
+  if (misplaced !== undefined)
+    throw new BrokenFileError(`unknown setting 'etcd.${misplaced}': use etcd.local.extraArgs`);
   const { extraArgs, extraEnvs, imageTag, ...fields } = asMapping(local);
   assertSpelling([...Object.keys(others), ...Object.keys(fields)], ['etcd', 'extraArgs', 'extraEnvs', 'imageTag']);
   const [flags, environment] = [readVariables(extraArgs, 'extraArgs'), readVariables(extraEnvs, 'extraEnvs')];
@@ -65,6 +80,7 @@ export function readKubeadm(document: Mapping): EtcdConfig | undefined {
     args: flags.variables.map(asFlag),
     variables: environment.variables,
     defaults: KUBEADM_DEFAULTS,
+    listeners: KUBEADM_LISTENERS,
     image: imageTag ? `etcd:${asText(imageTag)}` : undefined,
     details: [
       ...flags.details,
@@ -110,6 +126,7 @@ export function readRancher(document: Mapping): EtcdConfig | undefined {
     literals: Object.fromEntries(entries.map(([name, value]) => [name, rancherLiteral(value)])),
     variables: variables.filter((variable) => !ignored.includes(variable)),
     defaults: RANCHER_DEFAULTS,
+    listeners: RANCHER_LISTENERS,
     image: asText(document['etcd-image']),
     details: [
       ...read.flatMap(({ details }) => details),
@@ -150,6 +167,7 @@ export function readTalos(document: Mapping): EtcdConfig | undefined {
   return {
     args: flags.map(asFlag),
     defaults: TALOS_DEFAULTS,
+    listeners: TALOS_LISTENERS,
     image: asText(image),
     details: [
       ...details,
@@ -161,9 +179,20 @@ export function readTalos(document: Mapping): EtcdConfig | undefined {
   };
 }
 
+/** A patch that does not mention etcd leaves it with Talos' defaults. */
+export function readTalosPatch(document: Mapping): EtcdConfig | undefined {
+  if (document['apiVersion'] === 'v1alpha1' && 'kind' in document)
+    return { defaults: TALOS_DEFAULTS, listeners: TALOS_LISTENERS, details: documentDetails(document) };
+  const sections = Object.entries(document).filter(([name]) => !/^(version|debug|persist)$/.test(name));
+  const isSection = ([name, value]: [string, unknown]): boolean =>
+    /^(machine|cluster)$/.test(name) && typeof value === 'object' && !Array.isArray(value);
+  if (sections.length === 0 || !sections.every(isSection)) return undefined;
+  return readTalos({ ...document, cluster: { ...asMapping(document['cluster']), etcd: {} } });
+}
+
 function asFlag([name, value]: Entry): string {
   if (!/^[a-z][^=\s]*$/i.test(name))
-    throw new UsageError(
+    throw new BrokenFileError(
       `'${/^[\w.-]*/.exec(name)![0]}' in extraArgs is not a name: write the flag without dashes or a value`,
     );
   return `--${name}=${value}`;

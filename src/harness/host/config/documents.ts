@@ -1,9 +1,10 @@
 /** Splits a configuration file into its YAML documents. Errors quote no values, because such files hold tokens and keys. */
-import { Lexer } from 'yaml';
+import { Lexer, parseDocument } from 'yaml';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 import { parseYamlAsText, parseYamlLiterals } from '../../../common/platform/user-file.ts';
-import { asList, asMapping, type Mapping } from './config.ts';
+import { asList, asMapping, asText, BrokenFileError, type Detail, type Mapping } from './config.ts';
+import { indentContinuations } from './continuations.ts';
 
 /** The items of a list count as documents, and so does the configuration in the ConfigMap kubeadm-config. */
 export function parseDocuments(text: string): Mapping[] {
@@ -25,7 +26,31 @@ export function parseFirstLiterals(text: string): Mapping {
   return asMapping(parts.find((part) => typeof part === 'object' && part !== null));
 }
 
-function splitParts(text: string): string[] {
+/**
+ * Lists the merged values whose keys are also set before the `<<`. YAML ignores them, but the parser of Kubernetes and etcd lets
+ * them win. Source: go-yaml v2, decode.go. The text must have passed `parseDocuments`.
+ */
+export function listAmbiguousMerges(text: string): Detail[] {
+  const merged = (sources: unknown): [string, unknown][] =>
+    asList(sources).flatMap((source) => [...Object.entries(asMapping(source)), ...merged(asMapping(source)['<<'])]);
+  const find = (value: unknown): Detail[] => {
+    if (typeof value !== 'object' || value === null) return [];
+    const keys = Object.keys(value);
+    const earlier = new Set(keys.slice(0, keys.indexOf('<<')));
+    const own = merged(asMapping(value)['<<'])
+      .filter(([key]) => earlier.has(key))
+      .map(([key, inner]) => ({ name: `merged value of ${key}`, value: asText(inner) }));
+    return [...own, ...Object.values(value).flatMap(find)];
+  };
+  const parts = splitParts(text)
+    .filter((part) => /<< *:/.test(part))
+    .map((part): unknown => parseDocument(part, { schema: 'failsafe', uniqueKeys: false }).toJS({ maxAliasCount: -1 }));
+  assertExpandedSize(parts);
+  return parts.flatMap(find);
+}
+
+function splitParts(written: string): string[] {
+  const text = indentContinuations(written);
   const parts = text.replace(/^%YAML .*/gm, '').split(/^(?=---(?:\s|$))/m);
   assertWithin(INPUT_LIMITS.configDocuments, parts.length, 'the file');
   let [previous, values] = ['', 0];
@@ -71,6 +96,6 @@ function parsePart(text: string, linesBefore: number): unknown {
       /the key "[\w+-]+"/.exec(message)?.[0].concat(' is set twice') ??
       (message.includes('Tabs') ? 'YAML does not allow the tab' : 'not valid YAML');
     const line = /at line (\d+)/.exec(message)?.[1];
-    throw new UsageError(line === undefined ? problem : `${problem} at line ${linesBefore + Number(line)}`);
+    throw new BrokenFileError(line === undefined ? problem : `${problem} at line ${linesBefore + Number(line)}`);
   }
 }

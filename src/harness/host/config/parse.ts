@@ -2,14 +2,22 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import type { EtcdConfig, Mapping } from './config.ts';
 import { documentDetails } from './details.ts';
-import { readKubeadm, readRancher, readTalos } from './distribution-files.ts';
-import { parseDocuments, parseFirstLiterals } from './documents.ts';
+import { readKubeadm, readRancher, readTalos, readTalosPatch } from './distribution-files.ts';
+import { listAmbiguousMerges, parseDocuments, parseFirstLiterals } from './documents.ts';
 import { isEnvironmentFile, readEnvironmentFile } from './environment-file.ts';
 import { isEtcdYaml, readEtcdYaml } from './etcd-yaml.ts';
 import { readManifest } from './manifest.ts';
 import { describeOtherFormat } from './other-formats.ts';
+import { type Format, markOutOfScope } from './scope.ts';
 
-const READERS = [readManifest, readKubeadm, readTalos, readRancher];
+type Reader = (document: Mapping) => EtcdConfig | undefined;
+
+const READERS: readonly (readonly [Format, Reader])[] = [
+  ['manifest', readManifest],
+  ['kubeadm', readKubeadm],
+  ['talos', readTalos],
+  ['rancher', readRancher],
+];
 
 /** Rendering would not make the file readable. */
 export class OtherFormatError extends UsageError {}
@@ -24,16 +32,21 @@ export function parseConfig(text: string): EtcdConfig {
 }
 
 function readYaml(text: string): EtcdConfig | undefined {
-  const documents = parseDocuments(text);
-  const read = READERS.find((reader) => documents.some((document) => reader(document)));
-  if (read !== undefined) return readDocuments(documents, read);
+  const config = readFormat(parseDocuments(text), text);
+  return config && { ...config, details: [...(config.details ?? []), ...listAmbiguousMerges(text)] };
+}
+
+function readFormat(documents: readonly Mapping[], text: string): EtcdConfig | undefined {
+  const reader = READERS.find(([, read]) => documents.some((document) => read(document)));
+  if (reader !== undefined) return readDocuments(documents, ...reader);
   const otherFormat = describeOtherFormat(documents);
   if (otherFormat !== undefined) throw new OtherFormatError(otherFormat);
+  if (documents.length > 0 && documents.every(readTalosPatch)) return readDocuments(documents, 'talos', readTalosPatch);
   return isEtcdYaml(documents) ? readEtcdYaml(documents, parseFirstLiterals(text)) : undefined;
 }
 
 /** Later documents of the same format are patches of the first. */
-function readDocuments(documents: readonly Mapping[], read: (typeof READERS)[number]): EtcdConfig {
+function readDocuments(documents: readonly Mapping[], format: Format, read: Reader): EtcdConfig {
   const results = documents.map(read);
   const configs = results.flatMap((config) => config ?? []);
   if (configs.length > 1 && read === readManifest)
@@ -48,7 +61,10 @@ function readDocuments(documents: readonly Mapping[], read: (typeof READERS)[num
     variables: configs.flatMap(({ variables = [] }) => variables),
     image: images.at(-1),
     details: [
-      ...documents.flatMap((document, i) => results[i]?.details ?? documentDetails(document)),
+      ...markOutOfScope(
+        documents.flatMap((document, i) => results[i]?.details ?? documentDetails(document)),
+        format,
+      ),
       ...images.slice(0, -1).map((value) => ({ name: 'image (overridden)', value })),
     ],
     warnings: configs.flatMap(({ warnings = [] }) => warnings),

@@ -3,7 +3,8 @@ import { nearest, UsageError } from '../../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { parseFlags } from './command.ts';
-import { assertCommandSize, assertSpelling, type Entry, type EtcdConfig } from './config.ts';
+import { assertCommandSize, assertSpelling, BrokenFileError, type Entry, type EtcdConfig } from './config.ts';
+import { findPortConflicts } from './listeners.ts';
 import { OtherFormatError, parseConfig } from './parse.ts';
 import { explicitSettings } from './settings.ts';
 import { isSetting, isTuning, SETTING_NAMES, variableSetting } from './setting-names.ts';
@@ -17,17 +18,19 @@ const PLACEHOLDER = /\{\{|\{%|<%|%\{/;
 const SPELLINGS = SETTING_NAMES.flatMap((name) => [name, `experimental-${name}`]);
 
 /** Throws UsageError for a misspelled setting, an unrendered template or a file without etcd. */
-export function readConfigFile(path: string): ConfigFile {
+export function readConfigFile(path: string, isBaseline = false): ConfigFile {
   const text = readUserText(path, 'the configuration file', INPUT_LIMITS.yamlFile);
   try {
-    const config = parseRendered(text);
+    const config = isBaseline ? withoutUnknownKeys(parseRendered(text)) : parseRendered(text);
     assertCommandSize([config.args ?? [], config.keys ?? [], config.variables ?? [], config.image ?? ''].flat(2));
     assertRendered(config);
     assertKnownSettings(config);
     if (explicitSettings(config).has('config-file'))
       throw new UsageError('etcd takes all its settings from the file that config-file names: pass that file instead');
-    return { ...config, path, warnings: [...(config.warnings ?? []), ...describeUnknownVariables(config)] };
+    const refusal = config.refusal ?? findPortConflicts(config, explicitSettings(config)).refusal;
+    return { ...config, path, refusal, warnings: [...(config.warnings ?? []), ...describeUnknownVariables(config)] };
   } catch (error) {
+    if (error instanceof BrokenFileError) throw new BrokenFileError(`${path}: ${error.message}`);
     throw error instanceof UsageError ? new UsageError(`${path}: ${error.message}`) : error;
   }
 }
@@ -63,13 +66,24 @@ function assertRendered(config: EtcdConfig): void {
   }
 }
 
+/** etcd ignores a misspelled key, so correcting one changes a setting, which the gate can measure. */
+function withoutUnknownKeys(config: EtcdConfig): EtcdConfig {
+  const { keys = [], literals } = config;
+  const unknown = new Set(keys.map(([name]) => name).filter((name) => !isSetting(name) && !PLACEHOLDER.test(name)));
+  return {
+    ...config,
+    keys: keys.filter(([name]) => !unknown.has(name)),
+    literals: literals && Object.fromEntries(Object.entries(literals).filter(([name]) => !unknown.has(name))),
+  };
+}
+
 function assertKnownSettings({ args = [], keys = [] }: EtcdConfig): void {
   const written = [...parseFlags(args), ...keys].find(([name]) => !isSetting(name))?.[0];
   if (written !== undefined) {
     const [name] = /^[\w.-]*/.exec(written)!;
-    if (name !== written) throw new UsageError(`the setting '${name}' is not of the form NAME=VALUE`);
+    if (name !== written) throw new BrokenFileError(`the setting '${name}' is not of the form NAME=VALUE`);
     assertSpelling([name], SPELLINGS);
-    throw new UsageError(`unknown setting '${name}': see etcd --help`);
+    throw new BrokenFileError(`unknown setting '${name}': see etcd --help`);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Works out which value etcd uses for each setting of a configuration. */
 import { parseFlags } from './command.ts';
 import type { Detail, Entry, EtcdConfig } from './config.ts';
+import { findPortConflicts } from './listeners.ts';
 import { isSetting, isTuning, stableName, variableSetting } from './setting-names.ts';
 
 /** The settings that have a value, by flag name and without the defaults. The last value wins. */
@@ -24,7 +25,8 @@ export function settingDetails(config: EtcdConfig, applied: ReadonlyMap<string, 
       isApplied: isUsed && applied.get(name) === value,
     };
   });
-  return [...details, ...topologyDetails(settings)];
+  const shared = { name: 'shared port', value: findPortConflicts(config, settings).ports.join(), isPublic: true };
+  return [...details, ...topologyDetails(settings), shared];
 }
 
 /** etcd merges repeated --feature-gates, in which the order of different gates has no meaning. */

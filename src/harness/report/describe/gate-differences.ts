@@ -52,7 +52,11 @@ export function differenceNotes({ differences = [] }: Pick<GateDocument, 'differ
     ...note('Not tested', untestedDifferences(differences), 'inconclusive'),
     ...note(
       'Harmless',
-      differences.filter(({ affectsPerformance }) => !affectsPerformance),
+      differences.filter(({ affectsPerformance, isOutOfScope }) => !affectsPerformance && !isOutOfScope),
+    ),
+    ...note(
+      "Outside the gate's scope",
+      differences.filter(({ isOutOfScope }) => isOutOfScope),
     ),
   ];
 }

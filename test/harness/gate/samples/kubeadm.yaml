@@ -21,3 +21,4 @@ etcd:
 ---
 kind: KubeletConfiguration
 cpuManagerPolicy: static
+maxPods: 200 # outside

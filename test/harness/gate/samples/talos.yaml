@@ -6,6 +6,12 @@ machine:
     disk: /dev/nvme0n1
 cluster:
   clusterName: a # harmless
+  scheduler:
+    image: kube-scheduler:v1.35.1 # outside
+  apiServer:
+    extraArgs:
+      etcd-compaction-interval: 5m
+      oidc-client-id: s3cret # outside
   etcd:
     image: registry.k8s.io/etcd:v3.6.16
     extraArgs:
