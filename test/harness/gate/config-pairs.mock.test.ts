@@ -57,7 +57,6 @@ it.each([
   ['max-walls: 3', 'max-wals: 3', 2, /measures .*max-wals=3/],
   ['max-wals: {{ count }}', 'max-wals: 3', 2, /unrendered/],
   ['replicaCount: 3', 'max-wals: 3', 2, /helm template/],
-  ['cluster: { etcd: { extraArgs: { max-wals: 3 } } }', 'cluster: {}', 2, /measures (?!.*max-wals)/],
 ])('judges the edit from %j to %j', async (before, after, exitCode, message) => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-repair-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -135,6 +134,11 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
 
   it.each(readdirSync(SAMPLES))('starts with the sample %s', async (name) => {
     expect(await gate(etcd, join(SAMPLES, name), join(SAMPLES, name))).toEqual([0, expect.stringContaining('PASS')]);
+  });
+
+  it('measures a Talos patch that loses its etcd section', async () => {
+    const [without, tuned] = pair('06-first-etcd-setting');
+    expect(await gate(etcd, tuned, without)).toEqual([2, expect.stringMatching(/measures (?!.*count=20000)/)]);
   });
 
   it('is inconclusive about a repair that changes more than the file, and fails if neither side starts', async () => {
