@@ -10,6 +10,7 @@ import { failedMetrics } from '../judge/gate/ranking.ts';
 import { SideLog, extractSideFailures } from './both-sides.ts';
 import { coverageNotes } from './coverage.ts';
 import { explainPairs, explainRounds, maxExplainS, type ExplainResult, type ExplainOptions } from './explain.ts';
+import type { PairTimes } from './narrower.ts';
 import { PairRunner } from './pairs.ts';
 import { RoundRunner } from './rounds.ts';
 import { measurePairs, measureRounds, sourceScenarios, type RoundSchedule, type Schedule } from './schedule.ts';
@@ -27,6 +28,7 @@ export interface GateMeasurement
   extends Pick<SideLog, 'versions' | 'snapshots'>, Pick<GateDocument, 'durationS' | 'pairs' | 'rounds' | 'partial'> {
   /** The judge's final decision. The gate also consults the judge after each pair, to choose what to measure next. */
   readonly decision: Decision;
+  readonly times: PairTimes;
   readonly coverage: readonly string[];
   readonly warnings: readonly string[];
   readonly explained?: ExplainResult | undefined;
@@ -133,6 +135,7 @@ class Gate {
     return {
       decision: { ...decision, results },
       durationS: this.elapsedS(),
+      times: this.pairMeter.times,
       versions: log.versions,
       snapshots: log.snapshots,
       pairs,

@@ -8,6 +8,7 @@ import type { MetricName } from '../judge/gate/metrics.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../runner/index.ts';
 import { BothSides, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
 import { dropIncomparable, DISK_HISTOGRAMS, slowestMember, type MetricValues } from './figures.ts';
+import type { PairTimes } from './narrower.ts';
 import { PROFILER_FLAG } from './profiler.ts';
 import { measuresDisk, type Scenario } from './scenarios.ts';
 import { groupByStart } from './schedule.ts';
@@ -24,6 +25,7 @@ export class PairRunner {
   readonly slowestMemberByMetric = new Map<MetricName, string>();
   /** Maps each metric to the scenario that measured it. */
   readonly scenarioOf = new Map<MetricName, Scenario>();
+  readonly times: PairTimes = { scenarioS: new Map(), restartS: { empty: 0, filled: 0 }, failoverS: 0 };
   private readonly options: PairOptions;
   /** Two sets of load generators, assigned to the sides at random so that a generator cannot bias the comparison. */
   private readonly loads: readonly [SliceLoads, SliceLoads];
@@ -51,7 +53,7 @@ export class PairRunner {
    * lifetime, for example because of memory layout. Reusing them would make that difference look like a regression.
    */
   async measure(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
-    const { sides } = this;
+    const { sides, times } = this;
     const { clock, random, plan } = this.options;
     const order = random.below(2) === 0 ? SIDES : SIDES.toReversed();
     sides.order = order;
@@ -65,6 +67,12 @@ export class PairRunner {
       for (const metric of Object.keys(own)) this.scenarioOf.set(metric, scenario);
     };
     const writing: Record<Side, Slice[]> = { baseline: [], candidate: [] };
+    let lapStartMs = clock.nowMs();
+    const lapS = (): number => {
+      const fromMs = lapStartMs;
+      lapStartMs = clock.nowMs();
+      return (lapStartMs - fromMs) / 1_000;
+    };
     let diskMs: number | undefined;
     for (const group of groupByStart(scenarios)) {
       const first = group[0]!;
@@ -72,6 +80,8 @@ export class PairRunner {
       if (!hasRunningSide) for (const side of SIDES) keep(side, first, { startMs: startMs[side] });
       const dir = sides.sharedDirectory();
       if (dir !== undefined) diskMs ??= await measureFsyncMs(clock, dir);
+      times.restartS[first.isOnEmpty ? 'empty' : 'filled'] = lapS();
+      if (!first.isOnEmpty) times.prefillS ??= times.restartS.filled;
       for (const scenario of group) {
         if (scenario.streaming === 'required' && !(await this.streamsLists(scenario))) continue;
         const slices = await this.measureSlices(scenario, order, loads, seed);
@@ -88,6 +98,7 @@ export class PairRunner {
               await sides.attributeFailure(side, () => probe(sides.of(side), clock, hasRunningSide)),
             );
         }
+        times.scenarioS.set(scenario, lapS());
       }
     }
     // A p99 over only some of the write scenarios would not be comparable with other pairs.
@@ -101,6 +112,7 @@ export class PairRunner {
       if (withFailover)
         figures[side]['failoverMs'] = await sides.attributeFailure(side, () => sides.of(side).failOver(clock));
     }
+    if (withFailover) times.failoverS = lapS();
     return { ...figures, diskMs };
   }
 

@@ -163,6 +163,8 @@ export const GateSchema = documentSchema('gate', {
   ...fields(SideSchema, ...SIDES),
   ...MEASUREMENT,
   budgetS: number.optional(),
+  /** Set if the gate ran out of time: the `--profile` values that would fit its budget, and the profiles that they omit. */
+  narrower: object({ profiles: texts, leftOut: texts }).optional(),
   /** Coverage, warnings and manual cleanup steps. */
   notes: texts,
   /** The index of the coverage note in `notes`. */

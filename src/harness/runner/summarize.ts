@@ -23,6 +23,7 @@ import { warnIfTooShortForJobs } from './measured-pace.ts';
 import { serverStats } from './metrics/changes.ts';
 import { spanEndS, type Span } from '../results/merged-series.ts';
 import type { MemberLog } from './metrics/member-log.ts';
+import { profileValues } from './profile-values.ts';
 import type { RunSeries } from './run-series.ts';
 import type { LoadReport, RemoteGenerators, WatchReport } from './worker/generator.ts';
 import { INTERRUPTED, stoppedEarlyText } from '../results/run/run.ts';
@@ -231,6 +232,7 @@ function profileInfo(profile: Profile): Run['profile'] {
     loop: closed.length > 0 ? 'closed' : 'open',
     ...(clients > 0 ? { clients } : {}),
     ...(profile.thresholds.length > 0 ? { thresholds: profile.thresholds } : {}),
+    values: profileValues(profile),
   };
 }
 

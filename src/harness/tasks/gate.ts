@@ -8,6 +8,7 @@ import { withoutSecrets } from '../../common/base/secrets.ts';
 import { readFreeBytes, type TargetSpec } from '../cluster/index.ts';
 import { SideFailure } from '../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
+import { narrowGate } from '../gate/narrower.ts';
 import {
   DEFAULT_DATABASE_BYTES,
   isBuiltInScenario,
@@ -192,6 +193,7 @@ type CheckedArgs = GateArgs & WithBackup & Record<Side, string> & { readonly has
 /** Everything that is known before a gate measures. */
 interface Setup extends Pick<GateOptions, Side | 'plan' | 'generators' | 'rulesFor'> {
   readonly loads: readonly Profile[];
+  readonly replan: (profiles: readonly string[]) => GatePlan;
   readonly notes: readonly string[];
   readonly isUpgrade: boolean;
   readonly changes: readonly string[] | undefined;
@@ -206,7 +208,9 @@ async function prepareGate(
   const parsed = [sides.baseline.spec, sides.candidate.spec];
   const own = [...new Set(args.profile)].filter((name) => !isBuiltInScenario(name));
   const loads = loadSelectedProfiles({ ...args, profile: own }, context);
-  const plan = planGate({ ...args, loads, launcher: await pinningLauncher() }, parsed);
+  const launcher = await pinningLauncher();
+  const replan: Setup['replan'] = (profile) => planGate({ ...args, profile, loads, launcher }, parsed);
+  const plan = replan(args.profile);
   // A rules file named `upgrade` takes precedence over the preset.
   const isUpgrade =
     args.rules === UPGRADE_PRESET && statSync(UPGRADE_PRESET, { throwIfNoEntry: false })?.isFile() !== true;
@@ -235,7 +239,7 @@ async function prepareGate(
   const notes = [...comparison.notes, ...ruleNotes];
   const changes = listChanges((sides.baseline.file ?? sides.candidate.file) && differences, args);
   const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade, differences };
-  return (progress) => runGate(setup, args, { ...context, progress });
+  return (progress) => runGate({ ...setup, replan }, args, { ...context, progress });
 }
 
 function skipGate(
@@ -275,13 +279,13 @@ function listChanges(differences: Setup['differences'], { baseline, candidate }:
 }
 
 async function runGate(
-  { loads, notes, isUpgrade, differences, changes, ...options }: Setup,
+  { loads, notes, isUpgrade, differences, changes, replan, ...options }: Setup,
   args: CheckedArgs,
   context: TaskContext,
 ): Promise<GateDocument> {
   const { clock, signal, progress } = context;
   const startedAt = new Date(clock.wallMs()).toISOString();
-  const { versions, snapshots, explained, decision, coverage, warnings, ...measured } = await measureGate({
+  const { versions, snapshots, explained, decision, coverage, warnings, times, ...measured } = await measureGate({
     ...options,
     allowKubernetes: args.allowKubernetes,
     isExhaustive: isUpgrade || args.hasRivals,
@@ -310,7 +314,7 @@ async function runGate(
     ...clusterField(statedCluster(args, loads)),
     baseline: describeSide('baseline'),
     candidate: describeSide('candidate'),
-    ...definedOf({ changes, differences }),
+    ...definedOf({ changes, differences, narrower: narrowGate(decision, options.plan, times, replan) }),
     ...(isUpgrade && { preset: UPGRADE_PRESET }),
     startedAt,
     budgetS: options.plan.budgetS,

@@ -1,5 +1,5 @@
 /** Messages for a gate's results, faults and next steps. */
-import { shellWord } from '../../common/base/shell.ts';
+import { shellWord, withOptions } from '../../common/base/shell.ts';
 import type { MetricRuling } from '../judge/gate/decide.ts';
 import type { DiskRuling } from '../judge/gate/disk-noise.ts';
 import type { Fault, FaultRuling, SideFault } from '../judge/gate/faults.ts';
@@ -147,6 +147,8 @@ const STEP_MESSAGES: Wording<NextStep, string> = {
     `Make both sides report the same metrics, or set action: off for ${ruleKeys(metrics)} in --rules`,
   quieter: ({ metrics }) => `Use a quieter host, or set a wider margin for ${ruleKeys(metrics)} in --rules`,
   'more-time': ({ minutes }) => `A verdict needs more time. Rerun with --time-budget ${minutes}m`,
+  narrower: ({ command, profiles, leftOut }) =>
+    `To stay within the time budget, test less. This command leaves out ${leftOut.join(', ')}: ${withOptions(command, { '--profile': false })} ${profiles.map((name) => `--profile ${shellWord(name)}`).join(' ')}`,
 };
 
 const MAX_KEYS = 4;

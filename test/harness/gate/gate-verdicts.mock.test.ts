@@ -1,6 +1,7 @@
 /** Whole gates, from the command line to the report, between simulated sides. */
 import { expect, it, vi } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
+import { splitShellWords } from '../../../src/common/base/shell.ts';
 import { gate } from '../../../src/harness/index.ts';
 import { SliceTarget, type Slice } from '../../../src/harness/runner/index.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
@@ -231,4 +232,23 @@ it('keeps the fail verdict if interrupted while profiling the regression', async
   simulate([], [FAULTS['slow answers']!]);
   const { exitCode, stdout } = await runCli([...COMMAND, '--explain', '--json'], { signal: interrupt.signal, stderr });
   expect([exitCode, JSON.parse(stdout)]).toMatchObject([130, { verdict: 'fail' }]);
+});
+
+it.each([
+  ['pass', []],
+  ['fail', [FAULTS['slow answers']!]],
+])('after running out of time, prints a narrower command that reaches a %s in that time', async (verdict, faults) => {
+  simulate([], faults);
+  const short = await runCli([...COMMAND, '--rules=upgrade', '--time-budget=21s']);
+  const text = short.stdout.replace(/\\\n/g, '').replace(/\s+/g, ' ');
+  expect(text).toMatch(/^\? INCONCLUSIVE Too few pairs fit in the time budget/);
+  const [, command] = /leaves out gate\/many-writers: etcdmark (gate .* --profile \S+)/.exec(text)!;
+  const { stdout } = await runCli([...splitShellWords(command!), '--no-explain', '--json']);
+  expect(JSON.parse(stdout)).toMatchObject({ verdict, budgetS: 21 });
+});
+
+it('suggests no narrower gate if no profile fits the time budget', async () => {
+  simulate([], []);
+  const { verdict, narrower } = JSON.parse((await runCli([...COMMAND, '--time-budget=10s', '--json'])).stdout);
+  expect([verdict, narrower]).toEqual(['inconclusive', undefined]);
 });

@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { describeSkipped } from '../../../src/harness/assemble/gate.ts';
 import { readResult, render } from '../../../src/harness/index.ts';
 import { toCsv } from '../../../src/harness/report/csv/table.ts';
 import { runCli } from '../../support/cli.ts';
@@ -69,6 +70,30 @@ it('has a table with plain numbers for the results of every release', async () =
     if (!path.endsWith('plan-managed.json')) expect(cells.length, `${path} ${stderr}`).toBeGreaterThan(0);
     expect(cells.filter(([name, cell]) => /(?<!UTC)\)$/.test(name) && !/^-?[\d.]*$/.test(cell))).toEqual([]);
   }
+});
+
+it('has a confidence interval only with enough pairs', async () => {
+  const short = await render(await released('gate.json'), 'csv');
+  expect(short).not.toContain('interval');
+  for (const row of parse(short)) {
+    expect(row).toMatchObject({ '95% CI low (%)': '', '95% CI high (%)': '' });
+    expect(row['Gate reason']).toContain('Too few pairs');
+  }
+  const [row] = parse(await render(await readResult(join(RELEASED, '2722733/gate.json')), 'csv'));
+  expect(row['95% CI low (%)']).toMatch(/\d/);
+});
+
+it.each([
+  ['limits.cpu', [{ name: 'limits.cpu', isTested: false, affectsPerformance: true }], {}],
+  ['flag provided but not defined', [], { candidate: 'flag provided but not defined' }],
+])('has the reason for a block without measurements: %s', async (reason, differences, refusals) => {
+  const gate = {
+    ...(await released('gate.json')),
+    ...describeSkipped(differences, refusals),
+    differences,
+    isSkipped: true,
+  };
+  expect(parse(await render(gate, 'csv'))[0].Reason).toContain(reason);
 });
 
 it('has the limits of a plan', async () => {

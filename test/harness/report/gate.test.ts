@@ -107,6 +107,20 @@ describe('the output of a performance regression gate', () => {
     expect(xml).toContain('tests="3" failures="1" skipped="1"');
   });
 
+  it.each([
+    [2, 'Too few pairs fit in the time budget', 'Write latency p99'],
+    [7, 'CPU time per write may have regressed', 'CPU time per write'],
+  ])('does not lead with the noisiest metric after %i pairs', async (count, headline, firstRow) => {
+    const pairs = pairsOf(count, 1.2).map((pair, i) =>
+      i < 2
+        ? { baseline: { ...pair.baseline, countP50Ms: 1 }, candidate: { ...pair.candidate, countP50Ms: 1 + 99 * i } }
+        : pair,
+    );
+    const lines = (await markdownOf(documentOf(pairs))).split('\n');
+    expect(lines[0]).toContain(headline);
+    expect(lines.filter((line) => line.startsWith('|'))[2]).toContain(firstRow);
+  });
+
   it('suggests a longer run if the comparison is inconclusive', async () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
     expect(text).toMatch(/^\? INCONCLUSIVE {2}Too few pairs/);

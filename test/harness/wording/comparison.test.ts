@@ -48,6 +48,7 @@ it.each<[string, Change]>([
   ['peer RTT: none vs. 40 ms', target({ links: { rttMs: 40 } })],
   ['backup: none vs. 1 KiB at revision 7 (hash ab)', target({ snapshot })],
   ['cluster: default vs. 300 nodes', (run) => ({ ...run, cluster: { nodes: 300 } })],
+  ['profile parameters: default vs. rate=5/s', (run) => ({ ...run, cluster: { parameters: { rate: '5/s' } } })],
   ['duration: 3 s vs. 4 s', (run) => ({ ...run, durationS: 4 })],
 ])('names a difference in the %s', (difference, change) => {
   expect(texts(inPairs(same, change))).toBe(`The runs differ in ${difference}.`);

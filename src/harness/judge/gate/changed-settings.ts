@@ -1,7 +1,8 @@
-/** Finds the settings that differ between the sides of a comparison. They are the change under test, and do not affect the verdict. */
+/** Finds the settings that differ between the sides of a comparison. Listing them does not affect the verdict. */
 import type { Comparison } from '../../results/gate.ts';
 import type { Run } from '../../results/run/index.ts';
 import { memberFlags } from '../../results/run/member-flags.ts';
+import { formatProfileValues } from '../../results/run/profile-values.ts';
 
 type SettingValues = Readonly<Record<string, string | number | undefined>>;
 
@@ -27,8 +28,19 @@ export function changedSettings(
   baselines: readonly Run[],
   candidates: readonly Run[],
 ): NonNullable<Comparison['settings']> {
-  if (baselines.length === 0) return [];
-  const [before, after] = [baselines.map(readSettings), candidates.map(readSettings)];
+  const readProfiles = (runs: readonly Run[]): SettingValues[] =>
+    runs.filter(({ profile }) => profile.values).map(formatProfileValues);
+  return [
+    ...changedValues(baselines.map(readSettings), candidates.map(readSettings)),
+    ...changedValues(readProfiles(baselines), readProfiles(candidates)).map((setting) => ({
+      ...setting,
+      name: `profile ${setting.name}`,
+    })),
+  ];
+}
+
+function changedValues(before: SettingValues[], after: SettingValues[]): NonNullable<Comparison['settings']> {
+  if (before.length === 0 || after.length === 0) return [];
   return [...new Set([...before, ...after].flatMap((values) => Object.keys(values)))].flatMap((name) => {
     const distinct = (all: SettingValues[]): (string | null)[] => [
       ...new Set(all.map((values) => values[name]?.toString() ?? null)),

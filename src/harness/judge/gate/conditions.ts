@@ -1,5 +1,6 @@
 /** The conditions that runs must share for a difference between them to be attributable to etcd. */
 import type { Run, Volume } from '../../results/run/index.ts';
+import { formatProfileValues } from '../../results/run/profile-values.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 
@@ -38,7 +39,12 @@ export const SETUP_CONDITIONS: Conditions = {
   profile: (run) => run.profile.name,
   'number of members': (run) => run.target.members,
   scale: (run) => JSON.stringify(run.profile.scale),
-  cluster: ({ cluster: { nodes, pods, parameters = {} } = {} }) => ({ nodes: nodes ?? 0, pods: pods ?? 0, parameters }),
+  cluster: ({ cluster: { nodes, pods } = {} }) => ({ nodes: nodes ?? 0, pods: pods ?? 0 }),
+  'profile parameters': ({ cluster }) =>
+    Object.entries(cluster?.parameters ?? {})
+      .map((pair) => pair.join('='))
+      .sort()
+      .join(', ') || 'default',
   TLS: (run) => Boolean(run.target.tls),
   'peer RTT': (run) => run.target.links?.rttMs,
   backup: ({ target: { snapshot: one } }) =>
@@ -55,13 +61,34 @@ export function workloadDifferences(a: Run, b: Run): Difference[] {
   if (setup.length > 0 || a.partial || b.partial) return setup;
   const plannedS = (run: Run): number =>
     run.schedule?.plannedS ?? (sum(run.phases ?? [], ({ durationS }) => durationS) || run.durationS);
-  const isFar = (of: (run: Run) => number): boolean => Math.abs(of(a) - of(b)) > WORKLOAD_TOLERANCE * of(b);
+  const isFar = (of: (run: Run) => number): boolean => exceedsTolerance(of(a), of(b));
   // In a closed loop, the request count is an outcome, not a setting.
   const isOtherCount = b.profile.loop !== 'closed' && isFar(({ total }) => total.scheduled);
-  return differences([a, b], {
+  const amounts = differences([a, b], {
     ...(isOtherCount && { 'number of requests': ({ total }) => total.scheduled }),
     ...(isFar(plannedS) && { duration: plannedS }),
   });
+  return amounts.length > 0 ? amounts : differences([a, b], editedProfileCondition(a, b));
+}
+
+function exceedsTolerance(a: number, b: number): boolean {
+  return Math.abs(a - b) > WORKLOAD_TOLERANCE * Math.abs(b);
+}
+
+/** The first edited value. Another release can spell the same profile differently, and histories must survive an upgrade. */
+function editedProfileCondition(a: Run, b: Run): Conditions {
+  const [before, after] = [a.profile.values, b.profile.values];
+  if (!before || !after || a.environment.etcdmark !== b.environment.etcdmark) return {};
+  // --database-size can be the change under test, and it adds a compaction.
+  const isOneFilled = !a.cluster?.databaseBytes !== !b.cluster?.databaseBytes;
+  const path = Object.keys({ ...after, ...before }).find((key) => {
+    if (isOneFilled && key.startsWith('actions.')) return false;
+    const [from, to] = [before[key], after[key]];
+    return typeof from === 'number' && typeof to === 'number' ? exceedsTolerance(from, to) : from !== to;
+  });
+  return path === undefined
+    ? {}
+    : { [`the profile's ${path}`]: (run) => formatProfileValues(run)[path] ?? 'not specified' };
 }
 
 export function differences(runs: readonly Run[], conditions: Conditions): Difference[] {

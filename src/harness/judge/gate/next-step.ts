@@ -7,11 +7,13 @@ import { DEFAULT_BUDGET_S } from './rounds.ts';
 /** Longer time budgets are too impractical to suggest. */
 const MAX_SUGGESTED_BUDGET_S = 2 * 3_600;
 
-type Gate = Pick<GateDocument, 'verdict' | 'durationS' | 'budgetS' | 'partial' | 'results'>;
+type Gate = Pick<GateDocument, 'verdict' | 'durationS' | 'budgetS' | 'partial' | 'results' | 'narrower' | 'command'>;
 type Remedy = 'run-again' | 'look' | 'bisect' | 'generator' | 'one-sided' | 'quieter';
 
 export type NextStep =
-  Ruling<Remedy, { metrics: string[]; profile: string | undefined }> | Ruling<'more-time', { minutes: number }>;
+  | Ruling<Remedy, { metrics: string[]; profile: string | undefined }>
+  | Ruling<'more-time', { minutes: number }>
+  | Ruling<'narrower', NonNullable<Gate['narrower']> & { command: string }>;
 
 /** Lists the next steps, without duplicates. */
 export function nextSteps(gate: Gate): NextStep[] {
@@ -28,7 +30,9 @@ export function nextSteps(gate: Gate): NextStep[] {
     (result) => gate.verdict !== 'fail' && result.metric !== 'candidate' && isUndecided(result),
   );
   // An interrupted gate did not use up its time.
-  return [...steps.values(), ...(undecided.length === 0 || gate.partial ? [] : [moreTime(gate, undecided)])];
+  if (undecided.length === 0 || gate.partial) return [...steps.values()];
+  const narrower: NextStep[] = gate.narrower ? [{ id: 'narrower', ...gate.narrower, command: gate.command }] : [];
+  return [...steps.values(), moreTime(gate, undecided), ...narrower];
 }
 
 function remedyFor({ metric, verdict, action, obstacle, configuration }: MetricResult, gate: Gate): Remedy | undefined {

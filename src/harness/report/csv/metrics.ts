@@ -1,7 +1,9 @@
 /** The tables of gates, comparisons and histories. Where each row is another metric, a column has its unit. */
 import { metricOf, type Unit } from '../../judge/gate/metrics.ts';
+import { isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { absoluteThreshold, showsDifference } from '../describe/gate-metric.ts';
+import { summaryWithDifferences } from '../describe/gate-differences.ts';
+import { absoluteThreshold, shownInterval, showsDifference } from '../describe/gate-metric.ts';
 import { formatLabels } from '../describe/parts.ts';
 import { shownMetric } from '../metric.ts';
 import { type CsvTable, tabulate, toPercent } from './table.ts';
@@ -29,6 +31,7 @@ export function gatesTable(gates: readonly ResultOf<'gate'>[]): CsvTable {
       relative: showsDifference(result) ? undefined : result,
     })),
   );
+  const headlines = new Map(gates.map((gate) => [gate, summaryWithDifferences(gate).text]));
   return tabulate(rows, {
     Metric: ({ metric }) => shownMetric(metric).name,
     Key: ({ metric }) => metric,
@@ -37,8 +40,8 @@ export function gatesTable(gates: readonly ResultOf<'gate'>[]): CsvTable {
     Baseline: ({ baseline }) => baseline,
     Candidate: ({ candidate }) => candidate,
     'Change (%)': ({ relative }) => changePercent(relative?.ratio),
-    '95% CI low (%)': ({ relative }) => changePercent(relative?.interval?.[0]),
-    '95% CI high (%)': ({ relative }) => changePercent(relative?.interval?.[1]),
+    '95% CI low (%)': (result) => changePercent(shownInterval(result)?.[0]),
+    '95% CI high (%)': (result) => changePercent(shownInterval(result)?.[1]),
     'Threshold (%)': ({ metric, smallestEffect }) =>
       smallestEffect && changePercent((1 + smallestEffect) ** (metricOf(metric).better === 'lower' ? 1 : -1)),
     'Absolute threshold': (result) => absoluteThreshold(result) || undefined,
@@ -48,10 +51,13 @@ export function gatesTable(gates: readonly ResultOf<'gate'>[]): CsvTable {
     'Baseline target': ({ gate }) => gate.baseline.target,
     'Candidate target': ({ gate }) => gate.candidate.target,
     'Gate verdict': ({ gate }) => gate.verdict,
+    'Gate reason': ({ gate }) => headlines.get(gate),
+    Reason: (result) => (isFaultOrIncomparable(result) ? result.text : undefined),
   });
 }
 
-export function comparisonTable({ figures, verdict }: ResultOf<'comparison'>): CsvTable {
+export function comparisonTable({ figures, verdict, reasons }: ResultOf<'comparison'>): CsvTable {
+  const blocking = reasons.filter((reason) => reason.verdict === verdict && verdict !== 'pass');
   return tabulate(figures, {
     Metric: ({ path }) => shownMetric(path).name,
     Unit: ({ path }) => unitName(path),
@@ -60,6 +66,7 @@ export function comparisonTable({ figures, verdict }: ResultOf<'comparison'>): C
     'Change (%)': ({ ratio }) => changePercent(ratio),
     Limit: ({ limit }) => limit,
     'Overall verdict': () => verdict,
+    'Overall reason': () => blocking.map(({ text }) => text).join(' '),
   });
 }
 

@@ -13,6 +13,9 @@ const HEADLINE: Readonly<Record<Verdict, string>> = {
   inconclusive: 'These runs cannot confirm or rule out a regression.',
 };
 
+/** About a screen. Two unrelated profiles differ in hundreds of values. */
+const MAX_SETTING_ROWS = 20;
+
 export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
   const { verdict, figures, reasons, responseMs, notes = [], warnings = [], settings = [], runCounts } = comparison;
   const deciding = reasons.filter((reason) => reason.verdict === verdict && verdict !== 'pass');
@@ -47,12 +50,16 @@ export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
     ]),
     table({
       columns: ['Changed setting', 'Baseline', 'Candidate'],
-      rows: settings.map((setting) => [
-        setting.name,
-        ...SIDES.map((side) => setting[side].map((value) => value ?? 'not specified').join(', ')),
-      ]),
+      rows: settings
+        .slice(0, MAX_SETTING_ROWS)
+        .map((setting) => [
+          setting.name,
+          ...SIDES.map((side) => setting[side].map((value) => value ?? 'not specified').join(', ')),
+        ]),
       words: true,
     }),
+    settings.length > MAX_SETTING_ROWS &&
+      list([`The table shows ${MAX_SETTING_ROWS} of ${settings.length} changed settings. Use --json to see them all.`]),
     table({
       columns: [hasMedians ? 'Metric (median of runs)' : 'Metric', 'Baseline', 'Candidate', 'Change', 'Limit'],
       rows,

@@ -96,11 +96,16 @@ export function roundedChangeText(ratio: number): string {
   return changeText(Math.abs(ratio - 1) < 0.1 ? ratio : Math.round(100 * ratio) / 100);
 }
 
-/** The confidence interval, without its unit. Undefined with too few pairs, or if the change is not a ratio. */
+/** The confidence interval. Undefined with too few pairs, or if the change is not a ratio. */
+export function shownInterval(result: MetricResult): MetricResult['interval'] {
+  return result.couldHaveSeen === undefined || showsDifference(result) ? undefined : result.interval;
+}
+
+/** Formats the confidence interval without its unit. */
 export function boundsText(result: MetricResult): string | undefined {
-  const { interval, couldHaveSeen } = result;
-  if (couldHaveSeen === undefined || showsDifference(result)) return undefined;
-  return interval?.map((ratio) => roundedChangeText(ratio).replace('%', '')).join(' to ');
+  return shownInterval(result)
+    ?.map((ratio) => roundedChangeText(ratio).replace('%', ''))
+    .join(' to ');
 }
 
 /** Formats the confidence interval. Cluster metrics and intermittent regressions show a count instead. */

@@ -2,6 +2,7 @@
 import { isClusterMetric, KEY_METRICS, metricOf } from '../../judge/gate/metrics.ts';
 import { findMissingEvidence } from '../../judge/gate/missing-evidence.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
+import { findShortStage, likelyRegressions } from '../../judge/gate/out-of-time.ts';
 import { decidingResult, isBelowFloor, isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
 import { differInMinorVersion, UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import type { MetricResult } from '../../results/gate.ts';
@@ -24,7 +25,6 @@ import {
   metricMark,
   metricLabel,
   roundedChangeText,
-  missingSamples,
   worstMetricsFirst,
 } from './gate-metric.ts';
 import { joined } from './parts.ts';
@@ -39,17 +39,16 @@ const MIN_ROWS = 3;
 const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Threshold'];
 
 export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 'comparison' | 'notes' | 'next'> {
-  const deciding = decidingResult(gate);
+  const deciding = leadingResult(gate);
   const measured = worstMetricsFirst(gate.results).filter(hasValues);
   const marked = (mark: string): MetricResult[] => measured.filter((result) => metricMark(result) === mark);
   const [failed, undecided, warnings] = [marked('fail'), marked('inconclusive'), marked('warning')];
   const improved = marked('pass').filter((result) => result.improved);
   // A fail stops the gate, so most other metrics are inconclusive only for lack of time.
   const notable = [...failed, ...(gate.verdict === 'fail' ? [] : undecided), ...warnings, ...improved.toReversed()];
-  const rows = new Set([
-    ...notable.slice(0, MAX_NOTABLE_ROWS),
-    ...KEY_METRICS.flatMap((key) => measured.filter(({ metric }) => metric === key)),
-  ]);
+  const keyMetrics = KEY_METRICS.flatMap((key) => measured.filter(({ metric }) => metric === key));
+  const leading = isTooShort(gate) ? [...likelyRegressions(measured), ...keyMetrics] : [];
+  const rows = new Set([...[...new Set([...leading, ...notable])].slice(0, MAX_NOTABLE_ROWS), ...keyMetrics]);
   for (const one of measured) if (gate.verdict !== 'fail' && rows.size < MIN_ROWS) rows.add(one);
   const hidden = (results: readonly MetricResult[]): MetricResult[] => results.filter((result) => !rows.has(result));
   const named = (title: string, results: readonly MetricResult[]): string | false =>
@@ -88,19 +87,34 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
   return { verdict: gate.verdict, text: headline(gate, deciding, warnings.length), comparison, notes, next };
 }
 
+function isTooShort({ verdict, results }: Gate): boolean {
+  return verdict === 'inconclusive' && findShortStage(results) !== undefined;
+}
+
+/** The result that the headline names. In a gate that was too short, the largest change is usually noise. */
+function leadingResult(gate: Gate): MetricResult | undefined {
+  const deciding = decidingResult(gate);
+  return deciding && !isFaultOrIncomparable(deciding) && isTooShort(gate)
+    ? likelyRegressions(gate.results)[0]
+    : deciding;
+}
+
 function toItems(texts: readonly (string | false | undefined)[], mark?: Item['mark']): Item[] {
   return texts.flatMap((text) => (text ? { mark, text } : []));
 }
 
-function headline({ verdict }: Gate, deciding: MetricResult | undefined, warnings: number): string {
+function headline({ verdict, results }: Gate, deciding: MetricResult | undefined, warnings: number): string {
   if (verdict === 'pass')
     return `No regressions beyond the margins${warnings > 0 ? `, ${pluralize(warnings, 'warning')}` : ''}.`;
-  if (deciding === undefined) return 'No metric that can fail the gate was measured.';
+  if (deciding === undefined) {
+    const stage = findShortStage(results);
+    return stage
+      ? `Too few ${stage} fit in the time budget to reach a verdict.`
+      : 'No metric that can fail the gate was measured.';
+  }
   if (isFaultOrIncomparable(deciding)) return deciding.text;
   const name = metricLabel(deciding);
   if (verdict === 'fail') return hasOutliers(deciding) ? outlierText(deciding) : regressionText(deciding);
-  const lacking = missingSamples(deciding);
-  if (lacking !== undefined) return `Too few ${lacking} to tell whether “${name}” regressed.`;
   // A few pairs or rounds can be far above the threshold even if the mean is within it.
   return isOverThreshold(deciding) || deciding.worseIn
     ? `${name} may have regressed.`

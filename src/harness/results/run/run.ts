@@ -208,6 +208,8 @@ const ProfileInfoSchema = storedObject({
   scale: z.record(z.string(), z.number()).optional(),
   /** The profile's thresholds, each of which is checked. */
   thresholds: z.array(storedObject(ThresholdSchema.shape)).optional(),
+  /** The values that shape the load by their path, in milliseconds, bytes and 1/s. Absent up to release 1.6.0. */
+  values: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
 });
 export type Threshold = z.infer<typeof ThresholdSchema>;
 

@@ -3,8 +3,10 @@ import { expect, it } from 'vitest';
 import { pairComparison } from '../../../../src/harness/assemble/comparison.ts';
 import { changedSettings } from '../../../../src/harness/judge/gate/changed-settings.ts';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
-import { render } from '../../../../src/harness/report/index.ts';
+import { render } from '../../../../src/harness/index.ts';
 import { flagValues } from '../../../../src/harness/results/run/member-flags.ts';
+import { loadProfile } from '../../../../src/harness/runner/index.ts';
+import { profileValues } from '../../../../src/harness/runner/profile-values.ts';
 import { formatCommandLine } from '../../../../src/harness/tasks/context.ts';
 import { type Changes, crowded, exactly, loaded } from '../loaded.ts';
 
@@ -67,4 +69,32 @@ it('shows watch latency, action durations, settings and disturbances', async () 
   const text = (await render(comparison, 'text')).replace(/\s+/g, ' ');
   for (const part of ['540 ms 1.08 s', '--backend-batch-limit 540 1080', ...comparison.warnings!])
     expect(text.split(part)).toHaveLength(2);
+});
+
+const FLOOD = loadProfile('event-flood');
+const flood = (edit: Partial<typeof FLOOD> = {}, changes: Changes = {}) =>
+  loaded({ ...changes, profile: { values: profileValues({ ...FLOOD, ...edit }) } });
+const LARGER = { objects: { event: { ...FLOOD.objects['event']!, size: 10_000 } } };
+
+it('names an edit of the profile instead of asking for more pairs', async () => {
+  const comparison = pairComparison(compareStored([flood(), flood(LARGER)]));
+  const text = "The runs differ in the profile's objects.event.size: p50 547 B, p99 4096 B, max 77824 B vs. 10000 B.";
+  expect(comparison.reasons).toEqual([{ verdict: 'inconclusive', text }]);
+  expect(comparison.settings).toMatchObject([{ name: 'profile objects.event.size', candidate: ['10000 B'] }]);
+  expect(await render(comparison, 'csv')).toContain(text);
+});
+
+it.each([
+  ['new text and reordered sources', flood({ description: 'New', sources: FLOOD.sources.toReversed() }), []],
+  ['a run without stored values', loaded(), []],
+  [
+    'the compaction that --database-size adds',
+    flood({ actions: [{ at: 1, do: 'compact', for: 0 }] }, { cluster: { databaseBytes: 9 } }),
+    ['9', '1 ms', 'compact', '0 ms'],
+  ],
+  ['a small edit', flood({ warmup: 3_100 }), ['3100 ms']],
+  ['the profile of another release', flood(LARGER, { environment: { etcdmark: '99.0.0' } }), ['10000 B']],
+])('still compares runs with %s', (_, run, listed) => {
+  expect(compareStored([flood(), run]).reasons).toMatchObject([{ id: 'one-pair' }]);
+  expect(changedSettings([flood()], [run]).flatMap(({ candidate }) => candidate)).toEqual(listed);
 });
