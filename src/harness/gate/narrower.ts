@@ -2,7 +2,8 @@
 import type { Decision } from '../judge/gate/decide.ts';
 import { MIN_PAIRS } from '../judge/gate/levels.ts';
 import { KEY_METRICS } from '../judge/gate/metrics.ts';
-import { findShortStage, likelyRegressions } from '../judge/gate/out-of-time.ts';
+import { findShortStage } from '../judge/gate/out-of-time.ts';
+import { likelyRegressions } from '../judge/gate/ranking.ts';
 import type { GateDocument } from '../results/gate.ts';
 import { sum } from '../results/stats/index.ts';
 import { isBuiltInScenario, type GatePlan, type Scenario } from './scenarios.ts';

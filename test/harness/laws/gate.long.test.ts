@@ -5,6 +5,7 @@ import { bisectExitCode } from '../../../src/harness/cli/bisect.ts';
 import { verdictExitCode } from '../../../src/harness/cli/command.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, metricOf } from '../../../src/harness/judge/gate/metrics.ts';
+import { likelyRegressions } from '../../../src/harness/judge/gate/ranking.ts';
 import { withHeadline } from '../../../src/harness/report/answer.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { describeDecision } from '../../../src/harness/assemble/gate.ts';
@@ -134,7 +135,8 @@ it('names the same metric in its headline, reason and chart, and exits with the 
       const gate = withHeadline<GateDocument>({ ...about, environment, startedAt, ...decision, pairs: [] });
       const { name } = metricOf(gate.reason!);
       const hasFailed = gate.results.find(({ metric }) => metric === gate.reason)!.verdict === 'fail';
-      expect(gate.text).toContain(name);
+      const isShort = !hasFailed && measured.length < { pairs: 10, rounds: 3 }[stage];
+      expect(gate.text).toContain(isShort && likelyRegressions(gate.results).length === 0 ? `Too few ${stage}` : name);
       expect(/Change vs\. baseline[^]*?[✗?✓] ([^:<]+):/.exec(await render(gate, 'html'))?.[1]).toBe(name);
       expect([verdictExitCode(gate.verdict), bisectExitCode(gate)]).toEqual(hasFailed ? [99, 1] : [3, 125]);
     }),

@@ -1,7 +1,9 @@
 /** Ranks a gate's results for its headline, `reason`, table and chart. */
 import type { MetricResult, Side } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
+import { MIN_PAIRS } from './levels.ts';
 import { isClusterMetric, METRIC_NAMES, metricOf } from './metrics.ts';
+import { MIN_ROUNDS } from './rounds.ts';
 
 export type MetricFigures = Omit<MetricResult, 'text'>;
 
@@ -49,5 +51,18 @@ export function decidingResult<Result extends MetricFigures>(gate: {
 }): Result | undefined {
   if (gate.verdict === 'pass') return undefined;
   const deciding = gate.results.filter(({ action, verdict }) => action === 'fail' && verdict === gate.verdict);
-  return deciding.find(isFaultOrIncomparable) ?? deciding.sort(bySeverity)[0];
+  return deciding.find(isFaultOrIncomparable) ?? likelyRegressions(deciding)[0] ?? deciding.sort(bySeverity)[0];
+}
+
+/** The undecided metrics whose change stands out from their noise, worst first. Among dozens, some look bad by chance. */
+export function likelyRegressions<Result extends MetricFigures>(results: readonly Result[]): Result[] {
+  return results
+    .filter((result) => result.action === 'fail' && result.verdict === 'inconclusive' && standsOut(result))
+    .sort(bySeverity);
+}
+
+function standsOut(result: MetricFigures): boolean {
+  const { metric, pairs, worseIn, interval: [low, high] = [1, 1] } = result;
+  if (pairs < (isClusterMetric(metric) ? MIN_ROUNDS : MIN_PAIRS.pass)) return false;
+  return Boolean(worseIn) || (changeOverThreshold(result) > 1 && (low > 1 || high < 1));
 }

@@ -2,8 +2,8 @@
 import { isClusterMetric, KEY_METRICS, metricOf } from '../../judge/gate/metrics.ts';
 import { findMissingEvidence } from '../../judge/gate/missing-evidence.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
-import { findShortStage, likelyRegressions } from '../../judge/gate/out-of-time.ts';
-import { decidingResult, isBelowFloor, isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
+import { findShortStage } from '../../judge/gate/out-of-time.ts';
+import { decidingResult, isBelowFloor, isFaultOrIncomparable, likelyRegressions } from '../../judge/gate/ranking.ts';
 import { differInMinorVersion, UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import type { MetricResult } from '../../results/gate.ts';
 import type { ResultOf } from '../../results/result.ts';
