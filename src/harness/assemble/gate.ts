@@ -72,8 +72,10 @@ export function describeSkipped(
     disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
   });
   if (candidate) return outcome(unmeasuredResult('fail', refusedCandidateText(candidate), 'refused'));
-  if (baseline && isEdit)
-    return { ...outcome(unmeasuredResult('pass', SKIPPED_TEXTS.repaired)), notes: [repairedBaselineText(baseline)] };
+  if (baseline && isEdit) {
+    const repaired = outcome(unmeasuredResult('pass', SKIPPED_TEXTS.repaired));
+    return { ...withUntested(repaired, differences), notes: [repairedBaselineText(baseline)] };
+  }
   if (baseline) return outcome(unmeasuredResult('inconclusive', refusedBaselineText(baseline), 'refused'));
   return untestedDifferences(differences).length > 0
     ? withUntested(outcome(), differences)

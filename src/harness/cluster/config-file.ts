@@ -31,6 +31,8 @@ export interface ConfiguredSpec {
 export const IMAGE_TAG = 'image tag';
 
 const TLS_TUNING = /^(cipher-suites|tls-m(in|ax)-version)$/;
+/** A default of Talos that the bundled server would refuse. */
+const ETCD_ONLY_GATE = 'CompactHashCheck=true,';
 
 /** Reads the file that `--config-file` or `ETCD_CONFIG_FILE` names, and removes that setting. */
 export function loadConfigFile(given: StartedSpec, isBaseline = false): LoadedSpec {
@@ -119,7 +121,8 @@ function selectSettings(spec: StartedSpec, file: ConfigFile, unsupported: readon
   const taken = [...typed, ...own.map(([name]) => name)];
   const defaults = (file.defaults ?? [])
     .filter((spellings) => !spellings.some(([name]) => taken.includes(name)))
-    .flatMap((spellings) => spellings.filter(isSupported).slice(0, 1));
+    .flatMap((spellings) => spellings.filter(isSupported).slice(0, 1))
+    .map(([name, value]): Entry => [name, spec.kind === 'bundled' ? value.replace(ETCD_ONLY_GATE, '') : value]);
   return new Map([...defaults, ...own]);
 }
 

@@ -2,7 +2,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { admit } from '../cluster/admission.ts';
-import type { ConfiguredSpec } from '../cluster/config-file.ts';
+import type { ConfiguredSpec, LoadedSpec } from '../cluster/config-file.ts';
 import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
 import { ORDER } from '../host/config/argument-lists.ts';
 import type { Detail } from '../host/config/config.ts';
@@ -19,6 +19,8 @@ export const PROGRAM = 'etcd';
 const MAX_LISTED_VALUES = 2;
 /** A component's flags are always listed one by one, so that each is accepted on its own. */
 const COMPONENT_FLAG = /extra(Kernel)?Args[.[]/i;
+/** kubeadm v1beta4 lists the flags that v1beta3 maps. */
+const LISTED_FLAG = /(extraArgs)\[([^\]]+)\]\.value/i;
 
 type Kind = 'untested' | 'harmless' | 'outOfScope';
 
@@ -59,6 +61,11 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
   ];
 }
 
+/** Any of etcd's own settings can be what a broken baseline got wrong, so only the rest of the file is compared. */
+export function listDifferencesBesideRepair(baseline: LoadedSpec, { spec, file }: LoadedSpec): Difference[] {
+  return listDifferences({ spec, details: baseline.file?.details ?? [] }, { spec, details: file?.details ?? [] });
+}
+
 function classify({ name, before, after }: Change): Kind {
   if (isHarmless(name, before.length === after.length)) return 'harmless';
   return [...before, ...after].every(({ isOutOfScope }) => isOutOfScope) ? 'outOfScope' : 'untested';
@@ -88,13 +95,14 @@ function findChanges(baseline: readonly Detail[], candidate: readonly Detail[]):
   const byName = (details: readonly Detail[]): Map<string, Detail[]> =>
     groupBy(
       details.filter(({ value }) => value !== ''),
-      ({ name }) => name,
+      ({ name }) => name.replace(LISTED_FLAG, '$1.$2'),
     );
   const [before, after] = [byName(baseline), byName(candidate)];
   const compared = (details: readonly Detail[]): string =>
     details.map(({ name, value }) => canonicalValue(name, value)).join(', ');
   const changes = [...new Set([...before.keys(), ...after.keys()])]
-    .map((name) => ({ name, before: before.get(name) ?? [], after: after.get(name) ?? [] }))
+    .map((key) => ({ before: before.get(key) ?? [], after: after.get(key) ?? [] }))
+    .map((sides) => ({ ...sides, name: (sides.after[0] ?? sides.before[0])!.name }))
     .filter((change) => compared(change.before) !== compared(change.after));
   // A list's order is a difference only if its flags are the same.
   const editedLists = new Set(

@@ -13,12 +13,12 @@ import {
 import { checkTarget, type StartedSpec, type TargetSpec } from '../cluster/index.ts';
 import { trialSettings } from '../cluster/trial-settings.ts';
 import { type Trial, tryConfigFile } from '../cluster/trial-start.ts';
-import { listDifferences } from '../gate/differences.ts';
+import { listDifferences, listDifferencesBesideRepair } from '../gate/differences.ts';
 import { FROM_IMAGE } from '../gate/side.ts';
 import { BrokenFileError } from '../host/config/config.ts';
 import { parseImage } from '../host/config/read-file.ts';
 import type { Difference, Side } from '../results/gate.ts';
-import { BUNDLED_SYNTAX_TEXT, notStartedText } from '../wording/gate-differences.ts';
+import { BUNDLED_SYNTAX_TEXT, differencesText, notStartedText } from '../wording/gate-differences.ts';
 import { CandidateError } from './candidate-error.ts';
 import type { TaskContext } from './context.ts';
 import { releaseVersion, resolveEtcd } from './released-etcd.ts';
@@ -41,7 +41,8 @@ export function loadSides([baseline, ...others]: readonly TargetSpec[], context:
   } catch (error) {
     if (!(error instanceof BrokenFileError) || !areEdits) throw error;
     const candidates = others.map(loadCandidate);
-    return [{ ...candidates[0]!, file: undefined, refusal: error.message }, ...candidates];
+    const { spec, path } = splitConfigPath(baseline as StartedSpec);
+    return [{ spec, file: error.config && { ...error.config, path: path! }, refusal: error.message }, ...candidates];
   }
   return [loaded, ...others.map(loadCandidate)];
 }
@@ -74,8 +75,8 @@ export type TriedSide = LoadedSide &
     readonly unavailable?: OperationError;
   };
 
-export async function trySide(side: LoadedSide, downloads: Downloads, context: TaskContext): Promise<TriedSide> {
-  if (!isStarted(side) || side.file === undefined) return side;
+export async function trySide(side: TriedSide, downloads: Downloads, context: TaskContext): Promise<TriedSide> {
+  if (!isStarted(side) || side.file === undefined || side.refusal) return side;
   const resolved = await withBinary(side, downloads, context).catch((error: unknown) => {
     if (error instanceof OperationError) return error;
     throw error;
@@ -116,7 +117,9 @@ export async function compareSides(
   }
   if (baseline.unavailable) throw baseline.unavailable;
   if (candidate.unavailable) blameCandidate(candidate.unavailable);
-  if (!isStarted(baseline) || !isStarted(candidate) || Object.keys(refusals).length > 0) return { refusals, notes: [] };
+  if (!isStarted(baseline) || !isStarted(candidate) || candidate.refusal) return { refusals, notes: [] };
+  if (baseline.refusal)
+    return { refusals, ...(baseline.file && candidate.isEdit ? compareRepair(baseline, candidate) : { notes: [] }) };
   const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
     const { spec, details } = await configure(side.file ? await withBinary(side, downloads, context) : side);
     // A release is listed by its version, and not by its path in the cache.
@@ -130,6 +133,15 @@ export async function compareSides(
   const isListed = (baseline.file ?? candidate.file) !== undefined || differences.some(({ isTested }) => !isTested);
   const notes = candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : [];
   return { ...(isListed && { differences }), refusals, notes };
+}
+
+function compareRepair(baseline: LoadedSpec, candidate: LoadedSpec): Omit<SideComparison, 'refusals'> {
+  const differences = listDifferencesBesideRepair(baseline, candidate);
+  const unmeasured = listDifferences(applyConfigFile(baseline), applyConfigFile(candidate)).filter(
+    ({ name, affectsPerformance }) => affectsPerformance && !differences.some((listed) => listed.name === name),
+  );
+  const notes = unmeasured.length === 0 ? [] : [differencesText('Changed by the repair, and not measured', unmeasured)];
+  return { differences, notes: [...notes, ...unmeasured.flatMap(({ warning }) => warning ?? [])] };
 }
 
 /** Whether an edit cannot have changed how a release starts. A job that cannot download that release still gets its verdict then. */

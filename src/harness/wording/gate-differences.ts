@@ -19,8 +19,11 @@ export function refusedBaselineText(message: string): string {
 }
 
 export function repairedBaselineText(message: string): string {
-  return `No settings were compared, because the baseline's configuration is broken: ${message}`;
+  return `Nothing was measured, because the baseline's configuration is broken: ${message}`;
 }
+
+export const IMPLIED_VERSION_TEXT =
+  "kubernetesVersion selects etcd's version unless etcd.local.imageTag is set. To test an etcd upgrade, gate the two releases with --rules upgrade.";
 
 export const BOTH_REFUSED_TEXT =
   "etcd does not start with the baseline's configuration either. Check that the gate uses your etcd version.";
@@ -47,7 +50,7 @@ export function wholeListText({ difference }: Acceptance, names: readonly string
 /** `named` is the untested difference with the entry's name, if only the entry's value does not match. */
 export function unusedAcceptanceText({ difference }: Acceptance, named: Difference | undefined): string {
   if (named === undefined)
-    return `The entry for ${difference} matches no untested difference. Correct its name, or remove it.`;
+    return `The entry for ${difference} matches no untested difference. If its change is already merged, remove it. Otherwise, use the exact name.`;
   return named.candidate === undefined
     ? `The entry for ${difference} matches nothing, because the gate shows no value to compare with. Remove "to" from it.`
     : `The entry for ${difference} matches nothing, because the candidate's value is ${named.candidate}.`;

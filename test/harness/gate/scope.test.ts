@@ -48,7 +48,7 @@ describe.each([
       [KUBEADM, '---\nkind: InitConfiguration\nnodeRegistration: { kubeletExtraArgs: { FLAG: VALUE } }'],
       [K3S, 'kubelet-arg: [FLAG=VALUE]'],
     ],
-    outside: 'max-pods serverTLSBootstrap',
+    outside: 'max-pods cgroupDriver serverTLSBootstrap',
     untested: 'system-reserved kubeReserved cpu-manager-policy staticPodPath config mount:/var/lib/etcd',
   },
   {
@@ -115,6 +115,27 @@ it('does not pass a change to the Service through which the members find each ot
   const text = `kind: StatefulSet\nspec: { serviceName: peers, template: { spec: { containers: [{ name: etcd }] } } }
 ---\nkind: Service\nmetadata: { name: peers }\n`;
   expect(blocking(compare(`${text}spec: { clusterIP: None }`, text))).toEqual(['Service[peers].spec.clusterIP']);
+});
+
+it.each([
+  ['1h', []],
+  ['9h', ['apiServer.extraArgs[event-ttl].value']],
+])('compares an event lifetime of %s across a migration to kubeadm v1beta4', (ttl, names) => {
+  const file = (version, args) => `${KUBEADM}apiVersion: kubeadm.k8s.io/${version}\napiServer: { extraArgs: ${args} }`;
+  const migrated = file('v1beta4', `[{ name: event-ttl, value: ${ttl} }]`);
+  expect(blocking(compare(file('v1beta3', '{ event-ttl: 1h }'), migrated))).toEqual(names);
+});
+
+it("does not pass the removal of kubeadm's default taint", () => {
+  const text = `${KUBEADM}---\nkind: InitConfiguration\nnodeRegistration:\n  name: a\n`;
+  expect(blocking(compare(text, `${text}  taints: []`))).toEqual(['InitConfiguration.nodeRegistration.taints']);
+});
+
+it.each([
+  ['cpu=500m,memory=1Gi', 'cpu=500m,memory=1Gi'],
+  ['s3cret', undefined],
+])('shows the reservation %s as %s, so that an acceptance can name it', (value, shown) => {
+  expect(compare(K3S, `${K3S}kubelet-arg: kube-reserved=${value}`)[0].candidate).toBe(shown);
 });
 
 describe('an accepted difference', () => {

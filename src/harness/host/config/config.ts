@@ -48,7 +48,15 @@ export interface EtcdConfig {
 }
 
 /** The file itself is wrong, as opposed to missing, unrendered or in another format. */
-export class BrokenFileError extends UsageError {}
+export class BrokenFileError extends UsageError {
+  /** The file's content, if it could be parsed. */
+  readonly config: EtcdConfig | undefined;
+
+  constructor(message: string, config?: EtcdConfig) {
+    super(message);
+    this.config = config;
+  }
+}
 
 /** Whether only the real host knows the value, as with `$(nproc)`. */
 export function isComputed(value: string): boolean {

@@ -10,6 +10,10 @@ const ORDERED_LIST = /(commands?|args?|patches|partitions|options)\+?$/i;
 const PUBLIC =
   /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init)$|\.spec\.(replicas|storageClassName)$|[.[](etcd-compaction-interval|event-ttl|watch-cache)(\]|\]\.value)?$/;
 
+/** Neither can sizes, counts, durations and switches in these fields. An acceptance can only be limited to a value that is shown. */
+const NUMERIC_FIELD = /reserved|eviction|resources?[.-](requests|limits)|cache-size|feature-?gates|sysctls/i;
+const NUMERIC_VALUE = /^(([\w./-]{1,40}[=<#])?([\d.]{1,12}(%|[a-z]i?)?|true|false)(,|$))+$/i;
+
 /** Names each value by its path, such as `Pod.spec.volumes[data].hostPath.path`. */
 export function listDetails(fields: Mapping, prefix = '', parents: readonly string[] = []): Detail[] {
   return Object.entries(fields).flatMap(([key, value]) => flatten(value, prefix + key, parents));
@@ -36,11 +40,19 @@ function flatten(value: unknown, name: string, parents: readonly string[]): Deta
   if (flags !== undefined)
     return flags.flatMap(([flag, text]) => flatten(text, flag, parents)).map((flag) => ({ ...flag, list: name }));
   const inside = [...parents, name];
-  if (Array.isArray(value) && value.every(nameOf))
+  // An empty list of taints removes kubeadm's default taint.
+  if (Array.isArray(value) && value.every(nameOf) && !name.endsWith('.taints'))
     return value.flatMap((item) => flatten(withoutName(item), `${name}[${nameOf(item)}]`, inside));
   if (Object.keys(asMapping(value)).length > 0) return listDetails(asMapping(value), `${name}.`, inside);
   const text = typeof value === 'string' && value !== '' ? value : canonicalText(value, name);
-  return [{ name, value: text, parents, isPublic: PUBLIC.test(name) }];
+  return [
+    {
+      name,
+      value: text,
+      parents,
+      isPublic: PUBLIC.test(name) || (NUMERIC_FIELD.test(name) && NUMERIC_VALUE.test(text)),
+    },
+  ];
 }
 
 function withoutName(item: unknown): Mapping {

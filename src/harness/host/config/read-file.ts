@@ -20,8 +20,9 @@ const SPELLINGS = SETTING_NAMES.flatMap((name) => [name, `experimental-${name}`]
 /** Throws UsageError for a misspelled setting, an unrendered template or a file without etcd. */
 export function readConfigFile(path: string, isBaseline = false): ConfigFile {
   const text = readUserText(path, 'the configuration file', INPUT_LIMITS.yamlFile);
+  let config: EtcdConfig | undefined;
   try {
-    const config = isBaseline ? withoutUnknownKeys(parseRendered(text)) : parseRendered(text);
+    config = isBaseline ? withoutUnknownKeys(parseRendered(text)) : parseRendered(text);
     assertCommandSize([config.args ?? [], config.keys ?? [], config.variables ?? [], config.image ?? ''].flat(2));
     assertRendered(config);
     assertKnownSettings(config);
@@ -30,7 +31,7 @@ export function readConfigFile(path: string, isBaseline = false): ConfigFile {
     const refusal = config.refusal ?? findPortConflicts(config, explicitSettings(config)).refusal;
     return { ...config, path, refusal, warnings: [...(config.warnings ?? []), ...describeUnknownVariables(config)] };
   } catch (error) {
-    if (error instanceof BrokenFileError) throw new BrokenFileError(`${path}: ${error.message}`);
+    if (error instanceof BrokenFileError) throw new BrokenFileError(`${path}: ${error.message}`, config);
     throw error instanceof UsageError ? new UsageError(`${path}: ${error.message}`) : error;
   }
 }

@@ -9,7 +9,7 @@ const API_SERVER =
   /etcd|^\.resources\b|storage|compact|encryption|kms|event-ttl|lease-reuse|delete-collection|garbage-collector|watch-?(cache|list)|FromCache|Cache(Watch|Inconsistency)|List(Chunking|Cost)|WatchObjectDecode/i;
 /** Source: the kubelet's flags and KubeletConfiguration. It divides the host's CPU and memory, and can run etcd as a static pod. */
 const KUBELET =
-  /etcd|reserved|allocatable|eviction-?(hard|soft)|cpu|memory|swap|topology-?manager|cgroup|staticPod|ManifestsDirectory|pod-manifest|root-dir|[.[]config(-dir)?(\]|$)/i;
+  /etcd|reserved|allocatable|eviction-?(hard|soft)|cpu|memory|swap|topology-?manager|cgroup(?!-?driver)|staticPod|ManifestsDirectory|pod-manifest|root-dir|[.[]config(-dir)?(\]|$)/i;
 const ADD_ON = /etcd/i;
 
 /** Sections without an exception may name etcd, as its Service does. */
@@ -17,6 +17,8 @@ type Row = readonly [sections: string, exception?: RegExp];
 
 const rancherComponents = (names: string): string =>
   names.replace(/\S+/g, '$&-arg $&-image $&-extra-env $&-extra-mount');
+
+const nodeFields = (names: string): string => names.replace(/\S+/g, 'InitConfiguration.$& JoinConfiguration.$&');
 
 /** Source: the configuration references of Talos, kubeadm, k3s and RKE2. A section that is not listed may concern etcd. */
 const OTHER_PROGRAMS = {
@@ -38,14 +40,19 @@ const OTHER_PROGRAMS = {
     ],
   ],
   kubeadm: [
-    ['apiServer', API_SERVER],
+    ['apiServer apiServerExtraArgs apiServerExtraVolumes', API_SERVER],
+    [`KubeletConfiguration ${nodeFields('nodeRegistration.kubeletExtraArgs nodeRegistration.criSocket')}`, KUBELET],
     [
-      `KubeletConfiguration InitConfiguration.nodeRegistration.kubeletExtraArgs
-      JoinConfiguration.nodeRegistration.kubeletExtraArgs`,
-      KUBELET,
+      `scheduler schedulerExtra* controllerManager controllerManagerExtra* proxy dns KubeProxyConfiguration
+      KubeSchedulerConfiguration`,
+      COMPONENT,
     ],
-    ['scheduler controllerManager proxy dns KubeProxyConfiguration KubeSchedulerConfiguration', COMPONENT],
     ['networking InitConfiguration.skipPhases', ADD_ON],
+    // kubeadm itself. Its binary selects etcd's version, and its schema does not.
+    [
+      `apiVersion certificateValidityPeriod caCertificateValidityPeriod InitConfiguration.certificateKey
+      JoinConfiguration.discovery ${nodeFields('apiVersion timeouts nodeRegistration.ignorePreflightErrors')}`,
+    ],
   ],
   rancher: [
     [rancherComponents('kube-apiserver'), API_SERVER],

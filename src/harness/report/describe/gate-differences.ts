@@ -2,7 +2,7 @@
 import { type Difference, type GateDocument, untestedDifferences } from '../../results/gate.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { pluralize } from '../../results/run/index.ts';
-import { differencesText } from '../../wording/gate-differences.ts';
+import { differencesText, IMPLIED_VERSION_TEXT } from '../../wording/gate-differences.ts';
 import type { Item } from '../blocks.ts';
 import { gateSummary } from './gate-summary.ts';
 
@@ -50,6 +50,9 @@ export function differenceNotes({ differences = [] }: Pick<GateDocument, 'differ
     ),
     ...differences.flatMap(({ warning }): Item[] => (warning ? [{ mark: 'warning', text: warning }] : [])),
     ...note('Not tested', untestedDifferences(differences), 'inconclusive'),
+    ...untestedDifferences(differences).flatMap(({ name }) =>
+      name === 'kubernetesVersion' ? { text: IMPLIED_VERSION_TEXT } : [],
+    ),
     ...note(
       'Harmless',
       differences.filter(({ affectsPerformance, isOutOfScope }) => !affectsPerformance && !isOutOfScope),
