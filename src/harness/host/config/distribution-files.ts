@@ -8,6 +8,7 @@ import {
   assertSpelling,
   asText,
   BrokenFileError,
+  type Detail,
   type Entry,
   type EtcdConfig,
   type Mapping,
@@ -86,10 +87,20 @@ export function readKubeadm(document: Mapping): EtcdConfig | undefined {
       ...flags.details,
       ...environment.details,
       ...listDetails({ dataDir: '/var/lib/etcd', ...fields }, 'etcd.local.'),
-      ...listDetails({ kind, ...others }),
+      ...listDetails({ kind, ...others }).flatMap(splitSchema),
     ],
     refusal: findWrongShape(asText(others['apiVersion']), extraArgs),
   };
+}
+
+/** A migration between known schemas leaves etcd as it is, but a missing or unknown apiVersion breaks the file. */
+function splitSchema(detail: Detail): Detail[] {
+  const [, group, schema] = /^(kubeadm\.k8s\.io)\/(v1alpha3|v1beta[1-4])$/.exec(detail.value) ?? [];
+  if (detail.name !== 'apiVersion' || schema === undefined) return [detail];
+  return [
+    { ...detail, value: group! },
+    { name: 'apiVersion.schema', value: schema, isPublic: true },
+  ];
 }
 
 /** Source: the kubeadm configuration reference. v1beta4 changed extraArgs from a mapping to a list. */

@@ -50,7 +50,7 @@ const OTHER_PROGRAMS = {
     ['networking InitConfiguration.skipPhases', ADD_ON],
     // kubeadm itself. Its binary selects etcd's version, and its schema does not.
     [
-      `apiVersion certificateValidityPeriod caCertificateValidityPeriod InitConfiguration.certificateKey
+      `apiVersion.schema certificateValidityPeriod caCertificateValidityPeriod InitConfiguration.certificateKey
       JoinConfiguration.discovery ${nodeFields('apiVersion timeouts nodeRegistration.ignorePreflightErrors')}`,
     ],
   ],
